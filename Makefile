@@ -26,11 +26,11 @@ test-page: build
 	@sh scripts/test-page.sh install
 	@sh scripts/test-page.sh $(ARGS)
 
-# Measures the page's frames per second, and what an open page costs the network.
+# Measures the page's frames per second, what an open page costs the network, and the explorer on a long chain.
 .PHONY: bench-page
 bench-page: build
 	@sh scripts/test-page.sh install
-	@PAGE_SCRIPT=testnet/benches/page.js sh scripts/test-page.sh
+	@PAGE_SCRIPT="testnet/benches/page.js testnet/benches/explorer.js" sh scripts/test-page.sh
 
 test-sdk: build
 	@sh scripts/test-sdk.sh $(ARGS)
@@ -60,6 +60,11 @@ test-python: wheel
 # The subnet of `taonet init --python --sdk`, from its tests to its launch with btcli. It needs Python 3.10.
 test-launch: wheel
 	@sh scripts/test-launch.sh $(ARGS)
+
+# The subnet of examples/paraphrases with its real model, as its page says. It needs Python 3.10 and Hugging Face.
+.PHONY: test-model
+test-model: wheel
+	@sh scripts/test-model.sh
 
 # Installs the last commit with pip, with cargo and as a wheel, from another folder. It compiles taonet's crates again.
 .PHONY: test-install check-apple

@@ -32,7 +32,7 @@ if [ "${1:-}" = install ]; then
         die "npm did not deliver the packages" "check the network and run this again"
     printf '%s' "$packages" > "$cache/packages"
 elif CHROMIUM=$(browser) && command -v node >/dev/null && has_packages; then
-    for script in ${PAGE_SCRIPT:-testnet/tests/browser.js testnet/tests/playground.js}; do
+    for script in ${PAGE_SCRIPT:-testnet/tests/browser.js testnet/tests/explorer.js testnet/tests/playground.js}; do
         CHROMIUM=$CHROMIUM NODE_PATH="$cache/node_modules" TAONET="${CARGO_TARGET_DIR:-target}/release/taonet" \
             node --test-reporter=spec "$@" "$script"
     done

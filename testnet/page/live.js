@@ -1,9 +1,10 @@
 // The page of a running network: it polls the API, and its buttons run commands.
 //
 // Rules:
-// 1. A hidden page asks nothing. While a warp runs, or the reader looks at the past, it asks only for the network.
+// 1. A hidden page asks nothing. While a warp runs, or the reader looks at the past or into the explorer, it asks
+//    only for the network.
 // 2. Every list is bounded.
-// 3. The token is the fragment of the address, which a browser never sends by itself.
+// 3. The token begins the fragment of the address, which a browser never sends by itself.
 
 const POLL_MS = 500;
 const KEPT = { epochs: 30, prices: 600, marks: 100, blocks: 40 };
@@ -13,11 +14,15 @@ const FIRST = { epochs: 12, blocks: 240 };
 /** The subnet and the branch that the lists in `state` belong to. */
 let loaded = {};
 let parameters = [];
+/** The neurons to stake with, until an epoch tells who validates. */
+let validators = [];
 /** Ends the wait for the next poll. */
 let wake = () => {};
 
+const token = () => location.hash.slice(1).split('/')[0];
+
 async function api(path, body) {
-  const headers = { authorization: `Bearer ${location.hash.slice(1)}` };
+  const headers = { authorization: `Bearer ${token()}` };
   const response = await fetch(`api/${path}`, { method: body ? 'POST' : 'GET', headers, body }).catch(() => {
     throw new Error('The network does not answer. If it still runs, `taonet page` prints its address.');
   });
@@ -55,7 +60,7 @@ function follow() {
 function forgetOtherPast() {
   const key = [state.netuid, shownSubnet()?.registered_at, state.network.branch].join();
   if (key === loaded.key) return;
-  loaded = { key };
+  [loaded, validators] = [{ key }, []];
   Object.assign(state, { epochs: [], prices: [], marks: [], blocks: [], isLoading: true });
   follow();
 }
@@ -71,7 +76,7 @@ async function poll() {
   forgetOtherPast();
   render();
   const isWarping = before.height > 0 && height - before.height > FIRST.blocks;
-  if (answers && !isWarping && state.cursor === undefined) {
+  if (answers && !isWarping && state.cursor === undefined && !state.view) {
     const wanted = loaded;
     await readPast(wanted).finally(() => {
       state.isLoading &&= wanted !== loaded;
@@ -89,7 +94,7 @@ function verdict({ problems: [first, ...others] }) {
   return first && `not well: ${first.sentence}${more}. Try: ${first.remedy}`;
 }
 
-/** The last items. Marks of contract calls are dropped first. */
+/** The last items. Marks of contract calls and transfers are dropped first. */
 function shorten(items, count) {
   let surplus = items.length - count;
   return items.filter(item => item.kind !== 'call' || surplus-- <= 0).slice(-count);
@@ -115,6 +120,7 @@ async function readPast(wanted) {
   }
   if (dev && last !== undefined && !wanted.hasParameters) {
     parameters = (await read('parameters')).parameters.filter(parameter => parameter.who !== 'fixed');
+    ({ validators } = await read('validators'));
     wanted.hasParameters = true;
     showParameter();
   }
@@ -179,7 +185,8 @@ function showControls() {
   if (!state.network.dev) return;
   setOptions($('#saved'), state.network.checkpoints.map(name => [name, name]));
   const option = ({ hotkey, name }) => [name in state.network.participants ? name : hotkey, name];
-  setOptions($('#hotkey'), shownEpoch()?.neurons.filter(isValidator).map(option) ?? []);
+  const ofEpoch = shownEpoch()?.neurons.filter(isValidator) ?? [];
+  setOptions($('#hotkey'), (ofEpoch.length ? ofEpoch : validators).map(option));
   for (const [id, [label, command]] of Object.entries(buttons())) {
     const [button, code] = $(`#${id}`).children;
     setText(button, label);
@@ -236,6 +243,7 @@ PANELS.governance = {
 
 source = {
   run,
+  href: path => `#${token()}${path && `/${encodeURI(path)}`}`,
   async explain(epoch, topic) {
     return (epoch.texts ??= {})[topic] ??= await run(explainCommand(epoch, topic));
   },

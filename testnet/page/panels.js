@@ -16,9 +16,14 @@ const state = {
   range: undefined,
   /** Whether the subnet's past is still being read, so that an empty list says nothing about it. */
   isLoading: false,
+  /** The title of the explorer's view; undefined while the page shows its plots. */
+  view: undefined,
 };
 
-/** Where the data comes from: `{changed(), explain(epoch, topic), run(command)}`. A recording cannot run commands. */
+/**
+ * Where the data comes from: `{changed(), explain(epoch, topic), run(command), href(path)}`. A recording cannot run
+ * commands, and has no explorer to link to.
+ */
 let source;
 
 const shownBlock = () => state.cursor ?? state.network.height;
@@ -26,7 +31,12 @@ const epochAt = block => state.epochs.findLast(epoch => epoch.block <= block);
 const shownEpoch = () => epochAt(shownBlock());
 const shownSubnet = () => state.network.subnets.find(subnet => subnet.netuid === state.netuid);
 const methodOf = neuron => state.network.participants[neuron.name]?.method ?? '';
-const isValidator = neuron => neuron.rates || state.network.participants[neuron.name]?.role === 'validator';
+const hasMined = ({ uid, hotkey }) =>
+  state.epochs.some(({ neurons }) => neurons[uid]?.hotkey === hotkey && neurons[uid].mined > 0);
+/** For a neuron that the network does not run. Earned stake can bring a miner a permit too. */
+const roleByPermit = neuron => neuron.permit && neuron.stake > 0 && !hasMined(neuron) ? 'validator' : 'miner';
+const isValidator = neuron =>
+  neuron.rates || (state.network.participants[neuron.name]?.role ?? roleByPermit(neuron)) === 'validator';
 const isMiner = neuron => neuron.rated || neuron.mined > 0 || !isValidator(neuron);
 const minersOf = epoch => epoch?.neurons.filter(isMiner).sort((a, b) => b.mined - a.mined) ?? [];
 const validatorsOf = epoch => epoch?.neurons.filter(isValidator).sort((a, b) => b.vote - a.vote) ?? [];
@@ -52,8 +62,10 @@ function choose(change) {
   render();
 }
 
-/** Opens the dialog with the text that a command prints. */
-async function showAnswer(title, command, answer = source.run(command)) {
+/** Opens the dialog with the text that a command prints. `links` are pairs of a text and a path of the explorer. */
+async function showAnswer(title, command, answer = source.run(command), links = []) {
+  const link = ([label, path]) => element('a', { href: source.href(path) }, label);
+  $('#why-links').replaceChildren(...source.href ? links.map(link) : []);
   const text = new Text('Asking the chain …');
   setText($('#why h2'), title);
   setText($('#why code'), source.run ? `taonet ${command}` : '');
@@ -89,12 +101,38 @@ function reflowed(text) {
 
 /** A topic is what follows `taonet explain`: `epoch`, `neuron 4`, `weight 0 4`, `bond 0 4` or `payment owner`. */
 const explainCommand = (epoch, topic) => `explain ${topic} --netuid ${state.netuid} --block ${epoch.block}`;
-const explain = (epoch, topic, title) =>
-  epoch && showAnswer(title, explainCommand(epoch, topic), source.explain(epoch, topic));
+const toBlock = block => [`Block ${number(block)}`, `block/${block}`];
+const toSubnet = () => [`Subnet ${state.netuid}`, `subnet/${state.netuid}`];
+/** A UID of a past epoch may belong to another neuron by now, so the link leads to the hotkey. */
+const toNeuron = ({ name, hotkey }) => [name, `account/${hotkey}`];
+const explain = (epoch, topic, title, neurons = []) => epoch && showAnswer(title, explainCommand(epoch, topic),
+  source.explain(epoch, topic), [...neurons.map(toNeuron), toSubnet(), toBlock(epoch.block)]);
 const explainNeuron = (epoch, neuron) =>
-  neuron && explain(epoch, `neuron ${neuron.uid}`, `Why ${neuron.name} earns this`);
-const openMark = ({ text, command, block }) => source.run ? showAnswer(text, command) : choose({ cursor: block });
-const explainEmission = block => showAnswer(`What block ${block} emitted`, `explain emission --block ${block}`);
+  neuron && explain(epoch, `neuron ${neuron.uid}`, `Why ${neuron.name} earns this`, [neuron]);
+const explainEmission = block =>
+  showAnswer(`What block ${block} emitted`, `explain emission --block ${block}`, undefined, [toBlock(block)]);
+const explainSubnet = (title, topic) =>
+  showAnswer(title, `explain ${topic} --netuid ${state.netuid}`, undefined, [toSubnet()]);
+
+function openMark({ text, command, block }) {
+  if (!source.run) return choose({ cursor: block });
+  const [, id] = command.split('explain transaction ');
+  showAnswer(text, command, undefined, [...id ? [['Transaction', `transaction/${id}`]] : [], toBlock(block)]);
+}
+
+/** Why prices do not move the subnets' shares of the new TAO, if they do not. */
+function aboutShares() {
+  const paid = state.network.subnets.filter(subnet => subnet.emission > 0);
+  const areEqual = field => {
+    const values = paid.map(subnet => subnet[field]);
+    return values.length > 1 && smallest(values) > largest(values) * .995;
+  };
+  const isCapped = paid.length > 1 && paid.some(subnet => subnet.price > 1);
+  const cap = isCapped ? 'A price above 1\u00a0τ counts as 1\u00a0τ. ' : '';
+  if (!areEqual('emission') || !areEqual('moving_price')) return cap;
+  return 'The shares are equal because the moving prices are. A moving price is a slow average of the price. '
+    + `${cap}To see a purchase move the shares, start a network with “taonet up --dtao”.`;
+}
 
 /** A panel with lines over blocks. A click goes to the block, unless `options` returns another `click`. */
 const overBlocks = (title, hint, series, needs = () => [], options = () => ({})) => ({
@@ -127,7 +165,7 @@ function overEpochs(title, hint, field, isShown) {
 }
 
 const ofEpoch = (title, hint, plot, data) =>
-  ({ title, hint, plot, needs: () => [shownEpoch()], data: () => data(shownEpoch()) });
+  ({ title, hint, plot, needs: () => [shownEpoch(), state.epochs], data: () => data(shownEpoch()) });
 
 const matrix = (topic, title, hint, values, sentence) => ofEpoch(title, hint, heatMap, epoch => {
   const describe = (validator, miner) => sentence(validator.name, miner.name, cellOf(validator, miner));
@@ -137,7 +175,7 @@ const matrix = (topic, title, hint, values, sentence) => ofEpoch(title, hint, he
     cell: (validator, miner) => values(cellOf(validator, miner)),
     describe,
     click: (validator, miner) => explain(epoch, `${topic} ${validator.uid} ${miner.uid}`,
-      `The ${topic} from ${validator.name} to ${miner.name}`),
+      `The ${topic} from ${validator.name} to ${miner.name}`, [validator, miner]),
   };
 });
 
@@ -166,7 +204,7 @@ const PANELS = {
     ...matrix('weight', 'Weights', 'How validators rate miners. The striped part does not count.',
       cell => [cell.weight, cell.clipped],
       (from, to, cell) => `${from} gives ${to} ${cell.weight.toFixed(4)}, of which ${cell.clipped.toFixed(4)} counts`),
-    why: () => showAnswer('What the validators see now', `explain scores --netuid ${state.netuid}`),
+    why: () => explainSubnet('What the validators see now', 'scores'),
   },
   bonds: matrix('bond', 'Bonds', 'Each validator’s share in a miner. Dividends follow bonds.',
     cell => [cell.bond, cell.bond], (from, to, cell) => `${from} has ${percent(cell.bond)} of the bonds with ${to}`),
@@ -187,28 +225,30 @@ const PANELS = {
     isWhyRecorded: true,
   },
   alpha_price: {
-    ...overBlocks('Price', 'TAO for one alpha. Sales of root dividends lower it. ▲\u00a0purchase, ▼\u00a0sale.',
+    ...overBlocks('Price', 'TAO for one alpha. ▲\u00a0purchase, ▼\u00a0sale. The chain trades a little too.',
       () => [{ name: 'price', colour: 'accent', points: state.prices }], () => [state.prices],
       () => ({
         trades: state.marks.filter(isTrade),
         click: (cursor, _, mark) => mark ? openMark(mark) : choose({ cursor }),
       })),
-    why: () => showAnswer('Why the price moves', `explain price --netuid ${state.netuid}`),
+    why: () => explainSubnet('Why the price moves', 'price'),
   },
   subnets: {
-    title: 'Emission by subnet', hint: 'New TAO in each block. Choose one to show it.', plot: bars,
+    title: 'Emission by subnet', hint: 'The new TAO of a block, shared by moving price.', plot: bars,
+    remark: () => source.run ? aboutShares() : '',
     needs: () => [state.network, state.netuid],
     data() {
       const most = largest(state.network.subnets.map(subnet => subnet.emission));
-      return state.network.subnets.map(({ netuid, name, price, emission }) => ({
-        name: `${netuid} ${name}`, note: `α costs ${tao(price)}`, text: tao(emission), share: emission / most,
+      return state.network.subnets.map(({ netuid, name, price, moving_price: moving, emission }) => ({
+        name: `${netuid} ${name}`, text: tao(emission), share: emission / most,
+        note: `α costs ${tao(price)}${moving === undefined ? '' : `, moving ${tao(moving)}`}`,
         isCurrent: netuid === state.netuid, click: () => chooseSubnet(netuid),
       }));
     },
     why: () => explainEmission(state.network.height),
   },
   events: {
-    title: 'Events', hint: 'Trades, contracts and changes. Choose one to see what it did.', plot: bars,
+    title: 'Events', hint: 'Trades, transfers, contracts and changes. Choose one to see what it did.', plot: bars,
     needs: () => [state.marks],
     data: () => (state.range ? state.marks : state.marks.toReversed())
       .map(mark => ({ name: `Block ${number(mark.block)}`, note: mark.text, click: () => openMark(mark) })),
@@ -228,19 +268,21 @@ const USUAL_PANELS = ['miners', 'earnings', 'weights', 'alpha_price', 'payments'
 const updates = [showHeader, showNodes, showBlocks];
 
 function addPanel(name, parent = $('#panels')) {
-  const { title, hint, plot, needs, data, why, isWhyRecorded } = PANELS[name];
+  const { title, hint, plot, needs, data, remark, why, isWhyRecorded } = PANELS[name];
   const section = element('section', { id: `panel-${name}`, ariaLabel: title }, element('h2', {}, title),
     element('p', { className: 'hint' }, hint));
   if (why && (source.run || isWhyRecorded)) {
     section.append(element('button', { className: 'why', ariaLabel: `${title}: why?`, onclick: why }, 'Why?'));
   }
   const show = plot(parent.appendChild(section), title);
+  const below = section.appendChild(element('p', { className: 'hint remark' }));
   let shown;
   updates.push(() => {
     const needed = [state.isLoading, ...needs()];
     section.hidden = YUMA_PANELS.includes(name) && isNull(shownEpoch());
     if (!shown?.every((value, index) => value === needed[index])) show(data());
     shown = needed;
+    setText(below, remark?.() ?? '');
   });
 }
 
@@ -263,7 +305,7 @@ function render() {
 
 function showHeader() {
   const [{ id, height, subnets }, subnet, epoch] = [state.network, shownSubnet(), shownEpoch()];
-  setText($('title'), id ? `${id} · taonet` : 'taonet');
+  setText($('title'), [state.view, id, 'taonet'].filter(Boolean).join(' · '));
   setText($('#title'), id ?? '');
   setText($('#height'), id || height ? number(height) : '–');
   setText($('#runtime'), String(state.network.runtime ?? '–'));
@@ -325,7 +367,7 @@ function showNodes() {
 
 function showBlocks() {
   const blocks = state.blocks.map(block =>
-    ({ ...block, click: () => showAnswer(`Block ${block.height}`, `query block ${block.height}`) }));
+    ({ ...block, click: () => location.assign(source.href(`block/${block.height}`)) }));
   setButtons($('#blocks'), blocks, () => element('button'), (button, { height, transactions, epoch }) => {
     setAttributes(button, { title: `Block ${height}, transactions: ${transactions}`, class: epoch ? 'epoch' : '' });
     button.style.height = `${Math.min(100, 30 + 16 * Math.log2(1 + transactions))}%`;

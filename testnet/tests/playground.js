@@ -89,12 +89,12 @@ describe('the playground', () => {
     taonet('dev warp --epochs 24');
     rate('ben', '70,30,20');
     taonet('dev warp --epochs 6');
-    const { neurons, mechanisms: [emission] } = taonet('explain epoch');
+    const { neurons, pending, mechanisms: [emission] } = taonet('explain epoch');
     const [validators, miners] = [neurons.slice(0, 3), neurons.slice(3)];
 
     await open('yuma?eve=2500&ben.pal=20&kappa=40&late=24');
-    const pay = [...miners.map(one => one.mined), ...validators.map(one => one.validated)];
-    assertNear(await shown('#paid .value'), pay.map(units => 100 * units / emission), .01);
+    const pay = [...miners.map(one => one.mined), ...validators.map(one => one.validated), pending.owner];
+    assertNear(await shown('#paid .value'), pay.map(units => 100 * units / (emission + pending.owner)), .01);
     assertNear(await shown('#paid small'), validators.map(one => one.validator_trust), .006);
     const cells = index => validators.map(one => one.weights[index]);
     for (const { weight, clipped } of miners.flatMap((_, index) => cells(index).sort((a, b) => b.weight - a.weight))) {
@@ -105,6 +105,12 @@ describe('the playground', () => {
     taonet('dev warp --epochs 1');
     const bonds = taonet('explain epoch').neurons.slice(0, 3).map(one => one.weights[0].bond_before);
     assertNear(await label('#bonds'), bonds.flatMap(bond => [bond, 30]), .0002);
+  });
+
+  it('pays pal what lesson 2 pays', async () => {
+    await open('yuma?ann=4000&ben=4000&eve=2000&ann.good=90&ann.fair=0&ann.pal=10&ben.good=80&ben.fair=0&ben.pal=20');
+    const [good, , pal, , , , owner] = await shown('#paid .value');
+    assert.deepEqual([good, pal, owner], [32.8, 8.2, 18]);
   });
 
   it('answers its question with the first stake that wins', async () => {
@@ -159,8 +165,16 @@ describe('the playground', () => {
     assert.equal(economy().block_emission, 1e9);
     taonet('dev mine 1');
     assert.deepEqual(await shown('#halvings > :first-child small'), [economy().block_emission / 1e9]);
-    await open('supply?recycled=75');
+    await open('supply?recycled=75&issued=0');
     assert.deepEqual(await shown('#delay'), [10_500_000, 42_000_000, 11.98]);
+  });
+
+  it('starts at the supply of the public network, after its first halving', async () => {
+    await open('supply');
+    await shows('#public', /11,597,619\sτ, and it creates 0.5\sτ a block/);
+    await shows('#delay', 'The next halving comes at 15,750,000');
+    await page.getByRole('link', { name: 'supply of 0' }).click();
+    await shows('#delay', 'The next halving comes at 10,500,000');
   });
 
   it('answers at the limits of its inputs, and refuses what is beyond them', async () => {

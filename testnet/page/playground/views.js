@@ -14,7 +14,7 @@ function yuma() {
   const showBonds = curves($('#bonds'), 'Bonds', 'epoch');
   const showDividends = curves($('#dividends'), 'Dividends', 'epoch');
   const showSweep = curves($('#sweep'), 'The cabal’s shares', 'α');
-  return ({ inputs, epochs, cabal, wins, sweep, wins_at: winsAt }) => {
+  return ({ inputs, epochs, owner, cabal, wins, sweep, wins_at: winsAt }) => {
     const { stake, weights, consensus, clipped, vtrust, incentive, dividends } = epochs.at(-1);
     const votes = miner => validators.map((name, row) =>
       ({ name, colour: COLOUR[name], stake: stake[row], weight: weights[row][miner], kept: clipped[row][miner] }));
@@ -25,15 +25,16 @@ function yuma() {
 
     const paid = (name, note, pay) => ({
       name, note, text: amount(pay, 'α'),
-      parts: [{ share: pay / largest([50, ...dividends]), colour: COLOUR[name] ?? 'muted' }],
+      parts: [{ share: pay / largest([41, ...dividends]), colour: COLOUR[name] ?? 'muted' }],
     });
     showPaid([
       ...miners.map((name, miner) => paid(name, 'incentive', incentive[miner])),
       ...validators.map((name, row) => paid(name, `dividends, vtrust ${twoPlaces(vtrust[row])}`, dividends[row])),
+      paid('owner', 'the subnet’s owner', owner),
     ]);
     $('#verdict').classList.toggle('failed', wins);
     setText($('#verdict'), `The cabal ${wins ? 'wins' : 'loses'}: with ${percent(cabal.stake)} of the stake, `
-      + `it gets ${percent(cabal.pay)} of the pay.`
+      + `it gets ${percent(cabal.pay)} of what miners and validators are paid.`
       + (sum(incentive) ? '' : ' No weight has enough support, so only stake is paid.'));
 
     const overEpochs = (top, value) => ({
@@ -92,10 +93,10 @@ function dtao() {
       ...runtimes.map(run => shared(`Runtime ${run.number}`, run.subnets.map(one => one.emission))),
     ]);
     showInjection(runtimes.flatMap(({ number: runtime, subnets: [a] }) => [{
-      name: `${runtime}: paired`, note: `with ${alpha(a.alpha_in)}`, text: tao(a.tao_in),
+      name: `Added as liquidity (runtime ${runtime})`, note: `with ${alpha(a.alpha_in)}`, text: tao(a.tao_in),
       parts: [{ share: a.tao_in, colour: COLOUR.a }],
     }, {
-      name: `${runtime}: spent`, note: `on ${alpha(a.bought)}`, text: tao(a.spent),
+      name: `Spent on alpha (runtime ${runtime})`, note: `for ${alpha(a.bought)}`, text: tao(a.spent),
       parts: [{ share: a.spent, colour: 'good' }],
     }]));
   };
@@ -129,7 +130,7 @@ function supply() {
     const edge = [years, from + (to - from) * (years - fromYear) / (toYear - fromYear)];
     return [...points.slice(0, end), edge];
   };
-  return ({ cap, without, with: recycling }) => {
+  return ({ cap, without, with: recycling, public: today }) => {
     const point = row => [row.year, 100 * row.issued / cap];
     const series = [
       { name: 'without', colour: 'muted', dash: [2, 5], points: cut(without.map(point)) },
@@ -140,6 +141,9 @@ function supply() {
       series, top: 100, range: [0, years],
       annotate(pen, { x, y }) {
         pen.text(`${number(cap)} τ`, x(0), y(100) + pen.em * .8, 'left');
+        const level = y(100 * today.issued / cap);
+        pen.line([[x(0), level], [x(years), level]], 'good', 1, [6, 4]);
+        pen.text('public network, autumn 2026', x(years), level + pen.em * .9, 'right', 'good');
         for (const { early, year, issued } of next.slice(0, 3)) {
           pen.line([early, Math.min(year, years)].map(at => [x(at), y(100 * issued / cap)]), 'bad', 1.5);
         }
@@ -148,6 +152,8 @@ function supply() {
         }
       },
     });
+    setText($('#public span'), `The public network had its first halving in December 2025. By autumn 2026 it had issued `
+      + `${number(today.issued)}\u00a0τ, and it creates ${number(today.emission)}\u00a0τ a block.`);
     const [first, longest] = [next[0], next.at(-1).year];
     setText($('#delay'), `The next halving comes at ${number(Math.floor(first.issued))}\u00a0τ, after `
       + `${number(first.block)} blocks. Recycling delays it by ${amount(first.year - first.early, 'years')}.`);

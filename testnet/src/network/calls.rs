@@ -178,6 +178,18 @@ impl Calls {
     pub(crate) fn first_refusal(&self) -> Option<&Row> {
         self.calls.iter().find(|row| row.error.is_some())
     }
+
+    /// The sentences that say which refused and dropped calls the list may lack.
+    pub(crate) fn gaps(&self) -> String {
+        let mut text = String::new();
+        if self.refusals_from > self.first_block {
+            text += &format!(" Refused and dropped calls are known from block {} on.", self.refusals_from);
+        }
+        if !self.unreachable.is_empty() {
+            text += &format!("\nWhat {} refused is unknown: no answer came.", self.unreachable.join(", "));
+        }
+        text
+    }
 }
 
 impl Row {
@@ -186,7 +198,7 @@ impl Row {
         self.call.ends_with("_weights") && !self.call.contains("emission")
     }
 
-    fn is_in_block(&self) -> bool {
+    pub(crate) fn is_in_block(&self) -> bool {
         ![Outcome::Refused, Outcome::Dropped, Outcome::Waiting].contains(&self.result)
     }
 

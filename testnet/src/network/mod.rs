@@ -124,6 +124,8 @@ pub(crate) struct NewNetwork<'a> {
     pub(crate) home: &'a Home,
     pub(crate) options: &'a Options,
     pub(crate) runtime: Option<&'a Runtime>,
+    /// Whether the pools and the moving prices are those of `taonet up --dtao`.
+    pub(crate) is_dtao: bool,
     pub(crate) name: Option<Named<'a>>,
     pub(crate) syncs: Syncs,
     /// How blocks will be made. The start sets this mode only if no neuron needs blocks to get ready.
@@ -138,6 +140,7 @@ impl<'a> NewNetwork<'a> {
             home,
             options,
             runtime: None,
+            is_dtao: false,
             name: None,
             syncs: Syncs::On,
             production: Production::Interval,
@@ -325,10 +328,10 @@ impl Running {
 
     /// Creates the folder and the record of a network, without starting any process.
     fn plan(new: NewNetwork<'_>, screen: &mut Screen) -> Result<Running, ApiError> {
-        let NewNetwork { home, options, runtime, name, syncs, .. } = new;
+        let NewNetwork { home, options, runtime, is_dtao, name, syncs, .. } = new;
         let (_, id) = new_id(home, name)?;
-        let (mut record, _unfinished) =
-            plan::make(home, &id, options, runtime, syncs).map_err(|error| planning_error(home, &error))?;
+        let (mut record, _unfinished) = plan::make(home, &id, options, runtime, is_dtao, syncs)
+            .map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);
         // Write the record before any process starts, so that `taonet down` can find the processes even if this process
         // is killed.

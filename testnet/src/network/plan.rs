@@ -3,6 +3,7 @@
 //! Every node's configuration file lists the addresses of all nodes. A node's folder therefore has everything that is
 //! needed to start the node at any time.
 
+mod dtao;
 mod fork;
 pub(crate) mod limits;
 pub(super) mod nodes;
@@ -273,12 +274,14 @@ pub fn id_from(entropy: [u8; 4]) -> String {
     format!("{adjective}-{animal}-{}", hex::encode(rest))
 }
 
-/// Plans a network and writes its folder. `runtime` replaces the runtime of a preset or a fork.
+/// Plans a network and writes its folder. `runtime` replaces the runtime of a preset or a fork. `is_dtao` asks for the
+/// genesis of `taonet up --dtao`.
 pub(super) fn make(
     home: &Home,
     id: &str,
     options: &Options,
     runtime: Option<&Runtime>,
+    is_dtao: bool,
     syncs: Syncs,
 ) -> io::Result<(Record, fs::File)> {
     let neurons = options.neurons().map_err(invalid)?;
@@ -293,6 +296,9 @@ pub(super) fn make(
     }
     if options.preset == Preset::Mainnet {
         genesis = genesis.with_live_settings();
+    }
+    if is_dtao {
+        dtao::apply(&mut genesis);
     }
     make_with(home, genesis, neurons, options, syncs)
 }

@@ -53,7 +53,7 @@ impl Server {
 fn assert_documented(value: &Value) {
     value.as_array().into_iter().flatten().for_each(assert_documented);
     for (field, value) in value.as_object().into_iter().flatten() {
-        assert!(include_str!("../../../docs/book/page.md").contains(&format!("`{field}`")), "{field}");
+        assert!(include_str!("../../../docs/book/page-api.md").contains(&format!("`{field}`")), "{field}");
         assert_documented(value);
     }
 }
@@ -90,6 +90,20 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
         ("GET /api/blocks?netuid=1&from=2&to=1", "", 400),
         ("GET /api/epoch?netuid=65536&block=1", "", 400),
         ("GET /api/epoch?netuid=1&block=1", "", 404),
+        ("POST /api/view", "", 404),
+        ("POST /api/view", "block/0", 404),
+        ("POST /api/view", "block/18446744073709551616", 400),
+        ("POST /api/view", "blocks?blocks=-1", 400),
+        ("POST /api/view", "blocks?blocks=18446744073709551615", 200),
+        ("POST /api/view", "subnet/1?neurons=18446744073709551615", 200),
+        ("POST /api/view", "subnet/0", 200),
+        ("POST /api/view", "subnet/9", 404),
+        ("POST /api/view", "neuron/1/65535", 404),
+        ("POST /api/view", "transaction/12", 400),
+        // In a command, this would name a key file. The server runs in the folder that has it.
+        ("POST /api/view", "account/network.json", 404),
+        ("POST /api/view", "search/", 404),
+        ("POST /api/view", &format!("search/{}", "τ".repeat(256)), 400),
     ] {
         assert_eq!(server.send(line, &own, body).0, status, "{line}");
     }
@@ -102,7 +116,15 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
     assert_eq!(top["epochs"].as_array().and_then(|all| all.last()), Some(&epoch));
     assert_eq!(epoch["neurons"][0]["emission"], number(&chain["neurons"][0], "emission") as f64 / 1e9);
     let blocks = server.json("GET /api/blocks?netuid=1&from=1&to=20", "");
-    [&top["network"], &epoch, &blocks].into_iter().for_each(assert_documented);
+    let (validators, view) =
+        (server.json("GET /api/validators?netuid=1", ""), server.json("POST /api/view", "subnet/1"));
+    [&top["network"], &epoch, &blocks, &validators, &view].into_iter().for_each(assert_documented);
+    let screen = home.taonet(&["top"]);
+    let screen = String::from_utf8_lossy(&screen.stdout);
+    assert!(
+        screen.find("VALIDATOR") < screen.find("val-a"),
+        "a validator without weights is no miner: {screen}"
+    );
 
     assert_eq!(server.json("POST /api/command", "net kill n0")["ok"], true);
     assert_eq!(server.json("GET /api/network", "")["problem"], "no node answers");
@@ -111,6 +133,36 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
     let folder = home.0.path().canonicalize().expect("it exists");
     home.json(&["down", "--keep", "--json"]);
     assert_eq!(taonet_testnet::network::process::Writers::below(&folder).others(), []);
+}
+
+#[test]
+fn with_dtao_a_purchase_moves_the_emission_under_every_runtime() {
+    for runtime in ["425", "latest"] {
+        let home = Home::new();
+        home.up(&[
+            "--dtao",
+            "--runtime",
+            runtime,
+            "--name",
+            "market",
+            "--nodes",
+            "1",
+            "--bare",
+            "--blocks",
+            "instant",
+        ]);
+        let server = Server::of(&home);
+        let emission =
+            || server.json("GET /api/network", "")["subnets"][0]["emission"].as_f64().expect("a number");
+        let before = emission();
+        home.json(&["stake", "add", "-H", "val-a", "-u", "1", "--amount", "100", "--json"]);
+        // On the default schedule, these blocks take five seconds.
+        home.json(&["dev", "mine", "20", "--json"]);
+        assert!(emission() > before * 1.1, "runtime {runtime}: from {before} to {}", emission());
+        assert_eq!(home.json(&["up", "-d", "--dtao", "--name", "market", "--json"])["resumed"], true);
+    }
+    let alone = Home::new().taonet(&["up", "-d", "--dtao", "--subnets", "see"]);
+    assert!(String::from_utf8_lossy(&alone.stderr).contains("two or more subnets"), "{alone:?}");
 }
 
 #[test]

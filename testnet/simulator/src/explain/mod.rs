@@ -504,6 +504,17 @@ mod tests {
     }
 
     #[test]
+    fn miners_lose_a_part_while_root_gets_no_dividends() {
+        let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+        genesis.subnets[0].alpha = Alpha::whole(10_000);
+        let explained = first_epoch(MemoryChain::new(&genesis).expect("the genesis is valid"));
+        let [lost] = explained.unearned.as_slice() else { panic!("{:?}", explained.unearned) };
+        let (miners, validators) = (explained.pending.miners, explained.pending.validators);
+        assert!(lost.because.contains("recycled") && lost.amount.abs_diff((miners - validators) / 2) <= 1);
+        fits(&screen::epoch(&explained, false));
+    }
+
+    #[test]
     fn unearned_alpha_is_explained() {
         // Half of the miners' alpha is for a mechanism in which nobody sets weights.
         let explained = first_epoch(chain_of_families());

@@ -125,13 +125,7 @@ fn text(calls: &Calls, accounts: &[AccountId], names: &Names) -> String {
         Some(first) => format!("Older calls are left out: use --last, or --until {}.", first.block),
         None => format!("The record begins at block {}.", calls.first_block),
     };
-    if calls.refusals_from > calls.first_block {
-        text += &format!(" Refused and dropped calls are known from block {} on.", calls.refusals_from);
-    }
-    if !calls.unreachable.is_empty() {
-        text += &format!("\nWhat {} refused is unknown: no answer came.", calls.unreachable.join(", "));
-    }
-    text
+    text + &calls.gaps()
 }
 
 /// The arguments of a call in one short line. `--json` has them whole.

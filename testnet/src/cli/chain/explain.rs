@@ -197,7 +197,7 @@ fn error(word: &str, output: Output) -> Result<(), CliError> {
 }
 
 /// The error for an explanation that differs from what the chain did.
-fn disagreement(what: impl Display) -> CliError {
+pub(crate) fn disagreement(what: impl Display) -> CliError {
     let hint = "Compare the versions of this program and of the node (taonet query status). If they are the same, this \
                 is a bug: report it.";
     CliError::new(what, hint)

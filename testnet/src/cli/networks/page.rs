@@ -1,16 +1,18 @@
 //! `taonet page`: the web server for the live page, which shows a network in a browser. The page's files are in
-//! `testnet/page`, and `docs/book/page.md` describes the API.
+//! `testnet/page`, and `docs/book/page-api.md` describes the API.
 //!
 //! Rules:
 //! 1. The server is one of the network's processes, and stops when the network stops. The server listens on loopback
 //!    only.
-//! 2. The server keeps no history and does nothing between requests. It handles only one read request at a time.
+//! 2. The server keeps no history and does nothing between requests. It handles only one read request at a time,
+//!    and besides it a few commands and views of the explorer.
 //! 3. The server's address and token are in a file that only the current user can read.
 //!
 //! [`read`] collects the data, and [`commands`] runs the commands behind the buttons. [`top`] uses both modules to show
-//! the page in a terminal.
+//! the page in a terminal. [`explorer`] makes the views of blocks, transactions, accounts, neurons and subnets.
 
 mod commands;
+mod explorer;
 mod frame;
 mod read;
 mod top;
@@ -54,6 +56,10 @@ const FOLDER: &str = ".page";
 /// How many commands may run at the same time. More than one is needed: while one command waits for a block, another
 /// must be able to heal the network.
 const MAX_COMMANDS: usize = 4;
+
+/// How many views of the explorer may be made at the same time. They have their own queue, so that a long search for an
+/// account's calls delays neither the plots nor a command.
+const MAX_VIEWS: usize = 4;
 
 #[derive(Debug, Args)]
 pub(crate) struct Page {
@@ -110,15 +116,20 @@ async fn serve(record: Record) -> Outcome {
     };
     let (listener, token) = open().map_err(|error| system("cannot serve the page", &error))?;
     let live = Arc::new(Live::new(record)?);
-    let script = [SCRIPT, include_str!("../../../page/live.js")].concat();
+    let script =
+        [SCRIPT, include_str!("../../../page/live.js"), include_str!("../../../page/explorer.js")].concat();
     let files = [
         ("/", "text/html", HTML),
         ("/page.css", "text/css", STYLE),
         ("/page.js", "text/javascript", &script),
     ];
-    let (reads, commands) = (Arc::new(Semaphore::new(1)), Arc::new(Semaphore::new(MAX_COMMANDS)));
+    let [reads, commands, views] = [1, MAX_COMMANDS, MAX_VIEWS].map(|count| Arc::new(Semaphore::new(count)));
     let api = async |request: Request| {
-        let queue = Arc::clone(if request.method == "GET" { &reads } else { &commands });
+        let queue = Arc::clone(match (request.method.as_str(), request.path.as_str()) {
+            ("GET", _) => &reads,
+            (_, "/api/view") => &views,
+            _ => &commands,
+        });
         let (permit, live) = (queue.acquire_owned().await, Arc::clone(&live));
         // Move the permit into the task, because the task keeps running even if the client disconnects.
         let work = spawn_blocking(move || {
@@ -138,10 +149,12 @@ fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
         ("GET", "/api/blocks") => encoded(&live.blocks(netuid?, block("from")?, block("to")?)?),
         ("GET", "/api/epoch") => encoded(&live.epoch(netuid?, block("block")?)?),
         ("GET", "/api/parameters") => encoded(&with_shown(&live.parameters(netuid?)?)),
+        ("GET", "/api/validators") => encoded(&json!({ "validators": live.validators(netuid?)? })),
+        ("POST", "/api/view") => encoded(&explorer::view(live, &request.body)?),
         ("POST", "/api/command") => encoded(&commands::run(live, &request.body)?),
         _ => {
-            let remedy =
-                "Use GET /api/network, /api/blocks, /api/epoch or /api/parameters, or POST /api/command.";
+            let remedy = "Use GET /api/network, /api/blocks, /api/epoch, /api/parameters or /api/validators, or POST \
+                          /api/view or /api/command.";
             return Err(ApiError::not_found("unknown path", remedy));
         }
     })

@@ -69,10 +69,14 @@ pub(crate) struct Up {
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
     /// The built-in subnets to start [default: text,hear,see]. If --bare is set, or --run lists only neurons of `tour`,
-    /// the default is `tour`
+    /// the default is `tour`, except with --dtao
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
     subnets: Vec<String>,
+    /// Watch dynamic TAO work: the subnets have small pools with unequal prices, and their moving prices follow within
+    /// seconds, so that a purchase of alpha visibly moves the emission
+    #[arg(long, conflicts_with_all = ["preset", "setup", "fork", "state"])]
+    dtao: bool,
     /// The number of nodes, up to 64; each node is an authority and a process. More than 32 make a block every second,
     /// unless --blocks is given [default: 4, or 2 with --preset localnet]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=64))]
@@ -189,6 +193,10 @@ impl Up {
             let message = "the mainnet preset always makes a block every 12 s";
             return Err(CliError::usage(message, "Leave out --blocks or --preset."));
         }
+        if self.dtao && self.subnets().len() < 2 {
+            let message = "--dtao needs two or more subnets, because a single subnet always gets all new TAO";
+            return Err(CliError::usage(message, "Leave out --subnets, or name two: --subnets text,see"));
+        }
         self.check_consent()?;
         let mut screen = output.screen();
         block_on(async {
@@ -254,7 +262,9 @@ impl Up {
         let origin = self.origin(None)?;
         let production = self.production().unwrap_or(Production::Interval);
         let (name, syncs, runtime, listen) = (self.named(&origin), self.syncs(), self.runtime, self.listen);
-        let new = NewNetwork { home: &home, options: &options, runtime, name, syncs, production, listen };
+        let is_dtao = self.dtao;
+        let new =
+            NewNetwork { home: &home, options: &options, runtime, is_dtao, name, syncs, production, listen };
         let network = Running::start_showing(new, screen, nodes_agree).await?;
         self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);
@@ -423,7 +433,10 @@ impl Up {
         }
         let of_tour = plan::Options::default().neuron_names();
         let runs_on_tour = !self.run.is_empty() && self.run.iter().all(|(name, _)| of_tour.contains(name));
-        match self.bare || runs_on_tour || self.fork.is_some() || self.preset != plan::Preset::Dev {
+        match (self.bare || runs_on_tour) && !self.dtao
+            || self.fork.is_some()
+            || self.preset != plan::Preset::Dev
+        {
             true => vec![TOUR.to_owned()],
             false => ["text", "hear", "see"].map(str::to_owned).into(),
         }

@@ -21,7 +21,7 @@ use crate::{
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Event,
-    ledger::{identities, stakes, subnets},
+    ledger::{added_params, identities, stakes, subnets},
     state::StateRead,
     step::{Payment, StepEvent},
 };
@@ -78,7 +78,7 @@ pub fn epoch(
         }
     }
     trace.step_events.iter().for_each(|event| add_step_event(event, &mut epoch, ran, names));
-    add_unpaid(&mut epoch, idle)?;
+    add_unpaid(&mut epoch, idle, !added_params::runtime(before).owner_split)?;
     for mechanism in 0..epoch.mechanisms.len() {
         let mined = replay.combined(Some(mechanism)).total.server_emission;
         epoch.neurons.iter_mut().zip(mined).for_each(|(neuron, mined)| neuron.mined_by_mechanism.push(mined));
@@ -254,9 +254,10 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
 }
 
 /// Fills in the alpha that nobody earned, and the rounding remainder (`dust`). `idle` is the alpha of mechanisms in
-/// which no miner earned anything.
-fn add_unpaid(epoch: &mut Epoch, idle: u64) -> Result<(), HarnessError> {
-    epoch.unearned = unearned(epoch, idle);
+/// which no miner earned anything. With `by_half`, the runtime gives miners half of the epoch's alpha, whatever was set
+/// aside for them.
+fn add_unpaid(epoch: &mut Epoch, idle: u64, by_half: bool) -> Result<(), HarnessError> {
+    epoch.unearned = unearned(epoch, idle, by_half);
     epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
     let Sums { owner, miners, withheld, takes, stakers, root, unearned, .. } = epoch.sums;
     let parts = [owner, miners, withheld, takes, stakers, root, unearned];
@@ -275,7 +276,7 @@ fn add_unpaid(epoch: &mut Epoch, idle: u64) -> Result<(), HarnessError> {
     Ok(())
 }
 
-fn unearned(epoch: &Epoch, idle: u64) -> Vec<Unearned> {
+fn unearned(epoch: &Epoch, idle: u64, by_half: bool) -> Vec<Unearned> {
     let PendingAlpha { miners, validators, root, owner } = epoch.pending;
     let mined: u64 = epoch.neurons.iter().map(|neuron| neuron.mined).sum();
     // If nobody mined, validators get the miners' part as well.
@@ -283,6 +284,11 @@ fn unearned(epoch: &Epoch, idle: u64) -> Vec<Unearned> {
         if mined == 0 { (0, validators + miners) } else { (miners, validators) };
     // Under Null consensus, miners get the validators' part if nobody has stake.
     let for_validators = if epoch.is_null() && mined > miners { 0 } else { for_validators };
+    // If root's part was recycled, that half is less than the miners' part. A difference of one unit is rounding.
+    let half = (miners + validators + root) / 2;
+    let beyond_half =
+        if by_half && for_miners > half + 1 { for_miners - half.max(mined).min(for_miners) } else { 0 };
+    let for_miners = for_miners - beyond_half;
     let whole = u128::from((miners + validators + root).max(1));
     let idle = u64::try_from(u128::from(for_miners) * u128::from(idle) / whole).unwrap_or(u64::MAX);
     let nobody = |paid: fn(&EarnedBy) -> f64| epoch.earned.iter().all(|earned| paid(earned) == 0.0);
@@ -290,6 +296,7 @@ fn unearned(epoch: &Epoch, idle: u64) -> Vec<Unearned> {
     let root = if is_recycled { 0 } else { root };
     let parts = [
         (epoch.sums.owner == 0, owner, "the subnet has no owner with a hotkey"),
+        (true, beyond_half, "root's part was recycled, and miners get only half of what is left"),
         (true, for_miners.saturating_sub(mined).min(idle), "in one mechanism, no miner earned anything"),
         (nobody(|earned| earned.for_alpha), for_validators, "no validator earned dividends on alpha stake"),
         (nobody(|earned| earned.for_root), root, "the validators that earned dividends have no root stake"),

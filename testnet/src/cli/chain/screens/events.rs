@@ -224,6 +224,16 @@ fn show_setting(fields: &mut Map<String, Value>) {
 
 /// Formats an event, with `label` at the start of its line.
 pub(crate) fn event(label: &str, event: &proto::Event, names: &Names) -> String {
+    wrap(&format!("{label}  {} ", event.name), label.len() + 6, &joined(event, names)).replace(JOINER, " ")
+}
+
+/// What an event says, in one line and without its name.
+pub(crate) fn sentence(event: &proto::Event, names: &Names) -> String {
+    joined(event, names).replace(JOINER, "\u{a0}")
+}
+
+/// The same, with a [`JOINER`] wherever a line must not break.
+fn joined(event: &proto::Event, names: &Names) -> String {
     let mut fields = fields(event);
     show_setting(&mut fields);
     let field = |name: &str| match (name, traded(&fields)) {
@@ -242,8 +252,7 @@ pub(crate) fn event(label: &str, event: &proto::Event, names: &Names) -> String 
         let parts = sentence.split(['{', '}']).enumerate();
         parts.map(|(index, part)| if index % 2 == 0 { Some(part.to_owned()) } else { field(part) }).collect()
     });
-    let text: String = sentence.unwrap_or_else(|| listed(&event.name, &fields, names));
-    wrap(&format!("{label}  {} ", event.name), label.len() + 6, &text).replace(JOINER, " ")
+    sentence.unwrap_or_else(|| listed(&event.name, &fields, names))
 }
 
 pub(super) fn events(events: &[proto::Event], names: &Names) -> String {

@@ -6,11 +6,11 @@ mod governance;
 mod subnets;
 
 pub(crate) use accounts::{account, claimable, claims, coldkey, commits, hotkey, locks, stakes_of};
-pub(crate) use events::{add_hotkeys, event, fields, is_empty_claim, traded, unit};
+pub(crate) use events::{add_hotkeys, event, fields, is_empty_claim, sentence, traded, unit};
 pub(crate) use governance::{governance, guard, proposal, safe_mode, safe_mode_notice};
 pub(crate) use subnets::{
     incentive, is_withheld, lock_cost, mechanisms, metagraph, parameter_value, parameters, price, rating,
-    scores, subnet, subnet_identity, subnets, weights, why_no_emission, withheld,
+    scores, subnet, subnet_identity, subnets, validates, weights, why_no_emission, withheld,
 };
 
 use crate::cli::{
@@ -50,7 +50,7 @@ pub(crate) fn status(status: &proto::Status, names: &Names) -> String {
         .0
 }
 
-fn date(timestamp_ms: u64) -> String {
+pub(crate) fn date(timestamp_ms: u64) -> String {
     /// The last second of the year 9999. The date format cannot show a later time.
     const LAST: u64 = 253_402_300_799;
     httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_secs((timestamp_ms / 1_000).min(LAST)))

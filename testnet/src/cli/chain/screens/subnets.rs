@@ -296,6 +296,6 @@ pub(crate) fn subnet_identity(subnet: &proto::Subnet, names: &Names) -> String {
 }
 
 /// Whether a neuron has a permit, and is not a miner that got one only through the stake that it earned.
-fn validates(neuron: &proto::Neuron) -> bool {
+pub(crate) fn validates(neuron: &proto::Neuron) -> bool {
     neuron.validator_permit && (neuron.validator_trust > 0 || neuron.incentive == 0)
 }

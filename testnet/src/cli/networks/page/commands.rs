@@ -140,11 +140,11 @@ mod tests {
 
     #[test]
     fn only_the_listed_forms_run_and_changes_only_on_development_networks() {
-        let chapter = include_str!("../../../../../docs/book/page.md");
+        let chapter = include_str!("../../../../../docs/book/page-api.md");
         for form in READS.iter().chain(&CHANGES) {
             let line = form.replace('_', "1");
             assert_eq!((check(&line, true), check(&line, false).is_ok()), (Ok(()), READS.contains(form)));
-            assert!(chapter.contains(form), "page.md does not list `{form}`");
+            assert!(chapter.contains(form), "page-api.md does not list `{form}`");
         }
         for line in [
             "",

@@ -321,7 +321,17 @@ impl Overview {
         let Some(epoch) = self.past().last() else { return Vec::new() };
         let validates = |neuron: &NeuronRecord| {
             let rates = epoch.cells.binary_search_by_key(&neuron.uid, |cell| cell.0).is_ok();
-            rates || self.network.participants.get(&neuron.name).is_some_and(|one| one.role == "validator")
+            // Earned stake can bring a miner a permit too.
+            let has_mined = |past: &EpochRecord| {
+                past.neurons.get(neuron.uid).is_some_and(|one| one.hotkey == neuron.hotkey && one.mined > 0.0)
+            };
+            let by_permit = || neuron.permit && neuron.stake > 0.0 && !self.epochs.iter().any(has_mined);
+            rates
+                || self
+                    .network
+                    .participants
+                    .get(&neuron.name)
+                    .map_or_else(by_permit, |one| one.role == "validator")
         };
         epoch.neurons.iter().filter(|neuron| is_wanted(neuron, validates(neuron))).collect()
     }

@@ -7,7 +7,11 @@
 
 use crate::{
     cli::{
-        chain::{explain::execute, market_note::MarketNote},
+        chain::{
+            explain::{disagreement, execute},
+            market_note::MarketNote,
+            screens::validates,
+        },
         input::names::known,
         output::{block_on, system},
     },
@@ -32,10 +36,11 @@ use taonet_node::{
 };
 use taonet_p2p::NodeFaults;
 use taonet_simulator::{
+    HarnessError,
     explain::{self, epoch::epoch, whole},
     scenario::record::{EpochRecord, Mark, Participant, marks},
 };
-use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
+use taonet_subnets::{amount::Tao, neurons::beliefs::subnets::BuiltIn};
 use tokio::time::timeout;
 
 /// A node that does not answer in this time is shown as silent.
@@ -46,6 +51,8 @@ pub(super) const MAX_BLOCKS: u64 = 240;
 const MAX_MARKS: usize = 20;
 /// The price is read at every height that is a multiple of this number, and before and after each mark.
 const PRICE_STEP: u64 = 20;
+/// A smaller transfer gets no mark. Built-in validators make many of them, to pay for their questions.
+const SMALLEST_TRANSFER: Tao = Tao::whole(1);
 
 /// A network that is running on this computer.
 pub(super) struct Live {
@@ -104,6 +111,7 @@ pub(super) struct Subnet {
     pub(super) question: Option<&'static str>,
     pub(super) registered_at: u64,
     pub(super) price: f64,
+    moving_price: f64,
     pub(super) emission: f64,
     /// Why its amounts in TAO say nothing about the public network.
     pub(super) note: Option<&'static str>,
@@ -134,6 +142,13 @@ struct Block {
     height: u64,
     transactions: usize,
     epoch: bool,
+}
+
+/// A neuron to which the buttons can stake.
+#[derive(Debug, Serialize)]
+pub(super) struct Validator {
+    name: String,
+    hotkey: String,
 }
 
 /// A connection to a node that has answered, together with its answers.
@@ -214,7 +229,7 @@ impl Live {
         known::table(&Global { network: Some(self.record().id), ..Global::default() }, &[])
     }
 
-    fn client(&self) -> Result<BlockingClient, ApiError> {
+    pub(super) fn client(&self) -> Result<BlockingClient, ApiError> {
         highest(self.record().nodes.iter().map(reach).collect())
     }
 
@@ -258,15 +273,32 @@ impl Live {
         let explained = epoch(&trace, &before, netuid, 0, &self.names());
         before.finish()?;
         let remedy = "Ask for the block of an epoch: `last_epoch` of a subnet, or `previous` of an epoch.";
-        Ok((&explained.map_err(|error| ApiError::not_found(error, remedy))?).into())
+        let failed = |error| match error {
+            HarnessError::NoEpochInBlock(..) => ApiError::not_found(error, remedy),
+            _ => disagreement(error).error,
+        };
+        Ok((&explained.map_err(failed)?).into())
     }
 
     pub(super) fn parameters(&self, netuid: u16) -> Result<proto::Parameters, ApiError> {
         self.client()?.ask(|client| client.parameters(Some(netuid)))
     }
+
+    /// The neurons that have a permit, or all neurons while none has one.
+    pub(super) fn validators(&self, netuid: u16) -> Result<Vec<Validator>, ApiError> {
+        let (mut neurons, names) =
+            (self.client()?.ask(|client| client.metagraph(netuid))?.neurons, self.names());
+        if neurons.iter().any(validates) {
+            neurons.retain(validates);
+        }
+        let named = |one: proto::Neuron| {
+            Some(Validator { name: names.of(&one.hotkey.parse().ok()?), hotkey: one.hotkey })
+        };
+        Ok(neurons.into_iter().filter_map(named).collect())
+    }
 }
 
-/// Reduces the marks to [`MAX_MARKS`]. Drops the marks of contract calls first, so that trades and other events are
+/// Reduces the marks to [`MAX_MARKS`]. Drops those of contract calls and transfers first, so that trades and other events are
 /// kept. If too many remain, drops the oldest marks.
 fn shorten(marks: &mut Vec<Mark>) {
     let surplus = marks.len().saturating_sub(MAX_MARKS);
@@ -274,8 +306,8 @@ fn shorten(marks: &mut Vec<Mark>) {
     marks.drain(..surplus - calls);
 }
 
-/// The marks of a block for one subnet. Each mark has a command that shows its details. Every Ethereum transaction gets
-/// at least one mark.
+/// The marks of a block for one subnet. Each mark has a command that shows its details. Every Ethereum transaction and
+/// every transfer from [`SMALLEST_TRANSFER`] on gets at least one mark.
 fn block_marks(
     netuid: u16,
     block: u64,
@@ -290,6 +322,17 @@ fn block_marks(
             let outcome = if has_failed { " and fails" } else { "" };
             let text = format!("{:.10}… calls {:.10}…{outcome}", from.to_string(), to.to_string());
             marks.push(Mark { block, netuid: None, kind: "call", text, command: None });
+        }
+        let transfer = |event: &Event| match event {
+            Event::Transfer { from, to, amount } if *amount >= SMALLEST_TRANSFER => {
+                let text =
+                    format!("{} sends {:.2} τ to {}", name_of(from), whole(amount.units()), name_of(to));
+                Some(Mark { block, netuid: None, kind: "call", text, command: None })
+            }
+            _ => None,
+        };
+        if marks.is_empty() {
+            marks.extend(events.iter().filter_map(transfer));
         }
         marks
             .into_iter()
@@ -350,12 +393,14 @@ fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiE
     let all = client.ask(Client::subnets)?;
     let note = MarketNote::of(&all.subnets);
     let subnet = |subnet: proto::Subnet| {
+        let pool = subnet.pool?;
         Some(Subnet {
             netuid: subnet.netuid.try_into().ok().filter(|netuid| *netuid != subnets::ROOT)?,
             question: BuiltIn::named(&subnet.name).map(|known| known.question),
             name: subnet.name,
             registered_at: subnet.registered_at,
-            price: whole(subnet.pool?.price),
+            price: whole(pool.price),
+            moving_price: whole(pool.moving_price),
             emission: subnet.last_block.map_or(0.0, |new| whole(new.tao_in.saturating_add(new.bought))),
             note: note.about(subnet.netuid),
             tempo: subnet.tempo,

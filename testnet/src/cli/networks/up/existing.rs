@@ -31,8 +31,19 @@ use taonet_node::{cli::Global, files, proto::Production};
 use taonet_simulator::harness::spec::SDK_SLOT_MS;
 
 /// The options that only the creation of a network can follow.
-const FIXED: [&str; 10] =
-    ["preset", "runtime", "nodes", "subnets", "consensus", "bare", "archive", "fork", "netuid", "state"];
+const FIXED: [&str; 11] = [
+    "preset",
+    "runtime",
+    "nodes",
+    "subnets",
+    "dtao",
+    "consensus",
+    "bare",
+    "archive",
+    "fork",
+    "netuid",
+    "state",
+];
 
 type Values = BTreeMap<String, String>;
 
@@ -101,6 +112,7 @@ impl Up {
             ("nodes", self.nodes.map(|nodes| nodes.to_string())),
             ("subnets", is_preset.then(|| self.subnets().join(","))),
             ("consensus", is_preset.then(|| self.consensus.to_string())),
+            ("dtao", flag(self.dtao)),
             ("bare", flag(self.bare)),
             ("archive", flag(self.archive)),
             ("fork", self.fork.clone()),

@@ -15,12 +15,17 @@ use taonet_subnets::{
 
 const YEAR_MS: f64 = 365.25 * 24.0 * 3_600_000.0;
 
+/// The whole TAO that the public network had issued at block 9,240,382, in autumn 2026.
+const PUBLIC_SUPPLY: u64 = 11_597_619;
+
 pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
     let recycled = inputs.number("recycled", 25, 0..=90)?;
-    let issued = Tao::whole(inputs.number("issued", 0, 0..=20_000_000)?);
-    Ok(
-        json!({ "cap": whole(MAX_SUPPLY), "without": schedule(issued, 0), "with": schedule(issued, recycled) }),
-    )
+    let issued = Tao::whole(inputs.number("issued", PUBLIC_SUPPLY, 0..=20_000_000)?);
+    let emission = whole(block_emission(Tao::whole(PUBLIC_SUPPLY)).units());
+    Ok(json!({
+        "cap": whole(MAX_SUPPLY), "without": schedule(issued, 0), "with": schedule(issued, recycled),
+        "public": { "issued": PUBLIC_SUPPLY, "emission": emission },
+    }))
 }
 
 /// The start and each halving after it, if `recycled` percent of each block's TAO are recycled.

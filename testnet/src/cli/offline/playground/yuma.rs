@@ -1,17 +1,20 @@
 //! The view `yuma`: three validators rate three miners. The last validator and the last miner are a cabal.
 //!
-//! The subnet has the bonds of a new subnet. Dividends are not staked again, so the stakes stay as they were set.
+//! The subnet has the bonds and the owner's cut of a new subnet, and no stake on root.
+//! Dividends are not staked again, so the stakes stay as they were set.
 //! The reference version of Yuma consensus computes the epochs.
 
 use super::inputs::Inputs;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::array::from_fn;
+use taonet_chain::params::NetworkParams;
 use taonet_node::ApiError;
 use taonet_simulator::explain::whole;
 use taonet_subnets::{
     amount::Alpha,
-    fixed::I32F32,
+    emission::{Accrual, accrue},
+    fixed::{I32F32, U96F32},
     yuma::{Ballot, Neuron, Params, Rows, Step, Subnet, Trace, oracle, submission::max_upscale},
 };
 
@@ -54,7 +57,7 @@ struct Epoch {
     incentive: [f64; 3],
 }
 
-/// The cabal's shares of the stake and of the last epoch's pay, if eve has this stake.
+/// The cabal's shares of the stake and of what the last epoch pays to miners and validators, if eve has this stake.
 #[derive(Serialize)]
 struct Cabal {
     eve: u64,
@@ -85,9 +88,17 @@ pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
     sweep.sort_by_key(|cabal| cabal.eve);
     sweep.dedup_by_key(|cabal| cabal.eve);
     let cabal = setup.cabal(setup.stakes[EVE]);
-    Ok(
-        json!({ "epochs": setup.epochs(), "cabal": cabal, "wins": cabal.wins(), "sweep": sweep, "wins_at": wins_at }),
-    )
+    Ok(json!({
+        "epochs": setup.epochs(), "owner": whole(split().0), "cabal": cabal, "wins": cabal.wins(), "sweep": sweep,
+        "wins_at": wins_at,
+    }))
+}
+
+/// What an epoch pays to the subnet's owner, and what is left for miners and validators.
+fn split() -> (u64, u64) {
+    let cut = NetworkParams::default().subnet_owner_cut;
+    let Accrual { owner, server, validator, .. } = accrue(EMISSION, Some(cut), U96F32::ZERO, false);
+    (owner.units(), server.units() + validator.units())
 }
 
 impl Setup {
@@ -113,8 +124,7 @@ impl Setup {
                 ballot.weights = (FIRST_MINER as u16..).zip(max_upscale(&row)).collect();
             }
             let mut epoch = Epoch::default();
-            let output =
-                oracle::epoch_in_steps(&[], &subnet, &mut ballots, block, EMISSION.units(), &mut epoch);
+            let output = oracle::epoch_in_steps(&[], &subnet, &mut ballots, block, split().1, &mut epoch);
             subnet.last_step_block = block;
             epoch.dividends = from_fn(|validator| whole(output.validator_emission[validator]));
             epoch.incentive = from_fn(|miner| whole(output.server_emission[FIRST_MINER + miner]));
@@ -126,7 +136,7 @@ impl Setup {
     fn cabal(mut self, eve: u64) -> Cabal {
         self.stakes[EVE] = eve;
         let last = self.epochs().pop().unwrap_or_default();
-        let pay = (last.dividends[EVE] + last.incentive[PAL]) / whole(EMISSION.units());
+        let pay = (last.dividends[EVE] + last.incentive[PAL]) / whole(split().1);
         Cabal { eve, stake: last.stake[EVE], pay }
     }
 }

@@ -1,0 +1,102 @@
+// The explorer: it shows the views that the server makes of blocks, transactions, accounts, neurons and subnets.
+//
+// Rules:
+// 1. The address is `#TOKEN/PATH`. Without a path, the page shows its plots.
+// 2. A view has no markup. Each of its texts becomes a text node, a link or a button.
+// 3. A view stands still until the reader refreshes it, so that no link moves away from the pointer or the focus.
+// 4. Only the answer to the newest request is shown.
+
+/* global $, api, closeStory, element, render, setAttributes, setText, showAnswer, source, state, wake */
+
+/** The number of the newest request. */
+let newestRequest = 0;
+
+function pathInAddress() {
+  const path = location.hash.split('/').slice(1).join('/');
+  try {
+    return decodeURI(path);
+  } catch {
+    return path;
+  }
+}
+
+const capitalized = text => text.replace(/^./, letter => letter.toUpperCase());
+
+function span({ text, link, why }) {
+  if (link) return element('a', { href: source.href(link) }, text);
+  if (!why) return text;
+  const onclick = () => showAnswer(why.title, why.command, why.answer ? Promise.resolve(why.answer) : undefined);
+  return element('button', { ariaLabel: `${text} ${why.title}`, onclick }, text);
+}
+
+function section({ title, columns, rows, footer }) {
+  const field = ([label, value]) => [element('dt', {}, ...label.map(span)), element('dd', {}, ...value.map(span))];
+  // On a phone, each cell stands in a line of its own, after the name of its column.
+  const cell = (spans, column) => setAttributes(element('td', {}, element('span', {}, ...spans.map(span))),
+    { 'data-label': columns[column], class: spans.length ? '' : 'blank' });
+  const table = () => element('table', {},
+    element('thead', {}, element('tr', {}, ...columns.map(name => element('th', {}, name)))),
+    element('tbody', {}, ...rows.map(row => element('tr', {}, ...row.map(cell)))));
+  return element('section', {}, title && element('h3', {}, title),
+    columns.length ? rows.length ? table() : '' : element('dl', {}, ...rows.flatMap(field)),
+    footer.length ? element('p', { className: 'hint' }, ...footer.map(span)) : '');
+}
+
+const notice = (text, className) => element('p', { className, role: 'status' }, capitalized(text));
+
+async function showView({ title, sections, continued }, request) {
+  const rest = continued ? notice('Loading the calls …', 'hint') : '';
+  setText($('#explorer h2'), state.view = title);
+  $('#view').replaceChildren(...sections.map(section), rest);
+  render();
+  if (!continued) return;
+  const parts = await api('view', continued)
+    .then(view => view.sections.map(section), error => [notice(error.message, 'failed')]);
+  if (request === newestRequest) rest.replaceWith(...parts);
+}
+
+/** Shows what the address names. `known` is its view, if a search has read that already. */
+async function followAddress({ known, keepsPlace } = {}) {
+  const [path, request] = [pathInAddress(), ++newestRequest];
+  for (const link of document.querySelectorAll('#places a')) {
+    setAttributes(link, { href: source.href(link.dataset.path), 'aria-current': link.dataset.path === path });
+  }
+  $('#why').close();
+  setText($('#not-found'), '');
+  document.body.classList.toggle('is-exploring', !!path);
+  [$('#explorer').hidden, $('#plots').hidden] = [!path, !!path];
+  state.view = path ? state.view ?? 'Loading …' : undefined;
+  render();
+  if (!path) return wake();
+  closeStory();
+  setAttributes($('#view'), { 'aria-busy': true });
+  const view = known ?? await api('view', path).catch(error => ({ error }));
+  if (request !== newestRequest) return;
+  setAttributes($('#view'), { 'aria-busy': false });
+  showView(view.error ? { title: 'This cannot be shown', sections: [] } : view, request);
+  if (view.error) $('#view').append(notice(view.error.message, 'failed'));
+  else history.replaceState(null, '', source.href(view.path));
+  if (keepsPlace) return;
+  $('#explorer h2').focus({ preventScroll: true });
+  scrollTo(0, 0);
+}
+
+// A text that is not found stays out of the address and the history, because it may be a secret that was pasted.
+$('#search').onsubmit = async event => {
+  event.preventDefault();
+  const field = $('#search input');
+  setText($('#not-found'), '');
+  const [before, text] = [newestRequest, field.value];
+  const known = await api('view', `search/${text}`).catch(error => ({ error }));
+  if (before !== newestRequest || text !== field.value) return;
+  if (known.error) return setText($('#not-found'), capitalized(known.error.message));
+  field.value = '';
+  history.pushState(null, '', source.href(known.path));
+  followAddress({ known });
+};
+
+$('#refresh').onclick = () => followAddress({ keepsPlace: true });
+// A link to the address that is open already changes nothing, so the browser would not report it.
+addEventListener('click', event => event.target.closest('a')?.href === location.href && followAddress());
+addEventListener('hashchange', () => followAddress());
+followAddress();

@@ -1,0 +1,239 @@
+//! The explorer of the live page: views of blocks, transactions, accounts, neurons and subnets that link to each other.
+//!
+//! Rules:
+//! 1. A view has a path, such as `block/12`. A table that is too long for one view goes on at a path such as
+//!    `block/12?events=100`.
+//! 2. A view asks the node what `taonet query` and `taonet calls` ask, and writes amounts and events as they do.
+//! 3. No view reads the whole chain. The search for an account's calls has the node's limits, and is a view of its own.
+//! 4. A name is only looked up. Unlike the argument of a command, it is never a file or a secret.
+
+mod accounts;
+mod blocks;
+mod subnets;
+mod view;
+
+use super::read::Live;
+use crate::{
+    cli::{
+        chain::screens,
+        input::{
+            keys,
+            names::{Names, quoted},
+        },
+        output::{grouped, shorten},
+    },
+    network::record::Record,
+};
+use serde_json::Value;
+use std::{collections::BTreeSet, str::FromStr};
+use taonet_chain::{AccountId, Code, Hash, Keypair, ethereum::Address};
+use taonet_node::{ApiError, Client, cli::Global, proto};
+use taonet_subnets::values::count;
+use view::{Section, Text, View, link, linked, text};
+
+/// The longest path, in bytes. It has room for a search for the longest name of a subnet.
+const MAX_PATH: usize = 512;
+/// The most rows of a table in one view.
+const MAX_ROWS: usize = 100;
+/// The most characters of an event, or of the arguments in the view of a transaction.
+const MAX_SENTENCE: usize = 4_000;
+
+const PATHS: &str = "Use blocks, subnets, block/HEIGHT, transaction/HASH, account/ADDRESS, subnet/NETUID or neuron/NETUID/UID.";
+
+struct Explorer<'a> {
+    client: &'a Client,
+    record: Record,
+    names: Names,
+    /// The table that does not begin at its first row, and where it begins (rule 1).
+    start: Option<(&'a str, u64)>,
+}
+
+/// The view that has this path.
+pub(super) fn view(live: &Live, path: &str) -> Result<View, ApiError> {
+    if path.len() > MAX_PATH {
+        return Err(ApiError::invalid("the text is too long", &format!("Use at most {MAX_PATH} bytes.")));
+    }
+    let (record, names, node) = (live.record(), Names::new(&[]), live.client()?);
+    names.use_network(&Global { network: Some(record.id.clone()), ..Global::default() });
+    node.ask(async |client| {
+        let explorer = Explorer { client, record, names, start: None };
+        if let Some(wanted) = path.strip_prefix("search/") {
+            return explorer.search(wanted.trim()).await;
+        }
+        let Some((plain, start)) = path.split_once('?') else { return explorer.at(path).await };
+        let (table, first) = start.split_once('=').ok_or_else(|| no_view(path))?;
+        let view = Explorer { start: Some((table, number(first)?)), ..explorer }.at(plain).await?;
+        Ok(View { path: format!("{}?{start}", view.path), ..view })
+    })
+}
+
+fn no_view(path: &str) -> ApiError {
+    ApiError::not_found(format!("the explorer has no view {}", quoted(path)), PATHS)
+}
+
+fn number<T: FromStr>(word: &str) -> Result<T, ApiError> {
+    word.parse().map_err(|_| ApiError::invalid(format!("{} is not a valid number here", quoted(word)), PATHS))
+}
+
+/// `None` if the node does not have what was asked for.
+fn found<T>(answer: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
+    match answer {
+        Err(error) if error.code == Code::NotFound => Ok(None),
+        answer => answer.map(Some),
+    }
+}
+
+fn to_block(height: u64) -> Text {
+    link(grouped(height), format!("block/{height}"))
+}
+
+fn to_transaction(label: &str, id: &str) -> Text {
+    link(label, format!("transaction/{id}"))
+}
+
+fn to_subnet(netuid: impl Into<u64>) -> Text {
+    let netuid = netuid.into();
+    link(if netuid == 0 { "root".to_owned() } else { format!("subnet {netuid}") }, format!("subnet/{netuid}"))
+}
+
+fn to_neuron(netuid: u32, uid: u32) -> Text {
+    link(format!("UID {uid}"), format!("neuron/{netuid}/{uid}"))
+}
+
+/// All texts in a JSON value.
+fn texts(value: &Value) -> BTreeSet<&str> {
+    match value {
+        Value::String(text) => [text.as_str()].into(),
+        Value::Array(items) => items.iter().flat_map(texts).collect(),
+        Value::Object(fields) => fields.values().flat_map(texts).collect(),
+        _ => BTreeSet::new(),
+    }
+}
+
+impl Explorer<'_> {
+    async fn at(&self, path: &str) -> Result<View, ApiError> {
+        match path.split_once('/').unwrap_or((path, "")) {
+            ("blocks", "") => self.blocks().await,
+            ("block", which) => self.block(which).await,
+            ("transaction", id) => self.transaction(id).await,
+            ("account", name) => self.account(self.account_of(name)?).await,
+            ("calls", names) => self.calls(names).await,
+            ("subnets", "") => self.subnets().await,
+            ("subnet", netuid) => self.subnet(number(netuid)?).await,
+            ("neuron", both) => {
+                let (netuid, uid) = both.split_once('/').ok_or_else(|| no_view(path))?;
+                self.neuron(number(netuid)?, number(uid)?).await
+            }
+            _ => Err(no_view(path)),
+        }
+    }
+
+    /// The view of what the text names, or a list if it names several things.
+    async fn search(&self, wanted: &str) -> Result<View, ApiError> {
+        let (account, mut matches) = (self.account_of(wanted), Vec::new());
+        let mut missing = account.as_ref().err().cloned();
+        matches.extend(account.ok().map(|one| (format!("The account {wanted}"), format!("account/{one}"))));
+        if let Ok(height) = count(wanted) {
+            missing = self.client.block_at(height).await.err();
+            matches.extend(missing.is_none().then(|| (format!("Block {height}"), format!("block/{height}"))));
+        }
+        if let Some(hash) = Hash::from_hex(wanted) {
+            let block = found(self.client.block_with_hash(&hash).await)?;
+            matches
+                .extend(block.map(|one| (format!("Block {}", one.height), format!("block/{}", one.height))));
+            let executed = found(self.client.transaction(&hash).await)?;
+            matches.extend(executed.map(|one| (one.call, format!("transaction/{}", one.id))));
+            let remedy = "Nodes forget old blocks, unless they run with --archive. A transaction that is in no \
+                          block is among the calls of its account.";
+            missing = Some(ApiError::not_found("no stored block or transaction has this hash", remedy));
+        }
+        let subnets = self.client.subnets().await?.subnets;
+        for subnet in subnets.iter().filter(|one| one.name.to_lowercase() == wanted.to_lowercase()) {
+            matches.push((
+                format!("Subnet {} {}", subnet.netuid, subnet.name),
+                format!("subnet/{}", subnet.netuid),
+            ));
+        }
+        match (matches.as_slice(), missing) {
+            ([], Some(error)) => Err(error),
+            ([(_, path)], _) => self.at(path).await,
+            _ => {
+                let rows = matches.into_iter().map(|(label, path)| vec![link(label, path)]).collect();
+                let sections = vec![Section { columns: &["Result"], rows, ..Section::default() }];
+                let title = format!("Everything with the name {wanted}");
+                Ok(View { path: format!("search/{wanted}"), title, sections, continued: None })
+            }
+        }
+    }
+
+    /// The account of an address, a name, or a plain URI such as `//zoe` (rule 4).
+    fn account_of(&self, word: &str) -> Result<AccountId, ApiError> {
+        let of_ethereum = || Some(Address::from_hex(word)?.account());
+        let of_uri = || {
+            word.strip_prefix("//").filter(|name| keys::is_name(name))?;
+            Some(Keypair::from_uri(word).ok()?.account())
+        };
+        let account = word.parse().ok().or_else(of_ethereum).or_else(|| self.names.find_account(word));
+        account.or_else(of_uri).ok_or_else(|| {
+            let remedy =
+                "Use a height, a whole hash, an address, or the name of an account, a neuron or a subnet.";
+            ApiError::not_found(format!("{} is no known name and no valid address", quoted(word)), remedy)
+        })
+    }
+
+    /// The name of an address, or else its two ends.
+    fn name(&self, address: &str) -> String {
+        self.names.get(address).unwrap_or_else(|| shorten(address, 13, true))
+    }
+
+    fn to_account(&self, address: &str) -> Text {
+        link(self.name(address), format!("account/{address}"))
+    }
+
+    /// An event as the commands write it, with links to its accounts. An address within a longer text stays text.
+    fn sentence(&self, event: &proto::Event, limit: usize) -> Text {
+        let fields = Value::Object(screens::fields(event));
+        let values = texts(&fields);
+        // These names belong to no network, so the sentence keeps its addresses.
+        linked(&screens::sentence(event, &Names::new(&[])), limit, |word| match values.contains(word) {
+            true if word.parse::<AccountId>().is_ok() => Some(self.to_account(word)),
+            true => Address::from_hex(word).map(|one| link(word, format!("account/{}", one.account()))),
+            false => None,
+        })
+    }
+
+    fn arguments(&self, call: &str, json: String, limit: usize) -> Text {
+        self.sentence(&proto::Event { name: call.to_owned(), fields_json: json, netuid: None }, limit)
+    }
+
+    /// Where the path lets the table with this title begin.
+    fn start_of(&self, title: &str) -> Option<u64> {
+        self.start.filter(|(table, _)| table.eq_ignore_ascii_case(title)).map(|(_, first)| first)
+    }
+
+    /// A table of at most [`MAX_ROWS`] items, for the view at `path`.
+    fn table<T>(
+        &self,
+        (path, title): (&str, &'static str),
+        columns: &'static [&'static str],
+        items: &[T],
+        row: impl Fn(&T) -> Vec<Text>,
+    ) -> Section {
+        let first = self.start_of(title).map_or(0, |first| items.len().min(first as usize));
+        let end = items.len().min(first + MAX_ROWS);
+        let from = |label, first| text(" ") + link(label, format!("{path}?{}={first}", title.to_lowercase()));
+        let mut footer = match end - first {
+            _ if items.is_empty() => text("None."),
+            0 => text(format!("The table has only {} rows.", items.len())),
+            shown if shown < items.len() => text(format!("Rows {} to {end} of {}.", first + 1, items.len())),
+            _ => Text::default(),
+        };
+        if first > 0 {
+            footer = footer + from("Previous rows", first.saturating_sub(MAX_ROWS));
+        }
+        if end < items.len() {
+            footer = footer + from("Next rows", end);
+        }
+        Section { title, columns, rows: items[first..end].iter().map(row).collect(), footer }
+    }
+}

@@ -1,0 +1,113 @@
+//! The views of an account, and of the calls that it has sent.
+
+use super::{
+    Explorer,
+    blocks::result,
+    to_block, to_neuron, to_subnet, to_transaction,
+    view::{Section, Text, View, link, text},
+};
+use crate::{
+    cli::{
+        chain::market_note::MarketNote,
+        output::{amount, exact, grouped},
+    },
+    network::calls::{Calls, Row, Wanted},
+};
+use taonet_chain::AccountId;
+use taonet_node::ApiError;
+
+/// The number of calls in one view.
+const LISTED: usize = 20;
+/// The most characters of a call's arguments in that list. The view of its transaction has more.
+const MAX_ARGUMENTS: usize = 160;
+
+impl Explorer<'_> {
+    pub(super) async fn account(&self, id: AccountId) -> Result<View, ApiError> {
+        let (account, path) = (self.client.account(&id).await?, format!("account/{id}"));
+        let fields = Section::fields([
+            ("Address", Some(text(id))),
+            ("Balance", Some(text(format!("{} τ", exact(account.balance))))),
+            ("Nonce", Some(text(grouped(account.nonce)))),
+            ("Owned by the coldkey", (!account.owner.is_empty()).then(|| self.to_account(&account.owner))),
+            ("As of block", Some(to_block(account.height))),
+        ]);
+        let columns = &["Subnet", "Hotkey", "Stake", "If sold now"];
+        let mut stakes = self.table((&path, "Stakes"), columns, &account.stakes, |stake| {
+            let size = text(format!("{} {}", amount(stake.alpha), if stake.netuid == 0 { 'τ' } else { 'α' }));
+            let proceeds = text(format!("{} τ", amount(stake.proceeds)));
+            vec![to_subnet(stake.netuid), self.to_account(&stake.hotkey), size, proceeds]
+        });
+        let note = MarketNote::read(self.client).await?;
+        if let Some(note) = account.stakes.iter().find_map(|stake| note.about(stake.netuid)) {
+            stakes.footer = stakes.footer + " " + note;
+        } else if account.stakes.is_empty() && !account.owner.is_empty() {
+            stakes.footer = stakes.footer + " What a hotkey earns belongs to its coldkey and to its stakers.";
+        }
+        let mut sections = vec![fields, stakes];
+        if !account.registrations.is_empty() {
+            sections.push(self.table(
+                (&path, "Neurons"),
+                &["Subnet", "Neuron"],
+                &account.registrations,
+                |slot| vec![to_subnet(slot.netuid), to_neuron(slot.netuid, slot.uid)],
+            ));
+        }
+        if !account.hotkeys.is_empty() {
+            let row = |hotkey: &String| vec![self.to_account(hotkey)];
+            sections.push(self.table((&path, "Hotkeys"), &["Hotkey"], &account.hotkeys, row));
+        }
+        let title = format!("Account {}", self.name(&account.account));
+        Ok(View { path, title, sections, continued: Some(format!("calls/{id}")) })
+    }
+
+    /// The calls of one account, or of two with a comma between them.
+    pub(super) async fn calls(&self, names: &str) -> Result<View, ApiError> {
+        let mut accounts =
+            names.splitn(2, ',').map(|name| self.account_of(name)).collect::<Result<Vec<_>, _>>()?;
+        accounts.dedup();
+        let addresses = Vec::from_iter(accounts.iter().map(AccountId::to_string));
+        let wanted = Wanted { accounts, since: 0, until: self.start_of("Calls"), last: LISTED };
+        let (calls, path) =
+            (wanted.in_network(&self.record).await?, format!("calls/{}", addresses.join(",")));
+        let section = Section {
+            title: "Calls",
+            columns: &["Block", "Account", "Call", "Result", "Arguments"],
+            rows: calls.calls.iter().rev().map(|row| self.call(row)).collect(),
+            footer: older(&calls, &path) + calls.gaps().as_str(),
+        };
+        let whose = Vec::from_iter(addresses.iter().map(|address| self.name(address))).join(" and ");
+        Ok(View { path, title: format!("What {whose} sent"), sections: vec![section], continued: None })
+    }
+
+    fn call(&self, row: &Row) -> Vec<Text> {
+        let (block, mut call) = match row.is_in_block() {
+            true => (to_block(row.block), to_transaction(&row.call, &row.transaction)),
+            false => (text(grouped(row.block)), text(&row.call)),
+        };
+        if !row.within.is_empty() {
+            call = call + " in " + row.within.join(", ").as_str();
+        }
+        if row.signer != row.account {
+            call = call + " by " + self.to_account(&row.signer);
+        }
+        let command = format!("calls {} --since {1} --until {1}", self.names.of(&row.account), row.block);
+        let result = result(&row.call, &row.fate(), row.error.as_ref(), command);
+        let arguments = self.arguments(&row.call, row.arguments.to_string(), MAX_ARGUMENTS);
+        vec![block, self.to_account(&row.account), call, result, arguments]
+    }
+}
+
+/// The link to the calls before these, or else where the record begins.
+fn older(calls: &Calls, path: &str) -> Text {
+    let until = |block: u64| link("Older calls", format!("{path}?calls={block}"));
+    match calls.calls.first().zip(calls.calls.last()) {
+        // The list may have only some calls of its oldest block, so the next list begins with that block.
+        Some((oldest, newest)) if calls.is_cut && oldest.block < newest.block => until(oldest.block),
+        Some((oldest, _)) if calls.is_cut => {
+            let rest = text("Further calls may be in block ") + to_block(oldest.block);
+            rest + ". " + until(oldest.block.saturating_sub(1))
+        }
+        Some(_) => text(format!("The record begins at block {}.", grouped(calls.first_block))),
+        None => text(format!("None. The record begins at block {}.", grouped(calls.first_block))),
+    }
+}
