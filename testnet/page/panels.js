@@ -225,7 +225,7 @@ const PANELS = {
     isWhyRecorded: true,
   },
   alpha_price: {
-    ...overBlocks('Price', 'TAO for one alpha. ▲\u00a0purchase, ▼\u00a0sale. The chain trades a little too.',
+    ...overBlocks('Price', 'TAO for one alpha. ▲\u00a0purchase, ▼\u00a0sale. The chain trades too.',
       () => [{ name: 'price', colour: 'accent', points: state.prices }], () => [state.prices],
       () => ({
         trades: state.marks.filter(isTrade),
@@ -248,7 +248,7 @@ const PANELS = {
     why: () => explainEmission(state.network.height),
   },
   events: {
-    title: 'Events', hint: 'Trades, transfers, contracts and changes. Choose one to see what it did.', plot: bars,
+    title: 'Events', hint: 'Trades, transfers, contracts and changes. Choose one for more.', plot: bars,
     needs: () => [state.marks],
     data: () => (state.range ? state.marks : state.marks.toReversed())
       .map(mark => ({ name: `Block ${number(mark.block)}`, note: mark.text, click: () => openMark(mark) })),

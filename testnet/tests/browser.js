@@ -398,7 +398,7 @@ describe('the page', () => {
         const last = network.subnets[0].last_epoch = block - block % 20;
         const marks = [{ block, kind: 'buy', text: `a trade in block ${block}` }];
         const blocks = [block - 1, block].map(height => ({ height, transactions: 1 }));
-        const answers = { network, parameters, validators: { validators }, blocks: { blocks, prices: [[block, 1]], marks } };
+        const answers = { network, parameters, blocks: { blocks, prices: [[block, 1]], marks } };
         return JSON.parse(JSON.stringify(answers[path.split('?')[0]] ?? { ...epoch, block: last, previous: 0 }));
       };
     });

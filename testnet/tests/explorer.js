@@ -184,14 +184,15 @@ describe('the explorer', () => {
     const text = `pay ${zoe} ${HOSTILE}`;
     await open(`transaction/${taonet('subnets set-identity 2 --name', text).id}`);
     await shows('#view dd', text);
+    taonet('subnets set-identity 2 --name', HOSTILE);
     await follow(link('Subnets', page), 'Subnets');
-    await shows('#view td', text);
+    await shows('#view td', HOSTILE);
     assert.equal(await page.locator('img').count(), 0);
   });
 
   it('goes on to older blocks, older calls and further rows', async () => {
     const heights = Array.from({ length: 22 }, () => taonet('wallet transfer -k //Eve --to //Bob --amount 1').height);
-    const blocks = () => page.locator('#view tbody td:first-child').allTextContents();
+    const blocks = () => page.locator('#view td[data-label=Block]').allTextContents();
     await open('account/eve');
     await link('Older calls').waitFor();
     const newest = await blocks();

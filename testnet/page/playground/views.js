@@ -30,7 +30,7 @@ function yuma() {
     showPaid([
       ...miners.map((name, miner) => paid(name, 'incentive', incentive[miner])),
       ...validators.map((name, row) => paid(name, `dividends, vtrust ${twoPlaces(vtrust[row])}`, dividends[row])),
-      paid('owner', 'the subnet’s owner', owner),
+      paid('owner', 'of the subnet', owner),
     ]);
     $('#verdict').classList.toggle('failed', wins);
     setText($('#verdict'), `The cabal ${wins ? 'wins' : 'loses'}: with ${percent(cabal.stake)} of the stake, `
@@ -152,8 +152,9 @@ function supply() {
         }
       },
     });
-    setText($('#public span'), `The public network had its first halving in December 2025. By autumn 2026 it had issued `
-      + `${number(today.issued)}\u00a0τ, and it creates ${number(today.emission)}\u00a0τ a block.`);
+    setText($('#public span'), 'The public network had its first halving in December 2025. '
+      + `By autumn 2026 it had issued ${number(today.issued)}\u00a0τ, `
+      + `and it creates ${number(today.emission)}\u00a0τ a block.`);
     const [first, longest] = [next[0], next.at(-1).year];
     setText($('#delay'), `The next halving comes at ${number(Math.floor(first.issued))}\u00a0τ, after `
       + `${number(first.block)} blocks. Recycling delays it by ${amount(first.year - first.early, 'years')}.`);

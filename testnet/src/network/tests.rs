@@ -258,7 +258,7 @@ fn a_plan_that_fails_leaves_no_folder() {
     let subnet = SubnetSpec::named("tour").validator(validator).miner(MinerSpec::new("m", ""));
     let options = Options::of(NetworkSpec { subnets: vec![subnet], ..NetworkSpec::default() });
     let folder = tempfile::tempdir().expect("a folder");
-    let made = make(&Home::at(folder.path()), "quiet-falcon-7f3a12", &options, None, Syncs::On)
+    let made = make(&Home::at(folder.path()), "quiet-falcon-7f3a12", &options, None, false, Syncs::On)
         .map(|(record, _)| record);
     made.expect_err("the validator has the same name as a node");
     assert_eq!(fs::read_dir(folder.path()).expect("the home").count(), 0);
@@ -307,9 +307,15 @@ fn a_program_of_the_sdk_has_a_wallet_whose_keys_are_registered() {
     let script = home.path().join("miner.py");
     fs::write(&script, "import os\nimport bittensor as bt\n").expect("written");
     let plan = |id: &str, command: &str, sdk| {
-        let record =
-            make(&Home::at(home.path()), id, &Options::of(with_program(command, sdk)), None, Syncs::On)
-                .map(|(record, _)| record);
+        let record = make(
+            &Home::at(home.path()),
+            id,
+            &Options::of(with_program(command, sdk)),
+            None,
+            false,
+            Syncs::On,
+        )
+        .map(|(record, _)| record);
         let record = record.expect("a plan");
         let genesis = fs::read_to_string(record.dir.join("genesis.toml")).expect("its genesis");
         let read = |name: &str| fs::read_to_string(record.dir.join("m").join(name)).expect(name);
@@ -367,7 +373,7 @@ fn a_program_of_the_sdk_has_one_hotkey_everywhere() {
 fn a_localnet_has_the_accounts_of_the_sdk_and_an_endpoint_on_two_nodes() {
     let home = tempfile::tempdir().expect("a folder");
     let options = Options { preset: Preset::Localnet, nodes: 3, ..Options::default() };
-    let record = make(&Home::at(home.path()), "local", &options, None, Syncs::On)
+    let record = make(&Home::at(home.path()), "local", &options, None, false, Syncs::On)
         .map(|(record, _)| record)
         .expect("a plan");
     let alice = &record.accounts[0];

@@ -139,7 +139,10 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
 fn with_dtao_a_purchase_moves_the_emission_under_every_runtime() {
     for runtime in ["425", "latest"] {
         let home = Home::new();
-        home.up(&[
+        home.json(&[
+            "up",
+            "-d",
+            "--json",
             "--dtao",
             "--runtime",
             runtime,

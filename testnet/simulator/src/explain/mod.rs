@@ -506,6 +506,7 @@ mod tests {
     #[test]
     fn miners_lose_a_part_while_root_gets_no_dividends() {
         let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
+        assert_eq!(first_epoch(MemoryChain::new(&genesis).expect("the genesis is valid")).sums.unearned, 0);
         genesis.subnets[0].alpha = Alpha::whole(10_000);
         let explained = first_epoch(MemoryChain::new(&genesis).expect("the genesis is valid"));
         let [lost] = explained.unearned.as_slice() else { panic!("{:?}", explained.unearned) };

@@ -9,8 +9,8 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// The pools are small, so that a purchase for 100 TAO raises a price by a fifth.
 const POOL: Tao = Tao::whole(1_000);
 
-/// The price of the first subnet, in tenths of a TAO. Each further subnet costs a tenth more. The prices must stay below
-/// one TAO, because a higher price counts as one TAO.
+/// The price of the first subnet, in tenths of a TAO. Each further subnet costs a tenth more. The prices must stay
+/// below one TAO, because a higher price counts as one TAO.
 const FIRST_PRICE: u64 = 3;
 
 /// With more stake on root, more of the new TAO becomes liquidity, and less buys alpha. With the preset's stake, those

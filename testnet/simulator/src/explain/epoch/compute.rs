@@ -284,10 +284,10 @@ fn unearned(epoch: &Epoch, idle: u64, by_half: bool) -> Vec<Unearned> {
         if mined == 0 { (0, validators + miners) } else { (miners, validators) };
     // Under Null consensus, miners get the validators' part if nobody has stake.
     let for_validators = if epoch.is_null() && mined > miners { 0 } else { for_validators };
-    // If root's part was recycled, that half is less than the miners' part. A difference of one unit is rounding.
+    // If root's part was recycled, that half is less than the miners' part. A tiny difference is dust.
     let half = (miners + validators + root) / 2;
-    let beyond_half =
-        if by_half && for_miners > half + 1 { for_miners - half.max(mined).min(for_miners) } else { 0 };
+    let beyond_half = for_miners.saturating_sub(half.max(mined));
+    let beyond_half = if by_half && beyond_half > half >> 20 { beyond_half } else { 0 };
     let for_miners = for_miners - beyond_half;
     let whole = u128::from((miners + validators + root).max(1));
     let idle = u64::try_from(u128::from(for_miners) * u128::from(idle) / whole).unwrap_or(u64::MAX);

@@ -31,14 +31,15 @@ use taonet_node::{ApiError, Client, cli::Global, proto};
 use taonet_subnets::values::count;
 use view::{Section, Text, View, link, linked, text};
 
-/// The longest path, in bytes. It has room for a search for the longest name of a subnet.
+/// The longest path, in bytes. A search is a path too.
 const MAX_PATH: usize = 512;
 /// The most rows of a table in one view.
 const MAX_ROWS: usize = 100;
 /// The most characters of an event, or of the arguments in the view of a transaction.
 const MAX_SENTENCE: usize = 4_000;
 
-const PATHS: &str = "Use blocks, subnets, block/HEIGHT, transaction/HASH, account/ADDRESS, subnet/NETUID or neuron/NETUID/UID.";
+const PATHS: &str = "Use blocks, subnets, block/HEIGHT, transaction/HASH, account/ADDRESS, subnet/NETUID or \
+                     neuron/NETUID/UID.";
 
 struct Explorer<'a> {
     client: &'a Client,

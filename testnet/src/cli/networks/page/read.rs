@@ -298,8 +298,8 @@ impl Live {
     }
 }
 
-/// Reduces the marks to [`MAX_MARKS`]. Drops those of contract calls and transfers first, so that trades and other events are
-/// kept. If too many remain, drops the oldest marks.
+/// Reduces the marks to [`MAX_MARKS`]. Drops those of contract calls and transfers first, so that trades and other
+/// events are kept. If too many remain, drops the oldest marks.
 fn shorten(marks: &mut Vec<Mark>) {
     let surplus = marks.len().saturating_sub(MAX_MARKS);
     let calls = marks.extract_if(.., |mark| mark.kind == "call").take(surplus).count();

@@ -8,6 +8,7 @@ use crate::cli::{
     chain::screens,
     output::{amount, grouped, share},
 };
+use taonet_chain::Code;
 use taonet_node::{ApiError, proto};
 
 fn tao(units: u64) -> Text {
@@ -44,8 +45,17 @@ impl Explorer<'_> {
         (!subnet.owner.is_empty()).then(|| self.to_account(&subnet.owner))
     }
 
+    async fn metagraph(&self, netuid: u16) -> Result<proto::Metagraph, ApiError> {
+        self.client.metagraph(netuid).await.map_err(|error| match error.code {
+            Code::SubnetNotExists => {
+                ApiError::not_found(format!("there is no subnet {netuid}"), "See the list of subnets.")
+            }
+            _ => error,
+        })
+    }
+
     pub(super) async fn subnet(&self, netuid: u16) -> Result<View, ApiError> {
-        let proto::Metagraph { subnet, neurons } = self.client.metagraph(netuid).await?;
+        let proto::Metagraph { subnet, neurons } = self.metagraph(netuid).await?;
         let (subnet, path) = (subnet.unwrap_or_default(), format!("subnet/{netuid}"));
         // Root has no pool.
         let pool = subnet.pool.as_ref().filter(|_| netuid != 0);
@@ -83,7 +93,7 @@ impl Explorer<'_> {
     }
 
     pub(super) async fn neuron(&self, netuid: u16, uid: u16) -> Result<View, ApiError> {
-        let metagraph = self.client.metagraph(netuid).await?;
+        let metagraph = self.metagraph(netuid).await?;
         let (Some(subnet), Some(one)) = (&metagraph.subnet, metagraph.neurons.get(usize::from(uid))) else {
             let remedy = format!("Use a UID below {}.", metagraph.neurons.len());
             return Err(ApiError::not_found(format!("subnet {netuid} has no UID {uid}"), &remedy));

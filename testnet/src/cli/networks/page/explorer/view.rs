@@ -92,8 +92,8 @@ impl Section {
     }
 }
 
-/// Turns the words for which `link_of` has a link into that link. Cuts the sentence after `limit` characters, of which a
-/// link counts as one.
+/// Turns the words for which `link_of` has a link into that link. Cuts the sentence after `limit` characters, of which
+/// a link counts as one.
 pub(super) fn linked(sentence: &str, limit: usize, link_of: impl Fn(&str) -> Option<Text>) -> Text {
     let is_separator = |letter: char| !letter.is_ascii_alphanumeric();
     let (mut all, mut left) = (Text::default(), limit);
