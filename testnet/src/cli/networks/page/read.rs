@@ -111,7 +111,7 @@ pub(super) struct Subnet {
     pub(super) question: Option<&'static str>,
     pub(super) registered_at: u64,
     pub(super) price: f64,
-    moving_price: f64,
+    pub(super) moving_price: f64,
     pub(super) emission: f64,
     /// Why its amounts in TAO say nothing about the public network.
     pub(super) note: Option<&'static str>,
