@@ -313,9 +313,9 @@ call_errors! {
     610 LiquidAlphaDisabled Disabled "Liquid alpha is off on this subnet, so its rates cannot be set."
         "Switch liquid_alpha_enabled on first.";
     611 AlphaHighTooLow InvalidArgument "The highest bond rate of liquid alpha is too low."
-        "Use a value of at least 1,638 (2.5%).";
+        "Use a value of at least 1,639 (2.5%).";
     612 AlphaLowOutOfRange InvalidArgument "The lowest bond rate of liquid alpha is too low, or above the highest."
-        "Use a value from 1,638 (2.5%) up to the highest rate.";
+        "Use a value from 1,639 (2.5%) up to the highest rate.";
     613 FeeRateTooHigh InvalidArgument "The fee rate of a pool cannot be above 10,000/65,535."
         "Choose a smaller rate.";
     614 InvalidRootClaimThreshold InvalidArgument "The threshold of root claims cannot be above 0.01 alpha."

@@ -47,15 +47,17 @@ pub use scale_info;
 /// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
 /// version, so the version must change whenever the metadata changes. A network whose extrinsics have the mode
 /// (rule 6) has other metadata, and reports this number plus 100.
-pub const SPEC_VERSION: u32 = 7;
+pub const SPEC_VERSION: u32 = 8;
 
 /// The versions of the metadata that has `CheckMetadataHash`.
 const PUBLIC_VERSIONS: std::ops::Range<u32> = 100..200;
 
 /// The digest (Polkadot's RFC 78) of each version of the metadata, for the token TAO with 9 decimals. The row of a
 /// release never changes, because stored signatures cover it. `testnet/sdk/test_extrinsics_11.py` computes a new one.
-const METADATA_HASHES: &[(u32, &str)] =
-    &[(107, "a043df89e4817bf1dbb2e1d2cabc7510d947db9b272e79afee6879ddd794ba18")];
+const METADATA_HASHES: &[(u32, &str)] = &[
+    (107, "a043df89e4817bf1dbb2e1d2cabc7510d947db9b272e79afee6879ddd794ba18"),
+    (108, "31b483d8320a123982757c3f6fb9c5d516e00cc4ae1c65a0a9c94fa69f914694"),
+];
 
 /// The version of the format that signatures cover.
 pub const TRANSACTION_VERSION: u32 = 1;
@@ -102,6 +104,12 @@ impl Form {
             Form::Public => PUBLIC_VERSIONS.start + SPEC_VERSION,
         }
     }
+}
+
+/// Whether the metadata of a network wraps the balances of an account in a type of their own.
+#[doc(hidden)]
+pub fn wraps_balances(state: &dyn StateRead) -> bool {
+    crate::ledger::added_params::has_rule(state, crate::params::runtimes::RuntimeRule::WrappedBalances)
 }
 
 /// An extrinsic, together with the values that its signature covers but its bytes do not contain.

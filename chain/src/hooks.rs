@@ -19,7 +19,7 @@ use crate::{
         baskets, blocks, burned, collateral,
         params::Settings,
         pools::Position,
-        stakes,
+        records, stakes,
         subnets::SubnetState,
         swaps, voting_power, work,
     },
@@ -28,8 +28,11 @@ use crate::{
     state::{Overlay, StateRead},
     transaction::{Body, Transaction},
 };
+#[doc(hidden)]
+pub use free_failures::Tag;
 pub(crate) use free_failures::{FreeFailures, check_pool, may_fail};
 pub(crate) use origins::dispatch_transaction as dispatch;
+pub(crate) use records::{set_dividends as record_dividends, update_flows as record_flow_update};
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// Checks a transaction that is about to be executed in the block at `height`.
@@ -165,6 +168,12 @@ pub(crate) fn check_body(
 /// signer, for example after the key was stolen. So a thief cannot block the freeze by filling the account's queue.
 pub fn preempts(state: &dyn StateRead, body: &Body) -> bool {
     swaps::freezes_signer(state, &body.signer, &body.call)
+}
+
+/// What a transaction uses up, if it is something that only one waiting transaction can have.
+#[doc(hidden)]
+pub fn tag(state: &dyn StateRead, transaction: &Transaction) -> Option<Tag> {
+    free_failures::tag(state, &transaction.body.signer, &transaction.body.call)
 }
 
 /// Whether a transaction may need more than a third of a block's budget for extensions.

@@ -156,7 +156,7 @@ impl Param {
     /// Parses a value that [`Param::show`] has written, or one in a genesis. It has the forms of [`Param::read`], but
     /// an integer within the parameter's range is always the chain's own integer.
     pub fn parse(&self, text: &str) -> Option<i128> {
-        let value = self.unit.parse(text)?;
+        let value = self.read_unit(text).ok()?;
         Some(if self.allows(value) { value } else { self.whole_number(text).unwrap_or(value) })
     }
 }

@@ -110,6 +110,8 @@ pub enum Error {
     InProgress,
     /// The keys that are available for mining do not hold more than two thirds of the power.
     NoQuorum,
+    /// The transaction must fail after one that waits already, such as a second commit within the rate limit.
+    Conflict,
 }
 
 impl Error {
@@ -131,6 +133,11 @@ impl Error {
                 let remedy = "Wait until earlier transactions are in a block, or raise the tip by 10 %.";
                 ("AccountFull", Code::LimitExceeded, remedy)
             }
+            Error::Conflict => (
+                "Conflict",
+                Code::AlreadyExists,
+                "Wait until it is in a block. The next commit must also wait for weights_set_rate_limit.",
+            ),
             Error::MempoolFull => ("Full", Code::LimitExceeded, "Try again later, or raise the tip."),
             Error::NotDevelopment => cannot_mine(
                 "Start a development network with `taonet up`. To give it the limits of the public network, \
@@ -166,6 +173,9 @@ impl fmt::Display for Error {
             ),
             Error::Invalid(reason) => reason.fmt(f),
             Error::Known => f.write_str("the transaction is already waiting for a block"),
+            Error::Conflict => f.write_str(
+                "a commit of weights or a proof of work of this hotkey is already waiting for a block",
+            ),
             Error::AccountFull => {
                 write!(
                     f,

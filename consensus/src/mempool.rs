@@ -35,6 +35,8 @@
 //! 12. A few free calls may fail in each block, and the others wait. So the pool has at most `MAX_FAILING` transactions
 //!     that will fail for free, or that wait behind such a one. It drops any other free extrinsic that the block
 //!     builder refuses, for the reason of rule 11.
+//! 13. Some transactions have a [`Tag`] for something that they use up, such as a validator's turn to commit weights.
+//!     The pool refuses a second transaction with the same tag, unless one of the two waits behind a nonce gap.
 
 mod dropped;
 mod queue;
@@ -57,7 +59,8 @@ use taonet_chain::{
     calls::{can_have_entries, is_free},
     check_body,
     execute::Waiting,
-    fees, hooks,
+    fees,
+    hooks::{self, Tag},
     ledger::{accounts, neurons, params::settings},
     state::StateRead,
 };
@@ -105,6 +108,8 @@ pub struct Mempool {
     verifier: Verifier,
     /// The transactions that rule 12 counts. Some may have left the pool.
     failing: BTreeSet<Hash>,
+    /// The tag, account and nonce of each waiting transaction that has a tag.
+    tags: BTreeSet<(Tag, AccountId, u64)>,
     dropped: Dropped,
 }
 
@@ -120,6 +125,7 @@ impl Default for Mempool {
             first_expiry: u64::MAX,
             verifier: Verifier::default(),
             failing: BTreeSet::new(),
+            tags: BTreeSet::new(),
             dropped: Dropped::default(),
         }
     }
@@ -220,6 +226,8 @@ impl Mempool {
         }
         let is_preempting = lasts && preempts(state, &entry);
         self.check_account(state, &entry, is_preempting)?;
+        entry.tag = hooks::tag(state, &entry.transaction);
+        self.check_tag(state, &entry)?;
         let settings = settings(state);
         entry.will_pay = lasts
             && body.cost() <= settings.limits.block_cost / 3
@@ -344,8 +352,7 @@ impl Mempool {
                 queue.entries.extract_if(..=nonce, |_, _| true).collect()
             });
             for (nonce, entry) in used {
-                self.known.remove(&entry.id);
-                self.bytes -= entry.size;
+                self.uncount(&entry);
                 if settled.get(&(account, nonce)).is_none_or(|executed| **executed != entry.transaction) {
                     self.dropped.add(entry.transaction, Cause::Replaced);
                 }
@@ -395,6 +402,16 @@ impl Mempool {
             }
         }
         Ok(())
+    }
+
+    /// Refuses a transaction whose tag another one has (rule 13).
+    fn check_tag(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), Error> {
+        let (Some(tag), own) = (entry.tag, (entry.account(), entry.nonce())) else { return Ok(()) };
+        let is_ready = |(account, nonce)| nonce <= self.next_nonce(state, &account);
+        let holders =
+            self.tags.range((tag, AccountId([0; 32]), 0)..=(tag, AccountId([u8::MAX; 32]), u64::MAX));
+        let mut others = holders.map(|&(_, account, nonce)| (account, nonce)).filter(|other| *other != own);
+        if is_ready(own) && others.any(is_ready) { Err(Error::Conflict) } else { Ok(()) }
     }
 
     /// Checks that the account's queue can take this transaction, and that the account can pay for all its waiting
@@ -448,6 +465,7 @@ impl Mempool {
         let account = entry.account();
         let replaced = self.remove(&account, entry.nonce());
         self.known.insert(entry.id);
+        self.tags.extend(entry.tag.map(|tag| (tag, account, entry.nonce())));
         self.bytes += entry.size;
         self.first_expiry = self.first_expiry.min(entry.transaction.body.valid_until);
         self.change(account, |queue| queue.insert(entry, accounts::nonce(state, &account)));
@@ -457,9 +475,17 @@ impl Mempool {
     fn remove(&mut self, account: &AccountId, nonce: u64) -> Option<Entry> {
         self.get(account, nonce)?;
         let entry = self.change(*account, |queue| queue.entries.remove(&nonce))?;
+        self.uncount(&entry);
+        Some(entry)
+    }
+
+    /// Updates the indices after an entry has left its queue.
+    fn uncount(&mut self, entry: &Entry) {
         self.known.remove(&entry.id);
         self.bytes -= entry.size;
-        Some(entry)
+        if let Some(tag) = entry.tag {
+            self.tags.remove(&(tag, entry.account(), entry.nonce()));
+        }
     }
 
     /// Changes a queue and updates its rank.

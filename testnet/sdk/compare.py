@@ -45,11 +45,11 @@ class Row:
     group: str | None
 
 
-def metadata_of(url: str) -> Metadata:
+def metadata_of(url: str, unwraps: bool = True) -> Metadata:
     with connect(url, max_size=None) as socket:
         params = ["Metadata_metadata_at_version", "0x0f000000"]
         socket.send(json.dumps({"jsonrpc": "2.0", "id": 1, "method": "state_call", "params": params}))
-        return Metadata(bytes.fromhex(json.loads(socket.recv())["result"][2:]))
+        return Metadata(bytes.fromhex(json.loads(socket.recv())["result"][2:]), unwraps)
 
 
 def metadata_of_new_network() -> Metadata:
@@ -63,10 +63,10 @@ def metadata_of_new_network() -> Metadata:
             subprocess.run(["taonet", "down"], env=environment, stdout=sys.stderr, check=True)
 
 
-def public_metadata() -> Metadata:
+def public_metadata(unwraps: bool = True) -> Metadata:
     """scripts/test-sdk.sh puts this file of the SDK's source package into the environment."""
     recorded = json.loads((Path(sys.prefix) / "golden.json").read_text())
-    return Metadata(bytes.fromhex(recorded["metadata"]["v15_hex"][2:]))
+    return Metadata(bytes.fromhex(recorded["metadata"]["v15_hex"][2:]), unwraps)
 
 
 def items_of_sdk() -> set[tuple[str, str]]:

@@ -51,7 +51,8 @@ Variants = list[tuple[str, Fields, int, list[str]]]
 class Metadata:
     """The items of a runtime, by their kind and their name."""
 
-    def __init__(self, encoded: bytes) -> None:
+    def __init__(self, encoded: bytes, unwraps: bool = True) -> None:
+        self.unwraps = unwraps
         self.input = io.BytesIO(encoded[encoded.index(b"meta\x0f") + 5 :])
         self.items: dict[tuple[str, str], Item] = {}
         #: The documentation of each error.
@@ -127,8 +128,8 @@ class Metadata:
             if kind == "enum":
                 variants = self.enums[number]
                 return Shape(kind, tuple((f"{at} {name}", self.of("", inner)) for name, inner, at, _ in variants))
-            # The public network wraps numbers in types such as `NetUid`, which tools unwrap.
-            is_wrapper = kind == "struct" and [name for name, _ in fields] == [""]
+            # The public network wraps numbers in types such as `NetUid`, which most tools unwrap.
+            is_wrapper = self.unwraps and kind == "struct" and [name for name, _ in fields] == [""]
             return self.shape(fields[0][1]) if is_wrapper else self.of(kind, fields)
 
         return shape

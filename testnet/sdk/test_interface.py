@@ -33,6 +33,12 @@ def test_the_page_is_up_to_date(rows):
     assert compare.PAGE.read_text() == compare.page_with(rows), "run make compare-sdk ARGS=--page"
 
 
+def test_under_495_an_account_has_the_types_that_generated_code_expects(start):
+    item, network = ("storage", "System.Account"), start("--bare", "--nodes", "1", "--runtime", "495")
+    ours, public = compare.metadata_of(network.url, unwraps=False), compare.public_metadata(unwraps=False)
+    assert ours.items[item] == public.items[item]
+
+
 def test_a_missing_or_changed_item_is_noticed(localnet):
     ours = compare.metadata_of(localnet.url)
     del ours.items["storage", "SubtensorModule.Tempo"]

@@ -209,3 +209,32 @@ def test_an_instant_extrinsic_waits_for_no_slot_and_outlives_a_crash(start):
     network.taonet("restart all")
     assert post(network, "chain_getBlockHash") == receipt.block_hash
     assert network.taonet(f"wallet balance {payee}")["balance"] == 3 * 10**9
+
+
+def test_under_495_the_pool_refuses_a_second_commit_of_weights(start):
+    network = start("--bare", "--nodes", "1", "--blocks", "instant", "--runtime", "495")
+    for line in ("set-param commit_reveal_enabled true -u 1", "set-param weights_set_rate_limit 100 -u 1"):
+        network.taonet(f"dev {line}")
+    network.taonet("dev blocks manual")
+    substrate, key = bt.Subtensor(network.url).substrate, Keypair.create_from_uri("//val-a", crypto_type=0)
+
+    def commit(nonce):
+        arguments = {"netuid": 1, "commit_hash": "0x" + "07" * 32}
+        call = substrate.compose_call("SubtensorModule", "commit_weights", arguments)
+        signed = substrate.create_signed_extrinsic(call, key, nonce=nonce).data.to_hex()
+        return post(network, "author_submitExtrinsic", [signed])
+
+    assert commit(0).startswith("0x")
+    second = commit(1)
+    assert (second["code"], second["message"]) == (1014, "Priority is too low") and "already waiting" in second["data"]
+
+
+def test_a_network_without_records_refuses_to_show_dividends(start, tmp_path):
+    file = tmp_path / "old.toml"
+    file.write_text('revision = 2\nnetwork.authorities = 1\n[[subnet]]\nname = "old"\n')
+    network = start("--setup", str(file), "--bare", "--blocks", "manual")
+    substrate = bt.Subtensor(network.url).substrate
+    key = substrate.create_storage_key("SubtensorModule", "AlphaDividendsPerSubnet", [1, BOB.ss58_address]).to_hex()
+    for method, params in [("getStorage", [key]), ("queryStorageAt", [[key]]), ("getKeysPaged", [key[:66], 10])]:
+        assert "do not record AlphaDividendsPerSubnet" in post(network, f"state_{method}", params)["message"]
+    assert bt.Subtensor(network.url).get_metagraph_info(1).alpha_dividends_per_hotkey == []

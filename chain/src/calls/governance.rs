@@ -33,9 +33,6 @@ use crate::{
 /// The upper limit on a subnet's `max_allowed_uids * mechanism_count` under Yuma. It bounds the work of an epoch.
 pub const MAX_UIDS: u16 = 256;
 
-/// The lowest allowed value of `alpha_low` and `alpha_high`, in 65,535ths. It equals 0.025.
-const MIN_ALPHA: u16 = 1_638;
-
 /// The account that sets a parameter.
 #[derive(Clone, Copy)]
 pub(super) enum Setter<'a> {
@@ -119,8 +116,9 @@ pub(super) fn set_alpha_values(
     authorize_change(state, now, origin, netuid, (ParamId::alpha_high, Rate::Setting))?;
     let mut values = params::subnet(state, netuid);
     ensure(values.liquid_alpha_enabled, CallError::LiquidAlphaDisabled)?;
-    ensure(high >= MIN_ALPHA, CallError::AlphaHighTooLow)?;
-    ensure((MIN_ALPHA..=high).contains(&low), CallError::AlphaLowOutOfRange)?;
+    let least = choices::min_alpha(state);
+    ensure(high >= least, CallError::AlphaHighTooLow)?;
+    ensure((least..=high).contains(&low), CallError::AlphaLowOutOfRange)?;
     (values.alpha_low, values.alpha_high) = (low, high);
     params::put_subnet(state, netuid, &values);
     let event = |param, value| Event::ParamSet { netuid: Some(netuid), setting: Setting { param, value } };

@@ -60,6 +60,7 @@ mod network;
 mod neurons;
 mod pools;
 mod proxies;
+mod recorded;
 mod staking;
 mod subnets;
 mod unused;
@@ -132,6 +133,7 @@ pub(super) fn functions() -> impl Iterator<Item = &'static Function> {
         neurons::FUNCTIONS,
         pools::FUNCTIONS,
         proxies::FUNCTIONS,
+        recorded::FUNCTIONS,
         staking::FUNCTIONS,
         subnets::FUNCTIONS,
         unused::FUNCTIONS,

@@ -203,7 +203,7 @@ fn every_function_agrees_with_the_ledger() {
         part(&mut world);
     }
     let parts = owners::PARTS.into_iter().chain(keys_and_locks::PARTS).chain(proxies::PARTS);
-    for part in parts.chain([miners::choices as fn(&mut World)]) {
+    for part in parts.chain([miners::choices as fn(&mut World), corrections::records]) {
         let mut fresh = World { checked: world.checked, ..World::new() };
         part(&mut fresh);
         world = fresh;

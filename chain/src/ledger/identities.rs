@@ -14,6 +14,7 @@
 use super::{subnets, timelocks};
 use crate::{
     crypto::AccountId,
+    old_rules,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -24,6 +25,7 @@ tables! {
     IDENTITIES: Table<AccountId, Identity> = 36, "The identities of coldkeys.";
     COMMITMENTS: Table<(u16, AccountId), Commitment> = 110, "The public commitments of hotkeys.", counted;
     COMMITMENT_SPACE: Table<(u16, AccountId), Space> = 111, "The bytes that hotkeys published in an epoch.", counted;
+    BONDS_RESETS: Table<(u16, AccountId), u64> = 234, "When a hotkey last asked for a reset of its bonds.", counted;
 }
 
 pub use crate::call::{Field, Identity, SubnetIdentity};
@@ -127,6 +129,12 @@ pub fn commitments(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Commit
     COMMITMENTS.iter_from(state, &netuid).map(|((_, hotkey), commitment)| (hotkey, commitment)).collect()
 }
 
+/// The last block in which a commitment of a hotkey asked for a reset of its bonds. Only clients read this.
+#[doc(hidden)]
+pub fn bonds_reset(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<u64> {
+    BONDS_RESETS.get(state, &(netuid, *hotkey))
+}
+
 /// The bytes that a hotkey published on a subnet in an epoch.
 pub fn used(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, epoch: u64) -> u64 {
     let space = COMMITMENT_SPACE.read(state, &(netuid, *hotkey));
@@ -159,6 +167,9 @@ pub(crate) fn publish(
 ) {
     replace_commitment(state, netuid, hotkey, Some(commitment));
     COMMITMENT_SPACE.put(state, &(netuid, *hotkey), &space);
+    if commitment.fields.contains(&Field::ResetBonds) && !old_rules::block_step::keeps_no_records(state) {
+        BONDS_RESETS.put(state, &(netuid, *hotkey), &commitment.block);
+    }
 }
 
 /// Replaces or removes the commitment of a hotkey.
@@ -203,6 +214,7 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
     first.iter().for_each(|hotkey| replace_commitment(state, netuid, hotkey, None));
     (first.len() == most)
         | COMMITMENT_SPACE.clear_some(state, &netuid, most)
+        | BONDS_RESETS.clear_some(state, &netuid, most)
         | timelocks::forget_revealed(state, netuid, most)
 }
 

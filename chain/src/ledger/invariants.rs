@@ -125,7 +125,7 @@ fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> 
         subnet.pending.owner,
         claims::unclaimed(state, netuid),
         subnet.protocol_alpha,
-        burned::counted(state, netuid),
+        burned::relied_on(state, netuid),
     ];
     let owed = parts.into_iter().fold(Alpha::ZERO, Alpha::saturating_add);
     let alpha_out = subnet.alpha_out.saturating_add(subnet.totals.recycled_and_paid);

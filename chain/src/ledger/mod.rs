@@ -37,6 +37,8 @@ pub mod subnets;
 pub mod timelocks;
 
 pub use crate::state::table::Keys;
+#[doc(hidden)]
+pub use extensions::records;
 pub use extensions::{
     baskets, burned, channels, collateral, contracts, evm_keys, guards, liquid, null, proposals, proxies,
     suspension, swaps, voting_power, work,
@@ -62,7 +64,7 @@ modules_with_tables! {
     collateral, liquid, null, work,
     timelocks, params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits,
     stakes, claims, locks, children, channels, authorities, governance, proposals, guards, contracts, added_params,
-    proxies, evm_keys, voting_power, baskets, burned, suspension, emission
+    proxies, evm_keys, voting_power, baskets, burned, suspension, emission, records
 }
 
 #[cfg(test)]

@@ -13,6 +13,11 @@ pub(crate) fn drops_commits_silently(state: &dyn StateRead) -> bool {
     lacks(state, Correction::DroppedCommits)
 }
 
+/// The chain records nothing for clients alone: no dividends of stakers, no lineage of keys, and so on.
+pub(crate) fn keeps_no_records(state: &dyn StateRead) -> bool {
+    lacks(state, Correction::Records)
+}
+
 /// The emission gate of a small network keeps a bar at which it overflows.
 pub(crate) fn lets_gate_overflow(state: &dyn StateRead) -> bool {
     lacks(state, Correction::SmallNetworkBar)

@@ -57,6 +57,9 @@ corrections! {
     2 PoolChecks "The mempool checks an extrinsic's signer, fee, commitment and MEV shield as subtensor does.";
     2 ShieldedSwaps "A coldkey whose announced swap is due can use the MEV shield, as `btcli` does by default.";
     2 ProxyChecks "Under 495, only `Any` proxies can agree to pay fees, and no proxy hides a nested `batch_all`.";
+    3 Records "The chain records the dividends of stakers, the lineage of keys and burned alpha, for clients to read.";
+    3 MinAlpha "Under 495, `alpha_low` and `alpha_high` must be at least 1,639.";
+    3 AccountTypes "Under 495, `System.Account` has the public network's types. As there, SDK 9 cannot read them.";
     3 FreeFailures "An extrinsic without a fee that subtensor's pool accepts enters a block, even if it fails.";
     3 DroppedCommits "`TimelockedWeightsDropped` reports every dropped commit, and not only those of the SDK.";
 }
@@ -82,7 +85,9 @@ impl Runtime {
             RuntimeRule::ChildrenCheckedWhenDue => Correction::ChildKeyChecks,
             RuntimeRule::LendingFollowsOwner => Correction::RootLending,
             RuntimeRule::BoundedUnstaking | RuntimeRule::LocksFollowStake => Correction::StakeChecks,
+            RuntimeRule::HigherMinAlpha => Correction::MinAlpha,
             RuntimeRule::MergingSwaps | RuntimeRule::HotkeySwapsPerSubnet => Correction::KeySwapChecks,
+            RuntimeRule::WrappedBalances => Correction::AccountTypes,
             RuntimeRule::NewSubnetsEmit => Correction::NewSubnetsEmit,
             RuntimeRule::RevisedSubnetChecks => Correction::SubnetChecks,
             RuntimeRule::RevisedPoolChecks => Correction::PoolChecks,

@@ -84,10 +84,14 @@ pub(crate) enum RuntimeRule {
     BoundedUnstaking,
     /// Stake that arrives without a trade brings its lock to the hotkey, and makes the hotkey a delegate.
     LocksFollowStake,
+    /// The bounds of liquid alpha cannot be just below 2.5 %.
+    HigherMinAlpha,
     /// A coldkey can be swapped into a used one.
     MergingSwaps,
     /// A swap of hotkeys checks its subnet first, and is limited only per subnet.
     HotkeySwapsPerSubnet,
+    /// The metadata has a type for the balances of an account.
+    WrappedBalances,
     /// A subnet starts with `emission_enabled`.
     NewSubnetsEmit,
     /// Registrations and an owner's calls have other checks, and some errors have new names.
@@ -171,8 +175,10 @@ const R495: Runtime = Runtime {
         RuntimeRule::LendingFollowsOwner,
         RuntimeRule::BoundedUnstaking,
         RuntimeRule::LocksFollowStake,
+        RuntimeRule::HigherMinAlpha,
         RuntimeRule::MergingSwaps,
         RuntimeRule::HotkeySwapsPerSubnet,
+        RuntimeRule::WrappedBalances,
         RuntimeRule::NewSubnetsEmit,
         RuntimeRule::RevisedSubnetChecks,
         RuntimeRule::RevisedPoolChecks,

@@ -262,8 +262,9 @@ params! {
         as "AdminFreezeWindow" "A subnet's parameters are frozen for this many blocks before each epoch.";
     1_007 owner_hyperparam_rate_limit u16 = 2, 0..=65_535 Count Network Root, Open Free, ValueNotInBounds
         as "OwnerHyperparamRateLimit" "Tempos that an owner waits between two changes of the same parameter.";
-    1_008 stake_threshold u64 = 0, 0..=U64_MAX Rao Network Root, Open Free, ValueNotInBounds as "StakeThreshold"
-        "The minimum stake weight for setting weights.";
+    1_008 stake_threshold u64 = 0, 0..=U64_MAX Alpha Network Root, Open Free, ValueNotInBounds as "StakeThreshold"
+        "The minimum stake weight for setting weights: alpha, plus TAO on root times tao_weight. To set children, a \
+         hotkey's stake must be worth as many TAO.";
     1_009 nominator_min_required_stake u64 = 0, 0..=U64_MAX Millionths Network Root, Open Free, ValueNotInBounds
         as "NominatorMinRequiredStake"
         "The minimum value of a nomination, in millionths of min_stake. Smaller ones are unstaked.";

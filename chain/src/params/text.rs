@@ -7,7 +7,7 @@
 //! 4. A stored genesis must keep its state. So [`Param::parse`] makes that exception only where the chain's integer
 //!    would be out of range. What a person has typed goes through [`Param::read`].
 
-use super::{Param, Unit};
+use super::{Param, ParamId, Unit};
 use taonet_subnets::{
     Error,
     values::{self, Currency, Number, is_one_of},
@@ -102,6 +102,15 @@ fn bare_integer(text: &str) -> Option<i128> {
 }
 
 impl Param {
+    /// Reads a value in the parameter's unit. `stake_threshold` is a stake weight for validators, and an amount of TAO
+    /// for parents. So it can be written in both currencies.
+    pub(super) fn read_unit(&self, text: &str) -> Result<i128, Error> {
+        match self.unit.read(text) {
+            Err(error) if self.id == ParamId::stake_threshold => Unit::Rao.read(text).map_err(|_| error),
+            result => result,
+        }
+    }
+
     /// The value of a fixed-point parameter that is written as a whole number (rule 3).
     pub(super) fn whole_number(&self, text: &str) -> Option<i128> {
         let whole = bare_integer(text)?;
@@ -121,7 +130,7 @@ impl Param {
     /// # Errors
     /// The text is no value of this parameter's unit, or it has two meanings.
     pub fn read(&self, text: &str) -> Result<i128, Error> {
-        let value = self.whole_number(text).map_or_else(|| self.unit.read(text), Ok)?;
+        let value = self.whole_number(text).map_or_else(|| self.read_unit(text), Ok)?;
         let is_nonzero = Number::split(text, "").is_ok_and(|(number, _)| number.times(u128::MAX) != Some(0));
         if value == 0 && is_nonzero {
             return Err(Error::Parse(format!(

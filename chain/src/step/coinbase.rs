@@ -68,7 +68,7 @@ pub(super) fn run(
     let mut reservoirs = emission::reservoirs(state);
     let (share_rule, rule) = (share_rule(network), injection_rule(network));
     match share_rule {
-        ShareRule::Flow(_) => average_flows(live, network),
+        ShareRule::Flow(_) => average_flows(state, live, network, block),
         ShareRule::Price | ShareRule::PriceAndMiners => {}
     }
     let candidates: Vec<Candidate> = live.iter().filter(|live| live.is_eligible()).map(candidate).collect();
@@ -163,11 +163,12 @@ fn injection_rule(network: &NetworkParams) -> InjectionRule {
 
 /// For each emitting subnet, folds the flows of TAO since the last block into the averages, and resets the flows.
 /// Only the share rule `flow` needs this. Under the other rules, the flows are never reset.
-fn average_flows(live: &mut [LoadedSubnet], network: &NetworkParams) {
-    for LoadedSubnet { subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
+fn average_flows(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], network: &NetworkParams, block: u64) {
+    for LoadedSubnet { netuid, subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
         let user = std::mem::take(&mut subnet.user_flow);
         let protocol = std::mem::take(&mut subnet.protocol_flow);
         subnet.flow_averages = subnet.flow_averages.after(network.flow_smoothing, user, protocol);
+        hooks::record_flow_update(state, *netuid, block);
     }
 }
 

@@ -314,6 +314,7 @@ fn pay_validators(
             observer.note(StepEvent::Paid { netuid, payment, hotkey: Some(*hotkey), amount });
         }
     };
+    let (mut for_stakers, mut for_root) = (Vec::new(), Vec::new());
     for (hotkey, dividend) in dividends {
         let (from_parents, shared) = split_childkey_take(dividend.alpha, childkey_fraction(hotkey));
         let (mut take, mut rest) = without_take(state, hotkey, shared);
@@ -331,6 +332,7 @@ fn pay_validators(
         collateral::settle(state, netuid, hotkey, Alpha::new(dividend.alpha.to_u64()), own);
         paid(Payment::Take, hotkey, own);
         paid(Payment::Stakers, hotkey, rest);
+        for_stakers.push((*hotkey, rest));
     }
     for (hotkey, dividend) in dividends {
         let (from_parents, shared) = split_childkey_take(dividend.root, childkey_fraction(hotkey));
@@ -342,7 +344,9 @@ fn pay_validators(
         claims::credit(state, netuid, hotkey, rest);
         paid(Payment::RootTake, hotkey, take);
         paid(Payment::RootStakers, hotkey, rest);
+        for_root.push(rest);
     }
+    hooks::record_dividends(state, netuid, for_stakers.into_iter().zip(for_root));
 }
 
 /// Splits a dividend into the hotkey's take and the rest.

@@ -1,7 +1,7 @@
 //! The waiting transactions of one account, and their rank in a full mempool.
 
 use std::{cmp::Reverse, collections::BTreeMap};
-use taonet_chain::{AccountId, Hash, Transaction};
+use taonet_chain::{AccountId, Hash, Transaction, hooks::Tag};
 
 /// A waiting transaction.
 #[derive(Clone, Debug)]
@@ -19,6 +19,8 @@ pub(super) struct Entry {
     pub(super) will_pay: bool,
     /// The height at which it arrived.
     pub(super) arrived: u64,
+    /// What it uses up (rule 13 of the mempool).
+    pub(super) tag: Option<Tag>,
 }
 
 impl Entry {
@@ -26,7 +28,16 @@ impl Entry {
         let (id, size) = (transaction.id(), transaction.size() + transaction.body.call.extra_memory());
         let tip = if transaction.body.call.is_free() { 0 } else { transaction.body.tip.units() };
         let tip_per_kib = tip.saturating_mul(1_024).checked_div(size as u64).unwrap_or(0);
-        Entry { transaction, id, size, tip_per_kib, is_protected: false, will_pay: false, arrived: 0 }
+        Entry {
+            transaction,
+            id,
+            size,
+            tip_per_kib,
+            is_protected: false,
+            will_pay: false,
+            arrived: 0,
+            tag: None,
+        }
     }
 
     pub(super) fn account(&self) -> AccountId {

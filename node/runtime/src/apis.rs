@@ -52,10 +52,7 @@ use taonet_chain::{
         },
     },
     fees,
-    ledger::{
-        accounts, baskets as basket, issuance::issuance, neurons as registered, params, stakes as stake,
-        subnets as ledger,
-    },
+    ledger::{accounts, baskets as basket, issuance::issuance, params, stakes as stake, subnets as ledger},
     query,
 };
 use taonet_node::api_error::{ApiError, quoted};
@@ -302,11 +299,6 @@ structure! {
         gas_consumed: Weight, gas_required: Weight, storage_deposit: StorageDeposit, debug_message: Vec<u8>,
         result: Result<ExecReturnValue, DispatchError>, events: Option<Vec<EventRecord>>,
     }
-}
-
-/// Estimates the alpha that the last epoch of a subnet gave to the stakers of a hotkey.
-pub(super) fn dividends(at: &BlockState<'_>, netuid: u16, hotkey: &AccountId) -> Option<u64> {
-    Some(Subnet::read(at, netuid)?.dividends_of(registered::uid(at.state, netuid, hotkey)?))
 }
 
 fn wrong_arguments(method: &str, expected: &[&str]) -> ApiError {

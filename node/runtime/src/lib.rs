@@ -55,6 +55,10 @@ impl Runtime for Subtensor {
         storage::value(at, key)
     }
 
+    fn check_key(&self, at: &BlockState<'_>, key: &[u8]) -> Result<(), ApiError> {
+        storage::records::check(at, key)
+    }
+
     fn events(&self, at: &BlockState<'_>, before: &dyn StateRead, movements: &[Movement]) -> Option<Vec<u8>> {
         Some(events::of_block(at, Some((before, movements))).encode())
     }

@@ -7,6 +7,8 @@
 //! 3. Clients keep the metadata of a spec version forever. So changed metadata needs a new
 //!    [`SPEC_VERSION`](taonet_chain::extrinsic::SPEC_VERSION); a test enforces this.
 
+mod account;
+
 use super::{
     apis, constants, errors,
     events::{self, RuntimeEvent},
@@ -30,6 +32,7 @@ use taonet_chain::{
             Field, IntoPortable, MetaType, Path, Registry, Type, TypeDef, TypeDefPrimitive, TypeDefVariant,
             TypeInfo, Variant, form::PortableForm, meta_type,
         },
+        wraps_balances,
     },
 };
 use taonet_node::substrate::BlockState;
@@ -47,34 +50,41 @@ impl TypeInfo for RuntimeError {
 
 /// The encoded metadata of a network of the first revision. `slot_ms` is its time between blocks.
 pub(super) fn metadata(version: u32, slot_ms: u64) -> Option<Vec<u8>> {
-    cached(version, slot_ms, Form::Short)
+    cached(version, slot_ms, Form::Short, false)
 }
 
 /// The encoded metadata of the network that has this state.
 pub(super) fn metadata_at(at: &BlockState<'_>, version: u32) -> Option<Vec<u8>> {
-    cached(version, at.slot_ms, Form::of(at.state))
+    cached(version, at.slot_ms, Form::of(at.state), wraps_balances(at.state))
 }
 
 /// The metadata in version 14 or 15. Each result is computed once.
-fn cached(version: u32, slot_ms: u64, form: Form) -> Option<Vec<u8>> {
-    type Key = (u32, u64, Form);
+fn cached(version: u32, slot_ms: u64, form: Form, wraps_balances: bool) -> Option<Vec<u8>> {
+    type Key = (u32, u64, Form, bool);
     static KNOWN: Mutex<BTreeMap<Key, Vec<u8>>> = Mutex::new(BTreeMap::new());
-    let compute: fn(u64, Form) -> RuntimeMetadataPrefixed = match version {
-        14 => |slot_ms, form| metadata_14(slot_ms, form).into(),
-        15 => |slot_ms, form| metadata_15(slot_ms, form).into(),
+    let describe: fn(Vec<PalletMetadata>, Form) -> RuntimeMetadataPrefixed = match version {
+        14 => |pallets, form| metadata_14(pallets, form).into(),
+        15 => |pallets, form| metadata_15(pallets, form).into(),
         _ => return None,
     };
+    let compute = || {
+        let mut pallets = pallets(slot_ms, form);
+        if wraps_balances {
+            account::wrap(&mut pallets);
+        }
+        describe(pallets, form).encode()
+    };
     let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-    Some(known.entry((version, slot_ms, form)).or_insert_with(|| compute(slot_ms, form).encode()).clone())
+    Some(known.entry((version, slot_ms, form, wraps_balances)).or_insert_with(compute).clone())
 }
 
-fn metadata_15(slot_ms: u64, form: Form) -> RuntimeMetadataV15 {
+fn metadata_15(pallets: Vec<PalletMetadata>, form: Form) -> RuntimeMetadataV15 {
     let outer_enums = OuterEnums {
         call_enum_ty: meta_type::<calls::RuntimeCall>(),
         event_enum_ty: meta_type::<RuntimeEvent>(),
         error_enum_ty: meta_type::<RuntimeError>(),
     };
-    let (mut registry, pallets) = registered(pallets(slot_ms, form));
+    let (mut registry, pallets) = registered(pallets);
     RuntimeMetadataV15 {
         pallets,
         extrinsic: extensions::extrinsic_15(form).into_portable(&mut registry),
@@ -86,7 +96,7 @@ fn metadata_15(slot_ms: u64, form: Form) -> RuntimeMetadataV15 {
     }
 }
 
-fn metadata_14(slot_ms: u64, form: Form) -> RuntimeMetadataV14 {
+fn metadata_14(pallets: Vec<PalletMetadata>, form: Form) -> RuntimeMetadataV14 {
     let pallet = |pallet: PalletMetadata<PortableForm>| v14::PalletMetadata {
         name: pallet.name,
         storage: pallet.storage,
@@ -96,7 +106,7 @@ fn metadata_14(slot_ms: u64, form: Form) -> RuntimeMetadataV14 {
         error: pallet.error,
         index: pallet.index,
     };
-    let (mut registry, pallets) = registered(pallets(slot_ms, form));
+    let (mut registry, pallets) = registered(pallets);
     RuntimeMetadataV14 {
         pallets: pallets.into_iter().map(pallet).collect(),
         extrinsic: extensions::extrinsic_14(form).into_portable(&mut registry),
@@ -258,14 +268,15 @@ mod tests {
     #[test]
     fn a_changed_metadata_has_a_new_spec_version() {
         let hash = [14, 15].map(|version| {
-            let of = |form| cached(version, 250, form).expect("a version that clients ask for");
-            let bytes = [Form::Short, Form::Public].map(of).concat();
+            let of =
+                |(form, wraps)| cached(version, 250, form, wraps).expect("a version that clients ask for");
+            let bytes = [(Form::Short, false), (Form::Public, false), (Form::Public, true)].map(of).concat();
             assert!(bytes.starts_with(b"meta"));
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION and add to METADATA_HASHES in \
                     chain/src/extrinsic.rs, and pin the new hash here";
-        assert_eq!(hash.join(" "), "4d98288ff8f4b3ea 2e20773f5da864f1", "{help}");
+        assert_eq!(hash.join(" "), "189baefdb6c7a614 a37606f675f6c19d", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

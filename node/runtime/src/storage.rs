@@ -15,6 +15,7 @@ mod emission;
 mod items;
 mod miners;
 pub(super) mod readers;
+pub(super) mod records;
 mod timelocks;
 pub(super) mod types;
 

@@ -143,7 +143,7 @@ pub(super) fn refused(error: &ApiError) -> RpcError {
         }
         // Only this network has this error, and turbobt shows nothing but the message.
         ("TimelockNeedsShim", _) => RpcError::new(1010, format!("{REFUSED}: {reason}")).with_data(reason),
-        ("AccountFull", _) => RpcError::new(1014, "Priority is too low").with_data(reason),
+        ("AccountFull" | "Conflict", _) => RpcError::new(1014, "Priority is too low").with_data(reason),
         ("Full", _) => RpcError::new(1016, "Immediately Dropped").with_data(reason),
         _ => RpcError::refusal(reason),
     }
@@ -188,6 +188,7 @@ mod tests {
             (Error::Invalid(InvalidTransaction::BadSignature), 1010, "has a bad signature"),
             (call(CallError::ServingRateLimitExceeded), 1010, "Custom error: 12"),
             (Error::AccountFull, 1014, "Priority is too low"),
+            (Error::Conflict, 1014, "Priority is too low"),
             (Error::MempoolFull, 1016, "Immediately Dropped"),
         ] {
             let sent = refused(&error.into()).to_json();

@@ -111,6 +111,12 @@ pub trait Runtime: Sync {
     /// The value of a storage key; `None` if there is none.
     fn value(&self, at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>>;
 
+    /// Refuses a storage key, or the start of one, whose value the network does not know.
+    #[doc(hidden)]
+    fn check_key(&self, _at: &BlockState<'_>, _key: &[u8]) -> Result<(), ApiError> {
+        Ok(())
+    }
+
     /// The value of `System.Events`, given the state before the block and the block's movements of TAO. The
     /// endpoint asks [`Runtime::value`] instead if this is `None`, or if that state is no longer kept.
     fn events(

@@ -79,16 +79,21 @@ impl Endpoint {
                     _ => |value| hex_text(&value).into(),
                 };
                 let key = params.bytes(0)?;
-                self.at(params.block(1)?, move |at| Ok(value(runtime, at, &key).map_or(Value::Null, show)))
+                self.at(params.block(1)?, move |at| {
+                    runtime.check_key(at, &key)?;
+                    Ok(value(runtime, at, &key).map_or(Value::Null, show))
+                })
             }
             method @ ("state_getKeys" | "state_getPairs") => {
                 let prefix = params.bytes(0)?;
-                self.at(params.block(1)?, move |at| match runtime.keys(at, &prefix, None, MAX_KEYS + 1) {
-                    keys if keys.len() > MAX_KEYS => {
-                        Err(errors::params("there are too many keys; use state_getKeysPaged"))
+                self.at(params.block(1)?, move |at| {
+                    match list_keys(runtime, at, &prefix, None, MAX_KEYS + 1)? {
+                        keys if keys.len() > MAX_KEYS => {
+                            Err(errors::params("there are too many keys; use state_getKeysPaged"))
+                        }
+                        keys if method == "state_getKeys" => Ok(texts(keys)),
+                        keys => Ok(changes(runtime, at, &keys)?["changes"].take()),
                     }
-                    keys if method == "state_getKeys" => Ok(texts(keys)),
-                    keys => Ok(changes(runtime, at, &keys)?["changes"].take()),
                 })
             }
             "state_getKeysPaged" => {
@@ -102,7 +107,7 @@ impl Endpoint {
                     ));
                 }
                 self.at(params.block(3)?, move |at| {
-                    Ok(texts(runtime.keys(at, &prefix, after.as_deref(), count)))
+                    Ok(texts(list_keys(runtime, at, &prefix, after.as_deref(), count)?))
                 })
             }
             "state_queryStorageAt" => {
@@ -242,10 +247,23 @@ fn value(runtime: &dyn Runtime, at: &At<'_>, key: &[u8]) -> Option<Vec<u8>> {
     }
 }
 
+/// Like [`Runtime::keys`], unless the runtime refuses the prefix.
+fn list_keys(
+    runtime: &dyn Runtime,
+    at: &At<'_>,
+    prefix: &[u8],
+    after: Option<&[u8]>,
+    limit: usize,
+) -> Answer<Vec<Vec<u8>>> {
+    runtime.check_key(at, prefix)?;
+    Ok(runtime.keys(at, prefix, after, limit))
+}
+
 /// The values of keys after a block. Each key is read once, and reading ends as soon as the answer is too long.
 pub(super) fn changes(runtime: &dyn Runtime, at: &At<'_>, keys: &[Vec<u8>]) -> Answer {
     let (mut known, mut changes, mut digits) = (BTreeMap::new(), Vec::new(), 0);
     for key in keys {
+        runtime.check_key(at, key)?;
         let value = known.entry(key.clone()).or_insert_with(|| value(runtime, at, key));
         digits += 2 * value.as_ref().map_or(0, Vec::len);
         if digits > MAX_ANSWER_BYTES {

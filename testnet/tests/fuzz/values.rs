@@ -140,7 +140,7 @@ fn no_small_integer_of_a_genesis_means_base_units_without_a_remark() {
         ("[[subnets.stakes]]\nalpha = 700000", Some("write \"700000\"")),
         ("[limits]\nfee_per_cost = 1", Some("write \"1\"")),
         ("[limits]\njail_burn = 100", Some("write \"100\"")),
-        ("[params]\nstake_threshold = \"1000\"", Some("write `1000 TAO`")),
+        ("[params]\nstake_threshold = \"1000\"", Some("write `1000 alpha`")),
         ("[params]\nstake_threshold = \"1000000000000\"", None),
         ("[subnets.params]\ntao_reservoir = 5", Some("write \"5000000000\"")),
         ("[subnets.params]\ntao_reservoir = \"5\"", Some("write \"5000000000\"")),

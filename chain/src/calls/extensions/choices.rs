@@ -27,10 +27,19 @@ pub fn terms(state: &dyn StateRead, netuid: u16, param: &Param) -> Param {
             for_owner(param.max)
         }
         ParamId::min_allowed_uids if is_null(state, netuid) => Param { max: u16::MAX.into(), ..*param },
+        ParamId::alpha_low | ParamId::alpha_high => {
+            let min = min_alpha(state).into();
+            Param { min, who: WhoMaySet::Owner(min, param.max), ..*param }
+        }
         ParamId::max_burn => for_owner(u64::MAX.into()),
         ParamId::adjustment_interval => Param { window: Window::Open, ..*param },
         _ => *param,
     }
+}
+
+/// The lowest allowed value of `alpha_low` and `alpha_high`, in 65,535ths. Runtime 425 rounds 2.5 % down, and 495 up.
+pub(in crate::calls) fn min_alpha(state: &dyn StateRead) -> u16 {
+    if has_rule(state, RuntimeRule::HigherMinAlpha) { 1_639 } else { 1_638 }
 }
 
 fn has_two_ways(state: &dyn StateRead, netuid: u16) -> bool {

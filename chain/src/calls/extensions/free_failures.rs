@@ -8,6 +8,7 @@
 //! 3. Outside development networks, only a registered hotkey may fail for free.
 //! 4. A proxy whose inner call fails, and a batch of weights in which every item fails, succeed with events that name
 //!    the errors. They count as failures too.
+//! 5. Under runtime 495, the pool refuses a transaction that must fail after one that waits already ([`Tag`]).
 
 use super::{for_contracts, proxies, weight_prechecks};
 use crate::{
@@ -139,6 +140,44 @@ fn check_call(state: &dyn StateRead, now: u64, signer: &AccountId, call: &Call) 
         }
         _ => weight_prechecks::check_for_pool(state, now, signer, call),
     }
+}
+
+/// Something that only one waiting transaction can use (rule 5). Subtensor says that it *provides* this tag.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Tag {
+    /// A hotkey's next commit of weights for a mechanism, on a subnet with a rate limit.
+    Commit {
+        /// The validator.
+        hotkey: AccountId,
+        /// The subnet.
+        netuid: u16,
+        /// The number of the mechanism.
+        mechanism: u8,
+    },
+    /// A hotkey's proof of work on a block.
+    Work {
+        /// The hotkey that registers.
+        hotkey: AccountId,
+        /// The block that the work is for.
+        work_block: u64,
+    },
+}
+
+/// The tag of a call of `signer`, if it has one.
+pub(crate) fn tag(state: &dyn StateRead, signer: &AccountId, call: &Call) -> Option<Tag> {
+    let found = match *call {
+        Call::CommitWeights { netuid, mechanism, .. }
+        | Call::CommitTimelockedWeights { netuid, mechanism, .. }
+            if params::subnet(state, netuid).weights_set_rate_limit > 0 =>
+        {
+            Tag::Commit { hotkey: *signer, netuid, mechanism }
+        }
+        Call::PowRegister { hotkey, work_block, .. } => Tag::Work { hotkey, work_block },
+        Call::Proxy { real, ref call, .. } => tag(state, &real, call.call())?,
+        _ => return None,
+    };
+    is_revised(state).then_some(found)
 }
 
 /// Under runtime 495, checks that the signer of a commitment is a neuron. Other calls pass.

@@ -28,7 +28,9 @@
 
 use super::swap_hotkey::pay;
 use crate::calls::{CostMeter, prelude::*};
-use crate::ledger::{governance::HOLDERS, guards, proposals, stakes::MAX_HOTKEYS, swaps::Announcement};
+use crate::ledger::{
+    governance::HOLDERS, guards, proposals, records, stakes::MAX_HOTKEYS, swaps::Announcement,
+};
 use std::collections::BTreeSet;
 
 /// The most stakes that a coldkey swap moves under runtime 495, unless the successor has accepted it.
@@ -213,6 +215,7 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
     locks::swap_coldkey(state, old, new, now)?;
     proposals::swap_coldkey(state, old, new);
     identities::move_identity(state, old, new);
+    records::swap_coldkey(state, old, new);
     for netuid in subnets::netuids(state) {
         if let Some(subnet) = subnets::subnet(state, netuid).filter(|subnet| subnet.owner == Some(*old)) {
             subnets::put_subnet(state, netuid, &Subnet { owner: Some(*new), ..subnet });
@@ -264,6 +267,7 @@ pub(in crate::calls) fn set_disputed(
     pending: Announcement,
 ) {
     swaps::set_announcement(state, coldkey, Some(&Announcement { disputed: true, ..pending }));
+    records::start_dispute(state, coldkey, now);
     proposals::take_back_votes(state, coldkey);
     guards::keep_only_limit(state, coldkey, now);
 }

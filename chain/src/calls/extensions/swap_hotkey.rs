@@ -23,7 +23,7 @@
 use crate::call::HOTKEY_SWAP_COST;
 use crate::calls::{CostMeter, FEW_HOTKEYS, prelude::*};
 use crate::ledger::baskets;
-use crate::ledger::collateral;
+use crate::ledger::{collateral, records};
 use std::collections::BTreeSet;
 
 /// The cost of moving one stake. The move updates the staker's share, the index of all shares, and the staker's list of
@@ -178,9 +178,14 @@ pub(in crate::calls) fn swap_hotkey(
         stakes::own(state, swap.new, origin);
         swap_on(state, netuid, swap, staying, now)?;
         swaps::set_subnet_clock(state, netuid, origin, now);
+        records::swap_hotkey(state, netuid, swap.old, swap.new);
         return Ok(vec![paid, Event::HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid }]);
     }
     for netuid in subnets::netuids(state) {
+        // The lineage is recorded where the old hotkey takes part, or has collateral left.
+        if limited.contains(&netuid) || collateral::collateral(state, netuid, swap.old, origin).is_some() {
+            records::swap_hotkey(state, netuid, swap.old, swap.new);
+        }
         swap_on(state, netuid, swap, staying, now)?;
     }
     for netuid in limited {
@@ -327,6 +332,7 @@ fn swap_on(
         stakes::keep_take(state, old, new);
         stakes::move_stakes(state, netuid, old, new, swap.netuid.is_none());
         collateral::swap_hotkey(state, netuid, old, new);
+        records::move_dividends(state, netuid, old, new);
     }
     Ok(())
 }

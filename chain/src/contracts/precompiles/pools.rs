@@ -5,7 +5,7 @@ use crate::{
     CallError,
     contracts::wei,
     ledger::{
-        emission, params,
+        emission, params, records,
         subnets::{self, ROOT, SubnetState},
     },
     old_rules,
@@ -43,12 +43,13 @@ functions! { state, value, caller;
             let (of, emits) = (subnet(state, netuid), params::subnet(state, netuid).emission_enabled);
             (emits, of.root_proportion.to_bits(), of.last.excess, of.last.root_sold, of.protocol_alpha)
         };
-        // The chain does not record when it last updated the averages. In its place stands the current block.
+        // Without a record of the last update of the averages, the current block stands in its place.
         read "getSubnetFlowState(uint16)" (netuid) => {
-            let (of, now) = (subnet(state, netuid), state.environment.block.number);
+            let of = subnet(state, netuid);
+            let block = records::flow_update(state, netuid).unwrap_or(state.environment.block.number);
             let has_averages = netuid != ROOT && subnets::exists(state, netuid);
             [(of.user_flow, of.flow_averages.user), (of.protocol_flow, of.flow_averages.protocol)]
-                .map(|(flow, average)| (i128::from(flow), has_averages.then_some((now, average.to_bits()))))
+                .map(|(flow, average)| (i128::from(flow), has_averages.then_some((block, average.to_bits()))))
         };
         read "getSwapState(uint16)" (netuid) => {
             let (pool, Reservoir { tao, alpha }) = (subnet(state, netuid).pool, reservoir(state, netuid));

@@ -6,7 +6,7 @@ use crate::{
     AccountId, Call, CallError,
     contracts::{backend::rao, wei},
     error::ensure,
-    ledger::{baskets, children, issuance::issuance, keys::AUTO_STAKE, params, stakes, swaps},
+    ledger::{baskets, children, issuance::issuance, keys::AUTO_STAKE, params, records, stakes, swaps},
     params::ParamId,
 };
 use evm::uint::U256;
@@ -143,10 +143,11 @@ functions! { state, value, caller;
             => swaps::subnet_clock(state, netuid, &coldkey).unwrap_or(0);
         read "getColdkeySwapDelays()" ()
             => [params::network(state).coldkey_swap_delay, params::network(state).coldkey_swap_reannounce_delay];
-        // The chain does not record the block of a dispute. In its place stands the block in which the swap is due.
+        // Without a record of the dispute, the block in which the swap is due stands in its place.
         read "getColdkeySwapStatus(bytes32)" (coldkey) => {
             let swap = swaps::announcement(state, &coldkey);
-            let disputed = swap.as_ref().filter(|swap| swap.disputed).map(|swap| swap.executable_at);
+            let disputed = swap.as_ref().filter(|swap| swap.disputed);
+            let disputed = disputed.map(|swap| records::dispute(state, &coldkey).unwrap_or(swap.executable_at));
             (swap.map(|swap| (swap.executable_at, swap.new_coldkey_hash)), disputed)
         };
     }

@@ -1,14 +1,15 @@
 //! Checks the functions that a revision has corrected, under the old rules and the new ones.
 
-use super::{World, n};
+use super::{ME, World, n};
 use crate::{
+    AccountId, Call, CallError,
     ethereum::Address,
     genesis::extras::{ALPHA_RESERVOIR, TAO_RESERVOIR},
-    ledger::contracts,
+    ledger::{contracts, epochs, records, subnets, swaps},
     memory::MemoryChain,
     params::revisions::Revision,
     state::Overlay,
-    testing::latest_genesis,
+    testing::{account, latest_genesis},
 };
 use std::collections::BTreeSet;
 use taonet_subnets::{amount::Alpha, pool::QuoteWeight};
@@ -19,6 +20,48 @@ fn world(revision: Revision) -> World {
     ALPHA_RESERVOIR.write(&mut genesis.subnets[0].params, 7_000);
     let chain = MemoryChain::new(&genesis).expect("it builds");
     World { chain, precompile: 0x808, checked: BTreeSet::new() }
+}
+
+/// Checks the functions that read the records.
+pub(super) fn records(world: &mut World) {
+    world.chain = MemoryChain::new(&latest_genesis()).expect("it builds");
+    world.mine(1);
+    world.native("//val-a", &Call::SetWeights { netuid: 1, uids: vec![3], values: vec![1], version_key: 0 });
+    world.mine(45);
+    let [hotkey, new_hotkey, two, heir] = ["//val-a", "//next", "//Two", "//heir"].map(account);
+    let (state, none) = (world.chain.state.clone(), (false, AccountId([0; 32])));
+    let (paid, of) =
+        (records::staker_dividends(&state, 1, &hotkey), subnets::state_of(&state, 1).expect("a subnet"));
+    assert!(!paid.alpha.is_zero());
+    let pending = [of.pending.server, of.pending.validator, of.pending.root, of.pending.owner];
+    world.precompile = 0x808;
+    let expected =
+        (paid.alpha, paid.root, epochs::emission(&state, 1)[0], pending, 0u64, of.totals.registrations_paid);
+    world.gives("getEmissionAccounting(uint16,bytes32)", (1u16, hotkey), expected);
+
+    world.native("//Alice", &Call::SwapHotkey { hotkey, new_hotkey, netuid: Some(1) });
+    world.native("//Two", &Call::AnnounceColdkeySwap { new_coldkey_hash: swaps::coldkey_hash(&heir) });
+    world.native("//Two", &Call::DisputeColdkeySwap);
+    world.precompile = 0x805;
+    world.native("//Alice", &Call::SwapColdkey { old_coldkey: two, new_coldkey: heir });
+    assert_eq!(records::dispute(&world.chain.state, &two), None);
+    world.gives("getHotkeySuccessor(bytes32,uint16)", (hotkey, 1u16), (true, new_hotkey));
+    world.gives("getHotkeySuccessor(bytes32,uint16)", (hotkey, 2u16), none);
+    world.gives("getHotkeyRoot(bytes32,uint16)", (new_hotkey, 1u16), (true, hotkey));
+    world.gives("getColdkeySuccessor(bytes32)", two, (true, heir));
+    world.gives("getColdkeyRoot(bytes32)", heir, (true, two));
+    world.gives("getColdkeyRoot(bytes32)", two, none);
+}
+
+#[test]
+fn without_records_their_functions_revert_like_unknown_ones() {
+    let mut world = world(Revision::FIRST);
+    world.precompile = 0x805;
+    // Both selectors have no byte that is 0, so the transactions cost the same.
+    let [known, unknown] = ["getColdkeyRoot(bytes32)", "getColdkeyRoots(bytes32)"]
+        .map(|signature| world.send(&mut Overlay::new(&world.chain.state), ME, signature, &[n(1)]));
+    assert_eq!(known.reason(), CallError::InvalidPrecompileCall.to_string());
+    assert_eq!((known.gas_used, known.output), (unknown.gas_used, unknown.output));
 }
 
 #[test]

@@ -412,9 +412,11 @@ fn key_swaps(world: &mut World) {
     world.precompile = 0x805;
     world.gives("getColdkeySwapStatus(bytes32)", me, (true, due, new_coldkey_hash, false, 0u64));
     world.precompile = 0x804;
+    world.mine(2);
+    let disputed_at = world.now().block.number;
     world.writes("disputeColdkeySwap()", &[], &Call::DisputeColdkeySwap);
     world.precompile = 0x805;
-    world.gives("getColdkeySwapStatus(bytes32)", me, (true, due, new_coldkey_hash, true, due));
+    world.gives("getColdkeySwapStatus(bytes32)", me, (true, due, new_coldkey_hash, true, disputed_at));
     world.gives("getLastHotkeySwapOnSubnet(bytes32,uint16)", (me, 4u16), swapped_at);
     world.gives_plainly("getColdkeySwapDelays()", &[3, 0]);
 }

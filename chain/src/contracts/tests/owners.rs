@@ -170,9 +170,9 @@ fn settings(world: &mut World) {
     world.gives("getSubnetEconomicState(uint16)", 2u16, economy);
     world.gives("getSwapState(uint16)", 2u16, (33u16, true, of.pool.quote_weight.quote(), [0u64; 2]));
     assert!(of.user_flow > 69_000_000_000);
-    let now = world.now().block.number;
-    let user = (i128::from(of.user_flow), true, now, of.flow_averages.user.to_bits());
-    let protocol = (i128::from(of.protocol_flow), true, now, of.flow_averages.protocol.to_bits());
+    // Only the share rule `flow` updates the averages.
+    let user = (i128::from(of.user_flow), true, 0u64, of.flow_averages.user.to_bits());
+    let protocol = (i128::from(of.protocol_flow), true, 0u64, of.flow_averages.protocol.to_bits());
     world.gives("getSubnetFlowState(uint16)", 2u16, (user, protocol));
 }
 

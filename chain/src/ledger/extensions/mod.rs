@@ -11,6 +11,8 @@ pub mod liquid;
 pub mod null;
 pub mod proposals;
 pub mod proxies;
+#[doc(hidden)]
+pub mod records;
 pub mod suspension;
 pub mod swaps;
 pub mod voting_power;

@@ -11,6 +11,7 @@
 //!    `calls/entries.rs`). If the swap then fails, the transaction still enters the block, and the coldkey pays for the
 //!    counting. The delay then restarts, so that a thief cannot keep repeating the failing swap.
 
+use super::records;
 use crate::{
     call::Call,
     crypto::{AccountId, Domain, Hash},
@@ -123,6 +124,9 @@ pub(crate) fn set_announcement(state: &mut Overlay<'_>, coldkey: &AccountId, pen
         Some(pending) => COLDKEY_SWAPS.put(state, coldkey, pending),
         None => COLDKEY_SWAPS.remove(state, coldkey),
     }
+    if pending.is_none_or(|pending| !pending.disputed) {
+        records::end_dispute(state, coldkey);
+    }
 }
 
 /// Restarts the delay of an announced swap that has failed (rule 4).
@@ -133,13 +137,13 @@ pub(crate) fn restart_delay(state: &mut Overlay<'_>, coldkey: &AccountId, now: u
     }
 }
 
-/// Removes records of hotkey swaps from a subnet that is being dissolved. `most` limits the number of removed records.
-/// Returns whether more may be left.
+/// Removes the times of hotkey swaps from a subnet that is being dissolved, and its records with the lineage.
+/// `most` limits the number of removed entries of each table. Returns whether more may be left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
-    SUBNET_SWAP_CLOCKS.clear_some(state, &netuid, most)
+    SUBNET_SWAP_CLOCKS.clear_some(state, &netuid, most) | records::forget_some(state, netuid, most)
 }
 
-/// Forgets the times of hotkey swaps on a dissolved subnet.
+/// Like [`forget_some`], without a limit.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
-    SUBNET_SWAP_CLOCKS.clear(state, &netuid);
+    forget_some(state, netuid, usize::MAX);
 }

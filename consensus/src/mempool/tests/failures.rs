@@ -7,6 +7,7 @@ use taonet_chain::{
         SPEC_VERSION, TRANSACTION_VERSION,
         codec::{Compact, Encode},
     },
+    params::runtimes::Runtime,
 };
 
 fn chain() -> MemoryChain {
@@ -15,8 +16,11 @@ fn chain() -> MemoryChain {
 
 /// `set_weights` on subnet 1 for one UID, as the public network's tools sign it.
 fn weights(chain: &MemoryChain, signer: &str, nonce: u64, uid: u16) -> Transaction {
+    extrinsic(chain, signer, nonce, ([7u8, 0], 1u16, vec![uid], vec![1u16], 0u64))
+}
+
+fn extrinsic(chain: &MemoryChain, signer: &str, nonce: u64, call: impl Encode) -> Transaction {
     let (key, genesis) = (Keypair::from_uri(signer).expect("a URI"), chain.genesis());
-    let call = ([7u8, 0], 1u16, vec![uid], vec![1u16], 0u64);
     let extensions = (0u8, Compact(nonce), Compact(0u64));
     let signed = (&call, extensions, SPEC_VERSION, TRANSACTION_VERSION, genesis, genesis).encode();
     let bytes =
@@ -56,6 +60,33 @@ fn a_flood_of_free_failures_fills_neither_the_pool_nor_a_block() {
     assert_eq!(blocks, [(1, 64), (0, 64), (0, 64), (0, 64), (0, 0)]);
     assert!(pool.is_empty() && causes(&mut pool).is_empty());
     pool.insert(&chain.state, 6, weights(&chain, "//flood-0", 1, 3)).expect("there is room again");
+}
+
+#[test]
+fn under_495_a_second_commit_within_the_rate_limit_is_refused() {
+    for (runtime, limit, second) in [
+        (Runtime::LATEST, 100u64, Some(Error::Conflict)),
+        (Runtime::LATEST, 0, None),
+        (Runtime::FIRST, 100, None),
+    ] {
+        let mut genesis = ledger().0.with_runtime(runtime);
+        genesis.subnets[0].params.insert("commit_reveal_enabled".into(), true.into());
+        genesis.subnets[0].params.insert("weights_set_rate_limit".into(), limit.into());
+        let (mut chain, mut pool) = (MemoryChain::new(&genesis).expect("a genesis"), Mempool::default());
+        let commit = |chain: &MemoryChain, pool: &mut Mempool, signer: &str, nonce| {
+            let commit = extrinsic(chain, signer, nonce, ([7u8, 96], 1u16, [nonce as u8; 32]));
+            pool.insert(&chain.state, chain.head.height + 1, commit).err()
+        };
+        assert_eq!(commit(&chain, &mut pool, "//val-a", 0), None);
+        assert_eq!(commit(&chain, &mut pool, "//val-a", 1), second);
+        assert_eq!(commit(&chain, &mut pool, "//val-b", 5), None, "another hotkey has its own turn");
+        assert_eq!(commit(&chain, &mut pool, "//val-b", 0), None, "a commit behind a gap holds nobody up");
+        for _ in 0..=limit {
+            mine(&mut chain, &mut pool);
+        }
+        let next = pool.next_nonce(&chain.state, &Keypair::from_uri("//val-a").expect("a URI").account());
+        assert_eq!(commit(&chain, &mut pool, "//val-a", next), None, "the tag has left with its transaction");
+    }
 }
 
 #[test]

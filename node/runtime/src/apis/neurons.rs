@@ -1,6 +1,6 @@
 //! The runtime APIs about neurons.
 //!
-//! Deviation: rank, trust and pruning score are 0, because no rule reads them.
+//! Rank and trust are 0, and the pruning score is the highest number (matches subtensor). No rule reads them.
 
 use super::{
     subnets::Subnet,
@@ -76,7 +76,7 @@ values! {
         entries(epochs::weights(self.subnet.state, self.subnet.index, self.number));
     bonds: Vec<(Compact<u16>, Compact<u16>)> =
         entries(epochs::bonds(self.subnet.state, self.subnet.index, self.number));
-    pruning_score: Compact<u16> = 0;
+    pruning_score: Compact<u16> = u16::MAX;
 }
 
 structures! { of_neuron: Neuron;

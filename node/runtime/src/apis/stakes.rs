@@ -5,18 +5,15 @@
 //!    a client's transaction can run.
 //! 2. A delegate is a hotkey with a take. Its return is computed from its last emission on each subnet, with alpha
 //!    counted as TAO.
-//!
-//! Deviation: as on the public network, a stake's `emission` field holds the total for all stakes on the same hotkey.
-//! But here that total is derived from the neuron's last emission. So the total is 0 for a hotkey that only lends its
-//! stake to child keys.
+//! 3. A stake's `emission` is what the last epoch paid to all stakers of its hotkey together (matches subtensor).
 
-use super::{subnets::Subnet, types::structure};
+use super::types::structure;
 use crate::{ApiError, BlockState};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId,
     extrinsic::{codec::Compact, types::FixedU128},
-    ledger::{collateral, epochs, locks, neurons, params, stakes, subnets},
+    ledger::{collateral, epochs, locks, neurons, params, records, stakes, subnets},
     query::Price,
     state::StateRead,
 };
@@ -103,9 +100,7 @@ fn by_subnet(state: &dyn StateRead, coldkey: &AccountId) -> BTreeMap<u16, Vec<(A
 /// The stakes of a coldkey, by subnet.
 pub(super) fn of_coldkey(at: &BlockState<'_>, coldkey: &AccountId) -> Vec<StakeInfo> {
     let on = |(netuid, stakes): (u16, Vec<(AccountId, Alpha)>)| {
-        let subnet = Subnet::read(at, netuid);
-        let info = |(hotkey, alpha)| info(at, subnet.as_ref(), netuid, (hotkey, *coldkey), alpha);
-        stakes.into_iter().map(info).collect::<Vec<_>>()
+        stakes.into_iter().map(move |(hotkey, alpha)| info(at, netuid, (hotkey, *coldkey), alpha))
     };
     by_subnet(at.state, coldkey).into_iter().flat_map(on).collect()
 }
@@ -113,28 +108,25 @@ pub(super) fn of_coldkey(at: &BlockState<'_>, coldkey: &AccountId) -> Vec<StakeI
 /// The stake that a coldkey has on a hotkey. If there is no such stake, its amount is 0.
 pub(super) fn one(at: &BlockState<'_>, hotkey: AccountId, coldkey: AccountId, netuid: u16) -> StakeInfo {
     let alpha = stakes::stake(at.state, netuid, &hotkey, &coldkey);
-    info(at, Subnet::read(at, netuid).as_ref(), netuid, (hotkey, coldkey), alpha)
+    info(at, netuid, (hotkey, coldkey), alpha)
 }
 
 fn info(
     at: &BlockState<'_>,
-    subnet: Option<&Subnet<'_>>,
     netuid: u16,
     (hotkey, coldkey): (AccountId, AccountId),
     alpha: Alpha,
 ) -> StakeInfo {
-    let uid = neurons::uid(at.state, netuid, &hotkey);
-    let emission = subnet.zip(uid).map_or(0, |(subnet, uid)| subnet.dividends_of(uid));
     StakeInfo {
         hotkey,
         coldkey,
         netuid: Compact(netuid),
         stake: Compact(alpha.units()),
         locked: Compact(0),
-        emission: Compact(emission),
+        emission: Compact(records::staker_dividends(at.state, netuid, &hotkey).alpha.units()),
         tao_emission: Compact(0),
         drain: Compact(0),
-        is_registered: uid.is_some(),
+        is_registered: neurons::uid(at.state, netuid, &hotkey).is_some(),
     }
 }
 

@@ -6,8 +6,8 @@
 //! 2. The stake of a neuron includes what its parents lend to it, and excludes what it lends to its children.
 //!
 //! Deviations:
-//! - Rank, trust, pruning score, and the emission of a subnet as one number are 0. They are remnants of an earlier
-//!   consensus, and no rule reads them.
+//! - Rank, trust and pruning score are lists of zeros, where the public network has empty lists. They are remnants of
+//!   an earlier consensus, and no rule reads them.
 //! - Under runtime 425, `pow_registration_allowed` shows the setting of the whole network, although only some subnets
 //!   accept registration by proof of work.
 //! - The next epoch of root is the next multiple of its tempo. The public network names a past block instead. The
@@ -33,12 +33,12 @@ use taonet_chain::{
         epochs::{self, Mechanism, Vectors},
         identities,
         neurons::{self, Neuron},
-        params, stakes, subnets, work,
+        params, records, stakes, subnets, work,
     },
     params::SubnetParams,
     state::StateRead,
 };
-use taonet_subnets::{amount::Alpha, emission::dividends::split_take, fixed::U96F32};
+use taonet_subnets::amount::Alpha;
 
 /// The public network gives these names to subnets 2 to 24 if they have no identity.
 const PUBLIC_NAMES: &str = "omron templar targon kaito infinite subvortex ptn pretrain sturdy dippy horde dataverse \
@@ -89,23 +89,15 @@ impl<'a> Subnet<'a> {
         Some(if clock.pending_epoch_at == 0 { due } else { due.min(clock.pending_epoch_at) })
     }
 
-    /// Estimates the alpha that the last epoch gave to the stakers of a neuron: the neuron's emission as a validator,
-    /// minus its take and root's share. This is an estimate because the chain keeps only the total emission of a
-    /// neuron.
-    pub(super) fn dividends_of(&self, uid: u16) -> u64 {
-        let uid = usize::from(uid);
-        let share = |shares: &[u16]| u128::from(shares.get(uid).copied().unwrap_or_default());
-        // The highest 16 bits of the two parts are enough for an estimate.
-        let split = emission::split(self.state, self.netuid);
-        let validator = share(&self.vectors.dividends) * u128::from(split.validator >> 48);
-        let miner = share(&self.vectors.incentive) * u128::from(split.miner >> 48);
-        let emission = self.vectors.emission.get(uid).copied().unwrap_or_default();
-        // Without usable weights the whole emission goes to validators.
-        let earned = (u128::from(emission) * validator).checked_div(validator + miner);
-        let earned = earned.and_then(|earned| u64::try_from(earned).ok()).unwrap_or(emission);
-        let earned = U96F32::from_int(earned).mul(U96F32::ONE.sub(self.current.root_proportion));
-        let take = self.neurons.get(uid).and_then(|neuron| stakes::take(self.state, &neuron.hotkey));
-        split_take(earned, take.unwrap_or(stakes::DEFAULT_TAKE)).1.units()
+    /// What the last epoch paid to the stakers of each neuron. The list is empty if the network keeps no records.
+    fn staker_dividends(&self) -> Vec<(AccountId, Compact<u64>)> {
+        let paid =
+            |hotkey: &AccountId| records::staker_dividends(self.state, self.netuid, hotkey).alpha.units();
+        if records::are_kept(self.state) {
+            self.each(|hotkey| (*hotkey, Compact(paid(hotkey))))
+        } else {
+            Vec::new()
+        }
     }
 
     /// Computes a value from the hotkey of each neuron, in the order of the UIDs.
@@ -273,8 +265,7 @@ values! {
     total_stake: Vec<Compact<u64>> =
         self.each(|hotkey| Compact(children::stake_weight(self.state, self.netuid, hotkey)));
     tao_dividends_per_hotkey: Vec<(AccountId, Compact<u64>)> = self.each(|hotkey| (*hotkey, Compact(0)));
-    alpha_dividends_per_hotkey: Vec<(AccountId, Compact<u64>)> =
-        (0..).zip(self.hotkeys()).map(|(uid, hotkey)| (hotkey, Compact(self.dividends_of(uid)))).collect::<Vec<_>>();
+    alpha_dividends_per_hotkey: Vec<(AccountId, Compact<u64>)> = self.staker_dividends();
     emission_history: Vec<Vec<Compact<u64>>> = self.last_emissions();
     validators: Vec<Compact<u16>> = self.by_stake();
     commitments: Vec<(AccountId, Vec<Compact<u8>>)> = self.all_commitments();

@@ -159,8 +159,6 @@ fn answers_agree_with_queries() {
         assert_eq!(subnet.next_epoch(), info.epochs.next_block);
         let next_of_root = |height| Subnet::read(&BlockState { height, ..*at }, 0)?.next_epoch();
         assert_eq!([1, 99, 100, 250].map(next_of_root), [100, 100, 200, 300].map(Some));
-        assert!(subnet.dividends_of(0) > 0 && subnet.dividends_of(0) < neurons[0].emission.units());
-        assert!(neurons[3].emission.units() > 0 && subnet.dividends_of(3) == 0, "no miner has dividends");
 
         let metagraph = ask("SubnetInfoRuntimeApi_get_metagraph", &1u16.encode());
         let (is_some, netuid, name) =

@@ -60,13 +60,8 @@ items! {
     }
     SubtensorModule {
         DissolveNetworkScheduleDuration[]: u32 = Some(36_000);
-        HotkeySuccessor[I u16, B AccountId]: AccountId = None;
-        HotkeyRoot[I u16, B AccountId]: AccountId = None;
-        ColdkeySuccessor[B AccountId]: AccountId = None;
-        ColdkeyRoot[B AccountId]: AccountId = None;
         NextStakeJobId[]: u64;
         ChildkeyThresholdChecks[B AccountId]: () = None;
-        RootAlphaDividendsPerSubnet[I u16, B AccountId]: u64;
         PendingBasketFlushCursor[]: Vec<u8> = None;
         LargestLocked[I u16]: u64;
         CurrentDissolveCleanupStatus[]: DissolveCleanupStatus = None;

@@ -3,24 +3,21 @@
 //! lists the values of that part.
 //!
 //! Deviations:
-//! - The chain does not record the block in which a coldkey swap was disputed. Instead, `ColdkeySwapDisputes` shows the
-//!   first block in which the swap is possible.
-//! - A commitment can reset a hotkey's bonds. The block of that reset is known only until the hotkey's next commitment.
 //! - Timelocked weights are encrypted for this chain's own beacon. The rounds of that beacon are block heights.
-//! - `AlphaDividendsPerSubnet` is an estimate. Under runtime 425, `AlphaBurned` is the alpha that nobody owns.
+//! - `LastHotkeyEmissionOnNetuid` and `LastAdjustmentBlock` have values, although the public network writes neither.
 //! - The pallet `Taonet` is an addition. Like the gRPC API, it shows the guardian and the guards as they will be in the
 //!   next block.
 
 use super::{
     Item, Part, emission, miners,
     readers::{
-        self, account, all_of, authorities, burned, contract_words, contracts_with, filled, first_of,
-        hotkeys, indices, last_adjustment, last_bonds_reset, last_emission, last_of, last_rate_limited,
-        lifecycle, locked, middle_of, netuids, neuron, no_value, of_basket, of_network, of_params, of_state,
-        of_subnet, of_vectors, others_of, positive, rate_limit_keys, recent_blocks, recent_hash, safe_float,
-        second_of, shares, sqrt_price, timelocked_commits, uids, word,
+        self, account, all_of, authorities, contract_words, contracts_with, filled, first_of, hotkeys,
+        indices, last_adjustment, last_emission, last_of, last_rate_limited, lifecycle, locked, middle_of,
+        netuids, neuron, no_value, of_basket, of_network, of_params, of_state, of_subnet, of_vectors,
+        others_of, positive, rate_limit_keys, recent_blocks, recent_hash, safe_float, second_of, shares,
+        sqrt_price, timelocked_commits, uids, word,
     },
-    timelocks,
+    records, timelocks,
     types::{
         AccountInfo, AxonInfo, Balancer, ChainIdentityV2, GovernanceInfo, GuardInfo, LockState,
         NeuronCertificate, PrometheusInfo, ProposalInfo, Registration, SafeFloat, UsageTracker, block_number,
@@ -28,7 +25,7 @@ use super::{
     },
 };
 use crate::{
-    BlockState, apis,
+    BlockState,
     events::{self, EventRecord, types::DispatchError},
     params::PublicType,
     proxies,
@@ -50,9 +47,9 @@ use taonet_chain::{
     ledger::{
         self, added_params, baskets, children, claims, collateral, commits, epochs, governance, identities,
         issuance::issuance,
-        keys, liquid, locks, neurons, null, params, stakes,
-        subnets::{self, ROOT},
-        suspension, swaps, voting_power, work,
+        keys, liquid, locks, neurons, null, params,
+        records::{coldkey_lineage, hotkey_lineage, staker_dividends},
+        stakes, subnets, suspension, swaps, voting_power, work,
     },
     params::{Param, ParamId, Scope, SubnetParams, runtimes::Runtime},
 };
@@ -142,7 +139,7 @@ items! {
     }
     AlphaAssets {
         TotalAlphaIssuance[T netuids] = Some(0), emission::alpha_issuance;
-        AlphaBurned[T netuids] = Some(0), burned;
+        AlphaBurned[T netuids] = Some(0), records::burned;
     }
     Timestamp {
         Now[] = Some(0), |at, ()| Some(at.timestamp_ms);
@@ -202,7 +199,7 @@ items! {
             let used_space = positive(identities::used(at.state, netuid, &hotkey, last_epoch))?;
             Some(UsageTracker { last_epoch, used_space })
         };
-        LastBondsReset[I netuids, T second_of(keys::COMMITMENTS)] = None, last_bonds_reset;
+        LastBondsReset[I netuids, T records::resetters] = None, records::last_bonds_reset;
     }
     SubtensorModule {
         // The network.
@@ -256,10 +253,7 @@ items! {
         PendingOwnerCut[I netuids] = Some(0), of_state(|subnet| subnet.pending.owner.units());
         MinerBurned[I netuids] = Some(FixedU128 { bits: 0 }),
             of_state(|subnet| FixedU128 { bits: subnet.miner_burned.to_bits() });
-        SubnetEmaTaoFlow[I netuids] = None, |at, netuid| {
-            let flow = subnets::state_of(at.state, netuid).filter(|_| netuid != ROOT)?.flow_averages.user;
-            Some((at.height, FixedI128 { bits: flow.to_bits() }))
-        };
+        SubnetEmaTaoFlow[I netuids] = None, records::flow(|averages| averages.user);
         Burn[I netuids] = Some(SubnetParams::DEFAULT.initial_burn), of_state(|subnet| subnet.burn.units());
         RAORecycledForRegistration[I netuids] = Some(0), of_state(|subnet| subnet.totals.registrations_paid.units());
         RegistrationsThisBlock[I netuids] = Some(0), of_state(|subnet| subnet.registrations.this_block);
@@ -276,10 +270,7 @@ items! {
         SubnetRootSellTao[I netuids] = Some(0), of_state(|subnet| subnet.last.root_sold.units());
         SubnetTaoFlow[I netuids] = Some(0), of_state(|subnet| subnet.user_flow);
         SubnetProtocolFlow[I netuids] = Some(0), of_state(|subnet| subnet.protocol_flow);
-        SubnetEmaProtocolFlow[I netuids] = None, |at, netuid| {
-            let flow = subnets::state_of(at.state, netuid).filter(|_| netuid != ROOT)?.flow_averages.protocol;
-            Some((at.height, FixedI128 { bits: flow.to_bits() }))
-        };
+        SubnetEmaProtocolFlow[I netuids] = None, records::flow(|averages| averages.protocol);
         POWRegistrationsThisInterval[I netuids] = Some(0), of_state(|subnet| subnet.registrations.works);
         BurnRegistrationsThisInterval[I netuids] = Some(0),
             of_state(|subnet| subnet.registrations.this_interval.saturating_sub(subnet.registrations.works));
@@ -378,8 +369,14 @@ items! {
         AlphaV2[B others_of(keys::STAKE_POOLS), B middle_of(keys::SHARE_ORDER), I last_of(keys::SHARE_ORDER)] =
             Some(SafeFloat::ZERO),
             |at, (hotkey, coldkey, netuid)| safe_float(stakes::share(at.state, netuid, &hotkey, &coldkey));
-        AlphaDividendsPerSubnet[I netuids, B hotkeys] = Some(0),
-            |at, (netuid, hotkey)| apis::dividends(at, netuid, &hotkey).and_then(positive);
+        AlphaDividendsPerSubnet[I netuids, B second_of(keys::STAKER_DIVIDENDS)] = Some(0),
+            |at, (netuid, hotkey)| positive(staker_dividends(at.state, netuid, &hotkey).alpha.units());
+        RootAlphaDividendsPerSubnet[I netuids, B second_of(keys::STAKER_DIVIDENDS)] = Some(0),
+            |at, (netuid, hotkey)| positive(staker_dividends(at.state, netuid, &hotkey).root.units());
+        HotkeySuccessor[I netuids, B second_of(keys::HOTKEY_LINEAGE)] = None,
+            |at, (netuid, hotkey)| hotkey_lineage(at.state, netuid, &hotkey).successor;
+        HotkeyRoot[I netuids, B second_of(keys::HOTKEY_LINEAGE)] = None,
+            |at, (netuid, hotkey)| hotkey_lineage(at.state, netuid, &hotkey).root;
         LastHotkeyEmissionOnNetuid[B first_of(keys::UIDS), I second_of(keys::UIDS)] = Some(0), last_emission;
         AutoParentDelegationEnabled[B all_of(keys::NO_AUTO_PARENT)] = Some(true),
             |at, hotkey| (!children::lends_to_new_subnets(at.state, &hotkey)).then_some(false);
@@ -399,10 +396,10 @@ items! {
             let swap = swaps::announcement(at.state, &coldkey)?;
             Some((block_number(swap.executable_at), swap.new_coldkey_hash))
         };
-        ColdkeySwapDisputes[T all_of(keys::COLDKEY_SWAPS)] = None, |at, coldkey| {
-            let swap = swaps::announcement(at.state, &coldkey).filter(|swap| swap.disputed)?;
-            Some(block_number(swap.executable_at))
-        };
+        ColdkeySwapDisputes[T all_of(keys::COLDKEY_SWAPS)] = None, records::dispute;
+        ColdkeySuccessor[B all_of(keys::COLDKEY_LINEAGE)] = None,
+            |at, coldkey| coldkey_lineage(at.state, &coldkey).successor;
+        ColdkeyRoot[B all_of(keys::COLDKEY_LINEAGE)] = None, |at, coldkey| coldkey_lineage(at.state, &coldkey).root;
         RootClaimType[B all_of(keys::ROOT_CLAIM_TYPES)] = Some(Swap),
             |at, coldkey| Some(claims::claim_type(at.state, &coldkey).into()).filter(|choice| *choice != Swap);
         RootClaimed[I netuids, B middle_of(keys::ROOT_CLAIMED), B last_of(keys::ROOT_CLAIMED)] = Some(0),

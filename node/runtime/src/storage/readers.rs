@@ -4,7 +4,6 @@ use super::types::{AccountInfo, Hyperparameter, RateLimitKey, SafeFloat, Timeloc
 use crate::BlockState;
 use taonet_chain::{
     AccountId, Hash,
-    call::Field,
     calls::is_dissolution_pending,
     contracts::Address,
     extrinsic::types::{
@@ -15,9 +14,9 @@ use taonet_chain::{
         self, Keys, accounts,
         baskets::{self, Basket},
         blocks::{self, KNOWN_BLOCKS},
-        burned, commits,
+        commits,
         epochs::{self, Vectors},
-        identities, keys, locks,
+        keys, locks,
         neurons::{self, Neuron},
         params, stakes,
         subnets::{self, Subnet, SubnetState},
@@ -175,11 +174,6 @@ pub(super) fn last_adjustment(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
     params.uses_intervals().then(|| at.height - since)
 }
 
-pub(super) fn last_bonds_reset(at: &BlockState<'_>, (netuid, hotkey): (u16, AccountId)) -> Option<u32> {
-    let commitment = identities::commitment(at.state, netuid, &hotkey)?;
-    commitment.fields.contains(&Field::ResetBonds).then(|| block_number(commitment.block))
-}
-
 pub(super) fn timelocked_commits(
     at: &BlockState<'_>,
     (index, epoch): (u16, u64),
@@ -226,13 +220,6 @@ pub(super) fn contract_words(at: &BlockState<'_>, H160(address): H160) -> Vec<Ha
 pub(super) fn word(number: u128) -> U256 {
     let half = |bits: u128| u64::try_from(bits & u128::from(u64::MAX)).unwrap_or_default();
     U256([half(number), half(number >> 64), 0, 0])
-}
-
-/// The burned alpha of a subnet.
-pub(super) fn burned(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
-    let is_counted = taonet_chain::ledger::added_params::runtime(at.state).takeover_by_leader;
-    let read = if is_counted { burned::counted } else { burned::unowned };
-    positive(read(at.state, netuid).units())
 }
 
 /// Reads a value from the basket of a hotkey.

@@ -25,7 +25,8 @@ public_types! {
     "frame_system" struct AccountInfo {
         nonce: u32, consumers: u32, providers: u32, sufficients: u32, data: AccountData
     }
-    "pallet_balances::types" struct AccountData { free: u64, reserved: u64, frozen: u64, flags: u128 }
+    "pallet_balances::types" struct AccountData { free: u64, reserved: u64, frozen: u64, flags: ExtraFlags }
+    "pallet_balances::types" struct ExtraFlags(u128)
     "share_pool" struct SafeFloat { mantissa: u128, exponent: i64 }
     "pallet_commitments::types" struct UsageTracker { last_epoch: u64, used_space: u64 }
     "pallet_subtensor" enum RateLimitKey {
@@ -51,7 +52,7 @@ impl AccountInfo {
     /// Only a reserved balance holds a reference to an account here. Every account of the public network has the
     /// highest flag.
     pub(super) fn new(nonce: u64, free: u64, reserved: u64) -> AccountInfo {
-        let data = AccountData { free, reserved, frozen: 0, flags: 1 << 127 };
+        let data = AccountData { free, reserved, frozen: 0, flags: ExtraFlags(1 << 127) };
         let nonce = u32::try_from(nonce).unwrap_or(u32::MAX);
         AccountInfo {
             nonce,

@@ -226,3 +226,19 @@ fn proxies_for_weights_send_no_batch() {
         assert_eq!(found, [None, None, right].map(|error| Some(Event::ProxyExecuted { real, error })));
     }
 }
+
+#[test]
+fn the_bounds_of_liquid_alpha_start_higher_under_495() {
+    let set = |param, value| Call::SetParam { netuid: Some(1), param, value };
+    for (least, low, high) in [(1_638, Err(AlphaLowOutOfRange), Err(AlphaHighTooLow)), (1_639, OK, OK)] {
+        let both = |low, high| Call::SetAlphaValues { netuid: 1, low, high };
+        let calls = [set(ParamId::alpha_low, least.into()), both(least, 60_000), both(least, least)];
+        for (call, under_495) in calls.iter().zip([low, low, high]) {
+            let found = results(|net| {
+                net.must("//Alice", set(ParamId::liquid_alpha_enabled, 1));
+                net.verdict("//Alice", call)
+            });
+            assert_eq!(found, [OK, OK, under_495], "{call:?}");
+        }
+    }
+}
