@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import os
+import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
@@ -312,7 +313,11 @@ class AnyNetwork(ABC):
         """Sets a validator's weights from scores by name or UID. With commit-reveal, commits them."""
         __tracebackhide__ = True
         netuid = self._netuid(netuid)
-        self._set_weights(validator, by_uid(scores, uids_of(self.metagraph(netuid)), validator), netuid)
+        pairs = by_uid(scores, uids_of(self.metagraph(netuid)), validator)
+        half_step = max((score for _, score in pairs), default=0) / 131_070
+        if lost := ", ".join(str(key) for key, (_, score) in zip(scores, pairs) if 0 < score < half_step):
+            warnings.warn(f"the score of {lost} is rounded to 0, because a weight has 65,535 steps", stacklevel=2)
+        self._set_weights(validator, pairs, netuid)
 
     def commit(self, neuron: str, data: str | bytes, netuid: int = 1, *, reveal_at: int | None = None) -> None:
         """Publishes a neuron's commitment. It is timelocked until the block `reveal_at`."""

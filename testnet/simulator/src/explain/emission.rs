@@ -12,8 +12,11 @@
 //!    them and the emission. The block step is the chain's `on_initialize`.
 
 mod effects;
+mod halvings;
 
 pub use effects::{GateEffect, Gated, NewerRules, SplitEffect, Waiting};
+#[doc(hidden)]
+pub use halvings::{AlphaHalving, alpha_halvings, alpha_per_block, halved_note};
 
 use super::{BlockTrace, Names, long_decimal, short, trace::adds_up, wide_decimal};
 use crate::HarnessError;

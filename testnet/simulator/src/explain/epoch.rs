@@ -1,9 +1,13 @@
 //! The explanation of an epoch as data: stakes, weights, bonds and payments. [`epoch`] computes it.
 
+#[doc(hidden)]
+pub mod change;
 mod commits;
 mod compute;
 mod reasons;
 mod replay;
+#[cfg(test)]
+mod tests;
 
 pub use compute::epoch;
 
@@ -60,6 +64,11 @@ impl Epoch {
     /// Whether the incentive of a neuron was withheld because the neuron belongs to the subnet's owner.
     pub fn is_withheld(&self, uid: usize) -> bool {
         self.payments.iter().any(|paid| paid.uid == Some(uid) && paid.reason.starts_with("withheld"))
+    }
+
+    /// The alpha that miners have earned beyond what was set aside for them.
+    pub(super) fn mined_beyond(&self) -> u64 {
+        self.neurons.iter().map(|neuron| neuron.mined).sum::<u64>().saturating_sub(self.pending.miners)
     }
 
     /// The alpha that a validator and its stakers received.
@@ -211,7 +220,10 @@ pub(super) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
     match neuron.permit {
         _ if neuron.vote > 0.0 => None,
         _ if epoch.is_null() => Some("under Null consensus only the neuron with the most stake votes".into()),
-        _ if neuron.stake_share == 0.0 => Some("its stake weight is 0 or below stake_threshold".into()),
+        _ if neuron.stake == 0 => Some("it has no stake weight".into()),
+        _ if neuron.stake_share == 0.0 => {
+            Some("its stake weight is below stake_threshold, or next to nothing".into())
+        }
         false => Some("it has no validator permit".into()),
         true => {
             Some(format!("it is inactive: no weights since block {last}, and the limit is {cutoff} blocks"))
@@ -275,6 +287,9 @@ pub struct EarnedBy {
     /// The dividends for `root_stake`, in alpha.
     pub for_root: f64,
 }
+
+/// The reason of the [`Paid`] that destroys root's part of an epoch. [`Sums::withheld`] includes it.
+pub(super) const ROOT_RECYCLED: &str = "root dividends recycled";
 
 /// A payment.
 #[derive(Clone, Debug, PartialEq, Serialize)]

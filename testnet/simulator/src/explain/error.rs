@@ -3,7 +3,7 @@
 //! Cause and remedy come from [`CallError`]. The build script scans the chain's source code to find the calls that
 //! raise each error.
 
-use super::{amount, grouped};
+use super::{amount, grouped, threshold};
 use serde::Serialize;
 use taonet_chain::{
     AccountId, BlockContext, Call, CallError, Code, Hash,
@@ -115,6 +115,11 @@ pub fn advice(
         (CallError::StakeUnavailable, _) => {
             super::collateral::advice(state, origin, call).unwrap_or_else(|| error.remedy().to_owned())
         }
+        (CallError::NotEnoughStakeToSetWeights, _) => match failure.netuid {
+            Some(netuid) => threshold::for_weights(state, netuid, origin),
+            None => error.remedy().to_owned(),
+        },
+        (CallError::NotEnoughStakeToSetChildkeys, _) => threshold::for_children(state),
         (CallError::IncorrectWeightVersionKey, _) => {
             "Use a --version-key of at least weights_version_key.".into()
         }

@@ -26,6 +26,7 @@ pub mod screen;
 pub mod stake;
 pub mod stakers;
 pub mod story;
+mod threshold;
 pub mod trace;
 #[doc(hidden)]
 pub mod worth;

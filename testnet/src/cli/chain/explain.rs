@@ -3,6 +3,7 @@
 //! The data comes from a node's public API; [`taonet_simulator::explain`] computes the explanation.
 
 mod market;
+mod past;
 mod terms;
 
 use super::{calls, screens, signing::print_executed};
@@ -316,9 +317,19 @@ impl Node {
             return Err(CliError::new(message, &stopped.unwrap_or_else(|| wait_for_epoch(&subnet))));
         }
         stopped.into_iter().for_each(|stopped| self.output.note(format!("note: {stopped}")));
+        self.note_halvings([netuid])?;
         let explained =
             epoch_in_block(&self.client, subnet.last_epoch_block, netuid, mechanism, &self.names.all())?;
         Ok((subnet, explained))
+    }
+
+    /// Names those of the subnets whose alpha has halved.
+    fn note_halvings(&self, netuids: impl IntoIterator<Item = u16>) -> Result<(), CliError> {
+        let note = |state: &dyn StateRead, netuid| explain::emission::halved_note(state, netuid);
+        let notes =
+            self.read(|state| Vec::from_iter(netuids.into_iter().filter_map(|one| note(state, one))))?;
+        notes.into_iter().for_each(|note| self.output.note(note));
+        Ok(())
     }
 
     fn pair(&self, pair: &Pair, text: fn(&Epoch, &Neuron, &Neuron, bool) -> String) -> Result<(), CliError> {
@@ -326,12 +337,14 @@ impl Node {
         let (netuid, validator) = self.find(netuid, Some(&pair.validator))?;
         let (_, epoch) = self.last_epoch(self.names.netuid(netuid), pair.epoch.mechanism)?;
         let neuron = |hotkey: Option<AccountId>| {
-            let (address, netuid) = (hotkey.unwrap_or_default().to_string(), epoch.netuid);
-            epoch.neurons.iter().find(|neuron| neuron.hotkey == address).ok_or_else(|| {
-                let message =
-                    format!("{} had no UID in the last epoch of subnet {netuid}", self.names.of(&address));
+            let (hotkey, netuid) = (hotkey.unwrap_or_default(), epoch.netuid);
+            let (uid, swap) = self.uid_in(&epoch, hotkey)?.ok_or_else(|| {
+                let name = self.names.of(&hotkey.to_string());
+                let message = format!("{name} had no UID in the last epoch of subnet {netuid}");
                 CliError::new(message, &format!("`taonet explain epoch -u {netuid}` shows who took part."))
-            })
+            })?;
+            swap.into_iter().for_each(|swap| self.output.note(format!("note: {swap}")));
+            Ok::<_, CliError>(&epoch.neurons[uid])
         };
         let (validator, miner) = (neuron(validator)?, neuron(miner)?);
         let value = json!({
@@ -357,27 +370,13 @@ impl Node {
     fn epoch(&self, wanted: &OneEpoch, neuron: Option<&str>) -> Result<(), CliError> {
         let (netuid, hotkey) = self.find(wanted.netuid, neuron)?;
         let netuid = self.names.netuid(netuid);
-        let (subnet, explained) = self.last_epoch(netuid, wanted.mechanism)?;
-        let Some(address) = hotkey.map(|hotkey| hotkey.to_string()) else {
+        let (subnet, mut explained) = self.last_epoch(netuid, wanted.mechanism)?;
+        let Some(key) = hotkey else {
             self.output.result(&explained, || screen::epoch(&explained, wanted.formulas));
             return Ok(());
         };
-        let is_registered =
-            self.client.ask(async |client| self.names.uid(&client.at(self.height), netuid, &address).await);
-        let Some(neuron) = explained.neurons.iter().find(|neuron| neuron.hotkey == address) else {
-            is_registered?;
-            let message = format!(
-                "{} registered after the last epoch, so it cannot be paid before the next epoch",
-                self.names.of(&address)
-            );
-            return Err(CliError::new(message, &wait_for_epoch(&subnet)));
-        };
-        if is_registered.is_err() {
-            self.output.note(format!(
-                "the neuron has lost its UID since this epoch: taonet explain removal {}",
-                self.names.of(&address)
-            ));
-        }
+        let uid = self.find_in_epoch(&mut explained, &subnet, key)?;
+        let (neuron, (change, about_change)) = (&explained.neurons[uid], self.change_of_pay(&explained, uid));
         let payments: Vec<_> =
             explained.payments.iter().filter(|paid| paid.uid == Some(neuron.uid)).collect();
         let ignored = explained.neurons.iter().flat_map(|voter| {
@@ -394,13 +393,14 @@ impl Node {
         let value = json!({
             "block": explained.block, "netuid": netuid, "index": explained.index, "rules": explained.rules,
             "neuron": neuron, "payments": payments, "ignored": ignored.collect::<Vec<_>>(),
-            "scores": scores_json(&scores), "rating": rating, "first_refusal": refusal,
+            "scores": scores_json(&scores), "rating": rating, "first_refusal": refusal, "change": change,
         });
         self.output.result(&value, || {
             let mut explained = explained.clone();
             let more = about_refusal.into_iter().chain(rating);
             explained.neurons[neuron.uid].summary.extend(more.map(|sentence| format!(" {sentence}")));
-            let text = screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default();
+            let text =
+                screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default() + &about_change;
             let heading =
                 format!("The validators' current scores (all miners: taonet explain scores -u {netuid})");
             if !scores.is_empty() {
@@ -506,6 +506,11 @@ impl Node {
         let (netuid, names) = (self.names.netuid(netuid.or(left)), self.names.all());
         let explained = self.read(|state| removal::removal(state, self.height, netuid, &events, &names))?;
         let name = of.map(|hotkey| names.of(&hotkey));
+        if let Some((swap, command)) =
+            of.map(|hotkey| self.swapped_away(netuid, hotkey)).transpose()?.flatten()
+        {
+            self.output.note(format!("note: {swap}: {command}"));
+        }
         self.output.result(&explained, || {
             screen::removal(&explained, (first, self.height), of.zip(name.as_deref()))
         });
@@ -521,6 +526,7 @@ impl Node {
         let explained = explain::emission::emission(&trace, &before);
         before.finish()?;
         let explained = explained.map_err(disagreement)?.named(&self.names.all());
+        self.note_halvings(explained.subnets.iter().map(|subnet| subnet.netuid))?;
         let rules = explain::emission::NewerRules::of(&trace);
         let mut value = serde_json::json!(explained);
         for (key, more) in serde_json::json!(rules).as_object().into_iter().flatten() {
@@ -533,7 +539,12 @@ impl Node {
     fn halving(&self) -> Result<(), CliError> {
         let explained =
             self.read(|state| explain::emission::halving(state, self.height))?.map_err(disagreement)?;
-        self.output.result(&explained, || screen::halving(&explained));
+        let subnets = self.read(|state| explain::emission::alpha_halvings(state, self.height))?;
+        let mut value = json!(explained);
+        value["subnets"] = json!(subnets);
+        self.output.result(&value, || {
+            format!("{}\n{}", screen::halving(&explained), screen::alpha_halvings(&subnets))
+        });
         Ok(())
     }
 }

@@ -90,3 +90,97 @@ fn a_subnet_without_emission_is_the_first_cause() {
 fn a_moving_price_that_cannot_follow_the_price_has_a_remark() {
     Net::new().says("explain emission", &["a price above 1 counts as 1"]);
 }
+
+#[test]
+fn a_score_that_is_rounded_to_0_is_named() {
+    let net = Net::new();
+    let note = "the score of m2 is rounded to 0";
+    net.says("weights set -u 1 -k val-a --uids m1,m2,m3 --weights 1,0.000005,0", &[note]);
+    assert!(!net.says("weights set -u 1 -k val-a --uids m1,m2 --weights 1,0.00001", &[]).contains("rounded"));
+    net.all_vote("--uids m1,m2,m3 --weights 1,0.000005,0.00002");
+    net.epoch();
+    net.explains("m2", "val-a gave it the weight 0, and no validator gave it more");
+    let epoch = net.says("explain epoch", &["m3 has enough stake behind it"]);
+    assert!(!epoch.contains("has only"), "{epoch}");
+}
+
+#[test]
+fn the_threshold_for_weights_is_a_stake_weight() {
+    let net = Net::new();
+    net.run("subnets register -u 1 -k //Bob -H //new; stake add -u 0 -k //Bob -H //new --amount 1000");
+    net.run("dev set-param tao_weight 18%; dev set-param stake_threshold 1000τ; dev set-param stake_threshold 1000α");
+    let vote = "weights set -u 1 -k //new --uids m1 --weights 1";
+    let advice =
+        ["stake weight of 180.0000 α", "stake_threshold (1000 α)", "820.000", "which makes 5,555.5556 τ"];
+    net.refuses(vote, &advice);
+    net.run("stake add -u 0 -k //Bob -H //new --amount 4555.5556");
+    net.epoch();
+    net.run(vote);
+}
+
+#[test]
+fn a_halving_of_alpha_is_the_cause_of_a_halved_pay() {
+    let home = crate::home::Home::new();
+    let file = home.0.path().join("old.toml");
+    let text = r#"network.authorities = 1
+        [[subnet]]
+        name = "old"
+        alpha = 10498950
+        validators = [{ name = "ann", stake = 1000 }]
+        miners = [{ name = "ben" }]"#;
+    std::fs::write(&file, text).expect("a file");
+    home.up(&["--bare", "--blocks", "instant", "--setup", file.to_str().expect("a path")]);
+    let net = Net(home);
+    net.run("weights set -u 1 -k ann --uids ben --weights 1");
+    let next = &net.json("explain halving")["subnets"][0];
+    assert_eq!(
+        (&next["threshold"], &next["emission"]),
+        (&10_500_000_000_000_000u64.into(), &1_000_000_000.into())
+    );
+    assert!(next["blocks"].as_u64().is_some_and(|blocks| (20..=50).contains(&blocks)), "{next}");
+    net.run("dev warp --epochs 3 -u 1");
+    let halved = "because the subnet's alpha has halved: a block emits 0.5000 α instead of 1.0000 α";
+    net.says("explain neuron ben", &[halved, "emits 0.5000 α a block instead of 1 α"]);
+    net.says("explain emission", &["its alpha has halved at an issuance of 10,500,000.0000 α"]);
+    net.says("explain halving", &["1 old 0.5000", "15,750,000.0000"]);
+}
+
+#[test]
+fn a_swapped_hotkey_has_taken_over_a_uid() {
+    let net = Net::with(&["--runtime", "495"]);
+    net.all_vote("--uids m1 --weights 1");
+    net.epoch();
+    net.run("tx swap-hotkey -k //Two --hotkey m1 --new-hotkey //next --netuid 1");
+    net.explains("//next", "took over the UID of m1 by a swap in block 21");
+    net.says("explain weight val-a //next -u 1", &["took over the UID of m1"]);
+    let old = net.says("explain neuron m1 -u 1", &["m1 was swapped for", "m1 mined"]);
+    assert!(!old.contains("lost its UID"), "{old}");
+    net.epoch();
+    net.says("explain neuron //next -u 1", &["is the same as in the epoch before"]);
+    net.refuses("explain neuron m1 -u 1", &["m1 was swapped for", "in block 21"]);
+    net.says("explain removal m1 -u 1", &["m1 was swapped for"]);
+}
+
+#[test]
+fn an_epoch_is_explained_when_the_part_of_root_is_recycled() {
+    let net = Net::with(&["--runtime", "425"]);
+    net.all_vote("--uids m1 --weights 1");
+    net.epoch();
+    net.run("dev set-param subnet_moving_alpha 1.0; stake remove -u 1 -k //Alice -H val-a --amount 5000 -y");
+    net.set("ema_price_halving 1");
+    net.epoch();
+    net.says("explain epoch", &["root's recycled part is missing from that"]);
+    net.says("explain neuron m1", &["because the moving prices sum to at most 1 now"]);
+}
+
+#[test]
+fn an_epoch_is_explained_when_miners_get_all_its_alpha() {
+    let net = Net::with(&["--runtime", "425"]);
+    net.set("bonds_moving_average 100%");
+    net.all_vote("--uids m1 --weights 1");
+    net.epoch();
+    net.says(
+        "explain epoch",
+        &["more than their part: where no bond earns", "this mechanism pays no dividends"],
+    );
+}

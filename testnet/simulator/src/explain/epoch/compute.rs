@@ -7,8 +7,8 @@
 //!    plus about a millionth of the total. A larger difference is an error.
 
 use super::{
-    ChildDividends, EarnedBy, Epoch, Neuron, Paid, PendingAlpha, Rules, Sums, Unearned, Weight, reasons,
-    replay::Replay,
+    ChildDividends, EarnedBy, Epoch, Neuron, Paid, PendingAlpha, ROOT_RECYCLED, Rules, Sums, Unearned,
+    Weight, reasons, replay::Replay,
 };
 use crate::{
     HarnessError,
@@ -21,7 +21,7 @@ use crate::{
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Event,
-    ledger::{identities, stakes, subnets},
+    ledger::{added_params, identities, stakes, subnets},
     state::StateRead,
     step::{Payment, StepEvent},
 };
@@ -78,7 +78,7 @@ pub fn epoch(
         }
     }
     trace.step_events.iter().for_each(|event| add_step_event(event, &mut epoch, ran, names));
-    add_unpaid(&mut epoch, idle)?;
+    add_unpaid(&mut epoch, idle, !added_params::runtime(before).owner_split)?;
     for mechanism in 0..epoch.mechanisms.len() {
         let mined = replay.combined(Some(mechanism)).total.server_emission;
         epoch.neurons.iter_mut().zip(mined).for_each(|(neuron, mined)| neuron.mined_by_mechanism.push(mined));
@@ -153,8 +153,6 @@ fn add_step_event(event: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &
         _ => {}
     }
 }
-
-const ROOT_RECYCLED: &str = "root dividends recycled";
 
 /// The name of a kind of payment, and the sum to which it belongs.
 fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
@@ -254,13 +252,15 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
 }
 
 /// Fills in the alpha that nobody earned, and the rounding remainder (`dust`). `idle` is the alpha of mechanisms in
-/// which no miner earned anything.
-fn add_unpaid(epoch: &mut Epoch, idle: u64) -> Result<(), HarnessError> {
-    epoch.unearned = unearned(epoch, idle);
+/// which no miner earned anything. `pays_half` says that the runtime gives miners half, whatever was set aside.
+fn add_unpaid(epoch: &mut Epoch, idle: u64, pays_half: bool) -> Result<(), HarnessError> {
+    epoch.unearned = unearned(epoch, idle, pays_half);
     epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
     let Sums { owner, miners, withheld, takes, stakers, root, unearned, .. } = epoch.sums;
     let parts = [owner, miners, withheld, takes, stakers, root, unearned];
-    let whole = epoch.pending.total();
+    // If validators earn in one mechanism and miners get all of another, the chain pays more than it has set aside.
+    let beyond = parts.iter().sum::<u64>().saturating_sub(epoch.pending.total());
+    let whole = epoch.pending.total() + if pays_half { beyond.min(epoch.mined_beyond()) } else { 0 };
     let precision = whole >> 20;
     let max_dust = (epoch.neurons.len() + epoch.payments.len()) as u64 + 2 + precision;
     let Some(dust) = whole.checked_sub(parts.iter().sum()).filter(|dust| *dust <= max_dust) else {
@@ -275,12 +275,17 @@ fn add_unpaid(epoch: &mut Epoch, idle: u64) -> Result<(), HarnessError> {
     Ok(())
 }
 
-fn unearned(epoch: &Epoch, idle: u64) -> Vec<Unearned> {
+fn unearned(epoch: &Epoch, idle: u64, pays_half: bool) -> Vec<Unearned> {
     let PendingAlpha { miners, validators, root, owner } = epoch.pending;
     let mined: u64 = epoch.neurons.iter().map(|neuron| neuron.mined).sum();
     // If nobody mined, validators get the miners' part as well.
     let (for_miners, for_validators) =
         if mined == 0 { (0, validators + miners) } else { (miners, validators) };
+    // A recycled part of root is missing from the whole, and so from its half. Each block can also round by a unit.
+    let above_half = for_miners.saturating_sub(mined.max((miners + validators + root) / 2));
+    let is_rounding = above_half <= epoch.block.saturating_sub(epoch.since) + 1;
+    let above_half = if pays_half && !is_rounding { above_half } else { 0 };
+    let for_miners = for_miners - above_half;
     // Under Null consensus, miners get the validators' part if nobody has stake.
     let for_validators = if epoch.is_null() && mined > miners { 0 } else { for_validators };
     let whole = u128::from((miners + validators + root).max(1));
@@ -288,8 +293,18 @@ fn unearned(epoch: &Epoch, idle: u64) -> Vec<Unearned> {
     let nobody = |paid: fn(&EarnedBy) -> f64| epoch.earned.iter().all(|earned| paid(earned) == 0.0);
     let is_recycled = epoch.payments.iter().any(|paid| paid.reason == ROOT_RECYCLED);
     let root = if is_recycled { 0 } else { root };
+    // What miners have got beyond their part was not left over.
+    let beyond = if pays_half { epoch.mined_beyond() } else { 0 };
+    let from_validators = if nobody(|earned| earned.for_alpha) { beyond.min(for_validators) } else { 0 };
+    let (for_validators, root) =
+        (for_validators - from_validators, root.saturating_sub(beyond - from_validators));
     let parts = [
         (epoch.sums.owner == 0, owner, "the subnet has no owner with a hotkey"),
+        (
+            true,
+            above_half,
+            "miners get half of the epoch's alpha, and root's recycled part is missing from that",
+        ),
         (true, for_miners.saturating_sub(mined).min(idle), "in one mechanism, no miner earned anything"),
         (nobody(|earned| earned.for_alpha), for_validators, "no validator earned dividends on alpha stake"),
         (nobody(|earned| earned.for_root), root, "the validators that earned dividends have no root stake"),

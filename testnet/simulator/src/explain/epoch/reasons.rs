@@ -15,7 +15,7 @@ use crate::explain::{
 };
 use taonet_chain::{
     AccountId,
-    ledger::{children, epochs::Mechanism, identities, neurons, stakes},
+    ledger::{children, epochs::Mechanism, identities, neurons, records, stakes},
     query,
     state::StateRead,
 };
@@ -58,6 +58,13 @@ pub(super) fn add(
 }
 
 const NO_WEIGHTS: &str = "never set weights";
+
+/// How a score above 0 becomes the weight 0.
+const ROUNDING: &str =
+    "A weight has 65,535 steps, so a score below 1/131,070 of the validator's highest is rounded to 0";
+
+/// The most hotkeys of a line of swaps that are searched for stake.
+const MAX_LINEAGE: usize = 64;
 
 /// An epoch, and the places where its causes are found.
 struct Causes<'e> {
@@ -118,7 +125,10 @@ impl Causes<'_> {
         let shared = if is_child { ", and shares them with the hotkeys that lend it stake" } else { "" };
         let is_by_stake =
             !epoch.is_null() && epoch.neurons.iter().all(|one| one.dividends + one.incentive == 0.0);
-        let because = match self.lending(neuron) {
+        let parents = || epoch.shared.iter().flat_map(|shared| &shared.parents);
+        let is_parent = parents().any(|(name, part)| *name == neuron.name && *part > 0);
+        let because = match self.lending(neuron).filter(|_| is_parent) {
+            Some(lends) if neuron.validated > 0 => format!(": {lends}, and earns a part through that"),
             Some(lends) => format!(": {lends}, and earns through that"),
             None if is_by_stake => ": no weights had a consensus, so validators are paid by stake".into(),
             None => String::new(),
@@ -142,10 +152,23 @@ impl Causes<'_> {
         Some(format!("it lends {part} of its stake weight to {}", names.join(", ")))
     }
 
+    /// Says so if a hotkey that the neuron has replaced still has more stake than the neuron.
+    fn left_behind(&self, neuron: &Neuron) -> Option<String> {
+        let (state, netuid, hotkey) = (self.before, self.epoch.netuid, self.hotkey(neuron));
+        let lineage = |of: &AccountId| records::hotkey_lineage(state, netuid, of);
+        let line = std::iter::successors(lineage(&hotkey).root, |old| lineage(old).successor);
+        let earlier = line.take(MAX_LINEAGE).take_while(|old| *old != hotkey);
+        let (stake, old) =
+            earlier.map(|old| (stakes::hotkey_total(state, netuid, &old).units(), old)).max()?;
+        let old = self.names.of(&old);
+        (stake > neuron.stake)
+            .then(|| format!("it replaced {old} in a swap, and {} α of stake is with {old}", amount(stake)))
+    }
+
     /// Why a neuron has less stake weight than it seems to have.
     fn why_little_stake(&self, neuron: &Neuron) -> Option<String> {
         let (state, netuid, hotkey) = (self.before, self.epoch.netuid, self.hotkey(neuron));
-        self.lending(neuron).or_else(|| {
+        self.lending(neuron).or_else(|| self.left_behind(neuron)).or_else(|| {
             let counted = children::counted_parents(state, netuid, &hotkey);
             let (_, parent) =
                 children::parents(state, netuid, &hotkey).into_iter().find(|link| !counted.contains(link))?;
@@ -172,15 +195,19 @@ impl Causes<'_> {
         } else if neuron.new_permit {
             return Some(format!("{lack} yet: only epochs give permits, and it gets one now"));
         } else {
-            let ahead =
-                self.epoch.neurons.iter().filter(|one| (one.stake, one.uid) > (neuron.stake, neuron.uid));
+            let ahead = self
+                .epoch
+                .neurons
+                .iter()
+                .filter(|one| (one.stake_share, one.uid) > (neuron.stake_share, neuron.uid));
             let (seats, place) = (self.epoch.rules.seats, ahead.count() + 1);
             format!(
                 "{lack}: only the {seats} largest stakes get one (max_allowed_validators), and it is in place {place}"
             )
         };
         Some(match self.why_little_stake(neuron) {
-            Some(cause) => format!("{cause}, so {lack}"),
+            Some(cause) if neuron.stake == 0 => format!("{cause}, so {lack}"),
+            Some(cause) => format!("{lack}; {cause}"),
             None => lack,
         })
     }
@@ -247,12 +274,14 @@ impl Causes<'_> {
             "the subnet's split gives miners no alpha".into()
         } else if self.is_mechanism_unpaid() {
             UNPAID_MECHANISM.into()
-        } else if neuron.incentive > 0.0 {
+        } else if neuron.incentive > 0.0 || neuron.consensus > 0.0 {
             "its share of this mechanism's alpha is less than one unit".into()
         } else if neuron.support > 0.0 {
             let (support, kappa) = (percent(neuron.support), percent(epoch.rules.kappa));
             let cause = self.missing_validator(neuron, |one| one.vote > 0.0).unwrap_or_default();
             format!("it is rated by only {support} of the voting stake, and κ = {kappa} is needed{cause}")
+        } else if let Some(voter) = self.largest_with_zero(neuron) {
+            format!("{} gave it the weight 0, and no validator gave it more. {ROUNDING}", voter.name)
         } else if let Some((voter, weight)) = ignored.max_by_key(|(voter, _)| voter.stake) {
             format!("the weights for it did not count ({}: {})", voter.name, weight.because)
         } else if epoch.neurons.iter().all(|other| other.support == 0.0) {
@@ -260,7 +289,7 @@ impl Causes<'_> {
             let late = self.came_late(neuron).map(|late| format!("{late}; ")).unwrap_or_default();
             format!(
                 "{late}no validator had weights that count{}",
-                cause.unwrap_or(", as none has stake".into())
+                cause.unwrap_or(", as no other neuron has stake".into())
             )
         } else {
             self.came_late(neuron).unwrap_or_else(|| self.why_unrated(neuron))
@@ -273,8 +302,26 @@ impl Causes<'_> {
         let largest =
             others.filter(|one| one.weight_for(miner.uid).weight == 0.0).max_by_key(|one| one.stake)?;
         let ignored = largest.ignored.iter().find(|one| one.uid == miner.uid).map(|one| one.because.clone());
-        let cause = ignored.or_else(|| self.why_silent(largest))?;
+        let zero =
+            || self.has_given_zero(largest, miner).then(|| format!("it gave the weight 0. {ROUNDING}"));
+        let cause = ignored.or_else(|| self.why_silent(largest)).or_else(zero)?;
         Some(format!(". The vote of {} is missing: {cause}", largest.name))
+    }
+
+    /// Whether a voter has named the miner in its weights, but with 0. A zero of the chain does not count.
+    fn has_given_zero(&self, voter: &Neuron, miner: &Neuron) -> bool {
+        let ballot = self.ran.ballots.get(self.epoch.mechanism).and_then(|all| all.get(voter.uid));
+        ballot.is_some_and(|ballot| {
+            let is_newer = ballot.oldest_commit.unwrap_or(ballot.last_update) > miner.registered_at;
+            is_newer
+                && ballot.weights.iter().any(|(uid, value)| usize::from(*uid) == miner.uid && *value == 0)
+        })
+    }
+
+    /// The largest validator whose weights count, and has given the miner 0.
+    fn largest_with_zero(&self, miner: &Neuron) -> Option<&Neuron> {
+        let voters = self.epoch.neurons.iter().filter(|one| one.vote > 0.0 && one.rates_anybody());
+        voters.filter(|voter| self.has_given_zero(voter, miner)).max_by_key(|voter| voter.stake)
     }
 
     /// Says so if the validators could not yet know the miner when they sent their last weights.

@@ -18,6 +18,7 @@ use taonet_subnets::{
 };
 
 /// An epoch with the inputs that [`EpochRun`] lacks.
+#[derive(Clone, Debug)]
 pub(super) struct Replay<'a> {
     ran: &'a EpochRun,
     pub(super) is_null: bool,
@@ -100,5 +101,20 @@ impl<'a> Replay<'a> {
             if counted.iter().any(|&weight| weight > 0) { &weights } else { &equal },
         );
         Some((leader, weights))
+    }
+
+    /// The same rules for another input.
+    pub(super) fn on<'b>(&'b self, ran: &'b EpochRun) -> Replay<'b> {
+        Replay { ran, ..self.clone() }
+    }
+
+    /// Takes the budgets of another epoch.
+    pub(super) const fn fund_like(&mut self, other: &Replay<'_>) {
+        self.budgets = other.budgets;
+    }
+
+    /// For each mechanism, the consensus of the epoch before.
+    pub(super) const fn previous(&mut self) -> &mut Vec<Vec<u16>> {
+        &mut self.previous
     }
 }

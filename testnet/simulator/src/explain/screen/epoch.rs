@@ -4,7 +4,7 @@
 mod null;
 
 use super::{INDENT, MAX_ENTRIES, Page, exact, grouped, percent, share};
-use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Weight, no_vote};
+use crate::explain::epoch::{ChildDividends, Epoch, Neuron, ROOT_RECYCLED, Weight, no_vote};
 use std::cmp::Reverse;
 
 /// Weights and shares below this value are not shown.
@@ -210,7 +210,12 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
     let kappa = percent(epoch.rules.kappa);
     for neuron in rated().filter(|neuron| neuron.consensus < VISIBLE).take(5) {
         let (name, support) = (&neuron.name, percent(neuron.support));
-        step!(page, "", "← {name} has only {support} of the stake behind it; κ = {kappa}");
+        match neuron.consensus > 0.0 {
+            true => {
+                step!(page, "", "← {name} has enough stake behind it, but only for a weight below 0.0001")
+            }
+            false => step!(page, "", "← {name} has only {support} of the stake behind it; κ = {kappa}"),
+        }
     }
     page.formula(&format!("the highest weight that at least κ = {kappa} of the voting stake supports"));
     let lost = |voter: &Neuron| voter.weights.iter().map(|one| one.weight - one.clipped).sum::<f64>();
@@ -224,7 +229,11 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
 fn incentive(page: &mut Page, epoch: &Epoch) {
     let earning = epoch.neurons.iter().filter(|neuron| neuron.incentive > 0.0);
     let entries = earning.map(|neuron| entry(neuron, neuron.incentive));
-    page.list_or(" 5 incentive", entries, "nobody earns: validators get the miners' half too");
+    let none = match epoch.neurons.iter().any(|neuron| neuron.mined > 0) {
+        true => "nobody earns in this mechanism",
+        false => "nobody earns: validators get the miners' half too",
+    };
+    page.list_or(" 5 incentive", entries, none);
     page.formula("rank = Σ stake × clipped weight; incentive = rank / sum of all ranks");
 }
 
@@ -242,11 +251,11 @@ fn bonds(page: &mut Page, epoch: &Epoch) {
     page.formula(&format!("bond = rate × (weight − {penalty} of its clipped part) + (1 − rate) × old bond"));
     let earning = epoch.neurons.iter().filter(|neuron| neuron.dividends > 0.0);
     let entries = earning.map(|neuron| entry(neuron, neuron.dividends));
-    page.list_or(
-        " 7 dividends",
-        entries,
-        "nobody has a bond in a neuron that earned, so validators are paid by stake",
-    );
+    let none = match epoch.neurons.iter().any(|neuron| neuron.incentive > 0.0) {
+        true => "nobody has a bond in a neuron that earned, so this mechanism pays no dividends",
+        false => "nobody has a bond in a neuron that earned, so validators are paid by stake",
+    };
+    page.list_or(" 7 dividends", entries, none);
     page.formula(match rules.bond_formula {
         2 => "Σ bond × incentive, times the validator's stake, as a share of the total",
         _ => "Σ bond × incentive, as a share of the total",
@@ -255,10 +264,12 @@ fn bonds(page: &mut Page, epoch: &Epoch) {
 
 fn paid(page: &mut Page, epoch: &Epoch) {
     let sums = epoch.sums;
+    let recycled =
+        epoch.payments.iter().filter(|paid| paid.reason == ROOT_RECYCLED).map(|paid| paid.amount).sum();
     let parts = [
         ("owner", sums.owner),
         ("miners", sums.miners),
-        ("withheld from the owner's own miners", sums.withheld),
+        ("withheld from the owner's own miners", sums.withheld.saturating_sub(recycled)),
         ("validators' takes", sums.takes),
         ("stakers", sums.stakers),
         ("root", sums.root),
@@ -267,6 +278,22 @@ fn paid(page: &mut Page, epoch: &Epoch) {
     let shown = parts.iter().filter(|(name, amount)| *amount > 0 || !name.starts_with("withheld"));
     let shown: Vec<String> = shown.map(|(name, amount)| format!("{name} {} α", exact(*amount))).collect();
     page.list(if epoch.is_null() { " 5 paid" } else { " 8 paid" }, &shown);
+    if !epoch.is_null() && epoch.mined_beyond() > epoch.pending.total() / 10_000 {
+        let beyond = exact(epoch.mined_beyond());
+        step!(
+            page,
+            "",
+            "← miners got {beyond} α more than their part: where no bond earns, they get all the alpha"
+        );
+    }
+    if recycled > 0 {
+        step!(
+            page,
+            "",
+            "← root's {} α was recycled: no hotkey with a UID on root earned root dividends",
+            exact(recycled)
+        );
+    }
     for unearned in &epoch.unearned {
         step!(page, "", "nobody got {} α: {}", exact(unearned.amount), unearned.because);
     }

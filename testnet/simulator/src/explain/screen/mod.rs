@@ -22,6 +22,7 @@ macro_rules! step {
 }
 
 mod baskets;
+mod change;
 mod collateral;
 mod drift;
 mod emission_effects;
@@ -30,10 +31,14 @@ mod part;
 mod risks;
 
 pub use baskets::{baskets, shares};
+#[doc(hidden)]
+pub use change::change;
 pub use collateral::collateral;
 pub use drift::drift;
 pub use epoch::{epoch, neuron};
 pub use part::{PAYMENT_KINDS, PaymentKind, bond, payment, weight};
+#[doc(hidden)]
+pub use risks::alpha_halvings;
 pub use risks::{halving, removal, stake};
 
 /// The maximum width of a line, in columns.
@@ -200,10 +205,13 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     }
     let destroyed = exact(emission.destroyed);
     step!(page, "", "{destroyed} τ recycled: the remainder that went to no subnet");
-    let verdict = if emission.root_sells {
-        "above 1, so stakers on root get dividends"
-    } else {
-        "not above 1, so stakers on root get no dividends"
+    let verdict = match (emission.root_sells, emission.subnets.iter().any(|subnet| subnet.set_aside.root > 0))
+    {
+        (true, true) => "above 1, so stakers on root get dividends",
+        (true, false) => {
+            "above 1, but root gets nothing: its stake has no weight, or validators get no alpha"
+        }
+        (false, _) => "not above 1, so stakers on root get no dividends",
     };
     step!(page, " root", "the moving prices sum to {:.6}, {verdict}", emission.price_sum);
     page.line("");

@@ -8,7 +8,7 @@ use super::{
     exact, percent, share,
 };
 use crate::explain::{
-    epoch::{Epoch, Neuron, Paid, Sums, Weight, no_vote},
+    epoch::{Epoch, Neuron, Paid, ROOT_RECYCLED, Sums, Weight, no_vote},
     ratio,
 };
 use std::cmp::Reverse;
@@ -73,7 +73,8 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Withheld",
         sum: |sums| sums.withheld,
         reason: "withheld",
-        rule: "the subnet's owner cannot mine: the incentive of its hotkeys is burned or recycled",
+        rule: "the subnet's owner cannot mine: the incentive of its hotkeys is burned or recycled. Root's part is \
+               recycled if no hotkey with a UID on root earns root dividends",
     },
     PaymentKind {
         word: "unearned",
@@ -87,8 +88,9 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
 impl PaymentKind {
     /// The payments of this kind in an epoch, the largest first.
     pub fn payments<'e>(&self, epoch: &'e Epoch) -> Vec<&'e Paid> {
+        let reason = |paid: &Paid| if paid.reason == ROOT_RECYCLED { "withheld" } else { paid.reason };
         let mut own: Vec<_> =
-            epoch.payments.iter().filter(|paid| paid.reason.starts_with(self.reason)).collect();
+            epoch.payments.iter().filter(|paid| reason(paid).starts_with(self.reason)).collect();
         own.retain(|paid| paid.amount > 0);
         own.sort_by_key(|paid| Reverse(paid.amount));
         own
@@ -113,7 +115,7 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
         true if epoch.is_null() => {
             format!("{from} gave {weight} to {to}. All of it counts: {from} has the most stake.")
         }
-        true if cell.weight - cell.clipped < VISIBLE => {
+        true if cell.weight - cell.clipped < VISIBLE && cell.clipped > 0.0 => {
             format!("{from} gave {weight} to {to}. All of it counts: enough stake supports this weight.")
         }
         true => format!(
@@ -129,7 +131,10 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
             " 1 weight",
             "{weight} of all weights of {from}; its last update was in block {block}"
         ),
-        None => step!(page, " 1 weight", "{from} set no weight for {to}, which counts as 0"),
+        None if validator.ignored.iter().any(|one| one.uid == miner.uid) => {
+            step!(page, " 1 weight", "the weight of {from} for {to} counts as 0");
+        }
+        None => step!(page, " 1 weight", "{from} set no weight for {to}, or one that was rounded to 0"),
     }
     not_counted(&mut page, epoch, [validator].into_iter(), Some(miner.uid));
     as_miner(&mut page, " 2 the miner", epoch, miner);

@@ -3,7 +3,7 @@
 
 use super::{INDENT, MAX_ENTRIES, Page, amount, exact, grouped};
 use crate::explain::{
-    emission::{Emission, Halving, SubnetEmission},
+    emission::{AlphaHalving, Emission, Halving, SubnetEmission},
     removal::{Candidate, Ranking, Removal, Removed},
     stake::{Kind, Position, Stake, StakeChange},
 };
@@ -271,5 +271,25 @@ pub fn halving(halving: &Halving) -> String {
         "everybody is paid as much alpha as before: each subnet's alpha has its own halving schedule. Balances and \
          prices do not jump. But less new TAO enters the pools, so over time sales lower the prices more.",
     );
+    page.finish()
+}
+
+/// The text about the next halving of each subnet's alpha. The subnets whose halving comes first are listed.
+pub fn alpha_halvings(subnets: &[AlphaHalving]) -> String {
+    let mut page = Page::new(false);
+    page.line(
+        "The next halving of each subnet's alpha: it halves the pay of miners, validators and the owner",
+    );
+    let mut all = Vec::from_iter(subnets);
+    all.sort_by_key(|one| one.blocks.unwrap_or(u64::MAX));
+    let row = |one: &&AlphaHalving| {
+        let blocks = one.blocks.map_or_else(|| "never".into(), grouped);
+        let [emission, issuance, threshold] = [one.emission, one.issuance, one.threshold].map(amount);
+        [crate::explain::numbered(one.netuid, &one.name), emission, issuance, threshold, blocks]
+    };
+    let rows = Vec::from_iter(all.iter().take(MAX_ENTRIES).map(row));
+    page.table(2, ["SUBNET", "α A BLOCK", "ISSUED(α)", "HALVES AT(α)", "IN BLOCKS"], &rows);
+    page.more(2, all.len(), MAX_ENTRIES);
+    page.line("  The blocks are counted as if each issued as much alpha as the next one.");
     page.finish()
 }

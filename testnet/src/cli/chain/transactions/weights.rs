@@ -104,10 +104,20 @@ async fn set(session: &Session, mut weights: Weights, signer: AccountId) -> Plan
 }
 
 impl Weights {
-    /// Resolves names to UIDs, and warns if all weights are 0.
+    /// Resolves names to UIDs, and warns if all weights are 0, or if a score is rounded to 0.
     async fn prepare(&mut self, session: &Session) -> Result<(), ApiError> {
         if self.weights.iter().all(|weight| *weight == 0.0) {
             session.output.warn("warning: all weights are 0, so this validator's stake supports no miner");
+        }
+        let scores = self.uids.iter().zip(&self.weights).zip(self.values()?);
+        let lost = scores.filter(|((_, score), value)| **score > 0.0 && *value == 0);
+        let lost = Vec::from_iter(lost.map(|((neuron, _), _)| neuron.as_str()));
+        if !lost.is_empty() {
+            session.output.warn(format!(
+                "note: the score of {} is rounded to 0: a weight has 65,535 steps, and this is less than half a step \
+                 beside the highest score",
+                lost.join(", ")
+            ));
         }
         find_uids(session, self.subnet.netuid(), &mut self.uids).await
     }

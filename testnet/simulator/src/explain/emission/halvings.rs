@@ -1,0 +1,75 @@
+//! The halvings of each subnet's alpha. They follow the rule of TAO, but each subnet counts its own alpha.
+
+use crate::explain::amount;
+use serde::Serialize;
+use taonet_chain::{
+    BlockContext, Hash,
+    ledger::{
+        emission::alpha_issuance,
+        epochs, identities,
+        subnets::{self, ROOT},
+    },
+    state::{Overlay, StateRead},
+    step::step_observed,
+};
+use taonet_subnets::{
+    amount::MAX_SUPPLY,
+    halving::{alpha_emission, halvings},
+};
+
+/// The next halving of a subnet's alpha. Amounts are in base units.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct AlphaHalving {
+    /// The subnet.
+    pub netuid: u16,
+    /// Its name.
+    pub name: String,
+    /// All its alpha, inside and outside the pool.
+    pub issuance: u64,
+    /// The alpha that a block emits for its participants.
+    pub emission: u64,
+    /// The issuance at which the next halving happens.
+    pub threshold: u64,
+    /// The number of blocks until then, if all blocks issue as much as the next one; `None` if it issues nothing.
+    pub blocks: Option<u64>,
+}
+
+/// The issuance at which halving number `number` happens.
+fn threshold(number: u32) -> u64 {
+    MAX_SUPPLY - (MAX_SUPPLY >> number)
+}
+
+/// The alpha that a subnet emits in the next block, if it emits at all.
+pub fn alpha_per_block(state: &dyn StateRead, netuid: u16) -> u64 {
+    alpha_emission(alpha_issuance(state, netuid)).units()
+}
+
+/// The next halving of each subnet, after block `height`.
+pub fn alpha_halvings(state: &dyn StateRead, height: u64) -> Vec<AlphaHalving> {
+    let block = BlockContext { number: height.saturating_add(1), author: None, parent_hash: Hash::ZERO };
+    let mut next = Overlay::new(state);
+    step_observed(&mut next, &block, &epochs::run, &mut ());
+    let one = |netuid| {
+        let issuance = alpha_issuance(state, netuid).units();
+        let threshold = threshold(halvings(issuance) + 1);
+        let growth = alpha_issuance(&next, netuid).units().saturating_sub(issuance);
+        let blocks = (growth > 0).then(|| threshold.saturating_sub(issuance).div_ceil(growth));
+        let (name, emission) = (identities::subnet_name(state, netuid), alpha_per_block(state, netuid));
+        AlphaHalving { netuid, name, issuance, emission, threshold, blocks }
+    };
+    subnets::netuids(state).into_iter().filter(|netuid| *netuid != ROOT).map(one).collect()
+}
+
+/// Says so if a subnet emits less than one alpha in a block.
+pub fn halved_note(state: &dyn StateRead, netuid: u16) -> Option<String> {
+    let count = halvings(alpha_issuance(state, netuid).units());
+    (count > 0 && netuid != ROOT).then(|| {
+        format!(
+            "note: subnet {netuid} emits {} α a block instead of 1 α, because its alpha has halved at an issuance \
+             of {} α (taonet explain halving)",
+            amount(alpha_per_block(state, netuid)),
+            amount(threshold(count))
+        )
+    })
+}

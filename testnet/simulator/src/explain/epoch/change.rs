@@ -1,0 +1,337 @@
+//! Says why a neuron's pay differs from that of the epoch before.
+//!
+//! Rules:
+//! 1. The *pay* of a neuron is all alpha that an epoch pays for its hotkey: incentive, dividends and the owner's cut.
+//! 2. The epoch runs again several times. Each run takes one more group of inputs from the epoch before: the alpha to
+//!    pay, the weights, the bonds, the stakes, and the parameters. The difference between two runs is the effect of
+//!    that group. So nothing is blamed that has changed without an effect.
+//! 3. The effects add up to the change of the pay, to the last unit.
+
+mod wording;
+
+use super::{Epoch, replay::Replay};
+use crate::{
+    HarnessError,
+    explain::{BlockTrace, Names, emission::alpha_per_block, trace::EpochRun},
+};
+use serde::Serialize;
+use std::collections::BTreeMap;
+use taonet_chain::{
+    AccountId,
+    ledger::{added_params, emission, stakes},
+    params::Param,
+    state::StateRead,
+    step::StepEvent,
+};
+use taonet_subnets::{
+    emission::split::Split,
+    yuma::{self, Ballot},
+};
+
+/// The parameters that an epoch reads.
+const PARAMS: &str = "kappa max_allowed_validators activity_cutoff_factor tempo bonds_moving_average bonds_penalty \
+    yuma3_enabled liquid_alpha_enabled alpha_low alpha_high alpha_sigmoid_steepness commit_reveal_enabled \
+    stake_threshold tao_weight epoch_consensus liquid_alpha_consensus_mode mechanism_count";
+
+/// The change of a neuron's pay from one epoch to the next. Amounts are in base units of alpha.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Change {
+    /// The block of the epoch before.
+    pub earlier_block: u64,
+    /// The pay in the epoch before.
+    pub earlier_pay: u64,
+    /// The pay in this epoch.
+    pub pay: u64,
+    /// The causes that had an effect, the largest first.
+    pub causes: Vec<Cause>,
+    /// The neuron's take in both epochs, if it has changed. The take only divides the pay.
+    pub take: Option<[f64; 2]>,
+}
+
+/// A cause of a [`Change`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Cause {
+    /// What has changed.
+    pub kind: Kind,
+    /// The effect on the pay.
+    pub effect: i64,
+    /// The cause in words.
+    pub because: String,
+}
+
+/// What has changed between two epochs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Kind {
+    /// The number of blocks for which an epoch pays.
+    Length,
+    /// The alpha that a block sets aside.
+    Emission,
+    /// The weights that count.
+    Weights,
+    /// The bonds.
+    Bonds,
+    /// The stake weights and the permits.
+    Stakes,
+    /// The parameters of the epoch.
+    Parameters,
+    /// The neurons that have a UID.
+    Neurons,
+    /// Whether the neuron belongs to the subnet's owner.
+    Owner,
+    /// How dividends are divided with parent keys, and between alpha and root.
+    Sharing,
+    /// Nothing but rounding.
+    Rounding,
+}
+
+/// An epoch with all its inputs, which no longer needs the state.
+#[derive(Clone, Debug)]
+pub struct Inputs<'t> {
+    epoch: Epoch,
+    run: Run<'t>,
+    /// The alpha that a block emitted at the beginning of the epoch, and at its end.
+    per_block: [u64; 2],
+    /// The subnet's split at the same two times.
+    splits: [Split; 2],
+    /// Whether the epoch's block has recycled root's part.
+    recycles_root: bool,
+    params: Vec<(&'static Param, i128)>,
+    /// The take of each neuron.
+    takes: Vec<u16>,
+}
+
+/// What a run of an epoch needs.
+#[derive(Clone, Debug)]
+struct Run<'t> {
+    ran: EpochRun,
+    rules: Replay<'t>,
+}
+
+impl<'t> Inputs<'t> {
+    /// Collects the inputs of an explained epoch. `before` is the state before its block.
+    ///
+    /// # Errors
+    /// The epoch did not run in the block of `trace`.
+    pub fn new(
+        epoch: Epoch,
+        trace: &'t BlockTrace,
+        before: &dyn StateRead,
+    ) -> Result<Inputs<'t>, HarnessError> {
+        let netuid = epoch.netuid;
+        let ran = trace.epochs.iter().find(|ran| ran.netuid == netuid);
+        let ran = ran.ok_or(HarnessError::NoEpochInBlock(netuid, trace.block))?;
+        let value = |param: &'static Param| {
+            let of = |netuid| added_params::value(before, netuid, param.id);
+            Some((param, of(Some(netuid)).or_else(|| of(None))?))
+        };
+        let set_aside = trace.step_events.iter().find_map(|event| match event {
+            StepEvent::SetAside { netuid: of, emission, accrual } if *of == netuid => {
+                Some((emission.units(), accrual))
+            }
+            _ => None,
+        });
+        let take = |hotkey| stakes::take(before, hotkey).unwrap_or(stakes::DEFAULT_TAKE);
+        Ok(Inputs {
+            epoch,
+            run: Run { ran: ran.clone(), rules: Replay::new(ran, trace, before) },
+            per_block: [set_aside.map_or_else(|| alpha_per_block(before, netuid), |(emitted, _)| emitted); 2],
+            recycles_root: set_aside.is_some_and(|(_, accrual)| !accrual.recycled.is_zero()),
+            splits: [emission::split(before, netuid); 2],
+            params: PARAMS.split(' ').filter_map(Param::by_name).filter_map(value).collect(),
+            takes: ran.earnings.iter().map(|earned| take(&earned.hotkey)).collect(),
+        })
+    }
+
+    /// Adds what the state before the epoch's first block tells. Without it, a halving or a new split in the middle of
+    /// this epoch is not named as the cause of a change in the next one.
+    #[must_use]
+    pub fn beginning_with(mut self, state: &dyn StateRead) -> Inputs<'t> {
+        self.per_block[0] = alpha_per_block(state, self.epoch.netuid);
+        self.splits[0] = emission::split(state, self.epoch.netuid);
+        self
+    }
+
+    fn blocks(&self) -> i128 {
+        i128::from(self.epoch.block.saturating_sub(self.epoch.since)) + 1
+    }
+
+    fn hotkey(&self, uid: usize) -> AccountId {
+        self.run.ran.earnings.get(uid).map(|earned| earned.hotkey).unwrap_or_default()
+    }
+
+    fn uid(&self, hotkey: AccountId) -> Option<usize> {
+        self.run.ran.earnings.iter().position(|earned| earned.hotkey == hotkey)
+    }
+
+    /// The sum of the payments for a hotkey whose reason passes the filter.
+    fn paid(&self, hotkey: AccountId, counts: fn(&str) -> bool) -> u64 {
+        let address = hotkey.to_string();
+        let own = self.epoch.payments.iter().filter(|paid| paid.hotkey == address && counts(paid.reason));
+        own.map(|paid| paid.amount).sum()
+    }
+
+    /// The pay of rule 1.
+    fn pay(&self, hotkey: AccountId) -> u64 {
+        self.paid(hotkey, |reason| !reason.starts_with("withheld"))
+    }
+}
+
+impl<'t> Run<'t> {
+    /// What a neuron earns in this run, as a miner and as a validator.
+    fn earnings(&self, uid: usize) -> [i128; 2] {
+        let total = self.rules.on(&self.ran).combined(None).total;
+        [total.server_emission, total.validator_emission].map(|all| all.get(uid).copied().unwrap_or(0).into())
+    }
+
+    /// Takes one group of inputs from `earlier`, which has the same UIDs (rule 2).
+    fn take_from(&mut self, earlier: &mut Run<'t>, kind: Kind) {
+        let (own, old) = (&mut self.ran, &earlier.ran);
+        let ballots = own.ballots.iter_mut().zip(&old.ballots).flat_map(|(own, old)| own.iter_mut().zip(old));
+        match kind {
+            Kind::Emission => {
+                own.emission = old.emission;
+                self.rules.fund_like(&earlier.rules);
+            }
+            Kind::Weights => {
+                ballots.for_each(|(own, old)| *own = Ballot { bonds: own.bonds.clone(), ..old.clone() });
+                own.block = old.block;
+            }
+            Kind::Bonds => {
+                ballots.for_each(|(own, old)| own.bonds.clone_from(&old.bonds));
+                own.subnet.last_step_block = old.subnet.last_step_block;
+                self.rules.previous().clone_from(earlier.rules.previous());
+            }
+            Kind::Stakes => own.subnet.neurons.clone_from(&old.subnet.neurons),
+            _ => self.clone_from(earlier),
+        }
+    }
+}
+
+/// Two epochs in a row.
+struct Pair<'a> {
+    earlier: &'a Inputs<'a>,
+    later: &'a Inputs<'a>,
+    /// For each UID of the later epoch, the UID that its neuron had in the earlier one.
+    old_uids: Vec<Option<usize>>,
+    names: &'a Names,
+}
+
+impl<'a> Pair<'a> {
+    fn new(earlier: &'a Inputs<'a>, later: &'a Inputs<'a>, names: &'a Names) -> Pair<'a> {
+        let old_uid = |neuron: &super::Neuron| {
+            let is_same = |uid: &usize| {
+                earlier.epoch.neurons.get(*uid).is_some_and(|old| old.registered_at == neuron.registered_at)
+            };
+            // A swap changes the hotkey, but neither the UID nor the block of the registration.
+            let swapped = Some(neuron.uid).filter(|uid| later.uid(earlier.hotkey(*uid)).is_none());
+            earlier.uid(later.hotkey(neuron.uid)).filter(is_same).or(swapped.filter(is_same))
+        };
+        Pair { earlier, later, old_uids: later.epoch.neurons.iter().map(old_uid).collect(), names }
+    }
+
+    fn has_same_neurons(&self) -> bool {
+        self.old_uids.iter().copied().eq((0..self.earlier.epoch.neurons.len()).map(Some))
+    }
+
+    /// The earlier epoch with the UIDs of the later one. A newcomer has neither stake nor weights there.
+    fn aligned(&self) -> Run<'a> {
+        let mut run = self.earlier.run.clone();
+        let new_uids: BTreeMap<usize, u16> =
+            self.old_uids.iter().zip(0..).filter_map(|(old, new)| Some(((*old)?, new))).collect();
+        let new_uid = |old: u16| new_uids.get(&old.into()).copied();
+        let row =
+            |row: &yuma::Row| row.iter().filter_map(|(uid, value)| Some((new_uid(*uid)?, *value))).collect();
+        for ballots in &mut run.ran.ballots {
+            let renumber =
+                |old: &Ballot| Ballot { weights: row(&old.weights), bonds: row(&old.bonds), ..old.clone() };
+            *ballots = self.by_new_uid(&Vec::from_iter(ballots.iter().map(renumber)));
+        }
+        for consensus in run.rules.previous().iter_mut().filter(|consensus| !consensus.is_empty()) {
+            *consensus = self.by_new_uid(consensus);
+        }
+        let subnet = &mut run.ran.subnet;
+        subnet.neurons = self.by_new_uid(&subnet.neurons);
+        subnet.owner_uid = subnet.owner_uid.and_then(new_uid);
+        run
+    }
+
+    fn by_new_uid<T: Clone + Default>(&self, by_old_uid: &[T]) -> Vec<T> {
+        self.old_uids
+            .iter()
+            .map(|old| old.and_then(|old| by_old_uid.get(old).cloned()).unwrap_or_default())
+            .collect()
+    }
+
+    /// The effect of each kind of cause on the neuron that has the UID `uid` now, and had `old` before.
+    fn effects(&self, uid: usize, old: usize) -> BTreeMap<Kind, i128> {
+        let Pair { earlier, later, .. } = *self;
+        let both = [(earlier, old), (later, uid)];
+        let [was_paid, is_paid] = both.map(|(of, uid)| i128::from(!of.epoch.is_withheld(uid)));
+        let received = |[mined, validated]: [i128; 2]| mined * is_paid + validated;
+        let (mut effects, mut run, mut aligned) = (BTreeMap::new(), later.run.clone(), self.aligned());
+        let mut last = received(run.earnings(uid));
+        for kind in [Kind::Emission, Kind::Weights, Kind::Bonds, Kind::Stakes, Kind::Parameters] {
+            run.take_from(&mut aligned, kind);
+            let next = received(run.earnings(uid));
+            effects.insert(kind, last - next);
+            last = next;
+        }
+        let mut add = |kind, effect| *effects.entry(kind).or_default() += effect;
+        let old_earnings = earlier.run.earnings(old);
+        add(Kind::Neurons, last - received(old_earnings));
+        add(Kind::Owner, old_earnings[0] * (is_paid - was_paid));
+
+        let [old_cut, cut] =
+            both.map(|(of, uid)| i128::from(of.paid(of.hotkey(uid), |why| why == "owner's cut")));
+        let [was_owner, is_owner] =
+            both.map(|(of, uid)| of.run.ran.subnet.owner_uid.map(usize::from) == Some(uid));
+        add(if was_owner == is_owner { Kind::Emission } else { Kind::Owner }, cut - old_cut);
+
+        // What is paid as dividends differs from what the epoch computes. That difference grows with the alpha to pay.
+        let [old_more, more] = both.map(|(of, uid)| {
+            i128::from(of.epoch.dividends_paid(uid)) - i128::from(of.epoch.neurons[uid].validated)
+        });
+        let [old_pot, pot] = [earlier, later].map(|of| i128::from(of.run.ran.emission));
+        let scaled = (more * old_pot).checked_div(pot).unwrap_or(old_more);
+        add(Kind::Emission, more - scaled);
+        add(Kind::Sharing, scaled - old_more);
+
+        let length =
+            i128::from(later.pay(later.hotkey(uid))) * (later.blocks() - earlier.blocks()) / later.blocks();
+        add(Kind::Length, length);
+        add(Kind::Emission, -length);
+        // An epoch computes with 32 bits after the point, so such a small effect tells nothing about its cause.
+        let noise = (pot.max(old_pot) >> 22) + 100;
+        let small = effects.extract_if(.., |_, effect| effect.abs() <= noise).map(|(_, effect)| effect).sum();
+        effects.insert(Kind::Rounding, small);
+        effects
+    }
+}
+
+/// Explains how the pay of the neuron `uid` of the `later` epoch has changed since the `earlier` one.
+pub fn change(earlier: &Inputs<'_>, later: &Inputs<'_>, uid: usize, names: &Names) -> Change {
+    let pair = Pair::new(earlier, later, names);
+    let old = pair.old_uids.get(uid).copied().flatten();
+    let earlier_pay = earlier.pay(old.map_or_else(|| later.hotkey(uid), |old| earlier.hotkey(old)));
+    let pay = later.pay(later.hotkey(uid));
+    let effects = match old {
+        Some(old) => pair.effects(uid, old),
+        None => BTreeMap::from([(Kind::Neurons, i128::from(pay) - i128::from(earlier_pay))]),
+    };
+    let cause = |(kind, effect): (Kind, i128)| Cause {
+        kind,
+        // No epoch pays 2^63 units.
+        effect: i64::try_from(effect).unwrap_or_default(),
+        because: pair.because(kind, uid),
+    };
+    let mut causes = Vec::from_iter(effects.into_iter().filter(|(_, effect)| *effect != 0).map(cause));
+    causes.sort_by_key(|cause| std::cmp::Reverse(cause.effect.unsigned_abs()));
+    let takes = old.and_then(|old| Some([*earlier.takes.get(old)?, *later.takes.get(uid)?]));
+    let takes = takes.filter(|[old, new]| old != new && later.epoch.dividends_paid(uid) > 0);
+    let take = takes.map(|takes| takes.map(crate::explain::share_of_u16));
+    Change { earlier_block: earlier.epoch.block, earlier_pay, pay, causes, take }
+}

@@ -1,0 +1,159 @@
+//! Puts the cause of a change of pay into words, with the input that has changed most.
+
+use super::{Inputs, Kind, Pair};
+use crate::explain::{
+    amount,
+    epoch::{Epoch, Neuron},
+    percent,
+};
+
+/// A weight or a share of the stake that has changed by less than this is not named.
+const NOTABLE: f64 = 0.000_1;
+
+impl Pair<'_> {
+    /// The cause of this kind for the neuron that has the UID `uid` now.
+    pub(super) fn because(&self, kind: Kind, uid: usize) -> String {
+        let Pair { earlier, later, .. } = *self;
+        let (neuron, Some(old)) = (&later.epoch.neurons[uid], self.before(uid)) else {
+            return format!(
+                "it registered in block {}, after the epoch before",
+                later.epoch.neurons[uid].registered_at
+            );
+        };
+        let with_detail = |cause: &str, detail: Option<String>| match detail {
+            Some(detail) => format!("{cause}: {detail}"),
+            None => cause.to_owned(),
+        };
+        match kind {
+            Kind::Length => format!(
+                "this epoch pays for {} blocks, and the one before for {}",
+                later.blocks(),
+                earlier.blocks()
+            ),
+            Kind::Emission => self.emission(),
+            Kind::Weights => with_detail("the weights that count have changed", self.weights(neuron)),
+            Kind::Bonds => "the bonds have changed: they follow the weights with a delay".into(),
+            Kind::Stakes => with_detail("stakes or permits have changed", self.stakes(neuron, old)),
+            Kind::Parameters => self.parameters(),
+            Kind::Neurons if self.has_same_neurons() => "the epochs differ in a way that is unknown".into(),
+            Kind::Neurons => "neurons have joined or left the subnet".into(),
+            Kind::Owner => {
+                "the subnet's owner or its hotkey has changed. The owner gets a cut, and cannot mine".into()
+            }
+            Kind::Sharing if shares(&earlier.epoch, old) || shares(&later.epoch, neuron) => {
+                "child keys share other amounts with their parents, or root gets another part".into()
+            }
+            Kind::Sharing if earlier.epoch.mechanisms.len().max(later.epoch.mechanisms.len()) > 1 => {
+                "the dividends are divided differently between the mechanisms, or between the subnet and root"
+                    .into()
+            }
+            Kind::Sharing => {
+                "the dividends are divided differently between stake on the subnet and stake on root".into()
+            }
+            Kind::Rounding => "rounding".into(),
+        }
+    }
+
+    /// The neuron with this UID, as it was in the earlier epoch.
+    fn before(&self, uid: usize) -> Option<&Neuron> {
+        self.earlier.epoch.neurons.get((*self.old_uids.get(uid)?)?)
+    }
+
+    /// All neurons of both epochs, as they are now and as they were.
+    fn both(&self) -> impl Iterator<Item = (&Neuron, &Neuron)> {
+        self.later.epoch.neurons.iter().filter_map(|neuron| Some((neuron, self.before(neuron.uid)?)))
+    }
+
+    fn emission(&self) -> String {
+        let Pair { earlier, later, .. } = *self;
+        let now = later.per_block[1];
+        let halving = earlier.per_block.into_iter().find(|old| *old != now).map(|old| {
+            let what = if now < old { "has halved" } else { "was recycled to below its last halving" };
+            format!("the subnet's alpha {what}: a block emits {} α instead of {} α", amount(now), amount(old))
+        });
+        let split = earlier.splits.iter().any(|old| *old != later.splits[1]);
+        let split =
+            split.then(|| "the subnet's split of its alpha has changed (taonet subnets split)".to_owned());
+        let root = (earlier.recycles_root != later.recycles_root).then(|| match later.recycles_root {
+            true => "the moving prices sum to at most 1 now, so root's part is recycled".to_owned(),
+            false => "root's part is not recycled now, as it was in the epoch before".to_owned(),
+        });
+        let known = Vec::from_iter(halving.into_iter().chain(split).chain(root));
+        if !known.is_empty() {
+            return known.join("; ");
+        }
+        let [old, new] = [earlier, later].map(|of| {
+            let (pending, blocks) = (of.epoch.pending, u64::try_from(of.blocks()).unwrap_or(1));
+            [pending.total(), pending.root].map(|alpha| amount(alpha / blocks))
+        });
+        format!(
+            "a block has set aside {} α on average, with {} α for root. Before, these were {} α and {} α (taonet \
+             explain emission)",
+            new[0], new[1], old[0], old[1]
+        )
+    }
+
+    fn weights(&self, neuron: &Neuron) -> Option<String> {
+        let activity =
+            self.both().filter(|(now, was)| now.active != was.active && (now.vote > 0.0) != (was.vote > 0.0));
+        let activity = activity.map(|(now, was)| {
+            let state = if now.active { "is active again" } else { "has become inactive" };
+            (true, now.vote.max(was.vote), format!("{} {state}", now.name))
+        });
+        let voters = self.both().filter(|(voter, _)| voter.vote > 0.0);
+        let cells = voters.flat_map(|voter| self.both().map(move |rated| (voter, rated)));
+        let weights = cells.filter_map(|((voter, old_voter), (rated, old_rated))| {
+            let [now, was] =
+                [voter.weight_for(rated.uid), old_voter.weight_for(old_rated.uid)].map(|one| one.weight);
+            let text = || format!("{} gives {} {now:.4} instead of {was:.4}", voter.name, rated.name);
+            // A weight that the neuron gives or gets comes before all others.
+            let is_own = voter.uid == neuron.uid || rated.uid == neuron.uid;
+            ((now - was).abs() >= NOTABLE).then(|| (is_own, voter.vote * (now - was).abs(), text()))
+        });
+        let largest = activity.chain(weights).max_by(|a, b| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1)));
+        largest.map(|(.., text)| text)
+    }
+
+    fn stakes(&self, neuron: &Neuron, old: &Neuron) -> Option<String> {
+        if neuron.hotkey != old.hotkey && neuron.stake < old.stake / 2 {
+            let stakes = [old, neuron].map(|one| amount(one.stake));
+            let old_name = self.names.of(&self.earlier.hotkey(old.uid));
+            return Some(format!(
+                "it has replaced {old_name} in a swap, and has a stake weight of {} α instead of {} α",
+                stakes[1], stakes[0]
+            ));
+        }
+        let moved = |(now, was): &(&Neuron, &Neuron)| {
+            (now.vote - was.vote).abs().max((now.stake_share - was.stake_share).abs())
+        };
+        let (now, was) =
+            self.both().filter(|pair| moved(pair) >= NOTABLE).max_by(|a, b| moved(a).total_cmp(&moved(b)))?;
+        let (name, [share, old_share]) = (&now.name, [now, was].map(|one| percent(one.stake_share)));
+        Some(match (was.permit, now.permit) {
+            (false, true) => format!("{name} has got a permit"),
+            (true, false) => format!("{name} has lost its permit"),
+            _ if share == old_share => return None,
+            _ => format!("{name} has {share} of the stake instead of {old_share}"),
+        })
+    }
+
+    fn parameters(&self) -> String {
+        let (Inputs { params: old, .. }, Inputs { params: new, .. }) = (self.earlier, self.later);
+        let changed = old.iter().zip(new).filter(|(old, new)| old.1 != new.1);
+        let changed = changed.map(|((param, old), (_, new))| {
+            format!("{param} is {} instead of {}", param.display(*new), param.display(*old))
+        });
+        match Vec::from_iter(changed) {
+            changed if changed.is_empty() => {
+                "the owner's hotkey or the shares of the mechanisms have changed".into()
+            }
+            changed => changed.join("; "),
+        }
+    }
+}
+
+/// Whether a neuron is a child key that shares its dividends, or a parent of one.
+fn shares(epoch: &Epoch, neuron: &Neuron) -> bool {
+    let is_parent = |parents: &[(String, u64)]| parents.iter().any(|(name, _)| *name == neuron.name);
+    epoch.shared.iter().any(|one| one.uid == Some(neuron.uid) || is_parent(&one.parents))
+}

@@ -1,0 +1,30 @@
+//! Formats why a neuron's pay differs from that of the epoch before.
+
+use super::{Page, amount, grouped, percent};
+use crate::explain::epoch::change::Change;
+
+/// An effect below this number of base units would be shown as 0.
+const VISIBLE: u64 = 50_000;
+
+/// The text about a change of pay.
+pub fn change(change: &Change) -> String {
+    let mut page = Page::new(false);
+    let (block, pay, earlier) =
+        (grouped(change.earlier_block), amount(change.pay), amount(change.earlier_pay));
+    page.line(&match pay == earlier {
+        true => format!("Its pay of {pay} α is the same as in the epoch before, in block {block}"),
+        false => format!("Its pay went from {earlier} α in the epoch of block {block} to {pay} α"),
+    });
+    for cause in change.causes.iter().filter(|cause| cause.effect.unsigned_abs() >= VISIBLE) {
+        let sign = if cause.effect < 0 { '−' } else { '+' };
+        step!(page, "", "{sign}{} α because {}", amount(cause.effect.unsigned_abs()), cause.because);
+    }
+    if let Some([old, new]) = change.take.map(|takes| takes.map(percent)) {
+        step!(
+            page,
+            "",
+            "its take is {new} instead of {old}, which moves alpha between its owner and its stakers"
+        );
+    }
+    page.finish()
+}

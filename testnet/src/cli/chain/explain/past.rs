@@ -1,0 +1,162 @@
+//! What `taonet explain` adds from the blocks around an epoch: swaps of hotkeys, and the epoch before.
+
+use super::{Node, disagreement, execute, wait_for_epoch};
+use crate::cli::output::CliError;
+use serde_json::{Value, json};
+use taonet_chain::{AccountId, Event};
+use taonet_node::proto;
+use taonet_simulator::explain::{
+    epoch::{
+        Epoch,
+        change::{Change, Inputs, change},
+        epoch,
+    },
+    grouped, screen,
+};
+
+/// The variant indices of the events `HotkeySwapped` and `HotkeySwappedOnSubnet`.
+const SWAPS: [u8; 2] = [121, 122];
+
+/// A swap of a hotkey.
+struct Swap {
+    block: u64,
+    old: AccountId,
+    new: AccountId,
+}
+
+impl Node {
+    /// The swaps on a subnet that the node still knows, the newest first.
+    fn swaps(&self, netuid: u16) -> Result<Vec<Swap>, CliError> {
+        let swap = |(block, event)| match event {
+            Event::HotkeySwappedOnSubnet { netuid: on, .. } if on != netuid => None,
+            Event::HotkeySwapped { old_hotkey: old, new_hotkey: new, .. }
+            | Event::HotkeySwappedOnSubnet { old_hotkey: old, new_hotkey: new, .. } => {
+                Some(Swap { block, old, new })
+            }
+            _ => None,
+        };
+        Ok(self.past_events(&SWAPS)?.1.into_iter().rev().filter_map(swap).collect())
+    }
+
+    fn name(&self, hotkey: &AccountId) -> String {
+        self.names.of(&hotkey.to_string())
+    }
+
+    /// The UID in an epoch that a hotkey had itself, or has taken over since. In the second case, a sentence says so.
+    pub(super) fn uid_in(
+        &self,
+        epoch: &Epoch,
+        hotkey: AccountId,
+    ) -> Result<Option<(usize, Option<String>)>, CliError> {
+        let uid =
+            |hotkey: AccountId| epoch.neurons.iter().position(|neuron| neuron.hotkey == hotkey.to_string());
+        if let Some(uid) = uid(hotkey) {
+            return Ok(Some((uid, None)));
+        }
+        let (mut earlier, mut since) = (hotkey, None);
+        for swap in self.swaps(epoch.netuid)?.into_iter().take_while(|swap| swap.block >= epoch.block) {
+            if swap.new == earlier {
+                (earlier, since) = (swap.old, since.or(Some(swap.block)));
+            }
+        }
+        Ok(uid(earlier).zip(since).map(|(uid, block)| {
+            let (new, old, block) = (self.name(&hotkey), self.name(&earlier), grouped(block));
+            let sentence = format!(
+                "{new} took over the UID of {old} by a swap in block {block}. The last epoch came before that, and \
+                 still names {old}."
+            );
+            (uid, Some(sentence))
+        }))
+    }
+
+    /// Like [`Node::uid_in`], but says what has happened to the neuron since the epoch, or why it has no part in it.
+    pub(super) fn find_in_epoch(
+        &self,
+        epoch: &mut Epoch,
+        subnet: &proto::Subnet,
+        hotkey: AccountId,
+    ) -> Result<usize, CliError> {
+        let (netuid, name, address) = (epoch.netuid, self.name(&hotkey), hotkey.to_string());
+        let is_registered =
+            self.client.ask(async |client| self.names.uid(&client.at(self.height), netuid, &address).await);
+        let swapped = self.swapped_away(netuid, hotkey)?;
+        let Some((uid, taken_over)) = self.uid_in(epoch, hotkey)? else {
+            if let Some((swap, command)) = swapped {
+                return Err(CliError::new(
+                    format!("{swap}, and has no UID"),
+                    &format!("Ask about the new key: {command}"),
+                ));
+            }
+            is_registered?;
+            let message =
+                format!("{name} registered after the last epoch, so it cannot be paid before the next epoch");
+            return Err(CliError::new(message, &wait_for_epoch(subnet)));
+        };
+        if let Some(sentence) = taken_over {
+            epoch.neurons[uid].summary.insert_str(0, &format!("{sentence} "));
+        }
+        if let Some((swap, command)) = swapped {
+            self.output.note(format!("note: {swap}, after this epoch: {command}"));
+        } else if is_registered.is_err() {
+            self.output
+                .note(format!("the neuron has lost its UID since this epoch: taonet explain removal {name}"));
+        }
+        Ok(uid)
+    }
+
+    /// Says so if a hotkey has no UID on a subnet because of a swap. Also returns the command that explains its
+    /// successor.
+    pub(super) fn swapped_away(
+        &self,
+        netuid: u16,
+        hotkey: AccountId,
+    ) -> Result<Option<(String, String)>, CliError> {
+        if self.read(|state| taonet_chain::ledger::neurons::uid(state, netuid, &hotkey))?.is_some() {
+            return Ok(None);
+        }
+        let last = self.swaps(netuid)?.into_iter().find(|swap| swap.old == hotkey || swap.new == hotkey);
+        Ok(last.filter(|swap| swap.old == hotkey).map(|Swap { block, old, new }| {
+            let sentence = format!(
+                "{} was swapped for {} in block {}",
+                self.name(&old),
+                self.name(&new),
+                grouped(block)
+            );
+            (sentence, format!("taonet explain neuron {new} -u {netuid}"))
+        }))
+    }
+
+    /// Why a neuron's pay differs from that of the epoch before, as JSON and as text. There is none in the first epoch.
+    pub(super) fn change_of_pay(&self, later: &Epoch, uid: usize) -> (Value, String) {
+        match (later.index > 1).then(|| self.compare(later, uid)) {
+            None => (Value::Null, String::new()),
+            Some(Ok(change)) => (json!(change), format!("\n{}", screen::change(&change))),
+            Some(Err(error)) => {
+                let (block, cause) = (grouped(later.since.saturating_sub(1)), error.error.sentence);
+                let text = format!("\nThe change since the epoch of block {block} is unknown:\n  {cause}\n");
+                (json!({ "unknown": cause }), text)
+            }
+        }
+    }
+
+    fn compare(&self, later: &Epoch, uid: usize) -> Result<Change, CliError> {
+        let (netuid, names) = (later.netuid, self.names.all());
+        let (before, trace) = execute(&self.client, later.block)?;
+        let (old_state, old_trace) = execute(&self.client, later.since.saturating_sub(1))?;
+        // The two epochs can have other numbers of mechanisms.
+        let ran = old_trace.epochs.iter().find(|ran| ran.netuid == netuid);
+        let mechanism = later.mechanism.min(ran.map_or(0, |ran| ran.ballots.len().saturating_sub(1)));
+        let both = epoch(&old_trace, &old_state, netuid, mechanism, &names).and_then(|earlier| {
+            let later = Inputs::new(later.clone(), &trace, &before)?;
+            Ok((earlier.since, Inputs::new(earlier, &old_trace, &old_state)?, later))
+        });
+        old_state.finish()?;
+        before.finish()?;
+        let (since, earlier, later) = both.map_err(disagreement)?;
+        let start = self.client.state_after(since.saturating_sub(1));
+        let longer = earlier.clone().beginning_with(&start);
+        // A node may have kept the state of an epoch, but not that of its first block.
+        let earlier = if start.finish().is_ok() { longer } else { earlier };
+        Ok(change(&earlier, &later, uid, &names))
+    }
+}
