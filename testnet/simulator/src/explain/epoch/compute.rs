@@ -7,8 +7,8 @@
 //!    plus about a millionth of the total. A larger difference is an error.
 
 use super::{
-    ChildDividends, EarnedBy, Epoch, Neuron, Paid, PendingAlpha, Rules, Sums, Unearned, Weight, reasons,
-    replay::Replay,
+    ChildDividends, EarnedBy, Epoch, Neuron, Paid, PendingAlpha, ROOT_RECYCLED, Rules, Sums, Unearned,
+    Weight, reasons, replay::Replay,
 };
 use crate::{
     HarnessError,
@@ -154,8 +154,6 @@ fn add_step_event(event: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &
     }
 }
 
-const ROOT_RECYCLED: &str = "root dividends recycled";
-
 /// The name of a kind of payment, and the sum to which it belongs.
 fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
     match payment {
@@ -254,14 +252,15 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
 }
 
 /// Fills in the alpha that nobody earned, and the rounding remainder (`dust`). `idle` is the alpha of mechanisms in
-/// which no miner earned anything. With `by_half`, the runtime gives miners half of the epoch's alpha, whatever was set
-/// aside for them.
-fn add_unpaid(epoch: &mut Epoch, idle: u64, by_half: bool) -> Result<(), HarnessError> {
-    epoch.unearned = unearned(epoch, idle, by_half);
+/// which no miner earned anything. `pays_half` says that the runtime gives miners half, whatever was set aside.
+fn add_unpaid(epoch: &mut Epoch, idle: u64, pays_half: bool) -> Result<(), HarnessError> {
+    epoch.unearned = unearned(epoch, idle, pays_half);
     epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
     let Sums { owner, miners, withheld, takes, stakers, root, unearned, .. } = epoch.sums;
     let parts = [owner, miners, withheld, takes, stakers, root, unearned];
-    let whole = epoch.pending.total();
+    // If validators earn in one mechanism and miners get all of another, the chain pays more than it has set aside.
+    let beyond = parts.iter().sum::<u64>().saturating_sub(epoch.pending.total());
+    let whole = epoch.pending.total() + if pays_half { beyond.min(epoch.mined_beyond()) } else { 0 };
     let precision = whole >> 20;
     let max_dust = (epoch.neurons.len() + epoch.payments.len()) as u64 + 2 + precision;
     let Some(dust) = whole.checked_sub(parts.iter().sum()).filter(|dust| *dust <= max_dust) else {
@@ -276,27 +275,36 @@ fn add_unpaid(epoch: &mut Epoch, idle: u64, by_half: bool) -> Result<(), Harness
     Ok(())
 }
 
-fn unearned(epoch: &Epoch, idle: u64, by_half: bool) -> Vec<Unearned> {
+fn unearned(epoch: &Epoch, idle: u64, pays_half: bool) -> Vec<Unearned> {
     let PendingAlpha { miners, validators, root, owner } = epoch.pending;
     let mined: u64 = epoch.neurons.iter().map(|neuron| neuron.mined).sum();
     // If nobody mined, validators get the miners' part as well.
     let (for_miners, for_validators) =
         if mined == 0 { (0, validators + miners) } else { (miners, validators) };
+    // A recycled part of root is missing from the whole, and so from its half. Each block can also round by a unit.
+    let above_half = for_miners.saturating_sub(mined.max((miners + validators + root) / 2));
+    let is_rounding = above_half <= epoch.block.saturating_sub(epoch.since) + 1;
+    let above_half = if pays_half && !is_rounding { above_half } else { 0 };
+    let for_miners = for_miners - above_half;
     // Under Null consensus, miners get the validators' part if nobody has stake.
     let for_validators = if epoch.is_null() && mined > miners { 0 } else { for_validators };
-    // If root's part was recycled, that half is less than the miners' part. A tiny difference is dust.
-    let half = (miners + validators + root) / 2;
-    let beyond_half = for_miners.saturating_sub(half.max(mined));
-    let beyond_half = if by_half && beyond_half > half >> 20 { beyond_half } else { 0 };
-    let for_miners = for_miners - beyond_half;
     let whole = u128::from((miners + validators + root).max(1));
     let idle = u64::try_from(u128::from(for_miners) * u128::from(idle) / whole).unwrap_or(u64::MAX);
     let nobody = |paid: fn(&EarnedBy) -> f64| epoch.earned.iter().all(|earned| paid(earned) == 0.0);
     let is_recycled = epoch.payments.iter().any(|paid| paid.reason == ROOT_RECYCLED);
     let root = if is_recycled { 0 } else { root };
+    // What miners have got beyond their part was not left over.
+    let beyond = if pays_half { epoch.mined_beyond() } else { 0 };
+    let from_validators = if nobody(|earned| earned.for_alpha) { beyond.min(for_validators) } else { 0 };
+    let (for_validators, root) =
+        (for_validators - from_validators, root.saturating_sub(beyond - from_validators));
     let parts = [
         (epoch.sums.owner == 0, owner, "the subnet has no owner with a hotkey"),
-        (true, beyond_half, "root's part was recycled, and miners get only half of what is left"),
+        (
+            true,
+            above_half,
+            "miners get half of the epoch's alpha, and root's recycled part is missing from that",
+        ),
         (true, for_miners.saturating_sub(mined).min(idle), "in one mechanism, no miner earned anything"),
         (nobody(|earned| earned.for_alpha), for_validators, "no validator earned dividends on alpha stake"),
         (nobody(|earned| earned.for_root), root, "the validators that earned dividends have no root stake"),
