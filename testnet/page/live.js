@@ -72,7 +72,7 @@ async function poll() {
   const answers = network.height > 0;
   const { height, branch, subnets, proposals, holders_govern } = answers ? network : before;
   state.network = { ...network, height, branch, subnets, proposals, holders_govern };
-  if (!shownSubnet()) state.netuid = subnets[0]?.netuid ?? 1;
+  if (!shownSubnet() || !before.subnets.length) state.netuid = subnets[0]?.netuid ?? 1;
   forgetOtherPast();
   render();
   const isWarping = before.height > 0 && height - before.height > FIRST.blocks;

@@ -77,7 +77,7 @@ enum Topic {
         /// The kind of payment
         #[arg(value_parser = PossibleValuesParser::new(screen::PAYMENT_KINDS.map(|kind| kind.word)))]
         kind: String,
-        /// The subnet [default: the first subnet]
+        /// The subnet [default: the forked or the first subnet]
         #[arg(long, short = 'u')]
         netuid: Option<u16>,
     },
@@ -122,7 +122,7 @@ enum Topic {
 
 #[derive(Debug, Args)]
 struct OneEpoch {
-    /// The subnet [default: the neuron's subnet, or 1]
+    /// The subnet [default: the neuron's subnet, or the forked or the first subnet]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
     /// The mechanism of the subnet
@@ -147,7 +147,7 @@ struct Pair {
 struct Neurons {
     /// The name or UID of a neuron [default: all]
     neuron: Option<String>,
-    /// The subnet [default: the neuron's subnet, or 1]
+    /// The subnet [default: the neuron's subnet, or the forked or the first subnet]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
 }

@@ -15,7 +15,6 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
-use taonet_chain::genesis::DEV_NETUID;
 use taonet_node::{
     client::Client,
     proto::{Block, Metagraph, Neuron, Subnet},
@@ -32,6 +31,7 @@ const RESTART_TIME: Duration = Duration::from_secs(1);
 pub(crate) async fn until_all_end(network: &mut Running, screen: &mut Screen) -> CliError {
     let record = &mut network.record;
     let mut watch = Watch {
+        default_netuid: record.default_netuid(),
         record,
         screen,
         ended: BTreeSet::new(),
@@ -67,6 +67,8 @@ pub(crate) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
 struct Watch<'a> {
     record: &'a mut Record,
     screen: &'a mut Screen,
+    /// The subnet to show if no neuron runs.
+    default_netuid: u16,
     /// The indices of the nodes that are not running.
     ended: BTreeSet<usize>,
     /// The names of the neurons that are not running.
@@ -149,7 +151,7 @@ impl Watch<'_> {
 
     async fn block(&mut self, client: &Client, block: &Block) {
         let mut netuids = self.record.netuids();
-        netuids.extend(netuids.is_empty().then_some(DEV_NETUID));
+        netuids.extend(netuids.is_empty().then_some(self.default_netuid));
         for paid in collections(block).filter(|paid| netuids.contains(&paid.netuid)) {
             *self.revenue.entry(paid.netuid).or_default().entry(paid.payee.to_string()).or_default() +=
                 paid.amount;

@@ -15,7 +15,7 @@ const SPANS: [u64; 5] = [100, 50, 20, 5, 1];
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("order"))]
 pub(super) struct OneTrade {
-    /// The subnet [default: the first subnet]
+    /// The subnet [default: the forked or the first subnet]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
     /// Explain a purchase of alpha with this amount of TAO

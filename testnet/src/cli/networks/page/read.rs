@@ -59,6 +59,8 @@ pub(super) struct Live {
     record: Mutex<Record>,
     is_dev: OnceLock<bool>,
     runtime: Option<u16>,
+    /// The subnet of a fork.
+    forked: Option<u16>,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -165,7 +167,8 @@ impl Live {
         record.binary =
             std::env::current_exe().map_err(|error| system("cannot find this program", &error))?;
         let runtime = record.runtime().map(|runtime| runtime.number);
-        Ok(Live { record: Mutex::new(record), is_dev: OnceLock::new(), runtime })
+        let forked = record.forked_netuid();
+        Ok(Live { record: Mutex::new(record), is_dev: OnceLock::new(), runtime, forked })
     }
 
     /// The record of the network, updated with any processes that were restarted.
@@ -222,6 +225,8 @@ impl Live {
         if let Err(error) = highest(reached).and_then(|client| read_chain(&client, &mut network)) {
             network.problem = Some(error.sentence);
         }
+        // The page and `taonet top` begin with the first subnet.
+        network.subnets.sort_by_key(|subnet| Some(subnet.netuid) != self.forked);
         network
     }
 
