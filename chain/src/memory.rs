@@ -7,10 +7,11 @@ use crate::{
     crypto::Hash,
     execute::{Draft, Outcome, Waiting, build, build_from, execute, next_head},
     genesis::Genesis,
-    state::{MemoryState, tree::Tree},
+    state::{Changes, MemoryState, tree::Tree},
     transaction::Transaction,
     vote::Network,
 };
+use std::mem::take;
 
 /// A chain in memory.
 #[derive(Clone, Debug)]
@@ -83,5 +84,13 @@ impl MemoryChain {
         self.head = next_head(block, outcome);
         self.state.apply(&outcome.changes);
         self.tree.apply(outcome.delta.clone());
+    }
+
+    /// Like [`MemoryChain::commit`], but takes the changes out of the outcome. Returns the changes that undo the block.
+    #[doc(hidden)]
+    pub fn commit_for_undo(&mut self, block: &Block, outcome: &mut Outcome) -> Changes {
+        self.head = next_head(block, outcome);
+        self.tree.apply(take(&mut outcome.delta));
+        self.state.exchange(take(&mut outcome.changes))
     }
 }

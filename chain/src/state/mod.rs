@@ -16,8 +16,10 @@ pub mod tree;
 use std::{
     borrow::Cow,
     collections::BTreeMap,
+    iter::empty,
     ops::Bound::{Included, Unbounded},
 };
+use table::RawKey;
 
 /// Changes of the state: each changed key with its new value, `None` for a removed key.
 pub type Changes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
@@ -43,8 +45,22 @@ pub trait StateRead {
 }
 
 /// A state in memory, for tests, simulations and light clients.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct MemoryState(BTreeMap<Vec<u8>, Vec<u8>>);
+///
+/// It has one map for each first byte of a key, and so for each table. Most reads of a block are in tables with a few
+/// entries, and take a few comparisons however large the other tables are.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MemoryState(Vec<BTreeMap<Vec<u8>, Vec<u8>>>);
+
+/// The number of the map that holds a key. The empty key sorts before all others, so it is in the first.
+fn map_of(key: &[u8]) -> usize {
+    key.first().map_or(0, |byte| usize::from(*byte))
+}
+
+impl Default for MemoryState {
+    fn default() -> MemoryState {
+        MemoryState(vec![BTreeMap::new(); 256])
+    }
+}
 
 impl MemoryState {
     /// Applies the changes of a block.
@@ -54,47 +70,66 @@ impl MemoryState {
         }
     }
 
+    /// Equals [`MemoryState::undo_of`] and then [`MemoryState::apply`], but moves the values instead of copying them.
+    pub(crate) fn exchange(&mut self, mut changes: Changes) -> Changes {
+        for (key, value) in &mut changes {
+            *value = self.replace(key, value.take());
+        }
+        changes
+    }
+
     /// Sets or removes a key, and returns the length of its previous value.
     pub fn set(&mut self, key: &[u8], value: Option<&Vec<u8>>) -> Option<usize> {
-        let old = match value {
-            Some(value) => self.0.insert(key.to_vec(), value.clone()),
-            None => self.0.remove(key),
-        };
-        old.map(|old| old.len())
+        self.replace(key, value.cloned()).map(|old| old.len())
+    }
+
+    fn replace(&mut self, key: &[u8], value: Option<Vec<u8>>) -> Option<Vec<u8>> {
+        let map = &mut self.0[map_of(key)];
+        let Some(value) = value else { return map.remove(key) };
+        match map.get_mut(key) {
+            Some(old) => Some(std::mem::replace(old, value)),
+            None => map.insert(key.to_vec(), value),
+        }
     }
 
     /// The changes that undo `changes`: the present value of each of their keys.
     pub fn undo_of(&self, changes: &Changes) -> Changes {
-        changes.keys().map(|key| (key.clone(), self.0.get(key).cloned())).collect()
+        changes.keys().map(|key| (key.clone(), self.get(key))).collect()
     }
 
     /// The number of keys.
     pub fn len(&self) -> usize {
-        self.0.len()
+        self.0.iter().map(BTreeMap::len).sum()
     }
 
     /// Whether there are no keys.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.0.iter().all(BTreeMap::is_empty)
     }
 }
 
 impl StateRead for MemoryState {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
-        self.0.get(key).cloned()
+        self.get_ref(key).map(Cow::into_owned)
     }
 
     fn get_ref(&self, key: &[u8]) -> Option<Cow<'_, [u8]>> {
-        self.0.get(key).map(Cow::from)
+        self.0[map_of(key)].get(key).map(Cow::from)
     }
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
-        let prefix = prefix.to_vec();
-        let entries = self
-            .0
-            .range::<[u8], _>((Included(from), Unbounded))
-            .take_while(move |(key, _)| key.starts_with(&prefix));
-        Box::new(entries.map(|(key, value)| (key.clone(), value.clone())))
+        let copied = |(key, value): (&Vec<u8>, &Vec<u8>)| (key.clone(), value.clone());
+        let mut maps = self.0.iter().skip(map_of(from));
+        let Some(map) = maps.next() else { return Box::new(empty()) };
+        let entries = map.range::<[u8], _>((Included(from), Unbounded));
+        if prefix.is_empty() {
+            return Box::new(entries.chain(maps.flatten()).map(copied));
+        }
+        if map.is_empty() {
+            return Box::new(empty());
+        }
+        let prefix = RawKey::from_slice(prefix);
+        Box::new(entries.take_while(move |(key, _)| key.starts_with(&prefix)).map(copied))
     }
 }
 
@@ -233,12 +268,13 @@ pub fn scan_changed<'a>(
     prefix: &[u8],
     from: &[u8],
 ) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + 'a> {
-    let prefix = prefix.to_vec();
-    let mut below = base.scan_from(&prefix, from).peekable();
-    let mut above = changes
-        .range::<[u8], _>((Included(from), Unbounded))
-        .take_while(move |(key, _)| key.starts_with(&prefix))
-        .peekable();
+    let below = base.scan_from(prefix, from);
+    let above = changes.range::<[u8], _>((Included(from), Unbounded));
+    if !above.clone().next().is_some_and(|(key, _)| key.starts_with(prefix)) {
+        return below;
+    }
+    let (prefix, mut below) = (RawKey::from_slice(prefix), below.peekable());
+    let mut above = above.take_while(move |(key, _)| key.starts_with(&prefix)).peekable();
     Box::new(std::iter::from_fn(move || {
         loop {
             let from_above = match (above.peek(), below.peek()) {
@@ -306,6 +342,26 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn a_state_in_memory_reads_like_one_map(
+            first in changes(),
+            second in changes(),
+            from in prop::collection::vec(0u8..4, 0..3),
+            length in 0usize..3,
+        ) {
+            let mut first = first;
+            first.extend([(vec![], Some(vec![1])), (vec![255], Some(vec![2]))]);
+            let mut state = state_of(std::slice::from_ref(&first));
+            let undo = state.undo_of(&second);
+            prop_assert_eq!(state.exchange(second.clone()), undo);
+            first.extend(second);
+            let map = Vec::from_iter(first.into_iter().filter_map(|(key, value)| Some((key, value?))));
+            prop_assert_eq!(state.len(), map.len());
+            let prefix = &from[..length.min(from.len())];
+            let expected = map.into_iter().filter(|(key, _)| key.starts_with(prefix) && *key >= from);
+            prop_assert_eq!(Vec::from_iter(state.scan_from(prefix, &from)), Vec::from_iter(expected));
+        }
+
         #[test]
         fn an_overlay_reads_like_the_changed_state(
             base in changes(),

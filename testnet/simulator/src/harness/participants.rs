@@ -120,6 +120,8 @@ struct Neurons {
     positions: BTreeMap<AccountId, usize>,
     /// Whether a neuron has no program: first the validators, then the miners.
     is_idle: Vec<bool>,
+    /// Whether a miner registers late.
+    has_latecomers: bool,
 }
 
 #[derive(Clone)]
@@ -261,7 +263,8 @@ impl Neurons {
         }
         let (name, timeout_ms) = (setup.name.clone(), setup.timeout_ms);
         let is_idle = setup.members().map(|member| member.is_idle).collect();
-        Ok(Neurons { name, netuid, timeout_ms, validators, miners, positions, is_idle })
+        let has_latecomers = setup.miners.iter().any(|one| one.joins.is_some());
+        Ok(Neurons { name, netuid, timeout_ms, validators, miners, positions, is_idle, has_latecomers })
     }
 }
 
@@ -338,6 +341,9 @@ impl Market<'_> {
     /// Shows the block to the neurons of one subnet.
     fn on_block(&mut self, index: usize, acts: &impl Fn(Actor) -> bool) {
         let (view, neurons) = (self.view, &self.subnets[index]);
+        if !neurons.is_idle.contains(&false) && !neurons.has_latecomers {
+            return;
+        }
         let netuid = neurons.netuid;
         let validators = (0..neurons.validators.len()).map(|at| Actor::Validator(netuid, at));
         let all = validators.chain((0..neurons.miners.len()).map(|at| Actor::Miner(netuid, at)));

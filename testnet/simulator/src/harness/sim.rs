@@ -339,11 +339,10 @@ impl SimState {
         let MemoryChain { network, head, state, tree } = &self.chain;
         let (mut paid, draft) = (PayoutObserver::new(state, None), self.chain.draft(Vec::new()));
         let observer: &mut dyn StepObserver = if observes { &mut paid } else { &mut () };
-        let (block, outcome) = build_observed(network, head, state, tree, draft, &mut offer, observer);
+        let (block, mut outcome) = build_observed(network, head, state, tree, draft, &mut offer, observer);
         let (stale, payouts) = (offer.into_stale(), paid.payouts);
         self.mempool.forget(stale);
-        let undo = self.chain.state.undo_of(&outcome.changes);
-        self.chain.commit(&block, &outcome);
+        let undo = self.chain.commit_for_undo(&block, &mut outcome);
         self.mempool.settle(&block.transactions, height + 1);
         self.participants.settle(height, &outcome.receipts, |_| true);
         self.history.add(Record { block, receipts: outcome.receipts, events: outcome.events }, undo);
