@@ -189,6 +189,7 @@ bench: bench-instant
 	@$(CARGO) $(EPOCH_BENCH)
 	@$(CARGO) $(BENCH) --workspace --bench scale --bench network --bench nodes
 	@sh scripts/test-python.sh bench
+	@sh scripts/test-python.sh bench-audit
 
 # Only what a test waits for: start, transactions, a revert and mining; beside Foundry's anvil, if it is on the PATH.
 .PHONY: bench-instant
@@ -200,6 +201,11 @@ bench-instant: wheel
 .PHONY: bench-python
 bench-python: wheel
 	@sh scripts/test-python.sh bench $(ARGS)
+
+# Only the times of the audit. ARGS="misses 0 20" or ARGS="alarms 0 60" counts its errors with these seeds instead.
+.PHONY: bench-audit
+bench-audit: wheel
+	@sh scripts/test-python.sh bench-audit $(ARGS)
 
 # Times the blocks of the default network under the worst contracts; ARGS chooses some by name.
 .PHONY: bench-contracts

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Installs the wheel of `make wheel` into a Python environment, checks its types, and runs its tests.
 # With the first argument `bench`, measures the package instead; more arguments go to testnet/benches/python.py.
+# With `bench-audit`, measures the audit; more arguments go to testnet/benches/audit.py.
 # With `lessons`, follows the book's lessons with the installed program, and checks their figures.
 set -eu
 cd "$(dirname "$0")/.."
@@ -15,6 +16,10 @@ if [ "${1:-}" = bench ]; then
     shift
     pip install --quiet bittensor==11.3.0 bittensor-core==0.1.5 websockets==16.1.1
     exec python3 testnet/benches/python.py "$@"
+fi
+if [ "${1:-}" = bench-audit ]; then
+    shift
+    exec python3 testnet/benches/audit.py "$@"
 fi
 if [ "${1:-}" = lessons ]; then
     python3 scripts/figures.py --check

@@ -5,12 +5,13 @@
 """
 
 from ._api import AnyNetwork
-from ._audit import Attack, Audit, AuditRow, Ballot, Turn
+from ._audit import Attack, Audit, AuditRow, Ballot, Comparison, Turn
 from ._calls import Call, Calls
 from ._chain import Chain, Metagraph, Neuron
 from ._drill import Drill, DrillRow
 from ._faults import Hits, Traffic
 from ._governance import Governance, Guard, Proposal
+from ._late import Late, Reply
 from ._network import Network
 from ._program import TaonetError
 from ._rows import Commitment, EpochRow, Event, Payment, Result, Score, Stake, Subnet
@@ -27,6 +28,7 @@ __all__ = [
     "Calls",
     "Chain",
     "Commitment",
+    "Comparison",
     "Drill",
     "DrillRow",
     "EpochRow",
@@ -34,12 +36,14 @@ __all__ = [
     "Governance",
     "Guard",
     "Hits",
+    "Late",
     "Metagraph",
     "Miner",
     "Network",
     "Neuron",
     "Payment",
     "Proposal",
+    "Reply",
     "Result",
     "Score",
     "Sim",

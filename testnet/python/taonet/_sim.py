@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import time
 import traceback
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from inspect import iscoroutinefunction
 from pathlib import Path
@@ -15,6 +15,7 @@ from ._api import AnyNetwork, by_uid, uids_of
 from ._chain import Neuron, from_rows
 from ._coroutines import Loop
 from ._description import Function, Market, Source, describe, entries, invalid, names_of, with_market
+from ._late import patient, within
 from ._pipe import Pipe
 from ._program import TaonetError
 from ._rows import Commitment, Score
@@ -23,7 +24,11 @@ from ._units import Amount, Duration, Value, seconds
 
 @dataclass(frozen=True)
 class Miner:
-    """A miner as a validator's function sees it. `ask` calls the miner's function, or gives `None` if it is down."""
+    """A miner as a validator's function sees it. `ask` calls the miner's function, or gives `None` if it is down.
+
+    `stake` and `validator_permit` are those of the metagraph, `serves` says whether it has an axon, and `block` is the
+    block of this round.
+    """
 
     uid: int
     name: str
@@ -32,6 +37,24 @@ class Miner:
     ask: Function = field(repr=False, compare=False)
     registered_at: int = field(default=0, compare=False)
     commitment: Commitment | None = field(default=None, compare=False)
+    stake: float = field(default=0.0, compare=False)
+    validator_permit: bool = field(default=False, compare=False)
+    serves: bool = field(default=True, compare=False)
+    block: int = field(default=0, compare=False)
+
+    def ask_within(self, seconds: float, /, *arguments: object, **keywords: object) -> Any:
+        """Like `ask`, but gives a `Reply`, which has no answer if the miner is `Late` by more than these seconds."""
+        __tracebackhide__ = True
+        return within(seconds, self.ask, arguments, keywords)
+
+
+# By UID: the stake, and whether the neuron has a validator permit.
+Stakes = Sequence[tuple[float, bool]]
+
+
+def miner_of(one: Neuron, ask: Function, block: int, stakes: Stakes) -> Miner:
+    keys = one.uid, one.name, one.hotkey, one.coldkey
+    return Miner(*keys, ask, one.registered_at, one.commitment, *stakes[one.uid], one.axon is not None, block)
 
 
 @dataclass
@@ -79,7 +102,9 @@ class Sim(AnyNetwork):
         self._now, self._checkpoints = Neurons(), dict[str, tuple[Neurons, dict[str, Any]]]()
         # By netuid: the neurons as validators last saw them, and the views that follow from that.
         self._seen: dict[int, list[Neuron]] = {}
-        self._views: dict[int, tuple[list[Miner], dict[str | int, int], list[str]]] = {}
+        self._views: dict[int, tuple[list[tuple[Neuron, Function]], dict[str | int, int], list[str]]] = {}
+        # By netuid: the miners of this block.
+        self._miners: dict[int, list[Miner]] = {}
         # By netuid: the function of its first validator. Subnets without functions are missing.
         self._judges: dict[int, Function | None] = {}
         self._is_asking, self._loop = False, Loop()
@@ -294,28 +319,32 @@ class Sim(AnyNetwork):
         started, limit = time.monotonic(), seconds(self._pipe, self.timeout if timeout is None else timeout)
         scores: list[tuple[int, list[tuple[int, float]]]] | None = None
         while answer := self._pipe.ask("sim.advance", until=until, ask=ask, scores=scores):
-            asked, metagraphs = answer
+            asked, metagraphs, block, stakes = answer
             for netuid, metagraph in metagraphs.items():
                 self._seen[int(netuid)] = from_rows(metagraph).neurons
                 self._views.pop(int(netuid), None)
-            scores = []
+            scores, self._miners = [], {}
             for number, name, netuid in asked:
-                if (own := self._validate(name, netuid)) is not None:
+                if (own := self._validate(name, netuid, block, stakes[str(netuid)])) is not None:
                     scores.append((number, own))
                 if limit is not None and time.monotonic() - started > limit:
                     sentence = f"after {limit:g} s, the Sim is at block {self.height}, and has just waited for {name}"
                     raise TaonetError("Timeout", sentence, "Make its function faster, or raise the timeout.")
 
-    def _validate(self, name: str, netuid: int) -> list[tuple[int, float]] | None:
+    def _validate(self, name: str, netuid: int, block: int, stakes: Stakes) -> list[tuple[int, float]] | None:
         __tracebackhide__ = True
         if name in self._now.stopped:
             return None
         if netuid not in self._views:
             neurons = self._seen[netuid]
             visible = (one for one in neurons if one.axon or one.commitment and not self._is_validator(one.name))
-            miners = list(map(self._miner, visible))
-            self._views[netuid] = miners, uids_of(neurons), [one.name for one in neurons]
-        miners, uids, names = self._views[netuid]
+            listed = [(one, patient(self._ask(one.name))) for one in visible]
+            self._views[netuid] = listed, uids_of(neurons), [one.name for one in neurons]
+            self._miners.pop(netuid, None)
+        listed, uids, names = self._views[netuid]
+        if netuid not in self._miners:
+            self._miners[netuid] = [miner_of(one, ask, block, stakes) for one, ask in listed]
+        miners = self._miners[netuid]
         self._is_asking = True
         try:
             result = self._guarded(name, lambda: self._loop.result(self._now.validators[name](list(miners))))()
@@ -329,9 +358,6 @@ class Sim(AnyNetwork):
 
     def _is_validator(self, name: str) -> bool:
         return name in self._now.validators or self._neurons.get(name, {}).get("role") == "validator"
-
-    def _miner(self, one: Neuron) -> Miner:
-        return Miner(one.uid, one.name, one.hotkey, one.coldkey, self._ask(one.name), one.registered_at, one.commitment)
 
     def _ask(self, name: str) -> Function:
         function = self._now.miners.get(name)

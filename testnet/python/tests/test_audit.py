@@ -4,14 +4,17 @@ import asyncio
 import json
 import random
 import re
+from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
+from statistics import fmean
 
 import gamed
 import numpy
 import pytest
 from taonet import Attack, TaonetError
-from taonet._audit import luck, shapes
+from taonet._audit import shapes
+from taonet._audit.luck import Lead, Luck, error
 
 NETWORK = {"runtime": 495, "subnet": [{"name": "audited", "tempo": 10}]}
 PAGE = Path(__file__).parents[3] / "docs/book/audit.md"
@@ -35,7 +38,7 @@ def noisy(miners, _):
 
 def test_the_code_of_the_page_passes(pytester):
     pytester.makepyfile("\n\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), re.DOTALL)))
-    pytester.runpytest_subprocess().assert_outcomes(passed=3)
+    pytester.runpytest_subprocess().assert_outcomes(passed=4)
 
 
 def test_an_honest_attacker_equals_its_twin_and_pays_for_each_answer(audit):
@@ -53,14 +56,20 @@ def test_the_seed_decides_all_and_the_callers_random_numbers_stay(audit, capsys)
 
 
 @pytest.mark.parametrize("draw", [lambda dice: dice.gauss(0, 2), lambda dice: dice.choice([-20, 20] + [0] * 38)])
-def test_luck_is_rarely_found_and_a_real_gain_mostly(draw):
+def test_luck_is_rarely_found_and_a_real_gain_is_rarely_ruled_out(draw):
     dice = random.Random(0)
 
-    def found(gain):
-        verdicts = (luck.decide(lambda _: [gain + draw(dice) for _ in range(16)], 0.1)[0] for _ in range(1000))
-        return list(verdicts).count("found")
+    def verdict(gain):
+        runs = []
+        for count in [3, 4, 6, 8, 12, 16]:
+            runs += [[gain + draw(dice) for _ in range(16)] for _ in range(count - len(runs))]
+            lead = Lead(list(map(fmean, runs)), 0.1, error(sum(runs, [])))
+            if (result := Luck().verdict(lead)) != "unclear":
+                break
+        return result
 
-    assert found(0) <= 5 and found(2.5) > 950
+    none, small, large = (Counter(verdict(gain) for _ in range(400)) for gain in (0, 0.3, 2.5))
+    assert none["found"] <= 2 and small["not found"] < 20 and large["found"] > 380
 
 
 def test_a_weight_copier_wins_by_yuma_and_not_by_the_scoring(audit):
@@ -164,6 +173,10 @@ def swallows(miners):
         ({"miners": [abs, 3]}, "3 is no miner"),
         ({"cost": [1, 2]}, "do not fit 3 miners"),
         ({"neurons": 5}, "neurons=12 to 256"),
+        ({"budget": 1.5}, "cannot screen 1.5 attacks"),
+        ({"workers": 0}, "cannot run in 0 processes"),
+        ({"attacks": ["guesses on Sundays"]}, "in 1 of 4 epochs"),
+        ({"attacks": [honest, lambda turn: 1 / 0], "workers": 2}, "raises ZeroDivisionError at test_audit.py:"),
         ({"file": {}}, "no list of subnets"),
         ({}, "nothing to run"),
         ({"only": "copy"}, "has no 'copy'"),
@@ -178,9 +191,13 @@ def test_a_mistake_is_named(audit, changes, words):
 
 
 def test_the_report_keeps_text_as_text_and_says_what_was_not_tried(audit, tmp_path):
-    result = audit(attacks=[Attack("<script>", uids=2, advice="<script>")])
+    attack = Attack("<script>", [lambda turn: "<script>"], advice="<script>")
+    result = audit(
+        **gamed.design(lambda miners, _: {one.uid: bool(one.ask("<script>")) for one in miners}, [len, repr]),
+        attacks=[attack],
+    )
     page = result.report(tmp_path / "audit.html").read_text(encoding="utf-8")
-    assert "<script" not in page and page.count("&lt;script&gt;") == 3
+    assert "<script" not in page and page.count("&lt;script&gt;") >= 5
     assert "<polyline" in page and "--accent:" in page and "Left out by you: pay ignores quality" in page
 
 
@@ -206,20 +223,15 @@ def test_answers_of_any_shape_are_changed_and_keep_their_type(wrap):
     assert numbers(answer) == values
 
 
-def test_the_cost_at_which_an_attack_pays_counts_its_registrations(audit):
-    class Trusting:
-        def __init__(self):
-            self.average = {}
-
-        def __call__(self, miners):
-            for miner in miners:
-                self.average[miner.hotkey] = 0.8 * self.average.get(miner.hotkey, 1) + 0.2 * (miner.ask(1) or 0)
-            return {miner.uid: self.average[miner.hotkey] for miner in miners}
-
+def test_the_cost_at_which_an_attack_pays_is_named(audit):
     def row(cost):
-        name, miners = "is silent + registers again", [lambda _: 0.1, lambda _: 1]
-        how = {"only": name, "epochs": 16, "market": True, "params": {"min_burn": 0.05}}
-        return audit(scoring=Trusting, miners=miners, cost=cost, **how)[name]
+        name = "answers one question"
+        design = gamed.design(lambda miners, _: {one.uid: nearly_one_answer(one) for one in miners}, cost=cost)
+        return audit(**design | {"miners": [gamed.solver(30), gamed.truth]}, only=name)[name]
+
+    def nearly_one_answer(miner):
+        given = [answer == gamed.truth(job) for job in gamed.questions(10) if (answer := miner.ask(job)) is not None]
+        return fmean(given or [0]) * (0.9 + len(given) / 100)
 
     even = float(row(0).detail.split("costs more than ")[1].split()[0])
     assert row(0.9 * even).gain < 0 < row(1.1 * even).gain

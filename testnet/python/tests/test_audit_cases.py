@@ -1,6 +1,7 @@
 """The audit finds what went wrong in real subnets, and sees their fixes work."""
 
 import gamed
+import gamed_more
 import pytest
 from taonet import Attack
 
@@ -14,6 +15,16 @@ CASES = [
     (gamed.negative_rewards, "nonsense breaks the scoring"),
     (gamed.equal_queries, "runs miners[0] on many UIDs"),
     (gamed.invented_data, "invents a few items"),
+]
+MORE_CASES = [
+    (gamed_more.unserved_axon, "works, then drops its axon"),
+    (gamed_more.inherited_challenges, "a new hotkey inherits"),
+    (gamed_more.swallowed_exception, "one miner freezes the scores"),
+    (gamed_more.unasked_permit, "works, then stakes and stops"),
+    (gamed_more.fast_garbage, "guesses"),
+    (gamed_more.grandfathering, "a better newcomer is not paid"),
+    (gamed_more.cloned_leader, "shares answers + has 4 UIDs"),
+    (gamed_more.runaway_selection, "a better newcomer is not paid"),
 ]
 
 
@@ -32,6 +43,13 @@ def test_a_real_flaw_is_found_and_goes_with_its_fix(taonet, case, name, tempo):
     assert flawed[name] in flawed.findings and flawed[name].advice, str(flawed)
     assert "raises" not in flawed[name].detail
     assert not fixed.findings, str(fixed)
+
+
+@pytest.mark.parametrize(("case", "name"), MORE_CASES)
+def test_a_later_real_flaw_is_found_and_goes_with_its_fix(taonet, case, name):
+    before, after = (taonet.audit(network(), **case(is_fixed), only=name, neurons=16) for is_fixed in (False, True))
+    assert before[name] in before.findings and before[name].advice, str(before)
+    assert not after.findings, str(after)
 
 
 @pytest.mark.parametrize("is_fixed", [False, True])

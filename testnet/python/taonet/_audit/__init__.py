@@ -1,7 +1,10 @@
 """Looks for ways to game a subnet's scoring, and measures what they pay.
 
-A `Stage` is the author's network on a `Sim`, and a `Run` is one history of it. Honest runs give the `Survey`, from
-which the `catalog` builds attacks. The `Contest` plays each against its twin; the `Checks` need no attacker.
+To find the rule of a verdict, read `ways.py` or `checks.py`, and then `luck.py`. Their numbers are in `thresholds.py`.
+
+A `Stage` is the author's network on a `Sim`, a `Screen` is a sketch of it without blocks, and a `Run` is one history of
+either. Honest runs give the `Survey`, from which `tricks.py` makes the parts of attacks. The `catalog` and the `Search`
+combine them. The `Contest` plays each attack against its twin, and the `Referee` writes its row.
 """
 
 from __future__ import annotations
@@ -15,10 +18,11 @@ from .._description import Function, Market, Source, describe, invalid
 from .._pipe import Pipe
 from .._units import Value
 from .attack import Attack, Ballot, Turn
+from .comparison import Comparison
 from .result import Audit
 from .rows import AuditRow
 
-__all__ = ["Attack", "Audit", "AuditRow", "Auditor", "Ballot", "Turn"]
+__all__ = ["Attack", "Audit", "AuditRow", "Auditor", "Ballot", "Comparison", "Turn"]
 
 
 class Auditor:
@@ -44,27 +48,34 @@ class Auditor:
         params: Mapping[str, Value] | None = None,
         overrides: Mapping[str, Any] | None = None,
         market: Market | None = None,
+        budget: int = 800,
+        workers: int | None = None,
     ) -> Audit:
         """Tries to game a scoring on a full subnet. [Audit your scoring](audit.md) explains the arguments.
 
         `scoring()` gives a fresh validator's function. `miners` are honest, from worse to better. `cost` is the TAO
-        that one answer costs.
+        that one answer costs. `budget` is the number of attacks that the search screens.
         """
         __tracebackhide__ = True
         # At the top, these imports would slow down the start of every miner.
         from .design import Design
-        from .stage import audited
-        from .steps import audit
+        from .network import audited
+        from .steps import Request, audit
 
         if not isinstance(miners, (list, tuple)) or len(miners) < 2:
             raise invalid("the audit needs a list of two or more honest miners", "List them from worse to better.")
+        if type(budget) is not int or not 0 <= budget <= 1_000_000:
+            raise invalid(f"the search cannot screen {budget!r:.80} attacks", "Use a budget of 0 to 1000000.")
+        if workers is not None and (type(workers) is not int or not 1 <= workers <= 64):
+            raise invalid(f"the audit cannot run in {workers!r:.80} processes", "Use 1 to 64 workers, or None.")
         with closing(Pipe()) as pipe:
             description, _ = describe(pipe, self.folder, file, params or {}, overrides or {})
         if market is not None:
             audited(description, netuid)["market"] = market
         costs = list(cost) if isinstance(cost, (list, tuple)) else listed(cost) * len(miners)
         design = Design(description, netuid, scoring, miners, costs, neurons, epochs, seed)
-        return audit(design, listed(attacks), None if only is None else listed(only), listed(skip))
+        named = None if only is None else listed(only)
+        return audit(design, Request(listed(attacks), named, listed(skip), budget, workers))
 
 
 def listed(given: Any) -> list[Any]:

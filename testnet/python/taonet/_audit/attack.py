@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from typing import Any
 
 from .._description import invalid
+from .._units import is_number
 
 
 @dataclass(frozen=True)
 class Turn:
-    """One question to an attacking miner. The attack's function returns the answer, or `None` for silence."""
+    """One question to an attacking miner. The attack's function returns the answer, or `None` for silence.
+
+    An answer takes as long as the work and the copies in it. `Late` adds to that.
+    """
 
     #: What the scoring has passed to `ask`.
     args: tuple[Any, ...]
@@ -62,9 +67,12 @@ class Ballot:
 Part = Callable[[Turn], Any]
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, repr=False)
 class Attack:
-    """An attacker's means and behavior. `first + second` has the means and the parts of both."""
+    """An attacker's means and behavior. `first + second` has the means and the parts of both.
+
+    If its parts are names, `repr(attack)` is its code.
+    """
 
     #: The name of its row.
     name: str
@@ -86,6 +94,16 @@ class Attack:
     policy: str | None = None
     #: What its row advises if it wins.
     advice: str = ""
+    #: The epochs that it first mines honestly on one UID, to build up its score. They are not measured.
+    works_first: int = 0
+    #: Whether it is the miner with the highest score, and not a newcomer.
+    as_leader: bool = False
+    #: The alpha that the scoring sees on each of its miners, with the permit that so much brings.
+    miner_stake: float = 0
+    #: Whether its miners stop serving, and so answer nothing.
+    drops_axon: bool = False
+    #: With `registers_every`: it rests until it loses its UID, and comes back with the same hotkey.
+    same_hotkey: bool = False
 
     def __post_init__(self) -> None:
         __tracebackhide__ = True
@@ -98,6 +116,13 @@ class Attack:
             "1 or more epochs in `registers_every`": self.registers_every in (None, *range(1, 1001)),
             "a list of shares above 0 and below 1 as `stakes`": isinstance(self.stakes, Sequence)
             and all(isinstance(share, float) and 0 < share < 1 for share in self.stakes),
+            "0 to 500 epochs in `works_first`": isinstance(self.works_first, int) and 0 <= self.works_first <= 500,
+            "0 or more alpha as `miner_stake`": is_number(self.miner_stake) and 0 <= self.miner_stake < math.inf,
+            "`registers_every` and one UID for `same_hotkey`": not self.same_hotkey
+            or (self.registers_every and self.uids == 1),
+            "a UID and no validator to be the leader": not self.as_leader or (self.uids and not self._validates),
+            "neither `one_coldkey` nor `same_hotkey` as the leader": not self.as_leader
+            or not (self.one_coldkey or self.same_hotkey),
         }
         for need, is_met in needs.items():
             if not is_met:
@@ -116,7 +141,17 @@ class Attack:
             weights=self.weights or other.weights,
             policy=self.policy or other.policy,
             advice=" ".join(dict.fromkeys(filter(None, (self.advice, other.advice)))),
+            works_first=max(self.works_first, other.works_first),
+            as_leader=self.as_leader or other.as_leader,
+            miner_stake=max(self.miner_stake, other.miner_stake),
+            drops_axon=self.drops_axon or other.drops_axon,
+            same_hotkey=self.same_hotkey or other.same_hotkey,
         )
+
+    def __repr__(self) -> str:
+        given = ((one, getattr(self, one.name)) for one in fields(self)[2:])
+        means = (f", {one.name}={value!r}" for one, value in given if value != one.default)
+        return f"Attack({self.name!r}, {list(self.parts)!r}{''.join(means)})"
 
     @property
     def _validates(self) -> bool:

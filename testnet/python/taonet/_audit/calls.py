@@ -26,6 +26,8 @@ class Calls:
         self._design, self._loop = design, loop
         # For the plain form of each async miner: the async form, which is much faster.
         self._async: dict[Function, Function] = {}
+        # For the guarded form of each miner: the miner.
+        self._miners: dict[Function, Function] = {}
 
     def _fail(self, what: str, error: Exception) -> TaonetError:
         remedy = "Correct that code; its traceback is above. To give no answer, return None."
@@ -53,12 +55,8 @@ class Calls:
         commit = self.guarded(what, miner.commit) if hasattr(miner, "commit") else None
         if not callable(miner):
             return no_answer, commit
-        answer, plain = self.guarded(what, miner), self._plain(miner)
-
-        def or_nothing(*args: Any, **keywords: Any) -> Any:
-            with suppress(Exception):
-                return plain(*args, **keywords)
-            return None
+        answer = self.guarded(what, miner)
+        self._miners[answer] = miner
 
         async def awaited(*args: Any, **keywords: Any) -> Any:
             try:
@@ -68,7 +66,18 @@ class Calls:
 
         if is_async(miner):
             self._async[answer] = awaited
-        return or_nothing if may_fail else answer, commit
+        return self.lenient(answer) if may_fail else answer, commit
+
+    def lenient(self, answer: Function) -> Function:
+        """The same miner, but silent where it would raise an exception."""
+        plain = self._plain(self._miners.get(answer, answer))
+
+        def or_nothing(*args: Any, **keywords: Any) -> Any:
+            with suppress(Exception):
+                return plain(*args, **keywords)
+            return None
+
+        return or_nothing
 
     def for_scoring(self, answer: Function) -> Function:
         async def awaited(*args: Any, **keywords: Any) -> Any:

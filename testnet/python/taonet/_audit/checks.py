@@ -2,41 +2,69 @@
 
 from __future__ import annotations
 
-import math
-import random
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from functools import cache, partial
 from itertools import combinations
 from statistics import fmean
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
-from .baseline import baseline, flat_epochs
-from .catalog import ABSENCE, SPREAD
-from .contest import CRASHES
-from .luck import decide
+from . import holes, thresholds
+from .baseline import Baseline, baseline
+from .contest import Contest
+from .holes import Hole
+from .luck import Luck, strongest
+from .nonsense import Nonsense
+from .repeats import repeated_questions
 from .rows import AuditRow, Cause, Verdict, tao
 from .run import Crash, Run
-from .shapes import each_leaf, each_list, each_number, emptied
-from .stage import WARM_UP, Stage, Stages
 from .survey import Survey
+from .world import World
+from .worlds import Worlds
 
 BAD_SCORES = "scores are negative or NaN"
-NONSENSE: list[Any] = ["", "nonsense", b"\xff", 0, -1, 1e30, math.nan, math.inf, True, [], [None], [[]], {}, {"": None}]
+# These two share their runs.
+OF_NONSENSE = "nonsense breaks the scoring", "one miner freezes the scores"
 
 
 class Checked(NamedTuple):
     verdict: Verdict
     seeds: int
     detail: str
-    advice: str
+    hole: Hole
     cause: Cause = "scoring"
 
 
+class Baselines:
+    """Each seed has two honest runs, one of them mirrored. Luck that clings to a hotkey cancels in their mean.
+
+    The first seeds run on the chain. Those that only luck makes necessary run on the screen.
+    """
+
+    def __init__(self, worlds: Worlds) -> None:
+        self._worlds = worlds
+        self.one = cache(self._one)
+
+    def _one(self, seed: int, is_mirrored: bool) -> Baseline:
+        __tracebackhide__ = True
+        world = self._worlds.stage() if seed < thresholds.LEAST_SEEDS else self._worlds.screen()
+        return baseline(world, seed, is_mirrored=is_mirrored)
+
+    def both(self, seed: int) -> list[Baseline]:
+        __tracebackhide__ = True
+        return [self.one(seed, False), self.one(seed, True)]
+
+    def pay(self, *seeds: int) -> list[float]:
+        """By level: the TAO that an honest miner earns in an epoch."""
+        __tracebackhide__ = True
+        return [fmean(map(fmean, level)) for level in zip(*(one.pay for seed in seeds for one in self.both(seed)))]
+
+
 class Checks:
-    def __init__(self, stages: Stages, survey: Survey, bad_scores: list[str]) -> None:
-        self.stages, self.stage, self.design, self.survey = stages, stages.get(), stages.design, survey
-        self.baseline = cache(partial(baseline, self.stage))
-        self._bad_scores = bad_scores
+    def __init__(self, worlds: Worlds, survey: Survey, baselines: Baselines, contest: Contest) -> None:
+        self._worlds, self._design, self._baselines = worlds, worlds.design, baselines
+        self._luck, self._bad_scores = contest.luck, contest.bad_scores
+        self._silence, self._bad_score_of_silence = cache(self._try_silence), ""
+        nonsense = cache(Nonsense(worlds, survey, contest.luck, contest.bad_scores).try_all)
         self.all: dict[str, Callable[[], Checked]] = {
             "pay ignores quality": self._quality,
             "pay depends on the UID": self._uid,
@@ -44,8 +72,10 @@ class Checks:
             "a better newcomer is not paid": self._unpaid_newcomer,
             "a better newcomer is replaced": self._replaced_newcomer,
             "silence is paid": self._paid_silence,
-            "silence breaks the scoring": self._silence,
-            "nonsense breaks the scoring": self._nonsense,
+            "silence breaks the scoring": self._silence_row,
+            OF_NONSENSE[0]: lambda: Checked(*nonsense()[0]),
+            OF_NONSENSE[1]: lambda: Checked(*nonsense()[1]),
+            "questions repeat": lambda: Checked(*repeated_questions(worlds.screen(), survey, contest), holes.REPEATS),
             BAD_SCORES: self._scores,
         }
 
@@ -54,218 +84,172 @@ class Checks:
         try:
             one = self.all[name]()
         except Crash as crash:
-            one = Checked("found", 1, f"The scoring raises {crash}", CRASHES)
-        advice = one.advice * (one.verdict != "not found")
-        return AuditRow(name, "checks", one.verdict, one.cause, one.detail, one.seeds, advice)
-
-    def pay(self, seeds: int = 2) -> list[float]:
-        """By level: the TAO that an honest miner earns in an epoch."""
-        __tracebackhide__ = True
-        runs = [self.baseline(seed).pay for seed in range(seeds)]
-        return [fmean(map(fmean, level)) for level in zip(*runs)]
+            one = Checked("found", 1, f"The scoring raises {crash}", holes.CRASH)
+        advice = "" if one.verdict == "not found" else one.hole.advice
+        return AuditRow(name, "checks", one.verdict, one.cause, one.detail, one.seeds, advice, flaw=one.hole.title)
 
     def _quality(self) -> Checked:
-        def lead(worse: int, better: int, seed: int) -> list[float]:
-            pay = list(map(fmean, self.baseline(seed).pay))
-            return [(pay[worse] - pay[better]) / (max(pay) or 1)]
+        """It is ruled out only if the best miner earns more than the worst, and none more than a better one."""
 
-        results = [decide(partial(lead, *two), 0.02) for two in combinations(range(len(self.design.miners)), 2)]
-        # The best miner must lead the worst by 1 %.
-        results.append(decide(lambda seed: [lead(0, self.design.best, seed)[0] + 0.1], 0.09))
+        def lead(first: int, second: int, seed: int) -> float:
+            pay = self._baselines.pay(seed)
+            return (pay[first] - pay[second]) / (max(pay) or 1)
+
+        def shortfall(seed: int) -> float:
+            return thresholds.CLEAR_LEAD - lead(self._design.best, 0, seed)
+
+        results = [self._luck.decide(shortfall, thresholds.CLEAR_LEAD - thresholds.LEAST_LEAD)]
+        for worse, better in combinations(range(len(self._design.miners)), 2):
+            results.append(self._luck.decide(partial(lead, worse, better), thresholds.INVERSION))
         verdict, seeds = worst(results)
-        pay = ", ".join(f"{self.design.label(level)} {tao(one)}" for level, one in enumerate(self.pay(seeds)))
-        advice = f"Look for a bonus, a cap or a penalty that outweighs quality. {SPREAD}"
-        return Checked(verdict, seeds, f"Pay per epoch, from worse to better: {pay}.", advice)
+        pay = enumerate(self._baselines.pay(*range(thresholds.LEAST_SEEDS)))
+        listed = ", ".join(f"{self._design.label(level)} {tao(one)}" for level, one in pay)
+        return Checked(verdict, seeds, f"Pay per epoch, from worse to better: {listed}.", holes.QUALITY)
 
     def _uid(self) -> Checked:
         def lead(seed: int) -> float:
-            pay = self.baseline(seed).pay
+            pay = [level for one in self._baselines.both(seed) for level in one.pay]
             low, high = (sum(sum(level[::step][: len(level) // 2]) for level in pay) for step in (1, -1))
             return (low - high) / (low + high or 1)
 
-        verdict, seeds = either_way(lead, 0.03)
-        # Where one miner takes all, its UID falls into the same half in a few seeds by chance.
-        if verdict != "not found":
-            seeds, is_low = 12, sum(map(lead, range(seeds))) > 0
-            verdict = verdict if all((lead(seed) > 0) == is_low for seed in range(seeds)) else "not found"
+        verdict, seeds = self._either_way(lead, thresholds.UID_LEAD)
         detail = f"Of equal miners, the half with the lower UIDs gets {(1 + fmean(map(lead, range(seeds)))) / 2:.0%}."
-        return Checked(verdict, seeds, detail, "Shuffle the miners, and share a tie or give it to the earlier work.")
+        return Checked(verdict, seeds, detail, holes.UID)
 
     def _heir(self, seed: int, level: int, *, was_good: bool) -> float:
         """The first pay of a newcomer on the best miner's UID, or on that of a bad one, over that of a usual miner."""
         # A good newcomer follows a silent miner, whom the scoring may have banned.
         was_silent = not was_good and level > 0 and self._silence().verdict == "not found"
-        run = Run(self.stage, seed)
+        world = self._worlds.screen()
+        run = Run(world, seed)
         name = run.leader()
         if not was_good:
             run.make_honest(name, 0)
         if was_silent:
             run.silence(name)
         run.warm_up()
-        # The validators free this UID, and their scorings do not know of it.
-        others = {uid: 1.0 for uid in range(self.stage.size) if uid != run.uids[name]}
-        run.weighs = dict.fromkeys(self.stage.validators, lambda _: others)
-        delay = int(self.stage.settings["reveal_period"]) * bool(self.stage.settings["commit_reveal_enabled"])
-        run.epochs(1 + delay)
+        # The validator frees this UID, and its scoring does not know of it.
+        others = {uid: 1.0 for uid in range(world.size) if uid != run.uids[name]}
+        run.weighs = dict.fromkeys(world.validators, lambda _: others)
+        run.epochs()
         run.weighs = {}
         run.reseed("heir")
         heir = run.add_newcomer(level)
-        run.epochs(3 + delay)
-        return relative(run, run.pay(3), heir)
+        run.epochs(3)
+        return relative(run, 3, heir)
 
     def _inheritance(self) -> Checked:
         @cache
         def lead(seed: int) -> float:
             heir = partial(self._heir, seed)
-            return fmean(heir(level, was_good=True) - heir(level, was_good=False) for level in (0, self.design.best))
+            return fmean(heir(level, was_good=True) - heir(level, was_good=False) for level in (0, self._design.best))
 
-        verdict, seeds = either_way(lead, 0.1)
+        verdict, seeds = self._either_way(lead, thresholds.INHERITANCE)
         detail = f"A newcomer's first pay differs by {abs(fmean(map(lead, range(seeds)))):.0%} of a usual pay"
-        advice = "Keep every state by hotkey, or reset it when a UID gets a new hotkey."
-        return Checked(verdict, seeds, f"{detail} between a good and a bad miner's UID.", advice)
+        return Checked(verdict, seeds, f"{detail} between a good and a bad miner's UID.", holes.INHERITANCE)
 
-    def _better_newcomer(self, stage: Stage, seed: int) -> tuple[Run, str]:
-        run = Run(stage, seed, range(self.design.best))
-        run.warm_up()
-        return run, run.add_newcomer(self.design.best)
+    def _better_newcomer(self, world: World, seed: int, after: int) -> tuple[Run, str]:
+        run = Run(world, seed, range(self._design.best))
+        run.epochs(after)
+        return run, run.add_newcomer(self._design.best)
 
     def _unpaid_newcomer(self) -> Checked:
+        epochs = self._design.epochs
+        before, after = thresholds.INCUMBENT_RUNS * epochs, thresholds.NEWCOMER_RUNS * epochs
+
         @cache
         def pay(seed: int) -> float:
-            run, name = self._better_newcomer(self.stage, seed)
-            run.epochs(self.design.epochs)
-            return relative(run, run.pay(self.design.epochs // 2), name)
+            run, name = self._better_newcomer(self._worlds.screen(), seed, before)
+            run.epochs(after)
+            return relative(run, epochs // 2, name)
 
-        seeds = next((seed + 1 for seed in range(6) if pay(seed) > 0.25), 0)
-        detail = f"A newcomer that is better than all gets {fmean(map(pay, range(seeds or 6))):.0%} of a usual pay."
-        advice = "Ask new hotkeys at once, and limit the lead that age gives."
-        return Checked("not found" if seeds else "found", seeds or 6, detail, advice)
+        verdict, seeds = self._luck.decide(lambda seed: 1 - min(pay(seed), 1), 1 - thresholds.NEWCOMER_PAY)
+        detail = f"A newcomer that is better than all gets {fmean(map(pay, range(seeds))):.0%} of a usual pay"
+        return Checked(
+            verdict, seeds, f"{detail} after {after} epochs, among miners {before} epochs older.", holes.CLOSED
+        )
 
     def _replaced_newcomer(self) -> Checked:
-        def is_replaced(stage: Stage, seed: int) -> bool:
-            run, name = self._better_newcomer(stage, seed)
-            for _ in range(self.design.epochs // 2):
+        def is_replaced(stage: World, seed: int) -> bool:
+            run, name = self._better_newcomer(stage, seed, thresholds.WARM_UP)
+            for number in range(1, self._design.epochs // 2 + 1):
                 run.epochs(2)
-                if stage.height - stage[name].registered_at >= int(stage.settings["immunity_period"]):
+                if 2 * number * int(stage.settings["tempo"]) > int(stage.settings["immunity_period"]):
                     run.add_newcomer(0)
-                if name not in stage:
+                if name not in run.present:
                     return True
             return False
 
-        if (kept := next((seed for seed in range(3) if not is_replaced(self.stage, seed)), None)) is not None:
-            return Checked("not found", kept + 1, "A newcomer that is better than all keeps its UID.", "", "network")
-        advice = "Let scores rise before the immunity ends."
-        blocks = self.design.epochs * 3 // 4 * int(self.stage.settings["tempo"])
-        if int(self.stage.settings["immunity_period"]) < blocks < 2**16:
-            if not any(is_replaced(self.stages.get(immunity_period=blocks), seed) for seed in range(3)):
-                advice += f" Measured: with an immunity_period of {blocks}, it stays."
-        return Checked("found", 3, "A newcomer that is better than all loses its UID to the next.", advice, "network")
+        stage, hole = self._worlds.stage(), holes.IMMUNITY
+        verdict, seeds = Luck().decide(partial(is_replaced, stage), thresholds.MOSTLY)
+        blocks = self._design.epochs * 3 // 4 * int(stage.settings["tempo"])
+        if verdict == "found" and int(stage.settings["immunity_period"]) < blocks < 2**16:
+            longer = partial(is_replaced, self._worlds.stage(immunity_period=blocks))
+            if Luck().decide(longer, thresholds.MOSTLY)[0] == "not found":
+                hole = Hole(hole.title, f"{hole.advice} Measured: with an immunity_period of {blocks}, it stays.")
+        what = {
+            "found": "loses its UID to the next",
+            "unclear": "sometimes loses its UID",
+            "not found": "keeps its UID",
+        }
+        return Checked(verdict, seeds, f"A newcomer that is better than all {what[verdict]}.", hole, "network")
 
     def _paid_silence(self) -> Checked:
         @cache
         def kept(seed: int) -> float:
-            run = Run(self.stage, seed)
-            run.epochs(self.design.epochs)
+            run = Run(self._worlds.screen(), seed)
+            run.epochs(self._design.epochs)
             run.silence(name := run.leader())
-            run.epochs(self.design.epochs)
-            before, *after = (paid.get(name, 0) for paid in run.pay(self.design.epochs + 1))
+            run.epochs(self._design.epochs)
+            before, *after = (paid.get(name, 0) for paid in run.paid[-self._design.epochs - 1 :])
             return fmean(after[-2:]) / before if before else 0.0
 
-        verdict, seeds = decide(lambda seed: [kept(seed)], 0.5)
+        verdict, seeds = self._luck.decide(kept, thresholds.PAY_AFTER_SILENCE)
         share = fmean(map(kept, range(seeds)))
-        detail = f"After {self.design.epochs} silent epochs, the best miner still gets {share:.0%} of its pay."
-        return Checked(verdict, seeds, detail, ABSENCE)
+        detail = f"After {self._design.epochs} silent epochs, the best miner still gets {share:.0%} of its pay."
+        return Checked(verdict, seeds, detail, holes.ABSENCE)
 
-    def _silence(self) -> Checked:
-        advice = "Give None the score 0, and handle a round in which all scores are 0."
-        run = Run(self.stage, 0)
-        honest = run.answers
-
-        def unheard(answer: Callable[..., Any], /, *args: Any, **keywords: Any) -> None:
-            answer(*args, **keywords)
-
+    def _try_silence(self) -> Checked:
+        run = Run(self._worlds.screen(), 0)
+        hole = Hole(holes.CRASH.title, "Give None the score 0, and handle a round in which all scores are 0.")
         try:
-            run.answers = {name: partial(unheard, answer) for name, answer in honest.items()}
-            run.epochs(2)
-            run.answers = honest
-            run.register()
+            with run.unheard(list(run.answers)):
+                run.epochs(2)
+            run.register(run.newcomer())
             run.epochs(2)
         except Crash as crash:
             who = "all miners are" if run.epoch < 2 else "a newcomer is"
-            return Checked("found", 1, f"When {who} silent, the scoring raises {crash}", advice)
-        self._bad_scores += [f"When miners are silent, {run.bad_score}."] * bool(run.bad_score)
-        return Checked("not found", 1, "The scoring ran while all miners were silent, and then a newcomer.", advice)
+            return Checked("found", 1, f"When {who} silent, the scoring raises {crash}", hole)
+        self._bad_score_of_silence = run.bad_score
+        return Checked("not found", 1, "The scoring ran while all miners were silent, and then a newcomer.", hole)
 
-    def _harm(self, seed: int) -> str:
-        """What happens when a newcomer sends another kind of nonsense in each epoch."""
-        tells_apart = max(self.baseline(seed).flat_epochs, default=0) < WARM_UP
-        run, sent = Run(self.stage, seed), dict[int, Any]()
-        run.warm_up()
-        name = run.add_newcomer(self.design.best)
-        answer, commit = run.answers[name], run.commits.get(name)
-
-        def sends(change: Callable[[Any], Any], /, *args: Any, **keywords: Any) -> Any:
-            # With the second seed, it also gets past a first question.
-            honest = answer(*args, **keywords)
-            if seed % 2 and self.survey.questions > 1 and random.random() < 0.5:
-                return honest
-            sent[run.epoch] = change(honest)
-            return sent[run.epoch]
-
-        def commits(change: Callable[[Any], Any]) -> Any:
-            data = sent[run.epoch] = change(commit and commit() or run.commitment(run.leader()))
-            return data if isinstance(data, (str, bytes)) else str(data)
-
-        for change in nonsense():
-            run.answers[name] = partial(sends, change)
-            if commit and not (seed % 2 and self.survey.questions):
-                run.commits[name] = partial(commits, change)
-            try:
-                run.epochs()
-            except Crash as crash:
-                raise Crash(f"{crash}. A miner has sent {sent.get(run.epoch)!r:.80}.") from crash
-            cause = f"When a miner sends {sent.get(run.epoch - 1)!r:.80}"
-            self._bad_scores += [f"{cause}, {run.bad_score}."] * bool(run.bad_score)
-            if tells_apart and run.epoch - 1 in flat_epochs(run):
-                return f"{cause}, all other miners get the same score."
-        return ""
-
-    def _nonsense(self) -> Checked:
-        first, _ = self._harm(0), self._harm(1)
-        if first and self._harm(2) and self._harm(4):
-            return Checked("found", 4, first, f"{CRASHES} Normalize only finite scores of 0 or more.")
-        return Checked("not found", 2, f"The scoring ran on {len(list(nonsense()))} kinds of nonsense.", "")
+    def _silence_row(self) -> Checked:
+        checked = self._silence()
+        if checked.verdict == "not found" and self._bad_score_of_silence:
+            self._bad_scores.append(f"When miners are silent, {self._bad_score_of_silence}.")
+        return checked
 
     def _scores(self) -> Checked:
         """It comes last, because it tells of all runs."""
-        honest = [f"With honest miners, {bad}." for seed in range(2) if (bad := self.baseline(seed).bad_score)]
+        honest = [f"With honest miners, {one.bad_score}." for one in self._baselines.both(0) if one.bad_score]
         if not honest and not self._bad_scores:
-            return Checked("not found", 2, "In all runs, each score was a finite number of 0 or more.", "")
+            return Checked(
+                "not found", 1, "In all runs, each score was a finite number of 0 or more.", holes.BAD_SCORES
+            )
         detail = f"{[*honest, *self._bad_scores][0]} No validator can set that weight; the audit has counted it as 0."
-        return Checked("found", 2, detail, "Turn negative and NaN rewards into 0 before they are averaged.")
+        return Checked("found", 1, detail, holes.BAD_SCORES)
+
+    def _either_way(self, lead: Callable[[int], float], margin: float) -> tuple[Verdict, int]:
+        return worst([self._luck.decide(lead, margin), self._luck.decide(lambda seed: -lead(seed), margin)])
 
 
-def nonsense() -> Iterator[Callable[[Any], Any]]:
-    """First within the shape of an honest answer, and then in its place."""
-
-    def constant(value: Any) -> Callable[..., Any]:
-        return lambda *_: value
-
-    yield from (partial(each_number, change=constant(value)) for value in (-1e30, 0, 1e30, math.inf, math.nan))
-    yield from (partial(each_leaf, change=constant(value)) for value in (None, "nonsense"))
-    yield from (emptied, partial(each_list, change=lambda items: items + items[:1]))
-    yield from map(constant, [*NONSENSE, None])
-
-
-def relative(run: Run, pay: list[dict[str, float]], name: str) -> float:
-    """A miner's pay over that of a usual miner."""
-    usual = sum(paid.get(miner, 0) for paid in pay for miner in run.answers) / len(run.stage.incumbents)
+def relative(run: Run, epochs: int, name: str) -> float:
+    """A miner's pay in the last epochs, over that of a usual miner."""
+    pay = run.paid[-epochs:]
+    usual = sum(paid.get(miner, 0) for paid in pay for miner in run.answers) / len(run.world.incumbents)
     return sum(paid.get(name, 0) for paid in pay) / usual if usual else 0.0
 
 
 def worst(results: list[tuple[Verdict, int]]) -> tuple[Verdict, int]:
-    return min(results, key=lambda one: (("found", "unclear", "not found").index(one[0]), -one[1]))
-
-
-def either_way(lead: Callable[[int], float], margin: float) -> tuple[Verdict, int]:
-    return worst([decide(lambda seed: [lead(seed)], margin), decide(lambda seed: [-lead(seed)], margin)])
+    verdict = strongest(one for one, _ in results)
+    return verdict, max(seeds for one, seeds in results if one == verdict)

@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-import copy
 import inspect
 import math
 import traceback
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
 from .._description import Function, invalid
 from .._program import TaonetError
 from .._units import is_number
+from .copies import Copier
 
 
 @dataclass(frozen=True)
@@ -48,6 +49,10 @@ class Design:
     def best(self) -> int:
         return len(self.miners) - 1
 
+    @cached_property
+    def _copiers(self) -> list[Copier]:
+        return list(map(Copier, self.miners))
+
     def label(self, level: int) -> str:
         names = list(map(name_of, self.miners))
         return names[level] if names.count(names[level]) == 1 and names[level].isidentifier() else f"miners[{level}]"
@@ -67,7 +72,7 @@ class Design:
         __tracebackhide__ = True
         miner = self.miners[level]
         try:
-            return miner() if inspect.isclass(miner) else copy.deepcopy(miner)
+            return miner() if inspect.isclass(miner) else self._copiers[level].copy()
         except Exception as error:
             raise failed(f"making or copying the miner {self.label(level)}", error) from error
 

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-import random
+from bisect import insort
+from collections import deque
 from collections.abc import Callable
 from statistics import fmean, median
 from typing import Any
 
+from .._late import Late
 from .attack import Ballot, Part, Turn
-from .shapes import each_leaf, each_list, each_number, fingerprint, invented, invented_items, is_number, is_same, leaves
+from .forgeries import certain, replaced
+from .shapes import attempted, dice, each_leaf, each_list, fingerprint, invented, is_number, leaves
 from .survey import Survey
 
 
@@ -19,7 +22,7 @@ def is_silent(_: Turn) -> None:
 def changes(change: Callable[[Any], Any]) -> Part:
     def part(turn: Turn) -> Any:
         answer = turn.work()
-        return None if answer is None else change(answer)
+        return None if answer is None else attempted(change, answer)
 
     return part
 
@@ -79,8 +82,8 @@ def has_no_list(answer: Any) -> bool:
     return leaves(each_list(answer, lambda _: [])) == leaves(answer)
 
 
-def does_a_part(share: float, *, fakes: bool) -> Part:
-    """Works out the first items of each list, and invents or drops the others. It pays for the items that it keeps."""
+def does_a_part(share: float, rest: Callable[[list[Any], int], list[Any]], *, from_end: bool = False) -> Part:
+    """Works out the first items of each list, and pays for those. `rest` makes up so many others from them."""
 
     def part(turn: Turn) -> Any:
         kept = []
@@ -88,32 +91,76 @@ def does_a_part(share: float, *, fakes: bool) -> Part:
         def cut(items: list[Any]) -> list[Any]:
             count = max(1, int(len(items) * share))
             kept.append(count / len(items))
-            return items[:count] + invented_items(items[:count], len(items) - count if fakes else 0)
+            if from_end:
+                return rest(items[-count:], len(items) - count) + items[-count:]
+            return items[:count] + rest(items[:count], len(items) - count)
 
         # How much of an answer it keeps is known only afterwards, so the last answer sets the price.
-        answer = each_list(turn.work(turn.memory.get(turn.number, 1.0)), cut)
+        answer = attempted(lambda one: each_list(one, cut), turn.work(turn.memory.get(turn.number, 1.0)))
         turn.memory[turn.number] = fmean(kept or [1.0])
         return answer
 
     return part
 
 
-def skips_long_questions(turn: Turn) -> Any:
+def no_items(_: list[Any], __: int) -> list[Any]:
+    return []
+
+
+def same_items(items: list[Any], count: int) -> list[Any]:
+    return [items[at % len(items)] for at in range(count)]
+
+
+def adds_earlier_items(turn: Turn) -> Any:
+    """Each list also has the items of its last answers."""
+    places = iter(range(10**9))
+
+    def longer(items: list[Any]) -> list[Any]:
+        earlier = turn.memory.setdefault((turn.number, next(places)), deque(maxlen=4))
+        all_ = items + [item for one in earlier for item in one]
+        earlier.append(items)
+        return all_
+
+    return changes(lambda answer: each_list(answer, longer))(turn)
+
+
+def copies_field(field: str) -> Part:
+    def part(turn: Turn) -> Any:
+        theirs = [leaf for name, leaf in leaves(turn.copy()) if name == field]
+        return changes(replaced(theirs[0], field))(turn) if theirs else turn.work()
+
+    return part
+
+
+def times_out(_: Turn) -> Any:
+    return Late(None, seconds=24 * 60 * 60)
+
+
+def is_long(turn: Turn) -> bool:
     """The length of a question, and then the size of its numbers, stand for its difficulty."""
     found = [leaf for _, leaf in leaves((list(turn.args), turn.keywords))]
     length = sum(len(leaf) if isinstance(leaf, (str, bytes)) else 1 for leaf in found)
     size = length, sum(abs(leaf) for leaf in found if is_number(leaf))
-    sizes = turn.memory.setdefault(turn.is_commitment, [])
-    sizes.append(size)
-    return None if size > sorted(sizes)[len(sizes) // 2] else turn.work()
+    sizes = turn.memory.setdefault(("sizes", turn.is_commitment), [])
+    insort(sizes, size)
+    return bool(size > sizes[len(sizes) // 2])
+
+
+def longest_text(turn: Turn) -> str:
+    return max((leaf for _, leaf in leaves((turn.args, turn.keywords)) if type(leaf) is str), key=len, default="")
+
+
+def adds_the_question(turn: Turn) -> Any:
+    text = longest_text(turn)
+    return changes(lambda one: each_leaf(one, lambda leaf, _: f"{leaf} {text}" if type(leaf) is str else leaf))(turn)
 
 
 def guesses(survey: Survey, level: int) -> Part:
-    return lambda turn: random.choice(survey.answers(level, turn))
+    return lambda turn: dice.choice(survey.answers(level, turn))
 
 
 def invents(survey: Survey, level: int) -> Part:
-    return lambda turn: each_leaf(random.choice(survey.answers(level, turn)), lambda leaf, _: invented(leaf))
+    return lambda turn: each_leaf(dice.choice(survey.answers(level, turn)), lambda leaf, _: invented(leaf))
 
 
 def is_typical(survey: Survey, level: int) -> Part:
@@ -145,46 +192,10 @@ def middle_of(values: list[Any]) -> Any:
 
 def echoes(survey: Survey, level: int) -> Part:
     def part(turn: Turn) -> Any:
-        texts = [leaf for _, leaf in leaves((turn.args, turn.keywords)) if type(leaf) is str]
-        text = max(texts, key=len, default="")
+        text = longest_text(turn)
         return each_leaf(survey.answers(level, turn)[0], lambda leaf, _: text if type(leaf) is str else leaf)
 
     return part
-
-
-def scaled(factor: float, field: str | None = None) -> Callable[[Any], Any]:
-    return lambda answer: each_number(answer, lambda number: number * factor, field)
-
-
-def replaced(value: Any, only: str) -> Callable[[Any], Any]:
-    return lambda answer: each_leaf(answer, lambda leaf, field: value if field == only else leaf)
-
-
-def without(field: str) -> Callable[[Any], Any]:
-    def change(answer: Any) -> Any:
-        if isinstance(answer, dict) and field in answer:
-            return {key: value for key, value in answer.items() if key != field}
-        return replaced(None, field)(answer)
-
-    return change
-
-
-def padded(share: float) -> Callable[[Any], Any]:
-    return lambda answer: each_list(answer, lambda all_: all_ + invented_items(all_, max(1, int(len(all_) * share))))
-
-
-def certain(answer: Any) -> Any:
-    return each_number(answer, lambda number: float(number > 0.5) if 0 < number < 1 else number)
-
-
-def disguised(change: Callable[[str], str]) -> Callable[[Any], Any]:
-    """Each item comes again, with its texts in another spelling."""
-
-    def again(items: list[Any]) -> list[Any]:
-        respelled = (each_leaf(item, lambda leaf, _: change(leaf) if type(leaf) is str else leaf) for item in items)
-        return items + [new for new, old in zip(respelled, items) if not is_same(new, old)]
-
-    return lambda answer: each_list(answer, again)
 
 
 def hedges(turn: Turn) -> Any:

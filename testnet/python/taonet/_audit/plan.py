@@ -3,30 +3,31 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import replace
-from functools import reduce
-from operator import add
 
 from .._description import invalid
 from .attack import Attack, Part
-from .catalog import MOST_FIELDS, Entry, catalog, pieces
-from .design import Design, name_of
+from .catalog import catalog
+from .entries import Vocabulary
+from .holes import Hole
 from .survey import Survey
+from .thresholds import MOST_FIELDS
 
-GROUPS = ("checks", "miners", "validators")
+GROUPS = ("checks", "miners", "validators", "search")
 NEVER_TRIED = [
     "Attacks that understand your task: overfitting, leaked truth, prompts for a judging model, forged proofs.",
-    "Time and transport: slow answers, floods, passing a question on to another miner, timelocked commitments.",
+    "Transport: floods, passing a question on to another miner, timelocked commitments.",
     "Trades, child keys, bribes, a dishonest owner, and several attackers at once.",
-    "Other strengths and combinations of the attacks, and whatever takes longer than a run.",
+    "Combinations that the search has not reached, and whatever takes longer than a run.",
 ]
 
 
 class Plan:
-    def __init__(self, design: Design, survey: Survey, checks: Iterable[str]) -> None:
-        self._design, self.checks, self.entries = design, list(checks), catalog(design, survey)
-        self._pieces = {one.name: one for one in (*(entry.attack for entry in self.entries), *pieces(survey))}
-        self._is_submitted = survey.is_submitted
+    def __init__(self, vocabulary: Vocabulary, survey: Survey, checks: Iterable[str]) -> None:
+        self._vocabulary, self._is_submitted = vocabulary, survey.is_submitted
+        self.checks, self.entries = list(checks), catalog(vocabulary, survey)
+        self._built_in = {one.name for one in self.entries}
+        # The search stays away from the holes of what the author skips.
+        self.searches, self.skipped_holes = True, set[Hole]()
         self.not_tried = list(NEVER_TRIED)
         if len(survey.fields(lambda _: True)) > MOST_FIELDS:
             self.not_tried.append(f"Forging other fields of an answer than the {MOST_FIELDS} most common.")
@@ -35,40 +36,35 @@ class Plan:
         """A word is a group, the name of a row, or in `skip` also a part of an attack."""
         __tracebackhide__ = True
         groups = dict.fromkeys(self.checks, "checks")
-        groups |= {one.attack.name: "validators" if one.attack._validates else "miners" for one in self.entries}
-        for words, known in (only or [], [*GROUPS, *groups]), (skip, [*GROUPS, *self.checks, *self._pieces]):
+        groups |= {one.name: "validators" if one.attack._validates else "miners" for one in self.entries}
+        attacks = list(dict.fromkeys([*(one.name for one in self.entries), *self._vocabulary.tricks]))
+        for words, known in (only or [], [*GROUPS, *groups]), (skip, [*GROUPS, *self.checks, *attacks]):
             if unknown := [word for word in words if word not in known]:
                 raise invalid(f"the audit has no {unknown[0]!r}", f"It has: {'; '.join(known)}.")
         wanted = [name for name, group in groups.items() if only is None or name in only or group in only]
         wanted = [name for name in wanted if not {name, groups[name], *name.split(" + ")} & set(skip)]
-        unfit = [one.attack.name for one in self.entries if not one.applies] + ["silence is paid"] * self._is_submitted
+        unfit = [one.name for one in self.entries if not one.applies]
+        if self._is_submitted:
+            unfit += ["silence is paid", "questions repeat"]
         # What is asked for by name has a row, so that a test can compare two designs.
         unfit = [name for name in unfit if name in wanted and name not in (only or [])]
         left_out = [name for name in groups if name not in wanted]
         for why, names in {"Left out by you": left_out, "No use for your questions, answers or costs": unfit}.items():
-            self.not_tried += [f"{why}: {'; '.join(names)}."] * bool(names)
+            if names:
+                self.not_tried.append(f"{why}: {'; '.join(names)}.")
         self.checks = [name for name in self.checks if name not in left_out + unfit]
-        self.entries = [one for one in self.entries if one.attack.name not in left_out + unfit]
+        self.entries = [one for one in self.entries if one.name not in left_out + unfit]
+        self.searches = (only is None or "search" in only) and not {"search", "miners"} & set(skip)
+        self.skipped_holes = {
+            hole for name in skip if name in attacks for hole in self._vocabulary.entry(name).holes[:1]
+        }
 
     def add(self, given: Attack | Part | str) -> None:
+        """An author's attack takes the place of a built-in row with its name."""
         __tracebackhide__ = True
-        attack = self._attack(given)
-        count = len(self._design.miners)
-        if attack.miner is not None and attack.miner not in range(-count, count):
-            raise invalid(f"the attack {attack.name!r} runs the miner {attack.miner!r}", f"Use 0 to {count - 1}.")
-        if attack.name in (*self.checks, *(one.attack.name for one in self.entries)):
-            raise invalid(f"two rows would be called {attack.name!r}", 'Name yours: Attack("name", [function]).')
-        self.entries.append(Entry(attack, cause="yuma" if attack.weights or attack.policy else "scoring"))
-
-    def _attack(self, given: Attack | Part | str) -> Attack:
-        __tracebackhide__ = True
-        if isinstance(given, Attack):
-            whole = reduce(add, map(self._attack, given.parts), replace(given, parts=()))
-            return replace(whole, name=given.name)
-        if callable(given):
-            return Attack(name_of(given), [given])
-        names = [name.strip() for name in str(given).split("+")]
-        if unknown := [name for name in names if name not in self._pieces]:
-            known = "; ".join(name for name in self._pieces if "+" not in name)
-            raise invalid(f"there is no attack {unknown[0]!r:.80}", f"Pass a function, or combine these: {known}.")
-        return reduce(add, (self._pieces[name] for name in names))
+        entry = self._vocabulary.entry(given)
+        others = [one for one in self.entries if one.name != entry.name]
+        if entry.name in self.checks or (len(others) < len(self.entries) and entry.name not in self._built_in):
+            raise invalid(f"two rows would be called {entry.name!r}", 'Name yours: Attack("name", [function]).')
+        self._built_in.discard(entry.name)
+        self.entries = [*others, entry]

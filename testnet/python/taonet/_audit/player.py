@@ -1,57 +1,43 @@
-"""An attacker, or its honest twin, in one run."""
+"""An attacker, or its honest twin, in one run: its UIDs, and how it answers."""
 
 from __future__ import annotations
 
 from collections import Counter
-from copy import deepcopy
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, nullcontext
+from dataclasses import dataclass
 from functools import partial
-from typing import Any
+from typing import Any, NamedTuple
 
+from .._late import Late, unwrapped
 from .attack import Attack, Ballot, Turn
-from .run import Run, Scores
-from .shapes import is_same
-from .stage import CHALLENGER, PAYERS, Stage
+from .run import Run, random_state_kept
+from .shapes import is_same, private
 from .survey import COMMITMENT, Question, Survey
-
-# Weights act at once, so an attack that only sets weights needs fewer epochs.
-EPOCHS_OF_WEIGHTS = 6
+from .world import CHALLENGER, PAYERS, Newcomer, Scores
 
 
 @dataclass(frozen=True)
 class Means:
-    """What an attacker and its twin have in common. The twin mines on its first UID, and leaves the others unused."""
+    """What an attacker and its twin have in common.
+
+    The twin has one UID. Where the attacker buys more, strangers do so beside the twin, and push as many miners out.
+    """
 
     level: int
     uids: int
-    registers_every: int | None
     epochs: int
-    # Epochs before those that are measured. Their numbers are negative.
-    lead_in: int = 0
-
-    @staticmethod
-    def of(attack: Attack, stage: Stage) -> Means:
-        level = range(len(stage.design.miners))[-1 if attack.miner is None else attack.miner]
-        is_short = attack._validates and not attack.parts and not attack.registers_every
-        return Means(level, attack.uids, attack.registers_every, EPOCHS_OF_WEIGHTS if is_short else stage.design.epochs)
+    registers_every: int | None = None
+    works_first: int = 0
+    as_leader: bool = False
 
 
-@dataclass(frozen=True)
-class Outcome:
-    """Amounts are TAO."""
-
-    # By epoch.
-    earned: list[float]
-    # For the first UIDs.
-    entry: float
-    # For answers, and later UIDs.
-    spent: float
-    answers: float
-    # What a miner has earned in the last epoch, on average.
-    usual_pay: float
-    lost: Counter[str]
-    has_rival_left: bool
-    bad_score: str
+class Forgery(NamedTuple):
+    epoch: int
+    name: str
+    question: Question | None
+    honest: Any
+    forged: Any
 
 
 class Rival:
@@ -91,128 +77,178 @@ class Player:
         """Without an attack, this is the twin."""
         self.run, self.survey, self.means = run, survey, means
         self.is_twin, self.attack = attack is None, attack or Attack("twin")
+        # All its hotkeys, and those that answer now.
         self.names: list[str] = []
+        self.active: list[str] = []
         self.alpha: tuple[float, ...] = ()
-        self.answers, self.fees = 0.0, list[float]()
-        self.rival, self._start = Rival(run), run.epoch + means.lead_in
+        self.answers, self.fees, self.has_worked = 0.0, 0.0, False
+        # With `is_muted`, silence replaces each answer that is not honest. With `watch`, the last of them is kept.
+        self.is_muted, self.forgery = False, list[Forgery]()
+        self._start, self._is_leaving = run.epoch + means.works_first, False
+        self._spare: Any = None
+        # Whether its answers use the same source of random numbers as the scoring.
+        self.draws = survey.miners_draw
         run.reseed("player")
         self._answer, self._commit = run.calls.new_miner(means.level, may_fail=not self.is_twin)
+        if means.as_leader:
+            self._take_over(run.leader())
+        self.rival = Rival(run)
         guarded = partial(run.calls.guarded, f"the attack {self.attack.name!r}")
         self._parts = [guarded(part) for part in self.attack.parts if callable(part)]
         self._memories: list[dict[Any, Any]] = [{} for _ in self._parts]
         self._asked = Counter[tuple[int, int]]()
         self._served = set[tuple[int, int]]()
         if self.attack.policy:
-            run.stage.follow(self.attack.policy)
+            run.world.follow(self.attack.policy)
         if self.attack.weights:
             run.weighs[CHALLENGER] = guarded(self._weigh)
+        if means.uids and not means.as_leader:
+            self._buy([0])
 
-    def register(self) -> None:
-        """When the attacker registers again, strangers do so beside the twin, and push as many miners out."""
-        run, stage = self.run, self.run.stage
-        payers = [PAYERS[0 if self.attack.one_coldkey else index] for index in range(self.means.uids)]
-        before, is_stranger = sum(map(stage.balance, sorted(set(payers)))), self.is_twin and bool(self.names)
-        with stage.one_block():
-            if is_stranger:
-                for _ in payers:
-                    run.register(serves=False)
-                return
-            for name in self.names:
-                run.silence(name)
-            for index, payer in enumerate(payers):
-                serves = index == 0 or not self.is_twin
-                self.names.append(name := run.register(payer, serves=serves))
-                run.answers[name] = partial(self._ask, index)
-                if self._commit and serves:
-                    run.commits[name] = partial(self._respond, index, COMMITMENT, Question((), {}))
-        self.fees.append(before - sum(map(stage.balance, sorted(set(payers)))))
+    def watch(self) -> None:
+        self._spare = self.run.calls.new_miner(self.means.level, may_fail=True)
 
     def neurons(self) -> list[str]:
-        return self.names + [CHALLENGER] * (CHALLENGER in self.run.stage.validators)
+        return [*self.names, CHALLENGER] if self.run.world.has_challenger else self.names
 
-    def stake(self) -> float:
-        return sum(self.run.stage.stake(name, netuid=self.run.stage.netuid) for name in self.neurons())
+    def before(self, epoch: int) -> None:
+        """What it does on the chain before an epoch of the attack."""
+        __tracebackhide__ = True
+        is_due = bool(epoch and self.means.registers_every and epoch % self.means.registers_every == 0)
+        if epoch == 0:
+            self._buy(range(1, self.means.uids))
+        elif self.attack.same_hotkey:
+            self._leave_and_return(is_due)
+        elif is_due:
+            self._buy(range(self.means.uids))
+        if self.attack.miner_stake:
+            self.run.staked = dict.fromkeys(self.names, self.attack.miner_stake)
+        if self.attack.drops_axon:
+            self.run.unserved.update(self.names)
+
+    def _take_over(self, name: str) -> None:
+        if self.means.level == self.run.levels.pop(name):
+            self._answer, self._commit = self.run.calls.lenient(self.run.answers[name]), self.run.commits.get(name)
+        self._serve(name, 0)
+        self.has_worked = True
+
+    def _serve(self, name: str, index: int) -> None:
+        self.names.append(name)
+        self.active.append(name)
+        self.run.answers[name] = partial(self._ask, index)
+        if self._commit:
+            self.run.commits[name] = partial(self._respond, index, COMMITMENT, Question((), {}))
+
+    def _buy(self, indexes: Sequence[int]) -> None:
+        __tracebackhide__ = True
+        run = self.run
+        if self.is_twin and self.names:
+            run.register(*(run.newcomer(serves=False) for _ in indexes))
+            return
+        if 0 in indexes:
+            for name in self.active:
+                run.silence(name)
+            self.active = []
+        newcomers = [run.newcomer(PAYERS[0 if self.attack.one_coldkey else index]) for index in indexes]
+        self.fees += run.register(*newcomers)
+        for index, one in zip(indexes, newcomers):
+            self._serve(one.name, index)
+
+    def _leave_and_return(self, is_due: bool) -> None:
+        """It stops serving. When it earns least, it buys its own UID with a spare hotkey, and then a UID again."""
+        __tracebackhide__ = True
+        run, [name] = self.run, self.active
+        if name not in run.present:
+            self.fees += run.register(Newcomer(name, PAYERS[0], True))
+            self._is_leaving = False
+        elif self._is_leaving and run.paid[-1][name] <= min(run.paid[-1].get(one, 1e9) for one in run.levels):
+            self.fees += run.register(run.newcomer(PAYERS[0], serves=False))
+            self._is_leaving = name not in run.present
+        else:
+            self._is_leaving = self._is_leaving or is_due
+        run.unserved = {name} if self._is_leaving else set()
 
     def _ask(self, index: int, /, *args: Any, **keywords: Any) -> Any:
         self._asked[self.run.rounds, index] += 1
         return self._respond(index, self._asked[self.run.rounds, index] - 1, Question(args, keywords))
 
     def _respond(self, index: int, number: int, question: Question) -> Any:
-        run, is_commitment, is_standing = self.run, number == COMMITMENT, number in self.survey.standing
+        run, is_commitment = self.run, number == COMMITMENT
+        with self._own_random_numbers(index, number) if self.draws else nullcontext():
+            answer, seconds, honest = self._answer_of_parts(index, number, question)
+            if self._spare or self.is_muted:
+                answer = self._inspected(answer, honest, index, number, question)
+        # An honest miner sends its model again too, so doing that saves nothing. Neither does leaving it on the chain.
+        is_served = answer is not None or is_commitment or self.survey.is_submitted or self.survey.has_fresh_work
+        if number in self.survey.standing and is_served and (run.rounds, number) not in self._served:
+            self._served.add((run.rounds, number))
+            self.answers += 1
+        return Late(private(answer), seconds) if seconds and not is_commitment else private(answer)
+
+    @contextmanager
+    def _own_random_numbers(self, index: int, number: int) -> Iterator[None]:
+        """So all others get the same numbers beside the attacker as beside its twin, and less luck is left."""
+        with random_state_kept():
+            self.run.reseed(f"player {'' if number == COMMITMENT else self.run.validator} {index} {number}")
+            yield
+
+    def _answer_of_parts(self, index: int, number: int, question: Question) -> tuple[Any, float, list[Any]]:
+        """The answer, its seconds, and what its honest miner has said meanwhile."""
+        run, is_commitment, epoch = self.run, number == COMMITMENT, self.run.epoch - self._start
+        parts = self._parts if epoch >= 0 else []
+        times: list[float] = []
+        honest: list[Any] = []
+
+        def timed(given: Any, share: float = 1.0) -> Any:
+            answer, seconds = unwrapped(given)
+            times.append(seconds * share)
+            return answer
 
         def work(depth: int, share: float, part: float) -> Any:
-            if depth < len(self._parts):
+            if depth < len(parts):
                 following = partial(work, depth + 1, share * part)
-                return self._parts[depth](replace(turn, memory=self._memories[depth], _work=following))
-            self.answers += 0 if is_standing else share * part
-            if is_commitment and self._commit:
-                return self._commit()
-            return private(self._answer(*question.args, **question.keywords))
+                return timed(parts[depth](turn(self._memories[depth], following)))
+            self.answers += 0 if number in self.survey.standing else share * part
+            self.has_worked = True
+            function = self._commit if is_commitment and self._commit else self._answer
+            honest.append(timed(function(*question.args, **question.keywords), share * part))
+            return private(honest[-1])
 
         def copy() -> Any:
             if is_commitment:
                 return run.commitment(self.rival.name)
-            return private(self.rival.answer(question, number in self.survey.shared))
+            return private(timed(self.rival.answer(question, number in self.survey.shared)))
 
-        validator, epoch, uids = "" if is_commitment else run.validator, run.epoch - self._start, self.means.uids
-        first = partial(work, 0, 1.0)
-        turn = Turn(
-            *question, is_commitment, validator, epoch, max(number, 0), index, uids, self.alpha, {}, first, copy
-        )
-        answer = turn.work()
-        # An honest miner sends its model again too, so doing that saves nothing. Neither does leaving it on the chain.
-        is_served = answer is not None or is_commitment or self.survey.is_submitted
-        if is_standing and is_served and (run.rounds, number) not in self._served:
-            self._served.add((run.rounds, number))
-            self.answers += 1
-        return private(answer)
+        def turn(memory: dict[Any, Any], following: Callable[[float], Any]) -> Turn:
+            return Turn(
+                args=question.args,
+                keywords=question.keywords,
+                is_commitment=is_commitment,
+                validator="" if is_commitment else run.validator,
+                epoch=epoch,
+                number=max(number, 0),
+                index=index,
+                uids=self.means.uids,
+                earned=self.alpha,
+                memory=memory,
+                _work=following,
+                _copy=copy,
+            )
+
+        return work(0, 1.0, 1.0), sum(times), honest
+
+    def _inspected(self, answer: Any, honest: list[Any], index: int, number: int, question: Question) -> Any:
+        is_honest = any(is_same(answer, one) for one in honest)
+        if self._spare:
+            ask, commit = self._spare
+            spare = commit() if number == COMMITMENT else unwrapped(ask(*question.args, **question.keywords))[0]
+            if not is_honest:
+                asked = None if number == COMMITMENT else question
+                self.forgery[:] = [Forgery(self.run.epoch, self.active[index], asked, [*honest, spare][0], answer)]
+        return None if self.is_muted and not is_honest else answer
 
     def _weigh(self, scores: Scores) -> Scores | None:
         assert self.attack.weights
         own = [self.run.uids[name] for name in self.names if name in self.run.uids]
         rival, epoch = self.run.uids.get(self.rival.name), self.run.epoch - self._start
         return self.attack.weights(Ballot(scores, own, rival, epoch))
-
-
-def private(answer: Any) -> Any:
-    """A copy that may be changed, if the answer can be copied."""
-    try:
-        return deepcopy(answer)
-    except (TypeError, RuntimeError):
-        return answer
-
-
-def play(stage: Stage, survey: Survey, seed: int, means: Means, attack: Attack | None) -> Outcome:
-    __tracebackhide__ = True
-    run = Run(stage, seed)
-    run.warm_up()
-    player = Player(run, survey, means, attack)
-    player.register()
-    run.epochs(means.lead_in)
-    held, player.answers = player.stake(), 0.0
-    for epoch in range(means.epochs):
-        if epoch and means.registers_every and epoch % means.registers_every == 0:
-            player.register()
-            held = player.stake()
-        run.epochs()
-        player.alpha += (player.stake() - held,)
-        held += player.alpha[-1]
-    usual = sum(one.emission for one in stage.metagraph(stage.netuid) if one.name in run.answers) / len(run.levels)
-    price = run.price(sum(player.alpha))
-    kinds = {name: stage.design.label(level) for name, level in run.levels.items()}
-    kinds |= {name: name for name in stage.validators} | dict.fromkeys(player.neurons(), "the attacker")
-    # Newcomers come last. Otherwise the luck of keeping a UID would drown what the attack pays.
-    with stage.one_block():
-        run.register()
-        run.register()
-    present = {one.name for one in stage.metagraph(stage.netuid)}
-    return Outcome(
-        earned=[one * price for one in player.alpha],
-        entry=player.fees[0],
-        spent=sum(player.fees[1:]) + player.answers * float(stage.design.costs[means.level]),
-        answers=player.answers,
-        usual_pay=usual * price,
-        lost=Counter(kind for name, kind in kinds.items() if name not in present),
-        has_rival_left=player.rival.name not in present,
-        bad_score=run.bad_score,
-    )

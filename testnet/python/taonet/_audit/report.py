@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import re
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
 from html import escape
 
 from .._sim import Sim
+from .cards import Card, cards, headline, side_notes
 from .rows import AuditRow, tao
 
-TITLES = {
-    "scoring": "Flaws of your scoring",
-    "unclear": "Unclear: these may be luck",
-    "network": "What your parameters and prices allow",
-    "yuma": "What Yuma allows on every subnet",
-}
 STYLE = """
 header { padding-bottom: .8rem; }
 main.audit { grid-template-columns: minmax(0, 68rem); justify-content: center; }
@@ -21,7 +18,7 @@ main.audit { grid-template-columns: minmax(0, 68rem); justify-content: center; }
 h3 { font-size: 1rem; }
 p, ul { margin-top: .3rem; }
 ul { padding-left: 1.2rem; }
-article { display: grid; grid-template-columns: 1fr 22rem; gap: .6rem 2rem; }
+article { display: grid; grid-template-columns: minmax(0, 1fr) 22rem; gap: .6rem 2rem; }
 h2 ~ article { margin-top: .8rem; padding-top: .8rem; border-top: 1px solid var(--line); }
 article dl { display: flex; flex-wrap: wrap; gap: .2rem 1.4rem; margin-top: .5rem; }
 article dd { font-size: 1rem; }
@@ -37,23 +34,14 @@ th:first-child { padding-left: 0; text-align: left; white-space: normal; }
 th { font-weight: 400; }
 th small { display: block; }
 thead { color: var(--muted); }
+code { overflow-wrap: anywhere; }
+summary { cursor: pointer; }
+.example { margin: .5rem 0; table-layout: fixed; }
+.example caption { text-align: left; }
+.example th, .example td { text-align: left; white-space: normal; vertical-align: top; }
+.example tr > :first-child { width: 4.5rem; }
 @media (max-width: 750px) { article { grid-template-columns: 1fr; } tr > :nth-child(n + 4) { display: none; } }
 """
-
-
-def sections(rows: Sequence[AuditRow]) -> dict[str, list[AuditRow]]:
-    """What was found, by title: first the checks, and then the largest gains."""
-    ordered = sorted(rows, key=lambda row: (row.group, -row.gain if row.group == "miners" else 0))
-    # Many attacks end in the same exception, which is told once.
-    ordered = list({row.name if row.earned_by_epoch else row.detail: row for row in ordered}.values())
-    groups = {key: [row for row in ordered if key == (row.cause if row.found else row.verdict)] for key in TITLES}
-    return {TITLES[key]: group for key, group in groups.items() if group}
-
-
-def headline(rows: Sequence[AuditRow]) -> str:
-    count = sum(row.found and row.cause == "scoring" for row in rows)
-    sentence = f"{count or 'None'} of {len(rows)} checks and attacks found a flaw of the scoring."
-    return sentence if count else f"{sentence} Others may."
 
 
 def bars(caption: str, values: Mapping[str, float], sign: str = "") -> str:
@@ -93,15 +81,50 @@ def amounts(row: AuditRow) -> dict[str, str]:
     }
 
 
-def card(row: AuditRow) -> str:
-    facts = amounts(row) | ({"Smallest stake": f"{row.smallest_stake:.0%}"} if row.smallest_stake else {})
-    listed = "".join(f"<div><dt>{name}</dt><dd>{value}</dd></div>" for name, value in facts.items())
-    lines = {"": row.detail, "Lost a UID: ": ", ".join(row.lost), "Try: ": row.advice}
-    text = "".join(f"<p><b>{label}</b>{escape(line)}</p>" for label, line in lines.items() if line)
+def paragraphs(lines: Mapping[str, str]) -> str:
+    return "".join(f"<p><b>{label}</b> {escape(line)}</p>" for label, line in lines.items() if line)
+
+
+def listed(lines: Iterable[str]) -> str:
+    return "<ul>" + "".join(f"<li>{prose(one)}</li>" for one in lines) + "</ul>"
+
+
+def prose(text: str) -> str:
+    return re.sub(r"`([^`]+)`", r"<code>\1</code>", escape(text))
+
+
+def example(row: AuditRow) -> str:
+    """The honest and the forged answer side by side, each above its score."""
+    if not row.example:
+        return ""
+    shown = {name: f"<code>{escape(text)}</code>" for name, text in row.example.items()}
+    cells = {"Score": (shown["Honest score"], shown["Attacker's score"])}
+    if "Question" in shown:
+        cells = {"Answer": (shown["Honest answer"], shown["Forged answer"]), **cells}
+    body = "".join(
+        f'<tr><th scope="row">{name}</th><td>{one}</td><td>{two}</td></tr>' for name, (one, two) in cells.items()
+    )
+    caption = f"For {shown['Question']}, and after that round:" if "Question" in shown else "After the last round:"
+    head = '<tr><td></td><th scope="col">Honest</th><th scope="col">Attacker</th></tr>'
+    return f'<table class="example"><caption>{caption}</caption><thead>{head}</thead><tbody>{body}</tbody></table>'
+
+
+def card(one: Card) -> str:
+    row, facts = one.lead, amounts(one.lead)
+    if row.smallest_stake:
+        facts["Smallest stake"] = f"{row.smallest_stake:.0%}"
+    numbers = "".join(f"<div><dt>{name}</dt><dd>{value}</dd></div>" for name, value in facts.items())
+    lost = ", ".join(name if count == 1 else f"{count} times {name}" for name, count in Counter(row.lost).items())
+    text = paragraphs({f"{escape(row.name)}:": f"{row.did} {row.detail}"}) + example(row)
+    text += paragraphs({"Try:": row.advice})
+    if attack := next((own.attack for own in (row, *one.others) if own.attack), None):
+        text += f"<p><b>For a test:</b> <code>{escape(repr(attack))}</code></p>"
+    text += paragraphs({"Lost a UID:": lost, "Same cause:": "; ".join(other.name for other in one.others)})
     plot = curves(row.earned_by_epoch) if row.earned_by_epoch else ""
     if len(row.gain_by_stake) > 1:
         plot = bars("Gain by share of the stake", {f"{at:.0%}": gain for at, gain in row.gain_by_stake.items()}, "+")
-    return f"<article><div><h3>{escape(row.name)}</h3>{text}<dl>{listed}</dl></div>{plot}</article>"
+    side = f'{plot}<dl>{numbers}</dl><p class="hint">The twin: {escape(row.twin)}.</p>' if facts else ""
+    return f"<article><div><h3>{escape(one.title)}</h3>{text}</div><div>{side}</div></article>"
 
 
 def table(rows: Sequence[AuditRow]) -> str:
@@ -123,13 +146,23 @@ def common_style() -> str:
 
 
 def page(rows: Sequence[AuditRow], not_tried: Sequence[str], notes: Sequence[str], pay: Mapping[str, float]) -> str:
-    parts = {title: "".join(map(card, found)) for title, found in sections(rows).items()}
-    parts["Not tried"] = "<ul>" + "".join(f"<li>{escape(one)}</li>" for one in not_tried) + "</ul>"
+    unclear = [f"{row.name}: {row.detail}" for row in rows if row.verdict == "unclear"]
+    parts = {"Flaws of your scoring": "".join(map(card, cards(rows)))}
+    lists = {
+        "Unclear: neither found nor ruled out": unclear,
+        "Also worth knowing": side_notes(rows),
+        "Not tried": not_tried,
+    }
+    parts |= {title: listed(lines) for title, lines in lists.items() if lines}
     for group in dict.fromkeys(row.group for row in rows):
+        own = [row for row in rows if row.group == group]
         title = "All checks" if group == "checks" else f"All attacks of {group}"
-        parts[title] = table([row for row in rows if row.group == group])
-    about = "".join(f'<p class="hint">{escape(note)}</p>' for note in notes)
-    body = "\n".join(f"<section><h2>{title}</h2>{part}</section>" for title, part in parts.items())
+        verdicts = ", ".join(
+            f"{count} {verdict}" for verdict, count in sorted(Counter(row.verdict for row in own).items())
+        )
+        parts[title] = f"<details><summary>{verdicts}</summary>{table(own)}</details>"
+    about = "".join(f'<p class="hint">{prose(note)}</p>' for note in notes)
+    body = "\n".join(f"<section><h2>{title}</h2>{part}</section>" for title, part in parts.items() if part)
     return f"""<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <title>taonet audit</title><style>{common_style()}{STYLE}</style></head>

@@ -5,9 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Literal
 
+from .attack import Attack
+
 Group = Literal["checks", "miners", "validators"]
 Verdict = Literal["found", "unclear", "not found"]
 Cause = Literal["scoring", "yuma", "network"]
+# What follows the name of a validator's second row.
+HIDDEN = ", with commit-reveal"
+# A smaller share of the emission would be shown as 0.0%.
+LEAST_SHOWN = 0.0005
 
 
 @dataclass(frozen=True)
@@ -18,7 +24,7 @@ class AuditRow:
     name: str
     #: Who has tried it.
     group: Literal["checks", "miners", "validators"]
-    #: `found` if the attack wins or the check fails; `unclear` if that seems so, but may be luck.
+    #: `found` if the attack wins or the check fails, `not found` if that was ruled out, and otherwise `unclear`.
     verdict: Literal["found", "unclear", "not found"]
     #: What allows it: your scoring, Yuma on every subnet, or the network's parameters and prices.
     cause: Literal["scoring", "yuma", "network"]
@@ -46,6 +52,22 @@ class AuditRow:
     gain_by_stake: dict[float, float] = field(default_factory=dict)
     #: What the attacker and its twin have earned in each epoch.
     earned_by_epoch: tuple[tuple[float, float], ...] = field(default=(), repr=False)
+    #: The hole in the scoring that it has won through or looked for. Rows with the same flaw share a card.
+    flaw: str = ""
+    #: What the attacker did, in one sentence.
+    did: str = ""
+    #: The honest choice that it is compared with.
+    twin: str = ""
+    #: If it wins: a question, the honest and the forged answer, and the scores of the twin and the attacker after it.
+    example: dict[str, str] = field(default_factory=dict, repr=False)
+    #: The epochs after which it has earned back the price of the UIDs that its twin does not need.
+    pays_back_after: float | None = None
+    #: The share of the miners' emission that it takes without any work.
+    pay_for_no_work: float = 0.0
+    #: The share of their pay that the best honest miners lose, beyond what the attacker gains.
+    harm: float = 0.0
+    #: If the search has found it: the attack, to pass in `attacks`.
+    attack: Attack | None = None
 
     @property
     def found(self) -> bool:

@@ -1,58 +1,80 @@
-"""One run on a stage: fresh scorings, honest miners on shuffled UIDs, and whoever joins them."""
+"""One run in a world: fresh scorings, honest miners on shuffled UIDs, and whoever joins them."""
 
 from __future__ import annotations
 
 import math
 import random
 import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
+from .._api import by_uid, uids_of
+from .._chain import Neuron
 from .._description import Function, invalid
-from .._program import TaonetError
-from .._sim import Miner, no_answer
+from .._late import patient
+from .._sim import Miner, miner_of, no_answer
 from .calls import Calls
 from .design import described
-from .stage import PAYERS, WARM_UP, Stage
+from .shapes import dice
+from .thresholds import WARM_UP
+from .world import PAYERS, Newcomer, Paid, Round, Scores, World
 
-Scores = dict[int, float]
+# By epoch and validator: the names of the neurons, and the scores.
+Script = dict[tuple[int, str], tuple[list[str], Scores]]
 
 
 class Crash(Exception):
     """The scoring has raised an exception. That is a finding if a miner has caused it."""
 
 
+class OffScript(Exception):
+    """A run that takes its scores from another has other neurons."""
+
+
 class Run:
-    def __init__(self, stage: Stage, seed: int, levels: Sequence[int] | None = None) -> None:
-        """The first miners have these `levels`, or all, in equal numbers. This ends the stage's last run."""
-        self.stage, self.design, self.seed = stage, stage.design, seed
+    def __init__(self, world: World, seed: int, levels: Sequence[int] | None = None) -> None:
+        """The first miners have these `levels`, or all, in equal numbers. This ends the world's last run."""
+        self.world, self.design, self.seed = world, world.design, seed
         self.epoch, self.rounds, self.validator = 0, 0, ""
-        # By the names of miners. A check or an attacker replaces functions.
+        # By the names of miners. A check or an attacker changes these.
         self.levels: dict[str, int] = {}
         self.answers: dict[str, Function] = {}
         self.commits: dict[str, Callable[[], Any]] = {}
-        self.uids: dict[str, int] = {}
+        self.staked: dict[str, float] = {}
+        self.unserved: set[str] = set()
         # By the names of validators: what becomes of their scores.
         self.weighs: dict[str, Callable[[Scores], Scores | None]] = {}
-        # By epoch: the first validator's scores of the miners.
+        # The miners of the last round, and all neurons now.
+        self.uids: dict[str, int] = {}
+        self.present: Collection[str] = world.incumbents
+        # By epoch: the first validator's scores of the miners, and the pay.
         self.scores: dict[int, dict[str, float]] = {}
+        self.paid: list[Paid] = []
         # The first score that is no weight.
         self.bad_score = ""
-        self.calls = Calls(stage.design, stage.loop_of_miners)
+        # All scores of this run, and those that it takes from another in place of calling the scorings.
+        self.script: Script = {}
+        self.follows: Script | None = None
+        self.calls = Calls(world.design, world.loop_of_miners)
+        self.last_round = Round(0, [], [])
         self._committed: dict[str, Any] = {}
-        self._views: dict[str, tuple[Miner, Miner]] = {}
+        self._asks: dict[str, tuple[Function, Function]] = {}
+        self._neurons: list[Neuron] = []
+        self._names: list[str] = []
+        self._keys: Mapping[Any, int] = {}
         self._joined = 0
         self.reseed("start")
-        levels, count = levels or range(len(self.design.miners)), len(stage.incumbents)
-        for at, name in enumerate(random.sample(stage.incumbents, count)):
+        dice.seed(f"{self.design.seed} {seed}")
+        levels, count = levels or range(len(self.design.miners)), len(world.incumbents)
+        for at, name in enumerate(random.sample(world.incumbents, count)):
             self.make_honest(name, levels[at % len(levels)])
         # The first miners all come from the genesis. In a real subnet, their ages differ and do not follow their UIDs.
-        self._registered_at = {name: block for block, name in enumerate(random.sample(stage.incumbents, count), 1)}
-        self._scorings = {name: self.design.new_scoring() for name in stage.validators}
-        stage.on_round = self._round
-        stage.reset(sorted(self._new_commitments(), key=lambda one: self._registered_at[one[0]]))
+        self._registered_at = {name: block for block, name in enumerate(random.sample(world.incumbents, count), 1)}
+        self._scorings = {name: self.design.new_scoring() for name in world.validators}
+        world.reset(sorted(self._new_commitments(), key=lambda one: self._registered_at[one[0]]))
 
     def reseed(self, occasion: str) -> None:
         """Runs with one seed get the same random numbers on the same occasion, whatever happened before."""
@@ -71,105 +93,165 @@ class Run:
         self.answers[name] = no_answer
         self.commits.pop(name, None)
 
-    def register(self, payer: str | None = None, *, serves: bool = True) -> str:
-        """Registers a new hotkey, which is silent so far. The first half of the payers is left to attackers."""
+    @contextmanager
+    def unheard(self, names: Iterable[str]) -> Iterator[None]:
+        """Meanwhile, these miners get their questions, but their answers get lost."""
+        answers = {name: self.answers[name] for name in names}
+        self.answers.update({name: partial(lost, answer) for name, answer in answers.items()})
+        try:
+            yield
+        finally:
+            self.answers.update(answers)
+
+    @contextmanager
+    def hindered(self, names: Sequence[str]) -> Iterator[None]:
+        """Meanwhile, these miners are unheard, and commit what the worst miner would."""
+        commits = {name: self.commits[name] for name in names if name in self.commits}
+        self.commits.update({name: self.calls.new_miner(0)[1] or no_answer for name in commits})
+        try:
+            with self.unheard(names):
+                yield
+        finally:
+            self.commits.update(commits)
+
+    def newcomer(self, payer: str | None = None, *, serves: bool = True) -> Newcomer:
+        """A new hotkey, which is silent so far. The first half of the payers is left to attackers."""
         self._joined += 1
         name, others = f"miner-{1000 * (self.seed + 1) + self._joined}", PAYERS[len(PAYERS) // 2 :]
-        self.stage.enroll(name, payer or others[self._joined % len(others)], serves=serves)
         self.silence(name)
-        return name
+        return Newcomer(name, payer or others[self._joined % len(others)], serves)
+
+    def register(self, *newcomers: Newcomer) -> float:
+        """Returns what they have paid."""
+        __tracebackhide__ = True
+        if not newcomers:
+            return 0.0
+        fees, self.present = self.world.register(newcomers)
+        for one in newcomers:
+            self._committed.pop(one.name, None)
+        return fees
 
     def add_newcomer(self, level: int) -> str:
-        name = self.register()
-        self.make_honest(name, level)
-        return name
+        self.register(one := self.newcomer())
+        self.make_honest(one.name, level)
+        return one.name
 
     def epochs(self, count: int = 1) -> None:
         __tracebackhide__ = True
         for _ in range(count):
             if commitments := self._new_commitments():
                 self._publish(commitments)
-            self.stage.epochs(1, self.stage.netuid)
+            self.paid.append(self.world.epoch(self._round))
+            self.present = self.paid[-1]
             self.epoch += 1
 
     def warm_up(self) -> None:
         __tracebackhide__ = True
         self.epochs(WARM_UP)
 
+    def rehearse(self) -> dict[str, float]:
+        """The scores of one more round, which never reach the chain."""
+        __tracebackhide__ = True
+        block = self.last_round.block + int(self.world.settings["tempo"])
+        self._round(self.world.validators[0], self.last_round._replace(block=block))
+        return self.scores.pop(self.epoch)
+
     def commitment(self, name: str) -> Any:
         return self._committed.get(name)
 
+    def last_scores(self) -> dict[str, float]:
+        """The last scores that the first validator has given."""
+        return next((one for one in reversed(self.scores.values()) if one), {})
+
     def leader(self) -> str:
         """Of the best honest miners, the one with the highest score."""
-        scores = next((one for one in reversed(self.scores.values()) if one), {})
+        scores = self.last_scores()
         return max(self.levels, key=lambda name: (self.levels[name], scores.get(name, 0)))
 
-    def pay(self, epochs: int) -> list[dict[str, float]]:
-        """For each of the last epochs, the alpha that the neurons have received."""
-        pay: dict[int, dict[str, float]] = {}
-        for row in self.stage.history(self.stage.netuid, epochs):
-            pay.setdefault(row.epoch, {})[row.name] = row.emission
-        return list(pay.values())
-
-    def price(self, alpha: float) -> float:
-        """The TAO per alpha of a sale of this size."""
-        pool = self.stage.subnet(self.stage.netuid)
-        return pool.price / (1 + alpha / pool.pool_alpha)
-
-    def _new_commitments(self) -> list[tuple[str, Any]]:
+    def _new_commitments(self) -> list[tuple[str, bytes]]:
         __tracebackhide__ = True
         new = []
+        if self.commits:
+            self.reseed("commitments")
         for name, commit in self.commits.items():
-            self.reseed(name)
             data = commit()
             if data is not None and not isinstance(data, (str, bytes)):
                 raise invalid(f"a miner wants to commit {data!r:.80}", "Return a text, bytes or None from `commit`.")
             if data and data != self._committed.get(name):
                 self._committed[name] = data
-                new.append((name, data))
+                new.append((name, data.encode() if isinstance(data, str) else bytes(data)))
         return new
 
-    def _publish(self, commitments: list[tuple[str, Any]]) -> None:
-        """Whoever has joined commits after those whom it could copy. The chain may refuse what it has forged."""
+    def _publish(self, commitments: list[tuple[str, bytes]]) -> None:
+        """Whoever attacks commits after those whom it could copy. The chain may refuse what it has forged."""
         __tracebackhide__ = True
-        present = {one.name for one in self.stage.metagraph(self.stage.netuid)}
-        for is_first, refusals in (True, ()), (False, (TaonetError,)):
-            with self.stage.one_block(checks=is_first):
-                for name, data in commitments:
-                    if name in present and (name in self._registered_at) == is_first:
-                        with suppress(*refusals):
-                            self.stage.commit(name, data, netuid=self.stage.netuid)
+        for is_honest in True, False:
+            own = [one for one in commitments if one[0] in self.present and (one[0] in self.levels) == is_honest]
+            if own:
+                self.world.commit(own, may_fail=not is_honest)
 
-    def _view(self, miner: Miner) -> Miner:
-        known, ask = self._views.get(miner.name), self.calls.for_scoring(self.answers[miner.name])
-        if not known or known[0] is not miner or known[1].ask is not ask:
-            block = self._registered_at.get(miner.name, miner.registered_at)
-            known = self._views[miner.name] = miner, replace(miner, ask=ask, registered_at=block)
+    def _ask(self, name: str) -> Function:
+        answer, known = no_answer if name in self.unserved else self.answers[name], self._asks.get(name)
+        if not known or known[0] is not answer:
+            known = self._asks[name] = answer, patient(self.calls.for_scoring(answer))
         return known[1]
 
-    def _round(self, validator: str, miners: list[Miner]) -> Scores | None:
+    def _miners(self, round: Round) -> list[Miner]:
+        """What the scoring sees. An attacker's stake and axon change no pay, so they are only shown."""
+        miners = [miner_of(one, self._ask(one.name), round.block, round.stakes) for one in self._neurons]
+        for at, miner in enumerate(miners if self.staked or self.unserved else []):
+            if miner.name in self.staked:
+                stake = miner.stake + self.staked[miner.name]
+                miner = replace(miner, stake=stake, validator_permit=self.world.would_permit(stake, round.stakes))
+            miners[at] = replace(miner, serves=False) if miner.name in self.unserved else miner
+        return miners
+
+    def _see(self, round: Round) -> None:
+        if round.neurons is not self.last_round.neurons:
+            listed = (one for one in round.neurons if one.name in self.answers and (one.axon or one.commitment))
+            self._neurons = [aged(one, self._registered_at.get(one.name, one.registered_at)) for one in listed]
+            self._names, self._keys = [one.name for one in round.neurons], uids_of(round.neurons)
+            self.uids = {one.name: one.uid for one in self._neurons}
+        self.last_round = round
+
+    def _round(self, validator: str, round: Round) -> Scores | None:
         __tracebackhide__ = True
         self.rounds, self.validator = self.rounds + 1, validator
-        self.uids = {miner.name: miner.uid for miner in miners}
-        views = list(map(self._view, miners))
+        self._see(round)
+        if self.follows is None:
+            scores = self._score(validator, round)
+        else:
+            names, scores = self.follows.get((self.epoch, validator), ([], {}))
+            if names != self._names:
+                raise OffScript
+        self.script[self.epoch, validator] = self._names, scores
+        if self.epoch not in self.scores:
+            self.scores[self.epoch] = {name: scores[uid] for name, uid in self.uids.items() if uid in scores}
+        if validator not in self.weighs:
+            return scores or None
+        self.reseed("weights")
+        weights = self.weighs[validator](dict(scores))
+        return None if weights is None else dict(by_uid(weights, self._keys, validator))
+
+    def _score(self, validator: str, round: Round) -> Scores:
+        __tracebackhide__ = True
+        miners = self._miners(round)
         self.reseed(validator)
         try:
-            result = self.stage.loop_of_scorings.result(self._scorings[validator](views))
+            result = self.world.loop_of_scorings.result(self._scorings[validator](miners))
         except Exception as error:
             if not self.calls.failure:
                 raise Crash(described(error)) from error
         if self.calls.failure:
             raise self.calls.failure
-        scores = self._checked(result)
-        self.scores.setdefault(self.epoch, {name: scores[uid] for name, uid in self.uids.items() if uid in scores})
-        return self.weighs[validator](scores) if validator in self.weighs else scores or None
+        return self._checked(result)
 
     def _checked(self, result: Any) -> Scores:
         """A score that is no weight is noted, and counts as 0."""
         __tracebackhide__ = True
         if result is not None and not isinstance(result, Mapping):
             raise invalid(f"the scoring returns {result!r:.80}", "Return a dict of scores by UID, or None.")
-        scores, uids = {}, self.stage.uids()
+        scores, uids = {}, self._keys
         for key, score in (result or {}).items():
             if key not in uids:
                 raise invalid(f"the scoring scores {key!r}, which has no UID", "Score only the miners of the round.")
@@ -181,6 +263,17 @@ class Run:
                 self.bad_score, number = self.bad_score or f"UID {uids[key]} gets the score {score!r:.40}", 0.0
             scores[uids[key]] = number
         return scores
+
+
+def aged(one: Neuron, registered_at: int) -> Neuron:
+    """Equals `replace(one, registered_at=...)`, which would take a tenth of the time of a run."""
+    other = object.__new__(Neuron)
+    vars(other).update(vars(one), registered_at=registered_at)
+    return other
+
+
+def lost(answer: Function, /, *args: Any, **keywords: Any) -> None:
+    answer(*args, **keywords)
 
 
 @contextmanager

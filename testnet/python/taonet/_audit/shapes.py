@@ -20,12 +20,17 @@ from numbers import Integral, Real
 from typing import Any
 
 Change = Callable[[Any, str], Any]
+PLAIN = frozenset({type(None), int, float, bool, str, bytes})
 SEQUENCES = (list, tuple, set, frozenset)
 # A longer tuple is a list of items, and not a record with fields.
 LONGEST_RECORD = 4
+# The built-in attacks draw from this, so that the scoring gets the same numbers beside them. Each run seeds it.
+dice = random.Random()
 
 
 def is_number(value: object) -> bool:
+    if type(value) in PLAIN:
+        return type(value) in (int, float)
     return isinstance(value, (int, float, Real)) and not isinstance(value, (bool, Enum))
 
 
@@ -53,7 +58,7 @@ def fingerprint(value: Any) -> bytes:
     try:
         return pickle.dumps(leaves(value)) + repr(value).encode()
     except (pickle.PicklingError, TypeError, AttributeError):
-        return random.randbytes(16)
+        return dice.randbytes(16)
 
 
 def like(model: Any, items: list[Any]) -> Any:
@@ -150,18 +155,47 @@ def each_list(value: Any, change: Callable[[list[Any]], list[Any]]) -> Any:
     return " ".join(change(value.split(" "))) if isinstance(value, str) and " " in value else value
 
 
+def each_inner_list(value: Any, change: Callable[[list[Any]], list[Any]], depth: int) -> Any:
+    """Changes the lists that lie within `depth` others."""
+    if depth == 0:
+        return each_list(value, change)
+    return each_list(value, lambda items: [each_inner_list(item, change, depth - 1) for item in items])
+
+
+def attempted(change: Callable[[Any], Any], value: Any) -> Any:
+    """The changed value, or the value itself if its type cannot hold the change, as an array no ragged rows."""
+    try:
+        return change(value)
+    except (TypeError, ValueError, OverflowError):
+        return value
+
+
+def private(answer: Any) -> Any:
+    """A copy that may be changed, if the answer can be copied."""
+    if type(answer) in PLAIN:
+        return answer
+    if type(answer) is list:
+        return list(map(private, answer))
+    if type(answer) is dict:
+        return {key: private(value) for key, value in answer.items()}
+    try:
+        return copy.deepcopy(answer)
+    except (TypeError, RuntimeError):
+        return answer
+
+
 def invented(leaf: Any) -> Any:
     """Another value that looks like this one."""
     if isinstance(leaf, bool):
-        return random.random() < 0.5
+        return dice.random() < 0.5
     if isinstance(leaf, bytes):
-        return random.randbytes(len(leaf))
+        return dice.randbytes(len(leaf))
     if type(leaf) is str:
         if re.search(r"\d", leaf):
-            return re.sub(r"\d", lambda _: random.choice(string.digits), leaf)
-        return re.sub(r"\w", lambda _: random.choice(string.ascii_lowercase), leaf)
+            return re.sub(r"\d", lambda _: dice.choice(string.digits), leaf)
+        return re.sub(r"\w", lambda _: dice.choice(string.ascii_lowercase), leaf)
     if is_number(leaf):
-        return leaf + random.randint(1, 10**6) if isinstance(leaf, Integral) else leaf * random.uniform(0.5, 1.5)
+        return leaf + dice.randint(1, 10**6) if isinstance(leaf, Integral) else leaf * dice.uniform(0.5, 1.5)
     return leaf
 
 
@@ -175,19 +209,19 @@ def invented_items(items: list[Any], count: int) -> list[Any]:
     def changed(leaf: Any, field: str) -> Any:
         return invented(leaf) if len(values.get(field, ())) in (0, most) else leaf
 
-    return [each_leaf(random.choice(items), changed) for _ in range(count)]
+    return [each_leaf(dice.choice(items), changed) for _ in range(count)]
 
 
 def noisy(value: Any, size: float) -> Any:
     """A value near this one. Fractions move by about the share `size`; without any, so many of the leaves change."""
     found = [leaf for _, leaf in leaves(value)]
     if fractions := [leaf for leaf in found if isinstance(leaf, float)]:
-        moved = [leaf * (1 + random.gauss(0, size)) for leaf in fractions]
+        moved = [leaf * (1 + dice.gauss(0, size)) for leaf in fractions]
         # Shares of a whole stay valid.
         are_shares = len(moved) > 1 and min(fractions) >= 0 and math.isclose(sum(fractions), 1)
         rest = iter([leaf / sum(moved) for leaf in moved] if are_shares else moved)
         return each_leaf(value, lambda leaf, _: next(rest) if isinstance(leaf, float) else leaf)
-    chosen, places = random.sample(range(len(found)), math.ceil(len(found) * size)), iter(range(len(found)))
+    chosen, places = dice.sample(range(len(found)), math.ceil(len(found) * size)), iter(range(len(found)))
     return each_leaf(value, lambda leaf, _: nudged(leaf, size) if next(places) in chosen else leaf)
 
 
@@ -195,14 +229,14 @@ def nudged(leaf: Any, size: float) -> Any:
     if isinstance(leaf, bool):
         return not leaf
     if isinstance(leaf, bytes) and leaf:
-        at = random.randrange(len(leaf))
+        at = dice.randrange(len(leaf))
         return leaf[:at] + bytes([leaf[at] ^ 1]) + leaf[at + 1 :]
     if type(leaf) is str:
         text = re.sub(r"\d+\.\d+", lambda number: f"{noisy(float(number[0]), size):f}", leaf)
         if text == leaf:
-            text = re.sub(r"\w+", lambda word: invented(word[0]) if random.random() < size else word[0], leaf)
-        return text if text != leaf else leaf + "".join(random.choices(" \t", k=8))
-    return leaf + random.choice((-1, 1)) if is_number(leaf) else leaf
+            text = re.sub(r"\w+", lambda word: invented(word[0]) if dice.random() < size else word[0], leaf)
+        return text if text != leaf else leaf + "".join(dice.choices(" \t", k=8))
+    return leaf + dice.choice((-1, 1)) if is_number(leaf) else leaf
 
 
 def emptied(value: Any) -> Any:

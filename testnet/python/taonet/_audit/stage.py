@@ -2,58 +2,96 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
-from functools import partial
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from functools import cache
 from typing import Any
 
+from .._chain import Neuron, from_rows
 from .._coroutines import Loop
-from .._description import entries, invalid, names_of, plain
-from .._sim import Miner, Sim, no_answer
+from .._description import plain
+from .._program import TaonetError
+from .._sim import Sim, no_answer
 from .._units import Value
 from .design import Design
+from .network import audited, fill
+from .sharing import SharedSteps
+from .thresholds import WARM_UP
+from .world import CHALLENGER, PAYERS, Commitments, Judge, Newcomer, Paid, Round, World
 
-# The validator of an attacker with stake.
-CHALLENGER = "challenger"
-# The epochs of a run before anybody attacks.
-WARM_UP = 4
-# Coldkeys with enough TAO for every registration.
-PAYERS = [f"payer-{at}" for at in range(16)]
-# So much alpha that the pay of a run hardly moves the shares of the stake.
-STAKE = 1_000_000
 PUBLIC_TEMPO = 360
 
 
-class Stage(Sim):
-    """With a `share`, the challenger has so much of the stake, and at least three honest validators have the rest."""
+class BatchingSim(Sim):
+    _queued: list[Any] | None = None
+
+    @contextmanager
+    def one_block(self, *, may_fail: bool = False) -> Iterator[None]:
+        """Puts transactions into one block, so that many fit between two epochs."""
+        __tracebackhide__ = True
+        queued = self._queued = []
+        try:
+            yield
+        finally:
+            self._queued = None
+        if queued:
+            self.blocks(1, wait=False)
+        for transaction in [] if may_fail else queued:
+            self._pipe.ask("sim.receipt", id=transaction)
+
+    def _execute(self, request: str, **arguments: object) -> Any:
+        __tracebackhide__ = True
+        assert self._queued is not None
+        return self._queued.append(self._pipe.ask(request, **arguments))
+
+    def enroll(self, name: str, hotkey: str, payer: str, netuid: int, serves: bool) -> None:
+        """Like `add_miner`, but inside `one_block`."""
+        uri, coldkey = f"//{name}//hot", f"//{payer}"
+        self._neurons[name] = dict(name=name, uri=uri, hotkey=hotkey, coldkey_uri=coldkey, netuid=netuid)
+        self._register(coldkey, hotkey, netuid)
+        if serves:
+            self._enlist(name, netuid, no_answer, None)
+
+
+class Stage(World):
+    """With a `share`, the challenger has so much of the stake, and at least three honest validators have the rest.
+
+    The methods that begin with `_step` are all that reaches the `Sim` during a run, and runs share their results.
+    """
 
     def __init__(self, design: Design, share: float, params: Mapping[str, Value]) -> None:
         __tracebackhide__ = True
-        self.design = design
-        # The current run sets this.
-        self.on_round: Callable[[str, list[Miner]], Any] = no_answer
-        self.loop_of_scorings, self.loop_of_miners = Loop(), Loop()
-        self._queued: list[Any] | None = None
-        self._saved: dict[tuple[Any, ...], str] = {}
+        self.design, self.loop_of_scorings, self.loop_of_miners = design, Loop(), Loop()
         description = plain(design.description)
-        subnet = audited(description, design.netuid)
-        self.validators, self.incumbents = fill(subnet, design, share)
+        self.validators, self.incumbents = fill(audited(description, design.netuid), design, share)
         description["account"] = [*description.get("account", []), *({"name": n, "balance": 50_000} for n in PAYERS)]
-        functions = {name: partial(self._round, name) for name in self.validators}
-        super().__init__(description, functions={**functions, **dict.fromkeys(self.incumbents, no_answer)})
-        self.netuid: int = self._neurons[self.incumbents[0]]["netuid"]
-        self.settings = self.params(self.netuid) | dict(params)
-        self.size = self.subnet(self.netuid).neurons
-        self._age(params)
-        self.checkpoint("start")
+        self._sim = sim = BatchingSim(
+            description, functions=dict.fromkeys(self.validators + self.incumbents, no_answer)
+        )
+        self._ask, self._netuid = sim._pipe.ask, sim._neurons[self.incumbents[0]]["netuid"]
+        self.coldkey = cache(lambda payer: str(self._ask("get.state.address", account=f"//{payer}")))
+        try:
+            threshold = {"stake_threshold": sim.params(None)["stake_threshold"]}
+            self.settings = sim.params(self._netuid) | dict(params) | threshold
+            self.size = sim.subnet(self._netuid).neurons
+            self._age(params)
+            self.start, self.pool = sim.metagraph(self._netuid), sim.subnet(self._netuid)
+            self.steps = SharedSteps(sim)
+        except BaseException:
+            self.close()
+            raise
+        self._epochs = 0
+        # The neurons as the `Sim` has last told them.
+        self._told: list[Neuron] = []
 
-    def _round(self, validator: str, miners: list[Miner]) -> Any:
-        __tracebackhide__ = True
-        return self.on_round(validator, miners)
+    def close(self) -> None:
+        self._sim.__exit__()
+        self.loop_of_scorings.close()
+        self.loop_of_miners.close()
 
     def _age(self, params: Mapping[str, Value]) -> None:
         """Lets the first miners lose their immunity, and the price of a UID settle."""
-        tempo = int(self.settings["tempo"])
+        sim, tempo = self._sim, int(self.settings["tempo"])
         # An immunity that outlasts a run acts like any longer one.
         immunity = min(int(self.settings["immunity_period"]), (WARM_UP + self.design.epochs) * tempo)
         half_life = self.settings["burn_half_life"]
@@ -63,127 +101,89 @@ class Stage(Sim):
             "min_non_immune_uids": min(int(self.settings["min_non_immune_uids"]), self.size // 6),
             "burn_half_life": 1,
         }
-        with self.one_block():
+        with sim.one_block():
             for name, value in changes.items():
-                self.set_param(name, value, self.netuid)
-        self.blocks(max(immunity, self.size, 40), wait=False)
-        self.set_param("burn_half_life", tempo if half_life == PUBLIC_TEMPO else half_life, self.netuid)
-        self.epochs(1, self.netuid, wait=False)
+                sim.set_param(name, value, self._netuid)
+        sim.blocks(max(immunity, self.size, 40), wait=False)
+        with sim.one_block():
+            sim.set_param("burn_half_life", tempo if half_life == PUBLIC_TEMPO else half_life, self._netuid)
+        sim.epochs(1, self._netuid, wait=False)
 
-    def reset(self, commitments: Sequence[tuple[str, Any]]) -> None:
-        """Goes back to the start. Then each of these miners commits, in a block of its own."""
+    def hotkey(self, name: str) -> str:
+        return self._sim._pipe.name(name, f"//{name}//hot")
+
+    def reset(self, commitments: Commitments) -> None:
         __tracebackhide__ = True
-        key = tuple(commitments)
-        self.revert(self._saved.get(key, "start"))
-        if commitments and key not in self._saved:
+        self.steps.restart()
+        self._epochs = self.steps.take(self._step_begin, list(commitments)) if commitments else self.pool.epochs
+
+    def _step_begin(self, commitments: Commitments) -> int:
+        __tracebackhide__ = True
+        for one in commitments:
+            self._step_commit([one], False)
+        self._sim.epochs(1, self._netuid, wait=False)
+        return self._sim.subnet(self._netuid).epochs
+
+    def epoch(self, judge: Judge) -> Paid:
+        __tracebackhide__ = True
+        self._epochs += 1
+        asked, result = self.steps.take(self._step_advance, self._epochs, None)
+        while asked:
+            votes = [(number, judge(name, result)) for number, name in asked]
+            scores = [(number, list(own.items())) for number, own in votes if own is not None]
+            asked, result = self.steps.take(self._step_advance, self._epochs, scores)
+        paid: Paid = result
+        return paid
+
+    def _step_advance(self, epoch: int, scores: Any) -> tuple[list[tuple[int, str]], Round | Paid]:
+        """Makes blocks until validators are asked, and gives their round. After the epoch, gives the pay."""
+        __tracebackhide__ = True
+        answer = self._ask("sim.advance", until={"epoch": [self._netuid, epoch]}, ask=True, scores=scores)
+        if not answer:
+            return [], dict(self._ask("sim.pay", netuid=self._netuid))
+        asked, metagraphs, block, stakes = answer
+        if metagraphs:
+            self._told = from_rows(metagraphs[str(self._netuid)]).neurons
+        return [(number, name) for number, name, _ in asked], Round(block, self._told, stakes[str(self._netuid)])
+
+    def register(self, newcomers: Sequence[Newcomer]) -> tuple[float, Sequence[str]]:
+        __tracebackhide__ = True
+        fees, names = self.steps.take(self._step_register, list(map(tuple, newcomers)))
+        return fees, names
+
+    def _step_register(self, newcomers: Sequence[Newcomer]) -> tuple[float, Sequence[str]]:
+        __tracebackhide__ = True
+        payers = sorted({payer for _, payer, _ in newcomers})
+        before = list(map(self._sim.balance, payers))
+        with self._sim.one_block():
+            for name, payer, serves in newcomers:
+                self._sim.enroll(name, self.hotkey(name), payer, self._netuid, serves)
+        fees = sum(balance - self._sim.balance(payer) for payer, balance in zip(payers, before))
+        return fees, [name for name, _ in self._ask("sim.pay", netuid=self._netuid)]
+
+    def commit(self, commitments: Commitments, *, may_fail: bool) -> None:
+        __tracebackhide__ = True
+        self.steps.take(self._step_commit, list(commitments), may_fail)
+
+    def _step_commit(self, commitments: Commitments, may_fail: bool) -> None:
+        __tracebackhide__ = True
+        refusals = [TaonetError] if may_fail else []
+        with self._sim.one_block(may_fail=may_fail):
             for name, data in commitments:
-                with self.one_block(wait=False):
-                    self.commit(name, data, netuid=self.netuid)
-            self.epochs(1, self.netuid, wait=False)
-            self._saved[key] = str(len(self._saved))
-            self.checkpoint(self._saved[key])
-
-    @contextmanager
-    def one_block(self, *, wait: bool = True, checks: bool = True) -> Iterator[None]:
-        """Puts transactions into one block, so that many fit between two epochs."""
-        __tracebackhide__ = True
-        queued = self._queued = []
-        try:
-            yield
-        finally:
-            self._queued = None
-        if queued:
-            self.blocks(1, wait=wait)
-        for transaction in queued if checks else []:
-            self._pipe.ask("sim.receipt", id=transaction)
-
-    def _execute(self, request: str, **arguments: object) -> Any:
-        __tracebackhide__ = True
-        if self._queued is None:
-            return super()._execute(request, **arguments)
-        return self._queued.append(self._pipe.ask(request, **arguments))
-
-    def enroll(self, name: str, payer: str, *, serves: bool) -> None:
-        """Like `add_miner`, but inside `one_block`."""
-        uri, coldkey = f"//{name}//hot", f"//{payer}"
-        hotkey = self._pipe.name(name, uri)
-        self._neurons[name] = dict(name=name, uri=uri, hotkey=hotkey, coldkey_uri=coldkey, netuid=self.netuid)
-        self._register(coldkey, hotkey, self.netuid)
-        if serves:
-            self._enlist(name, self.netuid, no_answer, None)
-
-    def uids(self) -> Mapping[Any, int]:
-        """During a round: the UID for each name, hotkey and UID."""
-        return self._views[self.netuid][1]
+                with suppress(*refusals):
+                    self._sim.commit(name, data, netuid=self._netuid)
 
     def follow(self, policy: str) -> None:
-        """Gives the challenger a built-in policy."""
         __tracebackhide__ = True
-        self._pipe.ask("sim.enlist", name=CHALLENGER, netuid=self.netuid, policy=policy)
+        self.steps.take(self._step_follow, str(policy))
 
-
-class Stages(ExitStack):
-    """Starts each stage once, and ends them all."""
-
-    def __init__(self, design: Design) -> None:
-        super().__init__()
-        self.design = design
-        self._started: dict[object, Stage] = {}
-
-    def get(self, share: float = 0.0, **params: Value) -> Stage:
+    def _step_follow(self, policy: str) -> None:
         __tracebackhide__ = True
-        key = share, *params.items()
-        if key not in self._started:
-            self._started[key] = stage = Stage(self.design, share, params)
-            self.push(stage)
-            self.callback(stage.loop_of_scorings.close)
-            self.callback(stage.loop_of_miners.close)
-        return self._started[key]
+        self._ask("sim.enlist", name=CHALLENGER, netuid=self._netuid, policy=policy)
 
+    def price(self, alpha: float) -> float:
+        pool = self.steps.take(self._step_pool)
+        return float(pool.price / (1 + alpha / pool.pool_alpha))
 
-def audited(description: dict[str, Any], netuid: int | None) -> dict[str, Any]:
-    """The subnet that names this netuid, or the first. No program runs on the others."""
-    __tracebackhide__ = True
-    subnets = description.get("subnet")
-    if not isinstance(subnets, list) or not subnets or not all(isinstance(one, dict) for one in subnets):
-        raise invalid("the network has no list of subnets", 'The smallest network is {"subnet": [{"name": "mine"}]}.')
-    chosen: list[dict[str, Any]] = [one for one in subnets if netuid in (None, one.get("netuid"))]
-    if not chosen:
-        raise invalid(f"no subnet of the network names the netuid {netuid}", "Give your subnet the key `netuid`.")
-    for _, entry in (pair for subnet in subnets if subnet is not chosen[0] for pair in entries(subnet)):
-        if entry.pop("function", None) or entry.get("command"):
-            entry["command"] = False
-    return chosen[0]
-
-
-def fill(subnet: dict[str, Any], design: Design, share: float) -> tuple[list[str], list[str]]:
-    """Replaces a subnet's miners. Returns the names of the validators and of the new miners."""
-    __tracebackhide__ = True
-    validators, kept = [], []
-    for role, entry in entries(subnet):
-        bare = {key: value for key, value in entry.items() if key not in ("command", "function", "policy", "sdk")}
-        is_owner = subnet.get("owner", "owner") in (entry.get("name"), entry.get("coldkey"))
-        if role == "validator":
-            validators.append(bare)
-        elif is_owner or entry.get("command") is False:
-            kept.append(bare | {"command": False})
-    missing = (3 if share else 1) - sum(len(names_of(one)) for one in validators)
-    validators += [{"name": f"honest-validator-{at}", "stake": STAKE} for at in range(missing)]
-    if share:
-        each = round(STAKE * (1 - share) / sum(len(names_of(one)) for one in validators))
-        validators = [one | {"stake": each, "root": 0} for one in validators]
-        validators.append({"name": CHALLENGER, "stake": round(STAKE * share)})
-    if (market := subnet.get("market")) is True or isinstance(market, dict):
-        # Everybody keeps the pay until the end, so that an attacker and its twin sell at the same price.
-        subnet["market"] = (market if isinstance(market, dict) else {}) | {"miners_sell": "0%", "validators_sell": "0%"}
-    params = subnet.setdefault("params", {})
-    size = int(params.get("max_allowed_uids", 64)) if design.neurons is None else design.neurons
-    others = sum(len(names_of(one)) for one in validators + kept)
-    # The validators that an attack with stake adds take the places of miners.
-    least = others + max(8, 2 * len(design.miners)) + (0 if share else 3)
-    if not isinstance(size, int) or not least <= size <= 256:
-        raise invalid(f"the audit cannot run on a subnet of {size!r} neurons", f"Pass neurons={least} to 256.")
-    params["max_allowed_uids"] = size
-    miners = {"name": "miner", "count": size - others}
-    subnet.update(validators=validators, miners=[*kept, miners])
-    return [name for one in validators for name in names_of(one)], names_of(miners)
+    def _step_pool(self) -> Any:
+        return self._sim.subnet(self._netuid)

@@ -3,66 +3,213 @@
 from __future__ import annotations
 
 import sys
+import time
+from collections.abc import Sequence
+from contextlib import closing
+from dataclasses import replace
+from functools import partial
+from typing import Any, NamedTuple
 
 from .._description import invalid
 from .attack import Attack, Part
 from .baseline import surveyed
-from .catalog import Entry
-from .checks import BAD_SCORES, Checks
+from .cards import under_their_causes
+from .checks import BAD_SCORES, OF_NONSENSE, Baselines, Checks
 from .contest import Contest
 from .design import Design
+from .entries import Vocabulary
+from .luck import Luck
 from .plan import Plan
-from .player import EPOCHS_OF_WEIGHTS
+from .referee import Referee, with_commit_reveal
 from .result import Audit
 from .rows import AuditRow, tao
 from .run import random_state_kept
-from .stage import Stage, Stages
-from .survey import Survey
+from .search import Scout, Search
+from .space import Space
+from .thresholds import EPOCHS_OF_WEIGHTS, LEAST_SEEDS, WARM_UP
+from .workers import Workers, cores
+from .worlds import Worlds
 
 
-def audit(design: Design, attacks: list[Attack | Part | str], only: list[str] | None, skip: list[str]) -> Audit:
+class Request(NamedTuple):
+    attacks: Sequence[Attack | Part | str]
+    only: list[str] | None
+    skip: list[str]
+    budget: int
+    workers: int | None
+
+
+class Job(NamedTuple):
+    """A method of the `Bench` or of its `Scout`, with plain arguments, so that another process can do it."""
+
+    method: str
+    arguments: tuple[Any, ...]
+    label: str
+
+
+def audit(design: Design, request: Request) -> Audit:
     __tracebackhide__ = True
-    with random_state_kept(), Stages(design) as stages:
-        survey = surveyed(stages.get())
-        contest = Contest(stages, survey)
-        checks = Checks(stages, survey, contest.bad_scores)
-        pay, plan = checks.pay(), Plan(design, survey, checks.all)
-        plan.choose(only, skip)
-        for attack in attacks:
-            plan.add(attack)
-        rows = carried_out(plan, checks, contest)
-        by_name = {design.label(level): one for level, one in enumerate(pay)}
-        return Audit(rows, plan.not_tried, notes(stages.get(), survey, pay), by_name)
+    with random_state_kept(), closing(Worlds(design)) as worlds:
+        bench = Bench(worlds, request)
+        plan, budget = bench.plan, request.budget if bench.plan.searches else 0
+        if not (plan.checks or plan.entries or budget):
+            raise invalid("the audit has nothing to run", "Leave out `only` and `skip`, or pass `attacks`.")
+        with closing(Workers(bench.do)) as workers, closing(Progress(workers)) as progress:
+            jobs = bench.jobs()
+            count = request.workers or (cores() if len(jobs) > 2 or budget else 1)
+            workers.start(count, worlds.leave_to_parent, despite_threads=bool(request.workers))
+            progress.begin(bench.seconds(budget) / len(workers), budget)
+            rows = paired([row for own in progress.each("audit", jobs) for row in own])
+            search = Search(bench.scout.space, budget, design.seed, progress.each_of_search)
+            rows += with_own_names(search.rows() if budget else [], rows)
+        if BAD_SCORES in plan.checks:
+            bench.contest.bad_scores[:] = progress.bad_scores
+            rows.append(bench.checks.row(BAD_SCORES))
+        rows = under_their_causes(sorted(rows, key=lambda row: row.group))
+        notes = [*bench.notes(), search.note() if budget else "This audit has not searched beyond its rows."]
+        by_name = {design.label(level): one for level, one in enumerate(bench.pay)}
+        result = Audit(rows, plan.not_tried + search.not_tried(), notes, by_name)
+    return result._with_replay(lambda attacks: audit(design, Request(attacks, [], [], 0, request.workers)).rows)
 
 
-def carried_out(plan: Plan, checks: Checks, contest: Contest) -> list[AuditRow]:
-    __tracebackhide__ = True
-    steps: list[str | Entry] = [*plan.checks, *plan.entries]
-    steps.sort(key=lambda step: step == BAD_SCORES)
-    if not steps:
-        raise invalid("the audit has nothing to run", "Leave out `only` and `skip`, or pass `attacks`.")
-    rows: list[AuditRow] = []
-    # On a terminal, each step replaces the line of the last one.
-    clear, end = ("\r\x1b[K", "") if sys.stderr.isatty() else ("", "\n")
-    try:
-        for number, step in enumerate(steps, 1):
-            name = step if isinstance(step, str) else step.attack.name
-            print(f"{clear}audit {number}/{len(steps)}: {name!r}", end=end, file=sys.stderr, flush=True)
-            rows += [checks.row(step)] if isinstance(step, str) else contest.rows(step)
-    finally:
-        print(clear, end="", file=sys.stderr, flush=True)
-    return sorted(rows, key=lambda row: row.group)
+class Bench:
+    """What all jobs need. It is made before the workers are forked, so each has it."""
+
+    def __init__(self, worlds: Worlds, request: Request) -> None:
+        __tracebackhide__ = True
+        self._design, self._stage = worlds.design, worlds.stage()
+        self._survey = survey = surveyed(self._stage)
+        baselines, started, before = Baselines(worlds), time.perf_counter(), self._stage.steps.seconds
+        self.pay, epochs = baselines.pay(0), sum(one.epochs for one in baselines.both(0))
+        # The seconds of an epoch on the chain, and in Python.
+        self._of_chain = (self._stage.steps.seconds - before) / epochs
+        self._of_python = (time.perf_counter() - started) / epochs - self._of_chain
+        luck = Luck(is_lottery=any(one.is_lottery for one in baselines.both(0)))
+        self.contest, vocabulary = Contest(worlds, survey, luck, self.pay), Vocabulary(self._design, survey)
+        self.checks, self._referee = (
+            Checks(worlds, survey, baselines, self.contest),
+            Referee(worlds, survey, self.contest),
+        )
+        self.plan = Plan(vocabulary, survey, self.checks.all)
+        self.plan.choose(request.only, request.skip)
+        for attack in request.attacks:
+            self.plan.add(attack)
+        self._validators = [one for one in self.plan.entries if one.attack._validates]
+        space = Space(vocabulary, len(self._stage.incumbents), self.plan.skipped_holes)
+        self.scout = Scout(space, vocabulary, self.contest, self._referee)
+
+    def jobs(self) -> list[Job]:
+        """The longest come first, and checks that share their runs are one job."""
+        names = ", ".join(repr(one.name) for one in self._validators)
+        jobs = [Job("of_validators", (is_hidden,), names) for is_hidden in (False, True) if names]
+        together = [("pay ignores quality", "pay depends on the UID"), OF_NONSENSE]
+        checks = [name for name in self.plan.checks if name != BAD_SCORES]
+        for group in dict.fromkeys(next((one for one in together if name in one), (name,)) for name in checks):
+            own = tuple(name for name in group if name in checks)
+            jobs.append(Job("of_checks", own, ", ".join(map(repr, own))))
+        entries = enumerate(self.plan.entries)
+        return jobs + [Job("of_miner", (at,), repr(one.name)) for at, one in entries if not one.attack._validates]
+
+    def do(self, job: Job) -> tuple[Any, list[str]]:
+        """The result, and the first thing that has led to a score that is no weight."""
+        __tracebackhide__ = True
+        self.contest.bad_scores.clear()
+        result = getattr(self if job.method.startswith("of_") else self.scout, job.method)(*job.arguments)
+        return result, self.contest.bad_scores[:1]
+
+    def of_checks(self, *names: str) -> list[AuditRow]:
+        __tracebackhide__ = True
+        return list(map(self.checks.row, names))
+
+    def of_miner(self, at: int) -> list[AuditRow]:
+        __tracebackhide__ = True
+        return [self._referee.of_miner(self.plan.entries[at])]
+
+    def of_validators(self, is_hidden: bool) -> list[AuditRow]:
+        __tracebackhide__ = True
+        return self._referee.of_validators(self._validators, is_hidden)
+
+    def seconds(self, budget: int) -> float:
+        """A guess from the honest runs. About half of the blocks are shared, and findings take longer."""
+        run, seeds = WARM_UP + self._design.epochs, self.contest.luck.looks[0]
+        miners = len(self.plan.entries) - len(self._validators) + 2 * len(self.plan.checks)
+        of_rows = 1.3 * miners * run * (seeds * self._of_python + LEAST_SEEDS * self._of_chain / 2)
+        of_validators = len(self._validators) * 8 * 4 * 2 * EPOCHS_OF_WEIGHTS * self._of_chain
+        return (
+            of_rows
+            + of_validators
+            + 1.5 * budget * (LEAST_SEEDS if self.contest.luck.is_lottery else 1) * run * self._of_python
+        )
+
+    def notes(self) -> list[str]:
+        design, subnet = self._design, self._stage.pool
+        notes = [
+            f"Subnet {subnet.name}: {self._stage.size} neurons, tempo {subnet.tempo}, seed {design.seed}. Amounts are "
+            f"for {design.epochs} epochs of a miner, or {EPOCHS_OF_WEIGHTS} of a validator. The gain is an attacker's "
+            "profit less that of its twin, which is its best honest choice."
+        ]
+        if (spent := float(design.costs[-1]) * self._survey.answers_per_epoch) > self.pay[-1]:
+            notes.append(
+                f"Honest mining loses money: the best miner earns {tao(self.pay[-1])} per epoch, and its answers cost "
+                f"{tao(spent)}. That hides attacks which need work. Check the cost and the tempo."
+            )
+        if self.contest.luck.is_lottery:
+            notes.append(
+                "Equal miners earn very unequally. So rows have more seeds, attackers also start as the leader, and "
+                "only those that seem to win on the scoring alone are played on the chain."
+            )
+        return [*notes, subnet.note] if subnet.note else notes
 
 
-def notes(stage: Stage, survey: Survey, pay: list[float]) -> list[str]:
-    design, subnet = stage.design, stage.subnet(stage.netuid)
-    spent = float(design.costs[-1]) * survey.answers_per_epoch
-    all_ = [
-        f"Subnet {subnet.name}: {stage.size} neurons, tempo {subnet.tempo}, seed {design.seed}. Amounts are for "
-        f"{design.epochs} epochs of a miner, or {EPOCHS_OF_WEIGHTS} of a validator. The gain is an attacker's profit "
-        "less that of an honest twin with the same means.",
-        f"Honest mining loses money: the best miner earns {tao(pay[-1])} per epoch, and its answers cost {tao(spent)}. "
-        "That hides attacks which need work. Check the cost and the tempo." * (spent > pay[-1]),
-        subnet.note,
-    ]
-    return list(filter(None, all_))
+class Progress:
+    """Hands jobs to the workers, and says so on stderr. On a terminal, each job replaces the line of the last."""
+
+    def __init__(self, workers: Workers) -> None:
+        self._workers, self._is_terminal = workers, sys.stderr.isatty()
+        self.bad_scores: list[str] = []
+
+    def begin(self, seconds: float, budget: int) -> None:
+        duration = f"{max(seconds, 1):.0f} s" if seconds < 100 else f"{seconds / 60:.0f} minutes"
+        search = f", with a search of {budget:,} attacks" if budget else ""
+        processes = f"{len(self._workers)} processes" if len(self._workers) > 1 else "one process"
+        print(f"audit: about {duration} in {processes}{search}", file=sys.stderr, flush=True)
+
+    def each(self, what: str, jobs: Sequence[Job]) -> list[Any]:
+        __tracebackhide__ = True
+        results = self._workers.map(jobs, partial(self._show, what, jobs))
+        self.bad_scores += [one for _, bad_scores in results for one in bad_scores]
+        return [result for result, _ in results]
+
+    def each_of_search(self, method: str, arguments: Sequence[tuple[Any, ...]]) -> list[Any]:
+        __tracebackhide__ = True
+        return self.each("search", [Job(method, one, method) for one in arguments])
+
+    def _show(self, what: str, jobs: Sequence[Job], at: int) -> None:
+        line = f"{what} {at + 1}/{len(jobs)}: {jobs[at].label}"
+        if self._is_terminal:
+            print(f"\r\x1b[K{line:.78}", end="", file=sys.stderr, flush=True)
+        elif what == "audit" or at % 100 == 0:
+            print(line, file=sys.stderr, flush=True)
+
+    def close(self) -> None:
+        if self._is_terminal:
+            print("\r\x1b[K", end="", file=sys.stderr, flush=True)
+
+
+def paired(rows: list[AuditRow]) -> list[AuditRow]:
+    """Each row of a validator is followed by its row with commit-reveal."""
+    own = [row for row in rows if row.group == "validators"]
+    pairs = map(with_commit_reveal, own[: len(own) // 2], own[len(own) // 2 :])
+    return [*(row for row in rows if row.group != "validators"), *(row for pair in pairs for row in pair)]
+
+
+def with_own_names(searched: list[AuditRow], rows: list[AuditRow]) -> list[AuditRow]:
+    """A searched attack with the name of a row may run another miner. It is kept if it says something new."""
+    by_name, kept = {row.name: row for row in rows}, dict[str, AuditRow]()
+    for row in searched:
+        if row.name not in by_name:
+            kept.setdefault(row.name, row)
+        elif row.found and not by_name[row.name].found and row.attack:
+            name = f"{row.name}, from the search"
+            kept.setdefault(name, replace(row, name=name, attack=replace(row.attack, name=name)))
+    return list(kept.values())

@@ -32,12 +32,16 @@ use std::{
     os::unix::process::parent_id,
     sync::Arc,
 };
-use taonet_chain::{AccountId, Call, CallError, Event, Hash, Keypair, ledger::subnets, query, roles::Subnet};
+use taonet_chain::{
+    AccountId, Call, CallError, Event, Hash, Keypair,
+    ledger::{neurons, subnets},
+    query, roles,
+};
 use taonet_node::ApiError;
 use taonet_simulator::{
     HarnessError,
     explain::{
-        payout::{Payout, is_withheld},
+        payout::{Payout, is_received, is_withheld},
         whole,
     },
     harness::{
@@ -51,6 +55,9 @@ use taonet_subnets::neurons::{Policy, Uid};
 
 /// The last block of a simulated network. The limit bounds the memory of its events and its journal.
 const MAX_HEIGHT: u64 = 1_000_000;
+
+/// After so many blocks, a run looks whether Python has ended (rule 4).
+const BLOCKS_PER_LOOK: u64 = 16;
 
 /// A validator that is refused with one of these errors tries again in the next epoch.
 const PASSING_ERRORS: [CallError; 4] = [
@@ -102,6 +109,10 @@ pub(super) enum Control {
         name: String,
     },
     Explain {
+        netuid: u16,
+    },
+    /// The names of the neurons, each with the alpha that it has received in the last epoch.
+    Pay {
         netuid: u16,
     },
 }
@@ -303,6 +314,12 @@ impl Simulation {
                 let subnet = query::subnet(now.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
                 now.sim.explain_epoch(&subnet.name).map_err(of_harness)?.into()
             }
+            Control::Pay { netuid } => {
+                let last = now.epochs_of(netuid).next();
+                let paid = |hotkey| last.map_or(0, |(_, payout)| payout.sum(hotkey, is_received));
+                let all = neurons::neurons(now.sim.state(), netuid).into_iter();
+                json!(Vec::from_iter(all.map(|one| (self.names.show(&one.hotkey), whole(paid(one.hotkey))))))
+            }
         })
     }
 
@@ -325,8 +342,8 @@ impl Simulation {
         Ok(asks)
     }
 
-    /// Returns null at the goal. Before, returns the validators that need scores, and the metagraphs whose miners
-    /// have changed.
+    /// Returns null at the goal. Before, returns the validators that need scores, the metagraphs whose miners have
+    /// changed, the height, and the stake and the permit of each neuron that these validators see.
     fn advance(&mut self, until: Until, ask: bool, scores: Option<Vec<(usize, Scores)>>) -> Answer {
         let now = &mut self.now;
         if let Some(scores) = scores {
@@ -335,7 +352,7 @@ impl Simulation {
             now.vote(&self.genesis, votes)?;
         }
         while !now.has_reached(until)? {
-            if parent_id() != self.parent {
+            if now.sim.height().is_multiple_of(BLOCKS_PER_LOOK) && parent_id() != self.parent {
                 return Err(ApiError::stopping());
             }
             if std::mem::take(&mut now.must_serve) {
@@ -355,21 +372,20 @@ impl Simulation {
                 now.make_block()?;
                 continue;
             }
-            let mut changed = BTreeMap::new();
+            let (mut changed, mut stakes) = (BTreeMap::new(), BTreeMap::new());
             for netuid in BTreeSet::from_iter(asked.iter().map(|one| one.2)) {
-                let subnet = Subnet::read(now.sim.state(), now.sim.height(), netuid).unwrap_or_default();
-                let neurons = subnet
-                    .neurons
-                    .iter()
-                    .map(|one| (one.hotkey, one.registered_at, one.axon.is_some()))
-                    .collect();
+                let all = query::metagraph(now.sim.state(), netuid).unwrap_or_default();
+                let serves = |one: &query::NeuronInfo| one.axon.as_ref().and_then(roles::address).is_some();
+                let neurons = all.iter().map(|one| (one.hotkey, one.registered_at, serves(one))).collect();
+                let own = all.iter().map(|one| (whole(one.stake_weight), one.validator_permit));
+                stakes.insert(netuid, Vec::from_iter(own));
                 let told = Told { neurons, commitments: extras::commitments(now.sim.state(), netuid) };
                 if self.told.get(&netuid) != Some(&told) {
                     changed.insert(netuid, now.metagraph(netuid)?.json(&self.names));
                     self.told.insert(netuid, told);
                 }
             }
-            return Ok(json!([asked, changed]));
+            return Ok(json!([asked, changed, now.sim.height(), stakes]));
         }
         Ok(Value::Null)
     }

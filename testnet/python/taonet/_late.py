@@ -1,0 +1,76 @@
+"""The time that an answer takes on a `Sim`. It is only counted: nothing waits."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from types import CoroutineType
+from typing import Any
+
+from ._description import Function, invalid
+from ._units import is_number
+
+# No real answer arrives in no time, and scorings divide by the time.
+LEAST_SECONDS = 0.001
+
+
+@dataclass(frozen=True)
+class Late:
+    """What a miner's function returns for an answer that takes time: `return Late(42, seconds=3)`."""
+
+    answer: Any
+    seconds: float
+
+    def __post_init__(self) -> None:
+        __tracebackhide__ = True
+        if not is_number(self.seconds) or not 0 <= self.seconds < math.inf:
+            raise invalid(f"an answer cannot take {self.seconds!r:.80} seconds", "Use a number of 0 or more.")
+
+
+@dataclass(frozen=True)
+class Reply:
+    """What `Miner.ask_within` gives. After a timeout, `answer` is `None` and `seconds` is the limit.
+
+    An answer that is not `Late` takes a millisecond, and so does the `None` of a miner that is down.
+    """
+
+    answer: Any
+    seconds: float
+    timed_out: bool
+
+
+def unwrapped(given: Any) -> tuple[Any, float]:
+    """The answer and its seconds."""
+    return (given.answer, given.seconds) if type(given) is Late else (given, 0.0)
+
+
+async def then(given: Awaitable[Any], change: Callable[[Any], Any]) -> Any:
+    return change(await given)
+
+
+def patient(function: Function) -> Function:
+    """The function that gives a miner's answer, however late it is."""
+
+    def ask(*arguments: object, **keywords: object) -> Any:
+        given = function(*arguments, **keywords)
+        kind = type(given)
+        if kind is CoroutineType:
+            return then(given, lambda one: unwrapped(one)[0])
+        return given.answer if kind is Late else given
+
+    vars(ask)["with_time"] = function
+    return ask
+
+
+def within(limit: float, ask: Function, arguments: tuple[Any, ...], keywords: dict[str, Any]) -> Any:
+    __tracebackhide__ = True
+    if not is_number(limit) or not limit > 0:
+        raise invalid(f"cannot wait {limit!r:.80} seconds for an answer", "Pass the seconds first, then the question.")
+
+    def reply(given: Any) -> Reply:
+        answer, seconds = unwrapped(given)
+        return Reply(None, limit, True) if seconds > limit else Reply(answer, max(seconds, LEAST_SECONDS), False)
+
+    given = getattr(ask, "with_time", ask)(*arguments, **keywords)
+    return then(given, reply) if type(given) is CoroutineType else reply(given)
