@@ -6,11 +6,12 @@ from pathlib import Path
 
 import bittensor as bt
 import bittensor_core as core
-import compare
 import pytest
 from bittensor.evm.rpc import EvmRpc
 from eth_account import Account
 from test_sdk_11 import ALICE, BOB
+
+import compare
 
 KEY_WORDS = """filter, rate limit, not enough, insufficient, too low, too high, too early, too many, not registered,
     not exist, not found, not match, already, disabled, expired, slippage, liquidity, duplicate"""

@@ -6,11 +6,12 @@ import sys
 from dataclasses import replace
 
 import bittensor as bt
-import compare
 import pytest
 from runtime_metadata import Shape
 from test_sdk_11 import ALICE, BOB
 from websockets.sync.client import connect
+
+import compare
 
 
 @pytest.fixture(scope="module")

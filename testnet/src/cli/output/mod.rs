@@ -5,7 +5,7 @@
 //!    progress and notes go to stderr.
 //! 2. With `--json`, an error is a JSON document too, with the field `error`.
 //! 3. Every error comes with a hint.
-//! 4. No line is wider than [`WIDTH`](crate::screen::WIDTH) columns, unless it contains a word or a table cell that
+//! 4. No line is wider than [`WIDTH`] columns, unless it contains a word or a table cell that
 //!    cannot be shortened. Errors and remarks also fit a narrower terminal.
 //! 5. Control characters are printed as escapes, wherever a text comes from.
 

@@ -112,9 +112,9 @@ impl<'a> Replay<'a> {
         Replay { ran, ..self.clone() }
     }
 
-    /// Takes the budgets of another epoch.
+    /// Takes the budgets of another epoch, and the rounding that follows from them.
     pub(super) const fn fund_like(&mut self, other: &Replay<'_>) {
-        self.budgets = other.budgets;
+        (self.budgets, self.rounding) = (other.budgets, other.rounding);
     }
 
     /// For each mechanism, the consensus of the epoch before.

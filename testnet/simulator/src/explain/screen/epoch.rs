@@ -212,7 +212,7 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
         let (name, support) = (&neuron.name, percent(neuron.support));
         match neuron.consensus > 0.0 {
             true => {
-                step!(page, "", "← {name} has enough stake behind it, but only for a weight below 0.0001")
+                step!(page, "", "← {name} has enough stake behind it, but only for a weight below 0.0001");
             }
             false => step!(page, "", "← {name} has only {support} of the stake behind it; κ = {kappa}"),
         }
