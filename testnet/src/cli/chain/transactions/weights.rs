@@ -109,7 +109,9 @@ impl Weights {
         if self.weights.iter().all(|weight| *weight == 0.0) {
             session.output.warn("warning: all weights are 0, so this validator's stake supports no miner");
         }
-        let scores = self.uids.iter().zip(&self.weights).zip(self.values()?);
+        let typed = self.uids.clone();
+        find_uids(session, self.subnet.netuid(), &mut self.uids).await?;
+        let scores = typed.iter().zip(&self.weights).zip(self.values()?);
         let lost = scores.filter(|((_, score), value)| **score > 0.0 && *value == 0);
         let lost = Vec::from_iter(lost.map(|((neuron, _), _)| neuron.as_str()));
         if !lost.is_empty() {
@@ -119,7 +121,7 @@ impl Weights {
                 lost.join(", ")
             ));
         }
-        find_uids(session, self.subnet.netuid(), &mut self.uids).await
+        Ok(())
     }
 
     /// Like [`Weights::prepare`], and also refuses weights that the chain would reject when they are revealed.
