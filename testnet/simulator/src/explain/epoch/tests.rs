@@ -8,7 +8,13 @@ use super::{
     change::{Change, Inputs, Kind, change},
     epoch,
 };
-use crate::explain::{BlockTrace, Names, Record, emission::emission, removal::removal, screen, trace};
+use crate::explain::{
+    BlockTrace, Names, Record,
+    emission::emission,
+    price::{Order, price},
+    removal::removal,
+    screen, trace,
+};
 use facts::{Facts, RARE, REASONS};
 use proptest::{
     strategy::{Strategy, ValueTree},
@@ -214,6 +220,28 @@ fn check_reasons(Ran { facts, epoch, .. }: &Ran) -> Vec<&'static str> {
     checked.unwrap_or_else(|fault| panic!("{fault}\n{text}")).concat()
 }
 
+/// Checks what is said about each weight and bond of the first validator, and returns the phrases of the reasons.
+fn check_pairs(Ran { facts, epoch, .. }: &Ran) -> Vec<&'static str> {
+    let (validator, all) = (&epoch.neurons[0], epoch.neurons.iter());
+    let screens = |miner| {
+        screen::weight(epoch, validator, miner, false) + &screen::bond(epoch, validator, miner, false)
+    };
+    all.flat_map(|miner| facts.check_pair(0, miner.uid, &screens(miner))).collect()
+}
+
+/// Checks why a purchase would be refused, by making it on a copy of the state.
+fn check_price(net: &Net) {
+    let (height, hotkey) = (net.chain.head.height, net.hotkeys()[0]);
+    let block = BlockContext { number: height + 1, author: None, parent_hash: Hash::ZERO };
+    for amount in [Tao::new(1), Tao::whole(1)] {
+        let explained = price(&net.chain.state, height, NETUID, Order::Buy(amount.units()), None);
+        let call = Call::AddStake { hotkey, netuid: NETUID, amount };
+        let result = dispatch(&mut Overlay::new(&net.chain.state), &block, &account("//Charlie"), &call);
+        let refusal = explained.expect("a subnet").refusal.map(|refusal| refusal.name);
+        assert_eq!(refusal.as_deref(), result.err().map(|error| error.name()));
+    }
+}
+
 /// Checks the reasons in the explanation of the emission of an epoch's block.
 fn check_emission(Ran { facts, trace, .. }: &Ran) {
     let text = screen::emission(&emission(trace, &facts.before).expect("the parts add up"), false);
@@ -283,6 +311,7 @@ fn on_random_networks_every_reason_holds_and_every_change_of_pay_has_a_cause() {
     let rng = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
     let (mut runner, (mut phrases, mut kinds)) =
         (TestRunner::new_with_rng(Config::default(), rng), (BTreeSet::new(), BTreeSet::new()));
+    let mut of_pairs = BTreeSet::new();
     let actions = proptest::collection::vec(proptest::array::uniform5(0..1_000_000usize), 120);
     for (network, runtime) in (0..60).zip(Runtime::ALL.iter().cycle()) {
         let (mut net, mut earlier) = (Net::new(runtime, network % 5 == 0), None);
@@ -292,10 +321,13 @@ fn on_random_networks_every_reason_holds_and_every_change_of_pay_has_a_cause() {
             phrases.extend(check_reasons(&ran));
             check_emission(&ran);
             check_removal(&net);
+            check_price(&net);
+            of_pairs.extend(check_pairs(&ran));
             kinds.extend(earlier.iter().flat_map(|earlier| check_changes(earlier, &ran, &net.names)));
             earlier = Some(ran);
         }
     }
+    assert_eq!(of_pairs.len(), 6, "the networks must show every reason for a weight or a bond: {of_pairs:?}");
     // The owner never changes here. `a_single_change_is_the_largest_cause` has that cause.
     kinds.insert(Kind::Owner);
     let missing = Vec::from_iter(

@@ -296,6 +296,41 @@ impl Facts {
         clauses.into_iter().map(check).collect::<Result<Vec<_>, _>>().map(|all| all.concat())
     }
 
+    /// The share of the voting stake that gives a neuron at least as much of its weights as `voter` does.
+    fn support_like(&self, voter: usize, rated: usize) -> f64 {
+        let counted =
+            |one, uid| self.weight(one, uid).filter(|_| self.counts(one, uid)).map_or(0.0, f64::from);
+        let part = |one| counted(one, rated) / self.uids().map(|uid| counted(one, uid)).sum::<f64>().max(1.0);
+        let (own, voters) = (part(voter), || self.uids().filter(|one| self.votes(*one)));
+        let stake = |one| self.stake(one) as f64;
+        voters().filter(|one| part(*one) >= own).map(stake).sum::<f64>() / voters().map(stake).sum::<f64>()
+    }
+
+    /// Checks the screens about the weight and the bond of `voter` for `rated`. Returns the phrases that they have.
+    pub(super) fn check_pair(&self, voter: usize, rated: usize, screens: &str) -> Vec<&'static str> {
+        let text = Vec::from_iter(screens.split_whitespace()).join(" ");
+        let bonds = epochs::bonds(&self.after, NETUID, voter as u16);
+        let claims: [(_, &dyn Fn() -> bool); 6] = [
+            ("no weight that counts", &|| !self.counts(voter, rated)),
+            ("has the most stake", &|| self.is_null() && self.votes(voter)),
+            ("enough stake supports this", &|| {
+                self.counts(voter, rated) && self.support(rated) > self.kappa() - 1e-6
+            }),
+            ("that gave more have too little", &|| self.support_like(voter, rated) < self.kappa() + 1e-6),
+            ("or one that was rounded to 0", &|| self.weight(voter, rated).unwrap_or(0) == 0),
+            ("has no bond with", &|| {
+                bonds.iter().all(|(uid, bond)| usize::from(*uid) != rated || *bond == 0)
+            }),
+        ];
+        if let Some((_, rest)) = text.split_once(&format!("1 weight {} does not vote: ", self.names[voter])) {
+            let because = rest.split(" 2 the miner").next().and_then(|lines| lines.split('←').next());
+            self.check(voter, because.unwrap_or_default()).unwrap_or_else(|fault| panic!("{fault}"));
+        }
+        let given = claims.into_iter().filter(|(phrase, _)| text.contains(phrase));
+        let checked = given.inspect(|(phrase, holds)| assert!(holds(), "`{phrase}` is false in: {screens}"));
+        checked.map(|(phrase, _)| phrase).collect()
+    }
+
     /// Checks the remarks of a screen, which begin with `←`. A remark is about the neurons that it begins with.
     pub(super) fn check_screen(&self, screen: &str) -> Result<Vec<&'static str>, String> {
         let mut phrases = Vec::new();
