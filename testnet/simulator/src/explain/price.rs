@@ -121,7 +121,10 @@ pub fn price(
     let limit = limit.unwrap_or(default_limit);
     let (trade, refusal) = match trade(&pool, order, limit, fee_rate) {
         Ok(trade) => (Some(trade), refusal(state, netuid, order)),
-        Err(error) => (None, Some(Refused { name: format!("{error:?}"), sentence: error.to_string() })),
+        Err(error) => {
+            let of_pool = Refused { name: format!("{error:?}"), sentence: error.to_string() };
+            (None, refusal(state, netuid, order).or(Some(of_pool)))
+        }
     };
     let most = match order {
         Order::Buy(_) => pool.max_buy(limit, fee_rate).map(Tao::units),
@@ -148,7 +151,7 @@ pub fn price(
     })
 }
 
-/// Why the chain would refuse a trade that the pool can make.
+/// Why the chain would refuse a trade before it asks the pool.
 fn refusal(state: &dyn StateRead, netuid: u16, order: Order) -> Option<Refused> {
     let is_too_low = match order {
         Order::Buy(rao) => Tao::new(rao) < query::least_stake(state, netuid),
