@@ -22,7 +22,7 @@ use proptest::{
 };
 use std::collections::BTreeSet;
 use taonet_chain::{
-    AccountId, AxonInfo, BlockContext, Call, DevOptions, Genesis, Hash, Keypair, dispatch,
+    AccountId, AxonInfo, BlockContext, Call, CallError, DevOptions, Genesis, Hash, Keypair, dispatch,
     ledger::{emission as emitted, neurons, params, stakes, subnets},
     memory::MemoryChain,
     params::{Param, runtimes::Runtime},
@@ -238,7 +238,7 @@ fn check_price(net: &Net) {
         let call = Call::AddStake { hotkey, netuid: NETUID, amount };
         let result = dispatch(&mut Overlay::new(&net.chain.state), &block, &account("//Charlie"), &call);
         let refusal = explained.expect("a subnet").refusal.map(|refusal| refusal.name);
-        assert_eq!(refusal.as_deref(), result.err().map(|error| error.name()));
+        assert_eq!(refusal.as_deref(), result.err().map(CallError::name));
     }
 }
 
