@@ -44,8 +44,8 @@ fn replaced(text: &str, which: fn(char) -> bool, with: fn(char) -> String) -> Co
     text.chars().map(|one| if which(one) { with(one) } else { one.into() }).collect::<String>().into()
 }
 
-/// What a web page or a word processor has put into the line around the byte `at`, if that may be why `text` is not
-/// TOML. The TOML reader's own messages do not name it, and some of it cannot be seen.
+/// What a web page, a word processor or a narrow terminal has put into the line around the byte `at`, if that may be
+/// why `text` is not TOML. The TOML reader's own messages do not name it, and some of it cannot be seen.
 pub fn pasted(text: &str, at: usize) -> Option<&'static str> {
     let start = text.get(..at)?.rfind('\n').map_or(0, |end| end + 1);
     let line = text[start..].lines().next()?;
@@ -53,6 +53,9 @@ pub fn pasted(text: &str, at: usize) -> Option<&'static str> {
         |one: char| !one.is_ascii() && (one.is_whitespace() || is_control(one) || one == '\u{200b}');
     let found = match line {
         _ if line.starts_with("```") => "this line is a fence of Markdown; remove it",
+        _ if line.split_whitespace().take(2).any(|word| word.ends_with('…')) => {
+            "`…` marks a name or a value that was cut short; print the table in a wider terminal, or as JSON"
+        }
         _ if line.contains(['“', '”', '‘', '’', '„']) => {
             "this line has typographic quotes; write straight ones"
         }

@@ -1,7 +1,5 @@
 """What the SDK and `btcli` of this environment print of a subnet's hyperparameters goes back in, and reads the same."""
 
-import json
-import re
 from importlib.metadata import PackageNotFoundError, version
 
 import pytest
@@ -19,10 +17,12 @@ transfers_enabled = false
 yuma_version = 2
 """
 READ = """
-import json, sys, bittensor
-values = bittensor.Subtensor(sys.argv[1]).get_subnet_hyperparameters(1)
-for name, value in values.items() if hasattr(values, "items") else vars(values).items():
-    print(name, "=", value)
+import pprint, sys, bittensor
+if bittensor.__version__.startswith("11."):
+    values = bittensor.Subtensor(sys.argv[1]).read("subnet_hyperparameters", netuid=1)
+else:
+    values = bittensor.Subtensor(sys.argv[1]).get_subnet_hyperparameters(1)
+(pprint.pprint if sys.argv[2] == "pretty" else print)(values)
 """
 
 
@@ -33,27 +33,37 @@ def major(package):
         return None
 
 
-def dumps(network):
-    """The forms in which the tool of this environment prints the hyperparameters of subnet 1."""
-    if major("bittensor") in (9, 10):
-        return [network.run("python", "-c", READ, network.url)]
-    command = ["btcli", "sudo", "get", "--netuid", "1", "--network", network.url]
-    if major("bittensor") is None:
-        rows = json.loads(network.run(*command, "--json-output"))
-        return ["".join(f"{row['hyperparameter']}  {row['value']}  {row['normalized_value']}\n" for row in rows)]
-    rows = re.findall(r"^ *\w+  +(?:\d+|True|False)  .*\n", network.run(*command), re.MULTILINE)
-    return [network.run(*command, "--json"), "".join(rows)]
+def printed(network, form):
+    return network.run("python", "-c", READ, network.url, form)
+
+
+def btcli(network, *options):
+    command = ["btcli", "sudo", "get", "--netuid", "1", "--network", network.url, *options]
+    return network.run("env", "COLUMNS=160", *command)
+
+
+def forms():
+    """The ways in which the tools of this environment print the hyperparameters of subnet 1."""
+    of_sdk = [lambda network: printed(network, "plain"), lambda network: printed(network, "pretty")]
+    as_json = "--json" if major("bittensor") else "--json-output"
+    of_btcli = [btcli, lambda network: btcli(network, as_json)]
+    return {None: of_btcli, 11: of_sdk + of_btcli}.get(major("bittensor"), of_sdk)
+
+
+@pytest.fixture
+def file(tmp_path):
+    def file(params, runtime=495):
+        head = f'runtime = {runtime}\nnetwork.authorities = 1\n[[subnet]]\nname = "s"\n[subnet.params]\n'
+        (tmp_path / "network.toml").write_text(head + params)
+        return ["--setup", str(tmp_path / "network.toml"), "--bare", "--blocks", "manual", "--sdk-port", "0"]
+
+    return file
 
 
 @pytest.mark.parametrize("runtime", [425, 495])
-def test_a_dump_loads_unchanged_and_reads_the_same(start, tmp_path, runtime):
-    def network(params):
-        file = tmp_path / "network.toml"
-        head = f'runtime = {runtime}\nnetwork.authorities = 1\n[[subnet]]\nname = "s"\n[subnet.params]\n'
-        file.write_text(head + params)
-        return start("--setup", str(file), "--bare", "--blocks", "manual", "--sdk-port", "0")
-
-    printed = dumps(network(PARAMS))
-    for dump in printed:
-        assert "40000" in dump and dump.count("\n") > 25, dump
-        assert dumps(network(dump)) == printed
+def test_a_dump_loads_unchanged_and_reads_the_same(start, file, runtime):
+    source = start(*file(PARAMS, runtime))
+    for form in forms():
+        dump = form(source)
+        assert "40000" in dump and "user_liquidity_enabled" in dump, dump
+        assert form(start(*file(dump, runtime))) == dump

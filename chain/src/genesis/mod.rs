@@ -315,7 +315,7 @@ impl Genesis {
         fork::check_whole(text)?;
         let genesis = Genesis::parse(text).map_err(|(message, span)| {
             let before = span.and_then(|span| text.get(..span.start));
-            let line = before.map(|before| before.matches('\n').count() + 1);
+            let line = before.map(|before| crate::text::places::line_at(text, before.len()));
             let pasted = before.and_then(|before| crate::text::pasted(text, before.len()));
             let sentence = pasted.unwrap_or(&message).trim_end_matches('.').replace('\n', "; ");
             let remedy = "Correct this line; for an example, see the genesis.toml that `taonet up` writes.";

@@ -39,9 +39,13 @@ pub fn of(text: &str, path: &str) -> Place {
     place
 }
 
-/// The line of the byte `at`. Lines count from 1.
+/// Separates lines of TOML that are one line in the user's file, such as the entries of pasted JSON.
+pub(crate) const SAME_LINE: &str = " # in one line with the next entry\n";
+
+/// The line of the byte `at` in the user's file. Lines count from 1.
 pub fn line_at(text: &str, at: usize) -> usize {
-    text.bytes().take(at).filter(|byte| *byte == b'\n').count() + 1
+    let breaks = text.match_indices('\n').take_while(|(end, _)| *end < at);
+    breaks.filter(|(end, _)| !text[..=*end].ends_with(SAME_LINE)).count() + 1
 }
 
 /// The line of the key at `path`, or of what would hold it. `None` if the file has not even the first key.

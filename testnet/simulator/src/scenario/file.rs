@@ -379,7 +379,7 @@ impl HarnessError {
         let head = text.get(..at).unwrap_or(text);
         let line_start = head.rfind('\n').map_or(0, |newline| newline + 1);
         HarnessError::Scenario {
-            line: head.matches('\n').count() + 1,
+            line: places::line_at(text, head.len()),
             column: head[line_start..].chars().count() + 1,
             sentence: shortened(sentence.into()),
         }
