@@ -222,6 +222,28 @@ def test_weights_that_were_still_encrypted_are_named(started):
     assert check(source)["verdict"] == "equal"
 
 
+def test_bonds_that_a_transaction_has_reset_are_named(started):
+    source = started(subnet="bonds_reset_enabled = true")
+    source.taonet("dev warp --epochs 1 -u 1")
+    in_the_epochs_block(source, "tx set-commitment 1 --reset-bonds -k good")
+    result = check(source)
+    assert differing(result) == {"bonds"} and "reset the bonds to UID 3" in result["causes"][0], result
+    source.taonet("dev warp --epochs 1 -u 1")
+    assert check(source)["verdict"] == "equal"
+
+
+@pytest.mark.parametrize(("burn", "change", "is_named"), [(5, 1, True), (5, 1000, False), (0, 1, False)])
+def test_a_rounding_is_named_only_for_a_small_difference_under_another_split(started, key, burn, change, is_named):
+    def last_raised(value):
+        return value[:-16] + (int.from_bytes(bytes.fromhex(value[-16:]), "little") + change).to_bytes(8, "little").hex()
+
+    source = started(subnet=f'split_burn = "{burn}%"' if burn else "")
+    source.taonet("dev warp --epochs 1 -u 1")
+    with gateway(source, changing({key("Emission", 1): last_raised}, hash_of(source, 10))) as url:
+        result = check(source, url=url)
+    assert (differing(result), "a rounding" in result["causes"][0]) == ({"emission of neurons"}, is_named), result
+
+
 @pytest.mark.parametrize("how", ["error", "no block", "empty"])
 @pytest.mark.parametrize(("flags", "remedy"), [("--check", "next epoch, in block 30"), ("--block=19", "a later block")])
 def test_a_pruned_state_is_named_with_its_remedy(source, how, flags, remedy):
