@@ -1,6 +1,6 @@
 #!/bin/sh
 # Tests with the official tools: the SDK (bittensor) in its releases 9, 10 and 11, and btcli. And with other clients of
-# the public network: turbobt, substrate-interface, and from npm @polkadot/api and polkadot-api.
+# the public network: turbobt, substrate-interface, agcli, and from npm @polkadot/api and polkadot-api.
 #
 # Each is installed from PyPI into a Python environment of its own, once for this user. The program comes from
 # `make build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
@@ -64,7 +64,7 @@ if [ "$only" = compare ]; then
     exit
 fi
 
-for tool in 9 10 11 btcli turbobt older javascript; do
+for tool in 9 10 11 btcli turbobt older subxt javascript; do
     [ "${only:-$tool}" = "$tool" ] || continue
     case $tool in
     9)
@@ -101,6 +101,9 @@ for tool in 9 10 11 btcli turbobt older javascript; do
             bittensor-wallet==4.0.1 bittensor-drand==1.0.1 bt-decode==0.6.0 scalecodec==1.2.11 websockets==14.2 \
             pytest==8.3.5
         run older test_turbobt.py test_older_clients.py ;;
+    subxt)
+        install subxt agcli-bittensor==0.1.0 pytest==8.3.5
+        run subxt test_subxt.py ;;
     javascript)
         install pytest pytest==8.3.5
         export NODE_PACKAGES="$cache/javascript"

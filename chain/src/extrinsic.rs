@@ -109,7 +109,7 @@ impl Form {
 /// Whether the metadata of a network wraps the balances of an account in a type of their own.
 #[doc(hidden)]
 pub fn wraps_balances(state: &dyn StateRead) -> bool {
-    crate::ledger::added_params::has_rule(state, crate::params::runtimes::RuntimeRule::WrappedBalances)
+    crate::ledger::added_params::network(state).wrapped_balances
 }
 
 /// An extrinsic, together with the values that its signature covers but its bytes do not contain.

@@ -34,8 +34,9 @@ def test_the_page_is_up_to_date(rows):
     assert compare.PAGE.read_text() == compare.page_with(rows), "run make compare-sdk ARGS=--page"
 
 
-def test_under_495_an_account_has_the_types_that_generated_code_expects(start):
-    item, network = ("storage", "System.Account"), start("--bare", "--nodes", "1", "--runtime", "495")
+def test_with_wrapped_balances_an_account_has_the_public_networks_types(start, tmp_path):
+    (file := tmp_path / "network.toml").write_text("[network]\nauthorities = 1\nparams.wrapped_balances = true\n")
+    item, network = ("storage", "System.Account"), start("--bare", "--setup", str(file))
     ours, public = compare.metadata_of(network.url, unwraps=False), compare.public_metadata(unwraps=False)
     assert ours.items[item] == public.items[item]
 

@@ -1,5 +1,6 @@
 """What subnets use of the SDK, releases 9 and 10: the same calls, with a few names that differ."""
 
+import asyncio
 from types import SimpleNamespace
 
 import bittensor as bt
@@ -263,3 +264,17 @@ def test_up_says_what_to_do_without_internet(start):
     fail = "import bittensor.utils.networking as net; raise net.ExternalIPNotFound"
     with pytest.raises(AssertionError, match="ran without taonet"):
         start("--nodes", "1", "--run", f"m1=python -c '{fail}'")
+
+
+def test_a_balance_is_read_under_495(start):
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "manual", "--runtime", "495")
+    alice = Keypair.create_from_uri("//Alice").ss58_address
+    expected = network.taonet(f"wallet balance {alice}")["balance"]
+
+    async def read():
+        async with bt.AsyncSubtensor(network.url) as subtensor:
+            return await subtensor.get_balance(alice)
+
+    subtensor = bt.Subtensor(network.url)
+    balances = [subtensor.get_balance(alice), subtensor.get_balances(alice)[alice], asyncio.run(read())]
+    assert [balance.rao for balance in balances] == [expected] * 3 and expected > 0

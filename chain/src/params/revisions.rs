@@ -59,7 +59,7 @@ corrections! {
     2 ProxyChecks "Under 495, only `Any` proxies can agree to pay fees, and no proxy hides a nested `batch_all`.";
     3 Records "The chain records the dividends of stakers, the lineage of keys and burned alpha, for clients to read.";
     3 MinAlpha "Under 495, `alpha_low` and `alpha_high` must be at least 1,639.";
-    3 AccountTypes "Under 495, `System.Account` has the public network's types. As there, SDK 9 cannot read them.";
+    3 AccountTypes "With `wrapped_balances`, `System.Account` has the types of today's public network.";
     3 FreeFailures "An extrinsic without a fee that subtensor's pool accepts enters a block, even if it fails.";
     3 DroppedCommits "`TimelockedWeightsDropped` reports every dropped commit, and not only those of the SDK.";
     3 IdlePools "Under 495, the weights of a pool are computed anew even in a block that gives it no liquidity.";
@@ -72,6 +72,7 @@ impl ParamId {
         match self {
             ParamId::loopback_axons => Some(Correction::LoopbackAxons),
             ParamId::public_timelocks => Some(Correction::PublicTimelocks),
+            ParamId::wrapped_balances => Some(Correction::AccountTypes),
             _ => None,
         }
     }
@@ -89,7 +90,6 @@ impl Runtime {
             RuntimeRule::BoundedUnstaking | RuntimeRule::LocksFollowStake => Correction::StakeChecks,
             RuntimeRule::HigherMinAlpha => Correction::MinAlpha,
             RuntimeRule::MergingSwaps | RuntimeRule::HotkeySwapsPerSubnet => Correction::KeySwapChecks,
-            RuntimeRule::WrappedBalances => Correction::AccountTypes,
             RuntimeRule::NewSubnetsEmit => Correction::NewSubnetsEmit,
             RuntimeRule::RevisedSubnetChecks => Correction::SubnetChecks,
             RuntimeRule::RevisedPoolChecks => Correction::PoolChecks,

@@ -92,8 +92,6 @@ pub(crate) enum RuntimeRule {
     MergingSwaps,
     /// A swap of hotkeys checks its subnet first, and is limited only per subnet.
     HotkeySwapsPerSubnet,
-    /// The metadata has a type for the balances of an account.
-    WrappedBalances,
     /// A subnet starts with `emission_enabled`.
     NewSubnetsEmit,
     /// Registrations and an owner's calls have other checks, and some errors have new names.
@@ -183,7 +181,6 @@ const R495: Runtime = Runtime {
         RuntimeRule::HigherMinAlpha,
         RuntimeRule::MergingSwaps,
         RuntimeRule::HotkeySwapsPerSubnet,
-        RuntimeRule::WrappedBalances,
         RuntimeRule::NewSubnetsEmit,
         RuntimeRule::RevisedSubnetChecks,
         RuntimeRule::RevisedPoolChecks,

@@ -436,6 +436,8 @@ params! {
         "Blocks that a neuron must wait before it associates another Ethereum address.";
     1_095 public_timelocks bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
         "Whether timelocks for the public drand beacon are accepted, although they never open here.";
+    1_096 wrapped_balances bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
+        "Whether System.Account wraps its balances, as today's public network does. SDK 9 cannot read those.";
     1_100 emission_bar_rank u16 = 32, 0..=65_535 Count Network Root, Open Free, ValueNotInBounds as "EmissionBarRank"
         if emission_gate
         "The bar of the emission gate is the subnet with this rank; 0 lets emission_bar_quantile decide.";

@@ -255,7 +255,7 @@ fn addresses() {
 
 #[test]
 fn only_a_corrected_network_has_the_newer_parameters() {
-    for text in ["loopback_axons=0", "public_timelocks=1"] {
+    for text in ["loopback_axons=0", "public_timelocks=1", "wrapped_balances=1"] {
         let (netuid, param, value) = setting(text);
         compare(|_| {}, SUDO, Call::DevSetParam { netuid, param, value }, "InvalidValue ok ok");
     }

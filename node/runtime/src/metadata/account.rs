@@ -1,7 +1,9 @@
-//! The types of `System.Account` under runtime 495.
+//! The types of `System.Account` on a network with `wrapped_balances`.
 //!
-//! Unlike runtime 425, it wraps a balance in a type of its own. That matters because a client with generated code,
-//! such as subxt, compares the types. The bytes are those of plain numbers, so the spec version is the same for both.
+//! Today's public network wraps a balance in a type of its own. A client with generated code, such as subxt, compares
+//! the types, so code from today's metadata needs that wrapper. Code from older metadata and SDK 9 fail on it, and all
+//! of them read the same item of the metadata. So the user chooses, and the default is what every release has served.
+//! The bytes are those of plain numbers, so the spec version is the same for both.
 
 use crate::storage::types::ExtraFlags;
 use frame_metadata::v15::{PalletMetadata, StorageEntryType};
