@@ -14,7 +14,7 @@ let newestRequest = 0;
 function pathInAddress() {
   const path = location.hash.split('/').slice(1).join('/');
   try {
-    return decodeURI(path);
+    return decodeURIComponent(path);
   } catch {
     return path;
   }

@@ -113,6 +113,13 @@ describe('the explorer', () => {
     await heading(`Block ${taonet('query status').height}`);
   });
 
+  it('opens an address whose name a program has encoded', async () => {
+    for (const name of ['//zoe', encodeURIComponent('//zoe')]) {
+      await open(`account/${name}`);
+      await page.waitForURL(`${url}/account/${zoe}`);
+    }
+  });
+
   it('shows the balance, the stakes and the calls of an account as the commands do', async () => {
     await open('account/zoe');
     const [{ balance, stakes: [stake] }, { calls }] = [taonet('query account //zoe'), taonet('calls //zoe')];
