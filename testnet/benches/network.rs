@@ -100,9 +100,9 @@ async fn contracts(network: &Network, names: &[String]) -> Result<(), ApiError> 
         decode(genesis, &limits, &wallet::raw(nonces.next().expect("a nonce"), message)).expect("it decodes")
     };
     println!(
-        "| contract | ms between blocks, median | longest | final after ms, median | latest |\n|---|---|---|---|---|"
+        "| contract | ms between blocks, median | longest | final later by ms, median | most |\n|---|---|---|---|---|"
     );
-    time_blocks(&client, "none", &[]).await?;
+    let (_, usual) = time_blocks(&client, &[]).await?;
     for (name, code, input) in wallet::worst_contracts() {
         if !names.is_empty() && !names.iter().any(|part| name.contains(part)) {
             continue;
@@ -120,15 +120,18 @@ async fn contracts(network: &Network, names: &[String]) -> Result<(), ApiError> 
         // that room, the call would be delayed to a later block.
         let message =
             Message { gas_limit: limits.block_gas() / 20 * 19, value: 1, ..wallet::message(to, input) };
-        time_blocks(&client, &name, &[(); FULL_BLOCKS].map(|()| sign(message.clone()))).await?;
+        let (interval, wait) =
+            time_blocks(&client, &[(); FULL_BLOCKS].map(|()| sign(message.clone()))).await?;
+        let (later, most) = (wait.median - usual.median, wait.max - usual.median);
+        println!("| {name} | {:.0} | {:.0} | {later:.0} | {most:.0} |", interval.median, interval.max);
     }
     Ok(())
 }
 
-/// Prints a row about the blocks that contain `transactions`, or about the next blocks if the slice is empty. The row
-/// shows two durations, both starting at a block's timestamp. The first ends at the next block's timestamp. The second
-/// ends when a client learns that the block is final.
-async fn time_blocks(client: &Client, name: &str, transactions: &[Transaction]) -> Result<(), ApiError> {
+/// Times the blocks that contain `transactions`, or the next blocks if the slice is empty. Both durations start at a
+/// block's timestamp. The first ends at the next block's timestamp. The second ends when a client learns that the block
+/// is final. Timestamps can run ahead of the computer's clock, so only differences of the second have a meaning.
+async fn time_blocks(client: &Client, transactions: &[Transaction]) -> Result<(Spread, Spread), ApiError> {
     let (mut heads, mut before) = (client.heads(None).await?, None);
     for transaction in transactions {
         client.submit(transaction).await?;
@@ -145,12 +148,7 @@ async fn time_blocks(client: &Client, name: &str, transactions: &[Transaction]) 
             before = Some(start);
         }
     }
-    let (interval, wait) = (Spread::of(intervals), Spread::of(waits));
-    println!(
-        "| {name} | {:.0} | {:.0} | {:.0} | {:.0} |",
-        interval.median, interval.max, wait.median, wait.max
-    );
-    Ok(())
+    Ok((Spread::of(intervals), Spread::of(waits)))
 }
 
 fn transfers(network: &Network) {
