@@ -121,7 +121,7 @@ pub(crate) struct Parts {
     /// Whether the invariants of the economy are checked after every block.
     pub(crate) check_invariants: bool,
     /// Whether the network is shared with other computers.
-    pub(crate) has_visitors: bool,
+    pub(crate) is_shared: bool,
     /// Signals that the replica is open.
     pub(crate) ready: oneshot::Sender<()>,
     /// Resolves when the driver must stop.
@@ -174,7 +174,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
         refusals: parts.refusals,
         timers: Timers::default(),
         check_invariants: parts.check_invariants,
-        has_visitors: parts.has_visitors,
+        is_shared: parts.is_shared,
         authorities: AuthoritySet::default(),
         last_block_ms: None,
         mining: None,
@@ -240,7 +240,7 @@ struct Driver {
     refusals: Arc<Refusals>,
     timers: Timers,
     check_invariants: bool,
-    has_visitors: bool,
+    is_shared: bool,
     /// The authorities that were last sent to the network layer.
     authorities: AuthoritySet,
     last_block_ms: Option<u64>,

@@ -263,7 +263,7 @@ async fn drive(
         observer,
         refusals: Arc::clone(&context.refusals),
         check_invariants: config.settings.check_invariants,
-        has_visitors: context.team.has_visitors,
+        is_shared: context.team.has_visitors || context.team.is_joined,
         ready: opened,
         stop: stopping,
     })?;

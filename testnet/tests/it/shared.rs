@@ -159,6 +159,17 @@ fn a_visitor_sends_transactions_and_controls_no_time() {
             assert!(post(port, method).contains("-32601"), "{method}");
         }
     }
+}
+
+#[test]
+fn neither_the_owner_nor_a_colleague_takes_the_blocks_that_a_visitor_has_mined() {
+    let (home, visitor, theirs, address) = (Home::new(), Home::new(), Home::new(), free_address(68));
+    let network = home.up(&["--bare", "--nodes", "1", "--blocks", "instant", "--listen", &address]);
+    let colleague = Background::start(&theirs, &["start", "--join", &address]);
+    let (their_rpc, folder) = (colleague.after("RPC"), colleague.after("Folder"));
+    let settings = fs::read_to_string(Path::new(&folder).join("node.toml")).expect("settings");
+    let settings: NodeFile = toml::from_str(&settings).expect("settings");
+    level(&home, &their_rpc);
 
     // A node that is set up by hand lets its user mine, and then offers the blocks to its peers.
     let before = run(&home, "query status");
@@ -167,11 +178,13 @@ fn a_visitor_sends_transactions_and_controls_no_time() {
     let mut file =
         NodeFile { genesis: Path::new(text(&network, "dir")).join("genesis.toml"), ..NodeFile::default() };
     file.p2p.peers = vec![format!("{ip}:{}", port.parse::<u16>().expect("a number") + 1)];
+    file.p2p.peers.push(settings.p2p.listen[0].replace("0.0.0.0", "127.0.0.1"));
     (file.p2p.listen, file.rpc.address) = (vec!["127.0.0.1:0".into()], rpc.parse().expect("an address"));
     fs::write(dir.join("node.toml"), file.to_toml()).expect("written");
     save_key(&dir.join("key"), &Keypair::from_seed([61; 32])).expect("written");
     let _node = Background::start(&visitor, &["node", "--dir", &dir.display().to_string()]);
     level(&home, &rpc);
+    until("the visitor has both peers", || status(&home, &rpc)["peers"] == 2);
     let mine = |blocks| {
         with_client(&rpc, async |client| {
             client.produce(Production::Manual, 0).await.expect("held");
@@ -179,11 +192,12 @@ fn a_visitor_sends_transactions_and_controls_no_time() {
             while !reports.message().await.expect("a report").expect("a last report").done {}
         });
     };
-    // The owner's node has heard of the first blocks by the time that the last ones are mined.
+    // Its peers have heard of the first blocks by the time that the last ones are mined.
     mine(10);
     mine(500);
     let executed = run(&home, "dev fund //Zed 1");
     assert_eq!(number(&executed, "height"), number(&before, "height") + 1);
+    level(&home, &their_rpc);
 }
 
 #[test]
