@@ -149,7 +149,7 @@ build: setup
 # The program with the wheel's optimizations, as target/optimized/taonet.
 .PHONY: optimized
 optimized: setup
-	@echo "build: compiling taonet with all optimizations (about 10 minutes the first time on two cores)" >&2
+	@echo "build: compiling taonet with all optimizations (about 12 minutes the first time on two cores)" >&2
 	@$(CARGO) build --profile optimized --locked --workspace
 
 fmt:

@@ -44,7 +44,7 @@ link_statically() {
         die "the program still needs these libraries" "run ROCKSDB_FROM_SOURCE=1 make wheel"
 }
 
-say "compiling taonet with the profile $profile (up to 10 minutes the first time on two cores)"
+say "compiling taonet with the profile $profile (about 12 minutes the first time on two cores)"
 machine=$(uname -m)
 if [ "$(uname)" = Darwin ]; then
     "${CARGO:-cargo}" build --profile "$profile" --locked -p taonet-testnet --bin taonet
