@@ -122,3 +122,10 @@ def test_ctrl_c_leaves_nothing_behind(tmp_path, monkeypatch):
         assert drill.wait() == 130
     assert subprocess.run(["ps", "-p", (tmp_path / "pid").read_text().strip()]).returncode
     assert not [entry for entry in (tmp_path / "home").iterdir() if entry.is_dir()]
+
+
+def test_a_program_gets_a_port_that_the_kernel_gives_to_nobody_else(taonet, tmp_path):
+    """Drills start many networks at once, and each of them asks the kernel for free ports."""
+    file = network("port", f"echo $BT_AXON_PORT > {tmp_path}/port", [])
+    subprocess.run(["taonet", "drill", "--setup", file, "--only", "restart"], stdout=subprocess.PIPE)
+    assert 1024 < int((tmp_path / "port").read_text()) < 32_768

@@ -352,18 +352,29 @@ impl Ports {
     /// to the port. That connection stays in `TIME_WAIT` for a minute. During that minute, the kernel does not assign
     /// the port to a process that asks for any free port.
     pub(super) fn reserve(&mut self, wanted: u16) -> io::Result<u16> {
-        let port = self.reserve_plain(wanted)?;
+        let port = self.hold(&[wanted])?;
         let _client = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
         self.0.last().map(TcpListener::accept).transpose()?;
         Ok(port)
     }
 
     /// Like [`Ports::reserve`], but leaves no connection behind. Use this for a user's own program. Such a program
-    /// might not set `SO_REUSEADDR`, which is needed to bind a port in `TIME_WAIT`.
+    /// might not set `SO_REUSEADDR`, which is needed to bind a port in `TIME_WAIT`. Nothing guards the port
+    /// while the program starts, so it is drawn from below 32,768, where the kernel assigns no port by itself.
     pub(super) fn reserve_plain(&mut self, wanted: u16) -> io::Result<u16> {
+        let mut entropy = [[0; 2]; 8];
+        getrandom::fill(entropy.as_flattened_mut()).map_err(io::Error::other)?;
+        let drawn = entropy.map(|bytes| 11_000 + u16::from_le_bytes(bytes) % 19_000);
+        self.hold(&Vec::from_iter([wanted].into_iter().filter(|port| *port != 0).chain(drawn)))
+    }
+
+    /// Holds the first of these ports that is free, or else any free port.
+    fn hold(&mut self, candidates: &[u16]) -> io::Result<u16> {
         let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-        let is_free = ports::check_unanswered((Ipv4Addr::LOCALHOST, wanted).into());
-        let listener = is_free.and_then(|()| bind(wanted)).or_else(|_| bind(0))?;
+        let if_free = |port: &u16| {
+            ports::check_unanswered((Ipv4Addr::LOCALHOST, *port).into()).and_then(|()| bind(*port)).ok()
+        };
+        let listener = candidates.iter().find_map(if_free).map_or_else(|| bind(0), Ok)?;
         let port = listener.local_addr()?.port();
         self.0.push(listener);
         Ok(port)
