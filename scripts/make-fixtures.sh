@@ -1,7 +1,7 @@
 #!/bin/sh
 # Records what a released program stores, for the tests in testnet/tests/it/releases.rs.
 #
-#   sh scripts/make-fixtures.sh target/release/taonet 0.4.0
+#   sh scripts/make-fixtures.sh target/release/taonet 0.5.0
 set -eu
 [ $# = 2 ] || { echo "usage: sh scripts/make-fixtures.sh PROGRAM VERSION" >&2; exit 2; }
 releases="$(dirname "$0")/../testnet/tests/releases"
@@ -17,6 +17,6 @@ if [ "$(cat "$cache/packages" 2>/dev/null)" != "$packages" ]; then
 fi
 
 mkdir -p "$releases/$2"
-[ -f "$releases/$2/network.toml" ] || cp "$releases/0.3.0/network.toml" "$releases/$2"
+[ -f "$releases/$2/network.toml" ] || cp "$releases/0.4.0/network.toml" "$releases/$2"
 "$cache/bin/python" "$releases/make.py" "$1" "$2"
 echo "to record the stored types, run: TAONET_RECORD_LAYOUT=\$PWD cargo test --release --workspace --test it layout" >&2

@@ -7,6 +7,7 @@ The result is `stored.tar.xz` in the release's folder:
                     alpha (since 0.3.0)
     grown.taonet    what `taonet save` wrote for it
     named/forked/   a fork that has made blocks (since 0.2.0)
+    named/team/     a shared network, and in named/joined-*/ the node of a colleague who has a seat (since 0.4.0)
     fork.toml       what `taonet fork` printed
     story.toml      what `taonet scenario new` wrote
     reported.json   commands, each with what the released program answered
@@ -45,7 +46,8 @@ PLACES = {
     "block": [],
     "height": [],
 }
-reported = {"kept": [], "checkpoint": [], "ethereum": [], "setup": [], "fork": [], "grown": [], "scenario": []}
+SHARED = "127.0.0.1:19850"
+reported = {part: [] for part in ["kept", "checkpoint", "ethereum", "setup", "fork", "grown", "team", "scenario"]}
 
 
 def taonet(line, fails=False):
@@ -103,6 +105,16 @@ def step_extrinsics():
             signed = chain.create_signed_extrinsic(call, signer, era={"period": 64})
             assert chain.submit_extrinsic(signed, wait_for_inclusion=True).is_success
     PLACES["coldkey"].append(signer.ss58_address)
+
+
+def step_free_failure() -> None:
+    """Gives weight to a UID that does not exist."""
+    weights = {"netuid": 2, "dests": [200], "weights": [1], "version_key": 0}
+    with SubstrateInterface(network["nodes"][0]["substrate"]) as chain:
+        call = chain.compose_call("SubtensorModule", "set_weights", weights)
+        signed = chain.create_signed_extrinsic(call, Keypair.create_from_uri("//Wallet"))
+        assert not chain.submit_extrinsic(signed, wait_for_inclusion=True).is_success
+    PLACES["block"].append(taonet("query status")["height"])
 
 
 def step_timelocks() -> None:
@@ -229,6 +241,25 @@ def grow_network() -> None:
         taonet("down --keep")
 
 
+def share_network() -> None:
+    """Keeps a shared network that makes no block without the colleague's node."""
+    taonet(f"up -d --name team --bare --nodes 1 --sdk-port 0 --listen {SHARED}")
+    colleague = subprocess.Popen([PROGRAM, "start", "ann", "--join", SHARED], stderr=subprocess.PIPE, text=True)
+    try:
+        account = next(line for line in colleague.stderr if "Account" in line).split()[1]
+        taonet(f"authorities set --authority //Bob=2 --authority {account}")
+        while len(taonet("query status")["authorities"]) < 2:
+            time.sleep(0.2)
+        taonet("dev blocks instant")
+        height = taonet("dev fund //Zed 7")["height"]
+        for line in ["query authorities", "query account //Zed", f"query block {height}"]:
+            record("team", line)
+    finally:
+        colleague.terminate()
+        colleague.communicate()
+        taonet("down --keep team")
+
+
 def start_from(part, options):
     """Records what a network that starts from a file has from its genesis."""
     taonet(f"up --detach {options}")
@@ -248,6 +279,8 @@ def pack(folder):
                 continue
             if file.suffix == ".json":
                 file.write_text(file.read_text().replace(f"{folder}/", "").replace(str(RELEASE), "."))
+            if file.name == "started-last-in":
+                file.write_text(".")
             for path in (folder, HERE, PROGRAM, f"{Path.home()}/"):
                 assert not file.is_file() or str(path).encode() not in file.read_bytes(), (file, path)
             assert not file.is_symlink(), file
@@ -270,6 +303,7 @@ with tempfile.TemporaryDirectory() as temporary:
     os.environ["TAONET_HOME"] = f"{Path.cwd()}/named"
     grow_network()
     keep_fork()
+    share_network()
     subprocess.run([PROGRAM, "scenario", "new", "story", "--like", "clipping"], check=True)
     record("scenario", "scenario run story.toml")
     pack(str(Path.cwd()))

@@ -456,8 +456,8 @@ fn corrected_calls(run: &mut Run) {
     run.saw(|event| matches!(event, Event::HotkeySwappedOnSubnet { .. }));
 }
 
-#[test]
-fn revision_2_has_the_results_of_0_3_0() {
+/// The roots of a run under each runtime, with all that 0.3.0 had and then `more`.
+fn under_both_runtimes(revision: &str, spec_version: u32, more: &[fn(&mut Run)]) -> [[String; 2]; 2] {
     let of_425: &[fn(&mut Run)] = &[channels, safe_mode, timelocks, batches, contracts, corrected_calls];
     let of_495: &[fn(&mut Run)] = &[
         collateral,
@@ -471,14 +471,18 @@ fn revision_2_has_the_results_of_0_3_0() {
         contracts,
         corrected_calls,
     ];
-    let roots = [(425, of_425), (495, of_495)].map(|(runtime, parts)| {
+    [(425, of_425), (495, of_495)].map(|(runtime, parts)| {
         let runtime = Runtime::by_number(runtime).expect("a runtime");
-        let revision: Revision = "2".parse().expect("a revision");
+        let revision: Revision = revision.parse().expect("a revision");
         let mut genesis = released_genesis().with_runtime(runtime).with_revision(revision);
         genesis.params.insert(header::SETTING.to_owned(), ParamText("true".to_owned()));
         genesis.subnets.push(GenesisSubnet { netuid: 2, ..genesis.subnets[0].clone() });
-        Run::through(&genesis, 107, parts).roots()
-    });
+        Run::through(&genesis, spec_version, &[parts, more].concat()).roots()
+    })
+}
+
+#[test]
+fn revision_2_has_the_results_of_0_3_0() {
     let of_425 = [
         "010106a4ac228b1c45bd21a46963bd27bc1b54a4f95eccb9c6bd7cebd9fd9637",
         "71593adee806b8e3d0d799b45c6055bf696fb33e16a4b63b3d67a2e11a066e03",
@@ -487,5 +491,33 @@ fn revision_2_has_the_results_of_0_3_0() {
         "dac039835d22d6d1d8f30656c9a357941a5f9ef9bca5da72ce02b206af553a67",
         "7f8e72dbc2819829bd9ad2356bf369fac9c60e927a4a2c095e7428954da91075",
     ];
-    assert_eq!(roots, [of_425, of_495]);
+    assert_eq!(under_both_runtimes("2", 107, &[]), [of_425, of_495]);
+}
+
+/// What revision 3 has corrected in calls. Its records and its roundings are in the state after any epoch.
+fn corrections_of_revision_3(run: &mut Run) {
+    let (netuid, mechanism, version) = (1, 0, COMMIT_REVEAL_VERSION);
+    run.set(ParamId::wrapped_balances, 1);
+    run.set_on(netuid, ParamId::liquid_alpha_enabled, 1);
+    let lowest = Call::SetParam { netuid: Some(netuid), param: ParamId::alpha_low, value: 1_638 };
+    run.block(vec![signed(&run.chain, "//Alice", lowest)]);
+    let old_commit = ([7u8, 113], netuid, vec![7u8; 99], run.chain.head.height + 22, 3u16).encode();
+    assert_eq!(run.extrinsic("//val-a", &old_commit), Err(IncorrectCommitRevealVersion));
+    let (commit, round) = (vec![7; 99], run.chain.head.height + 22);
+    run.ok("//val-b", Call::CommitTimelockedWeights { netuid, mechanism, commit, round, version });
+    run.wait(45);
+    run.saw(|event| matches!(event, Event::TimelockedWeightsDropped { .. }));
+}
+
+#[test]
+fn revision_3_has_the_results_of_0_4_0() {
+    let of_425 = [
+        "32ab387ce2a9e78c8138c28b346cb45006596f6e7d41f9fc4cf776bff8675844",
+        "56006d8a3e0860abc25d714758eb1a52d5ca4ad7e6253764d92d1f060a2b5262",
+    ];
+    let of_495 = [
+        "7a282a9f9d2d9702dbb754e387a4c9d07577baf79964e06511a0f3b76f08d2f9",
+        "f7ce1116ef188e4ec948bef2d641b7f709ef32bbadc67d36eb90e69a1af0132a",
+    ];
+    assert_eq!(under_both_runtimes("3", 108, &[corrections_of_revision_3]), [of_425, of_495]);
 }
