@@ -1,8 +1,8 @@
-"""Checks that everything a release offered still holds, or records what a new release offers.
+"""Checks that everything a release offered still holds and that nothing is added by accident, or records a release.
 
 The folder `released` has a folder for each release, with a file for each part of its interface. A file lists only what
 earlier releases did not have. A folder `changed` lists where the first two releases contradict each other, and
-what 0.1.0 removed for good. It is not checked.
+what 0.1.0 removed for good. It is not checked. `additions.txt` has what is new on purpose.
 """
 
 import argparse
@@ -15,12 +15,15 @@ import facts
 import outputs
 import protobuf
 import python_api
+import routes
 import rust_api
 from facts import Fact
 
 RELEASED = Path(__file__).resolve().with_name("released")
 ROOT = RELEASED.parents[2]
-PARTS = ["protobuf", "python", "commands", "outputs", "rust"]
+ADDITIONS = RELEASED.with_name("additions.txt")
+READERS = {"protobuf": protobuf.facts, "python": python_api.facts, "routes": routes.facts}
+PARTS = [*READERS, "commands", "outputs", "rust"]
 
 
 def recorded(part: str) -> set[Fact]:
@@ -41,17 +44,21 @@ def offered(part: str, options: argparse.Namespace) -> set[Fact]:
         return outputs.shortened(outputs.facts(options.program) & outputs.facts(options.program))
     if part == "rust":
         return api(options).shown()
-    return protobuf.facts(options.source) if part == "protobuf" else python_api.facts(options.source)
+    return READERS[part](options.source)
 
 
-def missing(part: str, promised: set[Fact], options: argparse.Namespace) -> set[Fact]:
-    if part == "commands":
-        return commands.missing(options.program, promised)
+def compared(part: str, promised: set[Fact], options: argparse.Namespace) -> tuple[set[Fact], set[Fact]]:
+    """The promised facts that no longer hold, and today's facts that must be promised or be additions."""
     if part == "outputs":
-        return promised - outputs.facts(options.program)
-    if part == "rust":
-        return api(options).missing(promised)
-    return facts.lost(promised, offered(part, options))
+        # Which fields a JSON has can depend on timing, so only the methods of JSON-RPC are held to the list.
+        today = outputs.facts(options.program)
+        return promised - today, {fact for fact in today if fact[0] == "methods"}
+    if part == "commands":
+        # Trying what the help hides takes minutes, so only a release does that.
+        today = set(commands.described(options.program))
+        return commands.missing(options.program, promised, today), today
+    today = offered(part, options)
+    return api(options).missing(promised) if part == "rust" else facts.lost(promised, today), today
 
 
 def record(part: str, options: argparse.Namespace) -> None:
@@ -69,17 +76,21 @@ def holds(part: str, options: argparse.Namespace) -> bool:
     promised = recorded(part)
     if not promised:
         sys.exit(f"{RELEASED} has no record of `{part}`; restore the folder from git")
-    lost = missing(part, promised, options)
+    lost, today = compared(part, promised, options)
     if lost:
         print(f"{part}: a release offered this, and today's taonet does not:\n{facts.text(lost)}")
         print("Keep the old form working: CONTRIBUTING.md says where old forms live.")
     else:
         print(f"{part}: all {len(promised)} released facts hold")
+    new = today - promised - facts.read(ADDITIONS)
+    if new:
+        print(f"{part}: no release offered this:\n{facts.text(new)}")
+        print(f"Keep it private. If users need it, copy these lines into {ADDITIONS.relative_to(ROOT)}.")
     literals = api(options).new_literals(promised) if part == "rust" else []
     for path in literals:
         print(f"rust: the new struct {path} can be written as a literal, so it could never get another field.")
         print("Make it pub(crate) or #[non_exhaustive], or give it a private field.")
-    return not lost and not literals
+    return not (lost or new or literals)
 
 
 def main() -> None:
@@ -102,6 +113,8 @@ def main() -> None:
     if options.record:
         for part in parts:
             record(part, options)
+        lines = ADDITIONS.read_text("utf-8").splitlines(keepends=True)
+        ADDITIONS.write_text("".join(line for line in lines if line.startswith("#")), "utf-8")
     elif not all([holds(part, options) for part in parts]):
         sys.exit(1)
 

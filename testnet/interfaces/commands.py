@@ -155,9 +155,9 @@ def is_accepted(program: Path, subject: str, fact: str) -> bool:
     return False
 
 
-def missing(program: Path, recorded: set[Fact]) -> set[Fact]:
-    """The recorded facts that no longer hold."""
-    today = set(described(program))
+def missing(program: Path, recorded: set[Fact], found: set[Fact]) -> set[Fact]:
+    """The recorded facts that no longer hold. `found` has those of `described`."""
+    today = set(found)
     # A command that was renamed is only found under its old name.
     for subject, _ in sorted(fact for fact in recorded - today if fact[1] == "exists"):
         *group, name = subject.split()[1:]

@@ -33,6 +33,12 @@ class AfterARelease(unittest.TestCase):
         done = subprocess.run(line, cwd=self.folder, capture_output=True, text=True, check=False)
         self.assertIn(says, done.stdout, done.stderr)
         self.assertEqual(done.returncode, code, done.stdout)
+        self.printed = done.stdout
+
+    def name_additions(self):
+        """Follows the remedy of the last check."""
+        lines = self.printed.partition("no release offered this:\n")[2].partition("\nKeep it private")[0]
+        (self.folder / "additions.txt").write_text(lines)
 
     def test_a_new_literal_is_refused(self):
         for new in [
@@ -53,10 +59,26 @@ class AfterARelease(unittest.TestCase):
             #[doc(hidden)] pub struct E(pub u8);
             #[doc(hidden)] pub mod inner { pub struct F(pub u8); }
         """
+        self.check(RELEASE + new, 1, "no release offered this")
+        self.name_additions()
         self.check(RELEASE + new, 0, "facts hold")
 
+    def test_a_new_item_must_be_on_the_list(self):
+        for new, says in [
+            ("pub fn more() {}", "taonet_small::more\n  fn()"),
+            ("impl Open { pub fn more() {} }", "taonet_small::Open\n  fn more()"),
+            ("pub mod more {}", "taonet_small::more\n  module"),
+        ]:
+            self.check(RELEASE + new, 1, f"no release offered this:\n{says}")
+            self.name_additions()
+            self.check(RELEASE + new, 0, "facts hold")
+        self.check(RELEASE + "pub fn other() {}", 1, "taonet_small::other")
+
     def test_a_released_literal_may_get_a_new_name_but_no_field(self):
-        self.check(RELEASE.replace("Open", "Ajar") + "#[doc(hidden)] pub use Ajar as Open;", 0, "facts hold")
+        renamed = RELEASE.replace("Open", "Ajar") + "#[doc(hidden)] pub use Ajar as Open;"
+        self.check(renamed, 1, "facts hold")
+        self.name_additions()
+        self.check(renamed, 0, "facts hold")
         self.check(RELEASE.replace("Open {", "Open { pub b: u8,"), 1, "taonet_small::Open\n  {a}")
 
 

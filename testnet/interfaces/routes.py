@@ -1,0 +1,23 @@
+"""The paths that a node, a neuron, the page or the playground serves over HTTP, as their source spells them.
+
+Each path in the source counts, unless it is known to be something else. So a new way of routing cannot hide a route.
+"""
+
+import re
+from pathlib import Path
+
+from facts import Fact
+
+# The first parts of the paths of files, of libp2p's addresses, and of a model's server.
+OTHERS = {"chat", "data", "dev", "etc", "ip4", "proc", "quic-v1", "taonet.v1.", "tcp", "tmp", "udp"}
+TESTS = re.compile(r"(?ms)^#\[cfg\(test\)\]\nmod \w+ \{.*?^\}")
+
+
+def facts(source: Path) -> set[Fact]:
+    found: set[Fact] = set()
+    for path in (path for folder in ("node", "testnet") for path in source.glob(f"{folder}/src/**/*.rs")):
+        if not {"tests", "tests.rs", "fuzz.rs"} & set(path.relative_to(source).parts):
+            code = re.sub(r"(?m)^ *//.*", "", TESTS.sub("", path.read_text("utf-8")))
+            routes = re.findall(r'"(/[a-z][\w/.{}*-]*)"', code)
+            found.update(("route", route) for route in routes if route.split("/")[1] not in OTHERS)
+    return found
