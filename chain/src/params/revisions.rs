@@ -64,6 +64,7 @@ corrections! {
     3 DroppedCommits "`TimelockedWeightsDropped` reports every dropped commit, and not only those of the SDK.";
     3 IdlePools "Under 495, the weights of a pool are computed anew even in a block that gives it no liquidity.";
     3 DefaultSplitRounding "Under 495, an epoch with the default split rounds each amount down, as under 425.";
+    4 SeededDraws "Simulated validators draw their questions from the seed and the height, not from a block's hash.";
 }
 
 impl ParamId {
@@ -173,7 +174,7 @@ mod tests {
 
     #[test]
     fn a_released_revision_keeps_its_number_of_corrections() {
-        for (released, count) in [(1, 0), (2, 27)] {
+        for (released, count) in [(1, 0), (2, 27), (3, 7)] {
             let rows = CORRECTIONS.iter().filter(|(revision, _)| *revision == Revision(released));
             assert_eq!(rows.count(), count, "revision {released} is released: add rows to a newer one");
         }

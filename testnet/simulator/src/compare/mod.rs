@@ -2,9 +2,8 @@
 //!
 //! Rules:
 //! 1. Both runs make the same number of blocks. A failed assertion does not end a run.
-//! 2. Validators draw their questions from block hashes, and these differ between the runs. So on the backend `sim`,
-//!    the validators of the second run get the hashes of the first. A difference then comes from the change, not from
-//!    luck.
+//! 2. Simulated validators ask the same questions in both runs, so a difference comes from the change, not from luck.
+//!    Before revision 4 they draw from block hashes; on the backend `sim`, the second run then gets those of the first.
 //! 3. In a fork nobody acts: the validators keep the weights that were copied.
 //!
 //! Reading order: [`change`] says what differs between the runs, `tally` adds up what a run pays, [`outcome`] sets two
@@ -24,7 +23,10 @@ use crate::{
     HarnessError,
     explain::{self, Names, Record},
     scenario::{
-        Backend, BackendKind, Checked, Report, SimBackend, file::Until, read::check_backend, run::run_to_end,
+        Backend, BackendKind, Checked, Report, SimBackend,
+        file::Until,
+        read::{check_backend, check_length},
+        run::run_to_end,
     },
 };
 use tally::Tally;
@@ -33,6 +35,7 @@ use taonet_chain::{
     genesis::GenesisRootStake,
     ledger::{accounts::BURN_ACCOUNT, blocks, neurons, params, subnets::ROOT},
     memory::MemoryChain,
+    params::revisions::Correction,
     query,
     state::Overlay,
 };
@@ -57,6 +60,7 @@ pub fn scenario(
     progress: Progress<'_>,
 ) -> Result<(Comparison, [(Checked, Report); 2]), HarnessError> {
     let [first, mut second] = both(variants, |variant| variant.of_scenario(checked))?;
+    check_length(&first.scenario)?;
     let mut hashes = Vec::new();
     let (before, report) = run_scenario(&first, start, &mut hashes, &mut |blocks| progress(0, blocks))
         .map_err(|error| variants[0].failed(&error))?;
@@ -65,8 +69,10 @@ pub fn scenario(
         .map_err(|error| variants[1].failed(&error))?;
     let mut comparison = Comparison::new(checked.scenario.name.get_ref(), variants, [&before, &after]);
     comparison.add_assertions([&report, &other]);
-    if checked.scenario.on != BackendKind::Sim {
-        let backend = checked.scenario.on;
+    let (backend, revision) = (checked.scenario.on, checked.scenario.setup().revision()?);
+    if backend == BackendKind::Processes
+        || backend == BackendKind::Cluster && !revision.has(Correction::SeededDraws)
+    {
         comparison.notes.push(format!(
             "On the backend {backend}, validators ask other questions in each run. Small changes can be luck."
         ));

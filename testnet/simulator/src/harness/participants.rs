@@ -10,7 +10,8 @@
 //!    different times. To ensure this, a miner counts each validator's questions separately. The miner also bases its
 //!    answer on the last block that the asking validator has seen. The order matters only for a miner that buys answers
 //!    from other miners and learns from these answers.
-//! 4. Each random value is a hash of the participant, the network and the height.
+//! 4. Each random value is a hash of the participant, the network's seed and the height. So it stays the same if a
+//!    parameter or a rule changes. Before revision 4, validators drew from the block's hash instead.
 //!
 //! Customers pay miners through the real payment channels, with signed vouchers ([`taonet_chain::roles::payments`]).
 //! A real customer can wait until its deposit into a channel is confirmed. A simulated customer cannot wait, because a
@@ -32,6 +33,7 @@ use taonet_chain::{
     AccountId, Call, Domain, Hash, Keypair, Receipt, beacon,
     call::Voucher,
     ledger::channels::Channel,
+    params::revisions::Correction,
     roles::{
         Ballot, Neuron, Rules, Subnet, axon_info,
         payments::{ChannelView, DEFAULT_MAX_PRICE, SPARE_MINERS, Seller, customer_key, order_budget},
@@ -100,6 +102,8 @@ pub(super) struct BlockView<'a> {
 /// All participants of a network.
 #[derive(Clone)]
 pub(super) struct Participants {
+    /// The seed of rule 4; `None` under an older revision.
+    seed: Option<u64>,
     subnets: Vec<Neurons>,
     traders: Vec<Trader>,
     sellers: Option<SellingNeurons>,
@@ -167,7 +171,9 @@ impl Participants {
             Neurons::new(&directory.roster, netuid, subnet, &task)
         };
         let subnets = directory.setup.numbered().map(neurons).collect::<Result<_, _>>()?;
+        let is_seeded = directory.setup.revision()?.has(Correction::SeededDraws);
         Ok(Participants {
+            seed: is_seeded.then_some(directory.setup.seed),
             subnets,
             traders,
             sellers: SellingNeurons::of(&directory.setup)?,
@@ -178,6 +184,8 @@ impl Participants {
     /// Shows a block to each participant for which `acts` returns true. Returns their requests, in the order of the
     /// description.
     pub(super) fn on_block(&mut self, view: BlockView<'_>, acts: impl Fn(Actor) -> bool) -> Vec<Request> {
+        let drawn = |seed| Hash::of_value(Domain::SEED, &("draws", seed, view.height));
+        let view = BlockView { block: self.seed.map_or(view.block, drawn), ..view };
         let mut requests = Vec::new();
         let mut market =
             Market { subnets: &mut self.subnets, view, requests: &mut requests, buying: Vec::new() };

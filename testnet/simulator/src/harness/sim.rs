@@ -52,7 +52,7 @@ struct SimState {
     mempool: Mempool,
     participants: Participants,
     history: History,
-    /// The hashes from which validators draw their questions, by height. Where it has none, they use the block's.
+    /// The hashes from which validators draw before revision 4, by height. Where it has none, they use the block's.
     draws: Arc<[Hash]>,
 }
 
@@ -95,7 +95,7 @@ impl Sim {
         Sim::drawing_from(setup, tasks, Vec::new())
     }
 
-    /// Like [`Sim::new`], but validators draw their questions from these block hashes, which begin with the genesis.
+    /// Like [`Sim::new`], but these hashes, which begin with the genesis, stand for those of the blocks in `draws`.
     pub(crate) fn drawing_from(
         setup: NetworkSpec,
         tasks: &BTreeMap<String, AnyTask>,

@@ -50,6 +50,21 @@ fn another_seed_is_another_network() {
 }
 
 #[test]
+fn questions_depend_on_the_seed_and_not_on_the_hashes_of_blocks() {
+    // A parameter without an effect gives every block another hash, as a correction of a rule does.
+    let pay = |revision: &str, seed, limit| {
+        let net = Sim::builder().seed(seed).param("revision", revision).param("subnet_limit", limit);
+        let net = net.subnet(SubnetSpec::named("tour").tempo(10)).validator("val", 6_000, "honest");
+        let mut net = built(net.miner("a", "two-opt").miner("b", "or-opt"));
+        net.run_epochs(2).expect("the epochs run");
+        net.metagraph("tour").expect("a subnet")["a"].incentive
+    };
+    assert_eq!(pay("latest", 7, 100), pay("latest", 7, 101));
+    assert_ne!(pay("latest", 7, 100), pay("latest", 8, 100));
+    assert_ne!(pay("3", 7, 100), pay("3", 7, 101), "0.4.0 drew from the hashes");
+}
+
+#[test]
 fn every_preset_builds_with_its_slot_and_tempo() {
     for (preset, slot_ms, tempo) in [("dev", 250, 20), ("sdk", 1_000, 100), ("mainnet", 12_000, 360)] {
         let network: NetworkSettings = toml::from_str(&format!("preset = '{preset}'")).expect("a preset");

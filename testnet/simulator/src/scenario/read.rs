@@ -435,6 +435,12 @@ fn check_duration(scenario: &Scenario, setup: &NetworkSpec) -> Valid {
     })
 }
 
+/// Fails if a scenario whose number of epochs was changed after its reading cannot reach its end.
+pub(crate) fn check_length(scenario: &Scenario) -> Result<(), HarnessError> {
+    let Until::Epochs(epochs) = scenario.time.until else { return Ok(()) };
+    check_epochs(scenario, &scenario.setup(), epochs).map_err(|Invalid(_, why)| HarnessError::TooLarge(why))
+}
+
 /// Checks that the first subnet can run this number of epochs within [`MAX_BLOCKS`]. The check is skipped if an action
 /// changes a tempo or dissolves that subnet.
 fn check_epochs(scenario: &Scenario, setup: &NetworkSpec, epochs: u64) -> Valid {
