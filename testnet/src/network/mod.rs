@@ -60,6 +60,7 @@ pub mod neurons;
 pub mod node;
 pub(crate) mod outlook;
 pub mod plan;
+mod ports;
 pub mod process;
 pub(crate) mod programs;
 pub(crate) mod remote;
@@ -78,6 +79,7 @@ use blocks::{awaited, forbidden, pace, time::TimeControl};
 use links::Faults;
 use node::{Node, failure, system_failure};
 use plan::Preset;
+use ports::Ports;
 use process::{OwnerLock, Process};
 use programs::{failure, serving, sleeps, start_order, wallet};
 use record::{Home, NeuronRecord, NodeRecord, Record};
@@ -205,7 +207,7 @@ impl Running {
         let options = new.options;
         loop {
             let attempt = wallet::Attempt::begin();
-            let mut network = Running::start_nodes(new, screen).await?;
+            let (mut network, _claims) = Running::start_nodes(new, screen).await?;
             nodes_agree(screen);
             sleeps::store(&network.record, options.setup.as_ref())?;
             if !options.held {
@@ -269,12 +271,13 @@ impl Running {
         }
     }
 
-    /// Starts the nodes and waits until they agree.
-    async fn start_nodes(new: NewNetwork<'_>, screen: &mut Screen) -> Result<Running, ApiError> {
+    /// Starts the nodes and waits until they agree. The neurons' ports are still claimed.
+    async fn start_nodes(new: NewNetwork<'_>, screen: &mut Screen) -> Result<(Running, Ports), ApiError> {
         let mut attempt = 1;
         loop {
-            let mut network = Running::plan(new, screen)?;
-            let Err(error) = network.try_nodes(new, screen).await else { return Ok(network) };
+            let mut ports = Ports::default();
+            let mut network = Running::plan(new, &mut ports, screen)?;
+            let Err(error) = network.try_nodes(new, screen).await else { return Ok((network, ports)) };
             let first_unconnected = network.record.nodes.get(network.nodes.len());
             if attempt == PLANS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {
                 return Err(failure::with_kept_logs(&network.record, error));
@@ -327,10 +330,10 @@ impl Running {
     }
 
     /// Creates the folder and the record of a network, without starting any process.
-    fn plan(new: NewNetwork<'_>, screen: &mut Screen) -> Result<Running, ApiError> {
+    fn plan(new: NewNetwork<'_>, ports: &mut Ports, screen: &mut Screen) -> Result<Running, ApiError> {
         let NewNetwork { home, options, runtime, is_dtao, name, syncs, .. } = new;
         let (_, id) = new_id(home, name)?;
-        let (mut record, _unfinished) = plan::make(home, &id, options, runtime, is_dtao, syncs)
+        let (mut record, _unfinished) = plan::make(home, &id, options, runtime, is_dtao, syncs, ports)
             .map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);
         // Write the record before any process starts, so that `taonet down` can find the processes even if this process

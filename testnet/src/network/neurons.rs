@@ -20,7 +20,8 @@ use super::{
     key,
     neuron_links::ports::{self, OwnLink},
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
-    process::{Ports, Process, stop_all, wait_until},
+    ports::Ports,
+    process::{Process, stop_all, wait_until},
     programs::{sdk, shim, version_key, wallet, wrapper},
     stored::{
         record::{FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet},
@@ -155,7 +156,7 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
         if neuron.sdk.is_none() {
             fs::write(dir.join(UNDECIDED), "")?;
         }
-        let (axon_port, origin) = (Some(ports.reserve_plain(0)?), origin(&neuron)?);
+        let (axon_port, origin) = (Some(ports.reserve(0)?), origin(&neuron)?);
         return Ok(NeuronRecord {
             method: None,
             policy: None,

@@ -13,7 +13,7 @@ pub use fork::Fork;
 use super::{
     key::{Key, of_uri},
     neurons, node,
-    process::Ports,
+    ports::Ports,
     programs::sdk,
     stored::{
         names::{Names, spelled},
@@ -283,6 +283,7 @@ pub(super) fn make(
     runtime: Option<&Runtime>,
     is_dtao: bool,
     syncs: Syncs,
+    ports: &mut Ports,
 ) -> io::Result<(Record, fs::File)> {
     let neurons = options.neurons().map_err(invalid)?;
     options.check_programs(&neurons).and_then(|()| limits::check_folders(&neurons)).map_err(invalid)?;
@@ -300,7 +301,7 @@ pub(super) fn make(
     if is_dtao {
         dtao::apply(&mut genesis);
     }
-    make_with(home, genesis, neurons, options, syncs)
+    make_with(home, genesis, neurons, options, syncs, ports)
 }
 
 /// Writes the folder of a network with this genesis. Also returns the lock of [`Home::create_locked`].
@@ -310,6 +311,7 @@ pub(super) fn make_with(
     neurons: Vec<NeuronRecord>,
     options: &Options,
     syncs: Syncs,
+    ports: &mut Ports,
 ) -> io::Result<(Record, fs::File)> {
     // The genesis of a network with a name has random digits after a dot.
     let id = &genesis.id.split('.').next().unwrap_or_default().to_owned();
@@ -318,7 +320,7 @@ pub(super) fn make_with(
         genesis.params.entry(setting.to_owned()).or_insert(true.into());
     }
     let (dir, lock) = home.create_locked(id)?;
-    let record = syncs::set(&dir, syncs).and_then(|()| write(&dir, id, &genesis, neurons, options));
+    let record = syncs::set(&dir, syncs).and_then(|()| write(&dir, id, &genesis, neurons, options, ports));
     record
         .and_then(|record| record.add_names(names_in_genesis(options)).map(|()| (record, lock)))
         .inspect_err(|_| {
@@ -333,9 +335,9 @@ fn write(
     genesis: &Genesis,
     neurons: Vec<NeuronRecord>,
     options: &Options,
+    ports: &mut Ports,
 ) -> io::Result<Record> {
     fs::write(dir.join("genesis.toml"), genesis.to_toml())?;
-    let mut ports = Ports::default();
     let mut nodes = Vec::new();
     for index in 0..options.node_count() {
         let local = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
@@ -352,7 +354,7 @@ fn write(
     let is_alone = nodes.len() == 1 && options.is_localnet() && options.sdk_port != 0;
     let second = is_alone.then(|| ports.reserve(options.sdk_port.saturating_add(1))).transpose()?;
     let second = second.filter(|port| *port == options.sdk_port.saturating_add(1));
-    let neurons = neurons.into_iter().map(|neuron| neurons::write(neuron, dir, &mut ports));
+    let neurons = neurons.into_iter().map(|neuron| neurons::write(neuron, dir, ports));
     let neurons = neurons.collect::<io::Result<Vec<_>>>()?;
     let is_awaited = options.awaited();
     for neuron in neurons.iter().filter(|neuron| !is_awaited(neuron)) {

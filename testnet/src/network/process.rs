@@ -31,7 +31,6 @@ use std::{
     env,
     fs::{self, File},
     io,
-    net::{Ipv4Addr, TcpListener, TcpStream},
     os::unix::{fs::OpenOptionsExt, process::CommandExt},
     path::{Path, PathBuf},
     process::{Command, Stdio},
@@ -39,7 +38,7 @@ use std::{
     time::{Duration, Instant},
 };
 use taonet_node::{
-    files, ports,
+    files,
     telemetry::{LOG_FILE_VARIABLE, log_file},
 };
 
@@ -339,44 +338,4 @@ fn stat(pid: u32) -> Option<Stat> {
         started: number(19)?,
         resident_bytes: 0,
     })
-}
-
-/// Reserves free loopback ports while a network is planned, so that two networks do not choose the same ports. If
-/// another program takes a port before the node starts, the node exits with `EXIT_IN_USE` (75), and the network is
-/// planned again.
-#[derive(Debug, Default)]
-pub(crate) struct Ports(Vec<TcpListener>);
-
-impl Ports {
-    /// Reserves the wanted port, or any free port if the wanted port is taken or 0. Also opens and closes a connection
-    /// to the port. That connection stays in `TIME_WAIT` for a minute. During that minute, the kernel does not assign
-    /// the port to a process that asks for any free port.
-    pub(super) fn reserve(&mut self, wanted: u16) -> io::Result<u16> {
-        let port = self.hold(&[wanted])?;
-        let _client = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
-        self.0.last().map(TcpListener::accept).transpose()?;
-        Ok(port)
-    }
-
-    /// Like [`Ports::reserve`], but leaves no connection behind. Use this for a user's own program. Such a program
-    /// might not set `SO_REUSEADDR`, which is needed to bind a port in `TIME_WAIT`. Nothing guards the port
-    /// while the program starts, so it is drawn from below 32,768, where the kernel assigns no port by itself.
-    pub(super) fn reserve_plain(&mut self, wanted: u16) -> io::Result<u16> {
-        let mut entropy = [[0; 2]; 8];
-        getrandom::fill(entropy.as_flattened_mut()).map_err(io::Error::other)?;
-        let drawn = entropy.map(|bytes| 11_000 + u16::from_le_bytes(bytes) % 19_000);
-        self.hold(&Vec::from_iter([wanted].into_iter().filter(|port| *port != 0).chain(drawn)))
-    }
-
-    /// Holds the first of these ports that is free, or else any free port.
-    fn hold(&mut self, candidates: &[u16]) -> io::Result<u16> {
-        let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-        let if_free = |port: &u16| {
-            ports::check_unanswered((Ipv4Addr::LOCALHOST, *port).into()).and_then(|()| bind(*port)).ok()
-        };
-        let listener = candidates.iter().find_map(if_free).map_or_else(|| bind(0), Ok)?;
-        let port = listener.local_addr()?.port();
-        self.0.push(listener);
-        Ok(port)
-    }
 }

@@ -258,8 +258,16 @@ fn a_plan_that_fails_leaves_no_folder() {
     let subnet = SubnetSpec::named("tour").validator(validator).miner(MinerSpec::new("m", ""));
     let options = Options::of(NetworkSpec { subnets: vec![subnet], ..NetworkSpec::default() });
     let folder = tempfile::tempdir().expect("a folder");
-    let made = make(&Home::at(folder.path()), "quiet-falcon-7f3a12", &options, None, false, Syncs::On)
-        .map(|(record, _)| record);
+    let made = make(
+        &Home::at(folder.path()),
+        "quiet-falcon-7f3a12",
+        &options,
+        None,
+        false,
+        Syncs::On,
+        &mut Default::default(),
+    )
+    .map(|(record, _)| record);
     made.expect_err("the validator has the same name as a node");
     assert_eq!(fs::read_dir(folder.path()).expect("the home").count(), 0);
 }
@@ -314,6 +322,7 @@ fn a_program_of_the_sdk_has_a_wallet_whose_keys_are_registered() {
             None,
             false,
             Syncs::On,
+            &mut Default::default(),
         )
         .map(|(record, _)| record);
         let record = record.expect("a plan");
@@ -373,9 +382,10 @@ fn a_program_of_the_sdk_has_one_hotkey_everywhere() {
 fn a_localnet_has_the_accounts_of_the_sdk_and_an_endpoint_on_two_nodes() {
     let home = tempfile::tempdir().expect("a folder");
     let options = Options { preset: Preset::Localnet, nodes: 3, ..Options::default() };
-    let record = make(&Home::at(home.path()), "local", &options, None, false, Syncs::On)
-        .map(|(record, _)| record)
-        .expect("a plan");
+    let record =
+        make(&Home::at(home.path()), "local", &options, None, false, Syncs::On, &mut Default::default())
+            .map(|(record, _)| record)
+            .expect("a plan");
     let alice = &record.accounts[0];
     assert_eq!(alice.address, "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY");
     assert_eq!((alice.purpose.as_str(), alice.balance_rao), ("sudo", 1_000_000_000_000_000));
@@ -533,12 +543,4 @@ fn an_absent_node_is_named_with_a_remedy() {
     };
     let error = control.need_all().expect_err("n0 is absent");
     assert_eq!(error.sentence, "n0 does not run, and all nodes must take part");
-}
-
-#[test]
-fn a_planned_port_is_not_given_to_a_process_that_asks_for_any() {
-    let planned = [(); 20].map(|()| super::process::Ports::default().reserve(0).expect("a port"));
-    let bind = |port| std::net::TcpListener::bind(("127.0.0.1", port))?.local_addr();
-    assert!((0..5_000).all(|_| !planned.contains(&bind(0).expect("a port").port())));
-    bind(planned[0]).expect("a reserved port can be bound explicitly");
 }

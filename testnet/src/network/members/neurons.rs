@@ -11,7 +11,8 @@ use crate::network::{
     neurons::{self, VALIDATOR},
     node::{failure, stuck},
     plan::limits::MAX_NEURON_PROCESSES,
-    process::{Ports, stop_all},
+    ports::Ports,
+    process::stop_all,
     programs::{assignment, failure::Diagnosis, sdk, serving},
     stored::{
         folders::{remove_folder, unwritable},

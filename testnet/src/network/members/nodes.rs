@@ -17,7 +17,8 @@ use crate::network::{
     neurons,
     node::{self, NodeState, failure, stuck},
     plan::{limits::MAX_NODES, nodes as folders},
-    process::{Ports, stop_all},
+    ports::Ports,
+    process::stop_all,
     stored::{
         folders::{copy_folder, remove_folder, unwritable},
         record::{NodeRecord, Record},

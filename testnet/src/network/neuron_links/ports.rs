@@ -8,12 +8,12 @@
 use super::first_running;
 use crate::network::{
     node::{NodeState, TIMEOUT, failure, request_failure, system_failure},
-    process::Ports,
+    ports::Ports,
     stored::record::{NeuronRecord, NodeRecord, Record},
 };
 use serde::{Deserialize, Serialize};
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     fs::{self, File},
     io,
     path::Path,
@@ -83,15 +83,9 @@ impl OwnLink {
         Some(format!("{}:{}", sdk_node(record)?.1, self.sdk_port?))
     }
 
-    /// Chooses the ports that are missing, and adds them to `taken`.
-    fn complete(&mut self, record: &Record, has_program: bool, taken: &mut BTreeSet<u16>) -> io::Result<()> {
-        let mut ports = Ports::default();
-        let mut free = || loop {
-            let port = ports.reserve_plain(0)?;
-            if taken.insert(port) {
-                return io::Result::Ok(port);
-            }
-        };
+    /// Chooses the ports that are missing.
+    fn complete(&mut self, record: &Record, has_program: bool) -> io::Result<()> {
+        let free = || Ports::default().reserve(0);
         for node in &record.nodes {
             if !self.api_ports.contains_key(&node.name) {
                 self.api_ports.insert(node.name.clone(), free()?);
@@ -160,15 +154,10 @@ pub(crate) async fn open(record: &Record, neurons: &[&NeuronRecord]) -> Result<(
         return Ok(());
     }
     let _lock = lock(record).await?;
-    // Nothing may listen yet on the port of an axon, or on those at a stopped node.
-    let known = record.neurons.iter().filter_map(OwnLink::of);
-    let mut taken: BTreeSet<u16> =
-        known.flat_map(|own| own.api_ports.into_values().chain(own.sdk_port)).collect();
-    taken.extend(record.neurons.iter().filter_map(|one| one.axon_port));
     let mut all: Vec<OwnLink> = neurons.iter().map(|one| OwnLink::of(one).unwrap_or_default()).collect();
     for _ in 0..ATTEMPTS {
         for (neuron, own) in neurons.iter().zip(&mut all) {
-            own.complete(record, neuron.program.is_some(), &mut taken).map_err(unwritable)?;
+            own.complete(record, neuron.program.is_some()).map_err(unwritable)?;
             own.write(neuron)?;
         }
         let mut is_complete = true;

@@ -1,7 +1,7 @@
 //! The folders and addresses of nodes that come after the plan: added, restored or resumed ones.
 
 use super::{Options, PlannedNode, key};
-use crate::network::{process::Ports, stored::record::NodeRecord};
+use crate::network::{ports::Ports, stored::record::NodeRecord};
 use std::{
     io,
     net::{Ipv4Addr, SocketAddr},

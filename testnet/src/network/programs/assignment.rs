@@ -7,7 +7,7 @@
 use super::{imports, sdk};
 use crate::network::{
     Options, neurons,
-    process::Ports,
+    ports::Ports,
     stored::{
         folders::remove_folder,
         record::{NOT_AWAITED, NeuronRecord},

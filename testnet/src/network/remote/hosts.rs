@@ -20,7 +20,7 @@ use crate::{
     network::{
         neurons,
         plan::{self, Options, invalid},
-        process::Ports,
+        ports::Ports,
         programs::sdk,
         stored::{
             folders::remove_folder,

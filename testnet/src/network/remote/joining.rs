@@ -10,7 +10,7 @@
 use super::{P2P_PORT, RPC_PORT};
 use crate::{
     network::{
-        process::Ports,
+        ports::Ports,
         programs::sdk,
         stored::{folders::unwritable, record::Home},
     },

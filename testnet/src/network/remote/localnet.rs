@@ -80,7 +80,14 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
             genesis.params.insert("loopback_axons".to_owned(), false.into());
             genesis.params.insert("public_timelocks".to_owned(), true.into());
             let made = fund_wallet(genesis).and_then(|genesis| {
-                plan::make_with(home, genesis, Vec::new(), &options, taonet_node::store::Syncs::On)
+                plan::make_with(
+                    home,
+                    genesis,
+                    Vec::new(),
+                    &options,
+                    taonet_node::store::Syncs::On,
+                    &mut Default::default(),
+                )
             });
             made.map(|(record, lock)| (record, Some(lock))).map_err(|error| planning_error(home, &error))?
         }

@@ -21,7 +21,8 @@ use crate::{
         neurons,
         node::{self, Node, NodeState},
         plan,
-        process::{OwnerLock, Ports, Process},
+        ports::Ports,
+        process::{OwnerLock, Process},
         programs::{
             assignment::{self, Programs},
             serving, start_order,
@@ -112,6 +113,7 @@ impl Record {
         &mut self,
         options: &Options,
         sdk_port: Option<u16>,
+        ports: &mut Ports,
         screen: &mut Screen,
     ) -> Result<(), ApiError> {
         let programs = Programs::of(options, &self.neurons);
@@ -132,7 +134,6 @@ impl Record {
             let remedy = format!("Name them again, with --setup FILE or --run {first}=COMMAND.");
             return Err(ApiError::invalid(sentence, &remedy));
         }
-        let ports = &mut Ports::default();
         if self.is_running() {
             let Some(one) = changed.values().next() else { return Ok(()) };
             let sentence = format!("{} is running, with another program as {}", self.id, one.name);
@@ -149,7 +150,7 @@ impl Record {
                 continue;
             }
             neuron.axon_port =
-                neuron.axon_port.map(|port| ports.reserve_plain(port)).transpose().map_err(unwritable)?;
+                neuron.axon_port.map(|port| ports.reserve(port)).transpose().map_err(unwritable)?;
             let port = |url: &String| url.strip_suffix("/scores")?.rsplit(':').next()?.parse().ok();
             if let Some(port) = neuron.scores.as_ref().and_then(port) {
                 neuron.scores =
@@ -191,7 +192,8 @@ impl Running {
     ) -> Result<Running, ApiError> {
         record.binary.clone_from(&options.binary);
         let turn = record.take_turn("starting the network").await?;
-        record.prepare(options, sdk_port, screen)?;
+        let mut ports = Ports::default();
+        record.prepare(options, sdk_port, &mut ports, screen)?;
         let (nodes, agreement, was_running) = (Vec::new(), Block::default(), record.is_running());
         if !was_running {
             syncs::set(&record.dir, syncs).map_err(unwritable)?;

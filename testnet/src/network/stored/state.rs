@@ -28,7 +28,7 @@ use crate::{
             self,
             limits::{MAX_NEURON_PROCESSES, MAX_NODES},
         },
-        process::Ports,
+        ports::Ports,
         programs::{
             assignment::{self, Programs},
             failure,
@@ -268,7 +268,7 @@ impl StateFile {
     }
 
     /// Writes the folders of the nodes and neurons.
-    fn write(self, dir: &Path, id: &str, options: &Options) -> Result<Record, ApiError> {
+    fn write(self, dir: &Path, id: &str, options: &Options, ports: &mut Ports) -> Result<Record, ApiError> {
         let StateFile { mut saved, genesis, description, neurons } = self;
         fs::write(dir.join("genesis.toml"), &description.genesis).map_err(unwritable)?;
         // This computer's clock may show an earlier time than that of the last block.
@@ -277,7 +277,7 @@ impl StateFile {
         if genesis.is_dev() {
             saved.control.offset_ms = saved.control.offset_ms.max(behind.try_into().unwrap_or_default());
         }
-        let (ports, mut nodes, mut sdk_port) = (&mut Ports::default(), Vec::new(), options.sdk_port);
+        let (mut nodes, mut sdk_port) = (Vec::new(), options.sdk_port);
         for one in &description.nodes {
             let (port, archive) =
                 (one.has_endpoint.then_some(sdk_port), description.archive || options.archive);
@@ -355,11 +355,12 @@ impl Running {
         }
         let (height, writer) = (file.saved.head.height, file.description.writer.clone());
         let (dir, lock) = home.create_locked(&id).map_err(|error| network::planning_error(home, &error))?;
+        let mut ports = Ports::default();
         let made = Named::write_origin(name, &dir)
             .and_then(|()| syncs::set(&dir, syncs))
             .map_err(unwritable)
             .and_then(|()| network::remote::visitors::share(&dir, listen))
-            .and_then(|()| file.write(&dir, &id, options))
+            .and_then(|()| file.write(&dir, &id, options, &mut ports))
             .and_then(|record| Running::own(record, options, false));
         let mut network = made.inspect_err(|_| drop(fs::remove_dir_all(&dir)))?;
         drop(lock);
