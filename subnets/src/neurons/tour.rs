@@ -29,7 +29,7 @@ mod tests;
 use super::task::{Miner, Score, SplitMix64, Task, Validator, Verdict};
 use crate::Error;
 use serde_json::json;
-use std::cmp::{Ordering, Reverse};
+use std::cmp::Ordering;
 
 /// The number of points of a validator's challenge. With 60 points, a single round clearly shows which method is
 /// better, and the best method answers within a few milliseconds.
@@ -264,17 +264,24 @@ impl Method {
 /// The distances between all points of a challenge.
 struct Distances {
     points: usize,
-    table: Vec<u64>,
+    /// A row for each point. A distance has at most 17 bits.
+    table: Vec<u32>,
 }
 
 impl Distances {
     fn between(points: &[Point]) -> Distances {
-        let row = |from: Point| points.iter().map(move |&to| from.distance(to));
+        let row = |from: Point| points.iter().map(move |&to| from.distance(to) as u32);
         Distances { points: points.len(), table: points.iter().flat_map(|&from| row(from)).collect() }
     }
 
     fn get(&self, from: usize, to: usize) -> u64 {
-        self.table[from * self.points + to]
+        self.table[from * self.points + to].into()
+    }
+
+    /// The distances between one point and all others. The inner loops of the search read these.
+    fn row(&self, point: usize) -> impl Fn(usize) -> i64 {
+        let row = &self.table[point * self.points..][..self.points];
+        |other| row[other].into()
     }
 
     fn length(&self, tour: &[usize]) -> u64 {
@@ -389,12 +396,13 @@ fn two_opt_pass(distances: &Distances, tour: &mut [usize]) -> bool {
     let mut changed = false;
     let count = tour.len();
     for first in 0..count.saturating_sub(2) {
+        let to_a = distances.row(tour[first]);
+        let (mut to_b, mut first_leg) = (distances.row(tour[first + 1]), to_a(tour[first + 1]));
         for second in first + 2..count {
-            let (a, b) = (tour[first], tour[first + 1]);
-            let (c, d) = (tour[second], tour[(second + 1) % count]);
-            if distances.get(a, c) + distances.get(b, d) < distances.get(a, b) + distances.get(c, d) {
+            let (c, d) = (tour[second], *tour.get(second + 1).unwrap_or(&tour[0]));
+            if to_a(c) + to_b(d) < first_leg + distances.get(c, d).cast_signed() {
                 tour[first + 1..=second].reverse();
-                changed = true;
+                (to_b, first_leg, changed) = (distances.row(c), to_a(c), true);
             }
         }
     }
@@ -420,21 +428,20 @@ fn move_first_piece(distances: &Distances, tour: &mut Vec<usize>, length: usize)
     let (&[head, ..], &[.., tail]) = (piece, piece) else { return false };
     let (&[after, ..], &[.., before]) = (rest, rest) else { return false };
 
-    let gap = distances.get(before, after);
-    let saved = distances.get(before, head) + distances.get(tail, after);
-    // Evaluates inserting the piece after `rest[at]`. Returns the total length of the three new legs, the length of the
-    // leg that the piece replaces, and whether to reverse the piece.
-    let placed = |at: usize| {
-        let (from, to) = (rest[at], rest[at + 1]);
-        let forward = distances.get(from, head) + distances.get(tail, to);
-        let backward = distances.get(from, tail) + distances.get(head, to);
-        (forward.min(backward) + gap, distances.get(from, to), backward < forward)
-    };
-    let best = (0..rest.len() - 1)
-        .map(|at| (at, placed(at)))
-        .filter(|(_, (added, freed, _))| *added < saved + freed)
-        .max_by_key(|(at, (added, freed, _))| (saved + freed - added, Reverse(*at)));
-    let Some((at, (_, _, reversed))) = best else { return false };
+    let (to_head, to_tail) = (distances.row(head), distances.row(tail));
+    // A new position must cost less than the piece costs where it is. Of equal positions, the first wins.
+    let mut lowest = to_head(before) + to_tail(after) - distances.get(before, after).cast_signed();
+    let mut best = None;
+    let (mut from, mut from_head, mut from_tail) = (after, to_head(after), to_tail(after));
+    for (at, &to) in rest[1..].iter().enumerate() {
+        let (forward, backward) = (from_head + to_tail(to), from_tail + to_head(to));
+        let cost = forward.min(backward) - distances.get(from, to).cast_signed();
+        if cost < lowest {
+            (lowest, best) = (cost, Some((at, backward < forward)));
+        }
+        (from, from_head, from_tail) = (to, to_head(to), to_tail(to));
+    }
+    let Some((at, reversed)) = best else { return false };
 
     let mut piece = piece.to_vec();
     if reversed {
