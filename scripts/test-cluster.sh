@@ -5,7 +5,7 @@ set -eu
 
 say() { printf 'test-cluster: %s\n' "$*" >&2; }
 
-context=${1:?name a context of kubectl: make test-cluster ARGS=CONTEXT}
+context=${1:?name a context of kubectl: make test SUITE=cluster ARGS=CONTEXT}
 shift
 PATH="$(cd "${CARGO_TARGET_DIR:-target}/release" && pwd):$PATH"
 namespace=taonet-test-$$

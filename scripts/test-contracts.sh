@@ -16,7 +16,7 @@ cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/contracts"
 web3="web3==8.0.0"
 packages="$web3 $(cat examples/contracts/package-lock.json testnet/tests/metamask/package-lock.json | cksum)"
 release=$(cd "${CARGO_TARGET_DIR:-target}/release" 2>/dev/null && pwd) && [ -x "$release/taonet" ] ||
-    die "the program taonet is not built" "run make test-contracts, or make build first"
+    die "the program taonet is not built" "run make test SUITE=contracts, or make build first"
 
 if [ "$(cat "$cache/packages" 2>/dev/null)" != "$packages" ]; then
     say "installing the tools into $cache, once"
@@ -30,4 +30,4 @@ if [ "$(cat "$cache/packages" 2>/dev/null)" != "$packages" ]; then
 fi
 
 NODE_PATH="$cache/node_modules" PATH="$release:$cache/python/bin:$PATH" \
-    node --test-reporter=spec "$@" testnet/tests/contracts.js
+    node --require ./scripts/current_test.js --test-reporter=spec "$@" testnet/tests/contracts.js

@@ -2,7 +2,7 @@
 # Tests the live page, the reports and the playground in a headless Chromium; CHROMIUM may name its file.
 #
 # With `install`, it only installs what is missing: Chromium and Node.js with apt-get, and some packages of npm once for
-# this user. Otherwise it runs the tests, or says why it cannot. The program comes from `make build`.
+# this user. Otherwise it runs the tests. The program comes from `make build`.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -31,11 +31,10 @@ if [ "${1:-}" = install ]; then
     has_packages || npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$cache" $packages ||
         die "npm did not deliver the packages" "check the network and run this again"
     printf '%s' "$packages" > "$cache/packages"
-elif CHROMIUM=$(browser) && command -v node >/dev/null && has_packages; then
+else
+    CHROMIUM=$(browser)
     for script in ${PAGE_SCRIPT:-testnet/tests/browser.js testnet/tests/explorer.js testnet/tests/playground.js}; do
         CHROMIUM=$CHROMIUM NODE_PATH="$cache/node_modules" TAONET="${CARGO_TARGET_DIR:-target}/release/taonet" \
-            node --test-reporter=spec "$@" "$script"
+            node --require ./scripts/current_test.js --test-reporter=spec "$@" "$script"
     done
-else
-    say "SKIPPED: Chromium, Node.js or Playwright is missing; make test-page installs them"
 fi

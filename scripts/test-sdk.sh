@@ -14,7 +14,7 @@ die() { say "$1"; say "what to do: $2"; exit 1; }
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/sdk"
 only="${1:-}"
 release=$(cd "${CARGO_TARGET_DIR:-target}/release" 2>/dev/null && pwd) && [ -x "$release/taonet" ] ||
-    die "the program taonet is not built" "run make test-sdk, or make build first"
+    die "the program taonet is not built" "run make test SUITE=sdk, or make build first"
 
 # Installs the packages $2… as environment $1, unless it has them.
 install() {

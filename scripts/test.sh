@@ -1,23 +1,70 @@
 #!/bin/sh
-# The whole test suite. Every step says what it is doing; the first failure ends it.
+# Runs the suite $1 of `make test SUITE=…`, with the other arguments. CONTRIBUTING.md says what each suite checks.
 set -eu
 cd "$(dirname "$0")/.."
 
-step() { printf '\n== %s\n' "$*" >&2; }
+suite=$1
+shift
+target=${CARGO_TARGET_DIR:-target}
+cargo=${CARGO:-cargo}
 
-# Tests of whole networks mostly wait for blocks, so two more of them run than there are cores.
-export RUST_TEST_THREADS="${RUST_TEST_THREADS:-$(($(getconf _NPROCESSORS_ONLN) + 2))}"
+# A suite that names its tests gets this limit for each of them, and any other for all together (limit.py).
+within() {
+    seconds=$(($1 * 60))
+    shift
+    python3 -B scripts/limit.py $seconds "$@"
+}
+cargo_test() { within 720 "$cargo" test --release --locked --workspace "$@"; }
 
-step "1/4 compiling everything in release (some minutes the first time)"
-cargo test --release --locked --workspace --no-run
-
-step "2/4 tests: rules, properties, vectors, simulation, whole processes, dependency checks, doc tests"
-cargo test --release --locked --workspace --no-fail-fast
-
-step "3/4 a running network: four processes, two epochs, checked from outside"
-"${CARGO_TARGET_DIR:-target}/release/taonet" up --until-epoch 2 --json
-
-step "4/4 the live page and the reports in a browser"
-sh scripts/test-page.sh
-
-step "all of it passed"
+case $suite in
+main)
+    echo "test: compiling the tests (some minutes the first time)" >&2
+    python3 -B scripts/rust_tests.py "$@"
+    echo "passed${1:+ those named $*}. Skipped: the page in a browser, the tests that run alone, and the other suites \
+of \`make help\`; .ci/run runs them." ;;
+alone) python3 -B scripts/rust_tests.py --alone "$@" ;;
+page)
+    sh scripts/test-page.sh install
+    within 10 sh scripts/test-page.sh "$@" ;;
+python | launch | sdk | contracts) within 15 sh "scripts/test-$suite.sh" "$@" ;;
+lessons) within 15 sh scripts/test-python.sh lessons ;;
+hosts | model | image | cluster) within 20 sh "scripts/test-$suite.sh" "$@" ;;
+install | arm) within 120 sh "scripts/test-$suite.sh" "$@" ;;
+localnet)
+    # shellcheck disable=SC2046 # root needs no word
+    within 15 $([ "$(id -u)" = 0 ] || echo sudo) timeout 600 python3 -B scripts/localnet/test_image.py "$target/dist/image" ;;
+compare-sdk) within 15 sh scripts/test-sdk.sh compare "$@" ;;
+ethereum) cargo_test --test ethereum -- "$(cd "${FIXTURES:?name the folder GeneralStateTests}" && pwd)" ;;
+neuron)
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    taonet=$(cd "$target/release" && pwd)/taonet
+    subnet=$("$taonet" --quiet init "$work/coins")
+    within 60 env -u CARGO_TARGET_DIR "$cargo" build --locked --manifest-path "$subnet/neuron/Cargo.toml"
+    within 10 env TAONET_HOME="$work" "$taonet" up --setup "$subnet/subnet.toml" --until-epoch 2 ;;
+scenarios)
+    for way in "" "--on cluster" --broken "--on processes"; do
+        # shellcheck disable=SC2086 # a flag and its value
+        within 60 "$target/release/taonet" scenario run $way "$@"
+    done ;;
+storm)
+    within 720 "$target/optimized/taonet" sim storm --nodes 4..10 --seeds 0..1000 --hours 1 "$@"
+    within 720 "$target/optimized/taonet" sim storm --nodes 4..10 --seeds 0..100 --hours 1 --consensus stake "$@"
+    sh scripts/test.sh storm-operators ;;
+storm-operators)
+    export TAONET_OPERATOR_SEEDS="${SEEDS:-0..200}"
+    cargo_test --test it storm_of_operators -- --nocapture ;;
+mutations) within 720 sh scripts/mutations.sh "$@" ;;
+fuzz)
+    export TAONET_FUZZ_TIMES="${TIMES:-100}" TAONET_FUZZ_SEED="${SEED:-$(date +%s)000}"
+    echo "fuzz: seeds from $TAONET_FUZZ_SEED on; a seed that fails is printed with the command that runs it again" >&2
+    cargo_test --test fuzz
+    cargo_test --lib fuzz
+    cargo_test --test it fuzz_ ;;
+soak)
+    export TAONET_SOAK_BLOCKS="${BLOCKS:-100000}"
+    cargo_test --test it memory_and_disk -- --nocapture ;;
+*)
+    printf 'error: there is no suite %s\ntry:   make help\n' "$suite" >&2
+    exit 2 ;;
+esac

@@ -1,4 +1,4 @@
-# Runs .ci/run on every pull request. Two more jobs test the ways to install, and a network on macOS.
+# Runs .ci/run on every pull request. Two more jobs test the ways to install, and the wheel on macOS.
 name: ci
 on: pull_request
 permissions:
@@ -51,12 +51,19 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - run: rustup update stable && rustup default stable
-      - run: make test-install
+      - run: make test SUITE=install
 
   macos:
     runs-on: macos-15
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.12"
       - run: rustup update stable && rustup default stable
       - run: make up ARGS='--until-epoch 1'
+      # The release runs these tests too, so a test that needs Linux must show here first.
+      - run: make test SUITE=python WHEEL_PROFILE=release
+        env:
+          ROCKSDB_FROM_SOURCE: "1"

@@ -31,7 +31,7 @@ jobs:
       - name: Allow the user namespace of a test
         if: runner.os == 'Linux'
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - run: make test-python
+      - run: make test SUITE=python
       - name: Pack the tools of the localnet image
         if: runner.os == 'Linux'
         run: sh scripts/localnet/pack.sh "target/dist/taonet-${GITHUB_REF_NAME#v}-linux-$(uname -m).localnet.tar"

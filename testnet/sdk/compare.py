@@ -1,4 +1,4 @@
-"""Compares what taonet serves with the tables of the installed SDK. `make compare-sdk` runs it.
+"""Compares what taonet serves with the tables of the installed SDK. `make test SUITE=compare-sdk` runs it.
 
 Rules:
 1. Every call, storage item, constant, runtime API method and event is *served* or *left out*. What is left out belongs
@@ -126,7 +126,7 @@ def page_with(rows: list[Row]) -> str:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="make compare-sdk", description="Lists what taonet serves of the SDK.")
+    parser = argparse.ArgumentParser(prog="compare-sdk", description="Lists what taonet serves of the SDK.")
     parser.add_argument("--network", metavar="URL", help="a running node; without it, a network is started and stopped")
     parser.add_argument("--json", action="store_true", help="print JSON")
     parser.add_argument("--page", action="store_true", help="also rewrite docs/book/not-modelled.md")
@@ -134,7 +134,7 @@ def main() -> int:
     try:
         rows = compare(metadata_of(options.network) if options.network else metadata_of_new_network())
     except (OSError, subprocess.CalledProcessError) as error:
-        sys.exit(f"error: {error}\nwhat to do: run make compare-sdk; with --network, name a node that runs")
+        sys.exit(f"error: {error}\nwhat to do: run make test SUITE=compare-sdk; with --network, name a node that runs")
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     if options.page:
         PAGE.write_text(page_with(rows), encoding="utf-8")

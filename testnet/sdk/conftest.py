@@ -9,7 +9,6 @@ Rules:
 import json
 import os
 import re
-import signal
 import socket
 import subprocess
 import sys
@@ -67,19 +66,9 @@ class Network:
 NETWORKS = []
 
 
-def give_up(*_):
-    """Ends the tests, and their networks, and shows the state of the newest network."""
-    ask = {"capture_output": True, "text": True, "timeout": 120}
-    commands = [["taonet", "status"], ["taonet", "logs", "--lines", "6"]]
-    answers = [subprocess.run(words, env=one.environment, **ask) for one in NETWORKS[-1:] for words in commands]
-    lines = [line[:300] for answer in answers for line in (answer.stdout + answer.stderr).splitlines()]
-    raise KeyboardInterrupt("\n".join([f"{os.environ.get('PYTEST_CURRENT_TEST')} waits in vain", *lines]))
-
-
-def pytest_runtest_logstart():
-    """Gives up if a test or its fixtures wait for what does not come."""
-    signal.signal(signal.SIGALRM, give_up)
-    signal.alarm(600)
+def pytest_runtest_logstart(nodeid):
+    """Begins the time limit of scripts/limit.py."""
+    Path(os.environ.get("CURRENT_TEST_FILE", os.devnull)).write_text(nodeid, "utf-8")
 
 
 @pytest.fixture(scope="module")

@@ -31,7 +31,7 @@ def test_every_item_is_served_or_left_out_for_a_reason(rows):
 
 
 def test_the_page_is_up_to_date(rows):
-    assert compare.PAGE.read_text() == compare.page_with(rows), "run make compare-sdk ARGS=--page"
+    assert compare.PAGE.read_text() == compare.page_with(rows), "run make test SUITE=compare-sdk ARGS=--page"
 
 
 def test_with_wrapped_balances_an_account_has_the_public_networks_types(start, tmp_path):

@@ -53,7 +53,7 @@ async function staked(validator) {
   return [wtao, vault];
 }
 
-describe('contracts', { timeout: 900_000 }, () => {
+describe('contracts', () => {
   before(async () => {
     const filter = path => !/\/contracts\/(node_modules|out|cache|artifacts)$/.test(path);
     fs.cpSync(`${root}/examples/contracts`, project, { recursive: true, filter });

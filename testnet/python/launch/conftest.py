@@ -2,7 +2,6 @@
 
 import os
 import re
-import signal
 import subprocess
 import time
 from pathlib import Path
@@ -12,10 +11,9 @@ import pytest
 ROOT = Path(__file__).parents[3]
 
 
-def pytest_runtest_logstart():
-    """Ends the tests, and their networks, if one waits for what does not come."""
-    signal.signal(signal.SIGALRM, signal.default_int_handler)
-    signal.alarm(600)
+def pytest_runtest_logstart(nodeid):
+    """Begins the time limit of scripts/limit.py."""
+    Path(os.environ.get("CURRENT_TEST_FILE", os.devnull)).write_text(nodeid, "utf-8")
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -1,17 +1,17 @@
 """Tests of the installed wheel. `make test-python` runs them."""
 
-import signal
+import os
 import subprocess
+from pathlib import Path
 
 import pytest
 
 pytest_plugins = ["pytester"]
 
 
-def pytest_runtest_logstart():
-    """Ends the tests, and their networks, if one waits for what does not come."""
-    signal.signal(signal.SIGALRM, signal.default_int_handler)
-    signal.alarm(600)
+def pytest_runtest_logstart(nodeid):
+    """Begins the time limit of scripts/limit.py."""
+    Path(os.environ.get("CURRENT_TEST_FILE", os.devnull)).write_text(nodeid, "utf-8")
 
 
 @pytest.fixture

@@ -1,6 +1,7 @@
 """The chain follows a validator that sleeps, is refused or dies, and every timeout names its cause."""
 
 import re
+import sys
 import time
 from pathlib import Path
 from textwrap import dedent
@@ -278,6 +279,7 @@ def test_only_the_long_sleeps_of_the_program_itself_are_shortened(taonet):
             taonet.up(network(sleeps), **bad)
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells taonet that a program has opened its wallet")
 def test_the_keys_of_a_miner_do_not_depend_on_when_it_opens_its_wallet(taonet):
     Path("bittensor.py").touch()
     Path("keys.py").write_text("import bittensor")

@@ -36,7 +36,7 @@ pub(crate) fn kill(mut command: Child) {
 #[test]
 fn a_seat_without_a_node_is_named_by_every_command_and_can_be_taken_again() {
     let home = Home::new();
-    run(&home, "up -d --name a --bare --blocks instant --nodes 2");
+    run(&home, "up -d --name a --bare --blocks instant --nodes 2 --no-sync");
     for line in ["net add extra --authority", "dev checkpoint c", "net remove n0 extra"] {
         run(&home, line);
     }
@@ -66,7 +66,7 @@ fn a_seat_without_a_node_is_named_by_every_command_and_can_be_taken_again() {
 #[test]
 fn a_transaction_without_a_quorum_stays_pending_and_a_wait_outlasts_a_partition() {
     let home = Home::new();
-    home.up(&["--bare", "--blocks", "instant"]);
+    home.up(&["--bare", "--nodes", "4"]);
     let next = number(&run(&home, "query status"), "height") + 1;
     run(&home, "net partition n0,n1 / n2,n3");
     let waiting = spawn(&home, &format!("wait block {next}"));

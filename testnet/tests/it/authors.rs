@@ -11,7 +11,6 @@ use std::{
     collections::BTreeSet,
     env, fs,
     io::{BufRead, BufReader, Read, Write, read_to_string},
-    net::TcpStream,
     os::{
         fd::OwnedFd,
         unix::{fs::PermissionsExt, net::UnixStream},
@@ -109,12 +108,8 @@ fn a_custom_program_gets_its_settings_and_ends_with_the_network() {
     assert_eq!(fs::metadata(key).expect("a key file").permissions().mode() & 0o777, 0o600);
     assert_eq!(fs::read_to_string(key).expect("readable by its owner").trim().len(), 64);
 
-    let noted = loop {
-        match fs::read_to_string(&note) {
-            Ok(noted) => break noted,
-            Err(_) => std::thread::yield_now(),
-        }
-    };
+    until("the program has noted its processes", || note.exists());
+    let noted = fs::read_to_string(&note).expect("a note");
     let processes: Vec<&str> = noted.split_whitespace().collect();
     assert!(processes.len() == 2 && processes.iter().all(runs), "{processes:?}");
     // Kill `taonet up` with SIGKILL, so that it cannot clean up. All other processes must still end.
@@ -164,7 +159,7 @@ fn the_command_line_signs_for_a_program_with_the_keys_of_the_sdk() {
     let file = home.0.path().join("sdk.toml");
     let miner = format!("{{ name = \"own\", sdk = true, command = \"{SERVES}; exec tail -f /dev/null\" }}");
     let subnet = "[[subnet]]\nname = \"tour\"\nvalidators = [{ name = \"judge\", stake = 1000 }]";
-    fs::write(&file, format!("network.authorities = 2\n{subnet}\nminers = [{miner}]")).expect("written");
+    fs::write(&file, format!("network.authorities = 1\n{subnet}\nminers = [{miner}]")).expect("written");
     home.up(&["--setup", &file.display().to_string()]);
     let neurons = &home.json(&["query", "metagraph", "1", "--json"])["neurons"];
     assert!(neurons[1]["axon"].to_string().contains("127.0.0.1"), "{neurons}");
@@ -252,7 +247,7 @@ fn a_description_runs_as_processes() {
 #[test]
 fn neurons_are_paused_killed_and_restarted_like_nodes() {
     let (home, other) = (Home::new(), Home::new());
-    let network = home.up(&["--setup", &shell_subnet(&home)]);
+    let network = home.up_in_real_time(&["--setup", &shell_subnet(&home)]);
     let dir = Path::new(text(&network, "dir"));
     let state = || {
         let status: Value = serde_json::from_slice(&home.taonet(&["--json", "status"]).stdout).expect("JSON");
@@ -414,7 +409,7 @@ fn a_task_in_rust_earns_on_real_nodes() {
 }
 
 /// Each neuron runs this test executable instead of the subnet's real program, which takes minutes to build.
-/// `make test-neuron` builds the real program.
+/// `make test SUITE=neuron` builds the real program.
 #[test]
 fn a_new_rust_subnet_earns_on_real_nodes() {
     if let Ok(words) = env::var("NEURON_WORDS") {
@@ -469,7 +464,9 @@ impl Drop for Background {
     }
 }
 
+/// Only Linux has more loopback addresses than 127.0.0.1.
 #[test]
+#[cfg(target_os = "linux")]
 fn computers_that_share_only_the_file_make_one_network() {
     let homes = [(); 3].map(|()| Home::new());
     let file = write(
@@ -487,7 +484,7 @@ fn computers_that_share_only_the_file_make_one_network() {
     let start = |(name, home)| Background::start(home, &(line(name) + " --insecure"));
     let mut members = vec![start(("n0", &homes[0]))];
     members[0].says("waits for the other nodes");
-    let alone = TcpStream::connect((first.as_str(), 30_333)).and_then(read_to_string);
+    let alone = std::net::TcpStream::connect((first.as_str(), 30_333)).and_then(read_to_string);
     assert!(
         alone.expect("text").starts_with("no blocks\n"),
         "a lone node should keep waiting for the other nodes"
@@ -662,7 +659,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn a_new_subnet_passes_its_tests_and_its_scenario_holds() {
+fn alone_a_new_subnet_passes_its_tests_and_its_scenario_holds() {
     let subnet = Subnet::written("checkout", &["--path", checkout()]);
     subnet.passes_its_tests();
     subnet.builds_nothing_heavy();

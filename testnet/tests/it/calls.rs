@@ -16,8 +16,7 @@ fn up(home: &Home, authorities: usize, params: &str) -> Vec<Value> {
         "[network]\nauthorities = {authorities}\n[[subnet]]\nname = \"s\"\nparams = {{ {params} }}\n{neurons}"
     );
     fs::write(&file, setup).expect("written");
-    let network = home.up(&["--setup", &file.to_string_lossy(), "--no-sync"]);
-    run(home, "dev blocks manual");
+    let network = home.up(&["--setup", &file.to_string_lossy(), "--blocks", "manual"]);
     nodes(&network)
 }
 
@@ -154,7 +153,7 @@ fn refusals_come_from_all_nodes_and_the_record_says_where_it_begins() {
 #[test]
 fn a_program_has_its_connections_and_the_calls_that_a_fault_has_failed() {
     let home = Home::new();
-    home.up(&["--nodes", "1", "--no-sync"]);
+    home.up_in_real_time(&[]);
     run(&home, "net link val-a --fail-next 1");
     let has_failed = || {
         rows(&run(&home, "calls val-a --last 1000"))

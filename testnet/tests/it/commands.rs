@@ -25,7 +25,7 @@ struct User {
 impl User {
     fn begin() -> User {
         let home = Home::new();
-        let network = home.up(&["--nodes", "1"]);
+        let network = home.up(&["--bare"]);
         let rpc = text(&nodes(&network)[0], "rpc").to_owned();
         User { home, rpc }
     }
@@ -47,11 +47,11 @@ impl User {
         text(&answer["error"], "name").to_owned()
     }
 
-    /// Waits for the next epoch of subnet 1 and one block more.
-    fn waits_for_an_epoch(&self) {
-        let subnet = &self.succeeds("query subnet 1")["subnet"];
-        let height = number(subnet, "next_epoch_block").max(number(subnet, "height")) + 1;
-        self.succeeds(&format!("query block {height} --wait"));
+    /// Mines the next epoch of subnet 1 and one block more.
+    fn mines_an_epoch(&self) {
+        for line in ["dev warp --epochs 1 -u 1", "dev mine 1"] {
+            run(&self.home, line);
+        }
     }
 
     fn address(&self, account: &str) -> String {
@@ -103,7 +103,7 @@ fn a_validator_lowers_its_take_lends_stake_and_claims_dividends() {
     assert_eq!(asked[0]["hotkey"], user.address("//m1").as_str());
     assert_eq!(asked[0]["proportion"], u64::MAX / 4);
 
-    user.waits_for_an_epoch();
+    user.mines_an_epoch();
     assert_eq!(user.succeeds("root claims //Alice")["claim_type"], "swap");
     user.succeeds("root set-claim-type keep --netuids 1 -k //Alice");
     let claims = user.succeeds("root claims //Alice");
@@ -127,14 +127,14 @@ fn a_validator_hides_its_weights_and_reveals_them() {
     user.succeeds("subnets register 1 -k //Bob -H //judge");
     let uid = number(&user.succeeds("query hotkey //judge --netuid 1")["subnets"][0], "uid");
     assert_eq!(user.refused("weights reveal 1 -k //judge"), "NoWeightsCommitFound");
-    user.waits_for_an_epoch();
+    user.mines_an_epoch();
     user.succeeds(&format!("weights commit 1 -k //judge --uids {uid} --weights 1"));
     assert_eq!(kept(), 1);
     let commits = user.succeeds("weights commits 1 -H //judge");
     assert_eq!(commits["by_hash"].as_array().expect("commits").len(), 1);
     assert_eq!(user.refused("weights reveal 1 -k //judge"), "RevealTooEarly");
 
-    user.waits_for_an_epoch();
+    user.mines_an_epoch();
     user.succeeds("weights reveal 1 -k //judge");
     let row = &user.succeeds(&format!("weights show 1 --uid {uid}"))["rows"][0];
     assert_eq!((&row["uids"], &row["values"]), (&json!([uid]), &json!([65_535])));
@@ -159,6 +159,8 @@ fn a_stream_ends_when_nobody_reads_it_any_more() {
 #[test]
 fn work_registers_a_hotkey_and_can_be_stopped() {
     let user = User::begin();
+    // A solution counts only from the next block on.
+    run(&user.home, "dev blocks interval");
     assert_eq!(user.refused("subnets register-pow 1 -k //worker"), "WorkDoesNotPay");
     user.succeeds("hparams set pow_registration true -k //Alice");
     user.succeeds("hparams set registration_rule interval --netuid 1 -k //Alice");
@@ -190,12 +192,12 @@ fn sum(list: &Value, field: &str) -> u64 {
 #[test]
 fn explanations_of_a_running_network_are_exact() {
     let home = Home::new();
-    let network = home.up(&["--nodes", "2"]);
+    let network = home.up(&["--blocks", "manual"]);
     let rpc = text(&network["nodes"][0], "rpc").to_owned();
     let ask = |words: &[&str]| home.json(&[words, &["--json", "--rpc", &rpc]].concat());
 
     // Use the second epoch, because all validators have set weights by then.
-    ask(&["query", "block", "41", "--wait"]);
+    run(&home, "dev mine 41 --with-neurons");
     let epoch = ask(&["explain", "epoch", "--block", "40"]);
     let sums = &epoch["sums"];
     let parts = ["owner", "miners", "withheld", "takes", "stakers", "root", "dust"];
@@ -301,7 +303,7 @@ fn the_next_epoch_of_a_forked_subnet_pays_the_same() {
 #[test]
 fn a_localnet_prints_its_endpoint_and_the_line_that_the_tests_of_the_sdk_wait_for() {
     let home = Home::new();
-    let up = home.taonet(&["up", "--detach", "--preset", "localnet", "--nodes", "1"]);
+    let up = home.taonet(&["up", "--detach", "--preset", "localnet", "--nodes", "1", "--no-sync"]);
     let talk = String::from_utf8_lossy(&up.stderr);
     assert!(up.stdout.starts_with(b"Imported #1\n"), "{up:?}");
     assert!(talk.contains(" SDK      ws://127.0.0.1:"), "{talk}");
@@ -323,10 +325,10 @@ fn collected(home: &Home, netuid: u16, miner: &str) -> u64 {
 
 /// Uses two networks. Each has its own genesis, and therefore its own random seeds.
 #[test]
-fn incentive_follows_skill_on_every_subnet() {
+fn alone_incentive_follows_skill_on_every_subnet() {
     let homes = [Home::new(), Home::new()];
     for home in &homes {
-        home.up(&["--nodes", "1", "--subnets", "text,hear,see,health"]);
+        home.up_in_real_time(&["--subnets", "text,hear,see,health"]);
     }
     let mut sums = [[0; 3]; 4];
     for height in [45, 65, 85] {
@@ -377,15 +379,8 @@ fn a_customer_pays_for_answers_before_and_after_a_revert_and_gets_the_rest_back(
 #[test]
 fn the_gateway_sells_to_programs_and_not_to_web_pages() {
     let home = Home::new();
-    home.up(&[
-        "--nodes",
-        "1",
-        "--subnets",
-        "text",
-        "--run",
-        "text-2=taonet miner --endpoint http://127.0.0.1:1",
-    ]);
-    run(&home, "query block 41 --wait");
+    home.up(&["--subnets", "text", "--run", "text-2=taonet miner --endpoint http://127.0.0.1:1"]);
+    run(&home, "dev mine 41 --with-neurons");
     assert_eq!(incentives(&home, 1), [0, 0, 65_535], "a failing model should affect only its own miner");
 
     let mut gateway = Command::new(TAONET);

@@ -270,7 +270,7 @@ fn state(shown: &Value, node: usize) -> String {
 #[test]
 fn commands_inject_and_remove_faults() {
     let home = Home::new();
-    home.up(&["--bare"]);
+    home.up_in_real_time(&["--bare", "--nodes", "4"]);
     let cut = home.json(&["--json", "net", "partition", "n0,n1", "/", "n2,n3"]);
     assert_eq!((cut["moving"].as_bool(), cut["links"].as_array().map(Vec::len)), (Some(false), Some(8)));
     assert_eq!((number(&cut["reach"], "authorities"), number(&cut["reach"], "all_authorities")), (2, 4));
@@ -322,7 +322,7 @@ fn commands_inject_and_remove_faults() {
 #[test]
 fn a_node_that_asks_for_a_token_stays_part_of_its_network() {
     let home = Home::new();
-    let network = home.up(&["--bare"]);
+    let network = home.up_in_real_time(&["--bare", "--nodes", "4"]);
     let (dir, rpc) = (text(&network["nodes"][0], "dir"), text(&network["nodes"][0], "rpc"));
     let (settings, token) = (Path::new(dir).join("node.toml"), Path::new(dir).join("token"));
     fs::write(&token, "0123456789abcdef\n").expect("written");

@@ -12,7 +12,7 @@ const TRANSFER: &str = "wallet transfer --to //Zed --amount 1";
 
 fn start(options: &str) -> (Home, Vec<Value>) {
     let home = Home::new();
-    let network = run(&home, &format!("up -d --name a --bare --sdk-port 0 {options}"));
+    let network = run(&home, &format!("up -d --name a --bare --sdk-port 0 --no-sync {options}"));
     (home, nodes(&network["network"]))
 }
 

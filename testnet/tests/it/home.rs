@@ -7,6 +7,7 @@ use std::{
     net::TcpListener,
     process::{Child, Command, Output, Stdio},
     sync::LazyLock,
+    thread,
     time::{Duration, Instant},
 };
 use tempfile::TempDir;
@@ -14,13 +15,13 @@ use tempfile::TempDir;
 /// The path of the binary `taonet`.
 pub(crate) const TAONET: &str = env!("CARGO_BIN_EXE_taonet");
 
-/// A home folder for the networks of one test. Dropping it stops the networks that still run, even if the test has
-/// failed.
+/// A home folder for the networks of one test. Dropping it stops the networks that still run. If the test has
+/// failed, it first prints their logs.
 pub(crate) struct Home(pub(crate) TempDir);
 
 /// Occupies the SDK's default port, so that every test network picks a port of its own. Tests run in parallel. Without
 /// this listener, one network could take the default port while a node of another network restarts. That node would
-/// then fail to start.
+/// then fail to start. Where each test has a process of its own, `scripts/rust_tests.py` holds the port.
 static SDK_PORT: LazyLock<io::Result<TcpListener>> = LazyLock::new(|| TcpListener::bind("127.0.0.1:9944"));
 
 impl Home {
@@ -45,13 +46,25 @@ impl Home {
             .unwrap_or_else(|error| panic!("taonet {words:?}: {error}\n{talk}"))
     }
 
-    /// Starts a network in the background and returns its record. The network has the subnet `tour`, unless the
-    /// arguments in `words` choose other subnets.
+    /// Starts a network in the background and returns its record. Unless `words` choose otherwise, the network is the
+    /// cheapest: one node that does not sync, a block for each transaction, and the subnet `tour`.
     pub(crate) fn up(&self, words: &[&str]) -> Value {
-        let chooses = words.iter().any(|word| ["--subnets", "--preset", "--setup", "--fork"].contains(word));
-        let all =
-            [&["up", "--detach", "--json"][..], words, if chooses { &[] } else { &["--subnets", "tour"] }]
-                .concat();
+        let on_demand: &[&str] = if words.contains(&"--blocks") { &[] } else { &["--blocks", "instant"] };
+        self.up_in_real_time(&[words, on_demand].concat())
+    }
+
+    /// Like [`Home::up`], but blocks come by the clock.
+    pub(crate) fn up_in_real_time(&self, words: &[&str]) -> Value {
+        let mut all = [&["up", "--detach", "--json"], words].concat();
+        for (default, unless) in [
+            (&["--subnets", "tour"][..], &["--subnets", "--preset", "--setup", "--fork"][..]),
+            (&["--nodes", "1"], &["--nodes", "--setup"]),
+            (&["--no-sync"], &["--no-sync"]),
+        ] {
+            if !words.iter().any(|word| unless.contains(word)) {
+                all.extend(default);
+            }
+        }
         self.json(&all)["network"].clone()
     }
 }
@@ -61,18 +74,26 @@ impl Drop for Home {
         let networks: Value =
             serde_json::from_slice(&self.taonet(&["ls", "--json"]).stdout).unwrap_or_default();
         for network in networks.as_array().into_iter().flatten() {
-            self.taonet(&["down", network["id"].as_str().unwrap_or_default()]);
+            let id = network["id"].as_str().unwrap_or_default();
+            if thread::panicking() {
+                let logs = self.taonet(&["logs", "--network", id, "--lines", "15"]).stdout;
+                eprintln!("-- the logs of {id}\n{}", String::from_utf8_lossy(&logs));
+            }
+            self.taonet(&["down", id]);
         }
     }
 }
 
 /// Polls until `is_reached`. Fails the test after a time that no working program needs.
+///
+/// A look often starts a process. So the pause is a quarter of the time so far, and at least 10 ms: a long wait costs
+/// little, and a short one ends soon.
 #[track_caller]
 pub(crate) fn until(what: &str, mut is_reached: impl FnMut() -> bool) {
     let started = Instant::now();
     while !is_reached() {
         assert!(started.elapsed() < Duration::from_secs(180), "waited in vain until {what}");
-        std::thread::sleep(Duration::from_millis(1));
+        thread::sleep((started.elapsed() / 4).clamp(Duration::from_millis(10), Duration::from_millis(500)));
     }
 }
 

@@ -1,7 +1,10 @@
 //! Tests that instant blocks wait for no slot, that a receipt outlives a crash, and that a revert restarts nothing.
 //! `testnet/sdk/test_port.py` does the same with extrinsics and subscriptions.
 
-use crate::home::{Home, nodes, number, text, until};
+use crate::{
+    home::{Home, nodes, number, text, until},
+    kept::run,
+};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -19,10 +22,9 @@ use taonet_testnet::network::process::Process;
 
 /// Starts a network with instant blocks and slots of an hour. A block that waited for its slot would hang the test.
 fn up(home: &Home, options: &str) -> Vec<Value> {
-    let network =
-        home.up(&Vec::from_iter(["--bare", "--blocks", "3600s"].into_iter().chain(options.split(' '))));
+    let network = &run(home, &format!("up -d --subnets tour --bare --blocks 3600s {options}"))["network"];
     home.json(&["--json", "dev", "blocks", "instant"]);
-    nodes(&network)
+    nodes(network)
 }
 
 /// Kills all nodes at once, and starts them again.
@@ -80,7 +82,7 @@ fn a_receipt_comes_before_its_slot_and_outlives_the_killing_of_all_nodes() {
 #[test]
 fn a_revert_keeps_the_links_and_gossip_spreads_the_same_transaction_again() {
     let home = Home::new();
-    let all = up(&home, "--nodes 4");
+    let all = up(&home, "--nodes 4 --no-sync");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     let kept = home.json(&["--json", "dev", "checkpoint", "start"]);
     let logs =

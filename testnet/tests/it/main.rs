@@ -15,6 +15,7 @@ mod instant;
 mod kept;
 mod laptops;
 mod layout;
+mod limits;
 mod logs;
 mod minimal_chain;
 mod neurons;

@@ -60,7 +60,7 @@ impl User {
 }
 
 const FAST: &str = "authorities = 1\nslot_ms = 50";
-const UP: &str = "up -d --setup subnet.toml";
+const UP: &str = "up -d --no-sync --setup subnet.toml";
 
 /// Commits with the wallet that the SDK would open by the neuron's name.
 const BY_NAME: &str =

@@ -39,16 +39,25 @@ fn cargo(folder: &Path, words: &[&str]) -> String {
 }
 
 /// `.ci/run` checks the remaining part, the Rust API.
-#[test]
-fn the_recorded_interfaces_of_all_releases_hold() {
+fn interfaces_hold(parts: &[&str]) {
     require_python();
     let mut check = Command::new("python3");
     check.args(["-B", concat!(env!("CARGO_MANIFEST_DIR"), "/interfaces/check.py"), "--program", TAONET]);
-    succeeded(&check.args(["protobuf", "python", "commands", "outputs"]).output().expect("Python runs"));
+    succeeded(&check.args(parts).output().expect("Python runs"));
 }
 
 #[test]
-fn the_subnet_that_the_first_release_wrote_passes_its_tests() {
+fn the_recorded_interfaces_of_all_releases_hold() {
+    interfaces_hold(&["protobuf", "python", "routes", "commands"]);
+}
+
+#[test]
+fn the_recorded_outputs_of_all_releases_hold() {
+    interfaces_hold(&["outputs"]);
+}
+
+#[test]
+fn alone_the_subnet_that_the_first_release_wrote_passes_its_tests() {
     let written = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/first-subnet");
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("init/first-subnet");
     for part in ["src", "tests", "scenarios"] {
@@ -71,7 +80,7 @@ fn the_subnet_that_the_first_release_wrote_passes_its_tests() {
 }
 
 #[test]
-fn init_offline_writes_a_crate_that_needs_no_checkout() {
+fn alone_init_offline_writes_a_crate_that_needs_no_checkout() {
     let home = Home::new();
     // A fixed path, so that each run replaces the builds of the last one.
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).canonicalize().expect("a folder").join("init/coins");

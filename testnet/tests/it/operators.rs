@@ -18,7 +18,7 @@ const FUND: &str = "dev fund //Zed 1";
 
 fn network(options: &str) -> Home {
     let home = Home::new();
-    run(&home, &format!("up -d --name a --bare {options}"));
+    run(&home, &format!("up -d --name a --bare --no-sync {options}"));
     home
 }
 
@@ -109,7 +109,7 @@ fn mining_and_saving_respect_a_stopped_node_that_is_ahead() {
 }
 
 #[test]
-fn blocks_come_again_only_when_all_nodes_have_the_mined_ones() {
+fn alone_blocks_come_again_only_when_all_nodes_have_the_mined_ones() {
     let home = network("--nodes 4");
     // The others hear of the mined blocks much later than their next slot comes.
     run(&home, "net link n0 all --latency 400ms");
@@ -140,7 +140,7 @@ fn a_start_that_mines_for_a_program_of_the_sdk_leaves_one_chain() {
     fs::write(&file, format!("[network]\nauthorities = 4\n[[subnet]]\n{subnet}")).expect("written");
     // The start ends with a mined block. Whether the other nodes have it by then is a matter of chance.
     for _ in 0..5 {
-        run(&home, &format!("up -d --setup {}", file.display()));
+        run(&home, &format!("up -d --no-sync --setup {}", file.display()));
         is_one_chain(&home);
         run(&home, "down");
     }

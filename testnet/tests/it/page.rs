@@ -171,7 +171,7 @@ fn with_dtao_a_purchase_moves_the_emission_under_every_runtime() {
 #[test]
 fn the_page_of_a_public_network_only_reads() {
     let home = Home::new();
-    home.up(&["--preset", "mainnet", "--nodes", "1"]);
+    home.up_in_real_time(&["--preset", "mainnet"]);
     let server = Server::of(&home);
     assert_eq!(server.json("GET /api/network", "")["dev"], false);
     for command in ["net kill n0", "dev mine 1"] {

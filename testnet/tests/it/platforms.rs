@@ -3,7 +3,7 @@
 #[cfg(target_os = "linux")]
 mod setup;
 
-use crate::home::{Home, nodes, text};
+use crate::home::{Home, nodes, text, until};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -11,7 +11,6 @@ use std::{
     net::{TcpListener, TcpStream},
     path::Path,
     thread,
-    time::{Duration, Instant},
 };
 
 /// Runs its other arguments in a process in which the system call with the number `argv[1]` fails with ENOSYS.
@@ -148,20 +147,15 @@ fn a_miner_gets_answers_from_a_thinking_model_or_logs_why_not() {
     let validators = "validators = [{ name = 'judge', stake = 1000 }]";
     let subnet = format!("[[subnet]]\nname = 'text'\n{validators}\nminers = [{}]", miners.join(", "));
     fs::write(&file, format!("network.authorities = 1\n{subnet}")).expect("written");
-    let network = home.up(&["--setup", file.to_str().expect("a path")]);
+    let network = home.up_in_real_time(&["--setup", file.to_str().expect("a path")]);
 
-    let deadline = Instant::now() + Duration::from_secs(120);
     for (name, _, _, says, answers) in table {
         let neurons = network["neurons"].as_array().expect("neurons");
         let log = text(neurons.iter().find(|one| one["name"] == name).expect(name), "log");
-        let log = loop {
-            let log = fs::read_to_string(log).expect("a log");
-            if log.contains(says) && (!answers || log.contains("the model answers")) {
-                break log;
-            }
-            assert!(Instant::now() < deadline, "{name} should say `{says}`:\n{log}");
-            thread::sleep(Duration::from_millis(50));
-        };
+        let read = || fs::read_to_string(log).expect("a log");
+        let has_said = |log: String| log.contains(says) && (!answers || log.contains("the model answers"));
+        until(&format!("{name} says `{says}`"), || has_said(read()));
+        let log = read();
         assert_eq!(log.contains("the model answers"), answers, "{name}:\n{log}");
     }
 }

@@ -133,6 +133,6 @@ fn every_policy_acts_the_same_at_every_tempo_on_the_cluster() {
 }
 
 #[test]
-fn every_policy_acts_the_same_at_every_tempo_on_processes() {
+fn alone_every_policy_acts_the_same_at_every_tempo_on_processes() {
     [3, 4, 7, 12].into_iter().for_each(|tempo| check("processes", tempo));
 }

@@ -416,11 +416,19 @@ fn the_commands_of_the_other_tutorials_work() {
     Reader::new().reads("docs/book/own-programs.md");
 }
 
+/// Each of the two tests reads half of the pages, so that they run side by side.
+fn reads_pages_on_rules(half: usize) {
+    crate::rules::pages().iter().skip(half).step_by(2).for_each(|page| Reader::new().reads(page));
+}
+
 #[test]
-fn the_commands_of_the_pages_on_rules_work() {
-    for page in crate::rules::pages() {
-        Reader::new().reads(&page);
-    }
+fn the_commands_of_the_even_pages_on_rules_work() {
+    reads_pages_on_rules(0);
+}
+
+#[test]
+fn the_commands_of_the_odd_pages_on_rules_work() {
+    reads_pages_on_rules(1);
 }
 
 #[test]

@@ -30,7 +30,7 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(names.len() >= 4, "{names:?}");
+    assert!(names.len() >= 5, "{names:?}");
     names
 }
 
@@ -44,6 +44,7 @@ fn revision(release: &str) -> u64 {
     match release {
         FIRST | "0.1.0" | "0.2.0" => 1,
         "0.3.0" => 2,
+        "0.4.0" => 3,
         _ => panic!("add the revision of {release}"),
     }
 }
@@ -102,8 +103,12 @@ impl Stored {
 
     /// Replaces the ports of the kept network by free ones.
     fn with_free_ports(self) -> Stored {
+        self.with_free_ports_in(&["network.json", "n0/node.toml", "n1/node.toml"])
+    }
+
+    fn with_free_ports_in(self, files: &[&str]) -> Stored {
         let mut ports = BTreeMap::new();
-        for file in ["network.json", "n0/node.toml", "n1/node.toml"].map(|file| self.network.join(file)) {
+        for file in files.iter().map(|file| self.network.join(file)) {
             let mut content = fs::read_to_string(&file).expect("a file");
             for before in ["127.0.0.1:", "/tcp/"] {
                 let mut parts = content.split(before);
@@ -215,35 +220,52 @@ fn differences(at: &str, old: &Value, new: &Value, found: &mut Vec<String>) {
     }
 }
 
-#[test]
-fn a_kept_network_has_its_values_and_goes_on() {
-    for release in releases() {
-        let stored = Stored::of(&release).with_free_ports();
-        for node in ["n0", "n1"] {
-            let file = stored.network.join(node).join("node.toml");
-            let settings = fs::read_to_string(&file).expect("settings");
-            fs::write(file, settings.replace("check_invariants = false", "check_invariants = true"))
-                .expect("written");
-        }
-        stored.run("net restart all");
-        stored.agree_on(stored.height());
-        // `status` fails, because the neurons are stopped.
-        let status = serde_json::from_slice(&stored.home.taonet(&["status", "--json"]).stdout).expect("JSON");
-        assert_eq!(number(&status, "revision"), revision(&release));
-        stored.compare("kept", "");
-        let saved = number(&stored.run("dev checkpoints")[0], "height");
-        stored.compare("checkpoint", &format!(" --block {saved}"));
-        for (request, old) in stored.answers("ethereum") {
-            let mut found = Vec::new();
-            differences(&request.to_string(), old, &stored.ethereum(request), &mut found);
-            assert_eq!(found, [""; 0]);
-        }
-        finish_what_was_begun(&stored, &release);
-        stored.run("dev revert before");
-        stored.compare("checkpoint", "");
-        stored.agree_on(stored.pay());
-        neurons_work(&stored);
+/// A test for each release, so that they run side by side.
+macro_rules! kept_networks {
+    ($($test:ident $release:expr;)*) => {
+        const TESTED: &[&str] = &[$($release),*];
+        $(#[test]
+        fn $test() {
+            assert_eq!(releases().len(), TESTED.len(), "a release has no test");
+            has_its_values_and_goes_on($release);
+        })*
+    };
+}
+
+kept_networks! {
+    the_kept_network_of_the_first_release_has_its_values_and_goes_on FIRST;
+    the_kept_network_of_0_1_0_has_its_values_and_goes_on "0.1.0";
+    the_kept_network_of_0_2_0_has_its_values_and_goes_on "0.2.0";
+    the_kept_network_of_0_3_0_has_its_values_and_goes_on "0.3.0";
+    the_kept_network_of_0_4_0_has_its_values_and_goes_on "0.4.0";
+}
+
+fn has_its_values_and_goes_on(release: &str) {
+    let stored = Stored::of(release).with_free_ports();
+    for node in ["n0", "n1"] {
+        let file = stored.network.join(node).join("node.toml");
+        let settings = fs::read_to_string(&file).expect("settings");
+        fs::write(file, settings.replace("check_invariants = false", "check_invariants = true"))
+            .expect("written");
     }
+    stored.run("net restart all");
+    stored.agree_on(stored.height());
+    // `status` fails, because the neurons are stopped.
+    let status = serde_json::from_slice(&stored.home.taonet(&["status", "--json"]).stdout).expect("JSON");
+    assert_eq!(number(&status, "revision"), revision(release));
+    stored.compare("kept", "");
+    let saved = number(&stored.run("dev checkpoints")[0], "height");
+    stored.compare("checkpoint", &format!(" --block {saved}"));
+    for (request, old) in stored.answers("ethereum") {
+        let mut found = Vec::new();
+        differences(&request.to_string(), old, &stored.ethereum(request), &mut found);
+        assert_eq!(found, [""; 0]);
+    }
+    finish_what_was_begun(&stored, release);
+    stored.run("dev revert before");
+    stored.compare("checkpoint", "");
+    stored.agree_on(stored.pay());
+    neurons_work(&stored);
 }
 
 /// Uses the key file, the announcements and the commits that the release left.
@@ -310,6 +332,38 @@ fn a_grown_network_resumes_with_its_file_and_starts_from_its_saved_state() {
     }
 }
 
+/// The network makes no block without the colleague, so both must have their keys, their votes and their chain.
+#[test]
+#[cfg(target_os = "linux")]
+fn a_shared_network_resumes_with_its_colleague() {
+    use crate::shared::{Background, free_address};
+    let (stored, address) = (Stored::named("0.4.0", "team"), free_address(69));
+    let folders = fs::read_dir(stored.home.0.path().join("named")).expect("networks").flatten();
+    let joined =
+        folders.map(|entry| entry.file_name()).find(|name| name.to_string_lossy().starts_with("joined-"));
+    let (joined, theirs) = (joined.expect("the colleague's folder"), Home::new());
+    let dir = theirs.0.path().join(&joined);
+    fs::rename(stored.home.0.path().join("named").join(&joined), &dir).expect("moved");
+    let settings = dir.join("ann/node.toml").display().to_string();
+    let stored = stored.with_free_ports_in(&["network.json", "n0/node.toml", &settings]);
+    // The consent to share is for one folder, and the fixture has no paths.
+    let file = stored.network.join("listen.json");
+    let mut listen: Value = serde_json::from_slice(&fs::read(&file).expect("a file")).expect("JSON");
+    (listen["address"], listen["dir"]) =
+        (json!(address), json!(stored.network.canonicalize().expect("a path")));
+    fs::write(file, listen.to_string()).expect("written");
+
+    stored.run("up -d --name team");
+    let ann = Background::start(&theirs, &["start", "ann", "--join", &address]);
+    let (account, rpc) = (ann.after("Account"), ann.after("RPC"));
+    assert_eq!(stored.run("query authorities")["accounts"][1]["account"], account);
+    crate::home::until("the network is well", || crate::kept::status(&stored.home)["well"] == true);
+    stored.compare("team", "");
+    stored.compare("team", &format!(" --rpc {rpc}"));
+    let height = stored.pay();
+    stored.run(&format!("query block {height} --wait --rpc {rpc}"));
+}
+
 #[test]
 fn a_kept_market_goes_on_selling() {
     let stored = Stored::named("0.3.0", "grown").with_free_ports();
@@ -326,7 +380,7 @@ fn a_network_file_gives_the_same_parameters_and_keys() {
     for release in releases() {
         let mut stored = Stored::of(&release);
         fs::remove_dir_all(&stored.network).expect("removed");
-        stored.home.up(&["--setup", &folder(&release).join("network.toml").to_string_lossy()]);
+        stored.home.up_in_real_time(&["--setup", &folder(&release).join("network.toml").to_string_lossy()]);
         // The network was running, so the height and most of the metagraph are uncertain.
         for index in [0, 1] {
             stored.reported["setup"][index][1].as_object_mut().expect("an object").remove("height");

@@ -4,7 +4,7 @@ use crate::home::{Home, TAONET, number};
 use serde_json::Value;
 use std::{fs, process::Command};
 
-const QUIET: &str = "up -d --nodes 1 --blocks instant --bare";
+const QUIET: &str = "up -d --nodes 1 --blocks instant --bare --no-sync";
 
 fn words(line: &str) -> Vec<&str> {
     line.split(' ').collect()

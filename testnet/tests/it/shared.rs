@@ -17,13 +17,13 @@ use taonet_node::{
 };
 
 /// A command in the background. It ends with this value.
-struct Background {
+pub(crate) struct Background {
     child: Child,
     log: PathBuf,
 }
 
 impl Background {
-    fn start(home: &Home, words: &[&str]) -> Background {
+    pub(crate) fn start(home: &Home, words: &[&str]) -> Background {
         let log = tempfile::NamedTempFile::new_in(home.0.path()).expect("a file").keep().expect("kept").1;
         let mut command = Command::new(TAONET);
         command.args(words).env("TAONET_HOME", home.0.path()).stdin(Stdio::null());
@@ -36,7 +36,7 @@ impl Background {
     }
 
     /// Waits for a line with these words, and returns the rest of it.
-    fn after(&self, words: &str) -> String {
+    pub(crate) fn after(&self, words: &str) -> String {
         let rest = || Some(self.said().split_once(words)?.1.split_once('\n')?.0.trim().to_owned());
         until(words, || rest().is_some());
         rest().expect("a line")
@@ -59,7 +59,7 @@ fn ip(number: u8) -> String {
 }
 
 /// Such an address with a port that is free, as are the next ones.
-fn free_address(number: u8) -> String {
+pub(crate) fn free_address(number: u8) -> String {
     let ip = &*ip(number);
     let is_free = |first: &u16| (*first..first + 16).all(|port| TcpListener::bind((ip, port)).is_ok());
     format!("{ip}:{}", (20_000..30_000).step_by(16).find(is_free).expect("free ports"))
@@ -127,7 +127,7 @@ fn sharing_needs_consent_and_free_ports_and_only_a_shared_network_can_be_joined(
     let taken = TcpListener::bind(&address).expect("a port");
     assert!(refusal(&home, &format!("up -d --listen {address}")).contains("another first port"));
     drop(taken);
-    let network = home.up(&["--name", "a", "--bare", "--nodes", "1"]);
+    let network = home.up_in_real_time(&["--name", "a", "--bare"]);
     let rpc = text(&nodes(&network)[0], "rpc").to_owned();
     assert!(refusal(&home, &format!("start --join {rpc}")).contains("is not shared"));
     assert!(refusal(&home, &format!("up -d --name a --listen {address}")).contains("down --keep a"));

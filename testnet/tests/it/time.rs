@@ -46,7 +46,7 @@ fn refused(home: &Home, words: &[&str], because: &str) {
 #[test]
 fn repeated_reverts_to_a_checkpoint_give_the_same_blocks() {
     let home = Home::new();
-    home.up(&["--bare", "--blocks", "manual"]);
+    home.up(&["--bare", "--blocks", "manual", "--nodes", "4"]);
     let (height, hash) = last(&home);
     mine(&home, 2);
     let fund = ["--json", "dev", "fund", "//Zed", "7", "--no-wait"];
@@ -87,7 +87,7 @@ fn repeated_reverts_to_a_checkpoint_give_the_same_blocks() {
 #[test]
 fn a_revert_reunites_nodes_that_diverged() {
     let home = Home::new();
-    let network = home.up(&["--bare", "--blocks", "manual"]);
+    let network = home.up(&["--bare", "--blocks", "manual", "--nodes", "4"]);
     mine(&home, 3);
     for name in ["b", "c"] {
         home.json(&["--json", "dev", "checkpoint", name]);
@@ -162,7 +162,7 @@ fn a_transaction_makes_a_block_and_nothing_else_does() {
 #[test]
 fn instant_blocks_with_a_receipt_survive_the_killing_of_all_nodes() {
     let home = Home::new();
-    home.up(&["--bare", "--blocks", "instant", "--nodes", "4"]);
+    home.json(&["--json", "up", "-d", "--bare", "--blocks", "instant", "--nodes", "4"]);
     for round in 1..=2 {
         (0..10).for_each(|_| drop(home.json(&["--json", "dev", "fund", "//Zed", "1"])));
         for node in ["n3", "n2", "n1", "n0"] {
@@ -228,7 +228,7 @@ fn a_development_command_makes_its_block_and_other_commands_print_a_hint() {
 #[test]
 fn a_running_network_warps_two_epochs_and_continues() {
     let home = Home::new();
-    let network = home.up(&["--nodes", "2"]);
+    let network = home.up_in_real_time(&["--nodes", "2"]);
     let epochs = |home: &Home| number(&home.json(&["--json", "subnets", "show", "1"])["subnet"], "epochs");
     let before = epochs(&home);
     let warped = home.json(&["--json", "dev", "warp", "--epochs", "2"]);
@@ -247,7 +247,7 @@ fn a_running_network_warps_two_epochs_and_continues() {
 #[test]
 fn running_validators_stay_active_during_a_long_warp_and_ended_ones_do_not() {
     let home = Home::new();
-    let network = home.up(&["--nodes", "2"]);
+    let network = home.up_in_real_time(&["--nodes", "2"]);
     let graph = || home.json(&["--json", "query", "metagraph", "1"]);
     let has_weights = |uid: usize| number(&graph()["neurons"][uid], "last_update") > 0;
     let is_ready = |height: u64| {
@@ -269,7 +269,7 @@ fn running_validators_stay_active_during_a_long_warp_and_ended_ones_do_not() {
 #[test]
 fn a_signal_ends_mining_and_the_network_goes_on_by_itself() {
     let home = Home::new();
-    home.up(&["--bare", "--nodes", "2"]);
+    home.up_in_real_time(&["--bare", "--nodes", "2"]);
     let mut mine = Command::new(TAONET);
     mine.args(["dev", "mine", "1000000"]).env("TAONET_HOME", home.0.path()).stdin(Stdio::null());
     let mine = mine.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("taonet runs");
@@ -300,7 +300,7 @@ fn a_signal_ends_mining_and_the_network_goes_on_by_itself() {
 #[test]
 fn miners_and_validators_continue_after_a_revert() {
     let home = Home::new();
-    home.up(&["--nodes", "2"]);
+    home.up_in_real_time(&["--nodes", "2"]);
     // Returns the UIDs that set weights between the blocks `height + 20` and `height + 60`. The first tempo (20 blocks)
     // is skipped, because it may contain transactions that were sent earlier.
     let weigh_after = |height: u64| {

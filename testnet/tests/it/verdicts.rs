@@ -34,7 +34,7 @@ struct Net {
 impl Net {
     fn up(options: &str) -> Net {
         let home = Home::new();
-        let record = run(&home, &format!("up -d --name a {options}"))["network"].clone();
+        let record = run(&home, &format!("up -d --name a --no-sync {options}"))["network"].clone();
         Net { home, record }
     }
 
@@ -362,7 +362,7 @@ fn decide_ahead(net: &Net, ahead_ms: u64) -> u64 {
 }
 
 #[test]
-fn a_block_that_is_ahead_of_the_clock_is_named() {
+fn alone_a_block_that_is_ahead_of_the_clock_is_named() {
     let net = Net::up("--preset mainnet --nodes 1");
     // The remedy is to wait. A slow computer may have waited long enough before it asks, and needs a greater lead.
     let unwell = [25_000, 100_000, 400_000].into_iter().find_map(|ahead_ms| {
@@ -512,7 +512,7 @@ fn a_slow_idle_or_mining_network_is_well_also_from_afar() {
 }
 
 #[test]
-fn blocks_of_twelve_seconds_are_well() {
+fn alone_blocks_of_twelve_seconds_are_well() {
     let net = Net::up("--preset mainnet --nodes 2");
     net.has(&[]);
     net.node_sees(1, &[]);

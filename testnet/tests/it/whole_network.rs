@@ -8,22 +8,26 @@
 //! The load tests check that all transactions end up in blocks.
 //!
 //! The soak test checks that memory and disk usage stay flat, and that an archive node keeps every block. Two pruning
-//! nodes and one archive node make blocks as fast as they can, with an epoch every 20 blocks. `make soak` runs the test
-//! for 100,000 blocks with the default history length, and prints the samples. The normal test suite uses fewer blocks
+//! nodes and one archive node make blocks as fast as they can, with an epoch every 20 blocks. The suite `soak` runs the
+//! test for 100,000 blocks with the default history length, and prints the samples. The suite `alone` uses fewer blocks
 //! and a shorter history.
 //!
 //! The size of the database varies by several MiB over thousands of blocks. The database grows as RocksDB writes its
 //! write-ahead log and new table files, and shrinks at each compaction. A growth rate is therefore meaningful only over
 //! many compactions.
 
-use crate::home::{Home, TAONET, interrupt, nodes, number, ps, runs, text, until};
+use crate::{
+    accidents::spawn,
+    home::{Home, TAONET, interrupt, nodes, number, ps, runs, text, until},
+};
 use serde_json::Value;
 use std::{
+    collections::BTreeSet,
     env, fs,
     io::{BufRead, BufReader},
     os::unix::{fs::symlink, process::ExitStatusExt},
     path::Path,
-    process::{Command, Stdio},
+    process::{Command, Output, Stdio},
 };
 use taonet_node::{
     config::create_never_signed,
@@ -81,7 +85,7 @@ fn agree(home: &Home, nodes: &[Value], height: u64) {
 #[test]
 fn up_until_epoch_two_reports_a_working_economy() {
     let home = Home::new();
-    let report = home.json(&["up", "--subnets", "tour", "--until-epoch", "2", "--json"]);
+    let report = home.json(&["up", "--until-epoch", "2", "--json"]);
     assert!(report["ready_s"].as_f64().expect("a number") > 0.0);
     let nodes = nodes(&report);
     assert_eq!(nodes.len(), 4);
@@ -101,7 +105,7 @@ fn up_until_epoch_two_reports_a_working_economy() {
 #[test]
 fn three_nodes_go_on_without_the_fourth_which_catches_up_when_it_returns() {
     let home = Home::new();
-    let network = home.up(&[]);
+    let network = home.up_in_real_time(&["--nodes", "4"]);
     let nodes = nodes(&network);
     kill(&nodes[3]);
     let ahead = height(&home, &nodes[0]) + 20;
@@ -114,7 +118,7 @@ fn three_nodes_go_on_without_the_fourth_which_catches_up_when_it_returns() {
 #[test]
 fn a_node_whose_data_is_wiped_follows_again_with_its_old_key() {
     let home = Home::new();
-    let network = home.up(&[]);
+    let network = home.up_in_real_time(&["--nodes", "4"]);
     let nodes = nodes(&network);
     kill(&nodes[3]);
     std::fs::remove_dir_all(Path::new(text(&nodes[3], "dir")).join("db")).expect("removed");
@@ -128,7 +132,7 @@ fn a_node_whose_data_is_wiped_follows_again_with_its_old_key() {
 #[test]
 fn four_killed_nodes_resume_at_their_last_block() {
     let home = Home::new();
-    let network = home.up(&[]);
+    let network = home.up_in_real_time(&["--nodes", "4"]);
     let nodes = nodes(&network);
     let before = height(&home, &nodes[0]);
     let hash = text(&block(&home, &nodes[0], before), "hash").to_owned();
@@ -146,7 +150,7 @@ fn four_killed_nodes_resume_at_their_last_block() {
 #[test]
 fn two_networks_on_one_computer_stay_separate() {
     let home = Home::new();
-    let (first, second) = (home.up(&["--nodes", "2"]), home.up(&["--nodes", "2"]));
+    let (first, second) = (home.up(&["--bare", "--nodes", "2"]), home.up(&["--bare", "--nodes", "2"]));
     assert_ne!(text(&first, "genesis"), text(&second, "genesis"));
     for network in [&first, &second] {
         for node in nodes(network) {
@@ -160,9 +164,30 @@ fn two_networks_on_one_computer_stay_separate() {
 }
 
 #[test]
+fn networks_that_start_at_once_and_want_the_same_port_need_no_second_try() {
+    let wanted = nodes(&Home::new().up(&["--bare"]))[0]["rpc"].clone();
+    let wanted = wanted.as_str().and_then(|url| url.rsplit(':').next()).expect("a port");
+    let homes = [(); 8].map(|()| Home::new());
+    let line = format!("up -d --json --bare --nodes 1 --blocks manual --no-sync --sdk-port {wanted}");
+    let started =
+        homes.each_ref().map(|home| spawn(home, &line)).map(|up| up.wait_with_output().expect("it ends"));
+    let mut endpoints = BTreeSet::new();
+    for Output { status, stdout, stderr } in started {
+        let talk = String::from_utf8_lossy(&stderr);
+        assert!(status.success() && !talk.contains("trying again"), "{talk}");
+        let network = &serde_json::from_slice::<Value>(&stdout).expect("JSON")["network"];
+        endpoints.insert(text(&nodes(network)[0], "substrate").to_owned());
+    }
+    assert!(
+        endpoints.len() == homes.len() && endpoints.contains(&format!("ws://127.0.0.1:{wanted}")),
+        "{endpoints:?}"
+    );
+}
+
+#[test]
 fn a_node_that_cannot_start_says_why_and_with_which_exit_code() {
     let home = Home::new();
-    let network = home.up(&["--nodes", "1"]);
+    let network = home.up(&["--bare"]);
     let node = &nodes(&network)[0];
     let dir = Path::new(text(node, "dir"));
     let start = |dir: &Path| home.taonet(&["node", "--dir", &dir.display().to_string()]);
@@ -210,7 +235,7 @@ fn ctrl_c_stops_everything_and_leaves_nothing_behind() {
 #[test]
 fn a_directory_of_another_network_is_refused() {
     let home = Home::new();
-    let (first, second) = (home.up(&["--nodes", "1"]), home.up(&["--nodes", "1"]));
+    let (first, second) = (home.up(&["--bare"]), home.up_in_real_time(&["--bare"]));
     let (mine, other) = (&nodes(&first)[0], &nodes(&second)[0]);
     kill(mine);
     let genesis = |network: &Value| Path::new(text(network, "dir")).join("genesis.toml");
@@ -280,13 +305,18 @@ fn a_copied_folder_does_not_affect_the_original_network() {
 
 /// The environment variable that overrides the soak test's number of blocks.
 const BLOCKS: &str = "TAONET_SOAK_BLOCKS";
-const FEW: u64 = 500;
+/// RocksDB's buffers grow for the first 1,400 blocks or so, and the history of this many blocks is full after 1,440.
+const FEW: u64 = 3_000;
+/// From this many blocks on, a run has enough compactions to judge the disk.
+const MANY: u64 = 20_000;
 /// The history length is at most `blocks / BLOCKS_PER_HISTORY`, so that even a short run fills the history.
 const BLOCKS_PER_HISTORY: u64 = 25;
 /// The number of samples.
 const SAMPLES: u64 = 50;
 /// The allowed memory growth per block once the history is full, in bytes: 50 MB in 100,000 blocks.
 const GROWTH: f64 = 512.0;
+/// The bytes by which a node's memory may grow besides, however long the run is. An allocator takes memory in steps.
+const STEPS: f64 = (2 << 20) as f64;
 
 /// The memory and the disk space that a node uses at a height, in bytes.
 struct Sample {
@@ -296,11 +326,11 @@ struct Sample {
 }
 
 #[test]
-fn soak_keeps_memory_and_disk_flat_and_an_archive_keeps_all_blocks() {
+fn alone_soak_keeps_memory_and_disk_flat_and_an_archive_keeps_all_blocks() {
     let blocks: u64 = env::var(BLOCKS).map_or(FEW, |text| text.parse().expect("a number of blocks"));
     let history = DEFAULT_HISTORY.min(blocks / BLOCKS_PER_HISTORY);
     let home = Home::new();
-    let network = home.up(&["--nodes", "3"]);
+    let network = home.up_in_real_time(&["--nodes", "3"]);
     let nodes = nodes(&network);
     reset_without_pause(&network, &nodes, history);
     let mut running: Vec<Restarted> = nodes.iter().map(Restarted::from).collect();
@@ -324,8 +354,9 @@ fn soak_keeps_memory_and_disk_flat_and_an_archive_keeps_all_blocks() {
     );
     assert_eq!(kept(&home, &nodes, 1), [false, false, true]);
     assert!(kept(&home, &nodes, blocks)[2]);
-    if blocks > FEW {
-        assert!(memory[..2].iter().all(|slope| *slope < GROWTH), "memory grows: {memory:?}");
+    let allowed = GROWTH + STEPS / (blocks - full) as f64;
+    assert!(memory[..2].iter().all(|slope| *slope < allowed), "memory grows above {allowed}: {memory:?}");
+    if blocks >= MANY {
         assert!(disk[..2].iter().all(|slope| *slope < disk[2] / 4.0), "disk grows: {disk:?}");
     }
 }
@@ -426,9 +457,9 @@ fn load(home: &Home, words: &[&str]) -> Value {
 }
 
 #[test]
-fn a_mixed_load_arrives_at_the_requested_rate() {
+fn alone_a_mixed_load_arrives_at_the_requested_rate() {
     let home = Home::new();
-    home.up(&[]);
+    home.up_in_real_time(&["--nodes", "4"]);
     let mix = "transfer=8,stake=1,weights=1";
     let report = load(&home, &["--tps", "40", "--mix", mix, "--seconds", "5"]);
     let round = &report["round"];
@@ -442,17 +473,17 @@ fn a_mixed_load_arrives_at_the_requested_rate() {
     assert!(!round["limited_by"].as_str().expect("a sentence").is_empty());
 }
 
-/// A small flood. `make load` sends a hundred thousand transactions.
+/// A small flood. `make bench WHAT=load` sends a hundred thousand transactions.
 #[test]
-fn a_flood_arrives_whole_and_the_chain_goes_on() {
+fn alone_a_flood_arrives_whole_and_the_chain_goes_on() {
     let home = Home::new();
-    home.up(&[]);
+    home.up_in_real_time(&["--nodes", "4"]);
     let flood = home.taonet(&["load", "--json", "--flood", "3000", "--accounts", "40"]);
     let report: Value = serde_json::from_slice(&flood.stdout).expect("a report");
     let round = &report["round"];
     assert_eq!(number(round, "lost"), 0, "{report:#}");
     // The measurement starts when the first block arrives, so the transactions in that block are not counted.
     assert!(number(round, "transactions") <= 3_000 && number(round, "blocks") > 0, "{report:#}");
-    // Whether blocks are on time depends on the computer; `make load` measures that.
+    // Whether blocks are on time depends on the computer; `make bench WHAT=load` measures that.
     assert_eq!(report["on_time"], flood.status.success(), "{report:#}");
 }

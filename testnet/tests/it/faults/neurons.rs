@@ -144,7 +144,7 @@ fn a_newcomer_takes_the_uid_of_the_best_miner_and_gives_it_back() {
 #[test]
 fn a_built_in_validator_gets_an_address_with_its_first_fault() {
     let network = Network(Home::new());
-    network.0.up(&["--nodes", "1"]);
+    network.0.up_in_real_time(&[]);
     assert_eq!(network.run("net show")["neurons"], serde_json::json!([]));
     network.run("net link val-a --fail-next 1");
     until("a call fails", || network.traffic("val-a")["hits"]["failed"] == 1);
@@ -155,7 +155,7 @@ fn a_built_in_validator_gets_an_address_with_its_first_fault() {
 }
 
 #[test]
-fn no_epoch_waits_for_a_validator_that_a_fault_keeps_from_its_weights() {
+fn alone_no_epoch_waits_for_a_validator_that_a_fault_keeps_from_its_weights() {
     // It tries once for each epoch, and then waits for blocks.
     let once =
         "while true; do taonet weights set -u 1 --uids 2 --weights 1; taonet wait epoch; sleep 0.2; done";

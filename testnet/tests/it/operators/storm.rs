@@ -362,7 +362,7 @@ fn seeds() -> Range<u64> {
 }
 
 #[test]
-fn a_network_survives_a_storm_of_operators() {
+fn alone_a_network_survives_a_storm_of_operators() {
     let (left, failed) = (Mutex::new(seeds()), Mutex::new(Vec::new()));
     let next = || left.lock().expect("no thread panics with it").next();
     let work = || {

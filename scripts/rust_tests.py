@@ -1,0 +1,114 @@
+"""Runs the Rust tests of all crates, each in a process of its own and with a time limit (limit.py).
+
+A test whose name begins with `alone_` loads the computer, or depends on timing. Only `--alone` runs those, one after
+the other. The others run side by side, beginning with those that took longest the last time. Nothing is tried twice.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor, as_completed
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+import limit
+
+ROOT = Path(__file__).resolve().parents[1]
+TIMES = ROOT / os.environ.get("CARGO_TARGET_DIR", "target") / "test-times.json"
+CARGO = [os.environ.get("CARGO", "cargo"), "test", "--release", "--locked", "--workspace"]
+# The seconds that a test may take. The slowest ones compile a crate, on a computer that is busy with other tests.
+SECONDS = 900
+SDK_PORT = 9944
+
+
+class Test(NamedTuple):
+    name: str
+    command: list[str]
+    folder: Path
+
+
+def compiled() -> Iterator[Test]:
+    command = [*CARGO, "--no-run", "--message-format=json-render-diagnostics"]
+    env = {"RUSTC_WRAPPER": str(ROOT / "scripts/unit_tests_rustc.sh"), **os.environ}
+    done = subprocess.run(command, cwd=ROOT, env=env, stdout=subprocess.PIPE, text=True, check=False)
+    if done.returncode != 0:
+        sys.exit(done.returncode)
+    for built in map(json.loads, done.stdout.splitlines()):
+        if built.get("executable") and built["profile"]["test"]:
+            program, folder = built["executable"], Path(built["manifest_path"]).parent
+            place = f"{folder.relative_to(ROOT)}/{'src' if 'lib' in built['target']['kind'] else built['target']['name']}"
+            for line in subprocess.check_output([program, "--list", "--format=terse"], text=True).splitlines():
+                name = line.removesuffix(": test")
+                yield Test(f"{place} {name}", [program, "--exact", name], folder)
+    yield Test("doc tests", [*CARGO, "--doc"], ROOT)
+
+
+def run(test: Test) -> tuple[Test, float, str | None]:
+    """Also returns the seconds, and the output if the test has failed."""
+    begun = time.monotonic()
+    variables = {"CARGO_MANIFEST_DIR": str(test.folder), "INSTA_WORKSPACE_ROOT": str(ROOT)}
+    with tempfile.TemporaryFile("a+", encoding="utf-8", errors="replace") as output:
+        code = limit.run(test.command, SECONDS, test.name, output, test.folder, variables)
+        output.seek(0)
+        return test, time.monotonic() - begun, f"{output.read()}exit code {code}" if code != 0 else None
+
+
+def run_all(tests: list[Test], side_by_side: int, times: dict[str, float]) -> list[str]:
+    """Notes the times, and returns the names of the tests that have failed."""
+    failed, begun, said = [], time.monotonic(), 0.0
+    pool = ThreadPoolExecutor(side_by_side)
+    try:
+        for count, done in enumerate(as_completed([pool.submit(run, test) for test in tests]), 1):
+            test, times[test.name], output = done.result()
+            if output is not None:
+                failed.append(test.name)
+                print(f"\nFAILED {test.name}\n{output}\n", flush=True)
+            if (now := time.monotonic() - begun) > said + 20 or count == len(tests):
+                said = now
+                print(f"{now:4.0f} s: {count} of {len(tests)} tests have run", file=sys.stderr, flush=True)
+    finally:
+        pool.shutdown(cancel_futures=True)
+    return failed
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--alone", action="store_true", help="run the tests that need the computer for themselves")
+    parser.add_argument("parts", nargs="*", metavar="PART", help="run only tests with one of these in their name")
+    options = parser.parse_args()
+    limit.stop_on_signals()
+    tests = [test for test in compiled() if ("::alone_" in test.name) == options.alone]
+    tests = [test for test in tests if any(part in test.name for part in options.parts or [""])]
+    if not tests:
+        sys.exit("no test has such a name; those that begin with alone_ need SUITE=alone")
+    times: dict[str, float] = {}
+    with suppress(FileNotFoundError, ValueError):
+        times = json.loads(TIMES.read_text("utf-8"))
+    tests.sort(key=lambda test: -times.get(test.name, 1 if test.name.startswith(("testnet/it", "doc")) else 0))
+    with socket.socket() as sdk:
+        # While this port is taken, no network gets it. So none can lose it to another while its node restarts.
+        with suppress(OSError):
+            sdk.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            sdk.bind(("127.0.0.1", SDK_PORT))
+            sdk.listen()
+        # Tests of whole networks mostly wait for blocks, so more of them run than there are cores.
+        side_by_side = int(os.environ.get("RUST_TEST_THREADS") or (os.cpu_count() or 1) + 2)
+        failed = run_all(tests, 1 if options.alone else side_by_side, times)
+    TIMES.write_text(json.dumps(times), "utf-8")
+    slowest = sorted(((times[test.name], test.name) for test in tests), reverse=True)[:10]
+    print("the slowest tests:", *(f"{seconds:6.1f} s  {name}" for seconds, name in slowest), sep="\n")
+    print(*(f"FAILED {name}" for name in failed), f"{len(tests) - len(failed)} passed, {len(failed)} failed", sep="\n")
+    sys.exit(1 if failed else 0)
+
+
+if __name__ == "__main__":
+    main()
