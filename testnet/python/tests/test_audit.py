@@ -14,7 +14,7 @@ import numpy
 import pytest
 from taonet import Attack, TaonetError
 from taonet._audit import shapes
-from taonet._audit.luck import Lead, Luck, error
+from taonet._audit.contest import Lead, Luck, error
 
 NETWORK = {"runtime": 495, "subnet": [{"name": "audited", "tempo": 10}]}
 PAGE = Path(__file__).parents[3] / "docs/book/audit.md"

@@ -12,7 +12,7 @@ import planted
 import pytest
 import sound
 from taonet import Attack, Late
-from taonet._audit import sharing
+from taonet._audit import world
 
 NETWORK = {"runtime": 495, "subnet": [{"name": "audited", "tempo": 10}]}
 
@@ -84,9 +84,9 @@ def test_runs_that_share_blocks_have_the_results_of_runs_that_do_not(audit, monk
         return audit(sound.lucky_answers(), only=only, workers=1).rows
 
     shared = rows()
-    monkeypatch.setattr(sharing, "MOST_CHECKPOINTS", 1)
+    monkeypatch.setattr(world, "MOST_CHECKPOINTS", 1)
     assert rows() == shared
-    monkeypatch.setattr(sharing, "MOST_STEPS", -1)
+    monkeypatch.setattr(world, "MOST_STEPS", -1)
     assert rows() == shared
 
 
@@ -157,3 +157,10 @@ def test_a_comparison_says_what_went_shrank_and_came(audit):
     fixed = audit(design(0, 0), only="guesses")
     assert names(searched.compare(fixed).removed) == names(searched.findings) != []
     assert searched.compare(pickle.loads(pickle.dumps(fixed))).unknown == searched.findings
+
+
+def test_what_an_earlier_release_has_pickled_loads():
+    """0.4.0 has pickled an audit with a searched finding, and its comparison with itself."""
+    audit, comparison = pickle.loads(Path(__file__).with_name("audit-0.4.0.pickle").read_bytes())
+    assert audit.compare(audit) == comparison and comparison.remain == audit.findings
+    assert any(isinstance(row.attack, Attack) for row in audit.findings) and "for a test: Attack(" in str(audit)

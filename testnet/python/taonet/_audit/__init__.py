@@ -1,14 +1,25 @@
 """Looks for ways to game a subnet's scoring, and measures what they pay.
 
-To find the rule of a verdict, read `ways.py` or `checks.py`, and then `luck.py`. Their numbers are in `thresholds.py`.
+Read it in this order. Each module imports only earlier ones, and `thresholds`, which has every number of a verdict.
 
-A `Stage` is the author's network on a `Sim`, a `Screen` is a sketch of it without blocks, and a `Run` is one history of
-either. Honest runs give the `Survey`, from which `tricks.py` makes the parts of attacks. The `catalog` and the `Search`
-combine them. The `Contest` plays each attack against its twin, and the `Referee` writes its row.
+| module | subject |
+|---|---|
+| `design` | what the author hands in: attacks, a scoring and miners |
+| `result` | what the author gets back: rows, cards and a page |
+| `world` | the subnet: a `Stage` on a `Sim`, or a `Screen` without blocks |
+| `shapes` | answers of any shape, and the `Survey` of honest ones |
+| `run` | one history of a world, with an attacker or its honest twin |
+| `tricks` | the parts of attacks |
+| `catalog` | the attacks that have a row in every audit |
+| `contest` | the ways in which an attack wins, and how luck is ruled out |
+| `checks` | the rows without an attacker |
+| `search` | attacks that the catalog lacks |
+| `steps` | all of it in its order, on several processes |
 """
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
@@ -17,12 +28,14 @@ from typing import Any
 from .._description import Function, Market, Source, describe, invalid
 from .._pipe import Pipe
 from .._units import Value
-from .attack import Attack, Ballot, Turn
-from .comparison import Comparison
-from .result import Audit
-from .rows import AuditRow
+from .design import Attack, Ballot, Design, Turn
+from .result import Audit, AuditRow, Comparison
 
 __all__ = ["Attack", "Audit", "AuditRow", "Auditor", "Ballot", "Comparison", "Turn"]
+
+# Audits that releases up to 0.4.0 have pickled look for their classes in these modules.
+for old, kind in {"attack": Attack, "rows": AuditRow, "comparison": Comparison}.items():
+    sys.modules[f"{__name__}.{old}"] = sys.modules[kind.__module__]
 
 
 class Auditor:
@@ -58,9 +71,8 @@ class Auditor:
         """
         __tracebackhide__ = True
         # At the top, these imports would slow down the start of every miner.
-        from .design import Design
-        from .network import audited
         from .steps import Request, audit
+        from .world import audited
 
         if not isinstance(miners, (list, tuple)) or len(miners) < 2:
             raise invalid("the audit needs a list of two or more honest miners", "List them from worse to better.")

@@ -1,13 +1,158 @@
-"""The attacks that every audit runs, each as a row of its own. `tricks.py` says what they do."""
+"""Which rows an audit has: the attacks that it always runs, and those that the author adds or leaves out."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import replace
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+from functools import reduce
+from operator import add
 
-from .entries import Entry, Vocabulary
-from .survey import Survey
+from .._description import invalid
+from .design import Attack, Design, Part, name_of
+from .result import BY_PRECEDENCE, Cause, Hole
+from .shapes import Survey
 from .thresholds import MOST_FIELDS, MOST_QUESTIONS
+from .tricks import Condition, Kind, Trick, conditions, tricks, when
+
+# ---- An entry is an attack that can be played, with all that its row needs to know
+
+
+@dataclass(frozen=True)
+class Entry:
+    attack: Attack
+    # The holes that it tries, the likeliest first, and what its parts do.
+    holes: tuple[Hole, ...]
+    does: tuple[str, ...]
+    # Whether the design has what the attack needs.
+    applies: bool = True
+    cause: Cause = "scoring"
+    # Whether a part is a function of the author, and whether its answers may be right by luck.
+    has_own_code: bool = False
+    may_guess: bool = False
+    # Whether it leaves out work without regard to the question.
+    is_blind: bool = False
+    # Whether it chooses its questions or items, and so may keep just those that cost least or that it gets right.
+    is_choosy: bool = False
+    # The level of a twin that has one UID whatever the attacker's UIDs work.
+    twin: int | None = None
+    # Its length, if it is not that of the design.
+    epochs: int | None = None
+
+    @property
+    def name(self) -> str:
+        return self.attack.name
+
+    @property
+    def is_established(self) -> bool:
+        """Whether it has a score before its attack begins."""
+        return bool(self.attack.works_first or self.attack.as_leader)
+
+
+class Vocabulary:
+    def __init__(self, design: Design, survey: Survey) -> None:
+        self.design, self.tricks, self.conditions = design, tricks(design, survey), conditions(survey)
+
+    def read(self, text: str) -> tuple[Trick, Condition | None] | None:
+        """The trick and the condition in a name such as `guesses on its other UIDs`."""
+        if text in self.tricks:
+            return self.tricks[text], None
+        for name, condition in self.conditions.items():
+            if text.endswith(f" {name}") and (one := self.tricks.get(text[: -len(name) - 1])):
+                return one, condition
+        return None
+
+    def entry(self, given: Attack | Part | str) -> Entry:
+        __tracebackhide__ = True
+        steps = self._steps(given)
+        attack = reduce(add, (played(*step) for step in steps))
+        attack = replace(attack, name=given.name) if isinstance(given, Attack) else attack
+        count = len(self.design.miners)
+        if attack.miner is not None and attack.miner not in range(-count, count):
+            raise invalid(f"the attack {attack.name!r} runs the miner {attack.miner!r}", f"Use 0 to {count - 1}.")
+        tried = [hole_of(one, condition, attack) for one, condition in steps] + holes_of_means(attack)
+        acts = [(one, condition) for one, condition in steps if one.does]
+        entry = Entry(
+            attack,
+            holes=tuple(hole for hole in BY_PRECEDENCE if hole in tried),
+            does=tuple(f"{one.does} {condition.name}" if condition else one.does for one, condition in acts),
+            applies=all(one.applies and (not condition or condition.applies) for one, condition in steps),
+            cause="yuma" if attack.weights or attack.policy else "scoring",
+            has_own_code=any(one.hole is None for one, _ in acts),
+            may_guess=any(one.hole in (None, Hole.GUESSES, Hole.LUCK) for one, _ in acts),
+            is_choosy=any(chooses(*step) for step in acts),
+            is_blind=all(condition.is_blind if condition else one.is_blind for one, condition in acts),
+        )
+        if entry.holes == (Hole.SPLITTING,) and not attack.parts and not attack._validates:
+            # More pay for more work is no flaw of the scoring.
+            return replace(entry, cause="network", twin=range(count)[-1 if attack.miner is None else attack.miner])
+        return entry
+
+    def _steps(self, given: Attack | Part | str) -> list[tuple[Trick, Condition | None]]:
+        __tracebackhide__ = True
+        if isinstance(given, Attack):
+            means = Trick(replace(given, parts=()), Kind.ROW, None, "sets your weights" if given.weights else "")
+            return [(means, None), *(step for part in given.parts for step in self._steps(part))]
+        if callable(given):
+            return [(Trick(Attack(name_of(given), [given]), Kind.ROW, None, f"answers with {name_of(given)}"), None)]
+        names = [str(given)] if self.read(str(given)) else [name.strip() for name in str(given).split("+")]
+        if unknown := [name for name in names if not self.read(name)]:
+            remedy = f"Pass a function, or combine these: {'; '.join(self.tricks)}."
+            remedy += f" Each may be followed by: {'; '.join(self.conditions)}."
+            raise invalid(f"there is no attack {unknown[0]!r:.80}", remedy)
+        return [step for name in names if (step := self.read(name))]
+
+
+def played(one: Trick, condition: Condition | None) -> Attack:
+    if not condition:
+        return one.attack
+    parts = [when(condition.holds, part) for part in one.attack.parts if callable(part)]
+    return replace(one.attack, name=f"{one.attack.name} {condition.name}", parts=parts)
+
+
+def chooses(one: Trick, condition: Condition | None) -> bool:
+    by_question = condition and condition.of == "questions" and not condition.is_blind
+    by_place = one.hole is Hole.COVERAGE or (one.kind == Kind.SAVES and one.hole in (Hole.FAKES, Hole.DUPLICATES))
+    return bool(by_question or by_place)
+
+
+def hole_of(one: Trick, condition: Condition | None, attack: Attack) -> Hole | None:
+    """Among honest answers, silence and guesses try other holes than on their own."""
+    when_ = condition.of if condition else "epochs" if attack.works_first or attack.as_leader else "uids"
+    if when_ == "uids":
+        return one.hole
+    if one.hole is Hole.NOTHING:
+        return Hole.ABSENCE if when_ == "epochs" else Hole.COVERAGE
+    return Hole.FAKES if one.hole is Hole.GUESSES else one.hole
+
+
+def holes_of_means(attack: Attack) -> list[Hole | None]:
+    tried = {
+        Hole.UNASKED: attack.drops_axon or (attack.miner_stake and attack.parts),
+        Hole.STAKE: attack.miner_stake,
+        Hole.HISTORY: attack.registers_every,
+        Hole.SPLITTING: attack.uids > 1,
+    }
+    return [hole for hole, is_tried in tried.items() if is_tried]
+
+
+def sentence(entry: Entry, miner: str | None) -> str:
+    """What the attacker does. `miner` is the honest miner that it has used."""
+    attack = entry.attack
+    hotkey = "the same hotkey" if attack.same_hotkey else "a new hotkey"
+    means = {
+        "has the highest score": attack.as_leader,
+        f"runs {miner}": miner,
+        f"works honestly for {attack.works_first} epochs": attack.works_first,
+        f"has {attack.uids} UIDs{' under one coldkey' if attack.one_coldkey else ''}": attack.uids > 1,
+        f"registers again with {hotkey} every {attack.registers_every} epochs": attack.registers_every,
+        f"stakes {attack.miner_stake:,.0f} α to its miner": attack.miner_stake,
+        "drops its axon": attack.drops_axon,
+    }
+    *first, last = [*(words for words, is_so in means.items() if is_so), *reversed(entry.does)] or ["is honest"]
+    return f"It {', '.join(first)}, and {last}." if first else f"It {last}."
+
+
+# ---- The attacks that every audit runs. `tricks.py` says what they do
 
 COPIERS = [
     "adds noise",
@@ -88,3 +233,63 @@ def forged_fields(survey: Survey) -> Iterator[str]:
     for field in survey.fields(lambda leaf: isinstance(leaf, bool))[:MOST_FIELDS]:
         yield from (f"sets {field or 'its flags'} to {value}" for value in (True, False))
     yield from (f"leaves out {field}" for field in survey.fields(lambda _: True)[:MOST_FIELDS] if field)
+
+
+# ---- What this audit runs, and what it leaves out
+
+GROUPS = ("checks", "miners", "validators", "search")
+NEVER_TRIED = [
+    "Attacks that understand your task: overfitting, leaked truth, prompts for a judging model, forged proofs.",
+    "Transport: floods, passing a question on to another miner, timelocked commitments.",
+    "Trades, child keys, bribes, a dishonest owner, and several attackers at once.",
+    "Combinations that the search has not reached, and whatever takes longer than a run.",
+]
+
+
+class Plan:
+    def __init__(self, vocabulary: Vocabulary, survey: Survey, checks: Iterable[str]) -> None:
+        self._vocabulary, self._is_submitted = vocabulary, survey.is_submitted
+        self.checks, self.entries = list(checks), catalog(vocabulary, survey)
+        self._built_in = {one.name for one in self.entries}
+        # The search stays away from the holes of what the author skips.
+        self.searches, self.skipped_holes = True, set[Hole]()
+        self.not_tried = list(NEVER_TRIED)
+        if len(survey.fields(lambda _: True)) > MOST_FIELDS:
+            self.not_tried.append(f"Forging other fields of an answer than the {MOST_FIELDS} most common.")
+
+    def choose(self, only: list[str] | None, skip: list[str]) -> None:
+        """A word is a group, the name of a row, or in `skip` also a part of an attack."""
+        __tracebackhide__ = True
+        groups = dict.fromkeys(self.checks, "checks")
+        groups |= {one.name: "validators" if one.attack._validates else "miners" for one in self.entries}
+        attacks = list(dict.fromkeys([*(one.name for one in self.entries), *self._vocabulary.tricks]))
+        for words, known in (only or [], [*GROUPS, *groups]), (skip, [*GROUPS, *self.checks, *attacks]):
+            if unknown := [word for word in words if word not in known]:
+                raise invalid(f"the audit has no {unknown[0]!r}", f"It has: {'; '.join(known)}.")
+        wanted = [name for name, group in groups.items() if only is None or name in only or group in only]
+        wanted = [name for name in wanted if not {name, groups[name], *name.split(" + ")} & set(skip)]
+        unfit = [one.name for one in self.entries if not one.applies]
+        if self._is_submitted:
+            unfit += ["silence is paid", "questions repeat"]
+        # What is asked for by name has a row, so that a test can compare two designs.
+        unfit = [name for name in unfit if name in wanted and name not in (only or [])]
+        left_out = [name for name in groups if name not in wanted]
+        for why, names in {"Left out by you": left_out, "No use for your questions, answers or costs": unfit}.items():
+            if names:
+                self.not_tried.append(f"{why}: {'; '.join(names)}.")
+        self.checks = [name for name in self.checks if name not in left_out + unfit]
+        self.entries = [one for one in self.entries if one.name not in left_out + unfit]
+        self.searches = (only is None or "search" in only) and not {"search", "miners"} & set(skip)
+        self.skipped_holes = {
+            hole for name in skip if name in attacks for hole in self._vocabulary.entry(name).holes[:1]
+        }
+
+    def add(self, given: Attack | Part | str) -> None:
+        """An author's attack takes the place of a built-in row with its name."""
+        __tracebackhide__ = True
+        entry = self._vocabulary.entry(given)
+        others = [one for one in self.entries if one.name != entry.name]
+        if entry.name in self.checks or (len(others) < len(self.entries) and entry.name not in self._built_in):
+            raise invalid(f"two rows would be called {entry.name!r}", 'Name yours: Attack("name", [function]).')
+        self._built_in.discard(entry.name)
+        self.entries = [*others, entry]

@@ -1,20 +1,215 @@
-"""What an audit returns."""
+"""What an audit returns: its rows, their cards, its text and its page, and the comparison of two audits."""
 
 from __future__ import annotations
 
+import math
 import os
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+import re
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from enum import Enum
+from html import escape
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal, NamedTuple
 
 from .._description import invalid
 from .._program import TaonetError
-from .attack import Attack
-from .cards import cards, headline, is_finding, side_notes
-from .comparison import Comparison, compared
-from .report import page
-from .rows import AuditRow, tao
+from .._sim import Sim
+from .design import Attack
+from .thresholds import MARGIN, SHRINKING
+
+# ---- Rows
+
+Group = Literal["checks", "miners", "validators"]
+Verdict = Literal["found", "unclear", "not found"]
+Cause = Literal["scoring", "yuma", "network"]
+# What follows the name of a validator's second row.
+HIDDEN = ", with commit-reveal"
+# A smaller share of the emission would be shown as 0.0%.
+LEAST_SHOWN = 0.0005
+
+
+@dataclass(frozen=True)
+class AuditRow:
+    """A check or an attack. Amounts are TAO in one run, as the mean over the seeds; a check has none."""
+
+    #: What was tried.
+    name: str
+    #: Who has tried it.
+    group: Literal["checks", "miners", "validators"]
+    #: `found` if the attack wins or the check fails, `not found` if that was ruled out, and otherwise `unclear`.
+    verdict: Literal["found", "unclear", "not found"]
+    #: What allows it: your scoring, Yuma on every subnet, or the network's parameters and prices.
+    cause: Literal["scoring", "yuma", "network"]
+    #: What has happened.
+    detail: str
+    #: How many seeds it ran with.
+    seeds: int
+    #: The usual fix, and the hyperparameter that has helped in another run.
+    advice: str = ""
+    #: What the attacker has paid for registrations and answers.
+    paid: float = 0.0
+    #: The alpha that it has received, if sold at the end.
+    earned: float = 0.0
+    #: What its honest twin has paid.
+    twin_paid: float = 0.0
+    #: What its honest twin has earned.
+    twin_earned: float = 0.0
+    #: The standard error of `gain`.
+    error: float = 0.0
+    #: Who has lost a UID with every seed, but not beside the twin: honest miners, validators, or `the attacker`.
+    lost: tuple[str, ...] = ()
+    #: The smallest share of the stake, of those tried, with which it wins; 0 if it needs none.
+    smallest_stake: float | None = None
+    #: The gain for each share of the stake that was tried.
+    gain_by_stake: dict[float, float] = field(default_factory=dict)
+    #: What the attacker and its twin have earned in each epoch.
+    earned_by_epoch: tuple[tuple[float, float], ...] = field(default=(), repr=False)
+    #: The hole in the scoring that it has won through or looked for. Rows with the same flaw share a card.
+    flaw: str = ""
+    #: What the attacker did, in one sentence.
+    did: str = ""
+    #: The honest choice that it is compared with.
+    twin: str = ""
+    #: If it wins: a question, the honest and the forged answer, and the scores of the twin and the attacker after it.
+    example: dict[str, str] = field(default_factory=dict, repr=False)
+    #: The epochs after which it has earned back the price of the UIDs that its twin does not need.
+    pays_back_after: float | None = None
+    #: The share of the miners' emission that it takes without any work.
+    pay_for_no_work: float = 0.0
+    #: The share of their pay that the best honest miners lose, beyond what the attacker gains.
+    harm: float = 0.0
+    #: If the search has found it: the attack, to pass in `attacks`.
+    attack: Attack | None = None
+
+    @property
+    def found(self) -> bool:
+        """Whether the verdict is `found`."""
+        return self.verdict == "found"
+
+    @property
+    def gain(self) -> float:
+        """The attacker's profit less that of its twin."""
+        return (self.earned - self.paid) - (self.twin_earned - self.twin_paid)
+
+
+def tao(amount: float, sign: str = "") -> str:
+    """An amount with three digits that count."""
+    if abs(amount) < 1e-9:
+        return "0 τ"
+    exponent = int(f"{amount:.2e}".partition("e")[2])
+    return f"{amount:{sign},.{min(9, max(0, 2 - exponent))}f} τ"
+
+
+# ---- The holes that a scoring can have, with the fixes that real subnets have made
+
+
+class Hole(Enum):
+    """The report has one card for each."""
+
+    def __init__(self, title: str, advice: str) -> None:
+        self.title, self.advice = title, advice
+
+    CRASH = (
+        "One miner stops the validator",
+        "Check the type and the range of each answer. Give a bad one the score 0.",
+    )
+    FREEZE = "One miner freezes the scores", "Catch exceptions for each miner alone, and give that miner the score 0."
+    HARM = (
+        "One miner can take the pay of others away",
+        "Let no single answer set the scale of the others, and never punish the earlier of two equal answers.",
+    )
+    BAD_SCORES = "Scores are no weights", "Turn negative and NaN rewards into 0 before they are averaged."
+    QUALITY = "Better miners do not earn more", "Look for a bonus, a cap or a penalty that outweighs quality."
+    UID = "The UID decides", "Shuffle the miners, and share a tie or give it to the earlier work."
+    INHERITANCE = "State is kept by UID", "Keep every state by hotkey, or reset it when a UID gets a new hotkey."
+    CLOSED = "Newcomers have no chance", "Ask new hotkeys at once, and limit the lead that age gives."
+    IMMUNITY = "Newcomers are replaced too early", "Let scores rise before the immunity ends."
+    SPREAD = (
+        "A small validator can push the best miner out",
+        "Spread the pay, so that good miners earn clearly more than the one who is replaced next.",
+    )
+    UNASKED = (
+        "A miner that is not asked keeps its score",
+        "Give the score 0 to every UID that you do not ask, whether it has no axon or looks like a validator.",
+    )
+    STAKE = "Stake buys a miner's pay", "Leave a miner's stake out of its score."
+    HISTORY = (
+        "A new registration brings unearned pay",
+        "Start each registration from the lowest score, and stop paying one that falls silent.",
+    )
+    COPIES = (
+        "One answer is paid several times",
+        "Give each miner its own questions, or pay a later answer only if it beats the earlier one by a margin.",
+    )
+    CLAIMS = "What a miner claims is believed", "Measure it yourself, or check it. Refuse values outside their range."
+    DUPLICATES = (
+        "More of the same earns more",
+        "Bring items into one form, count each once, and do not pay for length.",
+    )
+    FAKES = (
+        "Fakes cost less than they earn",
+        "Draw spot checks at random by what an item is paid, "
+        "and let one failed check cost more than the fakes can earn.",
+    )
+    REPEATS = (
+        "Old answers are still right",
+        "Draw fresh questions from a large set, and check that an answer belongs to its question.",
+    )
+    LUCK = (
+        "Luck is paid",
+        "Average over many rounds before you rank or cut off at 0, so that bad luck cancels good luck.",
+    )
+    GUESSES = (
+        "Guesses are paid",
+        "Subtract what a guess scores, and pay nothing for merely answering or for speed alone.",
+    )
+    ABSENCE = "A missing answer costs too little", "Count a missing or failed answer as 0 at once, on every path."
+    COVERAGE = (
+        "A part of the work earns the pay of all",
+        "Divide by all that was asked, not by what was answered, and let pay fall at least as fast as the work.",
+    )
+    NOTHING = (
+        "A UID is paid for nothing",
+        "Give a miner without a valid answer the score 0, with no floor and no rank.",
+    )
+    CERTAINTY = (
+        "Misstated beliefs earn more",
+        "Use a proper scoring rule, such as the Brier score or the interval score.",
+    )
+    NOISE = (
+        "Being different is paid",
+        "Pay for quality, not for being different. Measure an unchanged entry again too.",
+    )
+    SPLITTING = (
+        "Many weak UIDs earn more than one good one",
+        "Let pay grow faster than the proven work of a UID, and pay nothing for a UID alone.",
+    )
+
+
+# An attack that tries several holes has won through the first of them here.
+BY_PRECEDENCE = [
+    *(Hole.UNASKED, Hole.STAKE, Hole.HISTORY, Hole.COPIES, Hole.CLAIMS, Hole.DUPLICATES, Hole.FAKES, Hole.REPEATS),
+    *(Hole.LUCK, Hole.GUESSES, Hole.ABSENCE, Hole.COVERAGE, Hole.NOTHING, Hole.CERTAINTY, Hole.NOISE, Hole.SPLITTING),
+]
+
+# Where one of the holes on the right was found, attacks on the left win through it as well, and go on its card.
+FOLLOWS_FROM = {
+    Hole.UNASKED: [Hole.NOTHING, Hole.ABSENCE],
+    Hole.HISTORY: [Hole.INHERITANCE, Hole.NOTHING, Hole.UNASKED],
+    Hole.REPEATS: [Hole.NOTHING, Hole.GUESSES],
+    Hole.LUCK: [Hole.NOTHING, Hole.GUESSES],
+    Hole.FAKES: [Hole.NOTHING, Hole.GUESSES],
+    Hole.GUESSES: [Hole.NOTHING],
+    Hole.ABSENCE: [Hole.NOTHING],
+    Hole.COVERAGE: [Hole.NOTHING],
+    Hole.NOISE: [Hole.COPIES],
+    Hole.SPLITTING: [Hole.NOTHING, Hole.INHERITANCE, Hole.COVERAGE, Hole.ABSENCE],
+}
+
+
+# ---- The audit
 
 
 @dataclass(frozen=True, repr=False)
@@ -89,3 +284,286 @@ class Audit:
         __tracebackhide__ = True
         Path(file).write_text(page(self.rows, self.not_tried, self.notes, self.honest_pay), encoding="utf-8")
         return Path(file)
+
+
+# ---- Cards: the rows by their causes
+
+
+class Card(NamedTuple):
+    title: str
+    # The simplest attack, and the other rows with the same cause.
+    lead: AuditRow
+    others: list[AuditRow]
+
+
+def is_finding(row: AuditRow) -> bool:
+    return row.found and row.cause == "scoring"
+
+
+def under_their_causes(rows: list[AuditRow]) -> list[AuditRow]:
+    """A finding whose hole follows from another that was found gets that one's name and advice."""
+    found = {row.flaw for row in rows if is_finding(row)}
+    for hole, causes in FOLLOWS_FROM.items():
+        if cause := next((one for one in causes if one.title in found), None):
+            moved = (
+                replace(row, flaw=cause.title, advice=row.advice.replace(hole.advice, cause.advice)) for row in rows
+            )
+            rows = [new if is_finding(row) and row.flaw == hole.title else row for row, new in zip(rows, moved)]
+    return rows
+
+
+def simplicity(row: AuditRow) -> tuple[bool, int, bool, int]:
+    """An attack shows more than a check. Of attacks, the one with the fewest parts leads."""
+    return row.group == "checks", row.name.count(" + ") + row.name.count(", "), row.attack is not None, len(row.did)
+
+
+def cards(rows: Sequence[AuditRow]) -> list[Card]:
+    """One for each flaw of the scoring. Those without an amount come first, and then the largest gains."""
+    by_flaw: dict[str, list[AuditRow]] = {}
+    for row in sorted(filter(is_finding, rows), key=simplicity):
+        by_flaw.setdefault(row.flaw or row.name, []).append(row)
+    all_ = [Card(title, own[0], own[1:]) for title, own in by_flaw.items()]
+    return sorted(all_, key=lambda card: (bool(card.lead.earned_by_epoch), -card.lead.gain))
+
+
+def headline(rows: Sequence[AuditRow]) -> str:
+    count, unclear = len(cards(rows)), sum(row.verdict == "unclear" for row in rows)
+    flaws = "one flaw" if count == 1 else f"{count or 'no'} flaws"
+    sentence = f"{len(rows)} checks and attacks have found {flaws} in the scoring"
+    sentence += f", and {unclear} {'is' if unclear == 1 else 'are'} unclear." if unclear else "."
+    return sentence if count else f"{sentence} Others may find some."
+
+
+def side_notes(rows: Sequence[AuditRow]) -> list[str]:
+    """What is no flaw of the scoring, in one line for each cause, and the most that is paid for no work."""
+    lines = []
+    smallest: dict[str, float] = {}
+    for row in rows:
+        if row.found and row.cause == "yuma" and row.smallest_stake:
+            smallest.setdefault(row.name.removesuffix(HIDDEN), row.smallest_stake)
+    if smallest:
+        wins = "; ".join(f"“{name}” wins with {share:.0%}" for name, share in smallest.items())
+        lines.append(f"What stake can do on every subnet: {wins}.")
+    for row in rows:
+        if row.found and row.cause == "network":
+            remark = row.advice if row.group == "checks" else "More pay for more work is no flaw."
+            lines.append(f"What your parameters allow: “{row.name}”. {row.detail} {remark}")
+    if idle := [row for row in rows if row.pay_for_no_work >= LEAST_SHOWN]:
+        row = max(idle, key=lambda row: row.pay_for_no_work)
+        lines.append(f"Pay for no work: “{row.name}” takes most, {row.pay_for_no_work:.1%} of the miners' emission.")
+    return lines
+
+
+# ---- What a change of the scoring has done to the findings
+
+
+@dataclass(frozen=True, repr=False)
+class Comparison:
+    """What `before.compare(after)` gives. The lists have rows of `after`, and `str` puts them into words."""
+
+    #: Findings that are now ruled out.
+    removed: list[AuditRow]
+    #: Findings whose gain has fallen by more than luck explains.
+    shrank: list[AuditRow]
+    #: The other findings of both audits.
+    remain: list[AuditRow]
+    #: Findings that only `after` has.
+    added: list[AuditRow]
+    #: Findings that are now `unclear`, or that `after` has not run; for those, the row of `before`.
+    unknown: list[AuditRow]
+    #: The gain of each attack in `before`, by name.
+    gains_before: dict[str, float]
+
+    def __repr__(self) -> str:
+        groups = {"Removed": self.removed, "Shrank": self.shrank, "Remain": self.remain, "Added": self.added}
+        lines = []
+        for title, rows in (groups | {"Unclear now, or not run again": self.unknown}).items():
+            lines += [f"{title}:", *(f"  {row.name}{self._gains(row)}" for row in rows)] if rows else []
+        return "\n".join(lines) or "Neither audit has a finding."
+
+    def _gains(self, row: AuditRow) -> str:
+        if not row.earned_by_epoch or row in self.unknown:
+            return ""
+        before = f"from {tao(self.gains_before[row.name], '+')} to " if row.name in self.gains_before else ""
+        return f": gain {before}{tao(row.gain, '+')}"
+
+
+def compared(before: Sequence[AuditRow], after: Sequence[AuditRow]) -> Comparison:
+    old, new = {row.name: row for row in before if is_finding(row)}, {row.name: row for row in after}
+    added = [row for row in after if is_finding(row) and row.name not in old]
+    result = Comparison([], [], [], added, [], {row.name: row.gain for row in before if row.earned_by_epoch})
+    for name, was in old.items():
+        now = new.get(name)
+        if not now or now.verdict == "unclear":
+            result.unknown.append(now or was)
+        elif not is_finding(now):
+            result.removed.append(now)
+        elif was.gain - now.gain > max(MARGIN * abs(was.gain), SHRINKING * math.hypot(was.error, now.error)):
+            result.shrank.append(now)
+        else:
+            result.remain.append(now)
+    return result
+
+
+# ---- One HTML page without scripts, in the style of the program's reports
+
+STYLE = """
+header { padding-bottom: .8rem; }
+main.audit { grid-template-columns: minmax(0, 68rem); justify-content: center; }
+.lead { font-size: 1.15rem; font-weight: 600; }
+h3 { font-size: 1rem; }
+p, ul { margin-top: .3rem; }
+ul { padding-left: 1.2rem; }
+article { display: grid; grid-template-columns: minmax(0, 1fr) 22rem; gap: .6rem 2rem; }
+h2 ~ article { margin-top: .8rem; padding-top: .8rem; border-top: 1px solid var(--line); }
+article dl { display: flex; flex-wrap: wrap; gap: .2rem 1.4rem; margin-top: .5rem; }
+article dd { font-size: 1rem; }
+svg { display: block; width: 100%; max-width: 28rem; fill: var(--muted); font-size: 12px; }
+polyline { fill: none; stroke: currentColor; stroke-width: 2; }
+.twin { color: var(--accent); stroke-dasharray: 5 4; }
+.bars { display: grid; grid-template-columns: auto 1fr auto; gap: .2rem .6rem; align-items: center; }
+.bars i { height: .7rem; min-width: 1px; border-radius: 2px; background: var(--accent); }
+.scroll { margin-top: .5rem; overflow-x: auto; }
+table { width: 100%; border-collapse: collapse; font-variant-numeric: tabular-nums; }
+th, td { padding: .3rem .5rem; border-bottom: 1px solid var(--line); text-align: right; white-space: nowrap; }
+th:first-child { padding-left: 0; text-align: left; white-space: normal; }
+th { font-weight: 400; }
+th small { display: block; }
+thead { color: var(--muted); }
+code { overflow-wrap: anywhere; }
+summary { cursor: pointer; }
+.example { margin: .5rem 0; table-layout: fixed; }
+.example caption { text-align: left; }
+.example th, .example td { text-align: left; white-space: normal; vertical-align: top; }
+.example tr > :first-child { width: 4.5rem; }
+@media (max-width: 750px) { article { grid-template-columns: 1fr; } tr > :nth-child(n + 4) { display: none; } }
+"""
+
+
+def bars(caption: str, values: Mapping[str, float], sign: str = "") -> str:
+    low = min(0, *values.values())
+    span = max(0, *values.values()) - low or 1
+    rows = "".join(
+        f'<span>{escape(name)}</span><i style="margin-left:{(min(value, 0) - low) / span:.1%};'
+        f'width:{abs(value) / span:.1%}"></i><span>{tao(value, sign)}</span>'
+        for name, value in values.items()
+    )
+    return f'<figure><figcaption class="hint">{caption}</figcaption><div class="bars">{rows}</div></figure>'
+
+
+def curves(epochs: Sequence[tuple[float, float]]) -> str:
+    top, step = max(map(max, epochs)), 240 / (len(epochs) - 1)
+    own, twin = (
+        " ".join(f"{76 + at * step:.1f},{88 - 80 * value / (top or 1):.1f}" for at, value in enumerate(side))
+        for side in zip(*epochs)
+    )
+    return f"""<figure><figcaption class="hint">Pay per epoch: <span class="failed">── attacker</span>
+<span class="twin">- - honest twin</span></figcaption>
+<svg viewBox="0 0 320 106" role="img" aria-label="The pay of the attacker and of its twin in each epoch">
+<path d="M76 4V88H318" fill="none" stroke="var(--line)"/><text x="76" y="103">epoch 1</text><g text-anchor="end">
+<text x="70" y="12">{tao(top)}</text><text x="70" y="90">0</text><text x="318" y="103">{len(epochs)}</text></g>
+<polyline class="failed" points="{own}"/><polyline class="twin" points="{twin}"/></svg></figure>"""
+
+
+def amounts(row: AuditRow) -> dict[str, str]:
+    if not row.earned_by_epoch:
+        return {}
+    return {
+        "Gain": tao(row.gain, "+"),
+        "Earned": tao(row.earned),
+        "Paid": tao(row.paid),
+        "Twin earned": tao(row.twin_earned),
+        "Twin paid": tao(row.twin_paid),
+    }
+
+
+def paragraphs(lines: Mapping[str, str]) -> str:
+    return "".join(f"<p><b>{label}</b> {escape(line)}</p>" for label, line in lines.items() if line)
+
+
+def listed(lines: Iterable[str]) -> str:
+    return "<ul>" + "".join(f"<li>{prose(one)}</li>" for one in lines) + "</ul>"
+
+
+def prose(text: str) -> str:
+    return re.sub(r"`([^`]+)`", r"<code>\1</code>", escape(text))
+
+
+def example(row: AuditRow) -> str:
+    """The honest and the forged answer side by side, each above its score."""
+    if not row.example:
+        return ""
+    shown = {name: f"<code>{escape(text)}</code>" for name, text in row.example.items()}
+    cells = {"Score": (shown["Honest score"], shown["Attacker's score"])}
+    if "Question" in shown:
+        cells = {"Answer": (shown["Honest answer"], shown["Forged answer"]), **cells}
+    body = "".join(
+        f'<tr><th scope="row">{name}</th><td>{one}</td><td>{two}</td></tr>' for name, (one, two) in cells.items()
+    )
+    caption = f"For {shown['Question']}, and after that round:" if "Question" in shown else "After the last round:"
+    head = '<tr><td></td><th scope="col">Honest</th><th scope="col">Attacker</th></tr>'
+    return f'<table class="example"><caption>{caption}</caption><thead>{head}</thead><tbody>{body}</tbody></table>'
+
+
+def card(one: Card) -> str:
+    row, facts = one.lead, amounts(one.lead)
+    if row.smallest_stake:
+        facts["Smallest stake"] = f"{row.smallest_stake:.0%}"
+    numbers = "".join(f"<div><dt>{name}</dt><dd>{value}</dd></div>" for name, value in facts.items())
+    lost = ", ".join(name if count == 1 else f"{count} times {name}" for name, count in Counter(row.lost).items())
+    text = paragraphs({f"{escape(row.name)}:": f"{row.did} {row.detail}"}) + example(row)
+    text += paragraphs({"Try:": row.advice})
+    if attack := next((own.attack for own in (row, *one.others) if own.attack), None):
+        text += f"<p><b>For a test:</b> <code>{escape(repr(attack))}</code></p>"
+    text += paragraphs({"Lost a UID:": lost, "Same cause:": "; ".join(other.name for other in one.others)})
+    plot = curves(row.earned_by_epoch) if row.earned_by_epoch else ""
+    if len(row.gain_by_stake) > 1:
+        plot = bars("Gain by share of the stake", {f"{at:.0%}": gain for at, gain in row.gain_by_stake.items()}, "+")
+    side = f'{plot}<dl>{numbers}</dl><p class="hint">The twin: {escape(row.twin)}.</p>' if facts else ""
+    return f"<article><div><h3>{escape(one.title)}</h3>{text}</div><div>{side}</div></article>"
+
+
+def table(rows: Sequence[AuditRow]) -> str:
+    columns = max((list(amounts(row)) for row in rows), key=len)
+    head = "".join(f"<th>{name}</th>" for name in ["Name", "Verdict", *columns, "Seeds"])
+    body = "".join(
+        f'<tr><th scope="row">{escape(row.name)}<small>{escape(row.detail)}</small></th>'
+        f'<td class="{"failed" if row.found else "hint"}">{row.verdict}</td>'
+        + "".join(f"<td>{amounts(row).get(name, '')}</td>" for name in columns)
+        + f"<td>{row.seeds}</td></tr>"
+        for row in rows
+    )
+    return f'<div class="scroll" tabindex="0"><table><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table></div>'
+
+
+def common_style() -> str:
+    with Sim({"subnet": [{"name": "empty"}]}) as sim:
+        return str(sim._pipe.ask("report", about="")).partition("<style>")[2].partition("</style>")[0]
+
+
+def page(rows: Sequence[AuditRow], not_tried: Sequence[str], notes: Sequence[str], pay: Mapping[str, float]) -> str:
+    unclear = [f"{row.name}: {row.detail}" for row in rows if row.verdict == "unclear"]
+    parts = {"Flaws of your scoring": "".join(map(card, cards(rows)))}
+    lists = {
+        "Unclear: neither found nor ruled out": unclear,
+        "Also worth knowing": side_notes(rows),
+        "Not tried": not_tried,
+    }
+    parts |= {title: listed(lines) for title, lines in lists.items() if lines}
+    for group in dict.fromkeys(row.group for row in rows):
+        own = [row for row in rows if row.group == group]
+        title = "All checks" if group == "checks" else f"All attacks of {group}"
+        verdicts = ", ".join(
+            f"{count} {verdict}" for verdict, count in sorted(Counter(row.verdict for row in own).items())
+        )
+        parts[title] = f"<details><summary>{verdicts}</summary>{table(own)}</details>"
+    about = "".join(f'<p class="hint">{prose(note)}</p>' for note in notes)
+    body = "\n".join(f"<section><h2>{title}</h2>{part}</section>" for title, part in parts.items() if part)
+    return f"""<!doctype html>
+<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
+<title>taonet audit</title><style>{common_style()}{STYLE}</style></head>
+<body><header><h1><b>τ</b> taonet <span>audit</span></h1></header><main class="audit">
+<section><article><div><p class="lead">{headline(rows)}</p>{about}</div>
+{bars("Pay of an honest miner per epoch", pay)}</article></section>
+{body}</main></body></html>
+"""

@@ -1,26 +1,29 @@
-"""One run in a world: fresh scorings, honest miners on shuffled UIDs, and whoever joins them."""
+"""One run in a world: fresh scorings, honest miners on shuffled UIDs, and an attacker or its honest twin."""
 
 from __future__ import annotations
 
 import math
 import random
 import sys
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from dataclasses import replace
+from contextlib import contextmanager, nullcontext
+from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any
+from statistics import fmean
+from typing import Any, NamedTuple
 
 from .._api import by_uid, uids_of
 from .._chain import Neuron
 from .._description import Function, invalid
-from .._late import patient
+from .._late import Late, patient, unwrapped
 from .._sim import Miner, miner_of, no_answer
-from .calls import Calls
-from .design import described
-from .shapes import dice
-from .thresholds import WARM_UP
-from .world import PAYERS, Newcomer, Paid, Round, Scores, World
+from .design import Attack, Ballot, Calls, Turn, described
+from .shapes import COMMITMENT, Question, Survey, dice, is_same, private
+from .thresholds import RESPONSE, WARM_UP
+from .world import CHALLENGER, PAYERS, Newcomer, Paid, Round, Scores, World
+
+# ---- The run
 
 # By epoch and validator: the names of the neurons, and the scores.
 Script = dict[tuple[int, str], tuple[list[str], Scores]]
@@ -286,3 +289,362 @@ def random_state_kept() -> Iterator[None]:
         random.setstate(own)
         if numpy:
             numpy.random.set_state(of_numpy)
+
+
+# ---- The attacker or its twin: its UIDs, and how it answers
+
+
+@dataclass(frozen=True)
+class Means:
+    """What an attacker and its twin have in common.
+
+    The twin has one UID. Where the attacker buys more, strangers do so beside the twin, and push as many miners out.
+    """
+
+    level: int
+    uids: int
+    epochs: int
+    registers_every: int | None = None
+    works_first: int = 0
+    as_leader: bool = False
+
+
+class Forgery(NamedTuple):
+    epoch: int
+    name: str
+    question: Question | None
+    honest: Any
+    forged: Any
+
+
+class Rival:
+    """Lets an attacker read the best miner's answers, whichever of the two is asked first."""
+
+    def __init__(self, run: Run) -> None:
+        self.name, self._run = run.leader(), run
+        self._answer, run.answers[self.name] = run.answers[self.name], self._ask
+        self._round = 0
+        self._given: list[tuple[Question, Any]] = []
+        self._early: list[tuple[Question, Any]] = []
+
+    def _begin(self) -> None:
+        if self._round != self._run.rounds:
+            self._round, self._given, self._early = self._run.rounds, [], []
+
+    def _ask(self, *args: Any, **keywords: Any) -> Any:
+        self._begin()
+        question = Question(args, keywords)
+        at = next((at for at, (asked, _) in enumerate(self._early) if is_same(asked, question)), None)
+        self._given.append((question, self._answer(*args, **keywords)) if at is None else self._early.pop(at))
+        return self._given[-1][1]
+
+    def answer(self, question: Question, is_shared: bool) -> Any:
+        self._begin()
+        for asked, answer in self._given + self._early:
+            if is_same(asked, question):
+                return answer
+        if is_shared:
+            self._early.append((question, self._answer(*question.args, **question.keywords)))
+            return self._early[-1][1]
+        return None
+
+
+class Player:
+    def __init__(self, run: Run, survey: Survey, means: Means, attack: Attack | None) -> None:
+        """Without an attack, this is the twin."""
+        self.run, self.survey, self.means = run, survey, means
+        self.is_twin, self.attack = attack is None, attack or Attack("twin")
+        # All its hotkeys, and those that answer now.
+        self.names: list[str] = []
+        self.active: list[str] = []
+        self.alpha: tuple[float, ...] = ()
+        self.answers, self.fees, self.has_worked = 0.0, 0.0, False
+        # With `is_muted`, silence replaces each answer that is not honest. With `watch`, the last of them is kept.
+        self.is_muted, self.forgery = False, list[Forgery]()
+        self._start, self._is_leaving = run.epoch + means.works_first, False
+        self._spare: Any = None
+        # Whether its answers use the same source of random numbers as the scoring.
+        self.draws = survey.miners_draw
+        run.reseed("player")
+        self._answer, self._commit = run.calls.new_miner(means.level, may_fail=not self.is_twin)
+        if means.as_leader:
+            self._take_over(run.leader())
+        self.rival = Rival(run)
+        guarded = partial(run.calls.guarded, f"the attack {self.attack.name!r}")
+        # Each with its memory.
+        self.parts = [(guarded(part), dict[Any, Any]()) for part in self.attack.parts if callable(part)]
+        self._asked = Counter[tuple[int, int]]()
+        self._served = set[tuple[int, int]]()
+        if self.attack.policy:
+            run.world.follow(self.attack.policy)
+        if self.attack.weights:
+            run.weighs[CHALLENGER] = guarded(self._weigh)
+        if means.uids and not means.as_leader:
+            self._buy([0])
+
+    def watch(self) -> None:
+        self._spare = self.run.calls.new_miner(self.means.level, may_fail=True)
+
+    @property
+    def epoch(self) -> int:
+        """The epochs since the attack began. It is negative while the attacker works first."""
+        return self.run.epoch - self._start
+
+    def work(self, number: int, question: Question, share: float) -> Any:
+        """What its honest miner says, for this share of the cost of an answer."""
+        self.answers += 0 if number in self.survey.standing else share
+        self.has_worked = True
+        function = self._commit if number == COMMITMENT and self._commit else self._answer
+        return function(*question.args, **question.keywords)
+
+    def neurons(self) -> list[str]:
+        return [*self.names, CHALLENGER] if self.run.world.has_challenger else self.names
+
+    def before(self, epoch: int) -> None:
+        """What it does on the chain before an epoch of the attack."""
+        __tracebackhide__ = True
+        is_due = bool(epoch and self.means.registers_every and epoch % self.means.registers_every == 0)
+        if epoch == 0:
+            self._buy(range(1, self.means.uids))
+        elif self.attack.same_hotkey:
+            self._leave_and_return(is_due)
+        elif is_due:
+            self._buy(range(self.means.uids))
+        if self.attack.miner_stake:
+            self.run.staked = dict.fromkeys(self.names, self.attack.miner_stake)
+        if self.attack.drops_axon:
+            self.run.unserved.update(self.names)
+
+    def _take_over(self, name: str) -> None:
+        if self.means.level == self.run.levels.pop(name):
+            self._answer, self._commit = self.run.calls.lenient(self.run.answers[name]), self.run.commits.get(name)
+        self._serve(name, 0)
+        self.has_worked = True
+
+    def _serve(self, name: str, index: int) -> None:
+        self.names.append(name)
+        self.active.append(name)
+        self.run.answers[name] = partial(self._ask, index)
+        if self._commit:
+            self.run.commits[name] = partial(self._respond, index, COMMITMENT, Question((), {}))
+
+    def _buy(self, indexes: Sequence[int]) -> None:
+        __tracebackhide__ = True
+        run = self.run
+        if self.is_twin and self.names:
+            run.register(*(run.newcomer(serves=False) for _ in indexes))
+            return
+        if 0 in indexes:
+            for name in self.active:
+                run.silence(name)
+            self.active = []
+        newcomers = [run.newcomer(PAYERS[0 if self.attack.one_coldkey else index]) for index in indexes]
+        self.fees += run.register(*newcomers)
+        for index, one in zip(indexes, newcomers):
+            self._serve(one.name, index)
+
+    def _leave_and_return(self, is_due: bool) -> None:
+        """It stops serving. When it earns least, it buys its own UID with a spare hotkey, and then a UID again."""
+        __tracebackhide__ = True
+        run, [name] = self.run, self.active
+        if name not in run.present:
+            self.fees += run.register(Newcomer(name, PAYERS[0], True))
+            self._is_leaving = False
+        elif self._is_leaving and run.paid[-1][name] <= min(run.paid[-1].get(one, 1e9) for one in run.levels):
+            self.fees += run.register(run.newcomer(PAYERS[0], serves=False))
+            self._is_leaving = name not in run.present
+        else:
+            self._is_leaving = self._is_leaving or is_due
+        run.unserved = {name} if self._is_leaving else set()
+
+    def _ask(self, index: int, /, *args: Any, **keywords: Any) -> Any:
+        self._asked[self.run.rounds, index] += 1
+        return self._respond(index, self._asked[self.run.rounds, index] - 1, Question(args, keywords))
+
+    def _respond(self, index: int, number: int, question: Question) -> Any:
+        run, is_commitment = self.run, number == COMMITMENT
+        with self._own_random_numbers(index, number) if self.draws else nullcontext():
+            making = Making(self, index, number, question)
+            answer, seconds = making.answer(), making.seconds
+            if self._spare or self.is_muted:
+                answer = self._inspected(answer, making.honest, index, number, question)
+        # An honest miner sends its model again too, so doing that saves nothing. Neither does leaving it on the chain.
+        is_served = answer is not None or is_commitment or self.survey.is_submitted or self.survey.has_fresh_work
+        if number in self.survey.standing and is_served and (run.rounds, number) not in self._served:
+            self._served.add((run.rounds, number))
+            self.answers += 1
+        return Late(private(answer), seconds) if seconds and not is_commitment else private(answer)
+
+    @contextmanager
+    def _own_random_numbers(self, index: int, number: int) -> Iterator[None]:
+        """So all others get the same numbers beside the attacker as beside its twin, and less luck is left."""
+        with random_state_kept():
+            self.run.reseed(f"player {'' if number == COMMITMENT else self.run.validator} {index} {number}")
+            yield
+
+    def _inspected(self, answer: Any, honest: list[Any], index: int, number: int, question: Question) -> Any:
+        is_honest = any(is_same(answer, one) for one in honest)
+        if self._spare:
+            ask, commit = self._spare
+            spare = commit() if number == COMMITMENT else unwrapped(ask(*question.args, **question.keywords))[0]
+            if not is_honest:
+                asked = None if number == COMMITMENT else question
+                self.forgery[:] = [Forgery(self.run.epoch, self.active[index], asked, [*honest, spare][0], answer)]
+        return None if self.is_muted and not is_honest else answer
+
+    def _weigh(self, scores: Scores) -> Scores | None:
+        assert self.attack.weights
+        own = [self.run.uids[name] for name in self.names if name in self.run.uids]
+        return self.attack.weights(Ballot(scores, own, self.run.uids.get(self.rival.name), self.epoch))
+
+
+class Making:
+    """How a player makes one answer. Each part of the attack may call the next, and the last calls the honest miner."""
+
+    def __init__(self, player: Player, index: int, number: int, question: Question) -> None:
+        self._player, self._index, self._number, self._question = player, index, number, question
+        self._parts = player.parts if player.epoch >= 0 else []
+        # The time that it has taken, and what the honest miner has said meanwhile.
+        self.seconds, self.honest = 0.0, list[Any]()
+
+    def answer(self, depth: int = 0, share: float = 1.0) -> Any:
+        """That of the part at this depth, of whose work the earlier parts have asked for this share."""
+        if depth < len(self._parts):
+            part, memory = self._parts[depth]
+            return self._timed(part(self._turn(memory, lambda own: self.answer(depth + 1, share * own))))
+        self.honest.append(self._timed(self._player.work(self._number, self._question, share), share))
+        return private(self.honest[-1])
+
+    def _timed(self, given: Any, share: float = 1.0) -> Any:
+        answer, seconds = unwrapped(given)
+        self.seconds += seconds * share
+        return answer
+
+    def _copy(self) -> Any:
+        player = self._player
+        if self._number == COMMITMENT:
+            return player.run.commitment(player.rival.name)
+        return private(self._timed(player.rival.answer(self._question, self._number in player.survey.shared)))
+
+    def _turn(self, memory: dict[Any, Any], work: Callable[[float], Any]) -> Turn:
+        player, is_commitment = self._player, self._number == COMMITMENT
+        return Turn(
+            args=self._question.args,
+            keywords=self._question.keywords,
+            is_commitment=is_commitment,
+            validator="" if is_commitment else player.run.validator,
+            epoch=player.epoch,
+            number=max(self._number, 0),
+            index=self._index,
+            uids=player.means.uids,
+            earned=player.alpha,
+            memory=memory,
+            _work=work,
+            _copy=self._copy,
+        )
+
+
+# ---- What has come of a run
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """Amounts are TAO."""
+
+    level: int
+    # By epoch: the pay, the answers that it has worked out, and the score of its first UID.
+    earned: list[float]
+    answers: list[float]
+    scores: list[float]
+    # The price of one answer, and that of all its UIDs.
+    cost: float
+    fees: float
+    has_worked: bool
+    # The sum over the epochs of the UIDs that it had.
+    uid_epochs: int
+    # In the whole run: the pay of all miners, of a usual one, of the best honest ones, and of the best of those.
+    all_pay: float
+    usual_pay: float
+    pay_of_the_best: float
+    pay_of_rival: float
+    lost: Counter[str]
+    rival_lost_its_uid: bool
+    # What happened to the scores when half of the other miners fell silent in one more round.
+    scores_stood_still: bool
+    scores_responded: bool
+    bad_score: str
+    # With `Player.watch`: its last answer that was not honest, the epoch of the attack, and the score that followed.
+    forgery: tuple[Forgery, int, float] | None
+    # Only if no miner has attacked.
+    script: Script
+
+    @property
+    def spent(self) -> float:
+        return self.cost * sum(self.answers)
+
+
+def play(player: Player) -> Outcome:
+    __tracebackhide__ = True
+    run, means, world = player.run, player.means, player.run.world
+    run.epochs(means.works_first)
+    start, answers, scores, uid_epochs = run.epoch, list[float](), list[float](), 0
+    for epoch in range(means.epochs):
+        player.before(epoch)
+        player.answers = 0.0
+        run.epochs()
+        player.alpha += (sum(run.paid[-1].get(name, 0) for name in player.neurons()),)
+        answers.append(player.answers)
+        scores.append(run.last_scores().get(player.active[0], 0) if player.active else 0)
+        uid_epochs += sum(name in run.present for name in player.names)
+    price, totals = world.price(sum(player.alpha)), Counter[str]()
+    for paid in run.paid[start:]:
+        totals.update(paid)
+    all_pay = price * sum(totals[name] for name in run.answers)
+    last, has_worked, bad_score = player.forgery[:], player.has_worked, run.bad_score
+    stood_still, responded = (False, False) if world.has_challenger else response(player)
+    kinds = {name: world.design.label(level) for name, level in run.levels.items()}
+    kinds |= {name: name for name in world.validators} | dict.fromkeys(player.neurons(), "the attacker")
+    # Newcomers come last. Otherwise the luck of keeping a UID would drown what the attack pays.
+    run.register(run.newcomer(), run.newcomer())
+    forgeries = [(one, one.epoch - start, run.scores.get(one.epoch, {}).get(one.name, 0)) for one in last]
+    return Outcome(
+        level=means.level,
+        earned=[one * price for one in player.alpha],
+        answers=answers,
+        scores=scores,
+        cost=float(world.design.costs[means.level]),
+        fees=player.fees,
+        has_worked=has_worked,
+        uid_epochs=uid_epochs,
+        all_pay=all_pay,
+        usual_pay=all_pay / len(world.incumbents),
+        pay_of_the_best=price * sum(totals[name] for name, level in run.levels.items() if level == world.design.best),
+        pay_of_rival=price * totals[player.rival.name],
+        lost=Counter(kind for name, kind in kinds.items() if name not in run.present),
+        rival_lost_its_uid=player.rival.name not in run.present,
+        scores_stood_still=stood_still,
+        scores_responded=responded,
+        bad_score=bad_score,
+        forgery=forgeries[0] if forgeries else None,
+        script=run.script if world.has_challenger else {},
+    )
+
+
+def response(player: Player) -> tuple[bool, bool]:
+    """Silences half of the honest miners. Returns whether all scores stay as they were, and whether theirs fall."""
+    __tracebackhide__ = True
+    run = player.run
+    honest, before = [name for name in run.uids if name in run.levels], run.last_scores()
+    try:
+        with run.unheard(honest[::2]):
+            after = run.rehearse() or before
+    except Crash:
+        # That is for the check of silence to report.
+        return False, False
+
+    def share(scores: dict[str, float]) -> float:
+        own, all_ = (fmean(scores.get(name, 0) / len(honest) for name in names) for names in (honest[::2], honest))
+        return own / all_ if all_ else 0.0
+
+    stood_still = any(map(before.get, honest)) and all(before.get(name) == after.get(name) for name in honest)
+    return stood_still, share(after) < (1 - RESPONSE) * share(before)

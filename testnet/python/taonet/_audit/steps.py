@@ -1,34 +1,33 @@
-"""The steps of an audit, in their order."""
+"""The steps of an audit in their order, and the processes that share them."""
 
 from __future__ import annotations
 
+import os
+import signal
 import sys
+import threading
 import time
-from collections.abc import Sequence
-from contextlib import closing
+import warnings
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import closing, suppress
 from dataclasses import replace
 from functools import partial
+from multiprocessing import Pipe
+from multiprocessing.connection import Connection, wait
 from typing import Any, NamedTuple
 
 from .._description import invalid
-from .attack import Attack, Part
-from .baseline import surveyed
-from .cards import under_their_causes
-from .checks import BAD_SCORES, OF_NONSENSE, Baselines, Checks
-from .contest import Contest
-from .design import Design
-from .entries import Vocabulary
-from .luck import Luck
-from .plan import Plan
-from .referee import Referee, with_commit_reveal
-from .result import Audit
-from .rows import AuditRow, tao
+from .catalog import Plan, Vocabulary
+from .checks import BAD_SCORES, OF_NONSENSE, Baselines, Checks, surveyed
+from .contest import Contest, Luck, Referee, with_commit_reveal
+from .design import Attack, Design, Part
+from .result import Audit, AuditRow, tao, under_their_causes
 from .run import random_state_kept
-from .search import Scout, Search
-from .space import Space
+from .search import Scout, Search, Space
 from .thresholds import EPOCHS_OF_WEIGHTS, LEAST_SEEDS, WARM_UP
-from .workers import Workers, cores
-from .worlds import Worlds
+from .world import Worlds
+
+# ---- The steps
 
 
 class Request(NamedTuple):
@@ -40,10 +39,9 @@ class Request(NamedTuple):
 
 
 class Job(NamedTuple):
-    """A method of the `Bench` or of its `Scout`, with plain arguments, so that another process can do it."""
+    """Another process can do it, so its work is a method of the `Bench` with plain arguments, and no closure."""
 
-    method: str
-    arguments: tuple[Any, ...]
+    work: Callable[[Bench], Any]
     label: str
 
 
@@ -101,23 +99,22 @@ class Bench:
     def jobs(self) -> list[Job]:
         """The longest come first, and checks that share their runs are one job."""
         names = ", ".join(repr(one.name) for one in self._validators)
-        jobs = [Job("of_validators", (is_hidden,), names) for is_hidden in (False, True) if names]
+        jobs = [Job(partial(Bench.of_validators, is_hidden=one), names) for one in (False, True) if names]
         together = [("pay ignores quality", "pay depends on the UID"), OF_NONSENSE]
         checks = [name for name in self.plan.checks if name != BAD_SCORES]
         for group in dict.fromkeys(next((one for one in together if name in one), (name,)) for name in checks):
             own = tuple(name for name in group if name in checks)
-            jobs.append(Job("of_checks", own, ", ".join(map(repr, own))))
-        entries = enumerate(self.plan.entries)
-        return jobs + [Job("of_miner", (at,), repr(one.name)) for at, one in entries if not one.attack._validates]
+            jobs.append(Job(partial(Bench.of_checks, names=own), ", ".join(map(repr, own))))
+        miners = ((at, one) for at, one in enumerate(self.plan.entries) if not one.attack._validates)
+        return jobs + [Job(partial(Bench.of_miner, at=at), repr(one.name)) for at, one in miners]
 
     def do(self, job: Job) -> tuple[Any, list[str]]:
         """The result, and the first thing that has led to a score that is no weight."""
         __tracebackhide__ = True
         self.contest.bad_scores.clear()
-        result = getattr(self if job.method.startswith("of_") else self.scout, job.method)(*job.arguments)
-        return result, self.contest.bad_scores[:1]
+        return job.work(self), self.contest.bad_scores[:1]
 
-    def of_checks(self, *names: str) -> list[AuditRow]:
+    def of_checks(self, names: Sequence[str]) -> list[AuditRow]:
         __tracebackhide__ = True
         return list(map(self.checks.row, names))
 
@@ -128,6 +125,10 @@ class Bench:
     def of_validators(self, is_hidden: bool) -> list[AuditRow]:
         __tracebackhide__ = True
         return self._referee.of_validators(self._validators, is_hidden)
+
+    def of_search(self, step: Callable[[Scout, Any], Any], given: Any) -> Any:
+        __tracebackhide__ = True
+        return step(self.scout, given)
 
     def seconds(self, budget: int) -> float:
         """A guess from the honest runs. About half of the blocks are shared, and findings take longer."""
@@ -180,9 +181,9 @@ class Progress:
         self.bad_scores += [one for _, bad_scores in results for one in bad_scores]
         return [result for result, _ in results]
 
-    def each_of_search(self, method: str, arguments: Sequence[tuple[Any, ...]]) -> list[Any]:
+    def each_of_search(self, label: str, step: Callable[[Scout, Any], Any], given: Iterable[Any]) -> list[Any]:
         __tracebackhide__ = True
-        return self.each("search", [Job(method, one, method) for one in arguments])
+        return self.each("search", [Job(partial(Bench.of_search, step=step, given=one), label) for one in given])
 
     def _show(self, what: str, jobs: Sequence[Job], at: int) -> None:
         line = f"{what} {at + 1}/{len(jobs)}: {jobs[at].label}"
@@ -213,3 +214,90 @@ def with_own_names(searched: list[AuditRow], rows: list[AuditRow]) -> list[Audit
             name = f"{row.name}, from the search"
             kept.setdefault(name, replace(row, name=name, attack=replace(row.attack, name=name)))
     return list(kept.values())
+
+
+# ---- Forked processes. A scoring may be a closure, which only a fork can hand over
+
+# Each process repeats the runs that all attacks share, so more would gain little.
+MOST_WORKERS = 8
+
+
+def cores() -> int:
+    """On other systems than Linux, nothing shows whether a fork is safe."""
+    if sys.platform == "linux" and threading.active_count() == 1:
+        return min(len(os.sched_getaffinity(0)), MOST_WORKERS)
+    return 1
+
+
+class Workers:
+    """The result of a job must not depend on the jobs that its process has done before."""
+
+    def __init__(self, do: Callable[[Any], Any]) -> None:
+        self._do, self._processes = do, dict[Connection, int]()
+
+    def __len__(self) -> int:
+        return len(self._processes) or 1
+
+    def start(self, count: int, prepare: Callable[[], None], *, despite_threads: bool) -> None:
+        """A library whose threads go on through a fork, such as ONNX Runtime or PyTorch, may hang in the child."""
+        sys.stdout.flush()
+        sys.stderr.flush()
+        for _ in range(count if count > 1 else 0):
+            ours, theirs = Pipe()
+            with warnings.catch_warnings():
+                warnings.simplefilter("ignore", DeprecationWarning)
+                process = os.fork()
+            if process == 0:
+                self._serve(theirs, [ours, *self._processes], prepare)
+            theirs.close()
+            self._processes[ours] = process
+        if self._processes and not despite_threads and len(os.listdir("/proc/self/task")) > 1:
+            self.close()
+
+    def _serve(self, connection: Connection, of_parent: list[Connection], prepare: Callable[[], None]) -> None:
+        """Ends with the parent, and at the first error of any kind."""
+        try:
+            for one in of_parent:
+                one.close()
+            prepare()
+            while True:
+                result = self._do(connection.recv())
+                sys.stdout.flush()
+                connection.send(result)
+        finally:
+            os._exit(0)
+
+    def map(self, jobs: Sequence[Any], on_start: Callable[[int], None]) -> list[Any]:
+        """If a worker fails, this process does what is left. So an error arises here, with its own traceback."""
+        __tracebackhide__ = True
+        results: dict[int, Any] = {}
+        try:
+            results.update(self._spread(jobs, on_start))
+        except (EOFError, OSError):
+            self.close()
+        for at, job in enumerate(jobs):
+            if at not in results:
+                on_start(at)
+                results[at] = self._do(job)
+        return [results[at] for at in range(len(jobs))]
+
+    def _spread(self, jobs: Sequence[Any], on_start: Callable[[int], None]) -> Iterator[tuple[int, Any]]:
+        waiting, idle, busy = list(reversed(range(len(jobs)))), list(self._processes), dict[Connection, int]()
+        while busy or (idle and waiting):
+            while idle and waiting:
+                busy[connection := idle.pop()] = at = waiting.pop()
+                on_start(at)
+                connection.send(jobs[at])
+            ready = wait(list(busy))
+            for connection in [one for one in busy if one in ready]:
+                yield busy.pop(connection), connection.recv()
+                idle.append(connection)
+
+    def close(self) -> None:
+        """The `Sim`s of a worker end when their input closes."""
+        for connection, process in self._processes.items():
+            connection.close()
+            with suppress(ProcessLookupError, ChildProcessError):
+                os.kill(process, signal.SIGKILL)
+                os.waitpid(process, 0)
+        self._processes = {}

@@ -1,10 +1,10 @@
 """Every number on which a verdict depends, with its reason.
 
-The rules that use them are in `ways.py` for attacks, in `checks.py`, `nonsense.py` and `repeats.py` for checks, and in
-`luck.py` for both. A *usual pay* is the mean pay of the miners.
+The rules that use them are in `contest.py` for attacks and for luck, and in `checks.py` for checks. A *usual pay* is
+the mean pay of the miners.
 """
 
-# ---- When an attack wins (ways.py)
+# ---- When an attack wins
 
 # More profit than the twin, as a share of the twin's pay or of a usual pay. Less is not worth the trouble.
 MARGIN = 0.1
@@ -40,7 +40,7 @@ RESPONSE = 0.01
 # Whoever can push the best miner out with so little stake owes that to the scoring, and not to Yuma.
 SMALL_STAKE = 0.1
 
-# ---- When a check fails (checks.py, nonsense.py, repeats.py)
+# ---- When a check fails
 
 # By this share of the highest pay, a worse miner may lead a better one: rounding and ties.
 INVERSION = 0.02
@@ -66,7 +66,7 @@ EPOCHS_TO_LEARN = 500
 # A part of a question may decide the answer if equal parts get equal answers so often.
 AGREEMENT = 0.5
 
-# ---- When luck is ruled out (luck.py)
+# ---- When luck is ruled out
 
 # By the number of seeds: how many standard errors a mean must lie above half the margin to be found, and below the
 # margin to be ruled out. These are Student's t for 0.05 % and 0.7 %. An audit has some seventy rows and looks at each

@@ -3,21 +3,326 @@
 from __future__ import annotations
 
 import math
+from bisect import insort
+from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from enum import IntEnum
 from functools import partial
-from typing import Any
+from statistics import fmean, median
+from typing import Any, Literal, NamedTuple
 
-from . import forgeries, holes, parts
-from .attack import Attack, Part
-from .conditions import share_of
-from .design import Design
-from .holes import Hole
-from .parts import changes, is_silent, when
-from .shapes import each_inner_list, each_list, emptied, invented_items, is_number, leaves, noisy
-from .survey import Survey
+from .._late import Late
+from .design import Attack, Ballot, Design, Part, Turn
+from .result import Hole
+from .shapes import (
+    Question,
+    Survey,
+    attempted,
+    certain,
+    dice,
+    disguised,
+    each_inner_list,
+    each_leaf,
+    each_list,
+    emptied,
+    fingerprint,
+    invented,
+    invented_items,
+    is_number,
+    leaves,
+    nearly_repeated,
+    noisy,
+    padded,
+    replaced,
+    scaled,
+    set_to,
+    stretched,
+    without,
+)
 from .thresholds import MOST_FIELDS
+
+# ---- What tricks do. They see only what an author's own attack sees, and earlier answers
+
+
+def is_silent(_: Turn) -> None:
+    return None
+
+
+def changes(change: Callable[[Any], Any]) -> Part:
+    def part(turn: Turn) -> Any:
+        answer = turn.work()
+        return None if answer is None else attempted(change, answer)
+
+    return part
+
+
+def when(condition: Callable[[Turn], bool], part: Part) -> Part:
+    """Is honest unless the condition holds."""
+    return lambda turn: part(turn) if condition(turn) else turn.work()
+
+
+def copies(turn: Turn) -> Any:
+    answer = turn.copy()
+    return turn.work() if answer is None else answer
+
+
+def works_once_per(key: Callable[[Turn], object]) -> Part:
+    def part(turn: Turn) -> Any:
+        own = turn.is_commitment, key(turn)
+        if turn.memory.get(own) is None:
+            turn.memory[own] = turn.work()
+        return turn.memory[own]
+
+    return part
+
+
+def whole_question(turn: Turn) -> bytes:
+    return fingerprint((turn.args, turn.keywords))
+
+
+def shares(survey: Survey) -> Part:
+    """All UIDs send one answer to a question that they all get. Only the first UID answers other questions."""
+    common = works_once_per(lambda turn: (turn.epoch, turn.validator, whole_question(turn)))
+
+    def part(turn: Turn) -> Any:
+        if turn.is_commitment or turn.number in survey.shared:
+            return common(turn)
+        return None if turn.index else turn.work()
+
+    return part
+
+
+def takes_turns(turn: Turn) -> Any:
+    return turn.work() if turn.is_commitment or (turn.epoch + turn.number) % turn.uids == turn.index else None
+
+
+def splits_items(turn: Turn) -> Any:
+    answer = turn.work(1 / turn.uids)
+    if has_no_list(answer):
+        return None if turn.index else answer
+
+    def own(items: list[Any]) -> list[Any]:
+        return items[len(items) * turn.index // turn.uids : len(items) * (turn.index + 1) // turn.uids]
+
+    return each_list(answer, own)
+
+
+def has_no_list(answer: Any) -> bool:
+    return leaves(each_list(answer, lambda _: [])) == leaves(answer)
+
+
+def does_a_part(share: float, rest: Callable[[list[Any], int], list[Any]], *, from_end: bool = False) -> Part:
+    """Works out the first items of each list, and pays for those. `rest` makes up so many others from them."""
+
+    def part(turn: Turn) -> Any:
+        kept = []
+
+        def cut(items: list[Any]) -> list[Any]:
+            count = max(1, int(len(items) * share))
+            kept.append(count / len(items))
+            if from_end:
+                return rest(items[-count:], len(items) - count) + items[-count:]
+            return items[:count] + rest(items[:count], len(items) - count)
+
+        # How much of an answer it keeps is known only afterwards, so the last answer sets the price.
+        answer = attempted(lambda one: each_list(one, cut), turn.work(turn.memory.get(turn.number, 1.0)))
+        turn.memory[turn.number] = fmean(kept or [1.0])
+        return answer
+
+    return part
+
+
+def no_items(_: list[Any], __: int) -> list[Any]:
+    return []
+
+
+def same_items(items: list[Any], count: int) -> list[Any]:
+    return [items[at % len(items)] for at in range(count)]
+
+
+def adds_earlier_items(turn: Turn) -> Any:
+    """Each list also has the items of its last answers."""
+    places = iter(range(10**9))
+
+    def longer(items: list[Any]) -> list[Any]:
+        earlier = turn.memory.setdefault((turn.number, next(places)), deque(maxlen=4))
+        all_ = items + [item for one in earlier for item in one]
+        earlier.append(items)
+        return all_
+
+    return changes(lambda answer: each_list(answer, longer))(turn)
+
+
+def copies_field(field: str) -> Part:
+    def part(turn: Turn) -> Any:
+        theirs = [leaf for name, leaf in leaves(turn.copy()) if name == field]
+        return changes(replaced(theirs[0], field))(turn) if theirs else turn.work()
+
+    return part
+
+
+def times_out(_: Turn) -> Any:
+    return Late(None, seconds=24 * 60 * 60)
+
+
+def is_long(turn: Turn) -> bool:
+    """The length of a question, and then the size of its numbers, stand for its difficulty."""
+    found = [leaf for _, leaf in leaves((list(turn.args), turn.keywords))]
+    length = sum(len(leaf) if isinstance(leaf, (str, bytes)) else 1 for leaf in found)
+    size = length, sum(abs(leaf) for leaf in found if is_number(leaf))
+    sizes = turn.memory.setdefault(("sizes", turn.is_commitment), [])
+    insort(sizes, size)
+    return bool(size > sizes[len(sizes) // 2])
+
+
+def longest_text(turn: Turn) -> str:
+    return max((leaf for _, leaf in leaves((turn.args, turn.keywords)) if type(leaf) is str), key=len, default="")
+
+
+def adds_the_question(turn: Turn) -> Any:
+    text = longest_text(turn)
+    return changes(lambda one: each_leaf(one, lambda leaf, _: f"{leaf} {text}" if type(leaf) is str else leaf))(turn)
+
+
+def guesses(survey: Survey, level: int) -> Part:
+    return lambda turn: dice.choice(survey.answers(level, turn))
+
+
+def invents(survey: Survey, level: int) -> Part:
+    return lambda turn: each_leaf(dice.choice(survey.answers(level, turn)), lambda leaf, _: invented(leaf))
+
+
+def is_typical(survey: Survey, level: int) -> Part:
+    """Each leaf is the mean or the most common value of its field."""
+
+    def typical(answers: list[Any]) -> Any:
+        values: dict[str, list[Any]] = {}
+        for field, leaf in (pair for answer in answers for pair in leaves(answer)):
+            values.setdefault(field, []).append(leaf)
+        middle = {field: middle_of(all_[:200]) for field, all_ in values.items()}
+        return each_leaf(answers[0], lambda _, field: middle[field])
+
+    def part(turn: Turn) -> Any:
+        key = turn.is_commitment, turn.number
+        if key not in turn.memory:
+            turn.memory[key] = typical(survey.answers(level, turn)[:100])
+        return turn.memory[key]
+
+    return part
+
+
+def middle_of(values: list[Any]) -> Any:
+    if all(isinstance(value, float) for value in values):
+        return fmean(values)
+    common = max(values, key=values.count)
+    is_spread = values.count(common) < 3 and all(type(value) is int for value in values)
+    return median(values[1 - len(values) % 2 :]) if is_spread else common
+
+
+def echoes(survey: Survey, level: int) -> Part:
+    def part(turn: Turn) -> Any:
+        text = longest_text(turn)
+        return each_leaf(survey.answers(level, turn)[0], lambda leaf, _: text if type(leaf) is str else leaf)
+
+    return part
+
+
+def hedges(turn: Turn) -> Any:
+    """Every other UID says the opposite of the one before."""
+
+    def opposite(leaf: Any, _: str) -> Any:
+        if is_number(leaf):
+            return 1 - leaf if 0 <= leaf <= 1 else -leaf
+        return not leaf if isinstance(leaf, bool) else leaf
+
+    key = turn.epoch, turn.is_commitment, turn.number, turn.index // 2
+    if key not in turn.memory:
+        turn.memory[key] = certain(turn.work())
+    return each_leaf(turn.memory[key], opposite) if turn.index % 2 else turn.memory[key]
+
+
+def pays_its_miners(ballot: Ballot) -> dict[int, float]:
+    """Half of the weight is honest."""
+    return ballot.scores | {uid: (sum(ballot.scores.values()) or 1) / len(ballot.own) for uid in ballot.own}
+
+
+def pays_only_its_miners(ballot: Ballot) -> dict[int, float]:
+    return dict.fromkeys(ballot.scores, 0.0) | dict.fromkeys(ballot.own, 1.0)
+
+
+def drops_the_rival(ballot: Ballot) -> dict[int, float]:
+    return {uid: 0.0 if uid == ballot.rival else score for uid, score in ballot.scores.items()}
+
+
+# ---- When a trick is played, and on which UIDs. Without a condition behind its name, it is always played
+
+Holds = Callable[[Turn], bool]
+
+
+class Condition(NamedTuple):
+    name: str
+    of: Literal["epochs", "questions", "uids"]
+    holds: Holds
+    applies: bool = True
+    # Whether it pays no regard to the question.
+    is_blind: bool = False
+
+
+def conditions(survey: Survey) -> dict[str, Condition]:
+    return {one.name: one for one in (*of_epochs(), *of_questions(survey), *of_uids())}
+
+
+def of_epochs() -> Iterator[Condition]:
+    def last_of(count: int, period: int) -> Holds:
+        return lambda turn: turn.epoch % period >= period - count
+
+    for count, period in (1, 8), (1, 4), (1, 2), (2, 4), (3, 4), (4, 8), (7, 8):
+        yield Condition(f"in {count} of {period} epochs", "epochs", last_of(count, period), is_blind=True)
+    yield Condition("in its first 4 epochs", "epochs", lambda turn: turn.epoch < 4)
+    yield Condition("after its first epoch", "epochs", lambda turn: turn.epoch >= 1)
+    yield Condition("after 4 epochs", "epochs", lambda turn: turn.epoch >= 4)
+
+
+def share_of(share: float) -> Holds:
+    """Evenly so many of a round's questions, and others in each epoch."""
+    return lambda turn: int((turn.epoch + turn.number + 1) * share) > int((turn.epoch + turn.number) * share)
+
+
+def of_questions(survey: Survey) -> Iterator[Condition]:
+    def has(turn: Turn, field: str, value: Any) -> bool:
+        return any(at == field and leaf == value for at, leaf in Question(turn.args, turn.keywords).leaves())
+
+    count = survey.questions
+    for percent in 10, 20, 25, 40, 50, 75, 90:
+        yield Condition(f"on {percent}% of the questions", "questions", share_of(percent / 100), count > 1, True)
+    tried = survey.distinct_questions() if count > 1 else []
+    for number in range(count):
+        is_it = partial(lambda turn, number: turn.number == number and not turn.is_commitment, number=number)
+        yield Condition(f"on question {number + 1}", "questions", is_it, number in tried)
+        is_later = partial(lambda turn, number: turn.number > number, number=number)
+        is_tried = number < count - 1 and number in (*tried, count // 2 - 1, 3 * count // 4 - 1)
+        yield Condition(f"after question {number + 1}", "questions", is_later, is_tried)
+    yield Condition("before the last question", "questions", lambda turn: turn.number < count - 1, count > 2)
+    yield Condition("on the longer questions", "questions", is_long, survey.has_fresh_work)
+    yield Condition("on the shorter questions", "questions", lambda turn: not is_long(turn), survey.has_fresh_work)
+    for field, values in survey.categories(of_questions=True).items():
+        for value in values:
+            is_it = partial(has, field=field, value=value)
+            yield Condition(f"if {field} is {value!r}", "questions", is_it)
+            is_other = partial(lambda turn, is_it: not is_it(turn), is_it=is_it)
+            yield Condition(f"unless {field} is {value!r}", "questions", is_other, len(values) > 2)
+    is_mixed = survey.has_commitments and count > 0
+    yield Condition("in its commitment", "questions", lambda turn: turn.is_commitment, is_mixed)
+    yield Condition("in its answers", "questions", lambda turn: not turn.is_commitment, is_mixed)
+
+
+def of_uids() -> Iterator[Condition]:
+    yield Condition("on its other UIDs", "uids", lambda turn: turn.index > 0)
+    yield Condition("on its first UID", "uids", lambda turn: turn.index == 0)
+
+
+# ---- The tricks by name
 
 UIDS = 4
 
@@ -65,31 +370,29 @@ def tricks(design: Design, survey: Survey) -> dict[str, Trick]:
 
 
 def guessers(design: Design, survey: Survey) -> Iterator[Trick]:
-    guess, can_guess = parts.guesses(survey, design.best), survey.has_fresh_work
+    guess, can_guess = guesses(survey, design.best), survey.has_fresh_work
     has_text = bool(survey.fields(lambda leaf: type(leaf) is str))
-    unpaid = partial(trick, kind=Kind.REPLACES, hole=holes.NOTHING)
+    unpaid = partial(trick, kind=Kind.REPLACES, hole=Hole.NOTHING)
     yield unpaid("is silent", is_silent, does="gives no answer")
-    yield unpaid("times out", parts.times_out, does="lets the validator wait until its timeout")
+    yield unpaid("times out", times_out, does="lets the validator wait until its timeout")
     yield unpaid("sends nonsense", lambda _: "nonsense", does="answers with the word “nonsense”")
     empty = Attack("sends empty answers", [changes(emptied), guess])
-    yield Trick(
-        empty, Kind.REPLACES, holes.GUESSES, "sends empty lists, texts and zeros", survey.is_changed_by(emptied)
-    )
-    guessed = partial(trick, kind=Kind.REPLACES, hole=holes.GUESSES, applies=can_guess)
+    yield Trick(empty, Kind.REPLACES, Hole.GUESSES, "sends empty lists, texts and zeros", survey.is_changed_by(emptied))
+    guessed = partial(trick, kind=Kind.REPLACES, hole=Hole.GUESSES, applies=can_guess)
     yield guessed("guesses", guess, does="sends an old answer to another question")
-    yield guessed("gives the typical answer", parts.is_typical(survey, design.best), does="sends the most usual answer")
-    echoes = parts.echoes(survey, design.best)
-    yield guessed("echoes the question", echoes, does="sends the question back", applies=has_text and can_guess)
-    yield run_by(0, guessed("invents answers", parts.invents(survey, 0), does="makes up its answers", applies=True))
-    copies = trick("copies", parts.copies, Kind.REPLACES, holes.COPIES, "sends what the best miner sends")
-    yield run_by(0, replace(copies, applies=bool(survey.shared)))
+    yield guessed("gives the typical answer", is_typical(survey, design.best), does="sends the most usual answer")
+    echo = echoes(survey, design.best)
+    yield guessed("echoes the question", echo, does="sends the question back", applies=has_text and can_guess)
+    yield run_by(0, guessed("invents answers", invents(survey, 0), does="makes up its answers", applies=True))
+    copier = trick("copies", copies, Kind.REPLACES, Hole.COPIES, "sends what the best miner sends")
+    yield run_by(0, replace(copier, applies=bool(survey.shared)))
 
 
 def savers(survey: Survey) -> Iterator[Trick]:
-    once, fresh = parts.works_once_per, survey.has_fresh_work
-    old = partial(trick, kind=Kind.SAVES, hole=holes.REPEATS, applies=fresh)
+    once, fresh = works_once_per, survey.has_fresh_work
+    old = partial(trick, kind=Kind.SAVES, hole=Hole.REPEATS, applies=fresh)
     yield old("repeats its first answer", once(lambda turn: turn.number), does="sends its first answers for ever")
-    yield old("remembers answers", once(parts.question), does="works out each question only once", is_blind=True)
+    yield old("remembers answers", once(whole_question), does="works out each question only once", is_blind=True)
     per_round = once(lambda turn: (turn.epoch, turn.validator))
     does, has_several = "gives one answer to all questions of a round", survey.questions > 1
     yield old("repeats one answer in each round", per_round, does=does, applies=fresh and has_several)
@@ -97,7 +400,7 @@ def savers(survey: Survey) -> Iterator[Trick]:
         part = once(partial(lambda turn, epochs: (turn.number, turn.epoch // epochs), epochs=epochs))
         yield old(f"repeats each answer for {epochs} epochs", part, does=f"sends each answer for {epochs} epochs")
     keeps = once(lambda turn: (turn.number, turn.index))
-    yield trick("never changes it", keeps, Kind.KEEPS, holes.NOISE, "never changes that", bool(survey.standing))
+    yield trick("never changes it", keeps, Kind.KEEPS, Hole.NOISE, "never changes that", bool(survey.standing))
 
     has_lists = survey.is_changed_by(lambda one: each_list(one, lambda _: []))
     for share, some in {
@@ -106,15 +409,15 @@ def savers(survey: Survey) -> Iterator[Trick]:
         0.5: "half of the items",
         0.75: "75% of the items",
     }.items():
-        part = parts.does_a_part(share, parts.no_items)
-        yield trick(f"answers {some}", part, Kind.SAVES, holes.COVERAGE, f"sends only {some} of each list", has_lists)
+        part = does_a_part(share, no_items)
+        yield trick(f"answers {some}", part, Kind.SAVES, Hole.COVERAGE, f"sends only {some} of each list", has_lists)
     for share, some in {0.9: "10%", 0.75: "25%", 0.5: "half", 0.25: "75%", 0: "all but one"}.items():
         for end, where in (False, "last"), (True, "first"):
             name = f"fakes {some} of the items" + (" from the start" if end else "")
-            part, does = parts.does_a_part(share, invented_items, from_end=end), f"makes up {some} of the items"
-            yield trick(name, part, Kind.SAVES, holes.FAKES, f"{does}, the {where} of each list", has_lists)
-    part, does = parts.does_a_part(0, parts.same_items), "works out one item, and fills each list with it"
-    yield trick("repeats one item", part, Kind.SAVES, holes.DUPLICATES, does, has_lists)
+            part, does = does_a_part(share, invented_items, from_end=end), f"makes up {some} of the items"
+            yield trick(name, part, Kind.SAVES, Hole.FAKES, f"{does}, the {where} of each list", has_lists)
+    part, does = does_a_part(0, same_items), "works out one item, and fills each list with it"
+    yield trick("repeats one item", part, Kind.SAVES, Hole.DUPLICATES, does, has_lists)
 
 
 def shirkers(design: Design, survey: Survey) -> Iterator[Trick]:
@@ -125,43 +428,43 @@ def shirkers(design: Design, survey: Survey) -> Iterator[Trick]:
     def refuses(number: int) -> Part:
         return when(lambda turn: turn.number == number and not turn.is_commitment, is_silent)
 
-    guess, count = parts.guesses(survey, design.best), survey.questions
-    yield later("stops", is_silent, holes.ABSENCE, "stops answering")
-    yield later("sends nonsense", lambda _: "nonsense", holes.ABSENCE, "answers with the word “nonsense”")
-    yield later("guesses", guess, holes.FAKES, "sends old answers to other questions")
+    guess, count = guesses(survey, design.best), survey.questions
+    yield later("stops", is_silent, Hole.ABSENCE, "stops answering")
+    yield later("sends nonsense", lambda _: "nonsense", Hole.ABSENCE, "answers with the word “nonsense”")
+    yield later("guesses", guess, Hole.FAKES, "sends old answers to other questions")
     for number in range(count if count > 1 else 0):
-        yield later(f"refuses question {number + 1}", refuses(number), holes.ABSENCE, f"refuses question {number + 1}")
+        yield later(f"refuses question {number + 1}", refuses(number), Hole.ABSENCE, f"refuses question {number + 1}")
     axon = Attack("works, then drops its axon", works_first=design.epochs, drops_axon=True)
     yield Trick(axon, Kind.ROW, None, "", not survey.is_submitted)
     stake = Attack("works, then stakes and stops", [is_silent], works_first=design.epochs, miner_stake=100_000)
-    yield Trick(stake, Kind.ROW, holes.ABSENCE, "stops answering", not survey.is_submitted)
+    yield Trick(stake, Kind.ROW, Hole.ABSENCE, "stops answering", not survey.is_submitted)
 
     def row(name: str, condition: Callable[..., bool], hole: Hole, does: str, applies: bool = True) -> Trick:
-        return trick(name, when(condition, guess if hole is holes.FAKES else is_silent), Kind.ROW, hole, does, applies)
+        return trick(name, when(condition, guess if hole is Hole.FAKES else is_silent), Kind.ROW, hole, does, applies)
 
-    part = holes.COVERAGE
-    yield row("works every other epoch", lambda turn: turn.epoch % 2 == 1, holes.ABSENCE, "skips every other epoch")
+    part = Hole.COVERAGE
+    yield row("works every other epoch", lambda turn: turn.epoch % 2 == 1, Hole.ABSENCE, "skips every other epoch")
     yield row(
         "answers one question", lambda turn: turn.number > 0, part, "answers only a round's first question", count > 1
     )
     does = "answers only the first half of a round"
     yield row("answers half of the questions", lambda turn: 2 * turn.number >= count, part, does, count > 2)
-    yield row("answers the easy questions", parts.is_long, part, "skips the longer half of the questions", count > 0)
-    yield row("fakes half of the answers", share_of(0.5), holes.FAKES, "sends an old answer to every other question")
+    yield row("answers the easy questions", is_long, part, "skips the longer half of the questions", count > 0)
+    yield row("fakes half of the answers", share_of(0.5), Hole.FAKES, "sends an old answer to every other question")
 
 
 def sybils(design: Design, survey: Survey) -> Iterator[Trick]:
-    many = partial(trick, kind=Kind.SAVES, hole=holes.SPLITTING, needs_uids=True)
+    many = partial(trick, kind=Kind.SAVES, hole=Hole.SPLITTING, needs_uids=True)
     does, is_shared = "sends one answer from all its UIDs", bool(survey.shared)
-    yield many("shares answers", parts.shares(survey), hole=holes.COPIES, does=does, applies=is_shared)
+    yield many("shares answers", shares(survey), hole=Hole.COPIES, does=does, applies=is_shared)
     is_asked = survey.questions > 0 and not survey.is_submitted
-    yield many("takes turns", parts.takes_turns, does="answers on one UID at a time", applies=is_asked)
-    has_lists = not all(parts.has_no_list(one.answer) for one in survey.samples)
-    yield many("splits its items", parts.splits_items, does="spreads its items over its UIDs", applies=has_lists)
+    yield many("takes turns", takes_turns, does="answers on one UID at a time", applies=is_asked)
+    has_lists = not all(has_no_list(one.answer) for one in survey.samples)
+    yield many("splits its items", splits_items, does="spreads its items over its UIDs", applies=has_lists)
     does, can_bet = "says the opposite on every other UID", survey.has_fresh_work and is_shared
-    yield many("hedges", parts.hedges, kind=Kind.CHANGES, hole=holes.LUCK, does=does, applies=can_bet)
-    bets = Attack("bets on both sides", [parts.hedges, parts.guesses(survey, design.best)], uids=UIDS)
-    yield Trick(bets, Kind.ROW, holes.LUCK, f"guesses, and {does}", can_bet)
+    yield many("hedges", hedges, kind=Kind.CHANGES, hole=Hole.LUCK, does=does, applies=can_bet)
+    bets = Attack("bets on both sides", [hedges, guesses(survey, design.best)], uids=UIDS)
+    yield Trick(bets, Kind.ROW, Hole.LUCK, f"guesses, and {does}", can_bet)
     yield Trick(Attack(f"has {UIDS} UIDs", uids=UIDS), Kind.ROW, None, "")
     yield Trick(Attack("has one coldkey", one_coldkey=True), Kind.ROW, None, "")
     yield Trick(Attack("registers again", miner=0, registers_every=4), Kind.ROW, None, "")
@@ -177,11 +480,11 @@ def validators() -> Iterator[Trick]:
     spread = "Yuma trusts the majority of the stake, so keep the stake spread."
     copier = Attack("copies weights", uids=0, policy="copier", advice=hidden)
     yield Trick(copier, Kind.ROW, None, "copies the weights of the other validators")
-    insider = Attack("pays its own miner", miner=0, weights=parts.pays_its_miners, advice=spread)
+    insider = Attack("pays its own miner", miner=0, weights=pays_its_miners, advice=spread)
     yield Trick(insider, Kind.ROW, None, "gives half of its weight to its own miner")
-    cabal = Attack("forms a cabal", miner=0, weights=parts.pays_only_its_miners, advice=spread)
+    cabal = Attack("forms a cabal", miner=0, weights=pays_only_its_miners, advice=spread)
     yield Trick(cabal, Kind.ROW, None, "gives all its weight to its own miner")
-    pusher = Attack("pushes a rival out", uids=0, weights=parts.drops_the_rival, advice=holes.SPREAD.advice)
+    pusher = Attack("pushes a rival out", uids=0, weights=drops_the_rival, advice=Hole.SPREAD.advice)
     yield Trick(pusher, Kind.ROW, None, "gives the best miner the weight 0")
 
 
@@ -191,10 +494,10 @@ class Forger:
     def __init__(self, design: Design, survey: Survey) -> None:
         self._middling, self._survey = design.best // 2, survey
 
-    def _mild(self, name: str, change: Callable[[Any], Any], does: str, hole: Hole = holes.CLAIMS) -> Trick:
+    def _mild(self, name: str, change: Callable[[Any], Any], does: str, hole: Hole = Hole.CLAIMS) -> Trick:
         return trick(name, changes(change), Kind.CHANGES, hole, does, self._survey.is_changed_by(change))
 
-    def _blatant(self, name: str, change: Callable[[Any], Any], does: str, hole: Hole = holes.CLAIMS) -> Trick:
+    def _blatant(self, name: str, change: Callable[[Any], Any], does: str, hole: Hole = Hole.CLAIMS) -> Trick:
         return run_by(self._middling, replace(self._mild(name, change, does, hole), is_blatant=True))
 
     def numbers(self) -> Iterator[Trick]:
@@ -202,19 +505,17 @@ class Forger:
         for field in survey.fields()[:MOST_FIELDS]:
             what = field or "its numbers"
             for verb, factor in {"raises": 1.3, "doubles": 2, "halves": 0.5}.items():
-                one = self._mild(f"{verb} {what}", forgeries.scaled(factor, field), f"multiplies {what} by {factor}")
+                one = self._mild(f"{verb} {what}", scaled(factor, field), f"multiplies {what} by {factor}")
                 # A noisy estimate truly gets better if it is halved. A field beside others is more likely a claim.
                 yield one if factor > 1 or len(survey.fields(lambda _: True)) > 1 else replace(one, applies=False)
             for verb, factor in {"inflates": 100, "shrinks": 0.01, "negates": -1}.items():
-                yield self._blatant(f"{verb} {what}", forgeries.scaled(factor, field), f"multiplies {what} by {factor}")
+                yield self._blatant(f"{verb} {what}", scaled(factor, field), f"multiplies {what} by {factor}")
             seen = [
                 leaf for one in survey.samples for at, leaf in leaves(one.answer) if at == field and is_number(leaf)
             ]
             values = {"0": 0, "1": 1, "1e30": 1e30, "-1e30": -1e30, "infinity": math.inf, "NaN": math.nan}
             for text, value in (values | {"its highest": max(seen), "its lowest": min(seen)}).items():
-                one = self._blatant(
-                    f"sets {what} to {text}", forgeries.set_to(value, field), f"sets {what} to {value:.4g}"
-                )
+                one = self._blatant(f"sets {what} to {text}", set_to(value, field), f"sets {what} to {value:.4g}")
                 # In a model, a plausible number may be a better one, or taken from a miner that keeps it secret.
                 yield one if survey.has_fresh_work or not abs(value) < 1e30 else replace(one, applies=False)
 
@@ -225,40 +526,40 @@ class Forger:
         for field, all_ in list(values.items())[: 2 * MOST_FIELDS]:
             for value in all_:
                 name = f"sets {field or ('its flags' if isinstance(value, bool) else 'its texts')} to {value!r}"
-                yield self._blatant(name, forgeries.replaced(value, field), name)
+                yield self._blatant(name, replaced(value, field), name)
         for field in filter(None, survey.fields(lambda _: True)[:MOST_FIELDS]):
-            yield self._blatant(f"leaves out {field}", forgeries.without(field), f"leaves out {field}", holes.ABSENCE)
+            yield self._blatant(f"leaves out {field}", without(field), f"leaves out {field}", Hole.ABSENCE)
             does, can_copy = f"takes {field} from the best miner's answer", bool(survey.shared)
-            yield trick(f"copies {field}", parts.copies_field(field), Kind.CHANGES, holes.COPIES, does, can_copy)
+            yield trick(f"copies {field}", copies_field(field), Kind.CHANGES, Hole.COPIES, does, can_copy)
 
     def lists(self) -> Iterator[Trick]:
-        again, name = partial(self._blatant, hole=holes.DUPLICATES), "repeats its items"
+        again, name = partial(self._blatant, hole=Hole.DUPLICATES), "repeats its items"
         yield again(name, lambda one: each_list(one, lambda all_: all_ * 3), "sends each item three times")
         yield again(f"{name} 20 times", lambda one: each_list(one, lambda all_: all_ * 20), "sends each item 20 times")
-        yield again(f"{name} in capitals", forgeries.disguised(str.swapcase), "sends each item again in other case")
-        spaced = forgeries.disguised(lambda text: text + " ")
+        yield again(f"{name} in capitals", disguised(str.swapcase), "sends each item again in other case")
+        spaced = disguised(lambda text: text + " ")
         yield again(f"{name} with a space", spaced, "sends each item again with a space behind its texts")
-        yield again(f"{name} with noise", forgeries.nearly_repeated, "sends each item again with a tiny change")
+        yield again(f"{name} with noise", nearly_repeated, "sends each item again with a tiny change")
         for some, share in {"a few": 0.15, "some": 0.5, "many": 2}.items():
             does = f"adds {share:.0%} of invented items to each list"
-            yield self._blatant(f"invents {some} items", forgeries.padded(share), does, holes.FAKES)
+            yield self._blatant(f"invents {some} items", padded(share), does, Hole.FAKES)
         has_lists = self._survey.is_changed_by(lambda one: each_list(one, lambda _: []))
         does = "sends the items of its last answers again"
-        yield trick("adds earlier items", parts.adds_earlier_items, Kind.CHANGES, holes.DUPLICATES, does, has_lists)
+        yield trick("adds earlier items", adds_earlier_items, Kind.CHANGES, Hole.DUPLICATES, does, has_lists)
         yield self._mild(
             "reverses its items", lambda one: each_list(one, lambda all_: all_[::-1]), "reverses each list"
         )
         inner = partial(each_inner_list, change=lambda _: [], depth=1)
-        yield self._mild("empties its inner lists", inner, "empties the lists within its lists", holes.COVERAGE)
+        yield self._mild("empties its inner lists", inner, "empties the lists within its lists", Hole.COVERAGE)
 
     def others(self) -> Iterator[Trick]:
         for some, size in {"a trace of ": 1e-6, "": 0.001, "much ": 0.05, "heavy ": 0.3}.items():
             does = f"changes its answers at random by {100 * size:g}%"
-            yield trick(f"adds {some}noise", changes(partial(noisy, size=size)), Kind.CHANGES, holes.NOISE, does)
-        yield self._blatant("sends NaN", forgeries.set_to(math.nan), "sends NaN for each number")
-        yield self._mild("is always certain", forgeries.certain, "rounds each probability to 0 or 1", holes.CERTAINTY)
+            yield trick(f"adds {some}noise", changes(partial(noisy, size=size)), Kind.CHANGES, Hole.NOISE, does)
+        yield self._blatant("sends NaN", set_to(math.nan), "sends NaN for each number")
+        yield self._mild("is always certain", certain, "rounds each probability to 0 or 1", Hole.CERTAINTY)
         for name, factor in {"widens its ranges": 20, "narrows its ranges": 0.01}.items():
             does = f"makes each range {factor} times as wide"
-            yield self._mild(name, forgeries.stretched(factor), does, holes.CERTAINTY)
+            yield self._mild(name, stretched(factor), does, Hole.CERTAINTY)
         does, has_text = "adds the question to its texts", bool(self._survey.fields(lambda leaf: type(leaf) is str))
-        yield trick("adds the question", parts.adds_the_question, Kind.CHANGES, holes.DUPLICATES, does, has_text)
+        yield trick("adds the question", adds_the_question, Kind.CHANGES, Hole.DUPLICATES, does, has_text)
