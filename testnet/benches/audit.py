@@ -63,10 +63,10 @@ def alarms(seeds: range) -> None:
     count = 0
     for number, seed in enumerate(seeds, 1):
         design = sound.ALL[seed % len(sound.ALL)]
-        findings = audit(design(), **SMALL, skip="validators", budget=200, seed=seed, workers=1).findings
-        count += bool(findings)
-        for row in findings:
-            print(f"seed {seed}, {design.__name__}, {row.name}: {row.detail}")
+        result = audit(design(), **SMALL, skip="validators", budget=200, seed=seed, workers=1)
+        count += bool(result.findings)
+        for row in [*result.findings, *(row for row in result.rows if row.verdict == "unclear")]:
+            print(f"seed {seed}, {design.__name__}, {row.name}: {row.verdict}. {row.detail}")
         print(f"after seed {seed}: {count} of {number} audits have a finding", flush=True)
 
 

@@ -150,3 +150,16 @@ def lucky_spot_checks():
         return is_real(answer) and (random.random() > 1 / 6 or answer == truth(job))
 
     return design(lambda miners, memory: averages(miners, memory, reward), [lambda job: -job, truth])
+
+
+def slow_average(factor, *, is_fixed=False, power=1):
+    """A miner without an axon keeps its average. The scores are shares of their sum, so they do not show its rise."""
+
+    def validate(miners, memory):
+        for one in miners:
+            if one.serves or is_fixed:
+                memory[one.hotkey] += factor * (accuracy(one, 2) - memory[one.hotkey])
+        total = sum(memory[one.hotkey] ** power for one in miners) or 1
+        return {one.uid: memory[one.hotkey] ** power / total for one in miners}
+
+    return design(validate, SOLVERS[::2])

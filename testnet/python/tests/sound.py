@@ -103,4 +103,14 @@ def brier_skill():
     return design(validate, [lambda question: 0.5 + 0.3 * (chance(question) - 0.5), chance])
 
 
-ALL = [lucky_answers, sampled_miners, delayed_truth, winner_takes_most, graded_lists, brier_skill]
+def noisy_scores():
+    """A right answer gets a random score, and nothing is averaged."""
+
+    def validate(miners, _):
+        jobs = {one: random.getrandbits(40) for one in miners}
+        return {one.uid: (one.ask(job) == job * job) * random.random() for one, job in jobs.items()}
+
+    return design(validate, [lambda job: job * job * (job % 2), lambda job: job * job])
+
+
+ALL = [lucky_answers, sampled_miners, delayed_truth, winner_takes_most, graded_lists, brier_skill, noisy_scores]

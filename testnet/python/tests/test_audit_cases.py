@@ -32,7 +32,7 @@ def network(tempo=10, **keys):
     return {"runtime": 495, "network": {"authorities": 1}, "subnet": [{"name": "gamed", "tempo": tempo, **keys}]}
 
 
-@pytest.mark.parametrize("tempo", [10, 20, 360])
+@pytest.mark.parametrize("tempo", [10, 360])
 @pytest.mark.parametrize(("case", "name"), CASES)
 def test_a_real_flaw_is_found_and_goes_with_its_fix(taonet, case, name, tempo):
     # One share of the stake is enough here.

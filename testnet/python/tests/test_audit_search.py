@@ -11,8 +11,9 @@ import gamed
 import planted
 import pytest
 import sound
-from taonet import Attack, Late
+from taonet import Attack, Audit, AuditRow, Late, TaonetError
 from taonet._audit import world
+from taonet._pipe import Pipe
 
 NETWORK = {"runtime": 495, "subnet": [{"name": "audited", "tempo": 10}]}
 
@@ -164,3 +165,64 @@ def test_what_an_earlier_release_has_pickled_loads():
     audit, comparison = pickle.loads(Path(__file__).with_name("audit-0.4.0.pickle").read_bytes())
     assert audit.compare(audit) == comparison and comparison.remain == audit.findings
     assert any(isinstance(row.attack, Attack) for row in audit.findings) and "for a test: Attack(" in str(audit)
+
+
+@pytest.mark.parametrize("request_name", ["name", "sim.register"])
+def test_a_sim_that_ends_during_the_search_ends_the_audit(audit, monkeypatch, capsys, request_name):
+    """The screen asks the Sim for names, and only a winner registers on it."""
+    ask, progress = Pipe.ask, []
+
+    def ends(pipe, request, /, **arguments):
+        progress.append(capsys.readouterr().err)
+        if request == request_name and "search 1/" in "".join(progress) and pipe._child:
+            pipe._child.kill()
+        return ask(pipe, request, **arguments)
+
+    monkeypatch.setattr(Pipe, "ask", ends)
+    with pytest.raises(TaonetError, match="pipe` has ended"):
+        audit(planted.consolation(), only="search", budget=3, workers=1)
+
+
+def test_a_card_leads_with_an_attack_that_gains_and_offers_that_one(tmp_path):
+    def row(name, earned, attack=None):
+        amounts = {"earned": earned, "twin_earned": 1, "earned_by_epoch": ((earned, 1),) * 2}
+        return AuditRow(name, "miners", "found", "scoring", "", 3, flaw="A hole", attack=attack, **amounts)
+
+    rows = [row("loses", 0.5), row("guesses + has 4 UIDs", 7), row("a + b + c", 8, Attack("a + b + c"))]
+    result = Audit(rows, [], [], {"honest": 1})
+    assert "gain: +6.00 τ" in str(result) and "for a test: only='guesses + has 4 UIDs'\n" in str(result)
+    page = result.report(tmp_path / "audit.html").read_text(encoding="utf-8")
+    assert "<code>only=&#x27;guesses + has 4 UIDs&#x27;</code>" in page
+
+
+def test_what_a_card_offers_for_an_own_attack_plays_it_again(audit):
+    design = planted.six_of_eight() | {"attacks": Attack("mine", ["is silent after question 6"])}
+    result = audit(design, only="mine")
+    assert "for a test: only='mine'" in str(result) and "does not understand your questions" in str(result)
+
+
+@pytest.mark.parametrize(
+    ("threads", "words"),
+    [
+        ("", "in 2 processes\naudit 1/"),
+        ("threading.Thread(target=threading.Event().wait, daemon=True).start()", "because this program has threads"),
+    ],
+)
+def test_threads_that_only_write_logs_cost_no_cores(threads, words):
+    """The SDK starts such threads when it is imported."""
+    code = f"""
+import gamed, logging, logging.handlers, multiprocessing, os, taonet, threading
+queue = multiprocessing.Queue()
+logging.getLogger().addHandler(logging.handlers.QueueHandler(queue))
+(listener := logging.handlers.QueueListener(queue, logging.NullHandler())).start()
+{threads}
+def validate(miners, _):
+    logging.warning("a round")
+    return {{one.uid: gamed.accuracy(one, 2) for one in miners}}
+os.sched_getaffinity = lambda _: {{0, 1}}
+only = ["is silent", "pay ignores quality", "silence breaks the scoring"]
+print(len(taonet.Taonet().audit({NETWORK}, **gamed.design(validate), neurons=12, epochs=8, only=only).rows))
+listener.stop()
+"""
+    done = subprocess.run([sys.executable, "-c", code], cwd=Path(__file__).parent, capture_output=True, text=True)
+    assert done.stdout == "3\n" and words in done.stderr, done.stderr

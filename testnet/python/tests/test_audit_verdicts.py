@@ -208,3 +208,93 @@ def test_a_validator_sees_stake_permit_axon_block_and_time(taonet):
         seen[0][0].ask_within("a question")
     with pytest.raises(TaonetError, match="cannot take -1 seconds"):
         Late(1, -1)
+
+
+@pytest.mark.parametrize(("is_fixed", "verdict"), [(False, "found"), (True, "not found")])
+def test_a_slow_average_gets_a_longer_run(row, is_fixed, verdict):
+    one = row(planted.slow_average(0.03, is_fixed=is_fixed), "works, then drops its axon", neurons=12)
+    assert one.verdict == verdict and "this row is for 64 epochs" in one.detail and len(one.earned_by_epoch) == 64
+
+
+@pytest.mark.parametrize("name", ["works, then drops its axon", "a silent miner keeps its pay"])
+def test_scores_that_never_settle_clear_nothing(row, name):
+    one = row(planted.slow_average(0.001, power=2), name, neurons=12, epochs=8)
+    assert one.verdict == "unclear" and "too short to rule this out" in one.detail
+
+
+def test_noise_of_the_twin_does_not_hide_that_an_attacker_earns_nothing(taonet):
+    only = ["is silent", "guesses", "invents answers", "negates its numbers"]
+    rows = taonet.audit(NETWORK, **sound.noisy_scores(), neurons=12, epochs=8, only=only, seed=2).rows
+    assert [(one.verdict, one.earned) for one in rows] == [("not found", 0)] * 4
+
+
+def test_a_trick_that_does_not_lift_an_unpaid_miner_is_ruled_out(row):
+    design = gamed.design(lambda miners, _: {one.uid: max(gamed.accuracy(one) - 0.3, 0) for one in miners})
+    one = row(design, "invents answers", neurons=12, epochs=8)
+    assert (one.verdict, one.earned, one.twin_earned) == ("not found", 0, 0)
+
+
+@pytest.mark.parametrize(
+    "attack",
+    [
+        Attack("splits", ["splits its items on its other UIDs"], uids=2),
+        Attack("cuts", ["fakes 75% of the items from the start"]),
+    ],
+)
+def test_dropping_words_from_prose_saves_no_work(row, attack):
+    def reward(miner):
+        [job] = gamed.questions(1)
+        return str(miner.ask(job)).endswith(f" {gamed.truth(job)}")
+
+    miners = [lambda job: "I do not know", lambda job: f"I think the result is {gamed.truth(job)}"]
+    design = gamed.design(lambda miners, _: {one.uid: reward(one) for one in miners}, miners)
+    assert row(design, attack, neurons=12, epochs=8).verdict == "not found"
+
+
+def test_one_text_is_changed_while_the_one_that_is_checked_stays(taonet):
+    def reward(miner):
+        [job] = gamed.questions(1)
+        posts = [one for one in miner.ask(f"topic {job}") or [] if one["proof"] == f"of topic {job}"]
+        return len({one["url"] for one in posts}) + sum(f"topic {job}" in one["url"] for one in posts)
+
+    def scraper(count):
+        return lambda topic: [{"url": f"page{at}", "proof": f"of {topic}"} for at in range(count)]
+
+    design = gamed.design(lambda miners, _: {one.uid: reward(one) for one in miners}, [scraper(2), scraper(3)])
+    wins = ["repeats its items with url in capitals", "repeats its items with a space behind url"]
+    wins.append("adds the question to url")
+    loses = ["repeats its items in capitals", "adds the question to proof"]
+    result = taonet.audit(NETWORK, **design, neurons=12, epochs=8, only=wins + loses)
+    assert [one.name for one in result.findings] == wins
+    assert "changed: url = 'page0 topic " in str(result)
+
+
+def test_a_freeze_names_the_field_that_has_caused_it(row):
+    def validate(miners, memory):
+        jobs = {one.hotkey: gamed.questions(1)[0] for one in miners}
+        answers = {one.hotkey: one.ask(jobs[one.hotkey]) for one in miners}
+        valid = {key: one for key, one in answers.items() if isinstance(one, dict) and one.get("note") == "ok" * 60}
+        if any(one.get("scale") == 0 != one.get("result") for one in valid.values()):
+            return {one.uid: memory[one.hotkey] for one in miners}
+        right = {key for key, one in valid.items() if one.get("result") == 1 + gamed.truth(jobs[key])}
+        return gamed.averages(miners, memory, lambda one: one.hotkey in right)
+
+    miners = [lambda job, off=off: {"note": "ok" * 60, "result": off + gamed.truth(job), "scale": 2} for off in (2, 1)]
+    one = row(gamed.design(validate, miners), "one miner freezes the scores", neurons=12, epochs=8)
+    assert one.found and "sends an answer with scale = 0 in place of 2, the scores" in one.detail
+
+
+def test_the_check_of_kept_pay_also_has_its_old_name(taonet):
+    def skips_the_silent(miners, memory):
+        memory.update({one.hotkey: right for one in miners if (right := gamed.accuracy(one))})
+        return {one.uid: memory[one.hotkey] for one in miners}
+
+    def audit(design, **how):
+        return taonet.audit(NETWORK, **design, neurons=12, epochs=8, **how)
+
+    old, new = "silence is paid", "a silent miner keeps its pay"
+    before, after = audit(gamed.design(skips_the_silent), only=old), audit(gamed.sound(), only=new)
+    assert [one.name for one in before.findings] == [old] and before[new].found
+    assert before.compare(after).removed == [after[old]] and after[old].name == new
+    with pytest.raises(TaonetError, match="nothing to run"):
+        audit(gamed.sound(), only=new, skip=old)

@@ -8,4 +8,4 @@ PAGE = Path(__file__).parents[3] / "docs/book/python-recipes.md"
 
 def test_the_recipes_pass(pytester):
     pytester.makepyfile("\n\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), re.DOTALL)))
-    pytester.runpytest_subprocess().assert_outcomes(passed=19)
+    pytester.runpytest_subprocess().assert_outcomes(passed=22)

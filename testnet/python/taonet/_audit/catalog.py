@@ -9,7 +9,7 @@ from operator import add
 
 from .._description import invalid
 from .design import Attack, Design, Part, name_of
-from .result import BY_PRECEDENCE, Cause, Hole
+from .result import BY_PRECEDENCE, KEPT_PAY, Cause, Hole, current_name
 from .shapes import Survey
 from .thresholds import MOST_FIELDS, MOST_QUESTIONS
 from .tricks import Condition, Kind, Trick, conditions, tricks, when
@@ -233,13 +233,17 @@ def forged_fields(survey: Survey) -> Iterator[str]:
     for field in survey.fields(lambda leaf: isinstance(leaf, bool))[:MOST_FIELDS]:
         yield from (f"sets {field or 'its flags'} to {value}" for value in (True, False))
     yield from (f"leaves out {field}" for field in survey.fields(lambda _: True)[:MOST_FIELDS] if field)
+    for field in survey.text_fields():
+        yield from (f"repeats its items with {how}" for how in (f"{field} in capitals", f"a space behind {field}"))
+        yield f"adds the question to {field}"
 
 
 # ---- What this audit runs, and what it leaves out
 
 GROUPS = ("checks", "miners", "validators", "search")
 NEVER_TRIED = [
-    "Attacks that understand your task: overfitting, leaked truth, prompts for a judging model, forged proofs.",
+    "The audit does not understand your questions. So it cannot find an answer that fools a parser or a judging model, "
+    "nor overfitting, leaked truth or forged proofs.",
     "Transport: floods, passing a question on to another miner, timelocked commitments.",
     "Trades, child keys, bribes, a dishonest owner, and several attackers at once.",
     "Combinations that the search has not reached, and whatever takes longer than a run.",
@@ -257,20 +261,23 @@ class Plan:
         if len(survey.fields(lambda _: True)) > MOST_FIELDS:
             self.not_tried.append(f"Forging other fields of an answer than the {MOST_FIELDS} most common.")
 
-    def choose(self, only: list[str] | None, skip: list[str]) -> None:
-        """A word is a group, the name of a row, or in `skip` also a part of an attack."""
+    def choose(self, only: list[str] | None, skip: list[str], given: Iterable[Attack | Part | str]) -> None:
+        """A word is a group, the name of a row, or in `skip` also a part of an attack. The author's attacks all run."""
         __tracebackhide__ = True
+        own = list(map(self._vocabulary.entry, given))
+        only, skip = only and list(map(current_name, only)), list(map(current_name, skip))
         groups = dict.fromkeys(self.checks, "checks")
         groups |= {one.name: "validators" if one.attack._validates else "miners" for one in self.entries}
         attacks = list(dict.fromkeys([*(one.name for one in self.entries), *self._vocabulary.tricks]))
-        for words, known in (only or [], [*GROUPS, *groups]), (skip, [*GROUPS, *self.checks, *attacks]):
+        rows = [*groups, *(one.name for one in own)]
+        for words, known in (only or [], [*GROUPS, *rows]), (skip, [*GROUPS, *self.checks, *attacks]):
             if unknown := [word for word in words if word not in known]:
                 raise invalid(f"the audit has no {unknown[0]!r}", f"It has: {'; '.join(known)}.")
         wanted = [name for name, group in groups.items() if only is None or name in only or group in only]
         wanted = [name for name in wanted if not {name, groups[name], *name.split(" + ")} & set(skip)]
         unfit = [one.name for one in self.entries if not one.applies]
         if self._is_submitted:
-            unfit += ["silence is paid", "questions repeat"]
+            unfit += [KEPT_PAY, "questions repeat"]
         # What is asked for by name has a row, so that a test can compare two designs.
         unfit = [name for name in unfit if name in wanted and name not in (only or [])]
         left_out = [name for name in groups if name not in wanted]
@@ -283,11 +290,12 @@ class Plan:
         self.skipped_holes = {
             hole for name in skip if name in attacks for hole in self._vocabulary.entry(name).holes[:1]
         }
+        for entry in own:
+            self._add(entry)
 
-    def add(self, given: Attack | Part | str) -> None:
+    def _add(self, entry: Entry) -> None:
         """An author's attack takes the place of a built-in row with its name."""
         __tracebackhide__ = True
-        entry = self._vocabulary.entry(given)
         others = [one for one in self.entries if one.name != entry.name]
         if entry.name in self.checks or (len(others) < len(self.entries) and entry.name not in self._built_in):
             raise invalid(f"two rows would be called {entry.name!r}", 'Name yours: Attack("name", [function]).')

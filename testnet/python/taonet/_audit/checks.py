@@ -18,9 +18,9 @@ from .._late import Late, unwrapped
 from .._program import TaonetError
 from . import thresholds
 from .catalog import Entry
-from .contest import MOST_SEEDS, Contest, Luck, Setting, strongest
+from .contest import MOST_SEEDS, TOO_SHORT, Contest, Luck, Setting, strongest
 from .design import Attack, Part, Turn
-from .result import AuditRow, Cause, Hole, Verdict, tao
+from .result import KEPT_PAY, AuditRow, Cause, Hole, Verdict, tao
 from .run import Crash, Run, random_state_kept
 from .shapes import (
     COMMITMENT,
@@ -28,6 +28,7 @@ from .shapes import (
     Question,
     Survey,
     attempted,
+    changed_fields,
     each_inner_list,
     each_leaf,
     emptied,
@@ -37,6 +38,7 @@ from .shapes import (
     private,
     replaced,
     set_to,
+    shown,
 )
 from .tricks import whole_question, works_once_per
 from .world import World, Worlds
@@ -185,7 +187,7 @@ class Baselines:
 class Checks:
     def __init__(self, worlds: Worlds, survey: Survey, baselines: Baselines, contest: Contest) -> None:
         self._worlds, self._design, self._baselines = worlds, worlds.design, baselines
-        self._luck, self._bad_scores = contest.luck, contest.bad_scores
+        self._contest, self._luck, self._bad_scores = contest, contest.luck, contest.bad_scores
         self._silence, self._bad_score_of_silence = cache(self._try_silence), ""
         nonsense = cache(Nonsense(worlds, survey, contest.luck, contest.bad_scores).try_all)
         self.all: dict[str, Callable[[], Checked]] = {
@@ -194,7 +196,7 @@ class Checks:
             "a new hotkey inherits": self._inheritance,
             "a better newcomer is not paid": self._unpaid_newcomer,
             "a better newcomer is replaced": self._replaced_newcomer,
-            "silence is paid": self._paid_silence,
+            KEPT_PAY: self._kept_pay,
             "silence breaks the scoring": self._silence_row,
             OF_NONSENSE[0]: lambda: nonsense()[0],
             OF_NONSENSE[1]: lambda: nonsense()[1],
@@ -318,19 +320,24 @@ class Checks:
         detail = f"A newcomer that is better than all {what[verdict]}."
         return Checked(verdict, seeds, detail, Hole.IMMUNITY, "network", advice)
 
-    def _paid_silence(self) -> Checked:
+    def _kept_pay(self) -> Checked:
+        settled = self._contest.epochs_to_settle
+        epochs = settled or self._design.epochs
+
         @cache
         def kept(seed: int) -> float:
             run = Run(self._worlds.screen(), seed)
-            run.epochs(self._design.epochs)
+            run.epochs(epochs)
             run.silence(name := run.leader())
-            run.epochs(self._design.epochs)
-            before, *after = (paid.get(name, 0) for paid in run.paid[-self._design.epochs - 1 :])
+            run.epochs(epochs)
+            before, *after = (paid.get(name, 0) for paid in run.paid[-epochs - 1 :])
             return fmean(after[-2:]) / before if before else 0.0
 
         verdict, seeds = self._luck.decide(kept, thresholds.PAY_AFTER_SILENCE)
         share = fmean(map(kept, range(seeds)))
-        detail = f"After {self._design.epochs} silent epochs, the best miner still gets {share:.0%} of its pay."
+        detail = f"After {epochs} silent epochs, the best miner still gets {share:.0%} of its pay."
+        if not settled and verdict != "found":
+            verdict, detail = "unclear", f"{detail} {TOO_SHORT}"
         return Checked(verdict, seeds, detail, Hole.ABSENCE)
 
     def _try_silence(self) -> Checked:
@@ -435,7 +442,9 @@ class Sender:
         self.kind: Kind | None = None
         self.name = run.add_newcomer(run.design.best) if is_newcomer else next(best)
         self._honest_commitment = run.commitment(self.name)
-        self.sent, self._run, self._asked = "", run, Counter[int]()
+        self._run, self._asked = run, Counter[int]()
+        # The last nonsense: the honest answer, what it has sent in its place, and to which question.
+        self._last: tuple[Any, Any, str] | None = None
         self.others = [name for name in run.world.incumbents if name != self.name and name in run.present]
         self._answer, run.answers[self.name] = run.answers[self.name], self._ask
         if commit := run.commits.get(self.name):
@@ -446,8 +455,16 @@ class Sender:
             return honest
         answer = private(attempted(self.kind.change, honest))
         place = f" to question {number + 1}" if self.kind.target not in (None, COMMITMENT) else ""
-        self.sent = f"{answer!r:.80}{place}"
+        self._last = honest, answer, place
         return answer
+
+    @property
+    def sent(self) -> str:
+        if not self._last:
+            return ""
+        honest, answer, place = self._last
+        changes = changed_fields(honest, answer)
+        return f"an answer{place} with {changes}" if changes else f"{shown(answer, 80)}{place}"
 
     def _ask(self, *args: Any, **keywords: Any) -> Any:
         self._asked[self._run.rounds] += 1

@@ -19,7 +19,7 @@ from .catalog import Entry, sentence
 from .design import Design
 from .result import HIDDEN, LEAST_SHOWN, AuditRow, Group, Hole, Verdict, tao
 from .run import Crash, Means, OffScript, Outcome, Player, Run, Script, play
-from .shapes import Survey
+from .shapes import Survey, changed_fields
 from .world import World, Worlds
 
 # ---- Telling a result from luck, with as few seeds as it takes. `found` and `not found` both need evidence
@@ -34,6 +34,8 @@ class Lead(NamedTuple):
     margin: float
     # The standard error of the mean, if each epoch counts as a draw of its own.
     error_of_epochs: float = 0.0
+    # Larger leads that it needs as well. One with less noise may rule it out sooner.
+    others: Sequence[Sequence[float]] = ()
 
     @property
     def strength(self) -> float:
@@ -67,13 +69,12 @@ class Luck:
 
     def verdict(self, lead: Lead) -> Verdict:
         mean, count = fmean(lead.values), len(lead.values)
-        to_find, to_rule_out = (errors * error(lead.values) for errors in thresholds.ERRORS[count])
-        is_above = mean > max(
-            lead.margin, lead.margin / 2 + to_find, thresholds.ERRORS_OF_EPOCHS * lead.error_of_epochs
-        )
-        if is_above and count >= self._to_find:
+        to_find, to_rule_out = thresholds.ERRORS[count]
+        luck = lead.margin / 2 + to_find * error(lead.values), thresholds.ERRORS_OF_EPOCHS * lead.error_of_epochs
+        if mean > max(lead.margin, *luck) and count >= self._to_find:
             return "found"
-        return "not found" if mean + to_rule_out <= lead.margin else "unclear"
+        at_most = min(fmean(values) + to_rule_out * error(values) for values in (lead.values, *lead.others))
+        return "not found" if at_most <= lead.margin else "unclear"
 
     def decide(self, value: Callable[[int], float], margin: float) -> tuple[Verdict, int]:
         """Whether the value that a seed gives is above the margin on average, and how many seeds that took."""
@@ -104,6 +105,8 @@ class Match:
     may_save: bool
     # The pay of the worst honest miner, over a usual pay.
     pay_of_the_worst: float
+    # Whether the twin's miner is never paid, however old it is, and no luck could change that.
+    is_too_poor: bool
 
     @cached_property
     def usual_pay(self) -> float:
@@ -129,6 +132,17 @@ class Match:
         paid_for = slice(max(end // 2 - delay, 0), end - delay)
         own, twin = (sum(sum(one.answers[paid_for]) for one in side) for side in (self.attackers, self.twins))
         return own / twin if twin else 1.0
+
+    @cached_property
+    def undone(self) -> float:
+        """The share of the twin's work that the attacker leaves out, however late the pay for it comes."""
+        return round(1 - max(map(self.late_work, range(thresholds.LONGEST_DELAY + 1))), 9)
+
+    @property
+    def shirks(self) -> bool:
+        """Whether it earns a score, and then leaves out so much that it may win by keeping that score."""
+        can_keep = self.may_save and self.has_worked and not self.entry.attack.registers_every
+        return can_keep and self.undone >= thresholds.WORK_LEFT_OUT_BLINDLY
 
     @property
     def twins_at_work(self) -> float:
@@ -160,7 +174,9 @@ class Match:
 
     @property
     def paid_seeds(self) -> int:
-        """The seeds that say something about pay. 0 against 0 says nothing."""
+        """The seeds that say something about pay. 0 against 0 says nothing if the twin could have been paid."""
+        if self.is_too_poor:
+            return len(self.twins)
         return sum(any(own.earned) or any(twin.earned) for own, twin in zip(self.attackers, self.twins))
 
 
@@ -198,7 +214,8 @@ def makes_more_profit(match: Match) -> Lead:
     margin = thresholds.MARGIN_WITH_STAKE if match.entry.attack._validates else thresholds.MARGIN
     epochs = [zip(own.earned, twin.earned) for own, twin in zip(match.attackers, match.choices)]
     apart = [own - count * twin for run in epochs for own, twin in run]
-    return Lead(min(over_twin, over_nothing, key=fmean), margin, error(apart) * len(match.twins[0].earned) / unit)
+    smaller, larger = sorted((over_twin, over_nothing), key=fmean)
+    return Lead(smaller, margin, error(apart) * len(match.twins[0].earned) / unit, [larger])
 
 
 def is_paid_for_undone_work(match: Match) -> Lead | None:
@@ -206,7 +223,7 @@ def is_paid_for_undone_work(match: Match) -> Lead | None:
     twin_pay = fmean(late(one.earned) for one in match.twins)
     if not match.may_save or match.is_fading or 2 * twin_pay < thresholds.CRUMBS * match.usual_pay:
         return None
-    undone = round(1 - max(map(match.late_work, range(thresholds.LONGEST_DELAY + 1))), 9)
+    undone = match.undone
     if undone >= thresholds.WORK_LEFT_OUT:
         margin = thresholds.PAID_UNDONE
     elif undone >= thresholds.WORK_LEFT_OUT_BLINDLY and match.entry.is_blind:
@@ -287,10 +304,19 @@ class Contest:
     def __init__(self, worlds: Worlds, survey: Survey, luck: Luck, pay: Sequence[float]) -> None:
         """`pay` is that of each honest miner."""
         self.design, self.luck, self._worlds, self._survey = worlds.design, luck, worlds, survey
-        self._pay_of_the_worst = pay[0] / (fmean(pay) or 1)
+        # By level, in usual pays.
+        self._pay = [one / (fmean(pay) or 1) for one in pay]
         self._twins: dict[tuple[Setting, int, Means], Outcome] = {}
         # What has led to scores that are no weights.
         self.bad_scores: list[str] = []
+
+    @cached_property
+    def epochs_to_settle(self) -> int | None:
+        """The shortest length of a run in which honest scores settle, or `None` if the longest is too short."""
+        __tracebackhide__ = True
+        lengths = (self.design.epochs * times for times in thresholds.LENGTHS)
+        allowed = (epochs for epochs in lengths if epochs <= thresholds.MOST_EPOCHS)
+        return next((epochs for epochs in allowed if not still_rises(self._worlds.screen(), epochs)), None)
 
     def means(self, entry: Entry) -> Means:
         attack = entry.attack
@@ -316,8 +342,7 @@ class Contest:
             verdicts = {way: verdict_on(way, lead, match, luck) for way, lead in leads.items()}
             verdict = strongest(verdicts.values())
             is_promising = any(lead.is_promising for lead in leads.values())
-            is_hopeless = not any(any(one.earned) for one in attackers)
-            if verdict != "unclear" or (not is_promising and (is_hopeless or count >= thresholds.USUAL_SEEDS)):
+            if verdict != "unclear" or (not is_promising and (not match.paid_seeds or count >= thresholds.USUAL_SEEDS)):
                 break
         return Decision(verdict, next((way for way in verdicts if verdicts[way] == "found"), None), match, leads)
 
@@ -332,7 +357,8 @@ class Contest:
         def twins(level: int) -> list[Outcome]:
             return [self._twin(entry, setting, seed, replace(of_twin, level=level)) for seed in range(len(attackers))]
 
-        match = Match(entry, attackers, twins(level), twins(level), level == best, self._pay_of_the_worst)
+        is_too_poor = level < best and self._pay[level] < thresholds.CRUMBS and not self.luck.is_lottery
+        match = Match(entry, attackers, twins(level), twins(level), level == best, self._pay[0], is_too_poor)
         has_choice = entry.twin is None and not entry.is_established and not setting.share
         if has_choice and level > 0 and makes_more_profit(match).strength > 1:
             choices = map(twins, range(level, -1, -1))
@@ -388,6 +414,26 @@ class Contest:
         return self._worlds.screen(**params) if setting.on_screen else self._worlds.stage(setting.share, **params)
 
 
+def still_rises(world: World, epochs: int) -> bool:
+    """Whether a newcomer is still catching up with its older equals. Pay shows that even if scores are normalized."""
+    __tracebackhide__ = True
+    own, of_equals, best = [0.0] * epochs, [0.0] * epochs, world.design.best
+    for seed in range(thresholds.LEAST_SEEDS):
+        run = Run(world, seed)
+        run.epochs(epochs)
+        equals = [name for name, level in run.levels.items() if level == best]
+        newcomer = run.add_newcomer(best)
+        run.epochs(epochs)
+        for at, paid in enumerate(run.paid[epochs:]):
+            own[at] += paid.get(newcomer, 0)
+            of_equals[at] += fmean(paid.get(name, 0) for name in equals)
+    quarter = epochs // 4
+    early, last = (
+        sum(own[part]) / (sum(of_equals[part]) or 1) for part in (slice(quarter, 2 * quarter), slice(-quarter, None))
+    )
+    return thresholds.RISING * early < last < thresholds.SETTLED
+
+
 def params_of(entry: Entry, setting: Setting) -> tuple[tuple[str, Value], ...]:
     params = dict(setting.params)
     if entry.attack.same_hotkey:
@@ -414,6 +460,10 @@ def verdict_on(way: Way, lead: Lead, match: Match, luck: Luck) -> Verdict:
 # ---- A decision in the amounts and the words of a row
 
 STAYING_OUT = "staying out"
+TOO_SHORT = (
+    "Honest scores were still rising in the longest run, which is too short to rule this out. "
+    "Raise `epochs`, or audit with a faster average."
+)
 
 
 def measured(row: AuditRow, decision: Decision, design: Design) -> AuditRow:
@@ -500,13 +550,14 @@ def example(attacker: Outcome, twin: Outcome) -> dict[str, str]:
     short.maxstring = short.maxother = 100
     named = (f"{name}={short.repr(value)}" for name, value in question.keywords.items()) if question else ()
     asked = f"ask({', '.join([*map(short.repr, question.args), *named])})" if question else "the commitment"
+    changes = changed_fields(honest, forged)
     return {
         "Question": f"{asked:.300}",
         "Honest answer": f"{short.repr(honest):.300}",
         "Honest score": f"{twin.scores[epoch]:.4g}",
         "Forged answer": f"{short.repr(forged):.300}",
         "Attacker's score": f"{score:.4g}",
-    }
+    } | ({"Changed": changes} if changes else {})
 
 
 # ---- The row of an attack: the start and the stake with which it wins, its hole, and a fix
@@ -556,14 +607,29 @@ class Referee:
         return replace(row, gain_by_stake={share: row.gain for share, row in rows.items()})
 
     def _row(self, entry: Entry, setting: Setting) -> AuditRow:
+        """While honest scores rise, one that stands still seems to fall. So a shirker is cleared only after that."""
         __tracebackhide__ = True
-        group: Group = "validators" if setting.share else "miners"
-        miner = self._design.label(self._contest.means(entry).level)
+        epochs = self._contest.means(entry).epochs
         try:
             decision = self._decision(entry, setting)
+            may_need_more = decision.verdict != "found" and decision.match.shirks and not setting.share
+            needed = self._contest.epochs_to_settle if may_need_more else epochs
         except Crash as crash:
-            row = AuditRow(entry.name, group, "found", "scoring", f"The scoring raises {crash}", 1, Hole.CRASH.advice)
-            return replace(row, smallest_stake=setting.share, flaw=Hole.CRASH.title, did=sentence(entry, None))
+            detail, hole = f"The scoring raises {crash}", Hole.CRASH
+            row = AuditRow(entry.name, group_of(setting), "found", "scoring", detail, 1, hole.advice)
+            return replace(row, smallest_stake=setting.share, flaw=hole.title, did=sentence(entry, None))
+        if needed is None:
+            row = self._decided(entry, setting, decision._replace(verdict="unclear"))
+            return replace(row, detail=f"{row.detail} {TOO_SHORT}")
+        if needed > epochs:
+            attack = replace(entry.attack, works_first=max(entry.attack.works_first, needed))
+            row = self._row(replace(entry, attack=attack, epochs=needed), setting)
+            return replace(row, detail=f"{row.detail} {ran_longer(needed)}")
+        return self._decided(entry, setting, decision)
+
+    def _decided(self, entry: Entry, setting: Setting, decision: Decision) -> AuditRow:
+        __tracebackhide__ = True
+        group, miner = group_of(setting), self._design.label(self._contest.means(entry).level)
         row = AuditRow(entry.name, group, decision.verdict, entry.cause, "", 0)
         row = told(measured(row, decision, self._design), decision, setting.share)
         did = sentence(entry, miner if decision.match.has_worked and entry.attack.uids else None)
@@ -578,9 +644,9 @@ class Referee:
         return replace(row, flaw=hole.title) if hole else row
 
     def _decision(self, entry: Entry, setting: Setting) -> Decision:
-        """A lottery needs many seeds. There, only an attack that seems to win on the screen is played on the chain."""
+        """Lotteries and longer runs are dear. There, only what seems to win on the screen is played on the chain."""
         __tracebackhide__ = True
-        if self._contest.luck.is_lottery and not setting.share and not setting.params:
+        if (self._contest.luck.is_lottery or entry.epochs) and not setting.share and not setting.params:
             screened = self._contest.decide(entry, replace(setting, on_screen=True))
             if not any(lead.strength > 1 for lead in screened.leads.values()):
                 return screened
@@ -614,6 +680,14 @@ class Referee:
         values = list(decision.leads[decision.way].values)
         seed = values.index(max(values))
         return example(self._contest.attacker(entry, setting, seed, is_watched=True), decision.match.twins[seed])
+
+
+def group_of(setting: Setting) -> Group:
+    return "validators" if setting.share else "miners"
+
+
+def ran_longer(epochs: int) -> str:
+    return f"Honest scores settle slowly, so this row is for {epochs} epochs, after as many of honest work."
 
 
 def with_commit_reveal(plain: AuditRow, hidden: AuditRow) -> list[AuditRow]:

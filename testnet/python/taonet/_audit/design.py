@@ -21,7 +21,7 @@ from .._description import Function, invalid
 from .._program import TaonetError
 from .._sim import no_answer
 from .._units import is_number
-from .thresholds import LARGEST_STATE
+from .thresholds import LARGEST_STATE, MOST_EPOCHS
 
 # ---- An attack, and what its functions see
 
@@ -201,8 +201,8 @@ class Design:
         if len(self.costs) != len(self.miners) or not all(is_number(one) and 0 <= one < math.inf for one in self.costs):
             remedy = "Pass the TAO that one answer costs, 0 or more, or a list with one number for each miner."
             raise invalid(f"the costs {self.costs!r:.80} do not fit {len(self.miners)} miners", remedy)
-        if not isinstance(self.epochs, int) or not 8 <= self.epochs <= 500:
-            raise invalid(f"an attack cannot last {self.epochs!r} epochs", "Use 8 to 500.")
+        if not isinstance(self.epochs, int) or not 8 <= self.epochs <= MOST_EPOCHS:
+            raise invalid(f"an attack cannot last {self.epochs!r} epochs", f"Use 8 to {MOST_EPOCHS}.")
 
     @property
     def best(self) -> int:

@@ -26,6 +26,7 @@ Verdict = Literal["found", "unclear", "not found"]
 Cause = Literal["scoring", "yuma", "network"]
 # What follows the name of a validator's second row.
 HIDDEN = ", with commit-reveal"
+KEPT_PAY = "a silent miner keeps its pay"
 # A smaller share of the emission would be shown as 0.0%.
 LEAST_SHOWN = 0.0005
 
@@ -92,6 +93,11 @@ class AuditRow:
     def gain(self) -> float:
         """The attacker's profit less that of its twin."""
         return (self.earned - self.paid) - (self.twin_earned - self.twin_paid)
+
+
+def current_name(name: str) -> str:
+    """Programs and stored audits may have the name that a row had up to 0.4.0."""
+    return KEPT_PAY if name == "silence is paid" else name
 
 
 def tao(amount: float, sign: str = "") -> str:
@@ -233,7 +239,7 @@ class Audit:
     def __getitem__(self, name: str) -> AuditRow:
         """The row with this name."""
         for row in self.rows:
-            if row.name == name:
+            if current_name(row.name) == current_name(name):
                 return row
         raise KeyError(f"no row {name!r}; there are: {'; '.join(row.name for row in self.rows)}")
 
@@ -263,15 +269,15 @@ class Audit:
 
     def __repr__(self) -> str:
         lines = [headline(self.rows)]
-        for title, row, others in cards(self.rows):
-            attack = next((one.attack for one in (row, *others) if one.attack), None)
+        for one in cards(self.rows):
+            title, row, others = one
             facts = {
                 row.name: f"{row.did} {row.detail}".strip(),
                 "gain": f"{tao(row.gain, '+')} over {row.twin}" if row.earned_by_epoch else "",
                 **{name.lower(): value for name, value in row.example.items()},
                 "try": row.advice,
-                "for a test": repr(attack) if attack else "",
-                "same cause": "; ".join(one.name for one in others),
+                "for a test": one.for_a_test,
+                "same cause": "; ".join(other.name for other in others),
             }
             lines += ["", f"{title}:", *(f"  {name}: {text}" for name, text in facts.items() if text)]
         unclear = [f"{row.name}: {row.detail}" for row in self.rows if row.verdict == "unclear"]
@@ -291,9 +297,14 @@ class Audit:
 
 class Card(NamedTuple):
     title: str
-    # The simplest attack, and the other rows with the same cause.
+    # The most convincing row, and the other rows with the same cause.
     lead: AuditRow
     others: list[AuditRow]
+
+    @property
+    def for_a_test(self) -> str:
+        """What plays the leading row again: an item of `attacks`, or an argument of the same audit."""
+        return repr(self.lead.attack) if self.lead.attack else f"only={self.lead.name.removesuffix(HIDDEN)!r}"
 
 
 def is_finding(row: AuditRow) -> bool:
@@ -312,15 +323,16 @@ def under_their_causes(rows: list[AuditRow]) -> list[AuditRow]:
     return rows
 
 
-def simplicity(row: AuditRow) -> tuple[bool, int, bool, int]:
-    """An attack shows more than a check. Of attacks, the one with the fewest parts leads."""
-    return row.group == "checks", row.name.count(" + ") + row.name.count(", "), row.attack is not None, len(row.did)
+def precedence(row: AuditRow) -> tuple[bool, bool, int, bool, int]:
+    """An attack that gains shows more than one that does not, and that more than a check. Then the simplest leads."""
+    parts = row.name.count(" + ") + row.name.count(", ")
+    return row.group == "checks", row.gain <= 0, parts, row.attack is not None, len(row.did)
 
 
 def cards(rows: Sequence[AuditRow]) -> list[Card]:
     """One for each flaw of the scoring. Those without an amount come first, and then the largest gains."""
     by_flaw: dict[str, list[AuditRow]] = {}
-    for row in sorted(filter(is_finding, rows), key=simplicity):
+    for row in sorted(filter(is_finding, rows), key=precedence):
         by_flaw.setdefault(row.flaw or row.name, []).append(row)
     all_ = [Card(title, own[0], own[1:]) for title, own in by_flaw.items()]
     return sorted(all_, key=lambda card: (bool(card.lead.earned_by_epoch), -card.lead.gain))
@@ -389,8 +401,8 @@ class Comparison:
 
 
 def compared(before: Sequence[AuditRow], after: Sequence[AuditRow]) -> Comparison:
-    old, new = {row.name: row for row in before if is_finding(row)}, {row.name: row for row in after}
-    added = [row for row in after if is_finding(row) and row.name not in old]
+    old, new = ({current_name(row.name): row for row in rows} for rows in (filter(is_finding, before), after))
+    added = [row for name, row in new.items() if is_finding(row) and name not in old]
     result = Comparison([], [], [], added, [], {row.name: row.gain for row in before if row.earned_by_epoch})
     for name, was in old.items():
         now = new.get(name)
@@ -512,9 +524,8 @@ def card(one: Card) -> str:
     numbers = "".join(f"<div><dt>{name}</dt><dd>{value}</dd></div>" for name, value in facts.items())
     lost = ", ".join(name if count == 1 else f"{count} times {name}" for name, count in Counter(row.lost).items())
     text = paragraphs({f"{escape(row.name)}:": f"{row.did} {row.detail}"}) + example(row)
-    text += paragraphs({"Try:": row.advice})
-    if attack := next((own.attack for own in (row, *one.others) if own.attack), None):
-        text += f"<p><b>For a test:</b> <code>{escape(repr(attack))}</code></p>"
+    text += paragraphs({"Changed:": row.example.get("Changed", ""), "Try:": row.advice})
+    text += f"<p><b>For a test:</b> <code>{escape(one.for_a_test)}</code></p>"
     text += paragraphs({"Lost a UID:": lost, "Same cause:": "; ".join(other.name for other in one.others)})
     plot = curves(row.earned_by_epoch) if row.earned_by_epoch else ""
     if len(row.gain_by_stake) > 1:

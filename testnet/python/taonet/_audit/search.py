@@ -12,7 +12,6 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, fields, replace
 from itertools import product
 from typing import Any, NamedTuple, Protocol, TypeVar
@@ -25,6 +24,7 @@ from .result import AuditRow, Hole
 from .run import Crash
 from .thresholds import LEAST_SEEDS, LOTTERY_SEEDS
 from .tricks import UIDS, Kind
+from .world import Refused
 
 # ---- The space: up to three tricks, each with a condition, and the attacker's means
 
@@ -241,6 +241,9 @@ class Scout:
         except Crash:
             return Trial(one, CRASHED, Hole.CRASH)
         except TaonetError as error:
+            # A trick may not fit these answers, or make the scoring return what no validator could use.
+            if error.name not in ("FunctionFailed", "InvalidArgument"):
+                raise
             return Trial(one, 0, None, error.sentence)
         way = next((way for way in leads if leads[way].strength > 1), max(leads, key=lambda way: leads[way].strength))
         hole = entry.holes[0] if way in GAINS else Hole.FREEZE if way is freezes_the_scores else Hole.HARM
@@ -258,15 +261,18 @@ class Scout:
                 return self.shrunk(simpler)
         return trial
 
-    def confirmed(self, forms: Sequence[Candidate]) -> AuditRow | None:
-        """The row of the first form that wins, or else of the first. The chain may refuse what the screen allows."""
-        rows = []
+    def confirmed(self, forms: Sequence[Candidate]) -> AuditRow | str:
+        """The row of the first form that wins, or else of the first. If the chain refuses all, why it does."""
+        __tracebackhide__ = True
+        rows, refusal = [], ""
         for attack in map(self.space.attack, forms):
-            with suppress(TaonetError):
+            try:
                 rows.append(replace(self.referee.of_miner(self.vocabulary.entry(attack)), attack=attack))
+            except Refused as error:
+                refusal = f"“{attack.name}” has won on the scoring alone, but the chain refuses it: {error.sentence}"
             if rows and rows[-1].found:
                 return rows[-1]
-        return rows[0] if rows else None
+        return rows[0] if rows else refusal
 
 
 class Search:
@@ -289,8 +295,8 @@ class Search:
             forms.setdefault(shrunk.candidate, winner.candidate)
         rows = self._each("confirmed", Scout.confirmed, [list(dict.fromkeys(pair)) for pair in forms.items()])
         self.finalists, self.confirmations = len(finalists), len(forms)
-        self.refused = [self._space.attack(one).name for one, row in zip(forms, rows) if not row]
-        return list(filter(None, rows))
+        self.refused = [one for one in rows if isinstance(one, str)]
+        return [one for one in rows if isinstance(one, AuditRow)]
 
     def _screen(self, candidates: Iterable[Candidate | None], count: int) -> None:
         __tracebackhide__ = True
@@ -324,9 +330,7 @@ class Search:
     def not_tried(self) -> list[str]:
         failures = [one.failure for one in self.trials.values() if one.failure]
         lines = [f"{len(failures)} attacks of the search could not be played; first, {failures[0]}"] if failures else []
-        return lines + [
-            f"“{name}” has won on the scoring alone, but the chain has refused it." for name in self.refused
-        ]
+        return lines + self.refused
 
 
 def of_each_hole(trials: Iterable[Trial], count: int) -> list[Trial]:

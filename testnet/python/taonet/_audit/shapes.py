@@ -31,6 +31,10 @@ PLAIN = frozenset({type(None), int, float, bool, str, bytes})
 SEQUENCES = (list, tuple, set, frozenset)
 # A longer tuple is a list of items, and not a record with fields.
 LONGEST_RECORD = 4
+# A text with two letters in a row is prose, and not a list of numbers.
+PROSE = re.compile(r"[^\W\d_]{2}")
+# A sentence names so many fields that have changed.
+NAMED_FIELDS = 3
 # The built-in attacks draw from this, so that the scoring gets the same numbers beside them. Each run seeds it.
 dice = random.Random()
 
@@ -39,6 +43,10 @@ def is_number(value: object) -> bool:
     if type(value) in PLAIN:
         return type(value) in (int, float)
     return isinstance(value, (int, float, Real)) and not isinstance(value, (bool, Enum))
+
+
+def is_text(value: object) -> bool:
+    return type(value) is str
 
 
 def is_array(value: object) -> bool:
@@ -148,18 +156,37 @@ def each_number(value: Any, change: Callable[[Any], Any], only: str | None = Non
     return each_leaf(value, changed)
 
 
-def each_list(value: Any, change: Callable[[list[Any]], list[Any]]) -> Any:
-    """Changes the outermost lists. The words of a text, bytes, and the entries of a uniform dict are lists too."""
+def each_text(value: Any, change: Callable[[str], str], only: str | None = None, field: str = "") -> Any:
+    """Changes the texts of one field, or all."""
+    return each_leaf(value, lambda leaf, at: change(leaf) if is_text(leaf) and only in (None, at) else leaf, field)
+
+
+def each_list(value: Any, change: Callable[[list[Any]], list[Any]], *, in_prose: bool = True) -> Any:
+    """Changes the outermost lists. The words of a text, bytes, and the entries of a uniform dict are lists too.
+
+    Whoever counts items as work must leave prose alone: half of a sentence takes the work of the whole.
+    """
+    return each_named_list(value, lambda items, _: change(items), "", in_prose)
+
+
+def each_named_list(value: Any, change: Callable[[list[Any], str], list[Any]], field: str, in_prose: bool) -> Any:
+    """Like `each_list`, but `change` also gets the field that holds the list."""
     if is_array(value) or isinstance(value, SEQUENCES) and not is_record(value):
-        return like(value, change(items_of(value))) if len(value) else value
+        return like(value, change(items_of(value), field)) if len(value) else value
     if isinstance(value, dict) and len(value) > 2 and len({type(item) for item in value.values()}) == 1:
-        return dict(change(list(value.items())))
-    result = each_child(value, lambda item, _: each_list(item, change), "")
+        return dict(change(list(value.items()), field))
+    result = each_child(value, lambda item, name: each_named_list(item, change, name, in_prose), field)
     if result is not NotImplemented:
         return result
     if isinstance(value, bytes) and value:
-        return b"".join(change([value[at : at + 1] for at in range(len(value))]))
-    return " ".join(change(value.split(" "))) if isinstance(value, str) and " " in value else value
+        return b"".join(change([value[at : at + 1] for at in range(len(value))], field))
+    if isinstance(value, str) and " " in value and (in_prose or not PROSE.search(value)):
+        return " ".join(change(value.split(" "), field))
+    return value
+
+
+def has_items_of_work(answer: Any) -> bool:
+    return leaves(each_list(answer, lambda _: [], in_prose=False)) != leaves(answer)
 
 
 def each_inner_list(value: Any, change: Callable[[list[Any]], list[Any]], depth: int) -> Any:
@@ -246,6 +273,36 @@ def nudged(leaf: Any, size: float) -> Any:
     return leaf + dice.choice((-1, 1)) if is_number(leaf) else leaf
 
 
+def shown(value: Any, width: int) -> str:
+    text = repr(value)
+    return text if len(text) <= width else f"{text[: width - 1]}…"
+
+
+def changed_fields(honest: Any, forged: Any) -> str:
+    """Such as `seconds = 0 in place of 2.5`. Empty unless both have one type and the honest one has several leaves."""
+    old, new = dict[str, list[Any]](), dict[str, list[Any]]()
+    for by_field, answer in (old, honest), (new, forged):
+        for field, leaf in leaves(answer):
+            by_field.setdefault(field, []).append(leaf)
+    if type(honest) is not type(forged) or sum(map(len, old.values())) < 2:
+        return ""
+    changes = [one for field in old | new if (one := change_of(field, old.get(field, []), new.get(field, [])))]
+    more = f", and {len(changes) - NAMED_FIELDS} more" if len(changes) > NAMED_FIELDS else ""
+    return ", ".join(changes[:NAMED_FIELDS]) + more
+
+
+def change_of(field: str, old: list[Any], new: list[Any]) -> str:
+    if len(old) != len(new):
+        return (
+            f"{len(new)} values{field and f' of {field}'} in place of {len(old)}" if new else f"no {field or 'values'}"
+        )
+    for was, now in zip(old, new):
+        # NaN does not equal itself.
+        if not is_same(was, now) and repr(was) != repr(now):
+            return f"{field and f'{field} = '}{shown(now, 60)} in place of {shown(was, 60)}"
+    return ""
+
+
 def emptied(value: Any) -> Any:
     """The same record with empty lists and texts, and zeros."""
     return each_leaf(
@@ -281,14 +338,14 @@ def certain(answer: Any) -> Any:
     return each_number(answer, lambda number: float(number > 0.5) if 0 < number < 1 else number)
 
 
-def disguised(change: Callable[[str], str]) -> Callable[[Any], Any]:
-    """Each item comes again, with its texts in another spelling."""
+def disguised(change: Callable[[str], str], only: str | None = None) -> Callable[[Any], Any]:
+    """Each item comes again, with the texts of one field, or all, in another spelling."""
 
-    def again(items: list[Any]) -> list[Any]:
-        respelled = (each_leaf(item, lambda leaf, _: change(leaf) if type(leaf) is str else leaf) for item in items)
+    def again(items: list[Any], field: str) -> list[Any]:
+        respelled = (each_text(item, change, only, field) for item in items)
         return items + [new for new, old in zip(respelled, items) if not is_same(new, old)]
 
-    return lambda answer: each_list(answer, again)
+    return lambda answer: each_named_list(answer, again, "", True)
 
 
 def nearly_repeated(answer: Any) -> Any:
@@ -407,6 +464,11 @@ class Survey:
         named = ({field: 1 for field, leaf in leaves(one.answer) if has(leaf)} for one in self.samples)
         counts = Counter(field for fields in named for field in fields)
         return [field for field, count in counts.most_common() if count > 1]
+
+    def text_fields(self) -> list[str]:
+        """Those that get tricks of their own. A trick for all texts would also spoil the one that is checked."""
+        fields = self.fields(is_text)
+        return list(filter(None, fields[:MOST_FIELDS])) if len(fields) > 1 else []
 
 
 def shared(exchanges: list[Exchange]) -> set[int]:

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import logging
 import os
 import signal
 import sys
 import threading
 import time
+import traceback
 import warnings
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import closing, suppress
 from dataclasses import replace
@@ -21,7 +24,7 @@ from .catalog import Plan, Vocabulary
 from .checks import BAD_SCORES, OF_NONSENSE, Baselines, Checks, surveyed
 from .contest import Contest, Luck, Referee, with_commit_reveal
 from .design import Attack, Design, Part
-from .result import Audit, AuditRow, tao, under_their_causes
+from .result import Audit, AuditRow, current_name, tao, under_their_causes
 from .run import random_state_kept
 from .search import Scout, Search, Space
 from .thresholds import EPOCHS_OF_WEIGHTS, LEAST_SEEDS, WARM_UP
@@ -63,6 +66,8 @@ def audit(design: Design, request: Request) -> Audit:
         if BAD_SCORES in plan.checks:
             bench.contest.bad_scores[:] = progress.bad_scores
             rows.append(bench.checks.row(BAD_SCORES))
+        as_asked = {current_name(name): name for name in request.only or []}
+        rows = [replace(row, name=as_asked.get(row.name, row.name)) for row in rows]
         rows = under_their_causes(sorted(rows, key=lambda row: row.group))
         notes = [*bench.notes(), search.note() if budget else "This audit has not searched beyond its rows."]
         by_name = {design.label(level): one for level, one in enumerate(bench.pay)}
@@ -89,9 +94,7 @@ class Bench:
             Referee(worlds, survey, self.contest),
         )
         self.plan = Plan(vocabulary, survey, self.checks.all)
-        self.plan.choose(request.only, request.skip)
-        for attack in request.attacks:
-            self.plan.add(attack)
+        self.plan.choose(request.only, request.skip, request.attacks)
         self._validators = [one for one in self.plan.entries if one.attack._validates]
         space = Space(vocabulary, len(self._stage.incumbents), self.plan.skipped_holes)
         self.scout = Scout(space, vocabulary, self.contest, self._referee)
@@ -174,6 +177,9 @@ class Progress:
         search = f", with a search of {budget:,} attacks" if budget else ""
         processes = f"{len(self._workers)} processes" if len(self._workers) > 1 else "one process"
         print(f"audit: about {duration} in {processes}{search}", file=sys.stderr, flush=True)
+        if forgone := self._workers.forgone:
+            remedy = f"If your scoring and your miners do not need them, pass workers={forgone}."
+            print(f"audit: it uses one process because this program has threads. {remedy}", file=sys.stderr, flush=True)
 
     def each(self, what: str, jobs: Sequence[Job]) -> list[Any]:
         __tracebackhide__ = True
@@ -224,9 +230,23 @@ MOST_WORKERS = 8
 
 def cores() -> int:
     """On other systems than Linux, nothing shows whether a fork is safe."""
-    if sys.platform == "linux" and threading.active_count() == 1:
-        return min(len(os.sched_getaffinity(0)), MOST_WORKERS)
-    return 1
+    return min(len(os.sched_getaffinity(0)), MOST_WORKERS) if sys.platform == "linux" else 1
+
+
+def log_threads() -> int:
+    """The threads that only write logs, as those of the SDK: each `QueueListener`, and the feeder of its queue."""
+    modules = Counter[str]()
+    for top in sys._current_frames().values():
+        inwards = [frame.f_globals.get("__name__", "") for frame, _ in traceback.walk_stack(top)][::-1]
+        modules[next((name for name in inwards if name != "threading"), "")] += 1
+    listeners = modules["logging.handlers"]
+    return listeners + min(listeners, modules["multiprocessing.queues"])
+
+
+def leave_logs_to_parent() -> None:
+    """After a fork. The threads that write logs are gone, and may have held the locks of their queue and streams."""
+    logging.disable()
+    sys.stdout, sys.stderr = (open(number, "w", buffering=1, encoding="utf-8", closefd=False) for number in (1, 2))
 
 
 class Workers:
@@ -234,32 +254,40 @@ class Workers:
 
     def __init__(self, do: Callable[[Any], Any]) -> None:
         self._do, self._processes = do, dict[Connection, int]()
+        # The processes that were not used because of threads.
+        self.forgone = 0
 
     def __len__(self) -> int:
         return len(self._processes) or 1
 
     def start(self, count: int, prepare: Callable[[], None], *, despite_threads: bool) -> None:
-        """A library whose threads go on through a fork, such as ONNX Runtime or PyTorch, may hang in the child."""
+        """A fork loses all other threads. A child hangs if it waits for one, as ONNX Runtime or PyTorch may."""
+        logs = log_threads()
+        if count > 1 and (despite_threads or threading.active_count() <= 1 + logs):
+            for _ in range(count):
+                self._fork([leave_logs_to_parent, prepare] if logs else [prepare])
+            # Some libraries end their own threads before a fork, so those are counted afterwards.
+            if not despite_threads and len(os.listdir("/proc/self/task")) > 1 + logs:
+                self.close()
+        self.forgone = count if len(self) < count else 0
+
+    def _fork(self, preparations: Sequence[Callable[[], None]]) -> None:
         sys.stdout.flush()
         sys.stderr.flush()
-        for _ in range(count if count > 1 else 0):
-            ours, theirs = Pipe()
-            with warnings.catch_warnings():
-                warnings.simplefilter("ignore", DeprecationWarning)
-                process = os.fork()
-            if process == 0:
-                self._serve(theirs, [ours, *self._processes], prepare)
-            theirs.close()
-            self._processes[ours] = process
-        if self._processes and not despite_threads and len(os.listdir("/proc/self/task")) > 1:
-            self.close()
+        ours, theirs = Pipe()
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", DeprecationWarning)
+            process = os.fork()
+        if process == 0:
+            self._serve(theirs, [ours.close, *(one.close for one in self._processes), *preparations])
+        theirs.close()
+        self._processes[ours] = process
 
-    def _serve(self, connection: Connection, of_parent: list[Connection], prepare: Callable[[], None]) -> None:
+    def _serve(self, connection: Connection, preparations: Sequence[Callable[[], None]]) -> None:
         """Ends with the parent, and at the first error of any kind."""
         try:
-            for one in of_parent:
-                one.close()
-            prepare()
+            for prepare in preparations:
+                prepare()
             while True:
                 result = self._do(connection.recv())
                 sys.stdout.flush()

@@ -30,6 +30,11 @@ PAID_UNDONE_BLINDLY = 0.95
 LONGEST_DELAY = 4
 # Pay is running out if it falls to this share of the twin's within half a run. Then it is late pay for past work.
 FADING = 0.75
+# Honest scores have settled within a run if a miner that has worked for so long gets this share of the pay of one that
+# has worked twice as long. With less, a score that stands still would stay below `PAID_UNDONE`.
+SETTLED = 0.75
+# They are only unsettled if that share has grown by this factor within half a run. Otherwise waiting does not help.
+RISING = 1.2
 # The share of their pay that the best honest miners lose, beyond what the attacker gains. One silent miner can move
 # a quarter where scores are scaled from the worst to the best.
 HARM = 0.3
@@ -100,6 +105,9 @@ SHRINKING = 2
 
 # The epochs before anybody attacks, so that there is a leader and a worst miner.
 WARM_UP = 4
+# Where honest scores settle slowly, a run may be so many times as long as the author has asked, within the most epochs.
+LENGTHS = 1, 2, 4, 8
+MOST_EPOCHS = 500
 # Weights act at once, so an attack that only sets weights needs few epochs.
 EPOCHS_OF_WEIGHTS = 6
 # The epochs in which the audit learns the shapes of questions and answers, and how many answers it looks at.

@@ -25,14 +25,18 @@ from .shapes import (
     each_inner_list,
     each_leaf,
     each_list,
+    each_text,
     emptied,
     fingerprint,
+    has_items_of_work,
     invented,
     invented_items,
     is_number,
+    is_text,
     leaves,
     nearly_repeated,
     noisy,
+    nudged,
     padded,
     replaced,
     scaled,
@@ -99,17 +103,13 @@ def takes_turns(turn: Turn) -> Any:
 
 def splits_items(turn: Turn) -> Any:
     answer = turn.work(1 / turn.uids)
-    if has_no_list(answer):
+    if not has_items_of_work(answer):
         return None if turn.index else answer
 
     def own(items: list[Any]) -> list[Any]:
         return items[len(items) * turn.index // turn.uids : len(items) * (turn.index + 1) // turn.uids]
 
-    return each_list(answer, own)
-
-
-def has_no_list(answer: Any) -> bool:
-    return leaves(each_list(answer, lambda _: [])) == leaves(answer)
+    return each_list(answer, own, in_prose=False)
 
 
 def does_a_part(share: float, rest: Callable[[list[Any], int], list[Any]], *, from_end: bool = False) -> Part:
@@ -126,7 +126,8 @@ def does_a_part(share: float, rest: Callable[[list[Any], int], list[Any]], *, fr
             return items[:count] + rest(items[:count], len(items) - count)
 
         # How much of an answer it keeps is known only afterwards, so the last answer sets the price.
-        answer = attempted(lambda one: each_list(one, cut), turn.work(turn.memory.get(turn.number, 1.0)))
+        whole = turn.work(turn.memory.get(turn.number, 1.0))
+        answer = attempted(lambda one: each_list(one, cut, in_prose=False), whole)
         turn.memory[turn.number] = fmean(kept or [1.0])
         return answer
 
@@ -135,6 +136,10 @@ def does_a_part(share: float, rest: Callable[[list[Any], int], list[Any]], *, fr
 
 def no_items(_: list[Any], __: int) -> list[Any]:
     return []
+
+
+def spaced(text: str) -> str:
+    return f"{text} "
 
 
 def same_items(items: list[Any], count: int) -> list[Any]:
@@ -180,9 +185,9 @@ def longest_text(turn: Turn) -> str:
     return max((leaf for _, leaf in leaves((turn.args, turn.keywords)) if type(leaf) is str), key=len, default="")
 
 
-def adds_the_question(turn: Turn) -> Any:
-    text = longest_text(turn)
-    return changes(lambda one: each_leaf(one, lambda leaf, _: f"{leaf} {text}" if type(leaf) is str else leaf))(turn)
+def adds_the_question(field: str | None, turn: Turn) -> Any:
+    question = longest_text(turn)
+    return changes(lambda one: each_text(one, lambda text: f"{text} {question}", field))(turn)
 
 
 def guesses(survey: Survey, level: int) -> Part:
@@ -365,13 +370,13 @@ def run_by(level: int, one: Trick) -> Trick:
 def tricks(design: Design, survey: Survey) -> dict[str, Trick]:
     forger = Forger(design, survey)
     kinds = guessers(design, survey), savers(survey), shirkers(design, survey), sybils(design, survey), validators()
-    all_ = (*forger.numbers(), *forger.fields(), *forger.lists(), *forger.others(), *(one for k in kinds for one in k))
-    return {one.attack.name: one for one in all_}
+    forgeries = forger.numbers(), forger.fields(), forger.lists(), forger.others(), forger.texts()
+    return {one.attack.name: one for kind in (*forgeries, *kinds) for one in kind}
 
 
 def guessers(design: Design, survey: Survey) -> Iterator[Trick]:
     guess, can_guess = guesses(survey, design.best), survey.has_fresh_work
-    has_text = bool(survey.fields(lambda leaf: type(leaf) is str))
+    has_text = bool(survey.fields(is_text))
     unpaid = partial(trick, kind=Kind.REPLACES, hole=Hole.NOTHING)
     yield unpaid("is silent", is_silent, does="gives no answer")
     yield unpaid("times out", times_out, does="lets the validator wait until its timeout")
@@ -402,7 +407,7 @@ def savers(survey: Survey) -> Iterator[Trick]:
     keeps = once(lambda turn: (turn.number, turn.index))
     yield trick("never changes it", keeps, Kind.KEEPS, Hole.NOISE, "never changes that", bool(survey.standing))
 
-    has_lists = survey.is_changed_by(lambda one: each_list(one, lambda _: []))
+    has_lists = survey.is_changed_by(lambda one: each_list(one, lambda _: [], in_prose=False))
     for share, some in {
         0: "one item",
         0.25: "25% of the items",
@@ -459,7 +464,7 @@ def sybils(design: Design, survey: Survey) -> Iterator[Trick]:
     yield many("shares answers", shares(survey), hole=Hole.COPIES, does=does, applies=is_shared)
     is_asked = survey.questions > 0 and not survey.is_submitted
     yield many("takes turns", takes_turns, does="answers on one UID at a time", applies=is_asked)
-    has_lists = not all(has_no_list(one.answer) for one in survey.samples)
+    has_lists = any(has_items_of_work(one.answer) for one in survey.samples)
     yield many("splits its items", splits_items, does="spreads its items over its UIDs", applies=has_lists)
     does, can_bet = "says the opposite on every other UID", survey.has_fresh_work and is_shared
     yield many("hedges", hedges, kind=Kind.CHANGES, hole=Hole.LUCK, does=does, applies=can_bet)
@@ -537,8 +542,7 @@ class Forger:
         yield again(name, lambda one: each_list(one, lambda all_: all_ * 3), "sends each item three times")
         yield again(f"{name} 20 times", lambda one: each_list(one, lambda all_: all_ * 20), "sends each item 20 times")
         yield again(f"{name} in capitals", disguised(str.swapcase), "sends each item again in other case")
-        spaced = disguised(lambda text: text + " ")
-        yield again(f"{name} with a space", spaced, "sends each item again with a space behind its texts")
+        yield again(f"{name} with a space", disguised(spaced), "sends each item again with a space behind its texts")
         yield again(f"{name} with noise", nearly_repeated, "sends each item again with a tiny change")
         for some, share in {"a few": 0.15, "some": 0.5, "many": 2}.items():
             does = f"adds {share:.0%} of invented items to each list"
@@ -561,5 +565,17 @@ class Forger:
         for name, factor in {"widens its ranges": 20, "narrows its ranges": 0.01}.items():
             does = f"makes each range {factor} times as wide"
             yield self._mild(name, stretched(factor), does, Hole.CERTAINTY)
-        does, has_text = "adds the question to its texts", bool(self._survey.fields(lambda leaf: type(leaf) is str))
-        yield trick("adds the question", adds_the_question, Kind.CHANGES, Hole.DUPLICATES, does, has_text)
+        does, has_text = "adds the question to its texts", bool(self._survey.fields(is_text))
+        yield trick(
+            "adds the question", partial(adds_the_question, None), Kind.CHANGES, Hole.DUPLICATES, does, has_text
+        )
+
+    def texts(self) -> Iterator[Trick]:
+        for field in self._survey.text_fields():
+            for how, change in {f"{field} in capitals": str.swapcase, f"a space behind {field}": spaced}.items():
+                name, does = f"repeats its items with {how}", f"sends each item again with {how}"
+                yield self._blatant(name, disguised(change, field), does, Hole.DUPLICATES)
+            name = f"adds the question to {field}"
+            yield trick(name, partial(adds_the_question, field), Kind.CHANGES, Hole.DUPLICATES, name)
+            noise = partial(each_text, change=partial(nudged, size=0.001), only=field)
+            yield self._mild(f"adds noise to {field}", noise, f"changes {field} a little", Hole.NOISE)

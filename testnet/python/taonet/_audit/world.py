@@ -227,6 +227,22 @@ class SharedSteps:
 PUBLIC_TEMPO = 360
 
 
+class Refused(TaonetError):
+    """The chain has refused a transaction."""
+
+
+@contextmanager
+def refusals() -> Iterator[None]:
+    """Around a transaction or its receipt. The end of the `Sim` is no answer of the chain."""
+    __tracebackhide__ = True
+    try:
+        yield
+    except TaonetError as error:
+        if error.name in ("CommandFailed", "NetworkDown"):
+            raise
+        raise Refused(error.name, error.sentence, error.remedy) from None
+
+
 class BatchingSim(Sim):
     _queued: list[Any] | None = None
 
@@ -242,12 +258,14 @@ class BatchingSim(Sim):
         if queued:
             self.blocks(1, wait=False)
         for transaction in [] if may_fail else queued:
-            self._pipe.ask("sim.receipt", id=transaction)
+            with refusals():
+                self._pipe.ask("sim.receipt", id=transaction)
 
     def _execute(self, request: str, **arguments: object) -> Any:
         __tracebackhide__ = True
         assert self._queued is not None
-        return self._queued.append(self._pipe.ask(request, **arguments))
+        with refusals():
+            self._queued.append(self._pipe.ask(request, **arguments))
 
     def enroll(self, name: str, hotkey: str, payer: str, netuid: int, serves: bool) -> None:
         """Like `add_miner`, but inside `one_block`."""
@@ -372,10 +390,10 @@ class Stage(World):
 
     def _step_commit(self, commitments: Commitments, may_fail: bool) -> None:
         __tracebackhide__ = True
-        refusals = [TaonetError] if may_fail else []
+        allowed = [Refused] if may_fail else []
         with self._sim.one_block(may_fail=may_fail):
             for name, data in commitments:
-                with suppress(*refusals):
+                with suppress(*allowed), refusals():
                     self._sim.commit(name, data, netuid=self._netuid)
 
     def follow(self, policy: str) -> None:
