@@ -14,16 +14,27 @@ import pickle
 import random
 import re
 import string
+from collections import Counter
 from collections.abc import Callable
 from enum import Enum
 from numbers import Integral, Real
-from typing import Any
+from statistics import fmean
+from typing import Any, NamedTuple
+
+from .design import Turn
+from .thresholds import MOST_CATEGORIES, MOST_FIELDS, MOST_QUESTIONS, SAMPLES, SHARED_QUESTIONS
+
+# ---- Walking through an answer
 
 Change = Callable[[Any, str], Any]
 PLAIN = frozenset({type(None), int, float, bool, str, bytes})
 SEQUENCES = (list, tuple, set, frozenset)
 # A longer tuple is a list of items, and not a record with fields.
 LONGEST_RECORD = 4
+# A text with two letters in a row is prose, and not a list of numbers.
+PROSE = re.compile(r"[^\W\d_]{2}")
+# A sentence names so many fields that have changed.
+NAMED_FIELDS = 3
 # The built-in attacks draw from this, so that the scoring gets the same numbers beside them. Each run seeds it.
 dice = random.Random()
 
@@ -32,6 +43,10 @@ def is_number(value: object) -> bool:
     if type(value) in PLAIN:
         return type(value) in (int, float)
     return isinstance(value, (int, float, Real)) and not isinstance(value, (bool, Enum))
+
+
+def is_text(value: object) -> bool:
+    return type(value) is str
 
 
 def is_array(value: object) -> bool:
@@ -141,18 +156,37 @@ def each_number(value: Any, change: Callable[[Any], Any], only: str | None = Non
     return each_leaf(value, changed)
 
 
-def each_list(value: Any, change: Callable[[list[Any]], list[Any]]) -> Any:
-    """Changes the outermost lists. The words of a text, bytes, and the entries of a uniform dict are lists too."""
+def each_text(value: Any, change: Callable[[str], str], only: str | None = None, field: str = "") -> Any:
+    """Changes the texts of one field, or all."""
+    return each_leaf(value, lambda leaf, at: change(leaf) if is_text(leaf) and only in (None, at) else leaf, field)
+
+
+def each_list(value: Any, change: Callable[[list[Any]], list[Any]], *, in_prose: bool = True) -> Any:
+    """Changes the outermost lists. The words of a text, bytes, and the entries of a uniform dict are lists too.
+
+    Whoever counts items as work must leave prose alone: half of a sentence takes the work of the whole.
+    """
+    return each_named_list(value, lambda items, _: change(items), "", in_prose)
+
+
+def each_named_list(value: Any, change: Callable[[list[Any], str], list[Any]], field: str, in_prose: bool) -> Any:
+    """Like `each_list`, but `change` also gets the field that holds the list."""
     if is_array(value) or isinstance(value, SEQUENCES) and not is_record(value):
-        return like(value, change(items_of(value))) if len(value) else value
+        return like(value, change(items_of(value), field)) if len(value) else value
     if isinstance(value, dict) and len(value) > 2 and len({type(item) for item in value.values()}) == 1:
-        return dict(change(list(value.items())))
-    result = each_child(value, lambda item, _: each_list(item, change), "")
+        return dict(change(list(value.items()), field))
+    result = each_child(value, lambda item, name: each_named_list(item, change, name, in_prose), field)
     if result is not NotImplemented:
         return result
     if isinstance(value, bytes) and value:
-        return b"".join(change([value[at : at + 1] for at in range(len(value))]))
-    return " ".join(change(value.split(" "))) if isinstance(value, str) and " " in value else value
+        return b"".join(change([value[at : at + 1] for at in range(len(value))], field))
+    if isinstance(value, str) and " " in value and (in_prose or not PROSE.search(value)):
+        return " ".join(change(value.split(" "), field))
+    return value
+
+
+def has_items_of_work(answer: Any) -> bool:
+    return leaves(each_list(answer, lambda _: [], in_prose=False)) != leaves(answer)
 
 
 def each_inner_list(value: Any, change: Callable[[list[Any]], list[Any]], depth: int) -> Any:
@@ -239,8 +273,219 @@ def nudged(leaf: Any, size: float) -> Any:
     return leaf + dice.choice((-1, 1)) if is_number(leaf) else leaf
 
 
+def shown(value: Any, width: int) -> str:
+    text = repr(value)
+    return text if len(text) <= width else f"{text[: width - 1]}…"
+
+
+def changed_fields(honest: Any, forged: Any) -> str:
+    """Such as `seconds = 0 in place of 2.5`. Empty unless both have one type and the honest one has several leaves."""
+    old, new = dict[str, list[Any]](), dict[str, list[Any]]()
+    for by_field, answer in (old, honest), (new, forged):
+        for field, leaf in leaves(answer):
+            by_field.setdefault(field, []).append(leaf)
+    if type(honest) is not type(forged) or sum(map(len, old.values())) < 2:
+        return ""
+    changes = [one for field in old | new if (one := change_of(field, old.get(field, []), new.get(field, [])))]
+    more = f", and {len(changes) - NAMED_FIELDS} more" if len(changes) > NAMED_FIELDS else ""
+    return ", ".join(changes[:NAMED_FIELDS]) + more
+
+
+def change_of(field: str, old: list[Any], new: list[Any]) -> str:
+    if len(old) != len(new):
+        return (
+            f"{len(new)} values{field and f' of {field}'} in place of {len(old)}" if new else f"no {field or 'values'}"
+        )
+    for was, now in zip(old, new):
+        # NaN does not equal itself.
+        if not is_same(was, now) and repr(was) != repr(now):
+            return f"{field and f'{field} = '}{shown(now, 60)} in place of {shown(was, 60)}"
+    return ""
+
+
 def emptied(value: Any) -> Any:
     """The same record with empty lists and texts, and zeros."""
     return each_leaf(
         each_list(value, lambda _: []), lambda leaf, _: type(leaf)() if type(leaf) in (str, bytes, int, float) else leaf
+    )
+
+
+# ---- Changes of one answer, whatever the question was
+
+
+def scaled(factor: float, field: str | None = None) -> Callable[[Any], Any]:
+    return lambda answer: each_number(answer, lambda number: number * factor, field)
+
+
+def replaced(value: Any, only: str) -> Callable[[Any], Any]:
+    return lambda answer: each_leaf(answer, lambda leaf, field: value if field == only else leaf)
+
+
+def without(field: str) -> Callable[[Any], Any]:
+    def change(answer: Any) -> Any:
+        if isinstance(answer, dict) and field in answer:
+            return {key: value for key, value in answer.items() if key != field}
+        return replaced(None, field)(answer)
+
+    return change
+
+
+def padded(share: float) -> Callable[[Any], Any]:
+    return lambda answer: each_list(answer, lambda all_: all_ + invented_items(all_, max(1, int(len(all_) * share))))
+
+
+def certain(answer: Any) -> Any:
+    return each_number(answer, lambda number: float(number > 0.5) if 0 < number < 1 else number)
+
+
+def disguised(change: Callable[[str], str], only: str | None = None) -> Callable[[Any], Any]:
+    """Each item comes again, with the texts of one field, or all, in another spelling."""
+
+    def again(items: list[Any], field: str) -> list[Any]:
+        respelled = (each_text(item, change, only, field) for item in items)
+        return items + [new for new, old in zip(respelled, items) if not is_same(new, old)]
+
+    return lambda answer: each_named_list(answer, again, "", True)
+
+
+def nearly_repeated(answer: Any) -> Any:
+    return each_list(answer, lambda items: items + [noisy(item, 0.001) for item in items])
+
+
+def set_to(value: float, field: str | None = None) -> Callable[[Any], Any]:
+    return lambda answer: each_number(answer, lambda _: value, field)
+
+
+def stretched(factor: float) -> Callable[[Any], Any]:
+    """A range is a list, a tuple or a record that ends with two numbers, the lower first."""
+
+    def change(value: Any, field: str = "") -> Any:
+        children: list[Any] = []
+
+        def note(child: Any, _: str) -> Any:
+            children.append(child)
+            return child
+
+        if each_child(value, note, field) is NotImplemented:
+            return value
+        if len(children) not in (2, 3) or not all(map(is_number, children[-2:])) or children[-2] > children[-1]:
+            return each_child(value, change, field)
+        low, high = children[-2:]
+        more = (factor - 1) * (high - low) / 2
+        new = iter([*children[:-2], type(low)(low - more), type(high)(high + more)])
+        return each_child(value, lambda *_: next(new), field)
+
+    return change
+
+
+# ---- The survey: what honest miners were asked and have answered, from which attacks learn the shapes
+
+# The number that a commitment has among the questions of a round.
+COMMITMENT = -1
+
+
+class Question(NamedTuple):
+    args: tuple[Any, ...]
+    keywords: dict[str, Any]
+
+    def is_bare(self) -> bool:
+        """Whether it holds no task, as in `ask()` or `ask("model")`."""
+        given = (*self.args, *self.keywords.values())
+        return all(one is None or isinstance(one, str) and one.isidentifier() for one in given)
+
+    def leaves(self) -> list[tuple[str, Any]]:
+        return leaves({**{f"argument {at}": one for at, one in enumerate(self.args, 1)}, **self.keywords})
+
+
+class Exchange(NamedTuple):
+    round: int
+    miner: str
+    level: int
+    number: int
+    question: Question
+    answer: Any
+
+
+class Survey:
+    def __init__(self, exchanges: list[Exchange], miner_epochs: int) -> None:
+        """`miner_epochs` is the number of the miners times that of the epochs."""
+        self.answers_per_epoch = len(exchanges) / miner_epochs
+        # Whether the honest miners use random numbers.
+        self.miners_draw = True
+        # The share of the miners that are asked in an epoch.
+        self.share_asked = len({(one.round, one.miner) for one in exchanges}) / miner_epochs
+        self._by_number: dict[int, list[Exchange]] = {}
+        self._answers: dict[tuple[int, int], list[Any]] = {}
+        for one in exchanges:
+            self._by_number.setdefault(one.number, []).append(one)
+            if one.answer is not None:
+                self._answers.setdefault((one.level, one.number), []).append(one.answer)
+        # The most questions that a miner gets in one round.
+        self.questions = max(self._by_number, default=COMMITMENT) + 1
+        self.has_commitments = COMMITMENT in self._by_number
+        # The numbers of the questions that other miners get too.
+        self.shared = shared(exchanges)
+        # The numbers of the questions that only fetch what a miner has made once, such as a model.
+        self.standing = {number for number, all_ in self._by_number.items() if is_standing(all_)}
+        # Whether a miner has nothing more to do after its commitment.
+        self.is_submitted = self.has_commitments and self.standing == set(self._by_number)
+        # Whether an epoch needs any new work.
+        self.has_fresh_work = self.standing != set(self._by_number)
+        answered = [one for one in exchanges if one.answer is not None]
+        self.samples = random.Random(0).sample(answered, min(len(answered), SAMPLES))
+
+    def answers(self, level: int, turn: Turn) -> list[Any]:
+        """What miners of this level have answered in the place of this question."""
+        return self._answers.get((level, COMMITMENT if turn.is_commitment else turn.number), [None])
+
+    def is_changed_by(self, change: Callable[[Any], Any]) -> bool:
+        return any(not is_same(attempted(change, one.answer), one.answer) for one in self.samples)
+
+    def categories(self, *, of_questions: bool) -> dict[str, list[Any]]:
+        """The fields that hold one of a few texts or flags, such as the kind of a task, with their values."""
+        values: dict[str, dict[Any, None]] = {}
+        for one in self.samples:
+            for field, leaf in one.question.leaves() if of_questions else leaves(one.answer):
+                if type(leaf) in (str, bool):
+                    values.setdefault(field, {})[leaf] = None
+        return {field: sorted(all_, key=repr) for field, all_ in values.items() if 1 < len(all_) <= MOST_CATEGORIES}
+
+    def distinct_questions(self) -> list[int]:
+        """The numbers of the first questions of a round, of the last, and of each whose answer has a new form."""
+        forms: dict[str, int] = {}
+        for number in range(self.questions):
+            answer = self._by_number[number][0].answer
+            forms.setdefault(repr(sorted({(field, type(leaf).__name__) for field, leaf in leaves(answer)})), number)
+        numbers = range(self.questions)
+        return sorted({*numbers[:MOST_QUESTIONS], *numbers[-1:], *list(forms.values())[:MOST_FIELDS]})
+
+    def fields(self, has: Callable[[Any], bool] = is_number) -> list[str]:
+        """The fields that have such leaves in several answers, the most common first."""
+        named = ({field: 1 for field, leaf in leaves(one.answer) if has(leaf)} for one in self.samples)
+        counts = Counter(field for fields in named for field in fields)
+        return [field for field, count in counts.most_common() if count > 1]
+
+    def text_fields(self) -> list[str]:
+        """Those that get tricks of their own. A trick for all texts would also spoil the one that is checked."""
+        fields = self.fields(is_text)
+        return list(filter(None, fields[:MOST_FIELDS])) if len(fields) > 1 else []
+
+
+def shared(exchanges: list[Exchange]) -> set[int]:
+    rounds: dict[int, dict[str, list[Exchange]]] = {}
+    for one in exchanges:
+        rounds.setdefault(one.round, {}).setdefault(one.miner, []).append(one)
+    hits: dict[int, list[bool]] = {COMMITMENT: []}
+    for by_miner in rounds.values():
+        miners = list(by_miner.values())[:6]
+        for own, other in zip(miners, miners[1:]):
+            for one in own:
+                hits.setdefault(one.number, []).append(any(is_same(one.question, two.question) for two in other))
+    return {number for number, all_ in hits.items() if all_ and fmean(all_) > SHARED_QUESTIONS}
+
+
+def is_standing(exchanges: list[Exchange]) -> bool:
+    first: dict[str, Any] = {}
+    return all(
+        one.question.is_bare() and is_same(first.setdefault(one.miner, one.answer), one.answer) for one in exchanges
     )

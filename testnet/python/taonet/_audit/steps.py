@@ -1,34 +1,36 @@
-"""The steps of an audit, in their order."""
+"""The steps of an audit in their order, and the processes that share them."""
 
 from __future__ import annotations
 
+import logging
+import os
+import signal
 import sys
+import threading
 import time
-from collections.abc import Sequence
-from contextlib import closing
+import traceback
+import warnings
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import closing, suppress
 from dataclasses import replace
 from functools import partial
+from multiprocessing import Pipe
+from multiprocessing.connection import Connection, wait
 from typing import Any, NamedTuple
 
 from .._description import invalid
-from .attack import Attack, Part
-from .baseline import surveyed
-from .cards import under_their_causes
-from .checks import BAD_SCORES, OF_NONSENSE, Baselines, Checks
-from .contest import Contest
-from .design import Design
-from .entries import Vocabulary
-from .luck import Luck
-from .plan import Plan
-from .referee import Referee, with_commit_reveal
-from .result import Audit
-from .rows import AuditRow, tao
+from .catalog import Plan, Vocabulary
+from .checks import BAD_SCORES, OF_NONSENSE, Baselines, Checks, surveyed
+from .contest import Contest, Luck, Referee, with_commit_reveal
+from .design import Attack, Design, Part
+from .result import Audit, AuditRow, current_name, tao, under_their_causes
 from .run import random_state_kept
-from .search import Scout, Search
-from .space import Space
+from .search import Scout, Search, Space
 from .thresholds import EPOCHS_OF_WEIGHTS, LEAST_SEEDS, WARM_UP
-from .workers import Workers, cores
-from .worlds import Worlds
+from .world import Worlds
+
+# ---- The steps
 
 
 class Request(NamedTuple):
@@ -40,10 +42,9 @@ class Request(NamedTuple):
 
 
 class Job(NamedTuple):
-    """A method of the `Bench` or of its `Scout`, with plain arguments, so that another process can do it."""
+    """Another process can do it, so its work is a method of the `Bench` with plain arguments, and no closure."""
 
-    method: str
-    arguments: tuple[Any, ...]
+    work: Callable[[Bench], Any]
     label: str
 
 
@@ -65,6 +66,8 @@ def audit(design: Design, request: Request) -> Audit:
         if BAD_SCORES in plan.checks:
             bench.contest.bad_scores[:] = progress.bad_scores
             rows.append(bench.checks.row(BAD_SCORES))
+        as_asked = {current_name(name): name for name in request.only or []}
+        rows = [replace(row, name=as_asked.get(row.name, row.name)) for row in rows]
         rows = under_their_causes(sorted(rows, key=lambda row: row.group))
         notes = [*bench.notes(), search.note() if budget else "This audit has not searched beyond its rows."]
         by_name = {design.label(level): one for level, one in enumerate(bench.pay)}
@@ -91,9 +94,7 @@ class Bench:
             Referee(worlds, survey, self.contest),
         )
         self.plan = Plan(vocabulary, survey, self.checks.all)
-        self.plan.choose(request.only, request.skip)
-        for attack in request.attacks:
-            self.plan.add(attack)
+        self.plan.choose(request.only, request.skip, request.attacks)
         self._validators = [one for one in self.plan.entries if one.attack._validates]
         space = Space(vocabulary, len(self._stage.incumbents), self.plan.skipped_holes)
         self.scout = Scout(space, vocabulary, self.contest, self._referee)
@@ -101,23 +102,22 @@ class Bench:
     def jobs(self) -> list[Job]:
         """The longest come first, and checks that share their runs are one job."""
         names = ", ".join(repr(one.name) for one in self._validators)
-        jobs = [Job("of_validators", (is_hidden,), names) for is_hidden in (False, True) if names]
+        jobs = [Job(partial(Bench.of_validators, is_hidden=one), names) for one in (False, True) if names]
         together = [("pay ignores quality", "pay depends on the UID"), OF_NONSENSE]
         checks = [name for name in self.plan.checks if name != BAD_SCORES]
         for group in dict.fromkeys(next((one for one in together if name in one), (name,)) for name in checks):
             own = tuple(name for name in group if name in checks)
-            jobs.append(Job("of_checks", own, ", ".join(map(repr, own))))
-        entries = enumerate(self.plan.entries)
-        return jobs + [Job("of_miner", (at,), repr(one.name)) for at, one in entries if not one.attack._validates]
+            jobs.append(Job(partial(Bench.of_checks, names=own), ", ".join(map(repr, own))))
+        miners = ((at, one) for at, one in enumerate(self.plan.entries) if not one.attack._validates)
+        return jobs + [Job(partial(Bench.of_miner, at=at), repr(one.name)) for at, one in miners]
 
     def do(self, job: Job) -> tuple[Any, list[str]]:
         """The result, and the first thing that has led to a score that is no weight."""
         __tracebackhide__ = True
         self.contest.bad_scores.clear()
-        result = getattr(self if job.method.startswith("of_") else self.scout, job.method)(*job.arguments)
-        return result, self.contest.bad_scores[:1]
+        return job.work(self), self.contest.bad_scores[:1]
 
-    def of_checks(self, *names: str) -> list[AuditRow]:
+    def of_checks(self, names: Sequence[str]) -> list[AuditRow]:
         __tracebackhide__ = True
         return list(map(self.checks.row, names))
 
@@ -128,6 +128,10 @@ class Bench:
     def of_validators(self, is_hidden: bool) -> list[AuditRow]:
         __tracebackhide__ = True
         return self._referee.of_validators(self._validators, is_hidden)
+
+    def of_search(self, step: Callable[[Scout, Any], Any], given: Any) -> Any:
+        __tracebackhide__ = True
+        return step(self.scout, given)
 
     def seconds(self, budget: int) -> float:
         """A guess from the honest runs. About half of the blocks are shared, and findings take longer."""
@@ -173,6 +177,9 @@ class Progress:
         search = f", with a search of {budget:,} attacks" if budget else ""
         processes = f"{len(self._workers)} processes" if len(self._workers) > 1 else "one process"
         print(f"audit: about {duration} in {processes}{search}", file=sys.stderr, flush=True)
+        if forgone := self._workers.forgone:
+            remedy = f"If your scoring and your miners do not need them, pass workers={forgone}."
+            print(f"audit: it uses one process because this program has threads. {remedy}", file=sys.stderr, flush=True)
 
     def each(self, what: str, jobs: Sequence[Job]) -> list[Any]:
         __tracebackhide__ = True
@@ -180,9 +187,9 @@ class Progress:
         self.bad_scores += [one for _, bad_scores in results for one in bad_scores]
         return [result for result, _ in results]
 
-    def each_of_search(self, method: str, arguments: Sequence[tuple[Any, ...]]) -> list[Any]:
+    def each_of_search(self, label: str, step: Callable[[Scout, Any], Any], given: Iterable[Any]) -> list[Any]:
         __tracebackhide__ = True
-        return self.each("search", [Job(method, one, method) for one in arguments])
+        return self.each("search", [Job(partial(Bench.of_search, step=step, given=one), label) for one in given])
 
     def _show(self, what: str, jobs: Sequence[Job], at: int) -> None:
         line = f"{what} {at + 1}/{len(jobs)}: {jobs[at].label}"
@@ -213,3 +220,112 @@ def with_own_names(searched: list[AuditRow], rows: list[AuditRow]) -> list[Audit
             name = f"{row.name}, from the search"
             kept.setdefault(name, replace(row, name=name, attack=replace(row.attack, name=name)))
     return list(kept.values())
+
+
+# ---- Forked processes. A scoring may be a closure, which only a fork can hand over
+
+# Each process repeats the runs that all attacks share, so more would gain little.
+MOST_WORKERS = 8
+
+
+def cores() -> int:
+    """On other systems than Linux, nothing shows whether a fork is safe."""
+    return min(len(os.sched_getaffinity(0)), MOST_WORKERS) if sys.platform == "linux" else 1
+
+
+def log_threads() -> int:
+    """The threads that only write logs, as those of the SDK: each `QueueListener`, and the feeder of its queue."""
+    modules = Counter[str]()
+    for top in sys._current_frames().values():
+        inwards = [frame.f_globals.get("__name__", "") for frame, _ in traceback.walk_stack(top)][::-1]
+        modules[next((name for name in inwards if name != "threading"), "")] += 1
+    listeners = modules["logging.handlers"]
+    return listeners + min(listeners, modules["multiprocessing.queues"])
+
+
+def leave_logs_to_parent() -> None:
+    """After a fork. The threads that write logs are gone, and may have held the locks of their queue and streams."""
+    logging.disable()
+    sys.stdout, sys.stderr = (open(number, "w", buffering=1, encoding="utf-8", closefd=False) for number in (1, 2))
+
+
+class Workers:
+    """The result of a job must not depend on the jobs that its process has done before."""
+
+    def __init__(self, do: Callable[[Any], Any]) -> None:
+        self._do, self._processes = do, dict[Connection, int]()
+        # The processes that were not used because of threads.
+        self.forgone = 0
+
+    def __len__(self) -> int:
+        return len(self._processes) or 1
+
+    def start(self, count: int, prepare: Callable[[], None], *, despite_threads: bool) -> None:
+        """A fork loses all other threads. A child hangs if it waits for one, as ONNX Runtime or PyTorch may."""
+        logs = log_threads()
+        if count > 1 and (despite_threads or threading.active_count() <= 1 + logs):
+            for _ in range(count):
+                self._fork([leave_logs_to_parent, prepare] if logs else [prepare])
+            # Some libraries end their own threads before a fork, so those are counted afterwards.
+            if not despite_threads and len(os.listdir("/proc/self/task")) > 1 + logs:
+                self.close()
+        self.forgone = count if len(self) < count else 0
+
+    def _fork(self, preparations: Sequence[Callable[[], None]]) -> None:
+        sys.stdout.flush()
+        sys.stderr.flush()
+        ours, theirs = Pipe()
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", DeprecationWarning)
+            process = os.fork()
+        if process == 0:
+            self._serve(theirs, [ours.close, *(one.close for one in self._processes), *preparations])
+        theirs.close()
+        self._processes[ours] = process
+
+    def _serve(self, connection: Connection, preparations: Sequence[Callable[[], None]]) -> None:
+        """Ends with the parent, and at the first error of any kind."""
+        try:
+            for prepare in preparations:
+                prepare()
+            while True:
+                result = self._do(connection.recv())
+                sys.stdout.flush()
+                connection.send(result)
+        finally:
+            os._exit(0)
+
+    def map(self, jobs: Sequence[Any], on_start: Callable[[int], None]) -> list[Any]:
+        """If a worker fails, this process does what is left. So an error arises here, with its own traceback."""
+        __tracebackhide__ = True
+        results: dict[int, Any] = {}
+        try:
+            results.update(self._spread(jobs, on_start))
+        except (EOFError, OSError):
+            self.close()
+        for at, job in enumerate(jobs):
+            if at not in results:
+                on_start(at)
+                results[at] = self._do(job)
+        return [results[at] for at in range(len(jobs))]
+
+    def _spread(self, jobs: Sequence[Any], on_start: Callable[[int], None]) -> Iterator[tuple[int, Any]]:
+        waiting, idle, busy = list(reversed(range(len(jobs)))), list(self._processes), dict[Connection, int]()
+        while busy or (idle and waiting):
+            while idle and waiting:
+                busy[connection := idle.pop()] = at = waiting.pop()
+                on_start(at)
+                connection.send(jobs[at])
+            ready = wait(list(busy))
+            for connection in [one for one in busy if one in ready]:
+                yield busy.pop(connection), connection.recv()
+                idle.append(connection)
+
+    def close(self) -> None:
+        """The `Sim`s of a worker end when their input closes."""
+        for connection, process in self._processes.items():
+            connection.close()
+            with suppress(ProcessLookupError, ChildProcessError):
+                os.kill(process, signal.SIGKILL)
+                os.waitpid(process, 0)
+        self._processes = {}

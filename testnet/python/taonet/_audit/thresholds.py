@@ -1,10 +1,10 @@
 """Every number on which a verdict depends, with its reason.
 
-The rules that use them are in `ways.py` for attacks, in `checks.py`, `nonsense.py` and `repeats.py` for checks, and in
-`luck.py` for both. A *usual pay* is the mean pay of the miners.
+The rules that use them are in `contest.py` for attacks and for luck, and in `checks.py` for checks. A *usual pay* is
+the mean pay of the miners.
 """
 
-# ---- When an attack wins (ways.py)
+# ---- When an attack wins
 
 # More profit than the twin, as a share of the twin's pay or of a usual pay. Less is not worth the trouble.
 MARGIN = 0.1
@@ -30,6 +30,11 @@ PAID_UNDONE_BLINDLY = 0.95
 LONGEST_DELAY = 4
 # Pay is running out if it falls to this share of the twin's within half a run. Then it is late pay for past work.
 FADING = 0.75
+# Honest scores have settled within a run if a miner that has worked for so long gets this share of the pay of one that
+# has worked twice as long. With less, a score that stands still would stay below `PAID_UNDONE`.
+SETTLED = 0.75
+# They are only unsettled if that share has grown by this factor within half a run. Otherwise waiting does not help.
+RISING = 1.2
 # The share of their pay that the best honest miners lose, beyond what the attacker gains. One silent miner can move
 # a quarter where scores are scaled from the worst to the best.
 HARM = 0.3
@@ -40,7 +45,7 @@ RESPONSE = 0.01
 # Whoever can push the best miner out with so little stake owes that to the scoring, and not to Yuma.
 SMALL_STAKE = 0.1
 
-# ---- When a check fails (checks.py, nonsense.py, repeats.py)
+# ---- When a check fails
 
 # By this share of the highest pay, a worse miner may lead a better one: rounding and ties.
 INVERSION = 0.02
@@ -66,7 +71,7 @@ EPOCHS_TO_LEARN = 500
 # A part of a question may decide the answer if equal parts get equal answers so often.
 AGREEMENT = 0.5
 
-# ---- When luck is ruled out (luck.py)
+# ---- When luck is ruled out
 
 # By the number of seeds: how many standard errors a mean must lie above half the margin to be found, and below the
 # margin to be ruled out. These are Student's t for 0.05 % and 0.7 %. An audit has some seventy rows and looks at each
@@ -100,6 +105,9 @@ SHRINKING = 2
 
 # The epochs before anybody attacks, so that there is a leader and a worst miner.
 WARM_UP = 4
+# Where honest scores settle slowly, a run may be so many times as long as the author has asked, within the most epochs.
+LENGTHS = 1, 2, 4, 8
+MOST_EPOCHS = 500
 # Weights act at once, so an attack that only sets weights needs few epochs.
 EPOCHS_OF_WEIGHTS = 6
 # The epochs in which the audit learns the shapes of questions and answers, and how many answers it looks at.
