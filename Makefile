@@ -46,7 +46,7 @@ test-image: image
 
 # Earlier names.
 scenarios storm storm-operators fuzz soak mutations compare-sdk: %: test-% ;
-load instructions: %: bench-% ;
+instructions load: %: bench-% ;
 check-apple: lint-apple ;
 
 lint-rust: setup
