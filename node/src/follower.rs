@@ -6,6 +6,7 @@
 //! 2. It has no checkpoints. So when one of those nodes has been reverted, it drops its chain and fetches it again.
 //! 3. A network that has been started anew from a state file has another history on the same branch. The node then
 //!    starts again with an empty database. It dials only after its first question, so that it mixes no histories.
+//!    So it does if the owner has begun a new chain. Its last database is kept, because it may be the only copy.
 
 use crate::{
     api_error::ApiError,
@@ -28,18 +29,16 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// How long a node may take to answer.
 const ANSWER_TIME: Duration = Duration::from_secs(5);
 
-/// Removes the database of a stopped node, and notes what the next one will hold (rule 3).
+/// Moves the database of a stopped node aside, and notes what the next one will hold (rule 3).
 pub(crate) fn start_afresh(config: &Config, team: &Team) -> Result<(), Error> {
     let (database, old) = (config.database(), config.dir.join("db.outdated"));
     let if_there = |removed: io::Result<()>| match removed {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         removed => removed,
     };
-    // The database is renamed first, so that a crash does not leave half of it.
     if_there(fs::remove_dir_all(&old))
         .and_then(|()| if_there(fs::remove_file(config.dir.join(HAS_BLOCKS))))
         .and_then(|()| fs::rename(&database, &old))
-        .and_then(|()| fs::remove_dir_all(&old))
         .and_then(|()| team.save(&config.dir))
         .map_err(|error| Error::storage(&database, error))
 }

@@ -7,6 +7,7 @@
 //! 2. A node that has *joined* serves such an API on its own address too, because it takes its mode from its peers.
 //!    `follower.rs` keeps it with them.
 //! 3. Every node tells where the network's own nodes listen, and where the joined nodes do that are connected to it.
+//!    It notes the latter in [`GUESTS_FILE`], because they may have the chain after it has lost its own.
 
 use crate::{error::Error, files, proto};
 use serde::{Deserialize, Serialize};
@@ -18,9 +19,14 @@ use std::{
     sync::Mutex,
 };
 use taonet_chain::AccountId;
+use taonet_p2p::Address;
 
 /// The name of the file in a node's directory.
 pub const TEAM_FILE: &str = "team.toml";
+
+/// The file in a node's directory with the addresses of the joined nodes that were last connected, one on each line.
+#[doc(hidden)]
+pub const GUESTS_FILE: &str = "guests";
 
 /// The file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -131,6 +137,16 @@ impl Roster {
     pub(crate) fn new(dir: &Path, team: &Team) -> Roster {
         let (is_joined, has_visitors) = (team.joined.is_some(), team.visitors.is_some());
         Roster { dir: dir.into(), is_joined, has_visitors, guests: Mutex::default() }
+    }
+
+    /// Writes [`GUESTS_FILE`].
+    pub(crate) fn note(&self, guests: &BTreeMap<AccountId, (String, u16)>) {
+        let lines = guests
+            .iter()
+            .map(|(id, (host, port))| format!("{}\n", Address::of_host(host, *port).of_node(*id)));
+        if let Err(error) = files::replace(&self.dir.join(GUESTS_FILE), String::from_iter(lines).as_bytes()) {
+            tracing::warn!("cannot note the addresses of the joined nodes: {error}");
+        }
     }
 }
 

@@ -22,12 +22,13 @@ pub fn describe_quorum((reached, power): (usize, u128), (all, all_power): (usize
 }
 
 impl Seen {
-    /// The problem if `node` hears no quorum. Its remedy mends all causes.
+    /// The problem if the group of `node` is no quorum. Its remedy mends all causes.
     pub fn no_quorum(&self, node: &Facts) -> Option<Problem> {
-        self.too_few(node, self.heard_by(node))
+        self.too_few(node, self.group_of(node))
     }
 
-    /// Like [`Seen::no_quorum`], without the authorities that have lost their logs and wait for an absent one.
+    /// The problem if `node` hears no quorum, without the authorities that have lost their logs and wait for an absent
+    /// one.
     pub fn no_voting_quorum(&self, node: &Facts) -> Option<Problem> {
         let mut heard = self.heard_by(node);
         if node.authorities.iter().any(|seat| !heard.contains(&seat.id)) {
@@ -43,8 +44,8 @@ impl Seen {
             return None;
         }
         let causes = self.absences(node);
-        let remedies =
-            Vec::from_iter(causes.iter().map(|cause| format!("{}: {}", cause.sentence, cause.remedy)));
+        let remedies = causes.iter().map(|cause| format!("{}: {}", cause.sentence, cause.remedy));
+        let remedies = Vec::from_iter(remedies.chain(self.without_colleagues(node, &heard)));
         Some(Problem {
             name: NO_QUORUM,
             sentence: format!(
@@ -54,6 +55,28 @@ impl Seen {
             remedy: remedies.join("; "),
             kind: causes.iter().map(|cause| cause.kind).min().unwrap_or(Kind::Passing),
         })
+    }
+
+    /// The owner's way out, if the absent colleagues alone stop the chain. It gives up blocks, so it is no command for
+    /// a script to run.
+    fn without_colleagues(&self, node: &Facts, heard: &[AccountId]) -> Option<String> {
+        let is_own = |id: &AccountId| self.member(id).is_some() || self.is_vacant(id);
+        let absent =
+            node.authorities.iter().map(|seat| seat.id).filter(|id| !is_own(id) && !heard.contains(id));
+        if !self.is_local()
+            || node.authorities.is_quorum(node.authorities.total() - power_of(node, &Vec::from_iter(absent)))
+        {
+            return None;
+        }
+        let flag = &self.recorded.flag;
+        let back = match &self.recorded.before_seats {
+            Some(name) => format!("taonet dev revert {name}{flag}"),
+            None => "an earlier checkpoint or state file".to_owned(),
+        };
+        Some(format!(
+            "if the absent authorities do not come back, keep this chain with taonet save FILE{flag}, and go back to \
+             before they had their seats with {back}"
+        ))
     }
 
     /// Why nodes do not exchange messages with `node`.
@@ -89,7 +112,7 @@ impl Seen {
             Problem::passing("NodeSilent", format!("{} {what}", self.name(account)), self.restart(account))
         };
         let unanswered = self.silent.iter().filter(|account| self.is_trusted(account));
-        let stuck = self.nodes.iter().filter(|node| node.stuck_ms > node.patience_ms);
+        let stuck = self.trusted().filter(|node| node.stuck_ms > node.patience_ms);
         members
             .chain(unanswered.map(|account| silent(account, "does not answer".into())))
             .chain(
@@ -102,13 +125,11 @@ impl Seen {
     fn apart_from(&self, node: &Facts) -> Vec<Problem> {
         let (heard, reached) = (self.heard_by(node), self.reached_by(node));
         let unasked = node.authorities.iter().map(|seat| seat.id).filter(|id| !self.was_asked(id));
-        let mut apart = Vec::from_iter(self.nodes.iter().map(|other| other.account).chain(unasked));
+        let mut apart = Vec::from_iter(self.trusted().map(|other| other.account).chain(unasked));
         apart.retain(|account| {
             let is_reverted = |other: &Facts| other.genesis == node.genesis && other.branch != node.branch;
             let is_joined = heard.contains(account) && reached.contains(account);
-            !is_joined
-                && !self.facts(account).is_some_and(is_reverted)
-                && self.recorded.vacant.iter().all(|(vacant, _)| vacant != account)
+            !is_joined && !self.facts(account).is_some_and(is_reverted) && !self.is_vacant(account)
         });
         let is_cut = |account: &mut AccountId| {
             let mut others = heard.iter().chain(&reached);
@@ -128,12 +149,8 @@ impl Seen {
         }
         if !cut.is_empty() {
             let (names, name) = (self.names_of(&cut), self.name(&node.account));
-            let remedy = match self.is_local() {
-                true => self.command("net heal"),
-                false => "run taonet net heal on the computer of the network".into(),
-            };
             let sentence = format!("links are cut or muted, which parts {names} from {name}");
-            problems.push(Problem { name: "LinksCut", sentence, remedy, kind: Kind::Injected });
+            problems.push(Problem { name: "LinksCut", sentence, remedy: self.heal(), kind: Kind::Injected });
         }
         problems
     }

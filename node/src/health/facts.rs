@@ -103,7 +103,7 @@ impl Facts {
     }
 
     /// As many facts as a node of another version tells. `None` if an account or a hash is invalid.
-    pub(crate) fn of_status(status: proto::Status, control: &proto::Control) -> Option<Facts> {
+    pub fn of_status(status: proto::Status, control: &proto::Control) -> Option<Facts> {
         let wall = u64::try_from(UNIX_EPOCH.elapsed().ok()?.as_millis()).ok()?;
         let clock_ms = if status.dev { control.clock_ms } else { wall };
         let is_asked_for = control.horizon.max(control.started) > control.height;

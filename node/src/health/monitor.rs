@@ -6,6 +6,7 @@
 //! 2. Without questions, the node surveys its peers for the log. It does so less often the more peers it has.
 //! 3. The verdict is about the network, and no reason to restart this node. So gRPC's health service, which Kubernetes'
 //!    probes ask, does not depend on it.
+//! 4. A follower delays no survey for long. Its question stays open, and the last survey holds until it answers.
 
 use super::{FACTS_PATHS, facts::Facts, observer::Observer, problem::Verdict, seen::Seen};
 use crate::telemetry::Metrics;
@@ -17,18 +18,20 @@ use axum::{
     },
     routing::get,
 };
-use futures::future::join_all;
-use std::{sync::Arc, time::Duration};
+use futures::future::{BoxFuture, FutureExt, join_all};
+use std::{collections::BTreeMap, mem, sync::Arc, time::Duration};
 use taonet_chain::AccountId;
 use taonet_consensus::LinkStatus;
 use taonet_p2p::{FaultControl, Network, Reports};
 use tokio::{
     sync::{Mutex, watch},
-    time::{Instant, sleep, sleep_until, timeout},
+    time::{Instant, sleep, sleep_until, timeout, timeout_at},
 };
 
 /// A peer that neither answers nor sends anything else in this time is silent. One that only does not answer is busy.
 const SILENT_TIME: Duration = Duration::from_secs(5);
+/// How long the survey that has asked a follower waits for it (rule 4).
+const FOLLOWER_TIME: Duration = Duration::from_millis(200);
 const MIN_PAUSE: Duration = Duration::from_millis(50);
 
 /// The pause of rule 2 for each peer, and the fewest peers that are counted.
@@ -63,13 +66,23 @@ impl Own {
     }
 }
 
+/// When a peer was asked, and its report to come. The outer `None` means that the question has failed.
+type Question = (Instant, BoxFuture<'static, Option<Option<Vec<u8>>>>);
+
+/// What the peers have answered.
+struct Survey {
+    began: Instant,
+    seen: Seen,
+    /// The questions of rule 4.
+    open: BTreeMap<AccountId, Question>,
+}
+
 /// Judges the network of one node.
 pub(crate) struct Monitor {
     own: Own,
     reports: Reports,
     metrics: Metrics,
-    /// The last survey, and when it began.
-    last: Mutex<(Instant, Seen)>,
+    last: Mutex<Survey>,
 }
 
 impl Monitor {
@@ -79,7 +92,7 @@ impl Monitor {
         let own = Own { name: name.to_owned(), observer: Observer::default(), peers, links };
         let offered = own.clone();
         network.reports.offer(move || borsh::to_vec(&offered.facts()?).ok());
-        let last = Mutex::new((Instant::now(), Seen::default()));
+        let last = Mutex::new(Survey { began: Instant::now(), seen: Seen::default(), open: BTreeMap::new() });
         Arc::new(Monitor { own, reports: network.reports.clone(), metrics, last })
     }
 
@@ -92,30 +105,49 @@ impl Monitor {
     async fn survey(&self) -> Seen {
         let asked = Instant::now();
         let mut last = self.last.lock().await;
-        if last.0 <= asked {
-            sleep_until(last.0 + MIN_PAUSE).await;
-            let (began, mut seen) = (Instant::now(), self.ask_peers().await);
+        if last.began <= asked {
+            sleep_until(last.began + MIN_PAUSE).await;
+            let (began, mut seen) = (Instant::now(), self.ask_peers(&mut last).await);
             let authorities = seen.nodes.first().into_iter().flat_map(|own| own.authorities.iter());
             seen.names = Vec::from_iter(authorities.filter_map(|seat| {
-                let earlier = || last.1.names.iter().find(|(account, _)| *account == seat.id).cloned();
+                let earlier = || last.seen.names.iter().find(|(account, _)| *account == seat.id).cloned();
                 seen.facts(&seat.id).map(|_| (seat.id, seen.name(&seat.id))).or_else(earlier)
             }));
-            *last = (began, seen);
+            (last.began, last.seen) = (began, seen);
         }
-        last.1.clone()
+        last.seen.clone()
     }
 
-    async fn ask_peers(&self) -> Seen {
+    async fn ask_peers(&self, last: &mut Survey) -> Seen {
         let Some(own) = self.own.facts() else { return Seen::default() };
         let peers = Vec::from_iter(own.connected.iter().copied().filter(|peer| !own.closed.contains(peer)));
         self.own.observer.take_heard();
-        let answers = join_all(peers.iter().map(|peer| timeout(SILENT_TIME, self.reports.ask(*peer)))).await;
+        let mut open = mem::take(&mut last.open);
+        let questions = Vec::from_iter(peers.into_iter().map(|peer| {
+            let (reports, is_follower) = (self.reports.clone(), own.authorities.power(&peer) == 0);
+            let new = || (Instant::now(), async move { reports.ask(peer).await.ok() }.boxed());
+            let mut question: Question = open.remove(&peer).unwrap_or_else(new);
+            async move {
+                let deadline = question.0 + if is_follower { FOLLOWER_TIME } else { SILENT_TIME };
+                let answer = timeout_at(deadline, &mut question.1).await;
+                (peer, answer, is_follower.then_some(question))
+            }
+        }));
+        let answers = join_all(questions).await;
         let heard = self.own.observer.take_heard();
         let mut seen = Seen { nodes: vec![own], ..Seen::default() };
-        for (peer, answer) in peers.into_iter().zip(answers) {
-            match answer {
+        for (peer, answer, of_follower) in answers {
+            match (answer, of_follower) {
+                (Err(_), Some(question)) => {
+                    if question.0.elapsed() > SILENT_TIME || last.seen.silent.contains(&peer) {
+                        seen.silent.push(peer);
+                    } else {
+                        seen.nodes.extend(last.seen.facts(&peer).cloned());
+                    }
+                    last.open.insert(peer, question);
+                }
                 // The facts of another version cannot be decoded. That peer is known only by its connection.
-                Ok(Ok(report)) => {
+                (Ok(Some(report)), _) => {
                     let facts = report.and_then(|bytes| borsh::from_slice::<Facts>(&bytes).ok());
                     seen.nodes.extend(facts.filter(|facts| facts.account == peer));
                 }
@@ -129,7 +161,7 @@ impl Monitor {
     async fn verdict(&self) -> Verdict {
         let seen = self.survey().await;
         let mut verdict = seen.verdict();
-        if verdict.may_pass() && seen.silent.is_empty() {
+        if verdict.may_pass() && !seen.silent.iter().any(|peer| seen.is_trusted(peer)) {
             sleep(SECOND_LOOK).await;
             verdict = self.survey().await.verdict();
         }

@@ -5,14 +5,14 @@
 
 use super::{
     facts::Facts,
-    problem::{Problem, Verdict},
+    problem::{Kind, Problem, Verdict},
     seen::{Seen, duration},
 };
 use taonet_consensus::Production;
 
 /// A note says that a block is late, or that a node is catching up, only beyond these.
 const NOTED_MS: u64 = 2_000;
-const NOTED_BLOCKS: u64 = 2;
+pub(super) const NOTED_BLOCKS: u64 = 2;
 
 /// A transaction reaches every connected node in far less time than this.
 const SPREAD_MS: u64 = 10_000;
@@ -24,7 +24,10 @@ impl Seen {
     pub(super) fn judge_progress(&self, best: &Facts, together: &[&Facts], verdict: &mut Verdict) {
         let ahead = together.iter().filter_map(|node| self.block_ahead(node));
         verdict.problems.extend(ahead.take(1));
-        match together.iter().find(|node| node.chain_is_gone && best.hash == best.genesis) {
+        // An authority that does not say so may have a peer with the chain.
+        let mut authorities = together.iter().filter(|node| node.has_seat());
+        let is_gone = best.hash == best.genesis && authorities.clone().all(|node| node.chain_is_gone);
+        match authorities.next().filter(|_| is_gone) {
             Some(node) => verdict.problems.push(self.chain_is_gone(&node.account)),
             None => verdict.problems.extend(together.iter().filter_map(|node| self.observing(node, best))),
         }
@@ -41,7 +44,7 @@ impl Seen {
         verdict.problems.extend(together.iter().filter_map(|node| self.stuck_transaction(node, together)));
     }
 
-    fn block_ahead(&self, node: &Facts) -> Option<Problem> {
+    pub(super) fn block_ahead(&self, node: &Facts) -> Option<Problem> {
         let ahead = node.block_ms.checked_sub(node.clock_ms).filter(|ahead| *ahead > node.drift_ms)?;
         let (name, time) = (self.name(&node.account), duration(ahead));
         let sentence = format!("the last block is {time} ahead of the clock of {name}");
@@ -76,13 +79,48 @@ impl Seen {
             let time = duration(overdue);
             let sentence =
                 format!("{name} has stayed at block {height} for {time}, and others have block {top}");
-            // A restart does not help if its peers have pruned the blocks that it lacks.
-            let remedy = format!("its log may say why. To go on, {}", self.sync_again(&node.account));
-            return verdict.problems.push(Problem::passing("Behind", sentence, remedy));
+            let problem = if self.is_cut(node, best) {
+                Problem { name: "LinksCut", sentence, remedy: self.heal(), kind: Kind::Injected }
+            } else {
+                Problem::passing("Behind", sentence, self.catch_up(node))
+            };
+            return verdict.problems.push(problem);
         }
         verdict.awaited.push((node.account, height));
         if top - height > NOTED_BLOCKS {
             verdict.notes.push(format!("{name} is catching up: it has block {height} of {top}"));
+        }
+    }
+
+    /// Whether closed links part `node` from all nodes from which it could fetch the block of `best`.
+    fn is_cut(&self, node: &Facts, best: &Facts) -> bool {
+        let mut sources =
+            self.trusted().filter(|one| one.height == best.height && one.has_seat() == best.has_seat());
+        sources.all(|one| {
+            self.is_closed(&one.account, &node.account) || self.is_closed(&node.account, &one.account)
+        })
+    }
+
+    /// The remedy for a node that stays behind. Only an archive node, which takes no snapshot, can be beyond a restart.
+    fn catch_up(&self, node: &Facts) -> String {
+        let (restart, afresh) = (self.restart(&node.account), self.sync_again(&node.account));
+        let Some(member) = self.member(&node.account) else {
+            return format!(
+                "{restart}; if it is an archive node, and its peers have pruned what it lacks, {afresh}"
+            );
+        };
+        let has_pruned = |one: &Facts| {
+            let kept = self.member(&one.account).and_then(|other| other.kept_blocks);
+            kept.is_some_and(|kept| one.height - node.height > kept)
+        };
+        let sources =
+            self.trusted().filter(|one| one.height > node.height && self.member(&one.account).is_some());
+        let are_gone = sources.map(has_pruned).min() == Some(true);
+        match are_gone && member.kept_blocks.is_none() && node.hash != node.genesis {
+            true => format!(
+                "it is an archive node, and the others have pruned the blocks that it lacks, so {afresh}"
+            ),
+            false => format!("its log may say why; {restart}"),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::facts::Facts;
 use super::problem::Problem;
-use crate::config::{DATABASE_NAME, NEVER_SIGNED};
+use crate::config::{DATABASE_NAME, FILE_NAME, NEVER_SIGNED};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::{cmp::Reverse, collections::BTreeSet, path::PathBuf};
 use taonet_chain::{AccountId, text::quoted};
@@ -10,6 +10,9 @@ use taonet_chain::{AccountId, text::quoted};
 /// A node that gives itself a longer name, or one with other signs than these, is shown by its account.
 const NAME_LENGTH: usize = 64;
 const NAME_SIGNS: &str = "-_.";
+
+/// So many characters of its account follow the name of a node that shares it with another.
+const ACCOUNT_LENGTH: usize = 8;
 
 /// The input of a verdict.
 #[derive(Clone, Debug, Default, BorshSerialize, BorshDeserialize)]
@@ -20,6 +23,9 @@ pub struct Seen {
     pub silent: Vec<AccountId>,
     /// The names that authorities had when they last answered.
     pub names: Vec<(AccountId, String)>,
+    /// The nodes that were asked directly, if there were several.
+    #[borsh(skip)]
+    pub asked: Vec<AccountId>,
     /// Empty unless the network was started on this computer.
     #[borsh(skip)]
     pub recorded: Recorded,
@@ -36,6 +42,10 @@ pub struct Recorded {
     pub closed: BTreeSet<(AccountId, AccountId)>,
     /// The checkpoint at which the nodes of the newest branch still are.
     pub checkpoint: Option<String>,
+    /// The colleagues' nodes that were last connected, each with its address for `peers`.
+    pub colleagues: Vec<(AccountId, String)>,
+    /// The last checkpoint from before colleagues got the power to stop the chain.
+    pub before_seats: Option<String>,
     /// Whether a command is changing the nodes one by one, so that they may differ.
     pub is_changing: bool,
     /// What a command needs at its end to find this network among others.
@@ -55,6 +65,15 @@ pub struct Member {
     pub dir: PathBuf,
     /// A free name in that folder, to which its database can be moved; `None` if it has no database.
     pub aside: Option<String>,
+    /// How many blocks it keeps; `None` for an archive node.
+    pub kept_blocks: Option<u64>,
+}
+
+impl Member {
+    /// A file in its folder, as a word of the shell.
+    fn path(&self, name: &str) -> String {
+        quoted(&self.dir.join(name).to_string_lossy())
+    }
 }
 
 /// The state of a node's process.
@@ -78,6 +97,7 @@ impl Seen {
 
     /// Adds what another node has seen of the nodes that are not known yet.
     pub fn add(&mut self, other: Seen) {
+        self.asked.extend(other.nodes.first().map(|node| node.account));
         for node in other.nodes {
             if self.facts(&node.account).is_none() && self.member(&node.account).is_none() {
                 self.silent.retain(|account| *account != node.account);
@@ -109,15 +129,21 @@ impl Seen {
         self.recorded.members.iter().find(|member| member.account == *account)
     }
 
-    /// The nodes by which the others are judged. Anybody can connect as a peer and claim anything, so only the node
-    /// that was asked, its authorities and the members count.
+    pub(super) fn is_vacant(&self, account: &AccountId) -> bool {
+        self.recorded.vacant.iter().any(|(vacant, _)| vacant == account)
+    }
+
+    /// The nodes on which the verdict rests: those that were asked directly, the authorities and the members. Any other
+    /// node is a *guest*. Anybody can connect as one, claim anything, and leave.
     pub(super) fn trusted(&self) -> impl Iterator<Item = &Facts> {
         self.nodes.iter().filter(|node| self.is_trusted(&node.account))
     }
 
     pub(super) fn is_trusted(&self, account: &AccountId) -> bool {
         let is_known = |first: &Facts| first.account == *account || first.authorities.power(account) > 0;
-        self.nodes.first().is_some_and(is_known) || self.member(account).is_some()
+        self.nodes.first().is_some_and(is_known)
+            || self.asked.contains(account)
+            || self.member(account).is_some()
     }
 
     /// The name of a node, or else its account.
@@ -126,13 +152,19 @@ impl Seen {
             (1..=NAME_LENGTH).contains(&name.len())
                 && name.chars().all(|sign| sign.is_ascii_alphanumeric() || NAME_SIGNS.contains(sign))
         };
-        let earlier = || self.names.iter().find(|(known, _)| known == account).map(|(_, name)| name);
-        let own = self.facts(account).map(|node| &node.name).or_else(earlier).filter(is_plain);
-        self.member(account)
-            .map(|member| &member.name)
-            .or(own)
-            .cloned()
-            .unwrap_or_else(|| account.to_string())
+        if let Some(member) = self.member(account) {
+            return member.name.clone();
+        }
+        let members = self.recorded.members.iter().map(|member| (&member.account, &member.name));
+        let all = self.nodes.iter().map(|node| (&node.account, &node.name));
+        let mut all = all.chain(self.names.iter().map(|(known, name)| (known, name))).chain(members);
+        match all.clone().find(|(known, _)| *known == account).map(|(_, name)| name).filter(is_plain) {
+            Some(own) if all.any(|(other, name)| other != account && name == own) => {
+                format!("{own}-{:.ACCOUNT_LENGTH$}", account.to_string())
+            }
+            Some(own) => own.clone(),
+            None => account.to_string(),
+        }
     }
 
     pub(super) fn names_of(&self, accounts: &[AccountId]) -> String {
@@ -149,7 +181,7 @@ impl Seen {
     fn may_take_part(&self, account: &AccountId, node: &Facts) -> bool {
         self.member(account).is_none_or(|member| member.process == Process::Running)
             && !self.silent.contains(account)
-            && self.recorded.vacant.iter().all(|(vacant, _)| vacant != account)
+            && !self.is_vacant(account)
             && self.facts(account).is_none_or(|other| other.shares_chain(node))
     }
 
@@ -169,10 +201,21 @@ impl Seen {
         self.spread(node, |known, other| self.sends_to(known, other))
     }
 
+    /// The nodes that `node` hears, and that hear it. Blocks are decided only in such a group.
+    pub fn group_of(&self, node: &Facts) -> Vec<AccountId> {
+        let (mut group, reached) = (self.heard_by(node), self.reached_by(node));
+        group.retain(|account| reached.contains(account));
+        group
+    }
+
     fn spread(&self, node: &Facts, is_linked: impl Fn(&AccountId, &AccountId) -> bool) -> Vec<AccountId> {
         let all = self.nodes.iter().flat_map(|one| one.connected.iter().chain([&one.account]));
         let mut rest = Vec::from_iter(BTreeSet::from_iter(all.copied()));
         rest.retain(|account| *account != node.account && self.may_take_part(account, node));
+        // A guest of a shared network passes votes on, but no blocks. So it is no way between the owner's nodes.
+        if self.is_local() || self.trusted().any(|one| !one.closed.is_empty()) {
+            rest.retain(|account| self.is_trusted(account));
+        }
         let (mut found, mut done) = (vec![node.account], 0);
         while let Some(known) = found.get(done).copied() {
             found.extend(rest.extract_if(.., |other| is_linked(&known, other)));
@@ -181,19 +224,26 @@ impl Seen {
         found
     }
 
-    /// The node that speaks for the network. It has the first node's genesis and the newest branch, is on the side of a
-    /// partition that has a quorum if any has, and has the highest block there.
+    /// The node that speaks for the network. It has the first node's genesis and the newest branch, is in the group
+    /// with the most power, and has the highest block there.
     pub fn best(&self) -> Option<&Facts> {
         let genesis = self.nodes.first()?.genesis;
         let mut all = Vec::from_iter(self.trusted().filter(|node| node.genesis == genesis));
         all.sort_by_key(|node| Reverse((node.branch, node.height)));
-        let highest = *all.first()?;
-        let mut sides =
-            all.iter().filter(|node| node.branch == highest.branch).map(|node| (node, self.heard_by(node)));
-        let side = sides.find(|(node, heard)| node.authorities.is_quorum(power_of(node, heard)));
-        let Some((first, heard)) = side else { return Some(highest) };
-        let higher = all.iter().find(|node| node.height > first.height && heard.contains(&node.account));
-        Some(*higher.unwrap_or(first))
+        let (mut best, mut most, mut counted) = (*all.first()?, 0, Vec::new());
+        for node in all {
+            if node.branch == best.branch && !counted.contains(&node.account) {
+                let group = self.group_of(node);
+                let power = power_of(best, &group);
+                if node.authorities.is_quorum(power_of(node, &group)) {
+                    return Some(node);
+                } else if power > most {
+                    (best, most) = (node, power);
+                }
+                counted.extend(group);
+            }
+        }
+        Some(best)
     }
 
     /// A command for this network, as a remedy prints it.
@@ -222,22 +272,57 @@ impl Seen {
         }
     }
 
-    /// The problem that no node has the chain any more. `account` is the node that can begin a new one.
+    /// The problem that the network's own nodes have lost the chain. `account` is the node that can begin a new one.
     pub(super) fn chain_is_gone(&self, account: &AccountId) -> Problem {
-        let name = self.name(account);
-        let how = match self.member(account) {
-            Some(member) => self.start_empty(member, Some(NEVER_SIGNED)),
-            None => format!("create the file {NEVER_SIGNED} in the folder of {name}, and restart that node"),
+        let (name, member) = (self.name(account), self.member(account));
+        let mark = format!("create the file {NEVER_SIGNED} in the folder of {name}, and restart that node");
+        let fetch = |holders: &[AccountId]| {
+            let known = self.recorded.colleagues.iter().filter(|(holder, _)| holders.contains(holder));
+            let mut address = Vec::from_iter(known.map(|(_, address)| format!("\"{address}\""))).join(" or ");
+            if address.is_empty() {
+                address = format!("the address of {}", self.names_of(holders));
+            }
+            let file = member.map_or(format!("the {FILE_NAME} of {name}"), |member| member.path(FILE_NAME));
+            let start = member.map_or_else(|| self.restart(account), |member| self.start_empty(member, None));
+            format!("add {address} to peers in {file}; {start}")
         };
-        let sentence = format!("{name} has lost its blocks, and no other node has the chain");
-        let remedy =
-            format!("put a copy of its database back if you have one, or else begin a new chain; {how}");
-        Problem::lasting("ChainIsGone", sentence, remedy)
+        let is_copy = |node: &&Facts| node.genesis == self.nodes[0].genesis && node.hash != node.genesis;
+        let copy = self.nodes.iter().filter(is_copy).max_by_key(|node| (node.branch, node.height));
+        let peers = self.trusted().flat_map(|node| &node.connected);
+        let others =
+            BTreeSet::from_iter(self.recorded.colleagues.iter().map(|(other, _)| other).chain(peers));
+        let unseen = Vec::from_iter(others.into_iter().copied().filter(|other| self.facts(other).is_none()));
+        let (rest, remedy) = match copy {
+            Some(copy) => (
+                format!("but {} has the chain up to block {}", self.name(&copy.account), copy.height),
+                fetch(&[copy.account]),
+            ),
+            None if !unseen.is_empty() => (
+                format!("and {} may have the chain, but could not be asked", self.names_of(&unseen)),
+                format!("{}; only if nobody has the chain, begin a new one: {mark}", fetch(&unseen)),
+            ),
+            None => (
+                "and no other node has the chain".to_owned(),
+                format!(
+                    "put a copy of its database back if you have one, or else begin a new chain; {}",
+                    member.map_or(mark, |member| self.start_empty(member, Some(NEVER_SIGNED)))
+                ),
+            ),
+        };
+        Problem::lasting("ChainIsGone", format!("{name} has lost its blocks, {rest}"), remedy)
+    }
+
+    /// The remedy that opens all links.
+    pub(super) fn heal(&self) -> String {
+        match self.is_local() {
+            true => self.command("net heal"),
+            false => "run taonet net heal on the computer of the network".into(),
+        }
     }
 
     /// The commands that start a member without its database, and with the file `marker`.
     fn start_empty(&self, member: &Member, marker: Option<&str>) -> String {
-        let path = |name: &str| quoted(&member.dir.join(name).to_string_lossy());
+        let path = |name: &str| member.path(name);
         let has_process = matches!(member.process, Process::Running | Process::Paused);
         let commands = [
             has_process.then(|| self.command(&format!("net kill {}", member.name))),

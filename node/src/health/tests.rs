@@ -1,7 +1,7 @@
 //! Plants faults in the facts of four nodes, and checks that sound networks stay well. `testnet/tests/it/verdicts.rs`
 //! does the same with real nodes.
 
-use super::{Facts, Seen, facts::Waiting};
+use super::{Facts, Member, Process, Seen, facts::Waiting};
 use taonet_chain::{AccountId, AuthoritySet, Hash};
 use taonet_consensus::Production;
 
@@ -9,12 +9,13 @@ fn id(index: u8) -> AccountId {
     AccountId([index + 1; 32])
 }
 
-/// The authorities n0 to n3 and the follower n4, all connected, at block 100.
+/// The authorities n0 to n3 and the follower n4, all connected, at block 100. Both n0 and n4 were asked.
 fn sound() -> Seen {
     let node = |index: u8| Facts {
         name: format!("n{index}"),
         account: id(index),
         height: 100,
+        hash: Hash([1; 32]),
         block_ms: 1_000_000,
         clock_ms: 1_000_100,
         drift_ms: 5_000,
@@ -24,7 +25,7 @@ fn sound() -> Seen {
         connected: (0..5).filter(|other| *other != index).map(id).collect(),
         ..Facts::default()
     };
-    Seen { nodes: (0..5).map(node).collect(), ..Seen::default() }
+    Seen { nodes: (0..5).map(node).collect(), asked: vec![id(4)], ..Seen::default() }
 }
 
 fn all(seen: &mut Seen, change: impl FnMut(&mut Facts)) {
@@ -46,9 +47,19 @@ type Change = fn(&mut Seen);
 
 #[test]
 fn each_fault_has_its_name_and_no_other() {
-    let faults: [(&str, Change); 15] = [
+    let faults: [(&str, Change); 18] = [
         ("NoBlocks", |seen| all(seen, |node| node.due_ms = Some(31_000))),
         ("Fork", |seen| seen.nodes[2].hash = Hash([9; 32])),
+        ("Fork", |seen| (seen.nodes[4].height, seen.nodes[4].still_ms) = (500, 31_000)),
+        // A mute authority hears a quorum, and the others do not.
+        ("NoQuorum", |seen| {
+            seen.nodes[..2].iter_mut().for_each(|node| node.closed = (0..5).map(id).collect())
+        }),
+        // The follower passes votes on, and no blocks.
+        ("LinksCut", |seen| {
+            (seen.nodes[3].height, seen.nodes[3].behind_ms) = (3, 31_000);
+            seen.nodes[3].closed = (0..3).map(id).collect();
+        }),
         ("Observing", |seen| seen.nodes[1].may_vote = false),
         ("Behind", |seen| (seen.nodes[4].height, seen.nodes[4].behind_ms) = (3, 31_000)),
         ("Behind", |seen| {
@@ -81,7 +92,7 @@ fn each_fault_has_its_name_and_no_other() {
 
 #[test]
 fn a_slow_busy_or_idle_network_is_well() {
-    let cases: [(&str, Change); 9] = [
+    let cases: [(&str, Change); 8] = [
         ("", |_| {}),
         ("block 101 is 20 s late", |seen| all(seen, |node| node.due_ms = Some(20_000))),
         ("", |seen| all(seen, |node| (node.production, node.still_ms) = (Production::Instant, u64::MAX))),
@@ -99,21 +110,20 @@ fn a_slow_busy_or_idle_network_is_well() {
             (follower.may_vote, follower.production, follower.due_ms) =
                 (false, Production::Interval, Some(99_000));
         }),
-        // What a peer without a seat claims puts nobody else in the wrong.
-        ("", |seen| {
-            all(seen, |node| node.still_ms = 99_000);
-            seen.nodes[4].height = u64::MAX;
-        }),
-        ("the peer n4 does not answer", |seen| {
-            seen.nodes.pop();
-            (seen.silent, seen.names) = (vec![id(4)], vec![(id(4), "n4".into())]);
+        // The authorities fetch what the follower has mined.
+        ("n0 is catching up: it has block 100 of 500", |seen| {
+            all(seen, |node| node.production = Production::Manual { horizon: 0 });
+            (seen.nodes[4].height, seen.nodes[4].still_ms) = (500, 31_000);
         }),
     ];
     for (index, (note, change)) in cases.into_iter().enumerate() {
         let mut seen = sound();
         change(&mut seen);
         let verdict = seen.verdict();
-        assert!(verdict.is_well() && verdict.notes.concat() == note, "case {index}: {verdict:?}");
+        assert!(
+            verdict.is_well() && verdict.notes.first().map_or("", |first| first) == note,
+            "case {index}: {verdict:?}"
+        );
     }
 }
 
@@ -125,7 +135,64 @@ fn the_smaller_side_of_a_fork_fetches_the_chain_again_and_a_name_stays_text() {
     let fork = &seen.verdict().problems[0];
     assert_eq!(
         fork.sentence,
-        format!("block 100 differs: it is 00000000 at n1 n2 n3 {}, and 09090909 at n0", id(4))
+        format!("block 100 differs: it is 01010101 at n1 n2 n3 {}, and 09090909 at n0", id(4))
     );
     assert!(fork.remedy.starts_with("stop n0 ") && !fork.remedy.contains("n1"), "{fork:?}");
+}
+
+#[test]
+fn whatever_is_wrong_with_a_guest_is_only_a_note() {
+    let cases: [(&str, Change); 9] = [
+        ("the last block is 5 minutes ahead of the clock of n4", |seen| seen.nodes[4].clock_ms -= 300_000),
+        ("the peer n4 is on a fork, at block 100", |seen| seen.nodes[4].hash = Hash([9; 32])),
+        ("the peer n4 is on a fork, at block 500", |seen| {
+            (seen.nodes[4].height, seen.nodes[4].still_ms) = (500, 99_000);
+        }),
+        ("the peer n4 is on another branch", |seen| {
+            seen.nodes[..4].iter_mut().for_each(|node| node.branch = 1)
+        }),
+        ("the peer n4 has block 3 of 100", |seen| {
+            (seen.nodes[4].height, seen.nodes[4].behind_ms) = (3, 99_000)
+        }),
+        ("the peer n4 does not answer", |seen| {
+            seen.nodes.pop();
+            (seen.silent, seen.names) = (vec![id(4)], vec![(id(4), "n4".into())]);
+        }),
+        ("", |seen| disconnect(seen, 4)),
+        ("", |seen| seen.nodes[4].stuck_ms = 99_000),
+        ("", |seen| (seen.nodes[4].waiting, seen.nodes[4].mempool) = (LONG_WAIT, 1)),
+    ];
+    for (note, change) in cases {
+        let mut seen = Seen { asked: Vec::new(), ..sound() };
+        change(&mut seen);
+        let verdict = seen.verdict();
+        assert!(verdict.is_well() && verdict.is_moving() && verdict.awaited.is_empty(), "{verdict:?}");
+        assert_eq!(verdict.notes.concat(), note);
+    }
+}
+
+#[test]
+fn a_database_is_moved_aside_only_if_no_restart_can_help() {
+    for (own, others, is_moved) in [
+        (Some(24), Some(24), false),
+        (None, None, false),
+        (None, Some(12_000), false),
+        (None, Some(24), true),
+    ] {
+        let mut seen = sound();
+        (seen.nodes[4].height, seen.nodes[4].behind_ms) = (3, 31_000);
+        seen.recorded.members = Vec::from_iter((0..5).map(|index| Member {
+            name: format!("n{index}"),
+            account: id(index),
+            process: Process::Running,
+            dir: "folder".into(),
+            aside: Some("db-old-1".into()),
+            kept_blocks: if index == 4 { own } else { others },
+        }));
+        let remedy = &seen.verdict().problems[0].remedy;
+        assert!(
+            remedy.contains("`taonet net restart n4`") && remedy.contains("`mv ") == is_moved,
+            "{remedy}"
+        );
+    }
 }

@@ -5,10 +5,12 @@
 //! 2. All nodes are on one branch, have the same block if they have the same height, and make blocks in the same way.
 //! 3. Every authority votes, and the blocks and transactions that are due come (`progress.rs`).
 //! 4. What follows from another problem is left out. For example, a node that is cut off is not also behind.
+//! 5. These rules do not apply to guests (`seen.rs`). What is wrong with one is a note.
 
 use super::{
     facts::Facts,
     problem::{Problem, Verdict},
+    progress::NOTED_BLOCKS,
     seen::{Seen, power_of},
 };
 use std::collections::BTreeMap;
@@ -22,19 +24,21 @@ impl Seen {
         let Some(best) = self.best() else {
             return Verdict { problems: self.not_answering(), lacks_voters: true, ..verdict };
         };
-        let guests = self.silent.iter().filter(|account| !self.is_trusted(account));
+        let silent = self.silent.iter().filter(|account| !self.is_trusted(account));
         verdict
             .notes
-            .extend(guests.map(|account| format!("the peer {} does not answer", self.name(account))));
+            .extend(silent.map(|account| format!("the peer {} does not answer", self.name(account))));
+        let guests = self.nodes.iter().filter(|node| !self.is_trusted(&node.account));
+        verdict.notes.extend(guests.filter_map(|guest| self.about_guest(guest, best)));
         let missed_revert = self.missed_revert();
         let no_quorum = self.no_quorum(best).filter(|_| missed_revert.is_none());
         let is_halted = missed_revert.is_some() || (no_quorum.is_some() && !self.is_far_away(best));
-        let (heard, reached) = (self.heard_by(best), self.reached_by(best));
+        let group = self.group_of(best);
         if self.is_far_away(best) {
             verdict.notes.push("no authority is a peer of this node, so their state is unknown".into());
         } else {
             verdict.problems = no_quorum.map_or_else(|| self.absences(best), |problem| vec![problem]);
-            let mut voters = heard.clone();
+            let mut voters = group.clone();
             voters.retain(|account| self.facts(account).is_none_or(|node| node.may_vote));
             verdict.lacks_voters = !best.authorities.is_quorum(power_of(best, &voters));
             voters.retain(|account| self.facts(account).is_none() && best.authorities.power(account) > 0);
@@ -52,11 +56,39 @@ impl Seen {
         }
         verdict.problems.extend(forks);
         if goes_on {
-            let is_together =
-                |node: &&Facts| heard.contains(&node.account) && reached.contains(&node.account);
-            self.judge_progress(best, &Vec::from_iter(self.nodes.iter().filter(is_together)), &mut verdict);
+            let together = Vec::from_iter(self.trusted().filter(|node| group.contains(&node.account)));
+            self.judge_progress(best, &together, &mut verdict);
         }
         verdict
+    }
+
+    /// Rule 5.
+    fn about_guest(&self, guest: &Facts, best: &Facts) -> Option<String> {
+        let (name, height, top) = (self.name(&guest.account), guest.height, best.height);
+        if !guest.shares_chain(best) {
+            Some(format!("the peer {name} is on another branch"))
+        } else if height == top && guest.hash != best.hash || self.stays_ahead(guest) {
+            Some(format!("the peer {name} is on a fork, at block {height}"))
+        } else if top.saturating_sub(height) > NOTED_BLOCKS {
+            Some(format!("the peer {name} has block {height} of {top}"))
+        } else {
+            self.block_ahead(guest).map(|problem| problem.sentence)
+        }
+    }
+
+    /// Whether a follower has long had a block that no authority has, although they hear it. Authorities that are held
+    /// may still be fetching it from the node that has mined it.
+    fn stays_ahead(&self, node: &Facts) -> bool {
+        let is_elsewhere = |one: &Facts| {
+            let is_fetching =
+                matches!(one.production, Production::Manual { .. }) && one.still_ms <= one.patience_ms;
+            one.may_vote
+                && one.height < node.height
+                && !is_fetching
+                && self.group_of(one).contains(&node.account)
+        };
+        node.still_ms > node.patience_ms
+            && node.authorities.iter().all(|seat| self.facts(&seat.id).is_some_and(is_elsewhere))
     }
 
     /// Whether the authorities may lie beyond the nodes that were asked. Then only their blocks show that they work.
@@ -71,8 +103,7 @@ impl Seen {
     /// The problem if nodes are on different branches.
     pub fn missed_revert(&self) -> Option<Problem> {
         let best = self.best()?;
-        let others =
-            self.nodes.iter().filter(|node| node.genesis == best.genesis && node.branch < best.branch);
+        let others = self.trusted().filter(|node| node.genesis == best.genesis && node.branch < best.branch);
         let others = Vec::from_iter(others.map(|node| node.account));
         // A revert loses nothing while no block has followed the checkpoint.
         let remedy = match &self.recorded.checkpoint {
@@ -89,16 +120,16 @@ impl Seen {
         Vec::from_iter(accounts.iter().map(|account| self.sync_again(account))).join("; ")
     }
 
-    /// A problem for each height at which nodes have different blocks. The block with the most power stays.
+    /// A problem for each height at which nodes have different blocks, and for each follower that stays ahead. The
+    /// block with the most power stays.
     fn forks(&self, best: &Facts) -> Vec<Problem> {
         let mut heights = BTreeMap::<u64, BTreeMap<Hash, Vec<AccountId>>>::new();
-        for node in self.nodes.iter().filter(|node| node.shares_chain(best)) {
+        for node in self.trusted().filter(|node| node.shares_chain(best)) {
             heights.entry(node.height).or_default().entry(node.hash).or_default().push(node.account);
         }
         let fork = |(height, sides): (u64, BTreeMap<Hash, Vec<AccountId>>)| {
             let mut sides = Vec::from_iter(sides);
-            sides
-                .sort_by_key(|(_, side)| (power_of(best, side), side.iter().any(|one| self.is_trusted(one))));
+            sides.sort_by_key(|(_, side)| power_of(best, side));
             let each =
                 sides.iter().rev().map(|(hash, side)| format!("{} at {}", hash.short(), self.names_of(side)));
             let sentence = format!("block {height} differs: it is {}", Vec::from_iter(each).join(", and "));
@@ -106,7 +137,12 @@ impl Seen {
             let others = Vec::from_iter(sides.into_iter().flat_map(|(_, side)| side));
             (!others.is_empty()).then(|| Problem::lasting("Fork", sentence, self.sync_all_again(&others)))
         };
-        heights.into_iter().filter_map(fork).collect()
+        let ahead = self.trusted().filter(|node| self.stays_ahead(node)).map(|node| {
+            let (name, height) = (self.name(&node.account), node.height);
+            let sentence = format!("{name} has block {height}, and the authorities go on without it");
+            Problem::passing("Fork", sentence, self.sync_again(&node.account))
+        });
+        heights.into_iter().filter_map(fork).chain(ahead).collect()
     }
 
     /// The problem if authorities or members make blocks in different ways. The mode with the most power stays.

@@ -10,9 +10,10 @@
 //!    node checks the `Host` header if it listens on loopback and has neither a token nor TLS. The host must be an IP
 //!    address or `localhost`, which rules out the attacker's domain. In addition, every node without a token refuses
 //!    requests whose `Origin` is another site.
-//! 4. The Substrate endpoint refuses other sites even if it has a token, unless its operator allows all origins.
+//! 4. The Substrate endpoint refuses other sites even if it has a token, unless its operator allows all origins. A
+//!    browser hides the answer from its user, so the node logs it.
 
-use crate::api_error::ApiError;
+use crate::{api_error::ApiError, connections::locked};
 use axum::{
     extract::{Request, State},
     http::{
@@ -23,12 +24,19 @@ use axum::{
     middleware::Next,
     response::{IntoResponse, Response},
 };
-use std::net::IpAddr;
+use std::{
+    net::IpAddr,
+    sync::Mutex,
+    time::{Duration, Instant},
+};
 use taonet_chain::{Code, Domain, Hash};
 use tonic::Status;
 
 /// What precedes the token in the header.
 pub(crate) const SCHEME: &str = "Bearer ";
+
+/// At most one refusal of rule 4 is logged in this time.
+const LOG_PAUSE: Duration = Duration::from_secs(60);
 
 /// How a client expects its answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -122,11 +130,11 @@ impl Guard {
         self.check_token_or_path(request)?;
         let is_foreign = is_foreign_page(request) || self.is_open && !is_addressed_locally(request);
         if is_foreign && !self.allows_all_origins {
-            let error = foreign_page();
-            return Err(ApiError {
-                remedy: error.remedy + " Or start the node with --rpc-cors all.",
-                ..error
-            });
+            let mut error = foreign_page();
+            error.remedy += " To let all sites in, start again with `--rpc-cors all` after `taonet up`, `start` \
+                             or `node`, or with `taonet localnet --insecure`.";
+            log_refusal(foreign_origin(request), &error);
+            return Err(error);
         }
         Ok(())
     }
@@ -164,6 +172,16 @@ fn foreign_origin<T>(request: &http::Request<T>) -> Option<&str> {
 /// Whether a request comes from a page of another site. A wallet has an origin such as `chrome-extension://...`.
 fn is_foreign_page<T>(request: &http::Request<T>) -> bool {
     foreign_origin(request).is_some_and(|origin| !origin.contains("-extension://"))
+}
+
+fn log_refusal(origin: Option<&str>, error: &ApiError) {
+    static LOGGED: Mutex<Option<Instant>> = Mutex::new(None);
+    let mut logged = locked(&LOGGED);
+    if logged.is_none_or(|at| at.elapsed() > LOG_PAUSE) {
+        *logged = Some(Instant::now());
+        let origin = origin.unwrap_or("a client with another host name").escape_debug().to_string();
+        tracing::warn!("refused {origin:.100}: {}. {}", error.sentence, error.remedy);
+    }
 }
 
 fn foreign_page() -> ApiError {

@@ -34,12 +34,15 @@ pub(super) fn team(context: &Context, request: &proto::GetTeamRequest) -> Result
         ApiError::new(Code::PolicyViolation, "NotShared", "this network is not shared", remedy)
     })?;
     let mut guests = locked(&context.team.guests);
-    if let Ok(port @ 1..) = u16::try_from(request.p2p_port) {
-        let host = CLIENT.try_with(|ip| *ip).ok().flatten().unwrap_or(Ipv4Addr::LOCALHOST.into()).to_string();
-        guests.insert(convert::account(&request.account)?, (host, port));
-    }
     let peers = context.peers();
     guests.retain(|account, _| peers.contains(account));
+    if let Ok(port @ 1..) = u16::try_from(request.p2p_port) {
+        let host = CLIENT.try_with(|ip| *ip).ok().flatten().unwrap_or(Ipv4Addr::LOCALHOST.into()).to_string();
+        let (account, place) = (convert::account(&request.account)?, (host, port));
+        if peers.contains(&account) && guests.insert(account, place.clone()) != Some(place) {
+            context.team.note(&guests);
+        }
+    }
     let guests = guests.iter().map(|(account, (host, port))| (account.to_string(), host.clone(), *port, 0));
     let own = team.members.into_iter().map(|one| (one.account, one.host, one.p2p_port, one.api_port));
     let member = |(account, host, p2p_port, api_port): (_, _, u16, u16)| proto::Member {

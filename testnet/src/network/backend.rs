@@ -18,12 +18,13 @@
 use super::{
     Options, Running,
     blocks::{
+        health::Health,
         pace::{self, Pace},
         rounds,
         time::TimeControl,
         waiting,
     },
-    links::{Change, Faults, Quorum},
+    links::{Change, Faults},
     node,
     programs::{failure::with_kept_logs, sdk, serving, wallet},
     stored::record::{Home, NodeRecord},
@@ -276,14 +277,7 @@ impl ProcessBackend {
     }
 
     fn no_block(&self, height: u64) -> HarnessError {
-        let asked = async {
-            let mut statuses = Vec::new();
-            for (index, node) in self.network.nodes.iter().enumerate() {
-                statuses.push(if self.is_up(index) { node.client.status().await.ok() } else { None });
-            }
-            statuses
-        };
-        let quorum = Quorum::of(&self.network.record, &self.runtime.block_on(asked));
+        let quorum = self.runtime.block_on(Health::of(&self.network.record)).quorum();
         HarnessError::Backend(format!("block {height} was not made in {BLOCK_TIMEOUT:?}: {quorum}"))
     }
 

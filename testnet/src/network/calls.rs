@@ -6,29 +6,21 @@
 //! 2. Every node drops a transaction by itself, or still has it. The transaction is listed once: in its block, or else
 //!    with the first cause for which it was dropped, or else as waiting.
 
-use super::{
-    node::NodeState,
-    record::{NodeRecord, Record},
-    stored::accounts::stored_name,
-};
+use super::{record::Record, stored::accounts::stored_name};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
-use std::{collections::BTreeMap, fmt, path::Path, time::Duration};
+use std::{collections::BTreeMap, fmt, path::Path};
 use taonet_chain::AccountId;
 use taonet_node::{
     ApiError, Client,
     proto::{AccountCall, AccountCalls, ErrorDetail, ListCallsRequest},
     refusals,
 };
-use tokio::task::JoinSet;
 
 pub(crate) use taonet_node::proto::CallOutcome as Outcome;
 
 /// The most calls that one request lists.
 pub(crate) const MAX_CALLS: usize = 1_000;
-
-/// How long a node may take to list what it has refused.
-const PATIENCE: Duration = Duration::from_secs(20);
 
 /// A list of calls, and where it begins. `calls.proto` describes the fields.
 #[derive(Debug, Default, Serialize)]
@@ -83,14 +75,11 @@ pub(crate) fn name_signers(dir: &Path) {
 impl Wanted {
     /// Asks all nodes of a network (rule 1).
     pub(crate) async fn in_network(&self, record: &Record) -> Result<Calls, ApiError> {
-        let ask = |(index, node): (usize, &NodeRecord)| {
-            let (wanted, node) = (self.clone(), node.clone());
-            async move { (index, wanted.outside_blocks(&node).await) }
-        };
-        let mut answers = JoinSet::from_iter(record.nodes.iter().enumerate().map(ask)).join_all().await;
-        answers.sort_by_key(|(index, _)| *index);
+        let wanted = self.clone();
+        let outside_blocks = |client| async move { wanted.ask(&client, true).await.map(|all| (client, all)) };
+        let answers = record.ask_all(outside_blocks).await;
         let (mut nodes, mut unreachable, mut error) = (Vec::new(), Vec::new(), ApiError::stopping());
-        for (node, (_, answer)) in record.nodes.iter().zip(answers) {
+        for (node, answer) in record.nodes.iter().zip(answers) {
             match answer {
                 Ok(answer) => nodes.push(answer),
                 Err(cause) => {
@@ -104,21 +93,6 @@ impl Wanted {
         *answers = self.ask(client, false).await?;
         let merged = self.merge(nodes.into_iter().flat_map(|(_, answers)| answers));
         Ok(Calls { unreachable, ..merged })
-    }
-
-    async fn outside_blocks(&self, node: &NodeRecord) -> Result<(Client, Vec<AccountCalls>), ApiError> {
-        // A paused node accepts connections, and never answers.
-        if NodeState::of(node.process) == NodeState::Paused {
-            return Err(node.failure("is paused"));
-        }
-        let ask = async {
-            let client = node.connect().await?;
-            let answers = self.ask(&client, true).await?;
-            Ok((client, answers))
-        };
-        tokio::time::timeout(PATIENCE, ask)
-            .await
-            .unwrap_or_else(|_| Err(node.failure("does not list its calls")))
     }
 
     /// Asks one node.

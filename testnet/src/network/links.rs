@@ -11,18 +11,14 @@
 
 use super::{
     node::{NodeState, system_failure},
-    stored::record::{NodeRecord, Record},
+    stored::record::Record,
 };
 use serde::Serialize;
-use std::{collections::BTreeMap, fmt, io, time::Duration};
+use std::{collections::BTreeMap, fmt, io};
 use taonet_chain::AccountId;
 use taonet_consensus::{Link, LinkStatus};
-use taonet_node::{ApiError, links, proto::Status};
+use taonet_node::{ApiError, links};
 use taonet_p2p::{NodeFaults, check_link};
-use tokio::time::timeout;
-
-/// How long a node may take to apply new settings.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The faults of all links. Nodes are identified by their index.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -97,8 +93,9 @@ impl Faults {
                 absent.push(node.name.clone());
                 continue;
             }
-            let done = timeout(ANSWER_TIMEOUT, send_to(node, &self.of(index, &accounts))).await;
-            done.unwrap_or_else(|_| Err(node.failure(format!("no answer in {ANSWER_TIMEOUT:?}"))))?;
+            let own = self.of(index, &accounts);
+            let done = node.ask(|client| async move { client.set_links(&own).await }).await;
+            done.map_err(|error| node.failure(format!("cannot change its links: {error}")))?;
         }
         Ok(absent)
     }
@@ -197,17 +194,11 @@ fn accounts(record: &Record) -> io::Result<Vec<AccountId>> {
     record.nodes.iter().map(|node| node.authority.parse().map_err(io::Error::other)).collect()
 }
 
-async fn send_to(node: &NodeRecord, link_faults: &NodeFaults) -> Result<(), ApiError> {
-    let failed = |error: ApiError| node.failure(format!("cannot change its links: {error}"));
-    node.connect().await.map_err(failed)?.set_links(link_faults).await.map_err(failed)
-}
-
-/// Counts the authorities that the best-connected node can reach, including the node itself. If these authorities are
-/// too few for a quorum, the network cannot make blocks.
+/// Counts the authorities in the strongest group of nodes that hear each other, also by way of others. If they are too
+/// few for a quorum, the network cannot make blocks.
 ///
-/// The count starts from the connections that the nodes report, and leaves out paused nodes and cut links. This
-/// correction is needed because the nodes' reports can be out of date. A paused node seems connected until it misses a
-/// ping, and a cut link seems open until the nodes close the connection.
+/// The count starts from the connections that the nodes report, and leaves out paused nodes and closed links, because
+/// the reports can be out of date.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Quorum {
     /// The number of reachable authorities.
@@ -221,36 +212,6 @@ pub struct Quorum {
 }
 
 impl Quorum {
-    /// Computes the quorum. `statuses` has one entry for each node in `record.nodes`, in the same order. The entry is
-    /// `None` if the node did not answer.
-    pub fn of(record: &Record, statuses: &[Option<Status>]) -> Quorum {
-        let is_running = |account: &str| {
-            // If a node is not in the record, its process cannot be checked. Assume that the node is running, because a
-            // peer reports a connection to it.
-            let known = record.nodes.iter().find(|node| node.authority == account);
-            known.is_none_or(|node| NodeState::of(node.process) == NodeState::Running)
-        };
-        // If the link settings cannot be read, rely on the reports of the nodes.
-        let faults = Faults::read(record).unwrap_or_default();
-        let position = |account: &str| record.nodes.iter().position(|node| node.authority == account);
-        let is_cut = |one: &str, other: &str| {
-            let (Some(one), Some(other)) = (position(one), position(other)) else { return false };
-            [(one, other), (other, one)]
-                .iter()
-                .any(|&(from, to)| faults.link(from, to).status == LinkStatus::Cut)
-        };
-        let reaches = |status: &Status| {
-            let own = &status.node_id;
-            let reaches_account = |account: &String| {
-                account == own || (status.connected.contains(account) && !is_cut(own, account))
-            };
-            let is_reached = |account: &String| reaches_account(account) && is_running(account);
-            Quorum::count(status.authorities.iter().map(|one| (one.power, is_reached(&one.account))))
-        };
-        let all = statuses.iter().flatten().map(reaches).max_by_key(|quorum| quorum.power);
-        all.unwrap_or(Quorum { all_authorities: record.nodes.len(), ..Quorum::default() })
-    }
-
     /// Counts authorities: the power of each, and whether it is reached.
     pub(crate) fn count(seats: impl Iterator<Item = (u64, bool)>) -> Quorum {
         seats.fold(Quorum::default(), |sum, (power, is_reached)| Quorum {

@@ -12,9 +12,9 @@ use taonet_node::{
     ApiError,
     config::{DATABASE_NAME, HAS_BLOCKS, NEVER_SIGNED},
 };
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
-/// The command stops waiting if the node has got no block for this time, or another node has not answered.
+/// The command stops waiting if the node has got no block for this time.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -33,13 +33,10 @@ impl NodeRecord {
 
     /// The branch and the height of a running node that has blocks.
     async fn position(&self) -> Option<(u32, u64)> {
-        let asked = async {
-            let client = self.connect().await.ok()?;
-            let status = client.status().await.ok().filter(|status| status.hash != status.genesis)?;
-            let branch = if status.dev { client.control().await.ok()?.branch } else { 0 };
-            Some((branch, status.height))
-        };
-        if self.runs() { timeout(PATIENCE, asked).await.ok()? } else { None }
+        self.facts()
+            .await
+            .filter(|facts| facts.hash != facts.genesis)
+            .map(|facts| (facts.branch, facts.height))
     }
 
     fn runs(&self) -> bool {
@@ -69,7 +66,7 @@ pub(crate) async fn wait_for_chain(
             (before, moved) = (now, Instant::now());
         }
         if goal.is_none() {
-            let (_, verdict) = Box::pin(Health::of(record).await.judge()).await;
+            let verdict = Box::pin(async { Health::of(record).await.judge().await }).await;
             if let Some(gone) = verdict.problems.into_iter().find(|problem| problem.name == "ChainIsGone") {
                 screen.end_status();
                 return Err(gone.into());

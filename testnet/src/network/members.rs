@@ -19,7 +19,6 @@ use super::{
         health::{Health, with_quorum},
         time::TimeControl,
     },
-    links::Quorum,
     neuron_links::ports,
     node::{self, NodeState, failure, system_failure},
     plan::Preset,
@@ -259,7 +258,7 @@ impl Chain {
         if let Ok(done) = timeout(limit, with_quorum(&self.record.dir, &[&self.client], work)).await {
             return done;
         }
-        let quorum = Quorum::of(&self.record, &[self.client.status().await.ok()]);
+        let quorum = Health::of(&self.record).await.quorum();
         Err(failure("the network", format!("no block came in {limit:?}: {quorum}")))
     }
 }

@@ -47,6 +47,7 @@
 //! # }
 //! ```
 
+pub(crate) mod asking;
 pub mod backend;
 pub(crate) mod blocks;
 pub(crate) mod calls;
@@ -81,10 +82,10 @@ use plan::Preset;
 use process::{OwnerLock, Process};
 use programs::{failure, serving, sleeps, start_order, wallet};
 use record::{Home, NeuronRecord, NodeRecord, Record};
+use remote::visitors::Opening;
 use std::{
     fs,
     io::{self, Write},
-    net::SocketAddrV4,
     time::Duration,
 };
 use stored::{
@@ -130,8 +131,7 @@ pub(crate) struct NewNetwork<'a> {
     pub(crate) syncs: Syncs,
     /// How blocks will be made. The start sets this mode only if no neuron needs blocks to get ready.
     pub(crate) production: Production,
-    /// The address at which other computers reach the network.
-    pub(crate) listen: Option<SocketAddrV4>,
+    pub(crate) opening: Opening,
 }
 
 impl<'a> NewNetwork<'a> {
@@ -144,7 +144,7 @@ impl<'a> NewNetwork<'a> {
             name: None,
             syncs: Syncs::On,
             production: Production::Interval,
-            listen: None,
+            opening: Opening::default(),
         }
     }
 }
@@ -286,7 +286,7 @@ impl Running {
 
     async fn try_nodes(&mut self, new: NewNetwork<'_>, screen: &mut Screen) -> Result<(), ApiError> {
         let options = new.options;
-        remote::visitors::share(&self.record.dir, new.listen)?;
+        remote::visitors::share(&self.record.dir, new.opening)?;
         let system = |error| system_failure("a process could not be started", &error);
         for index in 0..self.record.nodes.len() {
             let process = node::start(&self.record, &self.record.nodes[index]).map_err(system)?;

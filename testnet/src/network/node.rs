@@ -161,6 +161,9 @@ impl NodeState {
 /// The file in a node's folder with further arguments for `taonet node`, one on each line.
 const ARGUMENTS: &str = "arguments";
 
+/// The argument that opens a node's endpoint for the SDK to the pages of all sites.
+pub(crate) const ALL_ORIGINS: &str = "--rpc-cors=all";
+
 /// Sets the further arguments with which the node in this folder starts from now on.
 pub(super) fn set_arguments(dir: &Path, arguments: &[String]) -> io::Result<()> {
     fs::write(dir.join(ARGUMENTS), arguments.join("\n"))
@@ -168,16 +171,21 @@ pub(super) fn set_arguments(dir: &Path, arguments: &[String]) -> io::Result<()> 
 
 /// Starts a node from its folder.
 pub(super) fn start(network: &Record, node: &NodeRecord) -> io::Result<Process> {
+    network.renew_instance(node)?;
     network.write_team()?;
     let mut command = taonet(network)?;
     command.arg("node").arg("--dir").arg(&node.dir);
     if syncs::of(&network.dir) == Syncs::Off {
         command.arg("--no-sync");
     }
-    match fs::read_to_string(node.dir.join(ARGUMENTS)) {
+    let arguments = match fs::read_to_string(node.dir.join(ARGUMENTS)) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
-        text => command.args(text.unwrap_or_default().lines()),
+        text => text.unwrap_or_default(),
     };
+    command.args(arguments.lines());
+    if network.allows_all_origins() && !arguments.contains(ALL_ORIGINS) {
+        command.arg(ALL_ORIGINS);
+    }
     Process::start(&mut command, &node.log)
 }
 

@@ -4,6 +4,8 @@ mod accidents;
 mod answers;
 mod authors;
 mod calls;
+#[cfg(target_os = "linux")]
+mod colleagues;
 mod commands;
 mod dependencies;
 mod faults;

@@ -2,8 +2,11 @@
 
 use super::{effects::acting, session::Session};
 use crate::{
-    cli::{input::names::Names, output::wrap},
-    network::links::Quorum,
+    cli::{
+        input::{lookup, names::Names},
+        output::wrap,
+    },
+    network::{links::Quorum, stored::seats::dependence},
 };
 use taonet_chain::{
     AccountId, AuthoritySet, BlockContext, Call, ConsensusMode, Hash, dispatch,
@@ -11,7 +14,10 @@ use taonet_chain::{
     params::ParamId,
     state::{Overlay, StateRead},
 };
-use taonet_node::{ApiError, proto::Status};
+use taonet_node::{
+    ApiError,
+    proto::{GetTeamRequest, Status},
+};
 
 /// The authorities that the chain will have once all pending elections are over, and whether they are newly chosen. If
 /// no set can be chosen, today's authorities keep their seats.
@@ -46,12 +52,13 @@ fn moves_root_stake(call: &Call) -> bool {
         || call.stake_flow().is_some_and(|flow| is_root(flow.from) || is_root(flow.to))
 }
 
-/// Prints what a call will do to the authorities. Returns whether it will stop the chain.
+/// Prints what a call will do to the authorities. Returns whether it will stop the chain, or let colleagues stop it.
 pub(super) async fn foresee(
     session: &Session,
     signer: AccountId,
     call: &Call,
     status: &Status,
+    is_dry_run: bool,
 ) -> Result<bool, ApiError> {
     let (actor, call) = acting(signer, call);
     if !is_about_seats(call) && !moves_root_stake(call) {
@@ -87,7 +94,29 @@ pub(super) async fn foresee(
         );
         session.output.warn(wrap("warning: ", 9, &text).trim_end());
     }
-    Ok(stops)
+    Ok(warn_of_colleagues(session, &before.0, &after.0, is_dry_run).await || stops)
+}
+
+/// Warns if colleagues get the power to stop a shared network, and keeps its owner a way out. Returns whether they do.
+async fn warn_of_colleagues(
+    session: &Session,
+    before: &AuthoritySet,
+    after: &AuthoritySet,
+    is_dry_run: bool,
+) -> bool {
+    // A network that is not shared has no team.
+    let Ok(team) = session.client.team(GetTeamRequest::default()).await else { return false };
+    let is_own = |account: &str| team.members.iter().any(|one| one.api_port != 0 && one.account == account);
+    let Some(sentence) = dependence(after, is_own).filter(|_| dependence(before, is_own).is_none()) else {
+        return false;
+    };
+    let remedy =
+        "To avoid that, leave more than two thirds to the network's own nodes, as with --authority //Bob=10.";
+    session.output.warn(wrap("warning: ", 9, &format!("after this, {sentence}. {remedy}")).trim_end());
+    if let Some(mut record) = lookup::record(session.names.global()).filter(|_| !is_dry_run) {
+        session.output.warn(record.keep_way_out().await);
+    }
+    true
 }
 
 fn note(call: &Call, (_, was_chosen): &Future, (set, is_chosen): &Future, names: &Names) -> Option<String> {

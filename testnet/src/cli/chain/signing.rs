@@ -29,7 +29,7 @@ use taonet_chain::{
 use taonet_node::{
     ApiError, Client, Signer,
     client::Submitted,
-    proto::{Event, ExecutedTransaction, Production, Status, SubmitTransactionReply},
+    proto::{Event, ExecutedTransaction, Preparation, Production, Status, SubmitTransactionReply},
 };
 use taonet_simulator::explain;
 use taonet_subnets::amount::Tao;
@@ -209,7 +209,7 @@ impl Session {
             return Err(ApiError::not_found("the signer has no sellable stake with this hotkey", hint));
         }
         let loses_much = self.warn_of_price_impact(events.unwrap_or_default()).await?;
-        let stops = seats::foresee(self, signer.account(), &plan.call, status).await?;
+        let stops = seats::foresee(self, signer.account(), &plan.call, status, signing.dry_run).await?;
         if signing.dry_run {
             let forecast = forecast?;
             self.output.result(&forecast, || screens::forecast(call.name(), &forecast, &self.names));
@@ -247,12 +247,9 @@ impl Session {
         // `remove` deletes the secret's file if the commit fails. Errors are ignored: a leftover file is never read,
         // because files are looked up only for commits that are on the chain.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
-        let before = if status.dev && !signing.no_wait { self.client.control().await.ok() } else { None };
-        // These two calls take the nonce of a transaction that is pending already.
-        let may_drop =
-            before.is_some() && !matches!(call, Call::DisputeColdkeySwap | Call::FreezeColdkey { .. });
         let account = signer.account();
-        let prepared = if may_drop { self.client.prepare(&account).await.ok() } else { None };
+        let before =
+            if status.dev && !signing.no_wait { self.client.prepare(&account).await.ok() } else { None };
         let submitted = signer.submit(call.clone()).await.inspect_err(|error| {
             // Keep the secret if the connection was lost, because the node may already have accepted the call.
             if !matches!(error.code, Code::Unknown | Code::Internal) {
@@ -272,13 +269,10 @@ impl Session {
                 .result(&reply, || format!("submitted; see the result with\n  taonet query tx {}", reply.id));
             return Ok(());
         }
-        let dropped = async {
-            match &prepared {
-                Some(prepared) => stalled::dropped(&self.client, &account, prepared).await,
-                None => std::future::pending().await,
-            }
-        };
-        let mut executed = self.wait(submitted, before.map(|control| control.branch), dropped).await?;
+        // These two calls take the nonce of a transaction that is pending already.
+        let replaces = matches!(call, Call::DisputeColdkeySwap | Call::FreezeColdkey { .. });
+        let mut executed =
+            self.wait(submitted, before.as_ref().map(|before| (&account, before, replaces))).await?;
         executed.error =
             executed.error.or(proxied::inner_error(&executed.events).map(|error| error.to_detail()));
         let executed = executed.into_result().inspect_err(|_| remove())?;
@@ -342,17 +336,15 @@ impl Session {
     }
 
     /// Waits until a transaction is executed. If blocks are made manually, mines a block or tells the user to mine one.
-    /// `branch` is the one that a development network was on before the transaction was signed. `dropped` completes if
-    /// the node loses the transaction.
+    /// On a development network, `sent` is what [`stalled::unless_lost`] needs.
     async fn wait(
         &self,
         submitted: Submitted,
-        branch: Option<u32>,
-        dropped: impl Future<Output = ApiError>,
+        sent: Option<(&AccountId, &Preparation, bool)>,
     ) -> Result<ExecutedTransaction, ApiError> {
         let _ = self.submitted.set(submitted.id);
         let executed = self.client.wait_for_transaction(&submitted.id, submitted.wait_until);
-        let Some(branch) = branch else { return executed.await };
+        let Some(sent) = sent else { return executed.await };
         let control = self.client.control().await.ok();
         let no_block_comes =
             control.is_some_and(|now| now.production() == Production::Manual && now.horizon <= now.height);
@@ -361,11 +353,7 @@ impl Session {
         } else if no_block_comes {
             self.output.warn("blocks are made manually: run `taonet dev mine 1` in another window");
         }
-        tokio::select! {
-            biased;
-            executed = dev::unless_reverted(&self.client, branch, executed) => executed,
-            error = dropped => Err(error),
-        }
+        stalled::unless_lost(&self.client, sent, executed).await
     }
 
     /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends. Those

@@ -19,7 +19,7 @@ use crate::{
     },
     network::{
         blocks::health::Health,
-        outlook::will_stop,
+        outlook::{will_depend, will_stop},
         record::{Home, NodeRecord, Record},
         stored::turn::Turn,
         time::{TimeControl, mode_name, next_epoch},
@@ -28,14 +28,10 @@ use crate::{
 };
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use std::{
-    process::ExitCode,
-    sync::Arc,
-    time::{Duration, Instant},
-};
-use taonet_chain::{Call, Code, Keypair, keys::DEV_ACCOUNTS};
+use std::{process::ExitCode, sync::Arc, time::Instant};
+use taonet_chain::{Call, Keypair, keys::DEV_ACCOUNTS};
 use taonet_node::{
-    ApiError, Client,
+    ApiError,
     cli::Global,
     config::DATABASE_NAME,
     proto::{Epochs, Mined, Production, Subnet, mine_request::Until},
@@ -45,7 +41,6 @@ use taonet_subnets::{
     amount::{MAX_SUPPLY, RAO_PER_TAO, Tao},
     halving::halvings,
 };
-use tokio::time::{sleep, timeout};
 
 /// The subcommands of `taonet dev` that control time. The subcommands that send transactions are in
 /// `transactions/governance.rs`.
@@ -191,12 +186,15 @@ impl Dev {
     }
 }
 
-/// A revert brings back the authorities of its time, but no removed node.
+/// A revert brings back the authorities of its time, but no removed node and no colleague.
 async fn stop_by_revert(record: &Record, name: &str) -> Option<String> {
     let checkpoint = record.nodes.first()?.dir.join("checkpoints").join(name).join(DATABASE_NAME);
-    record.has_removed_nodes().then_some(())?;
+    (record.has_removed_nodes() || record.listen().is_some()).then_some(())?;
     let (_, head) = Saved::branch_and_head_of(&checkpoint)?;
-    will_stop(record, |now| now.with_authorities(&head.authorities)).await
+    match will_stop(record, |now| now.with_authorities(&head.authorities)).await {
+        None => will_depend(record, |now| now.with_authorities(&head.authorities)).await,
+        stops => stops,
+    }
 }
 
 /// What is wrong with the seats after a revert.
@@ -249,53 +247,6 @@ async fn or_signal<T>(
             Err(CliError { exit_code: EXIT_INTERRUPTED, ..error })
         }
     }
-}
-
-/// Waits for a transaction that was sent on `branch`. A revert ends the node's wait with an error, but not a wait that
-/// begins after it. So the branch is watched too.
-pub(crate) async fn unless_reverted<T>(
-    client: &Client,
-    branch: u32,
-    wait: impl Future<Output = Result<T, ApiError>>,
-) -> Result<T, ApiError> {
-    const POLL_INTERVAL: Duration = Duration::from_millis(500);
-    let on_another_branch = async {
-        loop {
-            sleep(POLL_INTERVAL).await;
-            if client.control().await.is_ok_and(|control| control.branch != branch) {
-                return;
-            }
-        }
-    };
-    let result = tokio::select! {
-        biased;
-        result = wait => result,
-        () = on_another_branch => Err(ApiError::reverted()),
-    };
-    match result {
-        Err(error) if matches!(error.code, Code::Unknown | Code::Internal) => {
-            Err(reverted(client, branch).await.unwrap_or(error))
-        }
-        result => result,
-    }
-}
-
-/// Waits for a stopped node to restart. Returns the error `Reverted` if the network was reverted to a checkpoint in the
-/// meantime. Every revert changes the node's branch number. `branch` is the number from before the node stopped.
-async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
-    const RESTART_TIME: Duration = Duration::from_secs(10);
-    let on_another_branch = async {
-        while !client.control().await.is_ok_and(|control| control.branch != branch) {
-            let has_ended = |node: &NodeRecord| node.rpc == client.address() && !node.is_running();
-            if Home::find().records().iter().any(|record| record.nodes.iter().any(has_ended)) {
-                return None;
-            }
-            sleep(Duration::from_millis(20)).await;
-        }
-        Some(())
-    };
-    timeout(RESTART_TIME, on_another_branch).await.ok()??;
-    Some(ApiError::reverted())
 }
 
 /// Mines one block, so that a pending transaction is executed. `address` is the node that received the transaction.

@@ -15,11 +15,12 @@ use crate::{
             lab::print_map,
             sim::{self, Partial, ShardResult},
         },
-        output::{CliError, Outcome, Output, block_on, system},
+        output::{CliError, Outcome, Output, Signals, block_on, system},
     },
     network::{
         hosts,
         kubernetes::{Manifests, yaml},
+        node::ALL_ORIGINS,
         record::Home,
         remote::joining,
         stored::folders::check_name,
@@ -29,6 +30,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use std::{
     collections::BTreeMap,
+    convert::Infallible,
     env, io,
     os::unix::process::CommandExt,
     path::PathBuf,
@@ -64,6 +66,9 @@ pub(crate) struct Start {
     /// Accept the risk: the network's keys are public, so anyone who can reach a node controls the network
     #[arg(long)]
     insecure: bool,
+    /// Let pages of all sites, such as Polkadot.js Apps, use the node's port for the SDK
+    #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
+    rpc_cors: Option<String>,
 }
 
 fn host(text: &str) -> Result<String, &'static str> {
@@ -76,6 +81,17 @@ fn host(text: &str) -> Result<String, &'static str> {
 impl Start {
     /// Replaces this process with the process of the node or neuron.
     pub(crate) fn run(self, global: &Global) -> Outcome {
+        block_on(async {
+            // Process 1 of a container gets only the signals that it catches.
+            let mut signals = Signals::listen()?;
+            tokio::select! {
+                error = self.exec(global) => error.map(|never| match never {}),
+                _ = signals.next() => Ok(ExitCode::SUCCESS),
+            }
+        })
+    }
+
+    async fn exec(self, global: &Global) -> Result<Infallible, CliError> {
         let (home, mut screen) = (Home::find(), Output::from(global).screen());
         let name = self.name.as_deref().unwrap_or(GUEST);
         let access = Access { insecure: self.insecure, ..global.access.clone() };
@@ -83,13 +99,12 @@ impl Start {
             io::ErrorKind::InvalidInput => CliError::usage(error, "See `taonet start --help`."),
             _ => system(format!("cannot start {name} in {}", home.path().display()), &error).into(),
         };
+        let origins = self.rpc_cors.as_ref().map(|_| ALL_ORIGINS);
         if let Some(address) = &self.join {
             check_name(name).map_err(|why| CliError::usage(why, "Choose another name, or leave it out."))?;
-            let dir = block_on(async {
-                Ok(joining::prepare(&home, (name, address), &access, &mut screen).await?)
-            })?;
+            let dir = joining::prepare(&home, (name, address), &access, &mut screen).await?;
             let mut command = Command::new(env::current_exe().map_err(failed)?);
-            return Err(failed(command.arg("node").arg("--dir").arg(dir).exec()));
+            return Err(failed(command.arg("node").arg("--dir").arg(dir).args(origins).exec()));
         }
         if !self.insecure {
             let message =
@@ -102,13 +117,11 @@ impl Start {
         let file = self.setup.unwrap_or_default();
         let (options, _) = network_file(&file, self.workdir)?;
         let (file, member) = (file.canonicalize().unwrap_or(file), (name, self.port.unwrap_or(0)));
-        block_on(async {
-            let command =
-                hosts::command_with(&home, &options, &self.hosts, member, &access, &mut screen).await;
-            Err(failed(
-                command.map_or_else(|error| error, |mut command| command.env(hosts::SETUP, file).exec()),
-            ))
-        })
+        if origins.is_some() && options.neuron_names().iter().any(|neuron| neuron == name) {
+            return Err(CliError::usage("--rpc-cors is an option of nodes", "Leave it out."));
+        }
+        let command = hosts::command_with(&home, &options, &self.hosts, member, &access, &mut screen).await;
+        Err(failed(command.map_err(failed)?.args(origins).env(hosts::SETUP, file).exec()))
     }
 }
 

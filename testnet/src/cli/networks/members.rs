@@ -1,15 +1,12 @@
 //! `taonet net add` and `taonet net remove`: change the nodes and neurons of a running network.
 
-use super::{
-    stalled::naming_paused_nodes,
-    status::{statuses, why_no_blocks},
-};
+use super::{stalled::naming_paused_nodes, status::why_no_blocks};
 use crate::{
     cli::output::{CliError, Output, exact},
     network::{
-        links::Quorum,
+        blocks::health::Health,
         members::{AddedNeuron, NewNeuron},
-        outlook::will_stop,
+        outlook::{will_depend, will_stop},
         record::Record,
         time::Productions,
     },
@@ -175,6 +172,10 @@ async fn remove(record: &mut Record, names: &[String], output: Output) -> Result
     if let Some(warning) = will_stop(record, |now| now.without_seats(&names)).await {
         output.warn(warning);
     }
+    if let Some(warning) = will_depend(record, |now| now.without_seats(&names)).await {
+        output.warn(warning);
+        output.warn(record.keep_way_out().await);
+    }
     let removed = telling(
         &mut screen,
         " removing; an elected authority leaves at the end of its era",
@@ -182,11 +183,11 @@ async fn remove(record: &mut Record, names: &[String], output: Output) -> Result
     )
     .await;
     removed?;
-    let statuses = statuses(record).await;
-    let height = statuses.iter().flatten().map(|status| status.height).max();
+    let health = Health::of(record).await;
+    let height = health.statuses.iter().flatten().map(|status| status.height).max();
     let moved = endpoint(record).filter(|now| Some(now) != before.as_ref());
     // A node that has just restarted is not connected yet.
-    let quorum = (moved.is_none() && height.is_some()).then(|| Quorum::of(record, &statuses));
+    let quorum = (moved.is_none() && height.is_some()).then(|| health.quorum());
     output.result(&json!({ "id": record.id, "removed": names, "height": height }), || {
         let kept =
             if has_neuron { "a neuron keeps its UID and its stake until it is replaced\n" } else { "" };

@@ -10,10 +10,7 @@
 mod neuron_faults;
 mod processes;
 
-use super::{
-    members::Members,
-    status::{statuses, why_no_blocks},
-};
+use super::{members::Members, status::why_no_blocks};
 use crate::{
     cli::{
         input::{
@@ -23,7 +20,7 @@ use crate::{
         output::{CliError, Outcome, Output, block_on, prefix, system, table::Table},
     },
     network::{
-        blocks::health::Health,
+        blocks::health::{Health, NO_QUORUM},
         links::{Change, Faults, Quorum, describe, status_name},
         neuron_links::{self, ports},
         node::{self, Node, NodeState},
@@ -189,8 +186,8 @@ impl Net {
             Net::Heal { names, all } => heal(&mut record, names, all, output).await?,
             Net::Link(link) => change(&mut record, link, output).await?,
         };
-        let (faults, statuses) = (read(&record)?, statuses(&record).await);
-        let (quorum, productions) = (Quorum::of(&record, &statuses), Productions::ask(&record).await);
+        let (faults, health) = (read(&record)?, Health::of(&record).await);
+        let (quorum, productions, statuses) = (health.quorum(), Productions(health.modes()), health.statuses);
         let mut value = as_json(&record, &faults, &statuses, quorum, &done);
         value["blocks"] = json!(productions.common().map(mode_name));
         let (traffic, replaced) = (neuron_links::traffic(&record).await, record.replaced().await);
@@ -265,18 +262,17 @@ async fn heal_nodes(record: &mut Record, all: bool, output: Output) -> Result<St
         let client = node.connect().await.map_err(|error| node.failure(error))?;
         nodes.push(Node { record: node.clone(), client });
     }
-    if nodes.len() * 3 <= record.nodes.len() * 2 {
+    let health = Health::of(record).await;
+    let problem = health.problem();
+    let has_no_quorum = problem.as_ref().is_some_and(|problem| problem.name == NO_QUORUM);
+    if nodes.is_empty() || has_no_quorum && nodes.len() < record.nodes.len() {
         return Ok(format!("healed; too few nodes are running to make blocks{later}"));
     }
-    if let Some(problem) = Health::of(record).await.problem() {
+    if let Some(problem) = problem {
         return Err(ApiError { sentence: format!("the links are healed, but {problem}"), ..problem }.into());
     }
-    let mut height = 0;
-    for node in &nodes {
-        let status = node.client.status().await.map_err(|error| node.record.failure(error))?;
-        height = height.max(status.height);
-    }
-    let agreed = if Productions::ask(record).await.is_held() {
+    let height = health.statuses.iter().flatten().map(|status| status.height).max().unwrap_or(0);
+    let agreed = if Productions(health.modes()).is_held() {
         output.note("healed; waiting until all nodes are connected");
         node::connected(&nodes).await?;
         // Block 0 needs no check, because nodes compare their genesis when they connect.

@@ -42,7 +42,9 @@ impl Run {
             (Some(network), _) => network,
             (None, true) => lookup::find(global.network.as_deref())?,
             (None, false) => {
-                let hint = "Name a network of `taonet ls` with --network.";
+                let hint = "Name a network of `taonet ls` with --network. For a network of another computer, give the \
+                            program its SDK address, such as ws://HOST:9944, and run: \
+                            PYTHONPATH=$(taonet shim) COMMAND";
                 return Err(CliError::usage("--rpc names no network of this computer", hint));
             }
         };

@@ -2,7 +2,7 @@
 
 use crate::cli::{
     input::lookup::find,
-    output::{Outcome, Output, Signals, block_on, prefix},
+    output::{Outcome, Output, Signals, block_on, prefix, wrap},
 };
 use clap::Args;
 use serde_json::json;
@@ -24,6 +24,12 @@ impl Save {
             let _signals = Signals::listen()?;
             Ok(record.save(&self.file).await?)
         })?;
+        if let Some(sentence) = &written.dependence {
+            let remedy =
+                "For a file that works alone, take their seats away with `taonet authorities set` first.";
+            Output::from(global)
+                .warn(wrap("warning: ", 9, &format!("in this file, {sentence}. {remedy}")).trim_end());
+        }
         let file = self.file.to_string_lossy();
         let mut value = json!(written);
         (value["id"], value["file"]) = (json!(record.id), json!(file));

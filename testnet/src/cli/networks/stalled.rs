@@ -86,20 +86,42 @@ pub(crate) async fn naming_paused_nodes<T>(
     }
 }
 
-/// Waits until the node has lost the transaction that `signer` has sent after `before`. That happens without a receipt:
-/// after a revert, or if a call without a fee has become invalid.
-pub(crate) async fn dropped(client: &Client, signer: &AccountId, before: &Preparation) -> ApiError {
-    loop {
-        sleep(PENDING_INTERVAL).await;
-        match client.prepare(signer).await {
-            Ok(now) if now.branch != before.branch => return ApiError::reverted(),
-            Ok(now) if now.nonce <= before.nonce => {
-                let sentence = "the node has dropped the transaction";
-                return ApiError::new(Code::Expired, "Dropped", sentence, "Send it again.");
+/// Runs `wait` for the receipt of a transaction that was sent after `before`, unless the node loses it. That happens
+/// without a receipt: after a revert, or if a call without a fee has become invalid. The latter shows in the nonce of
+/// `signer`, unless the transaction has `replaced` a pending one.
+pub(crate) async fn unless_lost<T>(
+    client: &Client,
+    (signer, before, replaced): (&AccountId, &Preparation, bool),
+    wait: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
+    // If the node itself is lost, `wait` fails.
+    let loss = async || match client.prepare(signer).await.ok()? {
+        now if now.branch != before.branch => Some(ApiError::reverted()),
+        now if now.nonce <= before.nonce && !replaced => Some(ApiError::new(
+            Code::Expired,
+            "Dropped",
+            "the node has dropped the transaction",
+            "Send it again.",
+        )),
+        _ => None,
+    };
+    let lost = async {
+        loop {
+            sleep(PENDING_INTERVAL).await;
+            if let Some(error) = loss().await {
+                return error;
             }
-            // If the node is lost, the wait for the block fails.
-            _ => {}
         }
+    };
+    tokio::select! {
+        biased;
+        done = wait => match done {
+            Err(error) if matches!(error.code, Code::Unknown | Code::Internal) => {
+                Err(loss().await.filter(|loss| loss.name == ApiError::reverted().name).unwrap_or(error))
+            }
+            done => done,
+        },
+        error = lost => Err(error),
     }
 }
 

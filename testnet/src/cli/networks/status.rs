@@ -35,10 +35,6 @@ use std::{
 };
 use taonet_chain::params::revisions::Revision;
 use taonet_node::{cli::Global, proto, store::Syncs};
-use tokio::{task::JoinSet, time::timeout};
-
-/// A node that does not answer in this time is shown as silent.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// On a terminal, `taonet down` asks for confirmation before it deletes a network that is older than this.
 const WORTH_KEEPING: Duration = Duration::from_secs(600);
@@ -238,23 +234,18 @@ impl Status {
         let look = async || {
             // Another command may restart or remove nodes meanwhile.
             let record = Record::with_processes(&record.dir).unwrap_or_else(|| record.clone());
-            Ok(Health::of(&record).await.judge().await)
+            let mut health = Health::of(&record).await;
+            Ok((health.judge().await, health))
         };
-        let (_, verdict) = block_on(verdict::settled(look, Output::from(global)))?;
-        let record = Record::with_processes(&record.dir).unwrap_or_else(|| record.clone());
-        let (statuses, productions) =
-            block_on(async { Ok((statuses(&record).await, Productions::ask(&record).await)) })?;
-        let quorum = Quorum::of(&record, &statuses);
+        let (verdict, health) =
+            block_on(verdict::settled(look, |health| &health.seen, Output::from(global)))?;
+        let (quorum, productions, states) = (health.quorum(), Productions(health.modes()), health.states());
+        let Health { record, statuses, .. } = health;
         let members = block_on(async { Ok(Members::of(&record, &statuses).await) })?;
         let processor = block_on(async { Ok(Processor::of(&record, &statuses, &productions).await) })?;
-        let state = |node: &NodeRecord, status: &Option<proto::Status>| match NodeState::of(node.process) {
-            _ if status.is_some() => "running",
-            NodeState::Running => "silent",
-            other => other.name(),
-        };
-        let nodes = record.nodes.iter().zip(statuses);
-        let nodes: Vec<_> =
-            nodes.map(|(node, status)| (node, state(node, &status), status.unwrap_or_default())).collect();
+        let nodes = record.nodes.iter().zip(states).zip(statuses);
+        let nodes =
+            Vec::from_iter(nodes.map(|((node, state), status)| (node, state, status.unwrap_or_default())));
         let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
         let (runtime, revision) = (record.runtime().map(|runtime| runtime.number), record.revision());
@@ -284,7 +275,7 @@ impl Status {
                 .text("HOTKEY", |neuron| &neuron.hotkey);
             let (id, genesis) = (&record.id, prefix(&record.genesis));
             let blocks = why_no_blocks(None, &productions) + &processor.line() + &verdict::text(&verdict);
-            let why_no_blocks = members.notes(&record, blocks);
+            let why_no_blocks = members.notes(&record, &verdict, blocks);
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
             let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
             let notice = safe_mode.map(|until| screens::safe_mode_notice(until) + "\n").unwrap_or_default();
@@ -353,21 +344,6 @@ pub(crate) fn why_no_blocks(quorum: Option<Quorum>, productions: &Productions) -
     let missing = quorum.map(|quorum| format!("no quorum: {quorum}\n"));
     let manual = productions.sentence().map(|sentence| sentence + "\n");
     missing.into_iter().chain(manual).collect()
-}
-
-/// Asks every node for its status. The entry is `None` if the node does not answer.
-pub(crate) async fn statuses(record: &Record) -> Vec<Option<proto::Status>> {
-    let ask = |(index, node): (usize, NodeRecord)| async move {
-        let status = async { node.connect().await.ok()?.status().await.ok() };
-        match NodeState::of(node.process) {
-            NodeState::Paused => (index, None),
-            _ => (index, timeout(ANSWER_TIMEOUT, status).await.ok().flatten()),
-        }
-    };
-    let requests = JoinSet::from_iter(record.nodes.clone().into_iter().enumerate().map(ask));
-    let mut answers = requests.join_all().await;
-    answers.sort_by_key(|(index, _)| *index);
-    answers.into_iter().map(|(_, status)| status).collect()
 }
 
 fn megabytes(bytes: u64) -> String {

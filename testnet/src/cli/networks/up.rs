@@ -117,6 +117,9 @@ pub(crate) struct Up {
     /// Accept the risk of --listen: the network's keys are public, so anyone who can reach it can sign as any account
     #[arg(long)]
     insecure: bool,
+    /// Let pages of all sites, such as Polkadot.js Apps, use the SDK's port until the network stops
+    #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
+    rpc_cors: Option<String>,
     /// Start the network from a network file or a scenario; the file's programs run in the file's folder
     #[arg(long, value_name = "FILE", conflicts_with_all = ["preset", "nodes", "consensus"])]
     setup: Option<PathBuf>,
@@ -262,10 +265,11 @@ impl Up {
         };
         let origin = self.origin(None)?;
         let production = self.production().unwrap_or(Production::Interval);
-        let (name, syncs, runtime, listen) = (self.named(&origin), self.syncs(), self.runtime, self.listen);
+        let (name, syncs, runtime, opening) =
+            (self.named(&origin), self.syncs(), self.runtime, self.opening());
         let is_dtao = self.dtao;
         let new =
-            NewNetwork { home: &home, options: &options, runtime, is_dtao, name, syncs, production, listen };
+            NewNetwork { home: &home, options: &options, runtime, is_dtao, name, syncs, production, opening };
         let network = Running::start_showing(new, screen, nodes_agree).await?;
         self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);

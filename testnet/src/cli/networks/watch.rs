@@ -1,13 +1,12 @@
 //! Shows the progress of a network while `taonet up` runs. The output has a status line, a line for each epoch, and a
 //! line whenever a process ends or restarts.
 
-use super::status::statuses;
 use crate::{
     cli::{
         chain::ask::collections,
         output::{CliError, exact, without_control_codes},
     },
-    network::{Running, links::Quorum, node::NodeState, programs::serving, record::Record},
+    network::{Running, blocks::health::Health, node::NodeState, programs::serving, record::Record},
     screen::{Screen, program, wrapping::list},
 };
 use std::{
@@ -119,7 +118,7 @@ impl Watch<'_> {
 
     /// The index of the first node that has the highest block.
     async fn highest_node(&self) -> usize {
-        let statuses = statuses(self.record).await;
+        let statuses = Health::of(self.record).await.statuses;
         let heights = statuses.iter().enumerate().filter_map(|(index, s)| Some((s.as_ref()?.height, index)));
         let best = heights.max_by_key(|&(height, index)| (height, Reverse(index)));
         best.map_or_else(|| self.running().next().unwrap_or_default(), |(_, index)| index)
@@ -174,7 +173,7 @@ impl Watch<'_> {
     }
 
     async fn no_block(&mut self) {
-        let quorum = Quorum::of(self.record, &statuses(self.record).await);
+        let quorum = Health::of(self.record).await.quorum();
         let why = if quorum.suffices() { String::new() } else { format!(": {quorum}") };
         self.screen.status(&format!(" no block since block {}{why}", self.height));
     }

@@ -129,13 +129,9 @@ impl Node {
                 let submitted = signer.submit(call.clone()).await?;
                 let executed = client.wait_for_transaction(&submitted.id, submitted.wait_until);
                 let executed = stalled::needing_blocks(names.global(), client, executed);
-                let executed = tokio::select! {
-                    biased;
-                    executed = executed => match executed {
-                        Ok(executed) => executed,
-                        Err(error) => return Err(stalled::with_fate(error, client, Some(&submitted.id)).await),
-                    },
-                    error = stalled::dropped(client, &origin, &before) => return Err(error),
+                let executed = match stalled::unless_lost(client, (&origin, &before, false), executed).await {
+                    Ok(executed) => executed,
+                    Err(error) => return Err(stalled::with_fate(error, client, Some(&submitted.id)).await),
                 };
                 match executed.into_result() {
                     Ok(_) => Ok(Value::Null),

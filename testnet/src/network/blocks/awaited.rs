@@ -2,6 +2,7 @@
 
 use super::forbidden;
 use crate::network::{
+    asking::ANSWER_TIMEOUT,
     neurons::VALIDATOR,
     node::NodeState,
     programs::{failure::of_program, on_chain::metagraph, serving::lack, trouble},
@@ -15,9 +16,6 @@ use tokio::time::{sleep, timeout};
 /// How many of the missing things are named, and for how many programs the logs are quoted.
 const SHOWN: usize = 5;
 const DIAGNOSED: usize = 3;
-
-/// How long a node may take to answer.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How often a long wait says what it waits for.
 const NOTICE_INTERVAL: Duration = Duration::from_secs(10);

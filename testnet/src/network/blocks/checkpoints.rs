@@ -4,7 +4,10 @@
 //! revert starts a new *branch* of the chain, with a higher number.
 
 use super::time::{SYNC_TIMEOUT, TimeControl, disagreement, late, pause_since};
-use crate::network::node::Node;
+use crate::network::{
+    node::Node,
+    stored::{record::Record, seats::BEFORE_SEATS},
+};
 use std::time::{SystemTime, UNIX_EPOCH};
 use taonet_chain::Code;
 use taonet_node::{
@@ -66,6 +69,31 @@ impl TimeControl {
             }
         }
         Ok(target)
+    }
+}
+
+impl Record {
+    /// Makes the checkpoint to which the owner can go back if colleagues stop the chain. Returns a line for the user.
+    pub(crate) async fn keep_way_out(&mut self) -> String {
+        match Box::pin(self.checkpoint_before_seats()).await {
+            Ok(name) => format!("if they leave for good, `taonet dev revert {name}` goes back to this block"),
+            Err(error) => format!("there is no checkpoint to go back to if they leave: {}", error.sentence),
+        }
+    }
+
+    async fn checkpoint_before_seats(&mut self) -> Result<String, ApiError> {
+        let turn = self.take_turn("making a checkpoint").await?;
+        let control = TimeControl::in_turn(self, &turn).await?;
+        let holding = control.will_restore().await?;
+        let made = async {
+            let name = format!("{BEFORE_SEATS}{}", control.hold().await?);
+            if control.checkpoints().await?.iter().all(|one| one.name != name) {
+                control.checkpoint(&name).await?;
+            }
+            Ok(name)
+        };
+        let made = made.await;
+        control.release(holding.mode).await.and(made)
     }
 }
 

@@ -9,10 +9,12 @@
 
 mod recorded;
 
+pub(crate) use recorded::closed_links;
 pub(crate) use taonet_node::health::NO_QUORUM;
 
 use super::held::{Held, mode_name};
 use crate::network::{
+    asking::ANSWER_TIMEOUT,
     links::Quorum,
     node::NodeState,
     programs::serving,
@@ -26,26 +28,23 @@ use taonet_chain::{AccountId, Code};
 use taonet_node::{
     ApiError, Client,
     health::{Facts, Problem, Seen, Verdict},
-    proto::Production,
+    proto::{Control, Production, Status},
 };
-use tokio::{
-    task::JoinSet,
-    time::{sleep, timeout},
-};
+use tokio::time::{sleep, timeout};
 
 /// See rule 2. A node restarts in less time.
 const LOOKS: usize = 5;
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long a node may take to ask its peers. It may first have to finish asking them for somebody else.
 pub(crate) const SURVEY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// One look at all nodes of a network.
 pub(crate) struct Health {
-    record: Record,
-    seen: Seen,
+    pub(crate) record: Record,
+    pub(crate) seen: Seen,
+    /// The status of each node of the record; `None` if it has not answered.
+    pub(crate) statuses: Vec<Option<Status>>,
     /// The connection to each of `seen.nodes`.
     clients: Vec<Client>,
     /// The mode that a killed command would have set.
@@ -54,29 +53,46 @@ pub(crate) struct Health {
     pub(crate) missed_revert: Option<ApiError>,
 }
 
-async fn ask(node: NodeRecord) -> Option<(Client, Facts)> {
-    let client = node.connect().await.ok()?;
-    let facts = client.facts(false).await.ok()?.nodes.pop()?;
-    Some((client, facts))
+async fn ask(client: Client) -> Result<(Client, Vec<Facts>, Status), ApiError> {
+    let (seen, status) = tokio::try_join!(client.facts(false), client.status())?;
+    Ok((client, seen.nodes, status))
+}
+
+impl Quorum {
+    /// Computes the quorum. `statuses` has one entry for each node in `record.nodes`, in the same order. The entry is
+    /// `None` if the node did not answer.
+    pub fn of(record: &Record, statuses: &[Option<Status>]) -> Quorum {
+        let facts = |status: &Status| Facts::of_status(status.clone(), &Control::default());
+        let mut seen =
+            Seen { nodes: statuses.iter().flatten().filter_map(facts).collect(), ..Seen::default() };
+        seen.recorded = recorded::of(record, &seen, None);
+        Quorum::in_view(&seen)
+    }
+
+    /// The authorities in the group that speaks for the network, as the verdict counts them.
+    pub(crate) fn in_view(seen: &Seen) -> Quorum {
+        let Some(best) = seen.best() else {
+            return Quorum { all_authorities: seen.recorded.members.len(), ..Quorum::default() };
+        };
+        let group = seen.group_of(best);
+        Quorum::count(best.authorities.iter().map(|seat| (seat.power, group.contains(&seat.id))))
+    }
 }
 
 impl Health {
     pub(crate) async fn of(record: &Record) -> Health {
-        let (mut seen, mut clients, mut requests) = (Seen::default(), Vec::new(), JoinSet::new());
-        for (index, node) in record.nodes.iter().cloned().enumerate() {
-            if NodeState::of(node.process) == NodeState::Running {
-                requests.spawn(async move { (index, timeout(ANSWER_TIMEOUT, ask(node)).await) });
+        let (mut seen, mut clients, mut statuses) = (Seen::default(), Vec::new(), Vec::new());
+        for (node, answer) in record.nodes.iter().zip(record.ask_all(ask).await) {
+            // Another network may have the port of a stopped node.
+            let runs = NodeState::of(node.process) == NodeState::Running;
+            if runs && answer.is_err() {
+                seen.silent.extend(node.authority.parse::<AccountId>());
             }
-        }
-        let mut answers = requests.join_all().await;
-        answers.sort_by_key(|(index, _)| *index);
-        for (index, answer) in answers {
-            if let Ok(Some((client, facts))) = answer {
+            statuses.push(answer.ok().filter(|_| runs).map(|(client, facts, status)| {
                 clients.push(client);
-                seen.nodes.push(facts);
-            } else {
-                seen.silent.extend(record.nodes[index].authority.parse::<AccountId>());
-            }
+                seen.nodes.extend(facts);
+                status
+            }));
         }
         let abandoned = Held::read(&record.dir).filter(Held::is_abandoned).map(|held| held.mode);
         let checkpoint = timeout(ANSWER_TIMEOUT, recorded::checkpoint(&seen, &clients)).await.ok().flatten();
@@ -86,14 +102,48 @@ impl Health {
             let sentence = format!("{}; {}", problem.sentence, problem.remedy);
             ApiError::new(Code::Internal, problem.name, sentence, remedy)
         });
-        Health { record: record.clone(), seen, clients, abandoned, missed_revert }
+        Health { record: record.clone(), seen, statuses, clients, abandoned, missed_revert }
     }
 
-    /// The verdict, and what it rests on. Nodes of other computers are asked through a node that they are connected to.
-    pub(crate) async fn judge(mut self) -> (Seen, Verdict) {
-        let mut tried = Vec::new();
+    pub(crate) fn quorum(&self) -> Quorum {
+        Quorum::in_view(&self.seen)
+    }
+
+    /// The state of each node's process, or `silent`.
+    pub(crate) fn states(&self) -> Vec<&'static str> {
+        let state = |(node, status): (&NodeRecord, &Option<Status>)| match NodeState::of(node.process) {
+            _ if status.is_some() => NodeState::Running.name(),
+            NodeState::Running => "silent",
+            other => other.name(),
+        };
+        self.record.nodes.iter().zip(&self.statuses).map(state).collect()
+    }
+
+    /// The mode of each node that has answered. Only the nodes of a development network have one.
+    pub(crate) fn modes(&self) -> Vec<(String, Production)> {
+        let answered = self
+            .record
+            .nodes
+            .iter()
+            .zip(&self.statuses)
+            .filter_map(|(node, one)| Some((node, one.as_ref()?)));
+        let all = [Production::Interval, Production::Manual, Production::Instant];
+        let mode = |((node, status), facts): ((&NodeRecord, &Status), &Facts)| {
+            let mode = all.into_iter().find(|mode| status.dev && mode_name(*mode) == facts.mode())?;
+            Some((node.name.clone(), mode))
+        };
+        answered.zip(&self.seen.nodes).filter_map(mode).collect()
+    }
+
+    /// The verdict. Nodes of other computers are asked through a node that they are connected to.
+    pub(crate) async fn judge(&mut self) -> Verdict {
+        // That node would also wait for a member that does not answer, which a guest is not worth.
+        let (mut tried, is_quick) =
+            (Vec::new(), self.states().iter().all(|state| ["running", "stopped"].contains(state)));
         for (index, client) in self.clients.iter().enumerate() {
-            let mut others = self.seen.nodes[index].connected.clone();
+            let Facts { connected, authorities, .. } = &self.seen.nodes[index];
+            let is_wanted = |peer: &&AccountId| is_quick || authorities.power(peer) > 0;
+            let mut others = Vec::from_iter(connected.iter().filter(is_wanted).copied());
             others.retain(|peer| !self.seen.was_asked(peer) && !tried.contains(peer));
             if !others.is_empty()
                 && let Ok(Ok(seen)) = timeout(SURVEY_TIMEOUT, client.facts(true)).await
@@ -108,7 +158,7 @@ impl Health {
         {
             let (sentence, remedy) = ("no node runs".to_owned(), self.record.how_to_resume());
             verdict.problems = vec![Problem::lasting("NetworkDown", sentence, remedy)];
-            return (self.seen, verdict);
+            return verdict;
         }
         if let Some(left_held) = self.left_held().filter(|_| self.missed_revert.is_none()) {
             verdict.problems.retain(|problem| problem.name != "ModesDiffer");
@@ -118,7 +168,7 @@ impl Health {
         verdict.problems.extend(neurons.filter_map(|neuron| recorded::neuron_problem(neuron, &self.seen)));
         let is_well = |neuron: &&NeuronRecord| recorded::neuron_problem(neuron, &self.seen).is_none();
         verdict.notes.extend(self.record.neurons.iter().filter(is_well).filter_map(serving::warning));
-        (self.seen, verdict)
+        verdict
     }
 
     /// The same network after `taonet net heal`.

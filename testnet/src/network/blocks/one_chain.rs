@@ -9,16 +9,18 @@
 //!    network's folder remembers that, also if the mining command or the mining node is killed.
 
 use super::{
+    health::closed_links,
     held::{Held, mode_name},
     time::{Absent, TimeControl, list, remedies},
 };
 use crate::network::{
+    links::{Faults, Quorum},
     node::NodeState,
     outlook::Outlook,
     stored::{folders::unwritable, furthest::furthest, record::Record},
 };
-use std::{collections::BTreeSet, fs, io::ErrorKind};
-use taonet_chain::Code;
+use std::{fs, io::ErrorKind};
+use taonet_chain::{AccountId, Code};
 use taonet_node::{ApiError, links::LINKS_FILE, proto::Production};
 
 /// The file of rule 4.
@@ -118,16 +120,24 @@ impl TimeControl {
             return refuse(std::slice::from_ref(silent), "and may be making blocks");
         }
         let record = self.record()?;
-        let is_absent = |index: &usize| self.absent.iter().any(|one| one.name == record.nodes[*index].name);
-        let absent: BTreeSet<usize> = (0..record.nodes.len()).filter(is_absent).collect();
         let here = self.controls().await?.iter().map(|(_, control)| (control.branch, control.height)).max();
-        let away = Vec::from_iter(absent.iter().map(|index| &record.nodes[*index]));
+        let away = Vec::from_iter(
+            record.nodes.iter().filter(|node| self.absent.iter().any(|one| one.name == node.name)),
+        );
         if let Some((place, node)) = furthest(away).await.filter(|(place, _)| Some(*place) > here) {
             let ahead = Vec::from_iter(self.absent.iter().filter(|one| one.name == node.name).cloned());
             return refuse(&ahead, &format!("and only it has block {}", place.1));
         }
         let outlook = if mode == Production::Manual { None } else { Outlook::of(&record).await };
-        match outlook.is_some_and(|outlook| outlook.share_of(&absent).suffices()) {
+        let is_away = |id: AccountId| self.nodes.iter().all(|node| node.record.authority != id.to_string());
+        let away = |outlook: Outlook<'_>| {
+            let (authorities, seen) = (&outlook.authorities, &outlook.seen);
+            let exists = |id: &AccountId| {
+                seen.was_asked(id) || seen.nodes.iter().any(|node| node.connected.contains(id))
+            };
+            Quorum::count(authorities.iter().map(|seat| (seat.power, exists(&seat.id) && is_away(seat.id))))
+        };
+        match outlook.map(away).is_some_and(|away| away.suffices()) {
             true => refuse(&self.absent, "and could make other blocks without the running nodes"),
             false => Ok(()),
         }
@@ -139,13 +149,17 @@ impl TimeControl {
             return Ok(());
         }
         let record = self.record()?;
-        let Some(outlook) = Outlook::of(&record).await else { return Ok(()) };
-        let index = |name: &str| record.nodes.iter().position(|node| node.name == name);
+        if closed_links(&record, &Faults::read(&record).unwrap_or_default()).is_empty() {
+            return Ok(());
+        }
+        let Some(Outlook { seen, .. }) = Outlook::of(&record).await else { return Ok(()) };
         let first = &self.nodes[0].record.name;
-        let Some(group) = index(first).map(|first| outlook.group_of(first)) else { return Ok(()) };
-        let is_cut_off = |name: &&str| index(name).is_some_and(|node| !group.contains(&node));
-        let cut_off =
-            Vec::from_iter(self.nodes.iter().map(|node| node.record.name.as_str()).filter(is_cut_off));
+        let Some(own) = seen.nodes.iter().find(|node| seen.name(&node.account) == *first) else {
+            return Ok(());
+        };
+        let group = Vec::from_iter(seen.group_of(own).iter().map(|account| seen.name(account)));
+        let names = self.nodes.iter().map(|node| node.record.name.clone());
+        let cut_off = Vec::from_iter(names.filter(|name| !group.contains(name)));
         if cut_off.is_empty() {
             return Ok(());
         }

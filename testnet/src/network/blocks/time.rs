@@ -22,13 +22,11 @@ use super::{
     held::{Held, Holding},
 };
 use crate::network::{
+    asking::{ANSWER_TIMEOUT, SILENT, in_order},
     neurons::VALIDATOR,
     node::{Node, NodeState},
     programs::serving,
-    stored::{
-        record::{NodeRecord, Record},
-        turn::Turn,
-    },
+    stored::{record::Record, turn::Turn},
 };
 use std::{
     fmt,
@@ -43,19 +41,10 @@ use taonet_node::{
     proto::{Control, Mined, Production, Subnet, mine_request::Until},
 };
 use taonet_subnets::neurons::Policy;
-use tokio::{
-    task::JoinSet,
-    time::{Instant, sleep, timeout},
-};
+use tokio::time::{Instant, sleep, timeout};
 
 /// The timeout for the nodes to reach the same block, and for a node to revert. Both normally take far less time.
 pub(super) const SYNC_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// How long a node may take to answer before it counts as absent.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// A shorter timeout, for requests whose answers are only shown to the user.
-const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The longest pause before a node is asked for its height again.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -70,15 +59,7 @@ pub struct Productions(pub Vec<(String, Production)>);
 impl Productions {
     /// Asks all running nodes for their modes. Only the nodes of a development network have a mode.
     pub async fn ask(record: &Record) -> Productions {
-        let mode =
-            async |node: &NodeRecord| Some(node.connect().await.ok()?.control().await.ok()?.production());
-        let mut all = Vec::new();
-        for node in record.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running) {
-            if let Ok(Some(production)) = timeout(STATUS_TIMEOUT, mode(node)).await {
-                all.push((node.name.clone(), production));
-            }
-        }
-        Productions(all)
+        Productions(Health::of(record).await.modes())
     }
 
     /// The mode that all nodes share. Returns `None` if the modes differ, or if no node answered.
@@ -156,10 +137,14 @@ impl TimeControl {
     /// Connects to the nodes of a network. Fails if no node answers, or if the network is not a development network.
     pub async fn of(record: &Record) -> Result<TimeControl, ApiError> {
         let (mut nodes, mut absent) = (Vec::new(), Vec::new());
-        for node in &record.nodes {
-            match connect(node).await? {
+        let answers = record.ask_all(|client| async move { client.control().await.map(|_| client) }).await;
+        for (node, answer) in record.nodes.iter().zip(answers) {
+            match answer {
                 Ok(client) => nodes.push(Node { record: node.clone(), client }),
-                Err(state) => absent.push(Absent { name: node.name.clone(), state }),
+                Err(error) if error.name == SILENT => {
+                    absent.push(Absent { name: node.name.clone(), state: NodeState::of(node.process) });
+                }
+                Err(error) => return Err(error),
             }
         }
         if let Some(first) = nodes.first() {
@@ -210,13 +195,7 @@ impl TimeControl {
         &self,
         ask: impl Fn(Node) -> F,
     ) -> Result<Vec<T>, ApiError> {
-        let mut requests = JoinSet::new();
-        for (index, answer) in self.nodes.iter().cloned().map(ask).enumerate() {
-            requests.spawn(async move { (index, answer.await) });
-        }
-        let mut answers = requests.join_all().await;
-        answers.sort_by_key(|(index, _)| *index);
-        answers.into_iter().map(|(_, answer)| answer).collect()
+        in_order(Vec::from_iter(self.nodes.iter().cloned().map(ask))).await.into_iter().collect()
     }
 
     /// Returns the name and the block production state of each node.
@@ -488,22 +467,6 @@ fn working_validators(record: &Record, height: u64) -> Vec<String> {
 pub(crate) fn stays_online(policy: Option<&str>, height: u64) -> bool {
     let offline = policy.and_then(|text| text.parse::<Policy<String>>().ok()?.offline);
     offline.is_none_or(|blocks| blocks.end <= height)
-}
-
-/// Connects to a node. If the node does not answer, returns the state of its process instead.
-async fn connect(node: &NodeRecord) -> Result<Result<Client, NodeState>, ApiError> {
-    if NodeState::of(node.process) == NodeState::Paused {
-        return Ok(Err(NodeState::Paused));
-    }
-    let asked = async {
-        let Ok(client) = node.connect().await else { return Ok(None) };
-        client.control().await.map(|_| Some(client))
-    };
-    match timeout(ANSWER_TIMEOUT, asked).await {
-        Ok(Ok(Some(client))) => Ok(Ok(client)),
-        Ok(Err(error)) => Err(error),
-        Ok(Ok(None)) | Err(_) => Ok(Err(NodeState::of(node.process))),
-    }
 }
 
 /// Pauses between two requests of a wait that began at `begun`. Most waits are short, so the first pauses are too.

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. A new node starts with a copy of another node's chain and checkpoints. So it has the same branch and clock, and
-//!    a revert still works.
+//!    a revert still works. It gets a token and a certificate if any node has one, before it first listens.
 //! 2. Its key is the development key of its number, with which blocks can be mined. A node with the name of a vacant
 //!    seat takes that seat.
 //! 3. In authority mode, governance appoints or dismisses it. In stake mode it stakes as much as the weakest authority
@@ -96,6 +96,7 @@ impl Record {
         remove_folder(&self.dir.join(name)).map_err(unwritable)?;
         let new = folders::write(&self.dir, name, uri, None, archive, &mut Ports::default());
         let new = new.map_err(unwritable)?;
+        new.inherit_credentials(&self.nodes).map_err(unwritable)?;
         // The node that had this seat may have voted at the height in progress.
         let seats = node::connect(&source).await?.client.status().await?.authorities;
         let has_seat = seats.iter().any(|seat| seat.account == new.authority);
@@ -112,10 +113,12 @@ impl Record {
         let source = node::connect(&source).await?;
         let height = source.client.status().await?.height;
         // The new node hears of transactions and mined blocks only through a connection.
-        let peers =
-            self.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running).count() - 1;
+        let runs =
+            |node: &&NodeRecord| node.name != name && NodeState::of(node.process) == NodeState::Running;
+        let has_all =
+            |peers: Vec<String>| self.nodes.iter().filter(runs).all(|node| peers.contains(&node.authority));
         let connected = async {
-            while (started.client.status().await?.peers as usize) < peers {
+            while !has_all(started.client.status().await?.connected) {
                 tokio::time::sleep(Duration::from_millis(10)).await;
             }
             Ok::<_, ApiError>(())

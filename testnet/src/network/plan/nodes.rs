@@ -3,12 +3,12 @@
 use super::{Options, PlannedNode, key};
 use crate::network::{process::Ports, stored::record::NodeRecord};
 use std::{
-    io,
+    fs, io,
     net::{Ipv4Addr, SocketAddr},
-    path::Path,
+    path::{Component, Path},
 };
 use taonet_node::{
-    config::{FILE_NAME, NEVER_SIGNED, NodeFile},
+    config::{FILE_NAME, NEVER_SIGNED, NodeFile, RpcSettings},
     files,
 };
 
@@ -28,10 +28,41 @@ pub(crate) fn write(
     let planned =
         PlannedNode { name: name.to_owned(), uri: uri.to_owned(), key: key(uri)?, p2p, rpc, substrate };
     let node = planned.write(network, &Options { archive, ..Options::default() }, &[])?;
-    std::fs::remove_file(node.dir.join(NEVER_SIGNED)).map(|()| node)
+    fs::remove_file(node.dir.join(NEVER_SIGNED)).map(|()| node)
+}
+
+/// Copies the token and the certificate of the node in the folder `from` for that in `to`. Files outside of the folder
+/// stay where they are.
+pub(crate) fn copy_credentials(rpc: &mut RpcSettings, from: &Path, to: &Path) -> io::Result<()> {
+    let tls = rpc.tls.iter_mut().flat_map(|tls| [&mut tls.certificate, &mut tls.key]);
+    for path in rpc.token.iter_mut().chain(tls) {
+        let (old, new) = (from.join(&path), to.join(&path));
+        if path.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
+            && old.is_file()
+        {
+            new.parent().map_or(Ok(()), fs::create_dir_all)?;
+            fs::copy(old, new)?;
+        } else {
+            *path = old.canonicalize().unwrap_or(old);
+        }
+    }
+    Ok(())
 }
 
 impl NodeRecord {
+    /// Gives a new node the first token and the first certificate that one of the others has.
+    pub(crate) fn inherit_credentials(&self, others: &[NodeRecord]) -> io::Result<()> {
+        for other in others {
+            let (own, mut theirs) = (self.settings()?.rpc, other.settings()?.rpc);
+            theirs.token.take_if(|_| own.token.is_some());
+            theirs.tls.take_if(|_| own.tls.is_some());
+            copy_credentials(&mut theirs, &other.dir, &self.dir)?;
+            let (token, tls) = (own.token.or(theirs.token), own.tls.or(theirs.tls));
+            self.change_settings(|file| (file.rpc.token, file.rpc.tls) = (token, tls))?;
+        }
+        Ok(())
+    }
+
     pub(crate) fn settings(&self) -> io::Result<NodeFile> {
         NodeFile::load(&self.dir.join(FILE_NAME)).map_err(io::Error::other)
     }

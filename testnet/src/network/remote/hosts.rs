@@ -40,7 +40,13 @@ use std::{
     time::Duration,
 };
 use taonet_chain::{Code, DevOptions, Genesis};
-use taonet_node::{ApiError, client::Access, config::create_never_signed, files, proto::Status};
+use taonet_node::{
+    ApiError,
+    client::Access,
+    config::{DATABASE_NAME, create_never_signed},
+    files,
+    proto::Status,
+};
 use taonet_p2p::Address;
 use taonet_simulator::harness::NetworkSpec;
 use tokio::{
@@ -137,6 +143,15 @@ pub(super) fn folder(home: &Home, id: &str) -> io::Result<PathBuf> {
     files::check_own_folder(&dir).map(|()| dir)
 }
 
+/// Fails if the node in this folder runs. The node itself would only find that its ports are taken.
+pub(super) fn check_stopped(dir: &Path) -> io::Result<()> {
+    let lock = fs::File::open(dir.join(DATABASE_NAME).with_extension("lock"));
+    if lock.is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock))) {
+        return Err(invalid(format!("this node runs already, in {}", dir.display())));
+    }
+    Ok(())
+}
+
 /// The folder from which the node `name` was last started, of whichever chain.
 fn last_folder(home: &Home, name: &str) -> Option<PathBuf> {
     let is_of_hosts = |dir: &PathBuf| {
@@ -227,6 +242,7 @@ async fn node_command(
     screen: &mut Screen,
 ) -> io::Result<Command> {
     let node = &record.nodes[index];
+    check_stopped(&node.dir)?;
     let last = last_folder(home, &node.name).filter(|last| *last != node.dir);
     if let Some(old) = last.as_deref().and_then(Path::parent) {
         let which = if node.dir.join(KEY).exists() { "an earlier" } else { "a new" };

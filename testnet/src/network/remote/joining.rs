@@ -59,6 +59,7 @@ pub(crate) async fn prepare(
                           no firewall closes its ports.";
             let dir = earlier(home, name, &url);
             let dir = dir.ok_or_else(|| ApiError { remedy: remedy.to_owned(), ..error.clone() })?;
+            check_stopped(&dir)?;
             screen.line(format!(" {}; going on with the nodes of the last start", error.sentence));
             dir
         }
@@ -108,10 +109,16 @@ async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> 
     Ok((genesis, Team { instance: answer.instance, visitors: None, joined, members }))
 }
 
+fn check_stopped(dir: &Path) -> Result<(), ApiError> {
+    let remedy = "Use that one, or give a second node a name: taonet start NAME --join ADDRESS";
+    super::hosts::check_stopped(dir).map_err(|error| ApiError::invalid(error, remedy))
+}
+
 /// Rule 2.
 fn write(home: &Home, name: &str, genesis: &Genesis, mut team: Team) -> Result<PathBuf, ApiError> {
     let network = super::hosts::folder(home, &format!("{PREFIX}{}", genesis.hash().short()));
     let dir = network.map_err(unwritable)?.join(name);
+    check_stopped(&dir)?;
     // The node itself finds out whether its database is outdated.
     team.instance = Team::load(&dir)?.map_or(team.instance, |old| old.instance);
     let is_local =

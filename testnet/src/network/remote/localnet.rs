@@ -121,6 +121,6 @@ fn addresses(Choices { is_open, port, .. }: Choices) -> Vec<SocketAddr> {
 fn arguments(addresses: &[SocketAddr], is_open: bool) -> Vec<String> {
     let ports = addresses.iter().map(|address| format!("--substrate={address}"));
     // Behind a container engine, all clients have the same address.
-    let open = ["--insecure", "--rpc-cors=all", "--connections-per-address=512"];
+    let open = ["--insecure", node::ALL_ORIGINS, "--connections-per-address=512"];
     if is_open { ports.chain(open.map(str::to_owned)).collect() } else { ports.collect() }
 }

@@ -7,11 +7,15 @@
 //!    token is not lost with a change of the network file. `trust` and `trust_empty` stay with their chain.
 
 use super::{P2P_PORT, RPC_PORT};
-use crate::network::{plan::invalid, programs::sdk, stored::record::Record};
+use crate::network::{
+    plan::{invalid, nodes::copy_credentials},
+    programs::sdk,
+    stored::record::Record,
+};
 use std::{
-    fs, io,
+    io,
     net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket},
-    path::{Component, Path},
+    path::Path,
 };
 use taonet_node::{
     config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings},
@@ -99,14 +103,6 @@ fn new(name: &str, ip: IpAddr) -> NodeFile {
 /// Rule 2.
 fn carried_over(last: &Path, dir: &Path) -> io::Result<Option<NodeFile>> {
     let Some(mut file) = load(last)? else { return Ok(None) };
-    let tls = file.rpc.tls.iter_mut().flat_map(|tls| [&mut tls.certificate, &mut tls.key]);
-    for path in file.rpc.token.iter_mut().chain(tls) {
-        let old = last.join(&path);
-        if matches!(Vec::from_iter(path.components())[..], [Component::Normal(_)]) && old.is_file() {
-            fs::copy(old, dir.join(&path))?;
-        } else {
-            *path = old;
-        }
-    }
+    copy_credentials(&mut file.rpc, last, dir)?;
     Ok(Some(NodeFile { genesis: "../genesis.toml".into(), trust: None, trust_empty: false, ..file }))
 }

@@ -5,6 +5,7 @@
 //!    visitors ([`taonet_node::team`]). They follow from the number of its key, so they never change.
 //! 2. The network's folder stores the address, so it also applies to nodes that start later. The consent was for this
 //!    folder, so a copy is not shared.
+//! 3. A node that begins a new chain gives the network a new [`Team::instance`], so that the colleagues follow.
 
 use crate::network::stored::{
     folders::unwritable,
@@ -19,12 +20,27 @@ use std::{
 };
 use taonet_chain::DevOptions;
 use taonet_node::{
-    ApiError, files,
+    ApiError,
+    config::{DATABASE_NAME, HAS_BLOCKS, NEVER_SIGNED},
+    files,
+    store::Saved,
     team::{Member, TEAM_FILE, Team},
 };
 
 /// The file of rule 2.
 const LISTEN: &str = "listen.json";
+
+/// The file in the folder of a network that was started with `--rpc-cors all`.
+const ALL_ORIGINS: &str = "all-origins";
+
+/// To whom a network is open.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Opening {
+    /// The address at which other computers reach it.
+    pub(crate) listen: Option<SocketAddrV4>,
+    /// Whether pages of all sites may use the SDK's endpoint.
+    pub(crate) allows_all_origins: bool,
+}
 
 /// The first port may be this high, so that those of all nodes exist.
 pub(crate) const HIGHEST_PORT: u16 = 65_000;
@@ -43,16 +59,29 @@ impl Listen {
         let listen: Listen = serde_json::from_str(&files::read_own(&dir.join(LISTEN)).ok()?).ok()?;
         (listen.dir == dir && listen.address.port() <= HIGHEST_PORT).then_some(listen)
     }
+
+    /// Writes the file. Without an instance, a new one is drawn.
+    fn write(dir: &Path, address: SocketAddrV4, instance: Option<String>) -> io::Result<()> {
+        let mut entropy = [0; 8];
+        getrandom::fill(&mut entropy).map_err(io::Error::other)?;
+        let instance = instance.unwrap_or_else(|| hex::encode(entropy));
+        files::replace(
+            &dir.join(LISTEN),
+            &serde_json::to_vec(&Listen { address, dir: dir.into(), instance })?,
+        )
+    }
 }
 
-/// Shares the network in `dir` from the next start of its nodes on, if there is an address.
-pub(crate) fn share(dir: &Path, address: Option<SocketAddrV4>) -> Result<(), ApiError> {
-    let Some(address) = address else { return Ok(()) };
-    let mut entropy = [0; 8];
-    getrandom::fill(&mut entropy).map_err(|error| unwritable(io::Error::other(error)))?;
-    let instance = Listen::read(dir).map_or_else(|| hex::encode(entropy), |old| old.instance);
-    let text = serde_json::to_vec(&Listen { address, dir: dir.into(), instance }).map_err(io::Error::other);
-    text.and_then(|text| files::replace(&dir.join(LISTEN), &text)).map_err(unwritable)
+/// Opens the network in `dir` from the next start of its nodes on.
+pub(crate) fn share(dir: &Path, opening: Opening) -> Result<(), ApiError> {
+    let marker = dir.join(ALL_ORIGINS);
+    match opening.allows_all_origins {
+        true => fs::write(marker, "").map_err(unwritable)?,
+        false if marker.exists() => fs::remove_file(marker).map_err(unwritable)?,
+        false => {}
+    }
+    let Some(address) = opening.listen else { return Ok(()) };
+    Listen::write(dir, address, Listen::read(dir).map(|old| old.instance)).map_err(unwritable)
 }
 
 /// The visitors' address of the node with this number. Its port for peers is the next one.
@@ -83,6 +112,28 @@ impl Record {
     /// The address of `--listen`, if the network is shared.
     pub(crate) fn listen(&self) -> Option<SocketAddrV4> {
         Listen::read(&self.dir).map(|listen| listen.address)
+    }
+
+    pub(crate) fn allows_all_origins(&self) -> bool {
+        self.dir.join(ALL_ORIGINS).exists()
+    }
+
+    /// Rule 3, for a node that is about to start.
+    pub(crate) fn renew_instance(&self, node: &NodeRecord) -> io::Result<()> {
+        let Some(address) = self.listen().filter(|_| node.dir.join(HAS_BLOCKS).exists()) else {
+            return Ok(());
+        };
+        let votes =
+            node.dir.join(NEVER_SIGNED).exists() || node.settings().is_ok_and(|file| file.trust_empty);
+        let has_blocks = |one: &NodeRecord| {
+            let stored = Saved::branch_and_head_of(&one.dir.join(DATABASE_NAME));
+            stored.is_some_and(|(_, head)| head.id.to_string() != self.genesis)
+        };
+        if votes && !self.nodes.iter().any(has_blocks) {
+            Listen::write(&self.dir, address, None)
+        } else {
+            Ok(())
+        }
     }
 
     /// The number of each node's key. A state file may also have other keys.

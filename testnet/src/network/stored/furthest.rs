@@ -8,10 +8,7 @@ use crate::network::node::NodeState;
 use std::{path::Path, time::Duration};
 use taonet_chain::Code;
 use taonet_node::{ApiError, config::DATABASE_NAME, files, store::Saved};
-use tokio::time::{Instant, sleep, timeout};
-
-/// How long a running node may take to say where it is. After that, its database is read instead.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+use tokio::time::{Instant, sleep};
 
 /// How long a running node may go without a new block before it counts as left behind.
 const CATCH_UP_TIME: Duration = Duration::from_secs(10);
@@ -24,15 +21,7 @@ pub(crate) type Place = (u32, u64);
 impl NodeRecord {
     /// How far the node has come; `None` if it has no database that can be read.
     pub(crate) async fn place(&self) -> Option<Place> {
-        let ask = async {
-            let client = self.connect().await.ok()?;
-            let status = client.status().await.ok()?;
-            Some((if status.dev { client.control().await.ok()?.branch } else { 0 }, status.height))
-        };
-        let answer = match NodeState::of(self.process) {
-            NodeState::Running => timeout(ANSWER_TIMEOUT, ask).await.ok().flatten(),
-            NodeState::Paused | NodeState::Ended => None,
-        };
+        let answer = self.facts().await.map(|facts| (facts.branch, facts.height));
         answer.or_else(|| Saved::branch_and_height_of(&self.dir.join(DATABASE_NAME)))
     }
 }

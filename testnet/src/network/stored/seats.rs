@@ -1,8 +1,9 @@
-//! Seats of authorities that have no node, as after a revert to a time before `taonet net remove`.
+//! Seats of authorities that have no node on this computer: those of colleagues, and vacant ones, as after a revert to
+//! a time before `taonet net remove`.
 
 use super::record::{NodeRecord, Record};
 use std::io::{self, Write};
-use taonet_chain::{DevOptions, Keypair};
+use taonet_chain::{AuthoritySet, DevOptions, Keypair};
 use taonet_node::files;
 
 /// Nodes have the development keys with numbers below this.
@@ -10,6 +11,19 @@ pub(crate) const KEYS: u16 = 128;
 
 /// The file with the account and the name of each node that was removed.
 const REMOVED: &str = "removed.txt";
+
+/// What precedes the height in the name of the checkpoint from before colleagues could stop the chain.
+pub(crate) const BEFORE_SEATS: &str = "before-seats-";
+
+/// Says so if the authorities that are not the network's own can stop the chain.
+pub(crate) fn dependence(set: &AuthoritySet, is_own: impl Fn(&str) -> bool) -> Option<String> {
+    let others = set.iter().filter(|seat| !is_own(&seat.id.to_string()));
+    let power: u128 = others.map(|seat| u128::from(seat.power)).sum();
+    (power > 0 && !set.is_quorum(set.total() - power)).then(|| {
+        let percent = power * 100 / set.total();
+        format!("colleagues have {percent} % of the voting power, so no block comes without their nodes")
+    })
+}
 
 /// A seat with a development key and without a node.
 pub(crate) struct Vacancy {
@@ -28,6 +42,12 @@ impl Vacancy {
 impl Record {
     pub(crate) fn note_removal(&self, node: &NodeRecord) -> io::Result<()> {
         writeln!(files::append(&self.dir.join(REMOVED))?, "{} {}", node.authority, node.name)
+    }
+
+    /// Says so if colleagues can stop the chain under these authorities.
+    pub(crate) fn dependence(&self, set: &AuthoritySet) -> Option<String> {
+        let has_node = |account: &str| self.nodes.iter().any(|node| node.authority == account);
+        dependence(set, |account| has_node(account) || self.vacancy(account, &[]).is_some())
     }
 
     pub(crate) fn has_removed_nodes(&self) -> bool {

@@ -33,6 +33,7 @@ use crate::{
             assignment::{self, Programs},
             failure,
         },
+        remote::visitors::{Opening, share},
     },
     screen::Screen,
 };
@@ -162,6 +163,9 @@ pub struct Written {
     pub height: u64,
     /// The state root after that block.
     pub state_root: String,
+    /// Why a network that starts from the file needs other nodes than its own.
+    #[serde(skip)]
+    pub(crate) dependence: Option<String>,
 }
 
 impl Record {
@@ -209,7 +213,8 @@ impl Record {
         };
         saved.description = serde_json::to_string(&description).map_err(unwritable)?;
         let (height, state_root) = (saved.head.height, saved.head.state_root.to_string());
-        Ok(Written { bytes: saved.write(file)?, height, state_root })
+        let dependence = self.dependence(&saved.head.authorities);
+        Ok(Written { bytes: saved.write(file)?, height, state_root, dependence })
     }
 
     /// Fails if too many seats of a chain are vacant for a quorum.
@@ -318,7 +323,8 @@ impl Running {
     /// Fails if the file is invalid, the programs do not fit it, or a node or neuron does not start.
     pub async fn start_from(home: &Home, file: &Path, options: &Options) -> Result<Running, ApiError> {
         let file = StateFile::read(file)?;
-        Running::restore(home, file, None, options, Syncs::On, None, &mut Screen::new(true)).await
+        Running::restore(home, file, None, options, Syncs::On, Opening::default(), &mut Screen::new(true))
+            .await
     }
 
     pub(crate) async fn restore(
@@ -327,7 +333,7 @@ impl Running {
         name: Option<Named<'_>>,
         options: &Options,
         syncs: Syncs,
-        listen: Option<std::net::SocketAddrV4>,
+        opening: Opening,
         screen: &mut Screen,
     ) -> Result<Running, ApiError> {
         let programs = Programs::of(options, &file.neurons);
@@ -358,7 +364,7 @@ impl Running {
         let made = Named::write_origin(name, &dir)
             .and_then(|()| syncs::set(&dir, syncs))
             .map_err(unwritable)
-            .and_then(|()| network::remote::visitors::share(&dir, listen))
+            .and_then(|()| share(&dir, opening))
             .and_then(|()| file.write(&dir, &id, options))
             .and_then(|record| Running::own(record, options, false));
         let mut network = made.inspect_err(|_| drop(fs::remove_dir_all(&dir)))?;

@@ -17,7 +17,6 @@ use crate::{
     },
     network::{
         blocks::health::Health,
-        node::NodeState,
         record::{NeuronRecord, NodeRecord, Record},
         time::mode_name,
     },
@@ -27,12 +26,16 @@ use std::{
     cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
     sync::{Mutex, OnceLock, PoisonError},
-    time::Duration,
 };
 use taonet_chain::{AccountId, Code, Event, Receipt, ledger::subnets, query::Price};
 use taonet_consensus::LinkStatus;
 use taonet_node::{
-    ApiError, Client, cli::Global, client::BlockingClient, config::load_genesis, health::Problem, proto,
+    ApiError, Client,
+    cli::Global,
+    client::BlockingClient,
+    config::load_genesis,
+    health::{Problem, Verdict},
+    proto,
 };
 use taonet_p2p::NodeFaults;
 use taonet_simulator::{
@@ -41,10 +44,7 @@ use taonet_simulator::{
     scenario::record::{EpochRecord, Mark, Participant, marks},
 };
 use taonet_subnets::{amount::Tao, neurons::beliefs::subnets::BuiltIn};
-use tokio::time::timeout;
 
-/// A node that does not answer in this time is shown as silent.
-const ANSWER_TIME: Duration = Duration::from_secs(2);
 /// The maximum number of blocks in one answer.
 pub(super) const MAX_BLOCKS: u64 = 240;
 /// The maximum number of marks in one answer. A mark is a notable event that the price chart shows.
@@ -153,9 +153,8 @@ pub(super) struct Validator {
     hotkey: String,
 }
 
-/// A connection to a node that has answered, together with its answers.
+/// The answers of a node.
 struct Reached {
-    client: BlockingClient,
     status: proto::Status,
     faults: NodeFaults,
 }
@@ -186,13 +185,15 @@ impl Live {
 
     pub(super) fn network(&self) -> Network {
         let record = self.record();
-        let reached: Vec<_> = record.nodes.iter().map(reach).collect();
-        let node = |(node, reached): (&NodeRecord, &Option<Reached>)| Node {
+        let (verdict, states, reached) = match block_on(async { Ok(look(&record).await) }) {
+            Ok(looked) => looked,
+            Err(error) => {
+                return Network { id: record.id, problem: Some(error.error.sentence), ..Network::default() };
+            }
+        };
+        let node = |((node, state), reached): ((&NodeRecord, &'static str), &Option<Reached>)| Node {
             name: node.name.clone(),
-            state: match NodeState::of(node.process) {
-                NodeState::Running if reached.is_none() => "silent",
-                state => state.name(),
-            },
+            state,
             height: reached.as_ref().map_or(0, |one| one.status.height),
         };
         let participant = |neuron: &NeuronRecord| {
@@ -207,22 +208,18 @@ impl Live {
             runtime: self.runtime,
             slot_ms: record.slot_ms,
             production: mode_name(proto::Production::Interval),
-            nodes: record.nodes.iter().zip(&reached).map(node).collect(),
+            nodes: record.nodes.iter().zip(states).zip(&reached).map(node).collect(),
             links: pairs.map(|(from, to)| link(&record.nodes, &reached, from, to)).collect(),
             participants: record.neurons.iter().map(participant).collect(),
             trader: record.accounts.first().map(|account| account.uri.clone()).unwrap_or_default(),
             safe_mode_until: newest.and_then(|one| one.status.safe_mode_until),
             ..Network::default()
         };
-        match block_on(async { Ok(Health::of(&record).await.judge().await) }) {
-            Ok((_, verdict)) => {
-                let stopping = verdict.problems.iter().find(|problem| problem.stops_blocks());
-                network.problem = stopping.map(|problem| problem.sentence.clone());
-                (network.well, network.problems) = (verdict.is_well(), verdict.problems);
-            }
-            Err(error) => network.problem = Some(error.error.sentence),
-        }
-        if let Err(error) = highest(reached).and_then(|client| read_chain(&client, &mut network)) {
+        let stopping = verdict.problems.iter().find(|problem| problem.stops_blocks());
+        network.problem = stopping.map(|problem| problem.sentence.clone());
+        (network.well, network.problems) = (verdict.is_well(), verdict.problems);
+        let heights = reached.iter().map(|one| Some(one.as_ref()?.status.height));
+        if let Err(error) = highest(&record, heights).and_then(|client| read_chain(&client, &mut network)) {
             network.problem = Some(error.sentence);
         }
         // The page and `taonet top` begin with the first subnet.
@@ -235,7 +232,10 @@ impl Live {
     }
 
     pub(super) fn client(&self) -> Result<BlockingClient, ApiError> {
-        highest(self.record().nodes.iter().map(reach).collect())
+        let record = self.record();
+        let asked = async { Ok(record.ask_all(|client| async move { client.status().await }).await) };
+        let statuses = block_on(asked).map_err(|error| error.error)?;
+        highest(&record, statuses.into_iter().map(|status| Some(status.ok()?.height)))
     }
 
     /// Reads the blocks `from..=to`. Skips blocks that the node no longer has.
@@ -350,25 +350,27 @@ fn block_marks(
     of_events(own, format!("query block {block}"), false).chain(of_transactions).collect()
 }
 
-fn reach(node: &NodeRecord) -> Option<Reached> {
-    if NodeState::of(node.process) != NodeState::Running {
-        return None;
-    }
-    let (address, access) = node.api_access();
-    let client = BlockingClient::connect(&address, &access).ok()?;
-    let ask = async |client: &Client| {
-        timeout(ANSWER_TIME, async { tokio::join!(client.status(), client.links()) }).await
+/// The verdict, and the state and the answers of each node.
+async fn look(record: &Record) -> (Verdict, Vec<&'static str>, Vec<Option<Reached>>) {
+    let links = record.ask_all(|client| async move { client.links().await });
+    let (mut health, links) = tokio::join!(Health::of(record), links);
+    let (verdict, states) = (health.judge().await, health.states());
+    // Only the nodes of a development network can simulate link faults.
+    let reached = |(status, faults): (Option<_>, Result<_, _>)| {
+        Some(Reached { status: status?, faults: faults.unwrap_or_default() })
     };
-    let (status, faults) = client.ask(ask).ok()?;
-    // The request for `links` fails outside development networks, because only development nodes can simulate link
-    // faults.
-    Some(Reached { client, status: status.ok()?, faults: faults.unwrap_or_default() })
+    (verdict, states, health.statuses.into_iter().zip(links).map(reached).collect())
 }
 
-fn highest(reached: Vec<Option<Reached>>) -> Result<BlockingClient, ApiError> {
-    let best = reached.into_iter().flatten().max_by_key(|one| one.status.height);
+/// Connects to the node with the highest block. `heights` has an entry for each node.
+fn highest(record: &Record, heights: impl Iterator<Item = Option<u64>>) -> Result<BlockingClient, ApiError> {
+    let best =
+        heights.zip(&record.nodes).filter(|(height, _)| height.is_some()).max_by_key(|(height, _)| *height);
     let remedy = "Start them with `taonet net restart all`.";
-    Ok(best.ok_or_else(|| ApiError::new(Code::Unknown, "NetworkDown", "no node answers", remedy))?.client)
+    let (_, node) =
+        best.ok_or_else(|| ApiError::new(Code::Unknown, "NetworkDown", "no node answers", remedy))?;
+    let (address, access) = node.api_access();
+    BlockingClient::connect(&address, &access)
 }
 
 /// The state of the link between two nodes. The link is open if both nodes answer and are connected, and neither node

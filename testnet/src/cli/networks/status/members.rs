@@ -1,12 +1,13 @@
 //! What `taonet status` says about nodes and neurons beyond their processes: seats, subnets, and why they have ended.
 
-use super::ANSWER_TIMEOUT;
 use crate::{
     cli::output::wrap,
     network::record::{NeuronRecord, NodeRecord, Record},
 };
-use taonet_node::proto::{Status, Subnet};
-use tokio::time::timeout;
+use taonet_node::{
+    health::Verdict,
+    proto::{Status, Subnet},
+};
 
 /// What the node with the highest block knows.
 pub(super) struct Members {
@@ -22,11 +23,10 @@ impl Members {
         let Some((node, status)) = answered.max_by_key(|(_, status)| status.height) else {
             return Members { authorities: None, subnets: Vec::new() };
         };
-        let subnets =
-            timeout(ANSWER_TIMEOUT, async { node.connect().await.ok()?.subnets().await.ok() }).await;
+        let subnets = node.ask(|client| async move { client.subnets().await }).await;
         Members {
             authorities: Some(status.authorities.iter().map(|one| one.account.clone()).collect()),
-            subnets: subnets.ok().flatten().unwrap_or_default().subnets,
+            subnets: subnets.unwrap_or_default().subnets,
         }
     }
 
@@ -40,9 +40,9 @@ impl Members {
         known.map_or_else(|| neuron.netuid.to_string(), |subnet| format!("{} {}", subnet.netuid, subnet.name))
     }
 
-    /// The lines below the tables. They end with `about_blocks`, unless no node runs.
-    pub(super) fn notes(&self, record: &Record, about_blocks: String) -> String {
-        let is_stopped = !record.nodes.iter().any(NodeRecord::is_running);
+    /// The lines below the tables. They end with `about_blocks`, unless the network only needs to be resumed.
+    pub(super) fn notes(&self, record: &Record, verdict: &Verdict, about_blocks: String) -> String {
+        let is_stopped = verdict.problems.iter().any(|problem| problem.name == "NetworkDown");
         let nodes = record.nodes.iter().map(|one| (&one.name, one.why_ended()));
         let neurons = record.neurons.iter().map(|one| (&one.name, one.why_ended()));
         let mut notes: Vec<(String, Vec<&str>)> = Vec::new();

@@ -15,8 +15,8 @@ use std::{
     path::PathBuf,
     time::{Duration, UNIX_EPOCH},
 };
-use taonet_node::proto::Status;
-use tokio::time::{sleep, timeout};
+use taonet_node::{Client, proto::Status};
+use tokio::time::sleep;
 
 /// Blocks are late if this many have taken two slots more than they should.
 const RECENT_BLOCKS: u64 = 8;
@@ -27,9 +27,6 @@ const SAMPLE_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The names of the threads for consensus, as `/proc` shows them.
 const THREADS: [&str; 2] = ["(driver)", "(network)"];
-
-/// A node that takes longer to tell the age of its blocks counts as late.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Whether the nodes get enough processor time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,7 +46,10 @@ impl Processor {
             record.nodes.iter().zip(statuses).filter_map(|(node, status)| Some((node, status.as_ref()?)));
         let is_on_time = match answers.max_by_key(|(_, status)| status.height) {
             _ if modes.is_held() || !record.nodes.iter().any(NodeRecord::is_running) => true,
-            Some((node, status)) => timeout(ANSWER_TIMEOUT, is_on_time(node, status)).await == Ok(Some(true)),
+            Some((node, status)) => matches!(
+                node.ask(|client| async move { Ok(is_on_time(&client, status).await) }).await,
+                Ok(Some(true))
+            ),
             None => false,
         };
         if is_on_time { Processor::Enough } else { Processor::watch(&record.nodes).await }
@@ -98,8 +98,7 @@ impl Processor {
 }
 
 /// Whether the recent blocks have kept their slots. `None` if the node does not tell.
-async fn is_on_time(node: &NodeRecord, status: &Status) -> Option<bool> {
-    let client = node.connect().await.ok()?;
+async fn is_on_time(client: &Client, status: &Status) -> Option<bool> {
     // A development network has a clock of its own.
     let offset_ms = if status.dev { client.control().await.ok()?.offset_ms } else { 0 };
     let now = u64::try_from(UNIX_EPOCH.elapsed().ok()?.as_millis()).ok()?.saturating_add_signed(offset_ms);

@@ -3,7 +3,10 @@
 use super::verdict;
 use crate::{
     cli::output::{CliError, Outcome, Output, block_on, failure_if, table::Table},
-    network::blocks::health::SURVEY_TIMEOUT,
+    network::{
+        asking::{SILENT, in_order},
+        blocks::health::SURVEY_TIMEOUT,
+    },
 };
 use serde_json::json;
 use taonet_chain::Code;
@@ -13,11 +16,11 @@ use taonet_node::{
     client::Access,
     health::{Facts, Problem, Seen, Verdict},
 };
-use tokio::{task::JoinSet, time::timeout};
+use tokio::time::timeout;
 
 pub(super) fn show(global: &Global) -> Outcome {
     let output = Output::from(global);
-    let (seen, verdict) = block_on(verdict::settled(async || look(global).await, output))?;
+    let (verdict, seen) = block_on(verdict::settled(async || look(global).await, |seen| seen, output))?;
     let mut nodes = Vec::from_iter(seen.nodes.iter().map(|node| (seen.name(&node.account), node)));
     nodes.sort_by_key(|(name, _)| (name.len(), name.clone()));
     let json = |(name, node): &(String, &Facts)| {
@@ -47,28 +50,21 @@ async fn ask(access: Access, address: String) -> Result<Seen, ApiError> {
     let asked = timeout(SURVEY_TIMEOUT, async { access.connect(&address).await?.facts(true).await }).await;
     asked.unwrap_or_else(|_| {
         let sentence = format!("{address} has not answered in {SURVEY_TIMEOUT:?}");
-        Err(ApiError::new(
-            Code::Unknown,
-            "NodeSilent",
-            sentence,
-            "Restart that node, or name another with --rpc.",
-        ))
+        Err(ApiError::new(Code::Unknown, SILENT, sentence, "Restart that node, or name another with --rpc."))
     })
 }
 
 /// Fails if no address answers.
-async fn look(global: &Global) -> Result<(Seen, Verdict), CliError> {
-    let requests = global.rpc.iter().enumerate().map(|(index, address)| {
-        let answer = ask(global.access.clone(), address.clone());
-        async move { (index, answer.await) }
-    });
-    let mut answers = JoinSet::from_iter(requests).join_all().await;
-    answers.sort_by_key(|(index, _)| *index);
+async fn look(global: &Global) -> Result<(Verdict, Seen), CliError> {
+    let answers = in_order(Vec::from_iter(
+        global.rpc.iter().map(|address| ask(global.access.clone(), address.clone())),
+    ))
+    .await;
     let (mut seen, mut errors) = (Seen::default(), Vec::new());
-    for (index, answer) in answers {
+    for (address, answer) in global.rpc.iter().zip(answers) {
         match answer {
             Ok(part) => seen.add(part),
-            Err(error) => errors.push((&global.rpc[index], error)),
+            Err(error) => errors.push((address, error)),
         }
     }
     if let Some((_, error)) = errors.pop_if(|_| seen.nodes.is_empty()) {
@@ -77,7 +73,7 @@ async fn look(global: &Global) -> Result<(Seen, Verdict), CliError> {
     let mut verdict = seen.verdict();
     verdict.problems.extend(errors.into_iter().map(|(address, error)| {
         let sentence = format!("{address} cannot be asked: {}", error.sentence);
-        Problem::lasting("NodeSilent", sentence, "start or restart that node on its computer".into())
+        Problem::lasting(SILENT, sentence, "start or restart that node on its computer".into())
     }));
-    Ok((seen, verdict))
+    Ok((verdict, seen))
 }

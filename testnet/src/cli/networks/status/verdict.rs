@@ -21,15 +21,17 @@ const LONGEST_TIME: Duration = Duration::from_secs(90);
 /// The pause between two looks grows from the first to the second. From then on, the user is told of the wait.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
-/// Repeats `look` as the rules say, and returns its last result.
-pub(super) async fn settled(
-    look: impl AsyncFn() -> Result<(Seen, Verdict), CliError>,
+/// Repeats `look` as the rules say, and returns its last result: a verdict, and the view on which it rests.
+pub(super) async fn settled<View>(
+    look: impl AsyncFn() -> Result<(Verdict, View), CliError>,
+    seen_in: impl Fn(&View) -> &Seen,
     output: Output,
-) -> Result<(Seen, Verdict), CliError> {
+) -> Result<(Verdict, View), CliError> {
     let (began, mut screen) = (Instant::now(), output.screen());
     let (mut unwell_since, mut awaited) = (began, None::<Vec<(AccountId, u64)>>);
     loop {
-        let (seen, mut verdict) = look().await.inspect_err(|_| screen.end_status())?;
+        let (mut verdict, view) = look().await.inspect_err(|_| screen.end_status())?;
+        let seen = seen_in(&view);
         let doubt = if let Some(problem) = verdict.problems.iter().find(|one| one.kind == Kind::Passing) {
             awaited = None;
             (unwell_since.elapsed() < PASSING_TIME).then(|| format!(" {}; looking again", problem.sentence))
@@ -46,7 +48,7 @@ pub(super) async fn settled(
         };
         let Some(doubt) = doubt else {
             screen.end_status();
-            return Ok((seen, verdict));
+            return Ok((verdict, view));
         };
         let pause = (began.elapsed() / 4).clamp(PAUSES.0, PAUSES.1);
         if pause == PAUSES.1 {

@@ -79,7 +79,7 @@ impl Up {
         }
     }
 
-    fn has(&self, option: &str) -> bool {
+    pub(super) fn has(&self, option: &str) -> bool {
         self.typed.iter().any(|typed| typed == option)
     }
 
@@ -300,7 +300,7 @@ impl Up {
         self.check_ports(1)?;
         let (home, name) = (Home::find(), self.named(&origin));
         let network =
-            Running::restore(&home, file, name, &options, self.syncs(), self.listen, screen).await?;
+            Running::restore(&home, file, name, &options, self.syncs(), self.opening(), screen).await?;
         self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);
         self.present_again(network, false, screen, output).await

@@ -7,7 +7,7 @@ use crate::{
         record::Record,
         remote::{
             RPC_PORT,
-            visitors::{self, HIGHEST_PORT},
+            visitors::{self, HIGHEST_PORT, Opening},
         },
     },
     screen::Screen,
@@ -36,24 +36,45 @@ impl Up {
         ))
     }
 
-    /// Checks that a new network of so many nodes can listen.
-    pub(super) fn check_ports(&self, nodes: u16) -> Result<(), CliError> {
-        Ok(self.listen.map_or(Ok(()), |address| visitors::check_free(address, 0..nodes))?)
+    pub(super) fn opening(&self) -> Opening {
+        Opening { listen: self.listen, allows_all_origins: self.rpc_cors.is_some() }
     }
 
-    /// Applies `--listen` to a network that is resumed. Without the option, it is shared as before.
-    pub(super) fn share_again(&self, record: &Record) -> Result<(), CliError> {
-        let Some(address) = self.listen.or(record.listen()) else { return Ok(()) };
-        if !record.is_running() {
-            visitors::check_free(address, record.node_numbers())?;
-            return Ok(visitors::share(&record.dir, Some(address))?);
-        }
-        if record.listen() == Some(address) {
-            return Ok(());
-        }
-        let (id, remedy) = (&record.id, format!("Stop it first: taonet down --keep {}", record.id));
-        Err(CliError::usage(format!("{id} is running, and does not listen on {address}"), &remedy))
+    /// Checks that a new network of so many nodes can listen.
+    pub(super) fn check_ports(&self, nodes: u16) -> Result<(), CliError> {
+        self.listen.map_or(Ok(()), |address| check_free(address, Vec::from_iter(0..nodes), self.sdk_port))
     }
+
+    /// Opens a network that is resumed. Without `--listen`, it is shared as before.
+    pub(super) fn share_again(&self, record: &Record) -> Result<(), CliError> {
+        let opening = Opening { listen: self.listen.or(record.listen()), ..self.opening() };
+        if !record.is_running() {
+            let stored = substrate(record).and_then(|url| url.rsplit(':').next()?.parse().ok());
+            let sdk_port = stored.filter(|_| !self.has("sdk_port")).unwrap_or(self.sdk_port);
+            let check = |address| check_free(address, record.node_numbers().collect(), sdk_port);
+            opening.listen.map_or(Ok(()), check)?;
+            return Ok(visitors::share(&record.dir, opening)?);
+        }
+        let differs = match opening.listen {
+            Some(address) if record.listen() != opening.listen => format!("does not listen on {address}"),
+            _ if opening.allows_all_origins && !record.allows_all_origins() => {
+                "was started without --rpc-cors".into()
+            }
+            _ => return Ok(()),
+        };
+        let (id, remedy) = (&record.id, format!("Stop it first: taonet down --keep {}", record.id));
+        Err(CliError::usage(format!("{id} is running, and {differs}"), &remedy))
+    }
+}
+
+/// Checks that the nodes with these numbers can listen beside the SDK's endpoint, which is shared too.
+fn check_free(first: SocketAddrV4, numbers: Vec<u16>, sdk_port: u16) -> Result<(), CliError> {
+    if sdk_port.checked_sub(first.port()).is_some_and(|offset| numbers.contains(&(offset / 2))) {
+        let message = format!("--listen names the nodes' ports, and {sdk_port} among them is the SDK's port");
+        let remedy = format!("Leave out the port: --listen {}. That shares the SDK's port too.", first.ip());
+        return Err(CliError::usage(message, &remedy));
+    }
+    Ok(visitors::check_free(first, numbers)?)
 }
 
 /// Says how others use a shared network, and what they can do.

@@ -7,27 +7,36 @@ use crate::network::{
     programs::trouble::{self, Kind},
     stored::{
         record::{NeuronRecord, NodeRecord, Record},
-        seats::Vacancy,
+        seats::{BEFORE_SEATS, Vacancy},
     },
 };
-use std::fs;
+use std::{collections::BTreeSet, fs};
 use taonet_chain::{AccountId, text::quoted};
 use taonet_consensus::LinkStatus;
 use taonet_node::{
     Client,
     config::{DATABASE_NAME, HAS_BLOCKS},
+    files,
     health::{self, Member, Problem, Process, Recorded, Seen},
+    store::BLOCKS_PER_UNDO,
+    team::GUESTS_FILE,
 };
+use taonet_p2p::Address;
 
-pub(super) fn of(record: &Record, seen: &Seen, checkpoint: Option<String>) -> Recorded {
+/// The links that are cut or muted, by sender and receiver.
+pub(crate) fn closed_links(record: &Record, faults: &Faults) -> BTreeSet<(AccountId, AccountId)> {
     let account = |index: usize| record.nodes[index].authority.parse::<AccountId>().ok();
-    // The running nodes tell their own links, and `taonet net show` reports unreadable settings.
-    let faults = Faults::read(record).unwrap_or_default();
     let closed = faults.faulty_links().flat_map(|((from, to), link)| match link.status {
         LinkStatus::Open => vec![],
         LinkStatus::Mute => vec![(from, to)],
         LinkStatus::Cut => vec![(from, to), (to, from)],
     });
+    closed.filter_map(|(from, to)| account(from).zip(account(to))).collect()
+}
+
+pub(super) fn of(record: &Record, seen: &Seen, checkpoint: Option<String>) -> Recorded {
+    // The running nodes tell their own links, and `taonet net show` reports unreadable settings.
+    let faults = Faults::read(record).unwrap_or_default();
     let folders =
         record.dir.parent().and_then(|home| fs::read_dir(home).ok()).into_iter().flatten().flatten();
     let has_neighbours = folders.filter(|folder| folder.path().join("network.json").exists()).count() > 1;
@@ -37,11 +46,34 @@ pub(super) fn of(record: &Record, seen: &Seen, checkpoint: Option<String>) -> Re
             .into_iter()
             .map(|(account, vacancy)| (account, vacancy.name))
             .collect(),
-        closed: closed.filter_map(|(from, to)| account(from).zip(account(to))).collect(),
+        closed: closed_links(record, &faults),
         checkpoint,
+        colleagues: colleagues(record),
+        before_seats: before_seats(record),
         flag: if has_neighbours { format!(" --network {}", quoted(&record.id)) } else { String::new() },
         is_changing: Held::by_another(&record.dir),
     }
+}
+
+/// The joined nodes that the nodes of a shared network have noted.
+fn colleagues(record: &Record) -> Vec<(AccountId, String)> {
+    let shared = record.listen().into_iter().flat_map(|_| &record.nodes);
+    let all = String::from_iter(shared.filter_map(|node| files::read_own(&node.dir.join(GUESTS_FILE)).ok()));
+    let entry = |line: &str| {
+        let address: Address = line.parse().ok()?;
+        Some((address.node()?, address.to_string()))
+    };
+    BTreeSet::from_iter(all.lines().filter_map(entry)).into_iter().collect()
+}
+
+/// The last checkpoint that was made because of the colleagues' seats.
+fn before_seats(record: &Record) -> Option<String> {
+    let all = fs::read_dir(record.nodes.first()?.dir.join("checkpoints")).ok()?.flatten();
+    let made = |folder: fs::DirEntry| {
+        let height: u64 = folder.file_name().to_str()?.strip_prefix(BEFORE_SEATS)?.parse().ok()?;
+        Some((folder.metadata().ok()?.modified().ok()?, height))
+    };
+    all.filter_map(made).max().map(|(_, height)| format!("{BEFORE_SEATS}{height}"))
 }
 
 fn member(node: &NodeRecord, is_alone: bool) -> Option<Member> {
@@ -55,12 +87,14 @@ fn member(node: &NodeRecord, is_alone: bool) -> Option<Member> {
     };
     let mut names = (1..=u16::MAX).map(|number| format!("{DATABASE_NAME}-old-{number}"));
     let aside = names.find(|name| !has(name)).filter(|_| has(DATABASE_NAME));
+    let storage = node.settings().unwrap_or_default().storage;
     Some(Member {
         name: node.name.clone(),
         account: node.authority.parse().ok()?,
         process,
         dir: node.dir.clone(),
         aside,
+        kept_blocks: (!storage.archive).then(|| storage.history.max(1).saturating_mul(BLOCKS_PER_UNDO)),
     })
 }
 

@@ -1,0 +1,70 @@
+//! Asks the nodes of a network. Every command that must go on without a node's answer asks in this way, so all agree on
+//! which node is silent.
+
+use super::{
+    node::NodeState,
+    stored::record::{NodeRecord, Record},
+};
+use std::time::Duration;
+use taonet_chain::Code;
+use taonet_node::{ApiError, Client, health::Facts};
+use tokio::{task::JoinSet, time::timeout};
+
+/// A node that runs, and does not answer in this time, is silent.
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The name of the error for a node that gives no answer.
+pub(crate) const SILENT: &str = "NodeSilent";
+
+impl NodeRecord {
+    /// Connects to the node, and runs `question`.
+    pub(crate) async fn ask<T, F: Future<Output = Result<T, ApiError>>>(
+        &self,
+        question: impl FnOnce(Client) -> F,
+    ) -> Result<T, ApiError> {
+        let silent = |why: &str| {
+            let remedy = "`taonet status` says what the node needs.";
+            ApiError::new(Code::Unknown, SILENT, format!("{}: {why}", self.name), remedy)
+        };
+        // A paused node accepts connections, and never answers.
+        if NodeState::of(self.process) == NodeState::Paused {
+            return Err(silent("it is paused"));
+        }
+        let asked = async { question(self.connect().await.map_err(|error| silent(&error.sentence))?).await };
+        let answer = timeout(ANSWER_TIMEOUT, asked).await;
+        answer.unwrap_or_else(|_| Err(silent(&format!("no answer in {ANSWER_TIMEOUT:?}"))))
+    }
+
+    /// What the node tells about itself, if it runs and answers.
+    pub(crate) async fn facts(&self) -> Option<Facts> {
+        self.is_running().then_some(())?;
+        self.ask(|client| async move { client.facts(false).await }).await.ok()?.nodes.pop()
+    }
+}
+
+impl Record {
+    /// Asks all nodes at once, and returns their answers in the order of the nodes.
+    pub(crate) async fn ask_all<T: Send + 'static, F: Future<Output = Result<T, ApiError>> + Send>(
+        &self,
+        question: impl FnOnce(Client) -> F + Clone + Send + 'static,
+    ) -> Vec<Result<T, ApiError>> {
+        let ask = |node: &NodeRecord| {
+            let (node, question) = (node.clone(), question.clone());
+            async move { node.ask(question).await }
+        };
+        in_order(Vec::from_iter(self.nodes.iter().map(ask))).await
+    }
+}
+
+/// Runs requests at once, and returns their results in their order.
+pub(crate) async fn in_order<T: Send + 'static>(
+    requests: Vec<impl Future<Output = T> + Send + 'static>,
+) -> Vec<T> {
+    let mut running = JoinSet::new();
+    for (index, request) in requests.into_iter().enumerate() {
+        running.spawn(async move { (index, request.await) });
+    }
+    let mut results = running.join_all().await;
+    results.sort_by_key(|(index, _)| *index);
+    results.into_iter().map(|(_, result)| result).collect()
+}

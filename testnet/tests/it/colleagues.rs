@@ -1,0 +1,285 @@
+//! A colleague cannot stop or mislead the owner of a shared network, and each remedy works where its reader stands.
+
+use crate::{
+    home::{Home, nodes, number, text, until},
+    kept::{column, refused, run, status},
+    shared::{Background, free_address, level, with_client},
+};
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::{Value, json};
+use std::{
+    fs,
+    io::{BufRead, BufReader, Write},
+    net::TcpStream,
+    path::{Path, PathBuf},
+};
+use taonet_node::{NodeFile, config::TlsSettings, files, proto::GetTeamRequest};
+
+const UP: &str = "up -d --name a --bare --blocks instant --no-sync --sdk-port 0";
+
+struct Shared {
+    home: Home,
+    address: String,
+    nodes: usize,
+}
+
+/// A node that has joined, on a computer of its own.
+struct Colleague {
+    node: Background,
+    account: String,
+    rpc: String,
+    home: Home,
+}
+
+impl Shared {
+    fn up(number: u8, nodes: usize) -> Shared {
+        let (home, address) = (Home::new(), free_address(number));
+        run(&home, &format!("{UP} --nodes {nodes} --listen {address}"));
+        Shared { home, address, nodes }
+    }
+
+    fn run(&self, line: &str) -> Value {
+        run(&self.home, line)
+    }
+
+    /// What a command that succeeds says beside its result.
+    fn talk(&self, line: &str) -> String {
+        let output = self.home.taonet(&Vec::from_iter(line.split(' ')));
+        let talk = Vec::from_iter(String::from_utf8_lossy(&output.stderr).split_whitespace()).join(" ");
+        assert!(output.status.success(), "{line}: {talk}");
+        talk
+    }
+
+    fn file(&self, path: &str) -> PathBuf {
+        self.home.0.path().join("a").join(path)
+    }
+
+    /// Returns when n0 knows the new node, and that is connected to all of the owner's.
+    fn join(&self) -> Colleague {
+        let home = Home::new();
+        let node = Background::start(&home, &["start", "--join", &self.address]);
+        let (account, rpc) = (node.after("Account"), node.after("RPC"));
+        level(&self.home, &rpc);
+        until("the colleague is known", || {
+            let team =
+                with_client(&self.address, async |client| client.team(GetTeamRequest::default()).await);
+            team.expect("it is shared").members.iter().any(|member| member.account == account)
+                && number(&self.run(&format!("query status --rpc {rpc}")), "peers") >= self.nodes as u64
+        });
+        Colleague { node, account, rpc, home }
+    }
+
+    fn lose_all_databases(&self) {
+        self.run("net kill all");
+        for node in 0..self.nodes {
+            fs::remove_dir_all(self.file(&format!("n{node}/db"))).expect("removed");
+        }
+        // The command fails, because it finds no chain.
+        self.home.taonet(&["net", "restart", "all"]);
+    }
+
+    /// Waits until `status` has a problem whose sentence has these words, and returns the problem.
+    fn problem(&self, words: &str) -> Value {
+        let mut problem = Value::Null;
+        until(words, || {
+            problem = status(&self.home)["problems"][0].clone();
+            let sentence = problem["sentence"].as_str().unwrap_or_default();
+            assert!(!sentence.contains("no other node has the chain"), "{problem}");
+            sentence.contains(words)
+        });
+        problem
+    }
+}
+
+fn signal(command: &Background, signal: Signal) {
+    kill_process(Pid::from_child(&command.child), signal).expect("it runs");
+}
+
+#[test]
+fn an_added_node_has_the_token_and_the_certificate() {
+    const TOKEN: &str = "0123456789abcdef";
+    let net = Shared::up(70, 1);
+    let ip = net.address.split_once(':').expect("a port").0;
+    let made =
+        rcgen::generate_simple_self_signed(["127.0.0.1".into(), ip.to_owned()]).expect("a certificate");
+    let (certificate, key) = (made.cert.pem(), made.key_pair.serialize_pem());
+    fs::create_dir(net.file("n0/tls")).expect("a folder");
+    for (path, secret) in [("token", TOKEN), ("n0/tls/pem", &certificate), ("n0/tls/key", &key)] {
+        files::create(&net.file(path), secret.as_bytes(), 0o600).expect("written");
+    }
+    let mut file = NodeFile::load(&net.file("n0/node.toml")).expect("settings");
+    file.rpc.token = Some("../token".into());
+    file.rpc.tls = Some(TlsSettings { certificate: "tls/pem".into(), key: "tls/key".into() });
+    fs::write(net.file("n0/node.toml"), file.to_toml()).expect("written");
+    net.run("net restart n0");
+    net.run("net add");
+
+    let port = net.address.split_once(':').and_then(|(_, port)| port.parse::<u16>().ok()).expect("a port");
+    let (added, visitor) = (format!("{ip}:{}", port + 2), Home::new());
+    refused(&visitor, &format!("query status --rpc {added}"), "TLS");
+    let secure = format!("query status --rpc https://{added} --ca {}", net.file("n0/tls/pem").display());
+    refused(&visitor, &secure, "token");
+    assert_eq!(run(&visitor, &format!("{secure} --token {TOKEN}"))["name"], "n1");
+}
+
+#[test]
+fn a_lone_node_without_its_chain_names_the_colleague_and_a_new_chain_replaces_hers() {
+    let net = Shared::up(71, 1);
+    let colleague = net.join();
+    net.run("dev fund //Zed 7");
+    net.run("dev mine 50");
+    level(&net.home, &colleague.rpc);
+    net.lose_all_databases();
+    let problem = net.problem(&format!("{} may have the chain", colleague.account));
+    let remedy = text(&problem, "remedy");
+    assert!(
+        remedy.contains("/p2p/") && remedy.contains("n0/node.toml") && !remedy.contains("`touch"),
+        "{remedy}"
+    );
+    assert!(String::from_utf8_lossy(&net.home.taonet(&["status"]).stdout).contains("to peers in"));
+
+    fs::write(net.file("n0/never-signed"), "").expect("written");
+    net.run("net restart n0");
+    net.run("dev fund //Yan 1");
+    net.run("dev blocks instant");
+    level(&net.home, &colleague.rpc);
+    assert!(Path::new(&colleague.node.after("Folder")).join("db.outdated/CURRENT").exists());
+}
+
+#[test]
+fn nodes_without_their_chain_say_how_far_the_colleague_has_it() {
+    let net = Shared::up(72, 2);
+    let colleague = net.join();
+    let height = number(&net.run("dev mine 5"), "height");
+    level(&net.home, &colleague.rpc);
+    net.lose_all_databases();
+    let problem = net.problem(&format!("guest has the chain up to block {height}"));
+    assert!(!text(&problem, "remedy").contains("never-signed"), "{problem}");
+}
+
+#[test]
+fn a_partition_is_named_although_a_colleague_hears_both_sides() {
+    let net = Shared::up(73, 4);
+    let _colleague = net.join();
+    for (sides, name) in [("n3", "LinksCut"), ("n0,n1", "NoQuorum")] {
+        net.run(&format!("net partition {sides}"));
+        let verdict = status(&net.home);
+        assert_eq!(column(&verdict, "problems", "name"), json!([name]), "{verdict}");
+        assert!(text(&verdict["problems"][0], "remedy").ends_with("`taonet net heal`"), "{verdict}");
+        assert_eq!(verdict["moving"], name == "LinksCut");
+    }
+    net.run("net heal");
+    assert_eq!(status(&net.home)["well"], true);
+}
+
+#[test]
+fn the_owner_is_warned_of_seats_that_can_stop_the_chain_and_has_a_way_out() {
+    const WARNING: &str = "colleagues have 33 % of the voting power";
+    let net = Shared::up(74, 2);
+    let colleague = net.join();
+    let seat = |power: u32| {
+        format!(
+            "authorities set --authority //Bob={power} --authority //Charlie --authority {}",
+            colleague.account
+        )
+    };
+    let (harmless, harmful) = (seat(2), seat(1));
+    assert!(!net.talk(&harmless).contains("colleagues"));
+    assert!(net.talk(&format!("{harmful} --dry-run")).contains(WARNING));
+    assert_eq!(net.run("dev checkpoints"), json!([]));
+    net.run("dev fund //Zed 7");
+    assert!(net.talk(&harmful).contains(WARNING));
+    let save = format!("save {}", net.home.0.path().join("saved").display());
+    assert!(net.talk(&save).contains(WARNING));
+
+    drop(colleague);
+    let problem = net.problem("no quorum");
+    let (_, way_out) = text(&problem, "remedy").split_once("their seats with taonet ").expect("a way out");
+    net.run(way_out);
+    net.run("dev fund //Zed 1");
+    assert_eq!(net.run("wallet balance //Zed")["balance"], 8_000_000_000_u64);
+    assert!(!net.talk(&save).contains("colleagues"));
+}
+
+#[test]
+fn removing_a_node_warns_if_that_lets_a_colleague_stop_the_chain() {
+    let net = Shared::up(75, 3);
+    let colleague = net.join();
+    let own = "--authority //Bob --authority //Charlie --authority //Dave";
+    net.run(&format!("authorities set {own} --authority {}", colleague.account));
+    let talk = net.talk("net remove n2");
+    assert!(talk.contains("colleagues have 33 %") && talk.contains("dev revert before-seats-"), "{talk}");
+}
+
+#[test]
+fn colleagues_have_different_names_and_one_that_sleeps_is_a_note() {
+    let net = Shared::up(76, 1);
+    let colleagues = [net.join(), net.join()];
+    let mut names = Value::Null;
+    until("n0 has asked both", || {
+        names = column(&run(&Home::new(), &format!("status --rpc {}", net.address)), "nodes", "name");
+        names[2].is_string()
+    });
+    for colleague in &colleagues {
+        assert!(names.to_string().contains(&format!("guest-{}", &colleague.account[..8])), "{names}");
+    }
+    let again = format!("start --join {}", net.address);
+    refused(&colleagues[0].home, &again, "this node runs already");
+
+    signal(&colleagues[0].node, Signal::STOP);
+    net.run("dev mine 5");
+    until("the sleeper is noted, or has lost its connection", || {
+        let verdict = status(&net.home);
+        assert!(verdict["well"] == true && verdict["moving"] == true, "{verdict}");
+        verdict["notes"].to_string().contains("does not answer") || verdict["nodes"][0]["peers"] == 1
+    });
+}
+
+#[test]
+fn a_visitor_and_an_owner_are_told_what_works_instead() {
+    let (home, address) = (Home::new(), free_address(77));
+    refused(&home, &format!("run --rpc {address} -- true"), "PYTHONPATH=$(taonet shim)");
+    let port = address.split_once(':').expect("a port").1;
+    let up =
+        format!("up -d --bare --nodes 1 --blocks instant --no-sync --sdk-port {port} --listen {address}");
+    refused(&home, &up, "is the SDK's port");
+}
+
+#[test]
+fn a_node_that_waits_for_the_others_catches_sigterm() {
+    let home = Home::new();
+    let hosts = [78, 79].map(|number| free_address(number).split_once(':').expect("a port").0.to_owned());
+    let (file, hosts) = (home.0.path().join("lab.toml").display().to_string(), hosts.join(","));
+    fs::write(&file, "[network]\nauthorities = 2\n").expect("written");
+    let mut node =
+        Background::start(&home, &["start", "n0", "--setup", &file, "--hosts", &hosts, "--insecure"]);
+    node.after("has no data yet");
+    signal(&node, Signal::TERM);
+    // As process 1, it would never have got a signal that it does not catch.
+    assert_eq!(node.child.wait().expect("it ends").code(), Some(0));
+}
+
+#[test]
+fn a_refused_page_is_logged_and_up_can_let_it_in() {
+    let home = Home::new();
+    let up = |more: &str| nodes(&run(&home, &format!("{UP} --nodes 1{more}"))["network"]).remove(0);
+    let answer = |node: &Value| {
+        let mut stream = TcpStream::connect(&text(node, "substrate")["ws://".len()..]).expect("it listens");
+        write!(stream, "GET /health HTTP/1.1\r\nhost: localhost\r\norigin: https://apps.example\r\n\r\n")
+            .expect("sent");
+        BufReader::new(stream).lines().next().expect("an answer").expect("text")
+    };
+    let node = up("");
+    assert!(answer(&node).contains("403"));
+    let log = || fs::read_to_string(text(&node, "log")).expect("a log");
+    until("it is logged", || {
+        log().contains("refused https://apps.example") && log().contains("--rpc-cors all")
+    });
+    refused(&home, "up -d --name a --rpc-cors all", "down --keep a");
+    for (more, code) in [(" --rpc-cors all", "200"), ("", "403")] {
+        run(&home, "down --keep a");
+        let node = up(more);
+        run(&home, "restart n0");
+        assert!(answer(&node).contains(code), "{more}");
+    }
+}
