@@ -18,7 +18,7 @@ use taonet_node::{
 
 /// A command in the background. It ends with this value.
 pub(crate) struct Background {
-    child: Child,
+    pub(crate) child: Child,
     log: PathBuf,
 }
 
@@ -82,12 +82,12 @@ fn status(home: &Home, rpc: &str) -> Value {
 }
 
 /// Waits until the node at `rpc` has the last block of the owner's network, which is idle.
-fn level(owner: &Home, rpc: &str) {
+pub(crate) fn level(owner: &Home, rpc: &str) {
     let hash = run(owner, "query status")["hash"].clone();
     until("the colleague has the owner's block", || status(owner, rpc)["hash"] == hash);
 }
 
-fn with_client<T>(rpc: &str, work: impl AsyncFnOnce(Client) -> T) -> T {
+pub(crate) fn with_client<T>(rpc: &str, work: impl AsyncFnOnce(Client) -> T) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(async { work(Client::connect(rpc).await.expect("it answers")).await })
 }
