@@ -12,7 +12,7 @@ here=$PWD
 copy=${TMPDIR:-/tmp}/taonet-mutations
 only=${1:-}
 rules=consensus/src/tendermint/rules.rs
-replica=consensus/src/replica.rs
+rejoin=consensus/src/replica/rejoin.rs
 wal=consensus/src/replica/wal.rs
 
 mutations() {
@@ -36,7 +36,10 @@ synced blocks are not verified%consensus/src/replica/sync.rs%if !fits || !(is_pr
 future timestamps are prevoted%consensus/src/timing.rs%timestamp <= now.saturating_add(timing.max_drift_ms)%timestamp / 2 <= now.saturating_add(timing.max_drift_ms)
 double votes go unnoticed%consensus/src/replica/agreement.rs%if !is_known \&\& self.evidence.len() < MAX_AUTHORITIES%if !is_known \&\& self.evidence.len() > MAX_AUTHORITIES
 certificates give no evidence%consensus/src/replica/sync.rs%evidence.into_iter().for_each(.*);%drop(evidence);
-new nodes watch like wiped ones%$replica%if self.config.trust_empty \&\& %if false \&\& self.config.trust_empty \&\& %
+new nodes watch like wiped ones%$rejoin%self.config.trust_empty || begins_alone%begins_alone
+lost nodes are witnesses%consensus/src/replica/recall.rs%if answer.remembers {%if true {
+a wiped node votes one height early%$rejoin%height < self.height());%height <= self.height());
+a lost quorum asks no follower%$rejoin%needed.extend(self.configured_peers().filter(|_| is_quorum_lost));%needed.extend(None::<NodeId>);
 early proposals are held against peers%consensus/src/replica/messages.rs%Err(Misbehavior::Proposal) if is_consistent(.proposed) => {}%
 LIST
 }

@@ -56,6 +56,12 @@ pub enum Incoming {
     Disconnected(NodeId),
     /// A developer changed the mode of block production. Ignored outside development networks.
     Produce(Production),
+    /// The nodes at the configured addresses have changed ([`crate::Surroundings::peers`]).
+    #[doc(hidden)]
+    Configured(Vec<Option<NodeId>>),
+    /// A peer sent a message on a later branch.
+    #[doc(hidden)]
+    LaterBranch { peer: NodeId, branch: u32 },
 }
 
 /// The purpose of a requested wake-up.

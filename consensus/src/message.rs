@@ -76,11 +76,24 @@ pub struct Recollection {
     pub(crate) remembers: bool,
     /// `None` if the node has not started the height.
     pub(crate) round: Option<u32>,
-    /// The first round that no node can have reached with this node's help.
+    /// The first round that no node can have reached with this node's help; 0 in [`Recollection::of_old_node`].
     pub(crate) unreached_round: u32,
     pub(crate) locked_round: Option<u32>,
     /// `None` if the node has lost them too.
     pub(crate) settings: Option<Settings>,
+}
+
+impl Recollection {
+    /// Stands for the answer of a node before version 0.4.0, which cannot read the question. Such a node is taken to
+    /// have its log, and to be at the height of its status.
+    pub fn of_old_node(asked: Time) -> Recollection {
+        let (round, locked_round, settings) = (None, None, None);
+        Recollection { asked, height: 0, remembers: true, round, unreached_round: 0, locked_round, settings }
+    }
+
+    pub(crate) fn is_of_old_node(&self) -> bool {
+        self.unreached_round == 0
+    }
 }
 
 /// The mode and the clock of a node of a development network.

@@ -15,19 +15,21 @@ mod agreement;
 mod branches;
 pub mod control;
 mod messages;
+mod recall;
 mod rejoin;
 mod resend;
 mod restore;
 mod settings;
+mod surroundings;
 mod sync;
 mod wal;
 
 #[doc(hidden)]
-pub use rejoin::{Rejoining, Surroundings};
+pub use {rejoin::Rejoining, surroundings::Surroundings};
 
 use crate::{
     Error,
-    double_sign_guard::{DoubleSignGuard, other_authorities},
+    double_sign_guard::DoubleSignGuard,
     interface::{Config, Incoming, Outgoing, Timer},
     mempool::Mempool,
     message::NodeId,
@@ -38,11 +40,12 @@ use crate::{
 };
 use agreement::CurrentHeight;
 use messages::NextHeight;
-use rejoin::Recall;
+use recall::Recall;
 use resend::Resend;
 use restore::Restore;
 use settings::Following;
 use std::collections::BTreeSet;
+use surroundings::LaterBranches;
 use sync::ReceivedBlocks;
 use taonet_chain::{AuthorityId, CertifiedHeader, Evidence, Head, Network, state::tree::Tree};
 
@@ -52,6 +55,7 @@ pub struct Replica<S> {
     config: Config,
     me: NodeId,
     surroundings: Surroundings,
+    later: LaterBranches,
     /// The current time on this node's clock. It goes backwards only if the node had lost its store (`settings.rs`).
     now: Time,
     control: Control,
@@ -110,6 +114,7 @@ impl<S: Store> Replica<S> {
             config,
             me,
             surroundings,
+            later: LaterBranches::default(),
             now,
             control,
             following: Following::default(),
@@ -145,10 +150,7 @@ impl<S: Store> Replica<S> {
         {
             return out.push(Outgoing::Halted { height, reason: taonet_chain::Error::NotTrusted });
         }
-        if self.config.trust_empty && !self.guard.is_open() {
-            self.append_to_wal_and_handle(WalEntry::Joined);
-        }
-        self.update_guard();
+        self.rejoin();
         self.load_settings();
         self.await_start();
         self.settle();
@@ -170,6 +172,8 @@ impl<S: Store> Replica<S> {
             Incoming::Connected(peer) => self.add_peer(peer),
             Incoming::Disconnected(peer) => self.peers.remove(&peer),
             Incoming::Produce(production) => self.set_production(production),
+            Incoming::Configured(peers) => self.surroundings.peers = peers,
+            Incoming::LaterBranch { peer, branch } => self.on_later_branch(peer, branch),
         }
         self.settle();
         self.sync_wal_and_release(out);
@@ -253,37 +257,23 @@ impl<S: Store> Replica<S> {
         self.skip_to_slot();
         let is_waiting = self.current.is_due && self.current.agreement.step() == Step::Waiting;
         if is_waiting && self.may_start() && (!self.chain.is_new() || self.has_quorum_online()) {
-            self.update_guard();
             self.append_to_wal_and_handle(WalEntry::Start);
         }
     }
 
     /// Whether this node and its connected peers together have a quorum.
     fn has_quorum_online(&self) -> bool {
-        let authorities = &self.chain.head.authorities;
-        let (others, _) = other_authorities(authorities, &self.me, self.peers.heights());
-        authorities.is_quorum(others + u128::from(authorities.power(&self.me)))
+        let peers = Vec::from_iter(self.peers.heights().map(|(peer, _)| peer));
+        self.is_quorum(peers.iter().chain([&self.me]))
     }
 
-    /// Updates the double sign guard from the heights that the peers reported. The node starts voting once the guard
-    /// allows it.
-    fn update_guard(&mut self) {
-        let guard = self.guard_after(&self.chain.head);
-        if guard.is_open() && !self.guard.is_open() {
-            self.append_to_wal_and_handle(WalEntry::Joined);
-        } else {
-            self.guard = guard;
-            self.rejoin();
-        }
+    /// Whether these different nodes have a quorum at the height in progress.
+    fn is_quorum<'a>(&self, nodes: impl IntoIterator<Item = &'a NodeId>) -> bool {
+        self.chain.head.authorities.is_quorum(self.current.agreement.power_of(nodes))
     }
 
-    /// The double sign guard for the height after `head`.
-    fn guard_after(&self, head: &Head) -> DoubleSignGuard {
-        let height = head.height.saturating_add(1);
-        let may_have_signed = height > self.height() && self.current.agreement.has_inherited_lock();
-        let guard = if may_have_signed { DoubleSignGuard::Observing } else { self.guard };
-        let reported = self.peers.heights().filter(|(peer, _)| !self.recall.has_forgotten(peer));
-        guard.update(height, &head.authorities, &self.me, reported)
+    fn power_of(&self, node: &NodeId) -> u64 {
+        self.chain.head.authorities.power(node)
     }
 
     fn height(&self) -> u64 {

@@ -294,19 +294,18 @@ impl Agreement {
 
     /// Whether there is a vote or a proposal of any round.
     pub(crate) fn has_messages(&self) -> bool {
-        self.senders().next().is_some()
+        self.signed().next().is_some()
     }
 
-    /// The author of each vote and each proposal.
-    pub(crate) fn senders(&self) -> impl Iterator<Item = &AuthorityId> {
-        let in_window = self.window.iter().flat_map(|(_, round)| {
+    /// The round and the author of each vote and each proposal.
+    pub(crate) fn signed(&self) -> impl Iterator<Item = (u32, &AuthorityId)> {
+        let in_window = self.window.iter().flat_map(|(number, round)| {
             let votes =
                 round.tally(VoteKind::Prevote).votes().chain(round.tally(VoteKind::Precommit).votes());
-            votes
-                .map(|vote| &vote.voter)
-                .chain(round.proposals.iter().map(|(proposal, _)| &proposal.proposer))
+            let proposers = round.proposals.iter().map(|(proposal, _)| &proposal.proposer);
+            votes.map(|vote| &vote.voter).chain(proposers).map(move |author| (number, author))
         });
-        self.beyond.keys().chain(in_window)
+        self.beyond.iter().map(|(voter, vote)| (vote.round, voter)).chain(in_window)
     }
 
     /// The first proposal seen in `round`.

@@ -20,7 +20,6 @@ mod clock;
 mod mining;
 mod rejoin;
 mod revert;
-mod visitors;
 
 pub(crate) use mining::ControlStatus;
 pub(crate) use rejoin::Rejoin;
@@ -120,8 +119,6 @@ pub(crate) struct Parts {
     pub(crate) refusals: Arc<Refusals>,
     /// Whether the invariants of the economy are checked after every block.
     pub(crate) check_invariants: bool,
-    /// Whether the network is shared with other computers.
-    pub(crate) is_shared: bool,
     /// Signals that the replica is open.
     pub(crate) ready: oneshot::Sender<()>,
     /// Resolves when the driver must stop.
@@ -174,7 +171,6 @@ async fn run(parts: Parts) -> Result<(), Error> {
         refusals: parts.refusals,
         timers: Timers::default(),
         check_invariants: parts.check_invariants,
-        is_shared: parts.is_shared,
         authorities: AuthoritySet::default(),
         last_block_ms: None,
         mining: None,
@@ -240,7 +236,6 @@ struct Driver {
     refusals: Arc<Refusals>,
     timers: Timers,
     check_invariants: bool,
-    is_shared: bool,
     /// The authorities that were last sent to the network layer.
     authorities: AuthoritySet,
     last_block_ms: Option<u64>,
@@ -309,10 +304,10 @@ impl Driver {
     }
 
     async fn handle_event(&mut self, event: Event) -> Result<(), Error> {
+        self.update_configured_peers().await?;
         match event {
             Event::Connected(node) => self.step(Incoming::Connected(node), Origin::Driver).await,
             Event::Disconnected(node) => self.step(Incoming::Disconnected(node), Origin::Driver).await,
-            Event::Received { from, message, .. } if self.is_visitors_offer(&from, &message) => Ok(()),
             Event::Received { from, message, id } => {
                 self.observer.heard(from);
                 let origin = Origin::Network(message.lane(), id);
@@ -324,10 +319,7 @@ impl Driver {
                 Ok(())
             }
             Event::Branch => Ok(()),
-            Event::LaterBranch { node, branch } => {
-                self.on_later_branch(node, branch);
-                Ok(())
-            }
+            Event::LaterBranch { node, branch } => self.on_later_branch(node, branch).await,
         }
     }
 

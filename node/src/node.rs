@@ -248,13 +248,11 @@ async fn drive(
         trust: config.settings.trust.map(|TrustedBlock { height, id }| (height, id)),
         chunk_bytes: config.settings.storage.chunk_mib.saturating_mul(1 << 20),
     };
-    // `join_peers` has checked the addresses.
-    let peers =
-        config.settings.p2p.peers.iter().flat_map(|text| text.parse::<Address>()).map(|peer| peer.node());
+    let is_shared = context.team.has_visitors || context.team.is_joined;
     let ((stop, stopping), (opened, ready)) = (oneshot::channel(), oneshot::channel());
     let mut ended = driver::spawn(driver::Parts {
         replica,
-        rejoin: driver::Rejoin::new(&config.dir, peers.collect(), follow),
+        rejoin: driver::Rejoin::new(&config.dir, &network, is_shared, follow),
         store,
         network,
         requests,
@@ -263,7 +261,6 @@ async fn drive(
         observer,
         refusals: Arc::clone(&context.refusals),
         check_invariants: config.settings.check_invariants,
-        is_shared: context.team.has_visitors || context.team.is_joined,
         ready: opened,
         stop: stopping,
     })?;

@@ -3,7 +3,7 @@
 //!
 //! Rules:
 //! 1. The transactions of a batch are delivered and validated one by one. Each result (the *verdict*) counts for or
-//!    against the sending peer exactly as if the transaction had come alone.
+//!    against the sending peer exactly as if the transaction had come alone. So does each one that a peer sends again.
 //! 2. Gossip forwards a batch only if all its transactions were accepted. If only some were accepted, this node
 //!    publishes them as a new batch. So an invalid transaction cannot spread by sharing a batch with valid
 //!    transactions.

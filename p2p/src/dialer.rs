@@ -9,8 +9,13 @@
 //! 3. A target is not dialed if its peer is already connected, even through another address. This requires that the
 //!    peer's id is known.
 //! 4. At most [`DIALS`] dials are in progress. The target that has been due longest goes first.
+//! 5. The node learns who is at each configured address, because it trusts those peers.
 
-use crate::{Address, address::peer_id, config::*};
+use crate::{
+    Address,
+    address::{node_id, peer_id},
+    config::*,
+};
 use libp2p::{
     PeerId,
     swarm::{
@@ -19,7 +24,8 @@ use libp2p::{
     },
 };
 use std::time::Duration;
-use tokio::time::Instant;
+use taonet_consensus::NodeId;
+use tokio::{sync::watch, time::Instant};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
@@ -60,9 +66,27 @@ impl Target {
 #[derive(Debug, Default)]
 pub(crate) struct Dialer {
     targets: Vec<Target>,
+    /// The addresses of the configuration, and the channel for their nodes (rule 5).
+    configured: (Vec<Address>, watch::Sender<Vec<Option<NodeId>>>),
 }
 
 impl Dialer {
+    /// Rule 5. The addresses must be targets already.
+    pub(crate) fn watch(&mut self, addresses: Vec<Address>) -> watch::Receiver<Vec<Option<NodeId>>> {
+        self.configured.0 = addresses;
+        self.publish();
+        self.configured.1.subscribe()
+    }
+
+    fn publish(&self) {
+        let (addresses, channel) = &self.configured;
+        let targets = self.targets.iter().filter(|target| addresses.contains(&target.address));
+        let nodes = Vec::from_iter(targets.map(|target| target.peer.as_ref().and_then(node_id)));
+        if *channel.borrow() != nodes {
+            channel.send_replace(nodes);
+        }
+    }
+
     /// Adds a target. Returns `false` if the address is already a target, or if there are already [`DIAL_TARGETS`]
     /// targets.
     pub(crate) fn add(&mut self, address: Address, now: Instant) -> bool {
@@ -98,6 +122,7 @@ impl Dialer {
                 target.state = State::Connected(peer);
             }
         }
+        self.publish();
     }
 
     /// Sets the pause before the next dial of a peer (rule 2).
@@ -126,6 +151,7 @@ impl Dialer {
     /// Removes a target whose dial turned out to reach this node itself.
     pub(crate) fn forget(&mut self, connection: ConnectionId) {
         self.targets.retain(|target| target.state != State::Dialing(connection));
+        self.publish();
     }
 
     /// Makes all waiting targets due now, and resets every pause to [`FIRST_RETRY`].

@@ -167,7 +167,8 @@ impl SwarmLoop {
             self.report(&id, &peer, MessageAcceptance::Ignore);
         }
         let memory = bytes + message.extra_memory();
-        let event = Event::Received { from, message, id: id.clone().map(|id| GossipId(id, lane)) };
+        let needs_verdict = id.is_some() || lane == Lane::Transactions;
+        let event = Event::Received { from, message, id: needs_verdict.then(|| GossipId(id.clone(), lane)) };
         let is_delivered = self.events.push(lane, event, memory);
         if is_delivered {
             self.metrics.received(lane, bytes);
@@ -239,6 +240,11 @@ impl SwarmLoop {
                     // Transactions must come by gossip. A directly sent transaction would not be forwarded, so it could
                     // sit in this node's mempool without ever reaching a proposer.
                     Ok(Message::Transaction(_)) => self.add_violation(peer, Violation::WrongTopic),
+                    // Each transaction of a page gets its own verdict, like one of a batch.
+                    Ok(Message::Waiting(page)) => page.into_iter().for_each(|transaction| {
+                        let bytes = transaction.size();
+                        self.deliver(peer, Message::Transaction(transaction), bytes, None);
+                    }),
                     Ok(message) => drop(self.deliver(peer, message, bytes.len(), None)),
                     Err(_) => self.add_violation(peer, Violation::BadBytes),
                 }

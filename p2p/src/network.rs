@@ -63,6 +63,9 @@ pub struct Network {
     /// Asks peers how they are, and answers them.
     #[doc(hidden)]
     pub reports: Reports,
+    /// The nodes at the addresses of [`Config::peers`]; `None` for one that has no id and has not been reached.
+    #[doc(hidden)]
+    pub configured: watch::Receiver<Vec<Option<NodeId>>>,
     /// The sender is dropped when the network has stopped and its ports are free.
     pub(crate) ended: oneshot::Receiver<()>,
 }
@@ -145,6 +148,7 @@ async fn start(
         metrics,
     };
     let listening = swarm_loop.listen(&config.listen).await?;
-    config.peers.into_iter().for_each(|address| swarm_loop.add_target(address));
-    Ok((Network { commands, events, peers, listening, links, reports, ended }, swarm_loop))
+    config.peers.iter().for_each(|address| swarm_loop.add_target(address.clone()));
+    let configured = swarm_loop.dialer.watch(config.peers);
+    Ok((Network { commands, events, peers, listening, links, reports, configured, ended }, swarm_loop))
 }

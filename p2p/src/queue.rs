@@ -51,10 +51,10 @@ pub enum Event {
     LaterBranch { node: NodeId, branch: u32 },
 }
 
-/// The id of a message that came by gossip. The transactions of a batch share one id, so the node must report their
-/// validation results in the order in which the transactions arrived.
+/// The id of a message that came by gossip, or of a transaction that a peer sent again. The transactions of a batch
+/// share one id, so the node must report their validation results in the order in which the transactions arrived.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct GossipId(pub(crate) MessageId, pub(crate) Lane);
+pub struct GossipId(pub(crate) Option<MessageId>, pub(crate) Lane);
 
 /// The maximum `(events, bytes)` of the agreement, sync and transaction lanes. A lane is full when it reaches either
 /// limit.

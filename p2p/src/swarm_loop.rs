@@ -45,7 +45,9 @@ use libp2p::{
 };
 use std::{collections::HashMap, io, net::TcpListener, sync::Arc};
 use taonet_chain::Transaction;
-use taonet_consensus::{Acceptance, Lane, MAX_MESSAGE_BYTES, Message, Misbehavior, NodeId};
+use taonet_consensus::{
+    Acceptance, Lane, MAX_MESSAGE_BYTES, Message, Misbehavior, NodeId, message::Recollection,
+};
 use tokio::{
     sync::{mpsc, watch},
     time::{Instant, sleep_until},
@@ -286,6 +288,10 @@ impl SwarmLoop {
             return self.metrics.dropped(DropReason::NotConnected);
         };
         if message.is_for_healing() && self.peers.is_old(&peer) {
+            if let Message::Recall { asked } = *message {
+                let message = Message::Recollection(Recollection::of_old_node(asked));
+                self.events.push(message.lane(), Event::Received { from: *to, message, id: None }, 0);
+            }
             return tracing::debug!(node = %to, "message not sent: the node is too old to read it");
         }
         let Some(bytes) = self.encode(message) else { return };
@@ -342,7 +348,7 @@ impl SwarmLoop {
                 (MessageAcceptance::Reject, Some(Violation::Rejected))
             }
         };
-        if let Some(GossipId(id, _)) = id
+        if let Some(GossipId(Some(id), _)) = id
             && !self.judge_batch(&peer, id, verdict == Acceptance::Accept)
         {
             // The body must be available before gossip forwards its announcement.
@@ -512,7 +518,7 @@ impl SwarmLoop {
         self.swarm.behaviour_mut().admission.check_memory(now);
         while let Some((peer, node, is_refused)) = self.peers.overdue(now) {
             if !is_refused {
-                tracing::warn!(%node, "peer refused: it does not use our protocols");
+                tracing::warn!(%node, "peer refused: it did not answer in time");
                 self.metrics.refused(RefusalReason::Silent);
                 self.dialer.set_pause(peer, REFUSED_RETRY);
             }

@@ -52,7 +52,7 @@ fn key() -> Keypair {
     Keypair::from_seed([9; 32])
 }
 
-fn transfer(nonce: u64) -> Transaction {
+pub(crate) fn transfer(nonce: u64) -> Transaction {
     let call = Call::Transfer { to: AccountId::default(), amount: Tao::ZERO };
     let body = Body {
         signer: key().account(),
@@ -655,4 +655,14 @@ async fn a_lossy_link_delays_messages_but_loses_none() {
     for n in 0..20 {
         other.expect(&vote(n), Acceptance::Accept).await;
     }
+}
+
+#[tokio::test]
+async fn a_node_learns_who_is_at_a_configured_address_and_at_no_other() {
+    let (named, unnamed, dialed) = (start(config(1)).await, start(config(2)).await, start(config(3)).await);
+    let peers = vec![named.address(), unnamed.network.listening[0].clone()];
+    let mut node = start(Config { peers, ..config(4) }).await;
+    node.tell(Command::Dial(dialed.address())).await;
+    node.await_peers(3).await;
+    assert_eq!(*node.network.configured.borrow(), [Some(named.id), Some(unnamed.id)]);
 }

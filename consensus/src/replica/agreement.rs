@@ -232,7 +232,7 @@ impl<S: Store> Replica<S> {
             Err(reason) => return self.halt(reason),
         };
         let head = taonet_chain::next_head(&block, &outcome);
-        let (guard, log) = self.next_guard(&head);
+        let log = self.next_log();
         let block = CommittedBlock { block, certificate };
         self.chain.store.commit(&block, &outcome, &log);
         // A series of received or mined blocks is synced to disk only once, at the end. Blocks lost in a crash can be
@@ -247,7 +247,7 @@ impl<S: Store> Replica<S> {
             authorities: outcome.authorities,
         });
         self.outgoing.push(Outgoing::Committed(Arc::clone(&committed)));
-        self.enter(head, guard, Some(&committed.block.block), is_received);
+        self.enter(head, log, Some(&committed.block.block), is_received);
     }
 
     /// Reports that the authorities decided a block which is invalid at this node.
@@ -256,22 +256,17 @@ impl<S: Store> Replica<S> {
         self.outgoing.push(Outgoing::Halted { height: self.height(), reason });
     }
 
-    /// Returns the double sign guard for the height after `head`, and the first entries of that height's log.
-    pub(super) fn next_guard(&self, head: &Head) -> (DoubleSignGuard, Vec<WalEntry>) {
-        let guard = self.guard_after(head);
-        (guard, if guard.is_open() { Vec::new() } else { vec![WalEntry::Observing] })
-    }
-
-    /// Enters the height after `head`. `settled` is the block at the head; `None` if the head came with a snapshot.
+    /// Enters the height after `head`, whose `log` is stored already. `settled` is the block at the head; `None` if the
+    /// head came with a snapshot.
     pub(super) fn enter(
         &mut self,
         head: Head,
-        guard: DoubleSignGuard,
+        log: Vec<WalEntry>,
         settled: Option<&Block>,
         is_received: bool,
     ) {
         self.chain.head = head;
-        self.guard = guard;
+        self.guard = if log.is_empty() { DoubleSignGuard::MayVote } else { DoubleSignGuard::Observing };
         self.backoff.on_new_height();
         let height = self.chain.next_height();
         self.mempool.settle(settled.into_iter().flat_map(|block| &block.transactions), height);
@@ -281,8 +276,9 @@ impl<S: Store> Replica<S> {
         if is_received {
             self.follow_chain_clock();
         }
-        let agreement = self.chain.agreement(guard.is_open().then_some(self.me));
+        let agreement = self.chain.agreement(self.guard.is_open().then_some(self.me));
         self.current = CurrentHeight::new(agreement, self.now);
+        self.replay_wal(log);
         if !self.mining {
             self.await_start();
         }

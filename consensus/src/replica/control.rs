@@ -133,7 +133,7 @@ impl<S: Store> Replica<S> {
         let has_key = |id: &&AccountId| keys.iter().any(|key| key.account() == **id);
         // An authority with a key of its own may not have heard yet that the network is held. It cannot decide a block
         // without those that mine, so it does not matter if it has begun the height.
-        let has_begun = agreement.senders().any(|id| has_key(&id));
+        let has_begun = agreement.signed().any(|(_, id)| has_key(&id));
         let is_idle = agreement.step() == Step::Waiting && !has_begun && self.received.is_none();
         if !is_idle || !self.is_held() {
             return Err(Error::InProgress);

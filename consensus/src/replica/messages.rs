@@ -30,6 +30,14 @@ pub(super) struct NextHeight {
     pub(super) proposals: BTreeMap<(u32, AuthorityId), ProposedBlock>,
 }
 
+impl NextHeight {
+    /// Drops the messages that an authority has signed.
+    pub(super) fn forget(&mut self, authority: &AuthorityId) {
+        self.votes.retain(|(.., voter), _| voter != authority);
+        self.proposals.retain(|(_, proposer), _| proposer != authority);
+    }
+}
+
 impl<S: Store> Replica<S> {
     pub(super) fn receive(&mut self, from: NodeId, message: Message) -> Acceptance {
         match message {

@@ -1,31 +1,31 @@
-//! Lets an authority that has lost its log vote again at the height in progress (rules 5 to 9 of
-//! [`crate::double_sign_guard`]).
+//! Decides when a node that has lost its log votes again. `docs/spec/consensus.md` has the same rules under "A lost
+//! database", and says why each is enough. `recall.rs` carries the questions and the answers.
+//!
+//! Rules:
+//! 1. *Observe.* A node without a log signs nothing, and asks the authorities and its configured peers where they are.
+//!    A node that answers that it has its own log is a *witness*.
+//! 2. *A block without it.* If witnesses with a quorum had not reached a height when they answered, the node votes
+//!    after that height.
+//! 3. *Rounds without it.* Once all other authorities have answered about the height in progress, the node abstains
+//!    from the rounds that anybody may have reached. It votes when no witness has started the height, or all have left
+//!    those rounds. If a witness is locked, the node takes the lock, and observes again at the next height.
+//! 4. *A lost quorum.* If the authorities that are no witnesses are a quorum, rule 3 also needs the answers of all
+//!    configured peers, and no peer may be ahead. If there is neither a block nor a witness, the chain is gone.
+//! 5. *Nothing signed.* A node votes without these rules if the operator says that its key is new, if it begins a chain
+//!    alone, or if it has followed a revert with its log and has caught up with a witness.
 
 use super::Replica;
 use crate::{
-    interface::Acceptance,
-    message::{Message, NodeId, Recollection, Status},
+    message::{NodeId, Recollection},
     store::{Store, WalEntry},
-    tendermint::Step,
-    timing::Time,
 };
-use std::collections::BTreeMap;
-
-/// What a node knows from outside its store.
-#[doc(hidden)]
-#[derive(Clone, Debug, Default)]
-pub struct Surroundings {
-    /// The peers that the operator has configured. `None` stands for an address that does not name its node.
-    pub peers: Vec<Option<NodeId>>,
-    /// Whether the node is known to have had blocks, whatever its store says.
-    pub had_blocks: bool,
-}
+use std::collections::BTreeSet;
 
 /// Why an authority does not vote yet.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Rejoining {
-    /// These nodes have not answered.
+    /// These nodes have not answered. The list lacks a configured peer whose address has never been reached.
     WaitsFor(Vec<NodeId>),
     /// All have answered. The node or its peers still catch up, or pass the rounds in which it abstains.
     InProgress,
@@ -33,189 +33,95 @@ pub enum Rejoining {
     ChainIsGone,
 }
 
-/// The question of a node that does not know what it has signed, and the answers.
-#[derive(Debug)]
-pub(super) struct Recall {
-    /// When the node started. An answer repeats it, so that no answer to an earlier run of the node counts.
-    asked: Time,
-    /// The latest answer of each authority and configured peer.
-    heard: BTreeMap<NodeId, Recollection>,
-}
-
-impl Recall {
-    pub(super) fn new(asked: Time) -> Recall {
-        Recall { asked, heard: BTreeMap::new() }
-    }
-
-    /// Whether this peer has said that it has lost its log too.
-    pub(super) fn has_forgotten(&self, peer: &NodeId) -> bool {
-        self.heard.get(peer).is_some_and(|answer| !answer.remembers)
-    }
-}
-
 impl<S: Store> Replica<S> {
-    /// Why this node does not vote; `None` if it votes, or is no authority.
+    /// Why this node does not know what it has signed; `None` if it knows, or is no authority.
     #[doc(hidden)]
     pub fn rejoining(&self) -> Option<Rejoining> {
-        self.is_rejoining().then(|| self.answers().err().unwrap_or(Rejoining::InProgress))
-    }
-
-    /// Whether `peer` is an authority, or a peer that the operator has configured.
-    #[doc(hidden)]
-    pub fn trusts(&self, peer: &NodeId) -> bool {
-        self.power_of(peer) > 0 || self.configured_peers().any(|configured| configured == *peer)
-    }
-
-    pub(super) fn configured_peers(&self) -> impl Iterator<Item = NodeId> {
-        self.surroundings.peers.iter().flatten().copied().filter(|peer| *peer != self.me)
-    }
-
-    fn power_of(&self, node: &NodeId) -> u128 {
-        self.chain.head.authorities.power(node).into()
+        self.is_rejoining().then(|| self.all_answers().err().unwrap_or(Rejoining::InProgress))
     }
 
     fn is_rejoining(&self) -> bool {
-        !self.guard.is_open() && self.power_of(&self.me) > 0
+        !self.guard.is_open() && !self.is_new_to_branch() && self.power_of(&self.me) > 0
     }
 
-    /// Asks a peer what it knows, if this node needs that to vote or to get the network's mode and clock.
-    pub(super) fn ask_to_recall(&mut self, peer: NodeId) {
-        if (self.is_rejoining() || self.lacks_settings()) && self.trusts(&peer) {
-            self.send(peer, Message::Recall { asked: self.recall.asked });
-        }
+    /// Rule 2, and the end of rule 3: the log with which the next height begins. It is empty if the node votes there.
+    pub(super) fn next_log(&self) -> Vec<WalEntry> {
+        let behind = self.recall.witnesses.iter().filter(|(_, height)| **height < self.height());
+        let is_passed = || self.is_quorum(behind.map(|(witness, _)| witness));
+        let goes_on = self.guard.is_open() && !self.current.agreement.has_inherited_lock();
+        if goes_on || is_passed() { Vec::new() } else { self.observers_log(self.is_new_to_branch()) }
     }
 
-    pub(super) fn on_recall(&mut self, from: NodeId, asked: Time) -> Acceptance {
-        if !self.peers.allows(&from, self.now) {
-            return Acceptance::Ignore;
-        }
-        let agreement = &self.current.agreement;
-        let answer = Recollection {
-            asked,
-            height: agreement.height(),
-            remembers: self.guard.is_open(),
-            round: (agreement.step() != Step::Waiting).then_some(agreement.round()),
-            unreached_round: agreement.unreached_round(),
-            locked_round: agreement.locked_round(),
-            settings: self.own_settings(),
-        };
-        self.respond(from, Message::Recollection(answer));
-        Acceptance::Accept
-    }
-
-    pub(super) fn on_recollection(&mut self, from: NodeId, answer: Recollection) -> Acceptance {
-        if answer.asked != self.recall.asked || !self.trusts(&from) {
-            return Acceptance::Ignore;
-        }
-        if let Some(settings) = answer.settings {
-            self.on_settings(from, settings);
-        }
-        let mut heard = std::mem::take(&mut self.recall.heard);
-        heard.retain(|peer, _| self.trusts(peer));
-        heard.insert(from, answer);
-        self.recall.heard = heard;
-        self.rejoin();
-        Acceptance::Accept
-    }
-
-    /// Abstains from the rounds that this node may have reached, and votes as soon as the answers allow it.
+    /// Rules 3 and 5: lets the node vote at the height in progress, if it may.
     pub(super) fn rejoin(&mut self) {
-        if !self.is_rejoining() {
-            return;
+        if !self.guard.is_open() && self.has_signed_nothing() {
+            self.append_to_wal_and_handle(WalEntry::Joined);
         }
-        if self.begins_alone() {
-            return self.append_to_wal_and_handle(WalEntry::Joined);
-        }
-        let Ok(answers) = self.answers() else { return };
+        let Some(Ok(answers)) = self.is_rejoining().then(|| self.all_answers()) else { return };
         let below = self.current.agreement.abstention(&self.me).unwrap_or_else(|| {
-            let below = answers.values().map(|answer| answer.unreached_round).fold(1, u32::max);
+            let below = answers.iter().map(|(_, answer)| answer.unreached_round).fold(1, u32::max);
             self.abstain(below);
             below
         });
-        let is_witness =
-            |(peer, answer): &(&NodeId, &Recollection)| answer.remembers && self.power_of(peer) > 0;
-        let witnesses = Vec::from_iter(answers.iter().filter(is_witness).map(|(_, answer)| answer));
+        let witnesses = answers.iter().filter(|(node, answer)| answer.remembers && self.power_of(node) > 0);
+        let witnesses = Vec::from_iter(witnesses.map(|(_, answer)| answer));
         let locked = witnesses.iter().filter_map(|answer| answer.locked_round).max();
         if witnesses.iter().all(|answer| answer.round.is_none()) && locked.is_none() {
             self.append_to_wal_and_handle(WalEntry::Rejoined { round: 0, locked });
-        } else if witnesses.iter().all(|answer| answer.round >= Some(below)) {
+        } else if witnesses.iter().all(|answer| answer.round.is_some_and(|round| round >= below)) {
             self.append_to_wal_and_handle(WalEntry::Rejoined { round: below, locked });
         }
     }
 
-    /// Rule 10: whether this node is a quorum by itself, and nothing suggests that there was a chain before.
-    fn begins_alone(&self) -> bool {
-        self.chain.is_new()
-            && !self.surroundings.had_blocks
-            && self.chain.head.authorities.is_quorum(self.power_of(&self.me))
-            && self.answers_of(self.configured_peers()).is_ok()
-    }
+    /// The answers that rules 3 and 4 need, or why they are not enough.
+    fn all_answers(&self) -> Result<Vec<(NodeId, Recollection)>, Rejoining> {
+        let authorities = Vec::from_iter(self.chain.head.authorities.iter().map(|authority| authority.id));
+        let is_witness = |node: &NodeId| self.recall.latest.get(node).is_some_and(|answer| answer.remembers);
+        let is_quorum_lost = self.is_quorum(authorities.iter().filter(|node| !is_witness(node)));
+        let mut needed = BTreeSet::from_iter(authorities.iter().copied().filter(|node| *node != self.me));
+        needed.extend(self.configured_peers().filter(|_| is_quorum_lost));
 
-    /// The answers of all nodes that must answer (rules 5 and 9).
-    fn answers(&self) -> Result<BTreeMap<NodeId, Recollection>, Rejoining> {
-        let authorities = &self.chain.head.authorities;
-        let mut answers =
-            self.answers_of(authorities.iter().map(|one| one.id).filter(|id| *id != self.me))?;
-        let remembering = answers.iter().filter(|(_, answer)| answer.remembers);
-        let remembering: u128 = remembering.map(|(peer, _)| self.power_of(peer)).sum();
-        if !authorities.is_quorum(authorities.total() - remembering) {
-            return Ok(answers);
+        let silent = Vec::from_iter(needed.iter().copied().filter(|node| self.is_silent(node)));
+        if !silent.is_empty() || is_quorum_lost && self.surroundings.peers.contains(&None) {
+            return Err(Rejoining::WaitsFor(silent));
         }
-        answers.append(&mut self.answers_of(self.configured_peers())?);
-        match self.peers.heights().map(|(_, height)| height).max() {
-            None if self.surroundings.peers.contains(&None) => Err(Rejoining::WaitsFor(Vec::new())),
-            Some(highest) if highest > self.height() => Err(Rejoining::InProgress),
-            _ if self.chain.is_new() && remembering == 0 => Err(Rejoining::ChainIsGone),
-            _ => Ok(answers),
+        if is_quorum_lost && self.peers.heights().any(|(_, height)| height > self.height()) {
+            return Err(Rejoining::InProgress);
         }
-    }
-
-    /// The answers of these nodes, if all of them are about the height in progress.
-    fn answers_of(
-        &self,
-        nodes: impl Iterator<Item = NodeId>,
-    ) -> Result<BTreeMap<NodeId, Recollection>, Rejoining> {
-        let (mut answers, mut silent, mut are_level) = (BTreeMap::new(), Vec::new(), true);
-        for node in nodes {
-            match self.recall.heard.get(&node) {
-                Some(answer) if answer.height == self.height() => drop(answers.insert(node, *answer)),
-                Some(_) if self.peers.ids().any(|peer| peer == node) => are_level = false,
-                _ => silent.push(node),
+        let answers = needed.into_iter().map(|node| Some((node, self.level_answer(&node)?)));
+        match answers.collect::<Option<Vec<_>>>() {
+            None => Err(Rejoining::InProgress),
+            Some(_) if self.chain.is_new() && !authorities.iter().any(is_witness) => {
+                Err(Rejoining::ChainIsGone)
             }
-        }
-        match silent.is_empty() {
-            true if are_level => Ok(answers),
-            true => Err(Rejoining::InProgress),
-            false => Err(Rejoining::WaitsFor(silent)),
+            Some(answers) => Ok(answers),
         }
     }
 
-    fn abstain(&mut self, below: u32) {
-        self.append_to_wal_and_handle(WalEntry::Abstained { authority: self.me, below });
-        self.must_sync = true;
-        let authorities = Vec::from_iter(self.peers.ids().filter(|peer| self.power_of(peer) > 0));
-        for peer in authorities {
-            self.send(peer, Message::Abstain { height: self.height(), below });
-        }
+    /// Rule 5.
+    fn has_signed_nothing(&self) -> bool {
+        let begins_alone = self.chain.is_new()
+            && !self.surroundings.had_blocks
+            && self.is_quorum([&self.me])
+            && self.configured_peers().all(|peer| self.level_answer(&peer).is_some());
+        let has_caught_up = self.recall.witnesses.values().any(|height| *height <= self.height());
+        self.config.trust_empty || begins_alone || self.is_new_to_branch() && has_caught_up
     }
 
-    /// Repeats this node's abstention to a peer that is in one of its rounds.
-    pub(super) fn repeat_abstention(&mut self, to: NodeId, status: &Status) {
-        let below = self.current.agreement.abstention(&self.me);
-        if let Some(below) = below.filter(|below| status.step != Step::Waiting && status.round < *below) {
-            self.respond(to, Message::Abstain { height: self.height(), below });
-        }
+    /// The log with which this node begins at block 0 of a later branch. If it knows what it has signed, it knows that
+    /// it has signed nothing there.
+    #[doc(hidden)]
+    pub fn log_for_later_branch(&self) -> Vec<WalEntry> {
+        self.observers_log(self.guard.is_open() || self.is_new_to_branch())
     }
 
-    /// Logs an abstention. An authority can add only one entry in each round, so that it cannot fill the log.
-    pub(super) fn on_abstain(&mut self, from: NodeId, height: u64, below: u32) -> Acceptance {
-        let agreement = &self.current.agreement;
-        let is_new =
-            agreement.abstention(&from).unwrap_or(0) <= agreement.round() && below > agreement.round();
-        if height != self.height() || from == self.me || self.power_of(&from) == 0 || !is_new {
-            return Acceptance::Ignore;
-        }
-        self.append_to_wal_and_handle(WalEntry::Abstained { authority: from, below });
-        Acceptance::Accept
+    /// The log of a node that does not vote. If it is new to its branch, it needs to abstain from no round.
+    fn observers_log(&self, is_new_to_branch: bool) -> Vec<WalEntry> {
+        let abstention = is_new_to_branch.then_some(WalEntry::Abstained { authority: self.me, below: 0 });
+        [WalEntry::Observing].into_iter().chain(abstention).collect()
+    }
+
+    fn is_new_to_branch(&self) -> bool {
+        !self.guard.is_open() && self.current.agreement.abstention(&self.me) == Some(0)
     }
 }

@@ -6,6 +6,7 @@
 //!    the peers that get the status then. This covers links that lose messages without a disconnection.
 //! 3. A page has at most [`MAX_RESENT`] transactions and about [`MAX_PAGE_BYTES`]. The accounts take turns.
 //! 4. A page is not forwarded. Its receiver keeps the transactions, and sends them on by the same rules.
+//! 5. `p2p` delivers the transactions of a page one by one, so that each counts against its sender as in gossip.
 
 use super::Replica;
 use crate::{
@@ -63,8 +64,15 @@ impl<S: Store> Replica<S> {
     }
 
     pub(super) fn on_waiting(&mut self, transactions: Vec<Transaction>) -> Acceptance {
-        let mut verdicts = transactions.into_iter().map(|transaction| self.on_transaction(transaction));
-        verdicts.find(|verdict| matches!(verdict, Acceptance::Reject(_))).unwrap_or(Acceptance::Accept)
+        let mut result = Acceptance::Ignore;
+        for transaction in transactions {
+            match self.on_transaction(transaction) {
+                Acceptance::Ignore => {}
+                Acceptance::Accept => result = Acceptance::Accept,
+                rejection => return rejection,
+            }
+        }
+        result
     }
 }
 

@@ -272,7 +272,7 @@ impl<S: Store> Replica<S> {
     fn install(&mut self) {
         let Some(Restore { manifest, start, set_changes, .. }) = self.restore.take() else { return };
         let head = manifest.head();
-        let (guard, log) = self.next_guard(&head);
+        let log = self.next_log();
         // Reading all stored changes of authorities is expensive, and any peer can offer a snapshot. So the changes are
         // not read until the snapshot has been verified.
         let mut all = self.chain.store.authority_set_changes(0, usize::MAX);
@@ -282,7 +282,7 @@ impl<S: Store> Replica<S> {
         self.chain.tree = Tree::of(&self.chain.store);
         self.next = NextHeight::default();
         self.outgoing.push(Outgoing::Restored(head.clone()));
-        self.enter(head, guard, None, true);
+        self.enter(head, log, None, true);
         self.request_blocks();
     }
 }

@@ -76,7 +76,7 @@ impl<S: Store> Replica<S> {
         self.chain.store.keep_production_changed(changed);
     }
 
-    pub(super) fn lacks_settings(&self) -> bool {
+    fn lacks_settings(&self) -> bool {
         !self.following.has_clock && !self.guard.is_open() && settings(&self.chain.store).dev
     }
 

@@ -39,9 +39,7 @@ impl<S: Store> Replica<S> {
         receivers.iter().for_each(|peer| self.send_status(*peer));
         self.tell_settings_if_due(&receivers);
         self.resend_if_due(&receivers);
-        if !self.guard.is_open() {
-            Vec::from_iter(self.peers.ids()).into_iter().for_each(|peer| self.ask_to_recall(peer));
-        }
+        Vec::from_iter(self.peers.ids()).into_iter().for_each(|peer| self.ask_to_recall(peer));
         self.request_blocks();
         self.wake_at(self.now.saturating_add(heartbeat), Timer::Heartbeat);
     }
@@ -65,8 +63,12 @@ impl<S: Store> Replica<S> {
         if status.network != self.config.network {
             return Acceptance::Reject(Misbehavior::OtherNetwork);
         }
+        // Blocks are only fetched from a peer whose status says that it has them.
+        if status.height > self.height() && self.is_visitor(&from) {
+            return Acceptance::Ignore;
+        }
         self.peers.set_status(&from, status);
-        self.update_guard();
+        self.rejoin();
         self.start_if_ready();
         if status.height >= self.height() && self.peers.catches_up(&from) {
             self.send_waiting(from);

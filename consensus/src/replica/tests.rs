@@ -2,6 +2,7 @@
 
 mod agreement;
 mod fuzz;
+mod rejoin;
 mod snapshots;
 mod sync;
 

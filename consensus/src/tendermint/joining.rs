@@ -1,5 +1,5 @@
 //! What the agreement does for an authority that has lost its log: abstentions, and joining in the middle of a height.
-//! The paper has neither. [`crate::double_sign_guard`] says why they are safe.
+//! The paper has neither. `replica/rejoin.rs` decides when they happen.
 
 use super::{Agreement, Output, Step};
 use taonet_chain::{AuthorityId, Hash, VoteKind};
@@ -52,9 +52,11 @@ impl Agreement {
         self.abstentions.get(authority).copied()
     }
 
-    /// The first round that no node can have reached with the help of this node's precommits and abstention.
+    /// The first round that no node can have reached with the help of this node's precommits and abstention, and of
+    /// which this node has no message.
     pub(crate) fn unreached_round(&self) -> u32 {
         let reached = self.round.saturating_add((self.step == Step::Precommit).into());
+        let reached = self.signed().map(|(round, _)| round).fold(reached, u32::max);
         reached.max(self.me.and_then(|me| self.abstention(&me)).unwrap_or(0)).saturating_add(1)
     }
 

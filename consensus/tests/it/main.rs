@@ -6,6 +6,7 @@ mod network;
 mod oracle;
 mod overload;
 mod rejoin;
+mod reverts;
 
 /// The in-memory network; the crate `taonet-simulator` compiles the same files.
 #[path = "../../../testnet/simulator/src/sim/mod.rs"]

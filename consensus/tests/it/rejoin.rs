@@ -1,7 +1,7 @@
 //! Nodes that were away: lost disks in small networks, and transactions that no authority has.
 //!
 //! The simulator checks every signed message, also those that never arrive, so no test here passes if a node signs
-//! twice.
+//! twice. If a quorum is lost, it checks those that a disk still holds, and all heights that have a block.
 
 use crate::{
     calm,
@@ -12,9 +12,9 @@ use taonet_chain::{Authority, ledger::accounts};
 use taonet_consensus::{Rejoining, Replica, snapshot::LIFE};
 
 /// Time enough for any recovery.
-const LONG_MS: u64 = 120_000;
+pub(crate) const LONG_MS: u64 = 120_000;
 
-fn lose(world: &mut World, nodes: &[usize]) -> Result<(), Violation> {
+pub(crate) fn lose(world: &mut World, nodes: &[usize]) -> Result<(), Violation> {
     for &node in nodes {
         world.crash(node);
         world.wipe(node);
@@ -59,6 +59,61 @@ fn lost_disks_stop_no_network_of_any_size() -> Result<(), Violation> {
                 );
             }
         }
+    }
+    Ok(())
+}
+
+/// Loses each set of nodes of each network with one to five authorities, with and without a follower.
+/// `TAONET_LOSSES=20` does so at twenty moments instead of one.
+fn lose_every_set(link: Link) {
+    let moments: u64 = std::env::var("TAONET_LOSSES").map_or(1, |count| count.parse().expect("a number"));
+    let mut failures = Vec::new();
+    for (authorities, followers) in (1..=5).flat_map(|authorities| [(authorities, 0), (authorities, 1)]) {
+        let (options, count) = (calm(authorities).observers(followers).link(link), authorities + followers);
+        for seed in (0..moments << count).filter(|seed| seed % (1 << count) > 0) {
+            let lost = Vec::from_iter((0..usize::from(count)).filter(|node| seed >> node & 1 == 1));
+            let result = comes_back(options.clone(), seed, &lost);
+            if result != Ok(true) {
+                failures.push(format!("{lost:?} of {authorities} and {followers}, seed {seed}: {result:?}"));
+            }
+        }
+    }
+    assert!(failures.is_empty(), "{failures:#?}");
+}
+
+/// Whether the longest chain that is left goes on and all nodes may vote, or all authorities say that none is left.
+fn comes_back(options: Options, seed: u64, lost: &[usize]) -> Result<bool, Violation> {
+    let authorities = options.genesis.authorities.len();
+    let mut world = World::new(options, seed)?;
+    assert!(world.run_to_height(5, LONG_MS)?);
+    world.run_for(Random::new(seed).below(600))?;
+    lose(&mut world, lost)?;
+    if lost.len() == world.len() {
+        world.run_for(5_000)?;
+        let is_gone = |node| rejoining(&world, node) == Some(Rejoining::ChainIsGone);
+        return Ok(world.highest() == 0 && (0..authorities).all(is_gone));
+    }
+    let may_vote = |world: &World, node| world.replica(node).is_some_and(|replica| replica.guard().is_open());
+    Ok(world.run_to_height(world.highest() + 3, LONG_MS)?
+        && world.run_until(LONG_MS, |world| (0..world.len()).all(|node| may_vote(world, node)))?)
+}
+
+#[test]
+fn any_nodes_may_lose_their_disks_on_fast_links() {
+    lose_every_set(Link::CALM);
+}
+
+#[test]
+fn any_nodes_may_lose_their_disks_on_slow_links() {
+    lose_every_set(Link::ROUGH);
+}
+
+/// The lost nodes tell each other that they are at the first height, before any of them says that it is lost.
+#[test]
+fn a_lost_quorum_signs_at_no_height_that_a_survivor_has() -> Result<(), Violation> {
+    for seed in 0..8 {
+        assert!(comes_back(calm(4).observers(1), seed, &[0, 1, 2, 3])?, "seed {seed}");
+        assert!(comes_back(calm(7), seed, &[0, 1, 2, 3, 4, 5])?, "seed {seed}");
     }
     Ok(())
 }
@@ -119,20 +174,6 @@ fn the_only_authority_takes_the_chain_from_a_follower() -> Result<(), Violation>
     assert_eq!((world.height(0), rejoining(&world, 0)), (0, Some(Rejoining::WaitsFor(vec![world.id(1)]))));
     world.start(1)?;
     assert!(goes_on(&mut world)?);
-    Ok(())
-}
-
-#[test]
-fn no_new_chain_begins_when_all_have_lost_theirs() -> Result<(), Violation> {
-    for all in [&[0][..], &[0, 1], &[0, 1, 2, 3]] {
-        let mut world = World::new(calm(all.len() as u16), 3)?;
-        assert!(world.run_to_height(3, LONG_MS)?);
-        lose(&mut world, all)?;
-        world.run_for(20_000)?;
-        for &node in all {
-            assert_eq!((world.height(node), rejoining(&world, node)), (0, Some(Rejoining::ChainIsGone)));
-        }
-    }
     Ok(())
 }
 

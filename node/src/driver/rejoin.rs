@@ -1,50 +1,44 @@
-//! The driver's part in bringing back a node that has lost its database or missed a revert. The replica does the rest
-//! ([`taonet_consensus::double_sign_guard`]).
+//! Tells the replica what only the driver knows about the node's past and its peers, and reports how a node comes back
+//! that has lost its database or missed a revert. The replica decides (`rejoin.rs` and `surroundings.rs` in
+//! `consensus/src/replica`).
 //!
-//! Rules:
-//! 1. A node that has a block writes the file [`HAS_BLOCKS`] beside its database. If it later has the file but no
-//!    block, it has lost its chain. If there is also nobody to ask, it refuses to start.
-//! 2. A node without blocks moves to the later branch of an authority or a configured peer at once. It has nothing to
-//!    lose.
-//! 3. Any other node drops its chain for a later branch only if authorities with a quorum have been there for
-//!    [`REVERT_TIME`]. Its own branch then cannot decide another block.
+//! A node that has a block writes the file [`HAS_BLOCKS`] beside its database. If it later has the file but no block,
+//! it has lost its chain. If there is also nobody to ask, it refuses to start.
 
-use super::Driver;
+use super::{Driver, Origin, mining::DEVELOPMENT_KEYS};
 use crate::{
     config::{DATABASE_NAME, FILE_NAME, HAS_BLOCKS, NEVER_SIGNED},
     error::Error,
 };
 use std::{
-    collections::BTreeMap,
     fs,
     mem::{self, Discriminant},
     path::{Path, PathBuf},
-    time::{Duration, Instant},
 };
-use taonet_chain::{ledger::params::settings, text::quoted};
-use taonet_consensus::{NodeId, Rejoining, Surroundings};
+use taonet_chain::text::quoted;
+use taonet_consensus::{Incoming, NodeId, Rejoining, Surroundings};
+use taonet_p2p::Network;
 use tokio::sync::mpsc;
 
-/// The nodes do not revert at the same moment. One that is merely the last must not give up its chain.
-const REVERT_TIME: Duration = Duration::from_secs(10);
-
-/// What the driver knows about the node's past, and about the branches of its peers.
+/// What the driver knows about the node's past and its peers.
 pub(crate) struct Rejoin {
     /// The node's directory.
     dir: PathBuf,
     pub(super) surroundings: Surroundings,
     /// Asks for a move to a branch. The servers must take part in it, as in a revert.
     follow: mpsc::Sender<u32>,
-    /// The later branch of each trusted peer, and when the peer was first seen there.
-    pub(super) later: BTreeMap<NodeId, (u32, Instant)>,
     /// Why the node did not vote after the last step.
     logged: Option<Discriminant<Rejoining>>,
 }
 
 impl Rejoin {
-    pub(crate) fn new(dir: &Path, peers: Vec<Option<NodeId>>, follow: mpsc::Sender<u32>) -> Rejoin {
-        let surroundings = Surroundings { peers, had_blocks: dir.join(HAS_BLOCKS).exists() };
-        Rejoin { dir: dir.into(), surroundings, follow, later: BTreeMap::new(), logged: None }
+    pub(crate) fn new(dir: &Path, network: &Network, is_shared: bool, follow: mpsc::Sender<u32>) -> Rejoin {
+        let surroundings = Surroundings {
+            peers: network.configured.borrow().clone(),
+            had_blocks: dir.join(HAS_BLOCKS).exists(),
+            owners: is_shared.then(|| DEVELOPMENT_KEYS.iter().map(|key| key.account()).collect()),
+        };
+        Rejoin { dir: dir.into(), surroundings, follow, logged: None }
     }
 
     /// How to give up the chain.
@@ -59,9 +53,9 @@ impl Driver {
         self.replica.head().id == self.config.network.genesis
     }
 
-    /// Refuses to start if the chain is lost (rule 1), and warns if another one may begin in its place.
+    /// Refuses to start if the chain is lost, and warns if another one may begin in its place.
     pub(super) fn check_lost_chain(&self) -> Result<(), Error> {
-        let Surroundings { peers, had_blocks } = &self.rejoin.surroundings;
+        let Surroundings { peers, had_blocks, .. } = &self.rejoin.surroundings;
         if !self.has_no_blocks() {
             return Ok(());
         }
@@ -82,7 +76,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Writes the file of rule 1, and logs how the rejoining goes.
+    /// Writes [`HAS_BLOCKS`], and logs how the rejoining goes.
     pub(super) fn watch_rejoining(&mut self) {
         if !self.rejoin.surroundings.had_blocks && !self.has_no_blocks() {
             self.rejoin.surroundings.had_blocks = true;
@@ -114,28 +108,21 @@ impl Driver {
         }
     }
 
-    /// Rules 2 and 3.
-    pub(super) fn on_later_branch(&mut self, node: NodeId, branch: u32) {
-        if !self.replica.trusts(&node) || !settings(self.replica.store()).dev {
-            return;
+    /// Tells the replica if the network has found out who is at a configured address.
+    pub(super) async fn update_configured_peers(&mut self) -> Result<(), Error> {
+        if !self.network.configured.has_changed().unwrap_or(false) {
+            return Ok(());
         }
-        if self.rejoin.later.get(&node).is_none_or(|(known, _)| *known != branch) {
-            self.rejoin.later.insert(node, (branch, Instant::now()));
-        }
-        let authorities = &self.replica.head().authorities;
-        let stayed = self
-            .rejoin
-            .later
-            .iter()
-            .filter(|(_, (on, since))| *on == branch && since.elapsed() >= REVERT_TIME);
-        let is_quorum =
-            authorities.is_quorum(stayed.map(|(node, _)| u128::from(authorities.power(node))).sum());
-        // A network can also be reverted while it is at block 0. This node then gets the request too.
-        let takes_part = self.replica.guard().is_open()
-            && (self.config.network.branch > 0 || self.replica.peer_heights().any(|(peer, _)| peer == node));
-        if is_quorum || self.has_no_blocks() && !takes_part {
+        self.rejoin.surroundings.peers = self.network.configured.borrow_and_update().clone();
+        self.step(Incoming::Configured(self.rejoin.surroundings.peers.clone()), Origin::Driver).await
+    }
+
+    pub(super) async fn on_later_branch(&mut self, peer: NodeId, branch: u32) -> Result<(), Error> {
+        self.step(Incoming::LaterBranch { peer, branch }, Origin::Driver).await?;
+        if let Some(branch) = self.replica.take_branch_to_follow() {
             // If the queue is full, the node is already moving.
             let _ = self.rejoin.follow.try_send(branch);
         }
+        Ok(())
     }
 }

@@ -33,7 +33,8 @@ impl Driver {
         branch: u32,
         reply: oneshot::Sender<Result<(), Error>>,
     ) {
-        let difference = self.replica.store().difference_to_block_zero(genesis, branch);
+        let log = self.replica.log_for_later_branch();
+        let difference = self.replica.store().difference_to_block_zero(genesis, branch, &log);
         self.prepare(difference, branch, Vec::new(), reply);
     }
 
@@ -59,7 +60,6 @@ impl Driver {
         store.revert(difference);
         // From now on only the log says whether the node may vote.
         (self.config.network.branch, self.config.trust_empty) = (branch, false);
-        self.rejoin.later.clear();
         let surroundings = Surroundings { had_blocks: true, ..self.rejoin.surroundings.clone() };
         let (replica, out) = open_replica(surroundings, &self.config, store, &mut self.clock)?;
         self.replica = replica;

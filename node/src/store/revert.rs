@@ -36,6 +36,8 @@ pub(crate) struct Difference {
     batch: WriteBatch,
     head: Head,
     pruned: Pruned,
+    /// The number of entries in the new log.
+    logged: u64,
 }
 
 impl RocksStore {
@@ -60,14 +62,15 @@ impl RocksStore {
         }
         // The log must not be empty, or a node at block 0 would assume that it has lost its log.
         self.replace_wal(&mut batch, &[WalEntry::Joined])?;
-        Ok(Difference { batch, head: head.clone(), pruned })
+        Ok(Difference { batch, head: head.clone(), pruned, logged: 1 })
     }
 
-    /// Computes the writes that leave a database like a new one, but on `branch` (rule 4).
+    /// Computes the writes that leave a database like a new one, but on `branch` and with `log` (rule 4).
     pub(crate) fn difference_to_block_zero(
         &self,
         genesis: &Genesis,
         branch: u32,
+        log: &[WalEntry],
     ) -> Result<Difference, Error> {
         let (database, mut batch) = (self.flushed(), WriteBatch::default());
         self.require_space()?;
@@ -80,9 +83,8 @@ impl RocksStore {
             batch.delete_cf(column, key);
         }
         batch.put_cf(column, meta::BRANCH, encode(&branch));
-        // The node may have lost a database in which it had signed on that branch.
-        self.replace_wal(&mut batch, &[WalEntry::Observing])?;
-        Ok(Difference { batch, head, pruned: Pruned::default() })
+        self.replace_wal(&mut batch, log)?;
+        Ok(Difference { batch, head, pruned: Pruned::default(), logged: log.len() as u64 })
     }
 
     /// Carries out a revert, and syncs it to the disk. An error stops the node.
@@ -90,7 +92,7 @@ impl RocksStore {
         self.try_revert(difference).unwrap_or_else(|error| fatal(error));
     }
 
-    fn try_revert(&mut self, Difference { batch, head, pruned }: Difference) -> Result<(), Error> {
+    fn try_revert(&mut self, Difference { batch, head, pruned, logged }: Difference) -> Result<(), Error> {
         let was_copying = self.copy.take().is_some();
         if was_copying || self.database.get::<SnapshotManifest>(Column::Meta, meta::SNAPSHOT)?.is_some() {
             self.reset_snapshot(None)?;
@@ -98,7 +100,7 @@ impl RocksStore {
         self.snapshot.take();
         *self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner) = pruned;
         self.database.write(batch)?;
-        (self.head, self.next, self.cache) = (head, 1, TableCache::new());
+        (self.head, self.next, self.cache) = (head, logged, TableCache::new());
         self.votes.clear();
         self.database.fsync_wal()
     }

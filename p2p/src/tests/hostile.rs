@@ -18,7 +18,7 @@ use libp2p::{
     request_response::{self, Event, ResponseChannel},
     swarm::{self, SwarmEvent},
 };
-use taonet_consensus::{MAX_MESSAGE_BYTES, Misbehavior};
+use taonet_consensus::{MAX_MESSAGE_BYTES, Misbehavior, message::Recollection};
 use tokio::{io::AsyncReadExt, net::TcpStream};
 
 /// The hostile node's size limit for gossip frames. It is far above what honest nodes accept.
@@ -38,12 +38,17 @@ impl Hostile {
 
     /// Like [`Hostile::against`], for tests with several hostile nodes. Each `n` gives a different key.
     async fn number(n: u8, victim: &Node) -> Hostile {
+        Hostile::changed(n, victim, |_| {}).await
+    }
+
+    async fn changed(n: u8, victim: &Node, change: impl FnOnce(&mut Behaviour)) -> Hostile {
         let key = keypair(&Keypair::from_seed([n; 32])).unwrap();
         let names = Names::of(&NETWORK).unwrap();
         let mut behaviour = Behaviour::new(&key, &names, &Limits::default()).unwrap();
         behaviour.gossip =
             Gossip::new(&names, gossip::config(&names).max_transmit_size(HOSTILE_FRAME)).unwrap();
         behaviour.direct = direct(&names, Frames::unlimited());
+        change(&mut behaviour);
         let links = FaultControl::new(NodeFaults::default()).unwrap();
         let transport =
             transport::build(&key, &links, Throttle::new(&Limits::default()), Duration::MAX).unwrap();
@@ -425,6 +430,38 @@ async fn a_flood_of_useless_messages_gets_its_sender_banned() {
     // Messages that arrived before the ban may still be in the event queue, so skip them.
     honest.broadcast(&vote(42)).await;
     while victim.message().await.0 != honest.id {}
+}
+
+#[tokio::test]
+async fn each_useless_transaction_of_a_page_counts_unless_an_authority_has_sent_it() {
+    let page = Message::Waiting((0..4 * u64::from(VIOLATIONS)).map(transfer).collect());
+    for (is_authority, violations) in [(false, VIOLATIONS), (true, 0)] {
+        let (mut victim, sender, _) = scene_with(Limits { useless: 1, ..Limits::default() }).await;
+        victim.tell(Command::Authorities(Vec::from_iter(is_authority.then_some(sender.id)))).await;
+        sender.tell(Command::Send { to: victim.id, message: page.clone() }).await;
+        for n in 0..4 * u64::from(VIOLATIONS) {
+            victim.expect(&transaction(n), Acceptance::Ignore).await;
+        }
+        // Commands are handled in order, so all verdicts are counted when this one is confirmed.
+        victim.tell(Command::Branch(1)).await;
+        while !matches!(victim.event().await, NodeEvent::Branch) {}
+        assert_eq!(victim.count("taonet_p2p_offences_total{reason=\"Useless\"}"), u64::from(violations));
+    }
+}
+
+#[tokio::test]
+async fn the_network_answers_for_a_peer_that_is_too_old_to_read_the_question() {
+    let (mut node, key) = (start(config(1)).await, Keypair::from_seed([66; 32]));
+    let version =
+        identify::Config::new(Names::of(&NETWORK).unwrap().network, keypair(&key).unwrap().public());
+    let mut old = Hostile::changed(66, &node, |all| all.identify = identify::Behaviour::new(version)).await;
+    tokio::spawn(async move { old.until(|_| false).await });
+    // The node asks again and again, because it learns the peer's version only after a while.
+    let (commands, to) = (node.network.commands.clone(), key.account());
+    tokio::spawn(async move {
+        while commands.send(Command::Send { to, message: Message::Recall { asked: 7 } }).await.is_ok() {}
+    });
+    assert_eq!(node.message().await, (to, Message::Recollection(Recollection::of_old_node(7)), None));
 }
 
 #[tokio::test]

@@ -5,6 +5,9 @@
 //! - [`Accountability`]: honest nodes report only Byzantine peers, and never sign conflicting messages.
 //! - [`Conservation`]: the invariants of the ledger hold after every height.
 //!
+//! If authorities with a quorum have lost their logs, no rule can protect what only they knew. The checks then forget
+//! the blocks and the signed messages that no disk holds any more (`world/crashes.rs`).
+//!
 //! Liveness is checked in [`super::storm`] instead. That module injects the random faults, so only it knows when they
 //! have ended.
 
@@ -18,7 +21,7 @@ use taonet_chain::{
     Proposal, Transaction, Vote, VoteKind, beacon::round_secret, block::list_root, genesis::Timing,
     state::StateRead, violations,
 };
-use taonet_consensus::{Message, Misbehavior};
+use taonet_consensus::{Message, Misbehavior, WalEntry};
 
 /// A violated rule.
 #[allow(missing_docs)]
@@ -124,7 +127,7 @@ impl Checks {
     pub(super) fn new(network: Network, timing: Timing, genesis: Head) -> Checks {
         Checks {
             agreement: Agreement { network, head: genesis, decided: BTreeMap::new() },
-            validity: Validity { network, timing, submitted: BTreeSet::new(), included: BTreeSet::new() },
+            validity: Validity { network, timing, submitted: BTreeSet::new(), included: BTreeMap::new() },
             accountability: Accountability::default(),
             conservation: Conservation::default(),
             snapshots: 0,
@@ -152,6 +155,26 @@ impl Checks {
             true => Ok(()),
             false => Err(Violation::Certificate { node, height: head.height }),
         }
+    }
+
+    /// Forgets the blocks after `head`, and the signed messages of later heights that are not among `logged`.
+    pub(super) fn forget_after(&mut self, head: Head, logged: &[WalEntry]) {
+        let height = head.height;
+        if height < self.agreement.highest() {
+            self.agreement.head = head;
+        }
+        self.agreement.decided.retain(|decided, _| *decided <= height);
+        self.validity.included.retain(|_, included| *included <= height);
+        self.accountability.forget_after(height, logged);
+        self.conservation.due = self.conservation.due.min(height + 1);
+    }
+
+    /// The checks of a new branch, which begins after `head`.
+    pub(super) fn reverted(&self, network: Network, head: Head) -> Checks {
+        let mut checks = self.clone();
+        checks.agreement.network = network;
+        checks.forget_after(head, &[]);
+        checks
     }
 
     /// The number of times that a node restored a snapshot.
@@ -215,7 +238,8 @@ pub struct Validity {
     network: Network,
     timing: Timing,
     pub(super) submitted: BTreeSet<Hash>,
-    pub(super) included: BTreeSet<Hash>,
+    /// The height of each transaction that is in a block.
+    pub(super) included: BTreeMap<Hash, u64>,
 }
 
 impl Validity {
@@ -241,7 +265,7 @@ impl Validity {
             ),
             (ids.iter().all(|id| self.submitted.contains(id)), "one of its transactions was never submitted"),
             (
-                ids.into_iter().all(|id| self.included.insert(id)),
+                ids.into_iter().all(|id| self.included.insert(id, header.height).is_none()),
                 "one of its transactions was already included",
             ),
         ];
@@ -269,6 +293,8 @@ pub struct Accountability {
     pub(super) faulty: BTreeSet<AccountId>,
     votes: BTreeMap<(u64, AccountId, u32, VoteKind), Vote>,
     proposals: BTreeMap<(u64, AccountId, u32), Proposal>,
+    /// The highest height at which each key has voted.
+    reached: BTreeMap<AccountId, u64>,
     evidence: Vec<Evidence>,
     punished: u64,
 }
@@ -300,6 +326,28 @@ impl Accountability {
             self.evidence.push(evidence);
         }
         Ok(())
+    }
+
+    /// Records a vote that `node` has just signed. Old votes are not remembered, so any vote at a height that the key
+    /// has left behind counts as a contradiction. A node that has lost its log may go back by one height.
+    pub(super) fn signed(&mut self, node: usize, vote: &Vote) -> Result<(), Violation> {
+        let reached = self.reached.entry(vote.voter).or_default();
+        *reached = vote.height.max(*reached);
+        match vote.height + 1 < *reached && !self.faulty.contains(&vote.voter) {
+            true => Err(Violation::Contradiction { node, height: vote.height, round: vote.round }),
+            false => Ok(()),
+        }
+    }
+
+    fn forget_after(&mut self, height: u64, logged: &[WalEntry]) {
+        let has_proposal = |bare: &Proposal, entry: &WalEntry| match entry {
+            WalEntry::Proposal { proposal, .. } => proposal.signature == bare.signature,
+            _ => false,
+        };
+        self.votes.retain(|_, vote| vote.height <= height || logged.contains(&WalEntry::Vote(vote.clone())));
+        self.proposals
+            .retain(|_, bare| bare.height <= height || logged.iter().any(|entry| has_proposal(bare, entry)));
+        self.reached.values_mut().for_each(|reached| *reached = (height + 1).min(*reached));
     }
 
     fn vote(&mut self, vote: &Vote) -> Option<(Evidence, u32)> {

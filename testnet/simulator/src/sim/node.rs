@@ -143,6 +143,10 @@ pub(super) struct Node {
     pub(super) never_signed: bool,
     /// Whether the node has lost a disk with blocks.
     pub(super) has_lost_blocks: bool,
+    /// The branch of the chain on the node's disk.
+    pub(super) branch: u32,
+    /// Whether the node has joined a shared network, and does not belong to its owner.
+    pub(super) is_colleague: bool,
     /// The number of restarts. Timers from before a restart are not delivered.
     pub(super) restarts: u32,
     pub(super) crash_point: CrashPoint,
@@ -187,6 +191,8 @@ impl Node {
             state: State::Down(Box::new(store)),
             never_signed: true,
             has_lost_blocks: false,
+            branch: 0,
+            is_colleague: false,
             restarts: 0,
             crash_point: CrashPoint::default(),
             skew_ms: 0,
@@ -217,6 +223,24 @@ impl Node {
     /// The simulation's time when the node's clock shows `at`.
     pub(super) fn real_time(&self, at: Time) -> Time {
         at.saturating_add_signed(self.skew_ms.saturating_neg())
+    }
+
+    /// The content of the node's disk. The node may be down.
+    pub(super) fn disk(&self) -> Option<&MemoryStore> {
+        match &self.state {
+            State::Up(replica) => Some(&replica.store().memory),
+            State::Down(store) => Some(store),
+            State::Changing => None,
+        }
+    }
+
+    /// Whether the node's log may lack something that its key has signed at the height in progress.
+    pub(super) fn lacks_log(&self) -> bool {
+        self.disk().is_some_and(|disk| {
+            let (log, has_blocks) = (disk.read_wal(), disk.last_authority_set_change(u64::MAX).is_some());
+            let began_empty = !has_blocks || log.contains(&WalEntry::Observing);
+            began_empty && !self.never_signed && !log.contains(&WalEntry::Joined)
+        })
     }
 
     pub(super) fn replica(&self) -> Option<&Replica<Disk>> {

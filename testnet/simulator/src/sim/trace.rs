@@ -30,6 +30,9 @@ pub(super) enum Event {
     Crashed { lost: u64 },
     Started,
     Wiped,
+    QuorumLost,
+    Reverted,
+    Followed,
     Cut { to: usize },
     Healed { to: usize },
 }
@@ -62,6 +65,9 @@ impl fmt::Display for Line {
             Event::Crashed { lost } => ("crash", format!("{lost} unsynced operations lost")),
             Event::Started => ("start", String::new()),
             Event::Wiped => ("wiped", "disk lost, key kept".to_owned()),
+            Event::QuorumLost => ("no quorum", "authorities with a quorum have lost their logs".to_owned()),
+            Event::Reverted => ("revert", "goes back to an earlier block, on a new branch".to_owned()),
+            Event::Followed => ("follow", "drops its chain for a later branch".to_owned()),
             Event::Cut { to } => ("cut", format!("messages to node {to} are lost")),
             Event::Healed { to } => ("heal", format!("messages to node {to} arrive again")),
         };

@@ -4,7 +4,9 @@
 //! nodes. `world/faults.rs` injects faults into nodes and links. Methods that run a node return a [`Violation`] if a
 //! check fails.
 
+mod crashes;
 mod faults;
+mod reverts;
 
 use super::{
     START_MS,
@@ -47,12 +49,15 @@ enum Event {
 struct Packet {
     message: Arc<Message>,
     gossip: Option<u64>,
+    /// The branch of its sender.
+    branch: u32,
 }
 
 /// A simulated network.
 #[derive(Debug)]
 pub struct World {
     options: Options,
+    /// The network with its latest branch.
     network: Network,
     now: Time,
     /// The pending events, each with its node. They are sorted by time, and then by insertion order.
@@ -64,6 +69,8 @@ pub struct World {
     gossiped: u64,
     random: Random,
     checks: Checks,
+    /// The checks of the branches before the latest.
+    earlier: Vec<Checks>,
     trace: VecDeque<Line>,
     digest: u64,
 }
@@ -71,9 +78,16 @@ pub struct World {
 impl World {
     /// Starts all nodes at [`START_MS`], except those in [`Options::late`].
     pub fn new(options: Options, seed: u64) -> Result<World, Violation> {
+        World::shared(options, seed, &[])
+    }
+
+    /// Like [`World::new`], for a shared network in which some nodes belong to colleagues.
+    pub(crate) fn shared(options: Options, seed: u64, colleagues: &[usize]) -> Result<World, Violation> {
         let store = empty_store(&options);
         let count = options.nodes();
-        let nodes: Vec<Node> = (0..count).map(|index| Node::new(index, &options, store.clone())).collect();
+        let mut nodes: Vec<Node> =
+            (0..count).map(|index| Node::new(index, &options, store.clone())).collect();
+        colleagues.iter().for_each(|node| nodes[*node].is_colleague = true);
         let network = Network { genesis: options.genesis.hash(), branch: 0 };
         let mut checks = Checks::new(network, options.genesis.timing, store.head());
         checks.accountability.faulty.extend(nodes.iter().filter(|node| node.is_twin).map(|node| node.id));
@@ -87,6 +101,7 @@ impl World {
             gossiped: 0,
             random: Random::new(seed),
             checks,
+            earlier: Vec::new(),
             trace: VecDeque::new(),
             digest: seed,
             options,
@@ -137,7 +152,7 @@ impl World {
 
     /// Submits a transaction to a node as a client.
     pub fn submit(&mut self, node: usize, transaction: Transaction) -> Result<(), Violation> {
-        self.checks.validity.submitted.insert(transaction.id());
+        self.checks_of(node).validity.submitted.insert(transaction.id());
         self.step(node, Incoming::Submitted(transaction)).map(drop)
     }
 
@@ -145,6 +160,9 @@ impl World {
         let arrives = self.hears(from, node) && self.is_up(node);
         if !arrives || packet.gossip.is_some_and(|gossip| !self.nodes[node].sees(gossip)) {
             return Ok(());
+        }
+        if packet.branch != self.nodes[node].branch {
+            return self.on_other_branch(from, node, packet);
         }
         self.digest_event(node, 1);
         if trace::is_shown(&packet.message) {
@@ -189,10 +207,10 @@ impl World {
         let head = store.head();
         // The node may have crashed after it committed a block but before it reported the commit. In that case the
         // checks have not seen the block yet, so check it now.
-        if head.height > self.checks.agreement.highest()
+        if head.height > self.checks_of(node).agreement.highest()
             && let Some(block) = store.block(head.height)
         {
-            self.checks.decided(node, &block, head.clone())?;
+            self.checks_of(node).decided(node, &block, head.clone())?;
         }
         let trust_empty = mem::take(&mut self.nodes[node].never_signed);
         let config = Config { trust_empty, ..self.config(node) };
@@ -215,7 +233,7 @@ impl World {
         let key = self.nodes[node].key.clone();
         let timing = self.options.genesis.timing;
         Config {
-            network: self.network,
+            network: Network { branch: self.nodes[node].branch, ..self.network },
             timing,
             key,
             trust_empty: false,
@@ -397,7 +415,7 @@ impl World {
                     height += 1;
                 }
                 Outgoing::Restored(restored) => {
-                    self.checks.restored(node, &restored)?;
+                    self.checks_of(node).restored(node, &restored)?;
                     height = restored.height;
                     self.digest_event(node, height);
                 }
@@ -411,7 +429,8 @@ impl World {
             }
         }
         let Some(replica) = self.nodes[node].replica() else { return Ok(()) };
-        self.checks.conservation.check(replica.head().height, replica.store())
+        let checks = self.earlier.get_mut(self.nodes[node].branch as usize).unwrap_or(&mut self.checks);
+        checks.conservation.check(replica.head().height, replica.store())
     }
 
     fn committed(&mut self, node: usize, parent: u64, committed: Arc<Committed>) -> Result<(), Violation> {
@@ -421,7 +440,7 @@ impl World {
             return Err(Violation::Order { node, expected: parent + 1, found: height });
         }
         let head = Head { height, id: *id, timestamp_ms, state_root, authorities: authorities.clone() };
-        self.checks.decided(node, block, head)?;
+        self.checks_of(node).decided(node, block, head)?;
         self.digest_event(node, id.0.first_chunk().map_or(0, |first| u64::from_le_bytes(*first)));
         self.record(node, trace::Event::Decided { round: block.certificate.round, value: *id });
         self.nodes[node].last = Some(committed);
@@ -452,9 +471,12 @@ impl World {
     /// it if gossip is enabled.
     fn send(&mut self, from: usize, to: Option<AccountId>, message: Message) -> Result<(), Violation> {
         if self.nodes[from].filter.is_none() {
-            self.checks.accountability.sent(from, &message)?;
+            self.checks_of(from).accountability.sent(from, &message)?;
         }
-        let mut packet = Packet { message: Arc::new(message), gossip: None };
+        if let Message::Vote(vote) = &message {
+            self.checks_of(from).accountability.signed(from, vote)?;
+        }
+        let mut packet = Packet { message: Arc::new(message), gossip: None, branch: self.nodes[from].branch };
         if to.is_none() && self.options.gossip {
             self.gossiped += 1;
             self.nodes[from].sees(self.gossiped);
@@ -494,7 +516,7 @@ impl World {
             self.checks.accountability.sent(from, &message)?;
             // A changed message loses its gossip number, so that no node drops it as a duplicate of the original.
             let gossip = packet.gossip.filter(|_| message == *packet.message);
-            self.transmit(from, to, &Packet { message: Arc::new(message), gossip });
+            self.transmit(from, to, &Packet { message: Arc::new(message), gossip, branch: packet.branch });
         }
         Ok(())
     }
@@ -503,83 +525,5 @@ impl World {
         for at in self.links.arrivals(from, to, self.now, &mut self.random) {
             self.schedule(at, to, Event::Deliver { from, packet: packet.clone() });
         }
-    }
-}
-
-/// Methods that start and crash nodes.
-impl World {
-    /// Stops a node as if it lost power. Its newest unsynced store operations may be lost. The number of surviving
-    /// operations is random, unless the crash was planned with [`World::crash_at_call`].
-    pub fn crash(&mut self, node: usize) {
-        if !self.is_up(node) {
-            return;
-        }
-        let State::Up(replica) = mem::replace(&mut self.nodes[node].state, State::Changing) else { return };
-        let disk = replica.into_store();
-        let survive = self.random.below(disk.at_risk() as u64 + 1);
-        let (memory, lost) = disk.lose_power(survive);
-        let crashed = &mut self.nodes[node];
-        crashed.state = State::Down(Box::new(memory));
-        crashed.restarts += 1;
-        crashed.lost = lost;
-        crashed.crash_point.set(0, 0);
-        crashed.seen.clear();
-        self.record(node, trace::Event::Crashed { lost });
-        self.disconnect(node);
-    }
-
-    /// Starts a node that is down.
-    ///
-    /// # Errors
-    /// The node is already up, or a check fails.
-    pub fn start(&mut self, node: usize) -> Result<(), Violation> {
-        match mem::replace(&mut self.nodes[node].state, State::Changing) {
-            State::Down(store) => {
-                self.record(node, trace::Event::Started);
-                self.open(node, *store)
-            }
-            other => {
-                self.nodes[node].state = other;
-                Err(Violation::Open { node })
-            }
-        }
-    }
-
-    /// Reports the new connections of a node that has just started, both to that node and to each of its peers.
-    fn connect(&mut self, node: usize) -> Result<(), Violation> {
-        for other in 0..self.nodes.len() {
-            if self.is_connected(node, other) {
-                self.step(other, Incoming::Connected(self.nodes[node].id))?;
-                self.step(node, Incoming::Connected(self.nodes[other].id))?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Tells the peers of a crashed node about the disconnection. A peer is not told if it is still connected to
-    /// another node with the same key.
-    fn disconnect(&mut self, node: usize) {
-        let id = self.nodes[node].id;
-        for other in (0..self.nodes.len()).filter(|other| *other != node) {
-            let was_connected = self.links.connects(other, node) && !self.reaches(other, id);
-            let now = self.nodes[other].clock(self.now);
-            if let State::Up(replica) = &mut self.nodes[other].state
-                && was_connected
-            {
-                // A disconnection causes no actions, so the output can be dropped.
-                replica.step(now, Incoming::Disconnected(id), &mut Vec::new());
-            }
-        }
-    }
-
-    /// Whether a node is connected to any node with this key.
-    fn reaches(&self, node: usize, id: AccountId) -> bool {
-        (0..self.nodes.len()).any(|other| self.nodes[other].id == id && self.is_connected(node, other))
-    }
-
-    /// Whether two nodes with different keys are running and connected.
-    fn is_connected(&self, a: usize, b: usize) -> bool {
-        let keys_differ = self.nodes[a].id != self.nodes[b].id;
-        keys_differ && self.is_up(a) && self.is_up(b) && self.links.connects(a, b)
     }
 }

@@ -15,6 +15,8 @@
 //!    keep changing. A Byzantine node can be jailed and lose stake, and can later be released and elected again. A
 //!    storm in stake mode may begin with an extra test: one authority starts late, and some other nodes crash at that
 //!    moment.
+//! 6. If the authorities are all honest and never change, there are *accidents* too: the network is reverted, and
+//!    nearly all nodes lose their disks at once, also a quorum. Some nodes may then belong to colleagues.
 
 mod emission;
 mod miners;
@@ -195,6 +197,10 @@ struct Plan {
     replaces_authorities: bool,
     /// Whether nodes lose their disks.
     wipes: bool,
+    /// Whether the storm has reverts, and quorums that lose their disks.
+    has_accidents: bool,
+    /// The nodes that do not belong to the network's owner. Node 0 always does.
+    colleagues: Vec<usize>,
     /// Whether nodes forward messages.
     gossip: bool,
     /// Whether authorities are elected by stake.
@@ -229,6 +235,10 @@ impl Plan {
         plan.gossip = random.chance(50);
         if by_stake {
             plan.draw_for_stake_mode(random);
+        }
+        plan.has_accidents = !by_stake && plan.wipes && plan.byzantine_power() == 0;
+        if plan.has_accidents && random.chance(60) {
+            plan.colleagues = (1..usize::from(nodes)).filter(|_| random.chance(40)).collect();
         }
         plan
     }

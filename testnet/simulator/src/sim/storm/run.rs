@@ -7,6 +7,7 @@
 //! not work. Nodes that are locked on a block may reject all proposals until the node with the most recent lock becomes
 //! the proposer.
 
+mod accidents;
 mod authorities;
 
 use super::{Load, Plan, Report, Storm};
@@ -98,7 +99,7 @@ impl Run {
         if plan.by_stake {
             elect_by_stake(&mut options.genesis, &plan);
         }
-        let mut world = World::new(options, storm.seed)?;
+        let mut world = World::shared(options, storm.seed, &plan.colleagues)?;
         plan.apply(&mut world);
         let (end, timing) = (world.now() + storm.duration_ms, storm.timing);
         let (twins, byzantine) = (plan.twins.len() as u64, plan.byzantine.len() as u64);
@@ -115,6 +116,7 @@ impl Run {
         while self.world.now() < self.end {
             self.cause_faults(true)?;
             recover_everyone(self)?;
+            accidents::revert(self)?;
         }
         self.cause_faults(false)?;
         recover_quorum(self)?;
@@ -133,6 +135,7 @@ impl Run {
                 self.load.submit_any(&mut self.world, &mut self.random)?;
             }
             inject(self)?;
+            accidents::lose_most_disks(self);
             if authorities_may_change {
                 change_authorities(self)?;
             }
@@ -164,7 +167,7 @@ struct Faults {
     /// Pairs of nodes that are disconnected from each other. The first node of each pair has a twin, which is another
     /// node with the same key.
     hidden_twins: BTreeSet<(usize, usize)>,
-    /// Nodes that lost their disk and do not vote yet.
+    /// Nodes that lost their disk or missed a revert, and do not vote yet.
     wiped: BTreeSet<usize>,
     /// Pairs `(twin, original)` of nodes that share a key.
     twins: Vec<(usize, usize)>,
@@ -178,13 +181,13 @@ impl Faults {
         self.cut(world)
     }
 
-    /// Nodes that lost their disk and have not voted from the beginning of a height since.
+    /// Nodes that lost their disk or missed a revert, and have not voted from the beginning of a height since.
     fn wiped(&mut self, world: &World) -> &BTreeSet<usize> {
         let is_late = |entry: &WalEntry| matches!(entry, WalEntry::Rejoined { .. });
         let is_back = |replica: &Replica<Disk>| {
             replica.guard().is_open() && !replica.store().read_wal().iter().any(is_late)
         };
-        self.wiped.retain(|node| !world.replica(*node).is_some_and(is_back));
+        self.wiped.retain(|node| !(world.is_on_branch(*node) && world.replica(*node).is_some_and(is_back)));
         &self.wiped
     }
 
@@ -330,6 +333,12 @@ fn recover_everyone(run: &mut Run) -> Result<(), Violation> {
         world.crash_at_call(node, 0, 0);
         start(world, node)?;
     }
+    if run.plan.has_accidents {
+        // No node with a log may be left, and none is Byzantine, so all must come back.
+        let all = Vec::from_iter(0..world.len());
+        await_branch(run, &all)?;
+        return check_progress(run, &all);
+    }
     let wiped = run.faults.wiped(world);
     let voting = (0..world.len()).filter(|node| world.is_honest(*node) && !wiped.contains(node));
     let voting: Vec<usize> = voting.collect();
@@ -359,6 +368,15 @@ fn recover_quorum(run: &mut Run) -> Result<(), Violation> {
     run.world.set_links(Link::CALM);
     run.report.quorum_recoveries += 1;
     check_progress(run, &quorum)
+}
+
+/// Runs until `nodes` are on the latest branch.
+fn await_branch(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
+    let have_followed = |world: &World| nodes.iter().all(|node| world.is_on_branch(*node));
+    match run.world.run_until(MAX_TIMEOUTS * run.timing.max_timeout_ms, have_followed)? {
+        true => Ok(()),
+        false => Err(Violation::Stuck { height: run.world.highest() + 1, round: 0 }),
+    }
 }
 
 fn start(world: &mut World, node: usize) -> Result<(), Violation> {

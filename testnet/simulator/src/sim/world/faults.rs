@@ -28,17 +28,24 @@ impl World {
         self.nodes[node].has_lost_blocks |= self.height(node) > self.options.genesis.height;
         self.nodes[node].state = State::Down(Box::new(empty_store(&self.options)));
         self.nodes[node].never_signed = false;
+        self.nodes[node].branch = 0;
         self.queue.retain(|_, (to, event)| {
             *to != node || !matches!(event, super::Event::Deliver { packet, .. } if packet.message.lane() == Lane::Sync)
         });
         self.record(node, Event::Wiped);
+        if self.forget_what_is_lost() {
+            self.record(node, Event::QuorumLost);
+        }
     }
 
     /// What a node knows beside its disk. After a loss of blocks, all other nodes are its configured peers.
     pub(super) fn surroundings(&self, node: usize) -> Surroundings {
-        let had_blocks = self.nodes[node].has_lost_blocks;
-        let peers = self.nodes.iter().filter(|_| had_blocks).map(|peer| Some(peer.id));
-        Surroundings { peers: peers.collect(), had_blocks }
+        let has_lost_blocks = self.nodes[node].has_lost_blocks;
+        let had_blocks = has_lost_blocks || self.nodes[node].branch > 0;
+        let peers = self.nodes.iter().filter(|_| has_lost_blocks).map(|peer| Some(peer.id));
+        let owners = self.nodes.iter().filter(|node| !node.is_colleague).map(|node| node.id);
+        let is_shared = self.nodes.iter().any(|node| node.is_colleague);
+        Surroundings { peers: peers.collect(), had_blocks, owners: is_shared.then(|| owners.collect()) }
     }
 
     /// Makes a node Byzantine.

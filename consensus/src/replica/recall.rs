@@ -1,0 +1,124 @@
+//! The messages by which a node that has lost its log comes back: its question, the answers, and its abstention.
+//! `rejoin.rs` decides what follows from them.
+
+use super::Replica;
+use crate::{
+    interface::Acceptance,
+    message::{Message, NodeId, Recollection, Status},
+    store::{Store, WalEntry},
+    tendermint::Step,
+    timing::Time,
+};
+use std::collections::BTreeMap;
+
+/// The question of a node that does not know what it has signed, and the answers of authorities and configured peers.
+#[derive(Debug, Default)]
+pub(super) struct Recall {
+    /// When the node started. An answer repeats it, so that no answer to an earlier run of the node counts.
+    asked: Time,
+    /// The latest answer of each node.
+    pub(super) latest: BTreeMap<NodeId, Recollection>,
+    /// The lowest height at which each node has answered that it has its log.
+    pub(super) witnesses: BTreeMap<NodeId, u64>,
+}
+
+impl Recall {
+    pub(super) fn new(asked: Time) -> Recall {
+        Recall { asked, ..Recall::default() }
+    }
+}
+
+impl<S: Store> Replica<S> {
+    pub(super) fn ask_to_recall(&mut self, peer: NodeId) {
+        if !self.guard.is_open() && self.trusts(&peer) {
+            self.send(peer, Message::Recall { asked: self.recall.asked });
+        }
+    }
+
+    pub(super) fn on_recall(&mut self, from: NodeId, asked: Time) -> Acceptance {
+        // The answer cannot tell what the peer has signed for the next height, so it may sign there again.
+        self.next.forget(&from);
+        if !self.peers.allows(&from, self.now) {
+            return Acceptance::Ignore;
+        }
+        let agreement = &self.current.agreement;
+        let answer = Recollection {
+            asked,
+            height: agreement.height(),
+            remembers: self.guard.is_open(),
+            round: (agreement.step() != Step::Waiting).then_some(agreement.round()),
+            unreached_round: agreement.unreached_round(),
+            locked_round: agreement.locked_round(),
+            settings: self.own_settings(),
+        };
+        self.respond(from, Message::Recollection(answer));
+        Acceptance::Accept
+    }
+
+    pub(super) fn on_recollection(&mut self, from: NodeId, mut answer: Recollection) -> Acceptance {
+        if answer.is_of_old_node() {
+            let Some(status) = self.peers.heights().find(|(peer, _)| *peer == from) else {
+                return Acceptance::Ignore;
+            };
+            answer.height = status.1;
+        }
+        if answer.asked != self.recall.asked || !self.trusts(&from) {
+            return Acceptance::Ignore;
+        }
+        if let Some(settings) = answer.settings {
+            self.on_settings(from, settings);
+        }
+        let mut recall = std::mem::take(&mut self.recall);
+        recall.latest.retain(|peer, _| self.trusts(peer));
+        recall.witnesses.retain(|peer, _| self.trusts(peer));
+        recall.latest.insert(from, answer);
+        if answer.remembers {
+            let lowest = recall.witnesses.entry(from).or_insert(answer.height);
+            *lowest = answer.height.min(*lowest);
+        }
+        self.recall = recall;
+        self.rejoin();
+        Acceptance::Accept
+    }
+
+    /// A node's answer about the height in progress. An old authority has none, because it does not tell its lock.
+    pub(super) fn level_answer(&self, node: &NodeId) -> Option<Recollection> {
+        let answer = self.recall.latest.get(node).filter(|answer| answer.height == self.height());
+        answer.filter(|answer| !answer.is_of_old_node() || self.power_of(node) == 0).copied()
+    }
+
+    /// Whether a node has not answered about the height in progress, and nothing suggests that it will.
+    pub(super) fn is_silent(&self, node: &NodeId) -> bool {
+        let answers = self.recall.latest.contains_key(node) && self.peers.ids().any(|peer| peer == *node);
+        !answers && self.level_answer(node).is_none()
+    }
+
+    pub(super) fn abstain(&mut self, below: u32) {
+        self.append_to_wal_and_handle(WalEntry::Abstained { authority: self.me, below });
+        self.must_sync = true;
+        let authorities = Vec::from_iter(self.peers.ids().filter(|peer| self.power_of(peer) > 0));
+        for peer in authorities {
+            self.send(peer, Message::Abstain { height: self.height(), below });
+        }
+    }
+
+    /// Repeats this node's abstention to a peer that is in one of its rounds.
+    pub(super) fn repeat_abstention(&mut self, to: NodeId, status: &Status) {
+        let below = self.current.agreement.abstention(&self.me);
+        if let Some(below) = below.filter(|below| status.step != Step::Waiting && status.round < *below) {
+            self.respond(to, Message::Abstain { height: self.height(), below });
+        }
+    }
+
+    /// Logs an abstention. An authority can add only one entry in each round, so that it cannot fill the log.
+    pub(super) fn on_abstain(&mut self, from: NodeId, height: u64, below: u32) -> Acceptance {
+        let agreement = &self.current.agreement;
+        let is_new =
+            agreement.abstention(&from).unwrap_or(0) <= agreement.round() && below > agreement.round();
+        if height != self.height() || from == self.me || self.power_of(&from) == 0 || !is_new {
+            return Acceptance::Ignore;
+        }
+        self.append_to_wal_and_handle(WalEntry::Abstained { authority: from, below });
+        Acceptance::Accept
+    }
+}
