@@ -25,6 +25,7 @@ mod page;
 mod platforms;
 mod policies;
 mod printed;
+mod rejoining;
 mod releases;
 mod rings;
 mod rules;

@@ -17,13 +17,13 @@ use taonet_node::{
 };
 
 /// A command in the background. It ends with this value.
-struct Background {
+pub(crate) struct Background {
     child: Child,
     log: PathBuf,
 }
 
 impl Background {
-    fn start(home: &Home, words: &[&str]) -> Background {
+    pub(crate) fn start(home: &Home, words: &[&str]) -> Background {
         let log = tempfile::NamedTempFile::new_in(home.0.path()).expect("a file").keep().expect("kept").1;
         let mut command = Command::new(TAONET);
         command.args(words).env("TAONET_HOME", home.0.path()).stdin(Stdio::null());
@@ -36,7 +36,7 @@ impl Background {
     }
 
     /// Waits for a line with these words, and returns the rest of it.
-    fn after(&self, words: &str) -> String {
+    pub(crate) fn after(&self, words: &str) -> String {
         let rest = || Some(self.said().split_once(words)?.1.split_once('\n')?.0.trim().to_owned());
         until(words, || rest().is_some());
         rest().expect("a line")
@@ -59,13 +59,13 @@ fn ip(number: u8) -> String {
 }
 
 /// Such an address with a port that is free, as are the next ones.
-fn free_address(number: u8) -> String {
+pub(crate) fn free_address(number: u8) -> String {
     let ip = &*ip(number);
     let is_free = |first: &u16| (*first..first + 16).all(|port| TcpListener::bind((ip, port)).is_ok());
     format!("{ip}:{}", (20_000..30_000).step_by(16).find(is_free).expect("free ports"))
 }
 
-fn run(home: &Home, words: &str) -> Value {
+pub(crate) fn run(home: &Home, words: &str) -> Value {
     home.json(&Vec::from_iter(["--json", "-y"].into_iter().chain(words.split(' '))))
 }
 
@@ -76,13 +76,13 @@ fn refusal(home: &Home, words: &str) -> String {
 }
 
 /// The status of a node; `Null` while it does not answer.
-fn status(home: &Home, rpc: &str) -> Value {
+pub(crate) fn status(home: &Home, rpc: &str) -> Value {
     let output = home.taonet(&["--json", "--rpc", rpc, "query", "status"]);
     serde_json::from_slice(&output.stdout).ok().filter(|_| output.status.success()).unwrap_or_default()
 }
 
 /// Waits until the node at `rpc` has the last block of the owner's network, which is idle.
-fn level(owner: &Home, rpc: &str) {
+pub(crate) fn level(owner: &Home, rpc: &str) {
     let hash = run(owner, "query status")["hash"].clone();
     until("the colleague has the owner's block", || status(owner, rpc)["hash"] == hash);
 }
