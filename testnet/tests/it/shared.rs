@@ -65,7 +65,7 @@ pub(crate) fn free_address(number: u8) -> String {
     format!("{ip}:{}", (20_000..30_000).step_by(16).find(is_free).expect("free ports"))
 }
 
-fn run(home: &Home, words: &str) -> Value {
+pub(crate) fn run(home: &Home, words: &str) -> Value {
     home.json(&Vec::from_iter(["--json", "-y"].into_iter().chain(words.split(' '))))
 }
 
@@ -76,7 +76,7 @@ fn refusal(home: &Home, words: &str) -> String {
 }
 
 /// The status of a node; `Null` while it does not answer.
-fn status(home: &Home, rpc: &str) -> Value {
+pub(crate) fn status(home: &Home, rpc: &str) -> Value {
     let output = home.taonet(&["--json", "--rpc", rpc, "query", "status"]);
     serde_json::from_slice(&output.stdout).ok().filter(|_| output.status.success()).unwrap_or_default()
 }
