@@ -32,7 +32,7 @@ use crate::{
     proto::{self, mine_request::Until},
     refusals::Refusals,
     store::{Revert, RocksStore},
-    telemetry::{Metrics, Progress},
+    telemetry::{Metrics, Progress, contained},
 };
 use clock::{Clock, Timers};
 use mining::Mining;
@@ -378,7 +378,7 @@ impl Driver {
         let mut out = Vec::new();
         self.replica.step(self.clock.now(), incoming, &mut out);
         let committed = out.iter().any(|outgoing| matches!(outgoing, Outgoing::Committed(_)));
-        self.metrics.observe_step(started.elapsed(), committed);
+        contained("measure a step", || self.metrics.observe_step(started.elapsed(), committed));
         if committed {
             self.check_invariants()?;
         }
@@ -386,7 +386,8 @@ impl Driver {
     }
 
     async fn carry_out(&mut self, out: Vec<Outgoing>, mut origin: Origin) -> Result<(), Error> {
-        self.refusals.dropped(self.replica.head().height.saturating_add(1), self.replica.take_dropped());
+        let (next, dropped) = (self.replica.head().height.saturating_add(1), self.replica.take_dropped());
+        contained("note the dropped transactions", || self.refusals.dropped(next, dropped));
         let (mut rejection, mut halted) = (None, None);
         let mut is_urgent = !matches!(
             origin,
@@ -402,7 +403,7 @@ impl Driver {
                 Outgoing::Broadcast(message) => self.command(Command::Broadcast(message)).await,
                 Outgoing::Send { to, message } => self.command(Command::Send { to, message }).await,
                 Outgoing::WakeAt { at, timer } => self.timers.add(at, timer),
-                Outgoing::Committed(committed) => self.record_block(&committed),
+                Outgoing::Committed(committed) => contained("log a block", || self.record_block(&committed)),
                 Outgoing::Restored(Head { height, id, .. }) => {
                     tracing::info!(height, %id, "restored the state from a snapshot of this block");
                 }
@@ -497,7 +498,7 @@ impl Driver {
             mempool: self.replica.mempool().len(),
             peers: self.network.peers.borrow().len(),
         };
-        self.metrics.set_progress(&progress);
+        contained("update the metrics", || self.metrics.set_progress(&progress));
         self.progress.send_if_modified(|published| {
             // Do not notify the watchers if only the mempool size has changed. Otherwise every transaction would wake
             // all streams.

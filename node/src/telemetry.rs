@@ -7,6 +7,7 @@
 //!    name.
 //! 3. Metrics are served at `/metrics` as OpenMetrics, or in Prometheus' text format if the client asks for it. They
 //!    include the metrics of the peer-to-peer network.
+//! 4. A bug in what only describes the chain never stops a node ([`contained`]).
 
 #[doc(hidden)]
 pub mod log_file;
@@ -20,6 +21,7 @@ use std::{
     env,
     fs::File,
     io::{self, Read, Seek, SeekFrom},
+    panic::{AssertUnwindSafe, catch_unwind},
     path::PathBuf,
     sync::{Arc, atomic::AtomicU64},
     thread,
@@ -98,6 +100,14 @@ pub fn init_logging(filter: &str, format: LogFormat) {
     let lines = lines.with_timer(format).with_target(format == LogFormat::Full);
     if tracing_subscriber::registry().with(lines.with_filter(filter)).try_init().is_ok() {
         keep_short();
+    }
+}
+
+/// Runs work that only logs, counts or lists. If it panics, that is logged, and the caller goes on. The work must not
+/// read the replica's store, whose errors unwind in order to stop the node.
+pub(crate) fn contained(what: &str, work: impl FnOnce()) {
+    if catch_unwind(AssertUnwindSafe(work)).is_err() {
+        tracing::error!("cannot {what}, but the node goes on; this is a bug: report it with the lines above");
     }
 }
 

@@ -19,7 +19,7 @@ use crate::{
     refusals::Refusals,
     store::{Checkpoints, Reader, Revert, View},
     team::Roster,
-    telemetry::{Metrics, Progress},
+    telemetry::{Metrics, Progress, contained},
 };
 use std::{
     collections::BTreeMap,
@@ -105,7 +105,7 @@ impl Context {
     /// Notes that a client's transaction was refused. A transaction that already waits is not refused.
     pub(crate) fn refuse(&self, transaction: &Transaction, error: &ApiError) {
         if *error != taonet_consensus::Error::Known.into() {
-            self.refusals.refuse(self.next_height(), transaction, error);
+            contained("note a refusal", || self.refusals.refuse(self.next_height(), transaction, error));
         }
     }
 
@@ -293,7 +293,7 @@ impl StateReader {
             drop(permit);
         });
         done.await.map_err(|error| {
-            let remedy = "Keep the log for a bug report, and sync the node again.";
+            let remedy = "This is a bug: report it with the node's log. The request has changed nothing.";
             ApiError::new(Code::Internal, "Broken", format!("the state cannot be read: {error}"), remedy)
         })
     }

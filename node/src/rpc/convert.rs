@@ -2,9 +2,10 @@
 
 use crate::api_error::{ApiError, quoted};
 use serde_json::{Map, Value, json};
+use std::net::Ipv6Addr;
 use taonet_chain::{
-    AccountId, Authority, Call, Code, ConsensusMode, Hash, Inner, InvalidTransaction, MAX_TRANSACTION_BYTES,
-    Transaction,
+    AccountId, Authority, AxonInfo, Call, Code, ConsensusMode, Hash, Inner, InvalidTransaction,
+    MAX_TRANSACTION_BYTES, PrometheusInfo, Transaction,
     call::{Identity, SubnetIdentity},
     ledger::{epochs::Mechanism, identities::Commitment},
     params::{Param, ParamId},
@@ -208,6 +209,8 @@ macro_rules! value {
     (amount $amount:ident) => { json!($amount.units()) };
     (min_received $amount:ident) => { json!($amount.units()) };
     (price $price:ident) => { json!($price.to_string()) };
+    (axon $info:ident) => { with_ip(json!(AxonInfo { ip: 0, ..*$info }), $info.ip) };
+    (prometheus $info:ident) => { with_ip(json!(PrometheusInfo { ip: 0, ..*$info }), $info.ip) };
     (bytes $bytes:ident) => { json!(hex::encode($bytes)) };
     (certificate $bytes:ident) => { json!(hex::encode($bytes)) };
     (signature $bytes:ident) => { json!(hex::encode($bytes)) };
@@ -223,6 +226,12 @@ macro_rules! value {
 }
 
 taonet_chain::with_all_calls!(arguments);
+
+/// Sets the field `ip`. A JSON number has at most 64 bits, so a larger address is written as IPv6 text.
+fn with_ip(mut fields: Value, ip: u128) -> Value {
+    fields["ip"] = u64::try_from(ip).map_or_else(|_| Ipv6Addr::from_bits(ip).to_string().into(), Value::from);
+    fields
+}
 
 fn inner_calls(calls: &[Inner]) -> Value {
     calls
