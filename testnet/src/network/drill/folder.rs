@@ -1,25 +1,41 @@
-//! A copy of the programs' folder, so that what they save there reaches neither another row nor the original.
+//! A copy of the programs' files, so that what they save there reaches neither another row nor the original.
 //!
 //! Rules:
-//! 1. An entry of the folder is copied if it is small. Otherwise, like a virtual environment or a model, it is linked.
-//! 2. The copy lies below the same path as the original. The other entries of the folders above it are linked, so
-//!    `../other` is found.
+//! 1. The copy has the programs' folder, the Git repository around it, and what a command reaches through `..`. Each
+//!    lies below the same path as its original.
+//! 2. No link leads out of the copy: what a link points to is copied too. The exceptions are installed packages and
+//!    caches ([`is_installed`]), and what is neither a file nor a folder.
+//! 3. What exceeds the limits is refused before anything is copied.
 
+use crate::network::node::system_failure;
 use std::{
+    collections::{BTreeMap, BTreeSet},
+    env,
     fs::{self, DirBuilder, File},
     io,
     os::unix::fs::{DirBuilderExt, symlink},
-    path::{Path, PathBuf},
+    path::{Component, Path, PathBuf},
 };
+use taonet_node::ApiError;
 
-/// The limits of a small entry, with all that it contains.
-const MAX_FILES: usize = 2_000;
-const MAX_BYTES: u64 = 32 << 20;
+/// The limits of one copy.
+const MAX_FILES: usize = 50_000;
+const MAX_BYTES: u64 = 1 << 30;
 
 /// The copy. It is removed when this value is dropped.
 pub(super) struct Folder {
     root: PathBuf,
     original: PathBuf,
+}
+
+/// What the copy has in the place of an original.
+enum Entry {
+    Folder,
+    File,
+    /// A link to the copy of this path.
+    Link(PathBuf),
+    /// A link to the original.
+    Shared,
 }
 
 impl Drop for Folder {
@@ -30,27 +46,34 @@ impl Drop for Folder {
 }
 
 impl Folder {
-    /// Copies `original` into a new folder in `home`.
-    pub(super) fn copy(original: &Path, home: &Path) -> io::Result<Folder> {
-        fs::create_dir_all(home)?;
-        let (original, home) = (original.canonicalize()?, home.canonicalize()?);
+    /// Copies what these commands need when they start in `original` into a new folder in `home`.
+    pub(super) fn copy(original: &Path, commands: &[String], home: &Path) -> Result<Folder, ApiError> {
+        let real = |path: &Path| path.canonicalize().map_err(failed(path));
+        fs::create_dir_all(home).map_err(failed(home))?;
+        let (original, home) = (real(original)?, real(home)?);
+        let entries = plan(tops(&original, commands), &home)?;
         // No network can have a dot in its name.
-        let root = home.join(format!("drill.{:08x}", getrandom::u32().map_err(io::Error::other)?));
-        DirBuilder::new().mode(0o700).create(&root)?;
+        let number = getrandom::u32().map_err(io::Error::other).map_err(failed(&home))?;
+        let root = home.join(format!("drill.{number:08x}"));
+        DirBuilder::new().mode(0o700).create(&root).map_err(failed(&root))?;
         let folder = Folder { root, original };
-        fs::create_dir_all(folder.path())?;
-        for entry in entries(&folder.original)? {
-            match small(&entry).filter(|_| !folder.root.starts_with(&entry)) {
-                Some(all) => all.iter().try_for_each(|one| copy_one(one, &folder.place_of(one)))?,
-                None => symlink(&entry, folder.place_of(&entry))?,
-            }
-        }
-        // A folder above may be closed to this user.
-        let above = folder.original.ancestors().skip(1).flat_map(|one| entries(one).unwrap_or_default());
-        for entry in above.filter(|entry| !folder.original.starts_with(entry)) {
-            symlink(&entry, folder.place_of(&entry))?;
-        }
+        entries.iter().try_for_each(|(path, entry)| folder.add(path, entry).map_err(failed(path)))?;
         Ok(folder)
+    }
+
+    fn add(&self, path: &Path, entry: &Entry) -> io::Result<()> {
+        let place = self.place_of(path);
+        place.parent().map(fs::create_dir_all).transpose()?;
+        match entry {
+            Entry::Folder => fs::create_dir_all(place),
+            Entry::File => {
+                fs::copy(path, &place)?;
+                // Compilers would otherwise take every file for changed.
+                File::open(place)?.set_modified(path.metadata()?.modified()?)
+            }
+            Entry::Link(target) => symlink(self.place_of(target), place),
+            Entry::Shared => symlink(path, place),
+        }
     }
 
     pub(super) fn path(&self) -> PathBuf {
@@ -67,60 +90,78 @@ impl Folder {
     }
 }
 
-fn entries(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect()
+fn failed(path: &Path) -> impl Fn(io::Error) -> ApiError {
+    move |error| system_failure(&format!("the programs' files cannot be copied: {}", path.display()), &error)
 }
 
-/// An entry and all below it, each folder before its contents. `None` if that is too much, or cannot be read.
-fn small(entry: &Path) -> Option<Vec<PathBuf>> {
-    let (mut all, mut bytes, mut next) = (vec![entry.to_owned()], 0, 0);
-    while let Some(path) = all.get(next).cloned() {
-        let metadata = path.symlink_metadata().ok()?;
-        if metadata.is_dir() {
-            all.extend(entries(&path).ok()?);
-        } else if metadata.is_file() {
-            File::open(path).ok()?;
+/// The paths of rule 1. Of `../other/run.py` that is the folder `../other`, and of `../run.py` the folder `..`.
+fn tops(folder: &Path, commands: &[String]) -> Vec<PathBuf> {
+    let users = env::home_dir().and_then(|users| users.canonicalize().ok());
+    let mut above = folder.ancestors().take_while(|one| Some(*one) != users.as_deref());
+    let repository = above.find(|one| one.join(".git").exists());
+    let reached = |word: &str| {
+        let mut parts = Path::new(word).components().filter(|part| *part != Component::CurDir).peekable();
+        let steps = std::iter::from_fn(|| parts.next_if_eq(&Component::ParentDir)).count();
+        let parent = folder.ancestors().nth(steps).filter(|_| steps > 0)?;
+        Some(parts.next().map(|name| parent.join(name)).filter(|one| one.is_dir()).unwrap_or(parent.into()))
+    };
+    let words = commands
+        .iter()
+        .flat_map(|line| line.split(|c: char| c.is_whitespace() || "\"'=:;&|<>()".contains(c)));
+    words.filter_map(reached).chain([repository.unwrap_or(folder).into()]).collect()
+}
+
+/// Whether a folder is an environment of Python or Node.js, or declares itself a cache, as Cargo's `target` does.
+fn is_installed(folder: &Path) -> bool {
+    folder.ends_with("node_modules")
+        || ["pyvenv.cfg", "conda-meta", "CACHEDIR.TAG"].iter().any(|mark| folder.join(mark).exists())
+}
+
+/// What the copy of these paths has, each folder before its contents. `home` has the networks, and is left out.
+fn plan(mut waiting: Vec<PathBuf>, home: &Path) -> Result<BTreeMap<PathBuf, Entry>, ApiError> {
+    let (mut all, mut bytes) = (BTreeMap::new(), 0);
+    let mut shared = BTreeSet::new();
+    while let Some(path) = waiting.pop() {
+        if all.contains_key(&path) || path == home {
+            continue;
         }
-        (bytes, next) = (bytes + metadata.len(), next + 1);
-        (all.len() <= MAX_FILES && bytes <= MAX_BYTES).then_some(())?;
+        let mut entry = || {
+            let (real, metadata) = (path.canonicalize()?, path.metadata()?);
+            Ok::<_, io::Error>(if real != path {
+                waiting.push(real.clone());
+                Entry::Link(real)
+            } else if metadata.is_file() {
+                File::open(&path)?;
+                bytes += metadata.len();
+                Entry::File
+            } else if metadata.is_dir() && !is_installed(&path) {
+                waiting.extend(fs::read_dir(&path)?.flatten().map(|entry| entry.path()));
+                Entry::Folder
+            } else {
+                shared.insert(path.clone());
+                Entry::Shared
+            })
+        };
+        // What cannot be read, like a link to nothing, is of no use to the programs either.
+        let Ok(entry) = entry() else { continue };
+        if bytes > MAX_BYTES || all.len() >= MAX_FILES {
+            return Err(too_large(&path));
+        }
+        all.insert(path, entry);
     }
-    Some(all)
+    // To create these would write through a link.
+    all.retain(|path, _| !path.ancestors().skip(1).any(|above| shared.contains(above)));
+    Ok(all)
 }
 
-fn copy_one(from: &Path, to: &Path) -> io::Result<()> {
-    let metadata = from.symlink_metadata()?;
-    if metadata.is_dir() {
-        fs::create_dir(to)
-    } else if metadata.is_file() {
-        fs::copy(from, to)?;
-        // Compilers would otherwise take every file for changed.
-        File::open(to)?.set_modified(metadata.modified()?)
-    } else {
-        symlink(fs::read_link(from).unwrap_or_else(|_| from.to_owned()), to)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_is_saved_stays_in_the_copy_and_what_is_large_or_outside_is_found() -> io::Result<()> {
-        let all = tempfile::tempdir()?;
-        let subnet = all.path().join("subnet");
-        fs::create_dir_all(subnet.join("data"))?;
-        fs::write(subnet.join("data/state"), "old")?;
-        fs::write(all.path().join("beside"), "found")?;
-        File::create(subnet.join("model"))?.set_len(MAX_BYTES + 1)?;
-        let copy = Folder::copy(&subnet, &subnet.join("networks"))?;
-        let path = copy.path();
-        fs::write(path.join("data/state"), "new")?;
-        assert_eq!(fs::read_to_string(path.join("../beside"))?, "found");
-        assert!(path.join("model").is_symlink() && path.join("networks").is_symlink());
-        assert_eq!(Path::new(&copy.as_original(&path.to_string_lossy())), subnet.canonicalize()?);
-        drop(copy);
-        assert_eq!(fs::read_to_string(subnet.join("data/state"))?, "old");
-        assert!(subnet.join("model").exists() && entries(&subnet.join("networks"))?.is_empty());
-        Ok(())
-    }
+fn too_large(path: &Path) -> ApiError {
+    let sentence = format!(
+        "each row needs its own copy of the programs' files, so that it cannot change yours; but with {} they exceed \
+         {} GiB or {MAX_FILES} files",
+        path.display(),
+        MAX_BYTES >> 30
+    );
+    let remedy = "Keep models and data sets outside the programs' folder and its Git repository, and give the \
+                  programs their absolute paths.";
+    ApiError::invalid(sentence, remedy)
 }

@@ -137,8 +137,10 @@ impl Trial {
         prepare: impl FnOnce(&mut Options),
     ) -> Result<Trial, ApiError> {
         let (home, mut options) = (Home::find(), subject.options.clone());
-        let unwritable = |error| system_failure("the programs' folder cannot be copied", &error);
-        let folder = Folder::copy(&options.folder, home.path()).map_err(unwritable)?;
+        let unwritable = |error| system_failure("a program's home cannot be written", &error);
+        let neurons = options.neurons().map_err(|why| ApiError::invalid(why, "Correct the network file."))?;
+        let commands = Vec::from_iter(neurons.into_iter().filter_map(|one| one.program));
+        let folder = Folder::copy(&options.folder, &commands, home.path())?;
         options.folder = folder.path();
         prepare(&mut options);
         let new = NewNetwork { syncs: Syncs::Off, ..NewNetwork::new(&home, &options) };
