@@ -3,8 +3,9 @@
 Rules:
 1. Only the program's own code sleeps less. A library may use a sleep as a timeout, or between two pings.
 2. `time.sleep` and `asyncio.sleep` end after the limit.
-3. A wait for an `Event` may be a sleep, or the timeout for an answer. It counts as a sleep if it is at least
-   `LONG_WAIT` seconds long, or if an earlier wait for the same event has run out.
+3. A wait for an `Event` may be a sleep, or the timeout for an answer, and its length does not tell which. It is a sleep
+   if nobody could set the event, or if earlier waits for the event have all run out. To find that out, the first wait
+   is given up to `FIRST_WAIT` seconds.
 4. No clock changes, because signed requests carry the time, and timeouts follow it.
 """
 
@@ -17,7 +18,7 @@ import time
 from functools import wraps
 from types import FrameType
 from typing import TYPE_CHECKING, Any
-from weakref import WeakSet
+from weakref import WeakKeyDictionary, ref
 
 from taonet_failures import current
 from taonet_shim import PATCHES, imported, methods
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
     from taonet_shim import Function
 
 #: See rule 3.
-LONG_WAIT = 60
+FIRST_WAIT = 60
 
 STANDARD_LIBRARY = os.path.join(os.path.dirname(os.__file__), "")
 
@@ -48,22 +49,26 @@ def is_own(frame: FrameType) -> bool:
 class Sleeps:
     def __init__(self, limit: float, file: str | None) -> None:
         self.limit, self.file = limit, file
-        #: The events for which a wait has run out.
-        self.timers: WeakSet[Any] = WeakSet()
+        #: For each event that was waited for, whether it has ever ended a wait.
+        self.answered: WeakKeyDictionary[Any, bool] = WeakKeyDictionary()
 
-    def shortened(self, seconds: Any, caller: FrameType) -> Any:
+    def shortened(self, seconds: Any, caller: FrameType, least: float = 0) -> Any:
+        limit = max(self.limit, least)
         try:
             # An endless sleep is meant to park a thread or a task.
-            is_long = self.limit < seconds < math.inf
+            is_long = limit < seconds < math.inf
         except TypeError:
             return seconds
         is_lifted = is_long and self.file and not os.path.exists(self.file)
-        return self.limit if is_long and not is_lifted and is_own(caller) else seconds
+        return limit if is_long and not is_lifted and is_own(caller) else seconds
 
-    def of_event(self, event: Any, seconds: Any, caller: FrameType) -> Any:
+    def of_event(self, event: Any, seconds: Any, caller: FrameType, is_alone: bool) -> Any:
         """Rule 3."""
-        is_sleep = isinstance(seconds, (int, float)) and (seconds >= LONG_WAIT or event in self.timers)
-        return self.shortened(seconds, caller) if is_sleep else seconds
+        least = {None: FIRST_WAIT, False: 0, True: math.inf}[self.answered.get(event)]
+        return self.shortened(seconds, caller, 0 if is_alone else least)
+
+    def note(self, event: Any, is_set: bool) -> None:
+        self.answered[event] = is_set or self.answered.get(event, False)
 
     def blocking_sleep(self, real: Function) -> Function:
         sleeps = self
@@ -93,9 +98,9 @@ class Sleeps:
 
     def blocking_wait(self, real: Function) -> Function:
         def wait(event: Any, timeout: Any = None) -> Any:
-            is_set = real(event, self.of_event(event, timeout, sys._getframe(1)))
-            if not is_set:
-                self.timers.add(event)
+            is_alone = sys.modules["threading"].active_count() == 1
+            is_set = real(event, self.of_event(event, timeout, sys._getframe(1), is_alone))
+            self.note(event, is_set)
             return is_set
 
         return wait
@@ -108,12 +113,14 @@ class Sleeps:
             asyncio = sys.modules["asyncio"]
             if getattr(fut, "cr_code", None) is not asyncio.Event.wait.__code__:
                 return await real(fut, timeout, **named)
-            event = fut.cr_frame.f_locals["self"]
+            # An event that only this wait refers to is freed when the wait is closed.
+            shared = ref(fut.cr_frame.f_locals["self"])
+            fut.close()
+            is_alone, event = shared() is None, shared() or asyncio.Event()
             try:
-                return await real(fut, self.of_event(event, timeout, sys._getframe(1)), **named)
-            except asyncio.TimeoutError:
-                self.timers.add(event)
-                raise
+                return await real(event.wait(), self.of_event(event, timeout, sys._getframe(1), is_alone), **named)
+            finally:
+                self.note(event, event.is_set())
 
         return wait_for
 

@@ -8,6 +8,7 @@
 //! 3. Each neuron has a folder with its key (mode 0600) and its log. If neurons on two subnets have the same name, the
 //!    netuid is appended to each name.
 //! 4. A custom program runs under a wrapper process (`wrapper.rs`). A neuron with the empty command has no process.
+//! 5. A miner keeps its port, because the chain limits how often it may publish another one.
 //!
 //! Rules for the development preset:
 //! 1. The subnet `tour` has the validators `val-a` to `val-c`, and the miners `m1` to `m5`.
@@ -21,7 +22,7 @@ use super::{
     neuron_links::ports::{self, OwnLink},
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     process::{Ports, Process, stop_all, wait_until},
-    programs::{sdk, shim, version_key, wallet, wrapper},
+    programs::{on_chain, proxy, sdk, shim, version_key, wallet, wrapper},
     stored::{
         record::{FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet},
         syncs,
@@ -148,20 +149,21 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
         syncs::save_key(network, &neuron.name, &key)?;
     }
     neuron.questions.iter().try_for_each(|questions| fs::write(dir.join("questions"), questions))?;
-    let neuron = NeuronRecord { log: dir.join("log"), ..neuron };
+    let has_axon = neuron.program.is_some() || neuron.role == MINER;
+    let axon_port = has_axon.then(|| ports.reserve_plain(neuron.axon_port.unwrap_or(0))).transpose()?;
+    let neuron = NeuronRecord { log: dir.join("log"), axon_port, ..neuron };
     if neuron.program.is_some() {
         wallet::write(&dir, &neuron)?;
         fs::write(&neuron.log, "")?;
         if neuron.sdk.is_none() {
             fs::write(dir.join(UNDECIDED), "")?;
         }
-        let (axon_port, origin) = (Some(ports.reserve_plain(0)?), origin(&neuron)?);
+        let origin = origin(&neuron)?;
         return Ok(NeuronRecord {
             method: None,
             policy: None,
             timeout_ms: None,
             sdk: neuron.sdk.or(Some(false)),
-            axon_port,
             origin,
             ..neuron
         });
@@ -220,6 +222,7 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
                 network.prepare_home(neuron)?;
             }
             command.env(wrapper::DIR_VARIABLE, dir).envs(shim::environment(network)?);
+            command.envs(proxy::environment(network));
             // Turn off Python's output buffering. Remove `TAONET_KEY`, which holds the user's key, so that the program
             // signs with the neuron's key.
             command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");
@@ -231,13 +234,15 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
     let scores =
         neuron.scores.as_ref().map(|url| url.trim_start_matches("http://").trim_end_matches("/scores"));
     let key = if neuron.sdk == Some(true) { wallet::HOTKEY_FILE } else { "key" };
-    let settings: [(&str, Option<OsString>); 11] = [
+    let listen = neuron.axon_port.filter(|_| neuron.role == MINER).map(|port| format!("127.0.0.1:{port}"));
+    let settings: [(&str, Option<OsString>); 12] = [
         ("TAONET_RPC", Some(rpc.join(",").into())),
         ("TAONET_KEY_FILE", Some(dir.join(key).into())),
         ("TAONET_NETUID", Some(neuron.netuid.to_string().into())),
         ("TAONET_TOKEN", access.token.map(Into::into)),
         ("TAONET_CA", access.ca.map(Into::into)),
         ("TAONET_INSECURE", access.insecure.then(|| "true".into())),
+        ("TAONET_LISTEN", listen.map(Into::into)),
         ("TAONET_METHOD", neuron.method.as_ref().map(Into::into)),
         ("TAONET_POLICY", neuron.policy.as_ref().map(Into::into)),
         ("TAONET_TIMEOUT_MS", neuron.timeout_ms.map(|timeout_ms| timeout_ms.to_string().into())),
@@ -360,6 +365,14 @@ async fn replace_process(network: &mut Record, index: usize, client: &Client) ->
     if neuron.role == VALIDATOR && neuron.program.is_some() {
         let height = client.status().await.map_err(request_failure)?.height;
         version_key::note_start(network, neuron, height).map_err(system)?;
+    }
+    if neuron.role == MINER && neuron.program.is_none() {
+        // A state file has no ports, and neither has the record of version 0.4.0.
+        let published = on_chain::published_port(client, neuron.netuid, &neuron.hotkey).await;
+        if let Some(port) = published.map_err(request_failure)?.filter(|port| Some(*port) != neuron.axon_port)
+        {
+            network.neurons[index].axon_port = Some(Ports::default().reserve_plain(port).map_err(system)?);
+        }
     }
     network.neurons[index].process = start(network, index).map_err(system)?;
     network.write().map_err(system)?;

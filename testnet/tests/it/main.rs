@@ -34,6 +34,7 @@ mod scenarios;
 mod shared;
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod syncs;
+mod terminal;
 mod tidy;
 mod time;
 mod values;

@@ -8,7 +8,7 @@ use crate::{
     network::{
         neuron_links::ports,
         plan::Preset,
-        programs::{sdk, shim},
+        programs::{proxy, sdk, shim},
         record::Record,
     },
 };
@@ -108,6 +108,7 @@ fn variables(network: &Record, neuron: Option<&str>) -> Result<BTreeMap<String, 
             sdk::environment(network, neuron)
         }
     };
-    let all = shim.into_iter().chain(of_sdk).chain([("TAONET_NETWORK", network.id.clone().into())]);
+    let all = shim.into_iter().chain(of_sdk).chain(proxy::environment(network));
+    let all = all.chain([("TAONET_NETWORK", network.id.clone().into())]);
     Ok(all.map(|(name, value)| (name.to_owned(), value)).collect())
 }

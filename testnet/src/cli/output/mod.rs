@@ -19,7 +19,10 @@ pub(crate) use exit_code::{
 pub(crate) use taonet_node::error::wrap;
 pub(crate) use taonet_simulator::explain::{amount, grouped};
 
-use crate::screen::{Screen, WIDTH, for_terminal, wrapping};
+use crate::{
+    network::programs::{hangup, wrapper::received},
+    screen::{Screen, WIDTH, for_terminal, wrapping},
+};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::{
@@ -267,25 +270,27 @@ pub(crate) fn ratio(part: u64, whole: u64) -> String {
 }
 
 /// Catches the signals that normally end the process, so that a command can clean up first.
-pub(crate) struct Signals([(Signal, &'static str); 3]);
+pub(crate) struct Signals {
+    interrupt: Signal,
+    terminate: Signal,
+    hangup: Option<Signal>,
+}
 
 impl Signals {
     pub(crate) fn listen() -> Result<Signals, CliError> {
-        let listen = |kind| signal(kind).map_err(|error| system("cannot watch for signals", &error));
-        Ok(Signals([
-            (listen(SignalKind::interrupt())?, "Ctrl-C"),
-            (listen(SignalKind::terminate())?, "terminated"),
-            (listen(SignalKind::hangup())?, "the terminal is closed"),
-        ]))
+        let listen = || {
+            let (interrupt, terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+            Ok(Signals { interrupt, terminate, hangup: hangup::listen()? })
+        };
+        listen().map_err(|error: io::Error| system("cannot watch for signals", &error).into())
     }
 
     /// Waits for a signal and returns its name.
     pub(crate) async fn next(&mut self) -> &'static str {
-        let [(interrupt, ctrl_c), (terminate, terminated), (hangup, closed)] = &mut self.0;
         tokio::select! {
-            _ = interrupt.recv() => ctrl_c,
-            _ = terminate.recv() => terminated,
-            _ = hangup.recv() => closed,
+            _ = self.interrupt.recv() => "Ctrl-C",
+            _ = self.terminate.recv() => "terminated",
+            () = received(&mut self.hangup) => "the terminal is closed",
         }
     }
 }

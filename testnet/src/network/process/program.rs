@@ -1,17 +1,27 @@
-//! The memory of a neuron's program.
+//! The processes and the memory of a neuron's program.
 //!
 //! Rules:
 //! 1. A built-in neuron is one process, without children. A custom program is all that its wrapper has started: the
 //!    wrapper's descendants, and the orphans in their process groups. The wrapper itself does not count.
 //! 2. On Linux, memory that these processes share counts once. Other systems tell only the sum.
 
-use super::{Process, Stat, recent};
+use super::{Process, Stat, all_stats, recent};
+use rustix::process::Pid;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
 };
 
 impl Process {
+    /// The process groups of all that this process has started, except its own group.
+    pub(crate) fn groups_of_descendants(&self) -> Vec<Pid> {
+        let mut all = all_stats();
+        let own = all.get(&self.pid).map(|stat| stat.group);
+        all.retain(|_, stat| Some(stat.group) != own);
+        let groups = BTreeSet::from_iter(started_by(self.pid, &all).into_iter().map(|(_, stat)| stat.group));
+        groups.into_iter().filter_map(|group| Pid::from_raw(group.try_into().ok()?)).collect()
+    }
+
     /// The resident memory of a neuron's program in bytes, or 0 if the neuron is not running.
     pub(crate) fn resident_bytes_of_program(&self) -> u64 {
         let started =

@@ -103,7 +103,6 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
         questions: new.questions.clone(),
         sdk: if is_built_in { None } else { old.sdk },
         scores: None,
-        axon_port: None,
         ..old.clone()
     })
 }

@@ -3,8 +3,11 @@
 pub(crate) mod assignment;
 pub(crate) mod ended;
 pub(crate) mod failure;
+mod family;
+pub(crate) mod hangup;
 mod imports;
 pub(crate) mod on_chain;
+pub(crate) mod proxy;
 pub(crate) mod sdk;
 pub(crate) mod serving;
 pub(crate) mod shim;

@@ -19,6 +19,17 @@ pub(crate) async fn metagraph(client: &Client, netuid: u16) -> Result<Option<Met
     }
 }
 
+/// The port that a hotkey has published for this computer.
+pub(crate) async fn published_port(
+    client: &Client,
+    netuid: u16,
+    hotkey: &str,
+) -> Result<Option<u16>, ApiError> {
+    let mut neurons = metagraph(client, netuid).await?.into_iter().flat_map(|metagraph| metagraph.neurons);
+    let axon = neurons.find(|one| one.hotkey == hotkey).and_then(|one| one.axon);
+    Ok(axon.filter(|axon| axon.ip == "127.0.0.1").and_then(|axon| axon.port.try_into().ok()))
+}
+
 /// The address of a neuron's axon, if it accepts connections.
 pub async fn open_axon(neuron: &Neuron) -> Option<SocketAddr> {
     let axon = neuron.axon.as_ref()?;

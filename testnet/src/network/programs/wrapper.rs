@@ -1,29 +1,29 @@
 //! The process that runs a custom program and passes signals on to it.
 //!
 //! Rules:
-//! 1. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. If the
-//!    wrapper is stopped or its supervisor ends ([`crate::network::process::follow_supervisor`]), the whole group gets
-//!    SIGTERM. SIGKILL follows after [`STOP_TIMEOUT`]. If the program exits by itself, the wrapper kills the rest of
-//!    the group and returns the program's exit code.
-//! 2. The wrapper cannot catch SIGSTOP or SIGKILL in order to forward them, so substitute signals are used. SIGUSR1
-//!    pauses the group and the wrapper, SIGCONT resumes both, and SIGUSR2 kills the group.
-//! 3. The wrapper gives the program its home ([`user_home`]), watches its wallet ([`Watch`]) and its tracebacks
+//! 1. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. The program
+//!    is the shell and all processes that it starts ([`Family`]).
+//! 2. If the shell fails, or the wrapper is stopped, or its supervisor ends
+//!    ([`crate::network::process::follow_supervisor`]), the whole program gets SIGTERM. SIGKILL follows after
+//!    [`STOP_TIMEOUT`]. The wrapper ends last, and returns the program's exit code.
+//! 3. The wrapper cannot catch SIGSTOP or SIGKILL in order to forward them, so substitute signals are used. SIGUSR1
+//!    pauses the program and the wrapper, SIGCONT resumes both, and SIGUSR2 kills the program.
+//! 4. The wrapper gives the program its home ([`user_home`]), watches its wallet ([`Watch`]) and its tracebacks
 //!    ([`trouble`]), and marks the neuron as finished if the program exits with code 0.
-//! 4. On Linux, a stopped wrapper ends after the whole group. A program can outlast its shell, and keep its port open.
 
-use super::{sleeps, trouble, user_home, wallet::Watch};
+use super::{family::Family, hangup, sleeps, trouble, user_home, wallet::Watch};
 use crate::network::{
     process::{Process, open_files},
     stored::record::FINISHED,
 };
-use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, waitpgid};
+use rustix::process::Signal;
 use std::{
     env,
     fs::File,
     future::pending,
     io,
     path::{Path, PathBuf},
-    process::{ExitCode, ExitStatus, Stdio},
+    process::{Command, ExitCode, ExitStatus, Stdio},
     time::Duration,
 };
 use taonet_node::{
@@ -31,9 +31,8 @@ use taonet_node::{
     telemetry::{self, log_file},
 };
 use tokio::{
-    process::Command,
     signal::unix::{SignalKind, signal},
-    time::{sleep, timeout},
+    time::sleep,
 };
 
 /// The environment variable that gives the wrapper the folder of its neuron.
@@ -89,9 +88,11 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
 
 /// Runs the program, and forwards signals to it. Returns its exit status, or `None` if the wrapper was stopped first.
 async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Option<ExitStatus>> {
-    let all = [Signal::TERM, Signal::INT, Signal::HUP, Signal::USR1, Signal::CONT, Signal::USR2];
-    let [terminate, interrupt, hangup, pause, resume, kill] =
-        &mut all.map(|one| signal(SignalKind::from_raw(one.as_raw())));
+    let all = [Signal::TERM, Signal::INT, Signal::USR1, Signal::CONT, Signal::USR2];
+    // Without a handler, a signal ends the wrapper immediately.
+    let [terminate, interrupt, pause, resume, kill] =
+        &mut all.map(|one| signal(SignalKind::from_raw(one.as_raw())).ok());
+    let hangup = &mut hangup::listen()?;
     tokio::select! {
         biased;
         () = until_released(dir) => {}
@@ -102,7 +103,8 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
     }
     let (mut watch, home) = (dir.and_then(Watch::start), dir.map(user_home::of).filter(|home| home.is_dir()));
     let mut troubles = Box::pin(trouble::watch(dir));
-    let mut child = Command::new("sh")
+    let mut shell = Command::new("sh");
+    shell
         .envs(dir.map(|dir| (trouble::NOTE_VARIABLE, dir.join(trouble::NOTE))))
         .envs(dir.map(sleeps::environment).transpose()?.unwrap_or_default())
         .envs(home.iter().map(|home| ("HOME", home)))
@@ -110,30 +112,19 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         .env_remove(open_files::VARIABLE)
         .args(["-c", command])
         .current_dir(folder)
-        .stdin(Stdio::null())
-        .process_group(0)
-        .spawn()?;
-    let group = child.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
-    let pass_on = |signal| {
-        if let Some(group) = group {
-            // The group may have ended already.
-            let _ = kill_process_group(group, signal);
-        }
-    };
+        .stdin(Stdio::null());
+    let mut program = Family::start(&mut shell)?;
     let ended = loop {
         tokio::select! {
             biased;
-            () = received(kill) => {
-                adopt_orphans();
-                pass_on(Signal::KILL);
-            }
-            () = received(resume) => pass_on(Signal::CONT),
+            () = received(kill) => program.signal(Signal::KILL),
+            () = received(resume) => program.signal(Signal::CONT),
             () = received(pause) => {
-                pass_on(Signal::STOP);
+                program.signal(Signal::STOP);
                 Process::this().signal(Signal::STOP);
             }
             () = opened(watch.as_ref()) => watch.take().into_iter().for_each(Watch::end),
-            status = child.wait() => break Some(status?),
+            status = program.ended() => break Some(status),
             () = received(terminate) => break None,
             () = received(interrupt) => break None,
             () = received(hangup) => break None,
@@ -141,28 +132,10 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         }
     };
     drop(troubles);
-    if ended.is_none() {
-        adopt_orphans();
-        pass_on(Signal::TERM);
-        pass_on(Signal::CONT);
-        // Ignore a timeout, because the whole group is killed below in either case.
-        let _ = timeout(STOP_TIMEOUT, child.wait()).await;
-    }
-    pass_on(Signal::KILL);
-    if ended.is_none() {
-        child.wait().await?;
-    }
-    while group.is_some_and(|group| waitpgid(group, WaitOptions::empty()).is_ok()) {}
+    program.stop(STOP_TIMEOUT).await;
     watch.into_iter().for_each(Watch::end);
     home.iter().for_each(|home| user_home::hand_over(home));
     Ok(ended)
-}
-
-/// Lets the wrapper wait for the shell's children once the shell has ended (rule 4). If the system refuses, it waits
-/// only for the shell.
-fn adopt_orphans() {
-    #[cfg(target_os = "linux")]
-    let _ = rustix::process::set_child_subreaper(Some(rustix::process::getpid()));
 }
 
 /// Waits until the program of the neuron with this folder may start.
@@ -180,10 +153,10 @@ async fn opened(watch: Option<&Watch>) {
     }
 }
 
-async fn received(signal: &mut io::Result<tokio::signal::unix::Signal>) {
+/// Waits for a signal, or for ever if it is not caught.
+pub(crate) async fn received(signal: &mut Option<tokio::signal::unix::Signal>) {
     match signal {
-        Ok(signal) => drop(signal.recv().await),
-        // Without a handler the signal ends the wrapper immediately.
-        Err(_) => pending().await,
+        Some(signal) => drop(signal.recv().await),
+        None => pending().await,
     }
 }

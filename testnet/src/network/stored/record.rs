@@ -169,7 +169,7 @@ pub struct NeuronRecord {
     /// Whether the coldkey is an sr25519 key instead of an ed25519 key.
     #[serde(default)]
     pub sdk_coldkey: bool,
-    /// A free port for the axon of a custom program.
+    /// The port for the axon of a miner or of a custom program.
     #[serde(default)]
     pub axon_port: Option<u16>,
     /// The method of a built-in miner. If the miner's policy changes the method later, this is the initial method.

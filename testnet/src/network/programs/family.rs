@@ -1,0 +1,108 @@
+//! The processes of a custom program: its shell, and all that the shell has started.
+//!
+//! Rules:
+//! 1. On Linux, the wrapper adopts each process whose parent ends. So a process that detaches stays in view. Other
+//!    systems show it only while its parent lives, or while it stays in the shell's process group.
+//! 2. A program has ended when its shell has failed, or when its last process has ended. So what a script leaves in the
+//!    background runs on, as in a terminal.
+//! 3. After a shell that succeeds, the program has the exit status of the process that ends last. One that SIGTERM ends
+//!    does not count, because scripts stop their helpers in that way.
+
+use crate::network::process::Process;
+use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, test_kill_process_group, wait};
+use std::{
+    io,
+    os::unix::process::{CommandExt, ExitStatusExt},
+    process::{Command, ExitStatus},
+    time::Duration,
+};
+use tokio::{
+    signal::unix::{self, SignalKind},
+    time::{Instant, timeout},
+};
+
+/// How often a program without a shell is looked at. No signal announces the end of a process that was not adopted.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+pub(super) struct Family {
+    /// Also the number of the shell's process group.
+    shell: Pid,
+    /// `None` while the shell runs.
+    status: Option<ExitStatus>,
+    has_failed: bool,
+    has_lost_group: bool,
+    child_ended: unix::Signal,
+}
+
+impl Family {
+    /// Starts the shell. From now on, this value collects all children of this process.
+    pub(super) fn start(shell: &mut Command) -> io::Result<Family> {
+        // If the system refuses, it is like the others of rule 1.
+        #[cfg(target_os = "linux")]
+        let _ = rustix::process::set_child_subreaper(Some(rustix::process::getpid()));
+        let child_ended = unix::signal(SignalKind::child())?;
+        let shell = Pid::from_child(&shell.process_group(0).spawn()?);
+        Ok(Family { shell, status: None, has_failed: false, has_lost_group: false, child_ended })
+    }
+
+    /// Sends a signal to each process once.
+    pub(super) fn signal(&self, signal: Signal) {
+        let mut groups = Process::this().groups_of_descendants();
+        // Once the shell's group is empty, its number may be given to another.
+        if !self.has_lost_group && !groups.contains(&self.shell) {
+            groups.push(self.shell);
+        }
+        for group in groups {
+            // The group may have ended already.
+            let _ = kill_process_group(group, signal);
+        }
+    }
+
+    /// Collects the processes that have ended. Returns whether any is left.
+    fn collect(&mut self) -> bool {
+        let has_children = loop {
+            let (pid, status) = match wait(WaitOptions::NOHANG) {
+                Ok(Some((pid, status))) => (pid, ExitStatus::from_raw(status.as_raw())),
+                none => break none.is_ok(),
+            };
+            if pid == self.shell {
+                (self.status, self.has_failed) = (Some(status), !status.success());
+            } else if !self.has_failed && status.signal() != Some(Signal::TERM.as_raw()) {
+                self.status = self.status.and(Some(status));
+            }
+        };
+        self.has_lost_group |= test_kill_process_group(self.shell).is_err();
+        has_children || !self.has_lost_group
+    }
+
+    /// Waits until the program has ended by itself (rules 2 and 3).
+    pub(super) async fn ended(&mut self) -> ExitStatus {
+        loop {
+            let runs = self.collect();
+            match self.status {
+                Some(status) if self.has_failed || !runs => return status,
+                Some(_) => drop(timeout(POLL_INTERVAL, self.child_ended.recv()).await),
+                None => drop(self.child_ended.recv().await),
+            }
+        }
+    }
+
+    /// Sends SIGTERM to what is left, and SIGKILL after `grace`. Names what outlasts that by another `grace`.
+    pub(super) async fn stop(mut self, grace: Duration) {
+        let started = Instant::now();
+        if self.collect() {
+            self.signal(Signal::TERM);
+            self.signal(Signal::CONT);
+        }
+        while self.collect() {
+            if started.elapsed() > 2 * grace {
+                let groups = Process::this().groups_of_descendants();
+                let groups = Vec::from_iter(groups.iter().map(|group| group.as_raw_pid().to_string()));
+                return eprintln!("warning: SIGKILL has not ended the process groups {}", groups.join(" "));
+            } else if started.elapsed() > grace {
+                self.signal(Signal::KILL);
+            }
+            let _ = timeout(POLL_INTERVAL, self.child_ended.recv()).await;
+        }
+    }
+}

@@ -1,0 +1,36 @@
+//! Lets programs reach a network's own addresses although the user has set a proxy.
+
+use crate::network::stored::record::Record;
+use std::{env, ffi::OsString};
+
+/// Libraries differ in which of the two spellings they read first.
+const EXCEPTIONS: [&str; 2] = ["no_proxy", "NO_PROXY"];
+
+/// The addresses at which programs find nodes and miners on this computer.
+const LOCAL: [&str; 3] = ["localhost", "127.0.0.1", "127.0.0.2"];
+
+/// The user's exceptions from the proxy, followed by the network's addresses. Without a proxy variable there are none,
+/// because on macOS they would make Python ignore the proxy of the system.
+pub(crate) fn environment(network: &Record) -> Vec<(&'static str, OsString)> {
+    let given = |name: &str| env::var(name).ok().filter(|value| !value.is_empty());
+    let proxies =
+        ["http", "https", "ws", "wss", "socks", "grpc", "all"].map(|scheme| format!("{scheme}_proxy"));
+    if proxies.iter().all(|name| given(name).or_else(|| given(&name.to_uppercase())).is_none()) {
+        return Vec::new();
+    }
+    let hosts =
+        network.nodes.iter().filter_map(|node| Some(node.rpc.split_once("://")?.1.rsplit_once(':')?.0));
+    let own = Vec::from_iter(LOCAL.into_iter().chain(hosts.map(|host| host.trim_matches(['[', ']']))));
+    let extended = |name| {
+        let old = given(name).or_else(|| EXCEPTIONS.into_iter().find_map(given)).unwrap_or_default();
+        let mut all = Vec::from_iter(old.split(',').filter(|host| !host.is_empty()));
+        for host in &own {
+            // `*` means all hosts only if it stands alone.
+            if !all.contains(host) && all != ["*"] {
+                all.push(host);
+            }
+        }
+        all.join(",").into()
+    };
+    EXCEPTIONS.map(|name| (name, extended(name))).into()
+}
