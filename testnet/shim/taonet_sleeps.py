@@ -113,9 +113,10 @@ class Sleeps:
             asyncio = sys.modules["asyncio"]
             if getattr(fut, "cr_code", None) is not asyncio.Event.wait.__code__:
                 return await real(fut, timeout, **named)
-            # An event that only this wait refers to is freed when the wait is closed.
+            # An event that only this wait refers to is freed with it.
             shared = ref(fut.cr_frame.f_locals["self"])
             fut.close()
+            del fut
             is_alone, event = shared() is None, shared() or asyncio.Event()
             try:
                 return await real(event.wait(), self.of_event(event, timeout, sys._getframe(1), is_alone), **named)
