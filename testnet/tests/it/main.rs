@@ -6,6 +6,7 @@ mod authors;
 mod calls;
 mod commands;
 mod dependencies;
+mod extremes;
 mod faults;
 mod files;
 mod forks;
