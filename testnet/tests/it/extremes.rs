@@ -35,6 +35,9 @@ const TEMPO: u64 = 20;
 /// The cost of one batch, so that several fit into a block.
 const BATCH_COST: u64 = 60_000;
 
+/// How many blocks the cases of one call get.
+const MAX_BLOCKS: usize = 10;
+
 fn run(home: &Home, line: &str) -> Value {
     home.json(&Vec::from_iter(line.split(' ').chain(["--json"])))
 }
@@ -77,7 +80,7 @@ impl Lab {
     /// Returns the new height, or `None` if a call has taken the node's seat.
     async fn mine(&self, blocks: u64) -> Result<Option<u64>, ApiError> {
         let mut reports = match self.client.mine(Until::Blocks(blocks), &[]).await {
-            Err(error) if error.name == "NoQuorum" => return Ok(None),
+            Err(error) if error.sentence == taonet_consensus::Error::NoQuorum.to_string() => return Ok(None),
             reports => reports?,
         };
         while reports.message().await?.is_some() {}
@@ -131,7 +134,7 @@ impl Lab {
         }
     }
 
-    /// Whether //Alice can still do what she could at the start, and the node can still make blocks.
+    /// Whether //Alice can still do what she could at the start, the node can make blocks, and no call waits.
     async fn is_sound(&self) -> Result<bool, ApiError> {
         let (hotkey, amount) = (self.key.account(), Tao::whole(1_000));
         let calls = [
@@ -145,7 +148,9 @@ impl Lab {
             self.client.signer(self.key.clone()).sign(Call::Batch { calls, mode: BatchMode::All }).await?;
         let status = self.client.status().await?;
         let has_seat = status.authorities.iter().all(|one| one.account == status.node_id);
-        Ok(has_seat && self.client.dry_run(&probe).await.is_ok_and(|forecast| forecast.error.is_none()))
+        Ok(has_seat
+            && status.mempool == 0
+            && self.client.dry_run(&probe).await.is_ok_and(|forecast| forecast.error.is_none()))
     }
 
     /// Sends calls, and reads them. Then, if they have spoiled the network or `is_last`, lets an epoch run on what all
@@ -153,9 +158,16 @@ impl Lab {
     async fn try_calls(&mut self, subject: &str, calls: &[Call], is_last: bool) {
         let tried = async {
             self.send(calls).await?;
-            let height = self.mine(1).await?.expect("the node has its seat");
-            self.read_block(height).await;
-            let rows = self.readers.calls(height);
+            let first = self.client.control().await?.height + 1;
+            // Costly calls need several blocks.
+            for _ in 0..MAX_BLOCKS {
+                let Some(height) = self.mine(1).await? else { break };
+                self.read_block(height).await;
+                if self.client.status().await?.mempool == 0 {
+                    break;
+                }
+            }
+            let rows = self.readers.calls(first);
             self.seen.extend(rows.iter().map(|row| (text(row, "call").into(), text(row, "result").into())));
             if !is_last && self.is_sound().await? {
                 return Ok(());
@@ -212,9 +224,12 @@ async fn try_part(part: usize) {
         let names = all.iter().filter(|call| call.inner_calls().is_none()).map(Call::name);
         Vec::from_iter(names.filter(|name| !results.iter().any(|result| lab.has_seen(name, result))))
     };
-    for results in [&["refused"][..], &["dropped"]] {
+    for results in [&["refused"][..], &["dropped"], &["failed", "executed"]] {
         assert_eq!(lacking(results), [""; 0], "never {results:?}");
     }
+    let never = lacking(&["executed"]);
+    println!("never executed: {never:?}");
+    assert!(never.len() < all.len() * 3 / 4, "too few calls have succeeded");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
