@@ -8,6 +8,7 @@ mod calls;
 mod colleagues;
 mod commands;
 mod dependencies;
+mod extremes;
 mod faults;
 mod files;
 mod forks;
@@ -38,6 +39,7 @@ mod scenarios;
 mod shared;
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod syncs;
+mod terminal;
 mod tidy;
 mod time;
 mod values;
