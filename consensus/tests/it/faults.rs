@@ -158,7 +158,7 @@ fn run(storm: &Storm) -> Report {
 
 /// A *storm* is a simulation with random faults. This test runs 84 storms, each with four to ten nodes.
 #[test]
-fn storms_break_neither_agreement_nor_progress() {
+fn alone_storms_break_neither_agreement_nor_progress() {
     let mut all = Report::default();
     for seed in 0..84 {
         all.add(&run(&Storm::short(seed, 4 + (seed % 7) as u16)));
@@ -171,7 +171,7 @@ fn storms_break_neither_agreement_nor_progress() {
 
 /// Storms in stake mode, where an election by stake takes place every few blocks.
 #[test]
-fn storms_of_elections_break_neither_agreement_nor_progress() {
+fn alone_storms_of_elections_break_neither_agreement_nor_progress() {
     let mut all = Report::default();
     for seed in 0..42 {
         all.add(&run(&Storm::short(seed, 4 + (seed % 7) as u16).by_stake()));
