@@ -57,19 +57,12 @@ def end_processes(folder: Path) -> None:
                 os.kill(int(line.split()[0]), signal.SIGKILL)
 
 
-def run(
-    command: list[str],
-    seconds: float,
-    name: str,
-    output: IO[str] | None = None,
-    cwd: Path | None = None,
-    variables: dict[str, str] | None = None,
-) -> int:
+def run(command: list[str], seconds: float, name: str, output: IO[str] | None = None, cwd: Path | None = None) -> int:
     """Returns the exit code. Without `output`, the command prints where this process does."""
     folder, code = Path(tempfile.mkdtemp(prefix="t")), None
     current = folder / CURRENT
     current.write_text(name, "utf-8")
-    env = {**os.environ, **(variables or {}), "TMPDIR": str(folder), "CURRENT_TEST_FILE": str(current)}
+    env = {**os.environ, "TMPDIR": str(folder), "CURRENT_TEST_FILE": str(current)}
     try:
         process = subprocess.Popen(command, cwd=cwd, env=env, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
         # `wait` with a timeout would poll.

@@ -45,7 +45,7 @@ def compiled() -> Iterator[Test]:
     for built in map(json.loads, done.stdout.splitlines()):
         if built.get("executable") and built["profile"]["test"]:
             program, folder = built["executable"], Path(built["manifest_path"]).parent
-            place = f"{folder.relative_to(ROOT)}/{'src' if 'lib' in built['target']['kind'] else built['target']['name']}"
+            place = folder.relative_to(ROOT) / ("src" if "lib" in built["target"]["kind"] else built["target"]["name"])
             for line in subprocess.check_output([program, "--list", "--format=terse"], text=True).splitlines():
                 name = line.removesuffix(": test")
                 yield Test(f"{place} {name}", [program, "--exact", name], folder)
@@ -55,9 +55,8 @@ def compiled() -> Iterator[Test]:
 def run(test: Test) -> tuple[Test, float, str | None]:
     """Also returns the seconds, and the output if the test has failed."""
     begun = time.monotonic()
-    variables = {"CARGO_MANIFEST_DIR": str(test.folder), "INSTA_WORKSPACE_ROOT": str(ROOT)}
     with tempfile.TemporaryFile("a+", encoding="utf-8", errors="replace") as output:
-        code = limit.run(test.command, SECONDS, test.name, output, test.folder, variables)
+        code = limit.run(test.command, SECONDS, test.name, output, test.folder)
         output.seek(0)
         return test, time.monotonic() - begun, f"{output.read()}exit code {code}" if code != 0 else None
 
@@ -86,6 +85,8 @@ def main() -> None:
     parser.add_argument("parts", nargs="*", metavar="PART", help="run only tests with one of these in their name")
     options = parser.parse_args()
     limit.stop_on_signals()
+    # Without this, each test of a snapshot would ask Cargo.
+    os.environ["INSTA_WORKSPACE_ROOT"] = str(ROOT)
     tests = [test for test in compiled() if ("::alone_" in test.name) == options.alone]
     tests = [test for test in tests if any(part in test.name for part in options.parts or [""])]
     if not tests:
