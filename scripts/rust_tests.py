@@ -102,7 +102,7 @@ def main() -> None:
             sdk.bind(("127.0.0.1", SDK_PORT))
             sdk.listen()
         # Tests of whole networks mostly wait for blocks, so more of them run than there are cores.
-        side_by_side = int(os.environ.get("RUST_TEST_THREADS") or (os.cpu_count() or 1) + 2)
+        side_by_side = int(os.environ.get("RUST_TEST_THREADS") or (os.cpu_count() or 1) + 3)
         failed = run_all(tests, 1 if options.alone else side_by_side, times)
     TIMES.write_text(json.dumps(times), "utf-8")
     slowest = sorted(((times[test.name], test.name) for test in tests), reverse=True)[:10]

@@ -50,6 +50,8 @@ scenarios)
 storm)
     within 720 "$target/optimized/taonet" sim storm --nodes 4..10 --seeds 0..1000 --hours 1 "$@"
     within 720 "$target/optimized/taonet" sim storm --nodes 4..10 --seeds 0..100 --hours 1 --consensus stake "$@"
+    export TAONET_LOSSES=20
+    cargo_test --test it any_nodes
     sh scripts/test.sh storm-operators ;;
 storm-operators)
     export TAONET_OPERATOR_SEEDS="${SEEDS:-0..200}"

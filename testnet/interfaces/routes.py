@@ -9,7 +9,7 @@ from pathlib import Path
 from facts import Fact
 
 # The first parts of the paths of files, of libp2p's addresses, and of a model's server.
-OTHERS = {"chat", "data", "dev", "etc", "ip4", "proc", "quic-v1", "taonet.v1.", "tcp", "tmp", "udp"}
+OTHERS = {"bin", "chat", "data", "dev", "etc", "ip4", "proc", "quic-v1", "taonet.v1.", "tcp", "tmp", "udp"}
 TESTS = re.compile(r"(?ms)^#\[cfg\(test\)\]\nmod \w+ \{.*?^\}")
 
 

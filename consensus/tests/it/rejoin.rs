@@ -65,6 +65,7 @@ fn lost_disks_stop_no_network_of_any_size() -> Result<(), Violation> {
 
 /// Loses each set of nodes of each network with one to five authorities, with and without a follower.
 /// `TAONET_LOSSES=20` does so at twenty moments instead of one.
+#[allow(clippy::disallowed_methods, reason = "only the test reads the environment, not the crate")]
 fn lose_every_set(link: Link) {
     let moments: u64 = std::env::var("TAONET_LOSSES").map_or(1, |count| count.parse().expect("a number"));
     let mut failures = Vec::new();

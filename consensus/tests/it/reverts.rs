@@ -5,7 +5,7 @@ use crate::{
     rejoin::{LONG_MS, lose},
     sim::{Link, Violation, World, storm::Storm},
 };
-use taonet_consensus::Rejoining;
+use taonet_consensus::{Rejoining, Replica};
 
 /// Four nodes of the owner and two colleagues with seats, of whom the second has gone home.
 fn five_of_six(link: Link, seed: u64) -> Result<World, Violation> {
@@ -59,7 +59,7 @@ fn a_colleague_without_its_log_follows_a_revert_and_still_waits_for_all() -> Res
     assert!(go_on(&mut world, 5)?);
     lose(&mut world, &[4])?;
     world.run_for(20_000)?;
-    let waits = world.replica(4).and_then(|replica| replica.rejoining());
+    let waits = world.replica(4).and_then(Replica::rejoining);
     assert_eq!((world.is_on_branch(4), waits), (true, Some(Rejoining::WaitsFor(vec![world.id(5)]))));
     world.start(5)?;
     assert!(go_on(&mut world, 6)?);

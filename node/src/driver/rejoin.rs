@@ -15,7 +15,7 @@ use std::{
     mem::{self, Discriminant},
     path::{Path, PathBuf},
 };
-use taonet_chain::text::quoted;
+use taonet_chain::{keys::DevKey, text::quoted};
 use taonet_consensus::{Incoming, NodeId, Rejoining, Surroundings};
 use taonet_p2p::Network;
 use tokio::sync::mpsc;
@@ -36,7 +36,7 @@ impl Rejoin {
         let surroundings = Surroundings {
             peers: network.configured.borrow().clone(),
             had_blocks: dir.join(HAS_BLOCKS).exists(),
-            owners: is_shared.then(|| DEVELOPMENT_KEYS.iter().map(|key| key.account()).collect()),
+            owners: is_shared.then(|| DEVELOPMENT_KEYS.iter().map(DevKey::account).collect()),
         };
         Rejoin { dir: dir.into(), surroundings, follow, logged: None }
     }

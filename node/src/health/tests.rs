@@ -53,7 +53,7 @@ fn each_fault_has_its_name_and_no_other() {
         ("Fork", |seen| (seen.nodes[4].height, seen.nodes[4].still_ms) = (500, 31_000)),
         // A mute authority hears a quorum, and the others do not.
         ("NoQuorum", |seen| {
-            seen.nodes[..2].iter_mut().for_each(|node| node.closed = (0..5).map(id).collect())
+            seen.nodes[..2].iter_mut().for_each(|node| node.closed = (0..5).map(id).collect());
         }),
         // The follower passes votes on, and no blocks.
         ("LinksCut", |seen| {
@@ -149,10 +149,10 @@ fn whatever_is_wrong_with_a_guest_is_only_a_note() {
             (seen.nodes[4].height, seen.nodes[4].still_ms) = (500, 99_000);
         }),
         ("the peer n4 is on another branch", |seen| {
-            seen.nodes[..4].iter_mut().for_each(|node| node.branch = 1)
+            seen.nodes[..4].iter_mut().for_each(|node| node.branch = 1);
         }),
         ("the peer n4 has block 3 of 100", |seen| {
-            (seen.nodes[4].height, seen.nodes[4].behind_ms) = (3, 99_000)
+            (seen.nodes[4].height, seen.nodes[4].behind_ms) = (3, 99_000);
         }),
         ("the peer n4 does not answer", |seen| {
             seen.nodes.pop();

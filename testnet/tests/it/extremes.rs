@@ -255,7 +255,8 @@ async fn the_last_quarter_of_all_calls_passes_every_reader() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn every_parameter_at_its_bounds_passes_every_reader() {
     let mut lab = Lab::start().await.expect("a network");
-    let bounds: [(&str, fn(&Param) -> i128); 4] = [
+    type Bound = fn(&Param) -> i128;
+    let bounds: [(&str, Bound); 4] = [
         ("below the minimum", |_| i128::MIN),
         ("above the maximum", |_| i128::MAX),
         ("the minimum", |param| param.min),

@@ -48,7 +48,13 @@ fn interfaces_hold(parts: &[&str]) {
 
 #[test]
 fn the_recorded_interfaces_of_all_releases_hold() {
-    interfaces_hold(&["protobuf", "python", "routes", "commands"]);
+    interfaces_hold(&["protobuf", "python", "routes"]);
+}
+
+/// This starts the program thousands of times.
+#[test]
+fn alone_the_recorded_commands_of_all_releases_hold() {
+    interfaces_hold(&["commands"]);
 }
 
 #[test]
