@@ -7,7 +7,7 @@
 //!    name.
 //! 3. Metrics are served at `/metrics` as OpenMetrics, or in Prometheus' text format if the client asks for it. They
 //!    include the metrics of the peer-to-peer network.
-//! 4. A bug in what only describes the chain never stops a node ([`contained`]).
+//! 4. A bug in what only describes the chain never stops a node (`contained`).
 
 #[doc(hidden)]
 pub mod log_file;

@@ -210,7 +210,8 @@ class Writer:
         if inner is None:
             return [] if not name and "non_exhaustive" in item["attrs"] else [name or "unit"]
         fields = self.items(inner if shape == "tuple" else inner["fields"])
-        facts = [f"{name}.{field['name']}: {self.type(field['inner']['struct_field'])}" for field in fields]
+        shown = [field for field in fields if self.with_hidden or not is_hidden(field)]
+        facts = [f"{name}.{field['name']}: {self.type(field['inner']['struct_field'])}" for field in shown]
         is_private = None in inner if shape == "tuple" else inner["has_stripped_fields"]
         if not (is_private or grows or "non_exhaustive" in item["attrs"]):
             facts.append(f"{name}{{{', '.join(sorted(field['name'] for field in fields))}}}")

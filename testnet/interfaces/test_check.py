@@ -63,6 +63,9 @@ class AfterARelease(unittest.TestCase):
         self.name_additions()
         self.check(RELEASE + new, 0, "facts hold")
 
+    def test_a_hidden_field_is_no_addition(self):
+        self.check(RELEASE.replace("Closed {", "Closed { #[doc(hidden)] pub b: u8,"), 0, "facts hold")
+
     def test_a_new_item_must_be_on_the_list(self):
         for new, says in [
             ("pub fn more() {}", "taonet_small::more\n  fn()"),
