@@ -29,6 +29,7 @@ mod page;
 mod platforms;
 mod policies;
 mod printed;
+#[cfg(target_os = "linux")]
 mod rejoining;
 mod releases;
 mod rings;
