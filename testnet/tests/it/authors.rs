@@ -603,7 +603,7 @@ impl Subnet {
 
     /// Runs Cargo in the crate's folder, and returns Cargo's stdout.
     fn cargo(&self, words: &[&str]) -> String {
-        let mut command = Command::new(env!("CARGO"));
+        let mut command = Command::new("cargo");
         command.args(words).current_dir(&self.0).env("CARGO_TARGET_DIR", lasting("target"));
         // Build as a subnet author would, without the compiler flags of this test run.
         command.env_remove("RUSTFLAGS").stdin(Stdio::null());

@@ -33,7 +33,7 @@ fn succeeded(output: &Output) -> (String, Vec<String>) {
 fn cargo(folder: &Path, words: &[&str]) -> String {
     // The test of `taonet init` uses this folder too, so taonet's crates compile once for both.
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("init/target");
-    let mut command = Command::new(env!("CARGO"));
+    let mut command = Command::new("cargo");
     command.args(words).current_dir(folder).env("CARGO_TARGET_DIR", target).env_remove("RUSTFLAGS");
     succeeded(&command.output().expect("cargo runs")).0
 }
