@@ -305,18 +305,18 @@ fn a_copied_folder_does_not_affect_the_original_network() {
 
 /// The environment variable that overrides the soak test's number of blocks.
 const BLOCKS: &str = "TAONET_SOAK_BLOCKS";
-/// RocksDB's buffers grow for the first 1,400 blocks or so, and the history of this many blocks is full after 1,440.
-const FEW: u64 = 3_000;
+/// Memory rises and falls with RocksDB's write buffers, over some thousand blocks. A shorter run would see only a rise.
+const FEW: u64 = 10_000;
 /// From this many blocks on, a run has enough compactions to judge the disk.
-const MANY: u64 = 20_000;
+const MANY: u64 = 100_000;
 /// The history length is at most `blocks / BLOCKS_PER_HISTORY`, so that even a short run fills the history.
 const BLOCKS_PER_HISTORY: u64 = 25;
 /// The number of samples.
 const SAMPLES: u64 = 50;
 /// The allowed memory growth per block once the history is full, in bytes: 50 MB in 100,000 blocks.
 const GROWTH: f64 = 512.0;
-/// The bytes by which a node's memory may grow besides, however long the run is. An allocator takes memory in steps.
-const STEPS: f64 = (2 << 20) as f64;
+/// The bytes by which a node's memory may grow besides, however long the run is: the rise of the write buffers.
+const BUFFERS: f64 = (4 << 20) as f64;
 
 /// The memory and the disk space that a node uses at a height, in bytes.
 struct Sample {
@@ -354,7 +354,7 @@ fn alone_soak_keeps_memory_and_disk_flat_and_an_archive_keeps_all_blocks() {
     );
     assert_eq!(kept(&home, &nodes, 1), [false, false, true]);
     assert!(kept(&home, &nodes, blocks)[2]);
-    let allowed = GROWTH + STEPS / (blocks - full) as f64;
+    let allowed = GROWTH + BUFFERS / (blocks - full) as f64;
     assert!(memory[..2].iter().all(|slope| *slope < allowed), "memory grows above {allowed}: {memory:?}");
     if blocks >= MANY {
         assert!(disk[..2].iter().all(|slope| *slope < disk[2] / 4.0), "disk grows: {disk:?}");
