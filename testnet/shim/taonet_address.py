@@ -2,6 +2,8 @@
 
 The node counts the neuron's requests there, and applies its faults. The shim's own questions go the other way, to the
 common port, so that they are not counted and meet no fault.
+
+On the public network, SDK 11 repeats a read of a discarded state at an archive node. Here it gets the path `/archive`.
 """
 
 from __future__ import annotations
@@ -16,7 +18,7 @@ THIS_COMPUTER = ("127.0.0.1", "localhost", "0.0.0.0")
 
 def install(ports: str) -> None:
     """`ports` has the common port and the neuron's own, as in `9944:40123`."""
-    common, _, own = ports.partition(":")
+    common, own = both = ports.split(":")
     thread, ask = threading.local(), taonet_shim.height_of
 
     def height_of(url: str) -> int | None:
@@ -39,5 +41,13 @@ def install(ports: str) -> None:
 
         module.socket.connect = connect
 
+    def with_archive(real: Any) -> Any:
+        def archives(network: str) -> Any:
+            is_here = network == "local" or network in [f"ws://{host}:{port}" for host in THIS_COMPUTER for port in both]
+            return [f"ws://127.0.0.1:{own}/archive"] if is_here else real(network)
+
+        return archives
+
     taonet_shim.height_of = height_of
+    taonet_shim.PATCHES["bittensor.client"].append(taonet_shim.imported("default_archive_endpoints", with_archive))
     taonet_shim.PATCHES["socket"] = [patch]

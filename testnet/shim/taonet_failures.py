@@ -5,9 +5,9 @@ A *worker* is a thread, or an asyncio task that nothing awaits.
 Rules:
 1. The shim notes which workers talk to the chain: through the SDK, the package `taonet` or the program `taonet`.
 2. It notes the worker in which a traceback is formatted, whether the error was handled or not.
-3. The program is *dead* if that worker has talked to the chain and has ended, and nothing stands in for it. Nobody has
-   called its `join` or `is_alive`, no other worker has run the same function, and no living one has sent a transaction
-   since it began to talk.
+3. That worker has *ended* if it has talked to the chain and is gone, nobody has called its `join` or `is_alive`, and no
+   other worker has run the same function. It was surely the program's loop if it has sent the last transaction, or if
+   no living worker has talked to the chain.
 4. The program is *alive* while that worker lives. If the worker never talked to the chain, one that did counts too.
 5. Otherwise the shim says nothing, and the wrapper has only the log.
 """
@@ -15,7 +15,6 @@ Rules:
 from __future__ import annotations
 
 import _thread
-import itertools
 import os
 import sys
 import threading
@@ -53,9 +52,7 @@ class Worker:
         else:
             self.job = getattr(runner.get_coro(), "__qualname__", None)
             self.name = f"task {self.job}"
-        #: The number of its first talk with the chain; 0 if there was none.
-        self.first_talk = 0
-        self.is_watched = False
+        self.has_talked = self.is_watched = False
         #: When its sleep ends.
         self.wakes_at: float | None = None
 
@@ -91,12 +88,12 @@ class Program:
 
     def __init__(self) -> None:
         self.file = ""
-        self.talks = itertools.count(1)
+        self.talkers: weakref.WeakKeyDictionary[Worker, None] = weakref.WeakKeyDictionary()
         #: How many workers have run each function and talked to the chain.
         self.jobs: dict[object, int] = {}
-        #: Who has talked last, and who has sent the last transaction in which talk.
+        #: Who has talked last, and who has sent the last transaction.
         self.talker: Worker | None = None
-        self.sender: tuple[Worker, int] | None = None
+        self.sender: Worker | None = None
         #: The last traceback of each worker, oldest first.
         self.failures: dict[Worker, Any] = {}
         #: The process in which `follow` runs.
@@ -105,20 +102,19 @@ class Program:
     def talk(self, sends: bool) -> None:
         """Rule 1."""
         self.talker = worker = current()
-        number = next(self.talks)
-        if not worker.first_talk:
-            worker.first_talk = number
+        if not worker.has_talked:
+            worker.has_talked, self.talkers[worker] = True, None
             if worker.job in self.jobs or len(self.jobs) < MAX_JOBS:
                 self.jobs[worker.job] = self.jobs.get(worker.job, 0) + 1
         if sends:
-            self.sender = worker, number
+            self.sender = worker
 
     def fail(self, worker: Worker, traceback: Any) -> None:
         """Rule 2."""
         self.failures.pop(worker, None)
         self.failures[worker] = traceback
         for old in list(self.failures)[:-MAX_FAILURES]:
-            if not self.is_dead(old):
+            if not self.has_ended(old):
                 self.failures.pop(old, None)
         if self.followed_in != os.getpid():
             self.followed_in = os.getpid()
@@ -126,20 +122,20 @@ class Program:
             with suppress(RuntimeError):
                 _thread.start_new_thread(self.follow, ())
 
-    def is_dead(self, worker: Worker) -> bool:
+    def has_ended(self, worker: Worker) -> bool:
         """Rule 3."""
-        sender, sent_in = self.sender or (worker, 0)
-        has_deputy = self.jobs.get(worker.job, 0) > 1 or (sent_in > worker.first_talk and sender.is_alive())
-        return worker.first_talk > 0 and not (worker.is_alive() or worker.is_watched or has_deputy)
+        return worker.has_talked and not (worker.is_alive() or worker.is_watched or self.jobs.get(worker.job, 0) > 1)
 
     def note(self) -> dict[str, Any] | None:
         failures = list(self.failures.items())
-        for worker, traceback in failures:
-            if self.is_dead(worker):
-                return {"ended": worker.name, "traceback": "".join(traceback.format()).splitlines()}
+        has_others = any(other and other.is_alive() for other in (one() for one in self.talkers.keyrefs()))
+        ended = [(has_others and one is not self.sender, one, text) for one, text in failures if self.has_ended(one)]
+        for is_unsure, worker, traceback in sorted(ended, key=lambda one: one[0])[:1]:
+            lines = "".join(traceback.format()).splitlines()
+            return {"ended": worker.name, "is_unsure": is_unsure, "traceback": lines}
         for worker, _ in failures[-1:]:
             talker = self.talker or worker
-            if worker.is_alive() or (not worker.first_talk and talker.is_alive()):
+            if worker.is_alive() or (not worker.has_talked and talker.is_alive()):
                 return {"wakes_at": talker.wakes_at}
         return None
 
@@ -190,11 +186,13 @@ def on_command(*values: Any, **named: Any) -> None:
     command = named.get("args") or next((one for one in values if isinstance(one, (str, list, tuple))), "")
     words = command.split() if isinstance(command, str) else command if isinstance(command, (list, tuple)) else []
     if any(os.path.basename(str(word)) == "taonet" for word in words):
-        PROGRAM.talk("pipe" not in words)
+        # Its words do not tell whether it sends a transaction.
+        PROGRAM.talk(False)
 
 
 def on_watch(thread: threading.Thread, *_: Any, **__: Any) -> None:
-    worker_of(thread).is_watched = True
+    # The `repr` of a thread asks whether it is alive, too.
+    worker_of(thread).is_watched |= sys._getframe(2).f_globals.get("__name__") != "threading"
 
 
 def on_uncaught(error: BaseException | None, runner: Any = None) -> None:
@@ -255,9 +253,6 @@ def install(file: str) -> None:
             methods("Thread", "join is_alive", before(on_watch)),
         ],
         "asyncio.base_events": [methods("BaseEventLoop", "call_exception_handler", before(on_loop_error))],
-        "os": [imported("system", before(on_command))],
-        # `pickle` looks for that function here.
-        "posix": [imported("system", lambda _: os.system)],
         "subprocess": [methods("Popen", "__init__", before(on_command))],
         "taonet._pipe": [methods("Pipe", "ask", on_pipe)],
         # SDK 9 and 10.

@@ -7,7 +7,7 @@ call of the SDK that says so: a transaction, a subscription, `wait_for_block`. N
    the like. A test that sleeps or computes must get no block, or a listener in the background would move its height.
 2. A loop reads the height until it changes. Reads in different lines must get no block, however far apart they are.
 
-Both are guesses, so each counts only after some seconds. No other file of the shim or the package reads a stack.
+Both are guesses, so each counts only after some seconds.
 """
 
 from __future__ import annotations

@@ -5,6 +5,7 @@
 //!    block on. Earlier states keep their version.
 //! 2. A request over the limit is refused as by the gateways of public nodes: with the status 429 and `Retry-After`
 //!    over HTTP, and with the error -32005 on an open WebSocket.
+//! 3. The path `/archive` stands for an archive node, so no fault discards its states.
 
 use super::{BlockState, Endpoint};
 use crate::{

@@ -80,6 +80,8 @@ pub(crate) struct Endpoint {
     limiter: Arc<ConnectionLimiter>,
     /// The neuron whose own port this is.
     neuron: Option<Arc<NeuronLink>>,
+    /// Whether that neuron gets the states that its fault discards.
+    is_archive: bool,
 }
 
 impl Endpoint {
@@ -90,7 +92,17 @@ impl Endpoint {
         listening: Vec<Address>,
     ) -> Endpoint {
         let limiter = ConnectionLimiter::new(Limits { connections_per_address, ..server::LIMITS });
-        Endpoint { runtime, context, reader, history, ethereum, listening, limiter, neuron: None }
+        Endpoint {
+            runtime,
+            context,
+            reader,
+            history,
+            ethereum,
+            listening,
+            limiter,
+            neuron: None,
+            is_archive: false,
+        }
     }
 }
 

@@ -70,7 +70,10 @@ fn router(endpoint: Arc<Endpoint>, guard: rpc::Guard) -> Router {
     })
 }
 
-pub(super) async fn handle(session: Session, guard: rpc::Guard, request: Request) -> Response {
+pub(super) async fn handle(mut session: Session, guard: rpc::Guard, request: Request) -> Response {
+    if request.uri().path() == "/archive" {
+        Arc::make_mut(&mut session.endpoint).is_archive = true;
+    }
     let is_upgrade = request
         .headers()
         .get(header::UPGRADE)

@@ -223,7 +223,7 @@ impl Endpoint {
     fn height(&self, view: &View<'_>, block: Option<Hash>) -> Answer<u64> {
         let height = blocks::height(view, &self.context, block)?
             .ok_or_else(|| errors::unknown_block(block.unwrap_or_default()))?;
-        if let Some(link) = self.neuron.as_ref().filter(|_| block.is_some())
+        if let Some(link) = self.neuron.as_ref().filter(|_| block.is_some() && !self.is_archive)
             && let Err(advice) = link.check_state(view.head()?.height.saturating_sub(height))
         {
             return Err(self.discarded(view, height)?.with_data(advice));

@@ -56,10 +56,9 @@ class NetworkWait(Wait):
         remedy = f"{RAISE_TIMEOUT} Or: {known['remedy']}." if known.get("remedy") else RAISE_TIMEOUT
         return TaonetError("Timeout", "\n".join(filter(None, lines)), remedy)
 
-    def _sentence(self, seconds: float, lacking: str) -> str:
-        if self.what:
-            lacking = self.what if lacking == "its next block" else f"{self.what}, and lacks {lacking}"
-        return f"after {seconds:g} s, the network still waits for {lacking}"
+    def _sentence(self, seconds: float, lacking: str | None) -> str:
+        awaited = ", and lacks ".join(filter(None, [self.what, lacking])) or "its next block"
+        return f"after {seconds:g} s, the network still waits for {awaited}"
 
     def _ask(self, request: str) -> Any:
         for file in Path(self._env["TAONET_HOME"]).glob("*/network.json"):

@@ -80,6 +80,8 @@ def test_an_outdated_validator_is_awaited_again_after_its_update(taonet, capsys)
     for _ in range(2):
         net.epochs(2)
         assert "not waiting for judge" in capsys.readouterr().err
+        # A node logs a repeated refusal only when its count has doubled, and only after a block.
+        eventually(lambda: sum(call.count for call in net.calls("judge") if call.result == "refused") > 16)
         net.restart("judge")
     Path("version").write_text("2")
     net.restart("judge")
@@ -146,7 +148,9 @@ DEAD = {
             while True:
                 step()
                 time.sleep(0.5)
-        threading.Thread(target=loop).start()
+        thread = threading.Thread(target=loop)
+        thread.start()
+        print(thread)
         time.sleep(600)
     """,
     "task": """
@@ -178,6 +182,19 @@ ALIVE = {
             weigh()
             time.sleep(0.5)
         threading.Thread(target=lambda: 1 / 0).start()
+        time.sleep(600)
+    """,
+    "has-a-helper": """
+        def helper():
+            subprocess.run(["taonet", "query", "status"])
+            try:
+                1 / 0
+            except ZeroDivisionError:
+                logging.exception("the helper has failed")
+        while not os.path.exists("break"):
+            weigh()
+            time.sleep(0.5)
+        threading.Thread(target=helper).start()
         time.sleep(600)
     """,
     "joins": """
@@ -227,7 +244,7 @@ def test_a_start_ends_early_after_a_traceback_and_a_slow_one_names_its_limit(tao
     with pytest.raises(TaonetError, match=r"(?s)has been silent since.*ZeroDivisionError.*logs are kept"):
         taonet.up(network("python3 -c '1/0'; sleep 600"), timeout=100)
     monkeypatch.setenv("TAONET_NEURON_TIMEOUT", "1s")
-    with pytest.raises(TaonetError, match=r"(?s)after 3s \(TAONET_NEURON_TIMEOUT=.*loading.*needs longer to start"):
+    with pytest.raises(TaonetError, match=r"(?s)after 2s \(TAONET_NEURON_TIMEOUT=.*loading.*needs longer to start"):
         taonet.up(network(LOOP, miner="echo loading; sleep 600"))
 
 

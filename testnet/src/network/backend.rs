@@ -26,7 +26,12 @@ use super::{
     },
     links::{Change, Faults},
     node,
-    programs::{failure::with_kept_logs, sdk, serving, wallet},
+    programs::{
+        failure::with_kept_logs,
+        sdk,
+        waits::{self, Goal, Pending},
+        wallet,
+    },
     stored::record::{Home, NodeRecord},
 };
 use std::{collections::VecDeque, fs, path::Path, time::Duration};
@@ -56,14 +61,11 @@ use taonet_subnets::amount::Tao;
 use tokio::{
     runtime::{Builder, Runtime},
     task::JoinSet,
-    time::{sleep, timeout},
+    time::timeout,
 };
 
 /// How long the nodes may take for one block, in addition to its slot. Even a busy computer needs far less.
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// How often nodes are asked whether the miners have published their addresses.
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The number of state entries in one request.
 const PAGE: u32 = 4_096;
@@ -200,40 +202,14 @@ impl ProcessBackend {
 
     /// Waits until the built-in miners have submitted their axons (rule 4).
     fn wait_for_miners(&self) -> Result<(), HarnessError> {
-        let expected = first_miners(self.chain.setup());
-        let waiting = async {
-            while !self.have_published(&expected).await.map_err(HarnessError::backend)? {
-                if let Some(ended) = serving::ended(&self.network.record).next() {
-                    let error = wallet::check(&self.network.record)
-                        .await
-                        .err()
-                        .unwrap_or_else(|| serving::has_ended(ended));
-                    return Err(HarnessError::backend(with_kept_logs(&self.network.record, error)));
-                }
-                sleep(POLL_INTERVAL).await;
-            }
-            Ok(())
-        };
-        let late =
-            format!("some of the {} miners published no axon within {BLOCK_TIMEOUT:?}", expected.len());
-        self.runtime
-            .block_on(async { timeout(BLOCK_TIMEOUT, waiting).await })
-            .unwrap_or(Err(HarnessError::Backend(late)))
-    }
-
-    /// Whether every miner has a pending transaction at some node. No block exists yet, so a miner's next nonce is
-    /// above 0 only if the miner has a transaction in the mempool.
-    async fn have_published(&self, miners: &[AccountId]) -> Result<bool, ApiError> {
-        for miner in miners {
-            let mut nonce = 0;
-            for node in &self.network.nodes {
-                nonce = nonce.max(node.client.prepare(miner).await?.nonce);
-            }
-            if nonce == 0 {
-                return Ok(false);
-            }
-        }
-        Ok(true)
+        let (record, expected) = (&self.network.record, first_miners(self.chain.setup()));
+        let miners =
+            record.neurons.iter().filter(|one| one.account().is_ok_and(|one| expected.contains(&one)));
+        // No block exists yet, so any transaction of a miner is its first.
+        let (miners, mut own) = (miners.map(|one| Pending::new(one, Some(0))).collect(), record.clone());
+        let all = waits::until(self.client(), &mut own, Goal::Start, miners, |_, _| {});
+        let published = self.runtime.block_on(wallet::unless_opened(record, all));
+        published.map(drop).map_err(|failure| HarnessError::backend(with_kept_logs(record, failure.error)))
     }
 
     /// Lets the nodes start the next height, and returns the index of the first node that finalizes the block.
@@ -396,7 +372,7 @@ impl Backend for ProcessBackend {
         let client = self.client().clone();
         let ready =
             self.runtime.block_on(waiting::before_block(&client, &mut self.network.record, None, |_| {}));
-        ready.map_err(|error| HarnessError::backend(with_kept_logs(&self.network.record, error)))?;
+        ready.map_err(HarnessError::backend)?;
         if self.waits_for_rounds {
             let ready = rounds::wait(&client, &self.network.record, self.head.height);
             self.runtime.block_on(ready).map_err(HarnessError::backend)?;

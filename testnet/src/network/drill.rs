@@ -3,25 +3,34 @@
 //!
 //! Rules:
 //! 1. Each row has a new network and a new copy of the programs' folder ([`trial`]). Rows run side by side.
-//! 2. A row passes only if its fault was in force, and the chain has stored weights that were sent after it. A row that
-//!    lacks the evidence for either verdict is *not tried*.
-//! 3. The first network starts alone. If it does not come up, no row is tried.
-//! 4. If a later network does not come up, its row runs again at the end, alone.
+//! 2. A row passes only if its fault was in force, and the validator works as it did before ([`scoring`]).
+//! 3. A row fails only if its fault has reached the program. If the program ends although it was refused nothing, it must
+//!    do so twice. A row that lacks the evidence for either verdict is *not tried*.
+//! 4. The first network starts alone. If it does not come up, no row is tried.
+//! 5. If a later network does not come up, or a row must show its failure twice, it runs again at the end, alone.
 
 mod chain;
 mod connection;
 mod folder;
 mod miners;
 mod rows;
+mod scoring;
 mod stand_in;
 mod trial;
+mod written;
 
 pub(crate) use rows::Row;
 pub(crate) use trial::Subject;
 
-use super::{node::system_failure, programs::failure};
+use super::{
+    neurons::VALIDATOR,
+    node::system_failure,
+    programs::{crashes, failure, state::State},
+};
+use rows::Reach;
 use serde::Serialize;
 use std::{
+    num::NonZero,
     sync::{Mutex, OnceLock},
     thread,
     time::Instant,
@@ -32,6 +41,8 @@ use trial::{Stop, Trial};
 
 /// How many of a program's last lines are shown if it has printed no traceback.
 const LAST_LINES: usize = 5;
+
+const NOT_THE_FAULT: &str = "Look for the cause in its log. A shortened interval can let its rounds overlap, above all on a busy computer.";
 
 /// The verdict on a row.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -59,6 +70,9 @@ pub(crate) struct Finding {
     /// The folder with the logs of a row that has not passed.
     pub(crate) logs: Option<String>,
     pub(crate) seconds: f64,
+    /// Whether the row must fail once more (rule 3).
+    #[serde(skip)]
+    is_doubtful: bool,
 }
 
 impl Finding {
@@ -69,8 +83,9 @@ impl Finding {
 
 /// What happens to a row while the drill runs.
 pub(crate) enum Progress {
-    Began(Row),
-    /// There is no verdict if its network has not come up.
+    /// It waits for this.
+    Waits(Row, String),
+    /// There is no verdict if its network has not come up, or if it has to run again.
     Ended(Row, Option<Verdict>),
 }
 
@@ -98,7 +113,7 @@ impl<F: Fn(Progress) + Sync> Drill<F> {
             for _ in 0..jobs.min(rows.len()) {
                 scope.spawn(|| {
                     while let Some(row) = next() {
-                        let result = self.attempt(row);
+                        let result = self.attempt(row, false);
                         ended.lock().into_iter().for_each(|mut ended| ended.push((row, result.clone())));
                     }
                 });
@@ -108,14 +123,19 @@ impl<F: Fn(Progress) + Sync> Drill<F> {
         ended.sort_by_key(|(row, _)| *row);
         let was_crowded = jobs > 1 && self.first_start.get() == Some(&true);
         let finish = |(row, result): (Row, Result<Finding, ApiError>)| {
-            let result = result.or_else(|error| if was_crowded { self.attempt(row) } else { Err(error) });
+            let result = match result
+                .or_else(|error| if was_crowded { self.attempt(row, false) } else { Err(error) })
+            {
+                Ok(first) if first.is_doubtful => self.attempt(row, true).map(|second| twice(first, second)),
+                result => result,
+            };
             Finding { name: row.to_string(), ..result.unwrap_or_else(Finding::not_tried) }
         };
         ended.into_iter().map(finish).collect()
     }
 
     /// Tries a row in this thread. Fails if its network does not come up.
-    fn attempt(&self, row: Row) -> Result<Finding, ApiError> {
+    fn attempt(&self, row: Row, is_last: bool) -> Result<Finding, ApiError> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| system_failure("cannot start a runtime", &error))?;
         let mut is_cancelled = self.is_cancelled.clone();
@@ -124,65 +144,95 @@ impl<F: Fn(Progress) + Sync> Drill<F> {
             tokio::select! {
                 biased;
                 _ = is_cancelled.wait_for(|is_cancelled| *is_cancelled) => Err(ApiError::stopping()),
-                finding = Box::pin(self.try_row(row)) => finding,
+                finding = Box::pin(self.try_row(row, is_last)) => finding,
             }
         })
     }
 
-    async fn try_row(&self, row: Row) -> Result<Finding, ApiError> {
+    async fn try_row(&self, row: Row, is_last: bool) -> Result<Finding, ApiError> {
         let turn = self.starts.acquire().await;
         if self.first_start.get() == Some(&false) {
             let sentence = "the first network did not come up".into();
             return Ok(Finding { sentence, ..Finding::default() });
         }
-        (self.show)(Progress::Began(row));
-        let began = Instant::now();
-        let trial = Trial::start(&self.subject, |options| row.prepare(options, &self.subject)).await;
+        let (began, show) = (Instant::now(), |what: &str| (self.show)(Progress::Waits(row, what.into())));
+        if let Err(error) = row.check(&self.subject) {
+            (self.show)(Progress::Ended(row, Some(Verdict::NotTried)));
+            return Ok(Finding::not_tried(error));
+        }
+        let trial = Trial::start(&self.subject, |options| row.prepare(options, &self.subject), &show).await;
         if self.first_start.set(trial.is_ok()).is_ok() {
-            self.starts.add_permits(trial::cores() - 1);
+            self.starts.add_permits(thread::available_parallelism().map_or(1, NonZero::get) - 1);
         }
         drop(turn);
         let mut trial = trial.inspect_err(|_| (self.show)(Progress::Ended(row, None)))?;
         let result = row.try_on(&mut trial).await;
         let finding = judge(row, &trial, result).await;
-        (self.show)(Progress::Ended(row, Some(finding.result)));
+        let is_final = !finding.is_doubtful || is_last;
+        (self.show)(Progress::Ended(row, is_final.then_some(finding.result)));
         Ok(Finding { seconds: began.elapsed().as_secs_f64(), ..finding })
     }
 }
 
-/// The SDK colors its log even in a file.
-fn without_colors(line: &str) -> String {
-    let mut parts = line.split("\x1b[");
-    let first = parts.next().unwrap_or_default();
-    let rest = parts.map(|part| part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';'));
-    [first].into_iter().chain(rest.map(|part| part.strip_prefix('m').unwrap_or(part))).collect()
+/// The verdict on a row that had to fail twice.
+fn twice(first: Finding, second: Finding) -> Finding {
+    if second.result == Verdict::Failed {
+        return Finding { sentence: format!("{}, in both of two runs", second.sentence), ..second };
+    }
+    let sentence =
+        format!("{}, but only in one of two runs, so the fault may not be the cause", first.sentence);
+    Finding { result: Verdict::NotTried, sentence, remedy: Some(NOT_THE_FAULT.into()), ..first }
+}
+
+/// Rule 3.
+async fn failure_of(row: Row, trial: &Trial<'_>, sentence: String) -> Result<Finding, ApiError> {
+    if trial.fault_began.is_none() {
+        let remedy =
+            "Make it set weights again and again, as `taonet up --setup FILE` shows, or raise --timeout.";
+        return Err(ApiError::invalid(format!("even before the fault, {sentence}"), remedy));
+    }
+    let has_stopped = matches!(trial.state(), State::Ended | State::Finished | State::Dead);
+    let lost = crashes::ended(trial.record()).find(|one| one.role != VALIDATOR && !one.is_killed());
+    if let Some(miner) = lost.filter(|_| !has_stopped) {
+        let why = format!("{sentence}; but its miner {} has ended by itself", miner.name);
+        return Err(ApiError::invalid(why, "Correct that miner; its log says why it has ended."));
+    }
+    let (sentence, is_doubtful) = match row.reach(trial).await? {
+        Reach::No => {
+            return Err(ApiError::invalid(
+                format!("{sentence}, but the fault had not reached it"),
+                NOT_THE_FAULT,
+            ));
+        }
+        Reach::Maybe => (sentence, has_stopped),
+        Reach::Yes(fact) => (format!("{sentence}; {fact}"), false),
+    };
+    let remedy = Some(row.remedy().to_owned());
+    Ok(Finding { result: Verdict::Failed, sentence, remedy, is_doubtful, ..Finding::default() })
 }
 
 /// Adds the evidence to the result of a row.
-async fn judge(row: Row, trial: &Trial, result: Result<String, Stop>) -> Finding {
+async fn judge(row: Row, trial: &Trial<'_>, result: Result<String, Stop>) -> Finding {
     let blocks = trial.blocks_to_recover;
     let finding = match result {
         Ok(sentence) => return Finding { result: Verdict::Passed, sentence, blocks, ..Finding::default() },
         Err(Stop::NotTried(error)) => return Finding { blocks, ..Finding::not_tried(error) },
-        Err(Stop::Failed(sentence)) if trial.fault_began.is_none() => {
-            let remedy =
-                "Make it set weights again and again, as `taonet up --setup FILE` shows, or raise --timeout.";
-            Finding::not_tried(ApiError::invalid(format!("even before the fault, {sentence}"), remedy))
-        }
         Err(Stop::Failed(sentence)) => {
-            let remedy = Some(row.remedy().to_owned());
-            Finding { result: Verdict::Failed, sentence, remedy, ..Finding::default() }
+            failure_of(row, trial, sentence).await.unwrap_or_else(Finding::not_tried)
         }
     };
     let calls = trial.weight_calls(trial.fault_began.unwrap_or(0)).await.unwrap_or_default();
-    let as_in_original = |lines: Vec<String>| {
-        lines.iter().map(|line| trial.folder.as_original(&without_colors(line))).collect()
+    let as_in_original =
+        |lines: &[String]| Vec::from_iter(lines.iter().map(|line| trial.folder.as_original(line)));
+    let traceback = match &trial.earlier_traceback[..] {
+        [] => as_in_original(&failure::last_traceback(trial.validator())),
+        earlier => as_in_original(earlier),
     };
-    let traceback: Vec<String> = as_in_original(failure::last_traceback(trial.validator()));
+    let lines = if traceback.is_empty() { LAST_LINES } else { 0 };
     Finding {
         blocks,
         refusal: calls.iter().find(|call| call.error.is_some()).map(ToString::to_string),
-        last_lines: as_in_original(trial.log(if traceback.is_empty() { LAST_LINES } else { 0 })),
+        last_lines: as_in_original(&failure::output(trial.validator(), lines)),
         traceback,
         logs: failure::copy_logs(trial.record()).ok().map(|folder| folder.display().to_string()),
         ..finding

@@ -194,15 +194,21 @@ impl Running {
         screen: &mut Screen,
         nodes_agree: impl FnMut(&Screen),
     ) -> Result<Running, ApiError> {
-        Running::start_paced(new, screen, nodes_agree, false).await
+        let until_ready = async |network: &Running, held_back, screen: &mut Screen| {
+            let (record, node) = (&network.record, &network.nodes[0]);
+            let works =
+                async { serving::start(node, record, held_back).await.map_err(|failure| failure.error) };
+            awaited::saying(record, screen, network.with_early_blocks(new.options, works)).await
+        };
+        Running::start_with(new, screen, nodes_agree, until_ready).await
     }
 
-    /// With `follows`, blocks are mined for the programs whatever the block time is, and stay on request afterwards.
-    async fn start_paced(
+    /// Like [`Running::start_showing`]. `until_ready` waits for the neurons.
+    async fn start_with(
         new: NewNetwork<'_>,
         screen: &mut Screen,
         mut nodes_agree: impl FnMut(&Screen),
-        follows: bool,
+        until_ready: impl AsyncFn(&Running, Vec<start_order::HeldBack>, &mut Screen) -> Result<(), ApiError>,
     ) -> Result<Running, ApiError> {
         let options = new.options;
         loop {
@@ -233,15 +239,7 @@ impl Running {
                 return Ok(network);
             }
             screen.status(" waiting until all miners and validators work");
-            let since = Some(network.agreement.height);
-            let serving = serving::serving_since(&network.nodes[0], &network.record, since, held_back);
-            let serving = async {
-                match follows {
-                    true => blocks::follow::during(&network.record, serving).await,
-                    false => network.with_early_blocks(options, serving).await,
-                }
-            };
-            match awaited::saying(&network.record, screen, serving).await {
+            match until_ready(&network, held_back, screen).await {
                 Ok(()) => {
                     let warnings = forbidden::warnings(&network.nodes[0].client, &network.record).await?;
                     screen.end_status();

@@ -11,7 +11,7 @@
 pub(crate) mod ports;
 mod traffic;
 
-pub(crate) use traffic::{Traffic, traffic};
+pub(crate) use traffic::{Traffic, requests, traffic};
 
 use super::{
     links::Change,
@@ -192,10 +192,11 @@ pub(crate) fn is_cut_off(neuron: &NeuronRecord) -> bool {
 }
 
 /// Rule 5. `since` is the height at which the current epoch began. Asks the nodes only if the neuron has a fault.
-pub(crate) async fn is_excused(record: &Record, neuron: &NeuronRecord, since: u64) -> bool {
+pub(crate) async fn is_excused(neuron: &NeuronRecord, since: u64) -> bool {
     let Some(own) = OwnLink::of(neuron).filter(OwnLink::has_faults) else { return false };
     // A neuron that obeys `Retry-After` may be silent for many epochs.
     let since = if own.faults.limit.is_some() { 0 } else { since };
+    let Ok(record) = neuron.network() else { return false };
     is_cut_off(neuron)
-        || Reports::ask(record).await.of(neuron).is_some_and(|seen| seen.refused_at >= Some(since))
+        || Reports::ask(&record).await.of(neuron).is_some_and(|seen| seen.refused_at >= Some(since))
 }

@@ -365,7 +365,7 @@ async fn replace_process(network: &mut Record, index: usize, client: &Client) ->
     let system = |error| system_failure("a neuron could not be started", &error);
     if neuron.role == VALIDATOR && neuron.program.is_some() {
         let height = client.status().await.map_err(request_failure)?.height;
-        version_key::note_start(network, neuron, height).map_err(system)?;
+        version_key::note_start(neuron, height).await?;
     }
     if neuron.role == MINER && neuron.program.is_none() {
         // A state file has no ports, and neither has the record of version 0.4.0.

@@ -25,8 +25,11 @@ use crate::{
     network::{
         blocks::{awaited::Awaited, time::next_epoch},
         programs::{
+            crashes,
             failure::{keep_logs, of_program},
-            serving, trouble,
+            on_chain::open_axon,
+            state::{Facts, OnChain},
+            waits::is_lost,
         },
         record::{NeuronRecord, Record},
     },
@@ -108,7 +111,7 @@ impl Wait {
                 pin!(stalled::awaiting_blocks(global, &client, pending::<Result<(), ApiError>>()));
             loop {
                 if let Some(record) = &mut record {
-                    serving::none_ended(record, counts)?;
+                    crashes::none_ended(record, counts)?;
                 }
                 if let Some(reached) = self.goal.reached(&client, netuid, &hotkey).await? {
                     return Ok(reached);
@@ -117,14 +120,15 @@ impl Wait {
                 let is_done =
                     |one: &&NeuronRecord| !one.is_idle() && one.is_finished() && !one.is_restarting();
                 if let Some(one) = neurons.find(|one| name.is_some() && counts(one)).filter(is_done) {
-                    return Err(serving::has_ended(one).into());
+                    return Err(crashes::has_ended(one).into());
                 }
                 if started.elapsed() >= self.timeout {
                     return Err(self.too_late(&client, record.as_ref()).await);
                 }
                 let mut neurons = record.iter().flat_map(|record| &record.neurons);
                 let left = self.timeout.saturating_sub(started.elapsed());
-                let is_lost = |one: &&NeuronRecord| trouble::of(one).is_some_and(|one| one.outlasts(left));
+                let is_lost =
+                    |one: &&NeuronRecord| is_lost(one, &Facts { may_crash: false, ..Facts::of(one) }, left);
                 if let Some(one) = neurons.find(|one| name.is_some() && counts(one)).filter(is_lost) {
                     return Err(of_program(one, format!("it is of no use to wait for {}", self.goal.text()))
                         .error
@@ -226,13 +230,14 @@ impl Goal {
             Ok::<_, ApiError>((metagraph.subnet.unwrap_or_default(), neuron.unwrap_or_default()))
         };
         Ok(match self {
-            Goal::Axon { neuron } => serving::open_axon(&on_chain().await?.1)
+            Goal::Axon { neuron } => open_axon(&on_chain().await?.1)
                 .await
                 .map(|axon| (json!({ "axon": axon }), format!("{neuron} serves at {axon}"))),
             Goal::Weights { neuron } => {
                 let (subnet, one) = on_chain().await?;
                 let block = one.last_update;
-                (block > one.registered_at && block >= subnet.last_epoch_block)
+                OnChain::of(&subnet, &one)
+                    .has_weights_for_next_epoch()
                     .then(|| (json!({ "height": block }), format!("{neuron} set weights in block {block}")))
             }
             Goal::Epoch { number } => {

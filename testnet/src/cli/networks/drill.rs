@@ -14,7 +14,10 @@ use crate::{
 };
 use clap::{Args, ValueEnum};
 use serde_json::json;
-use std::{num::NonZero, path::PathBuf, process::ExitCode, thread, time::Duration};
+use std::{
+    collections::BTreeMap, num::NonZero, path::PathBuf, process::ExitCode, sync::OnceLock, thread,
+    time::Duration,
+};
 use taonet_chain::text::quoted;
 use taonet_subnets::values;
 use tokio::sync::{mpsc, watch};
@@ -26,6 +29,9 @@ const MAX_SLEEP: Duration = Duration::from_secs(1);
 const JOBS_PER_CORE: usize = 3;
 
 const MAX_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
+
+const NOT_COVERED: &str =
+    "no drill tries: lies, leaks, a change to commit-reveal, or a failure of your own services";
 
 /// Where the sentence of a row begins.
 const INDENT: usize = 37;
@@ -109,6 +115,7 @@ impl DrillCommand {
         let options = Options { folder: source.folder.clone(), sdk_port: 0, ..Options::of(setup) };
         let neurons = options.check_processes().and_then(|()| options.neurons());
         let mut all = neurons.map_err(|what| wrong(what, "Correct the file and run it again."))?;
+        let mut miners = all.clone();
         all.retain(|one| one.role == VALIDATOR && one.program.is_some() && !one.is_idle());
         let names = Vec::from_iter(all.iter().map(|one| one.name.as_str())).join(" ");
         let hint = format!("Name one of: {names}");
@@ -119,7 +126,10 @@ impl DrillCommand {
             (Some(name), _) => (all.iter().find(|one| one.name == *name))
                 .ok_or_else(|| wrong(format!("there is no validator {name} with a program"), &hint)),
         }?;
-        Ok(Subject { name: validator.name.clone(), netuid: validator.netuid, timeout: self.timeout, options })
+        let (name, netuid) = (validator.name.clone(), validator.netuid);
+        miners.retain(|one| one.role != VALIDATOR && one.netuid == netuid && !one.is_idle());
+        let axons = if miners.is_empty() { OnceLock::from(0) } else { OnceLock::new() };
+        Ok(Subject { name, netuid, timeout: self.timeout, options, axons })
     }
 
     /// Runs the rows, and shows which ones run. Returns `None` after a signal.
@@ -135,15 +145,16 @@ impl DrillCommand {
         let ((cancel, is_cancelled), (show, mut events)) = (watch::channel(false), mpsc::unbounded_channel());
         let drill = Drill::new(subject, is_cancelled, move |event| drop(show.send(event)));
         let work = thread::spawn(move || drill.run(&rows, jobs));
-        let (mut running, mut done) = (Vec::new(), 0);
+        let (mut running, mut done) = (BTreeMap::new(), 0);
+        let mut seconds = tokio::time::interval(Duration::from_secs(1));
         loop {
             tokio::select! {
                 event = events.recv() => match event {
-                    Some(Progress::Began(row)) => running.push(row.to_string()),
+                    Some(Progress::Waits(row, what)) => drop(running.insert(row, format!("{row} waits for {what}"))),
                     Some(Progress::Ended(row, verdict)) => {
-                        running.retain(|name| *name != row.to_string());
+                        running.remove(&row);
                         done += usize::from(verdict.is_some());
-                        let verdict = verdict.map_or("did not start", word);
+                        let verdict = verdict.map_or("no verdict", word);
                         screen.line(format!(" {:>4.0}s  {:<16} {verdict}", screen.seconds(), row.to_string()));
                     }
                     None => break,
@@ -152,8 +163,9 @@ impl DrillCommand {
                     signal = Some(name);
                     cancel.send_replace(true);
                 }
-                () = tokio::time::sleep(Duration::from_secs(1)) => {
-                    screen.long_progress(&format!(" {done} of {all} done; now {}", running.join(", ")));
+                _ = seconds.tick() => {
+                    let now = Vec::from_iter(running.values().cloned()).join(", ");
+                    screen.long_progress(&format!(" {done} of {all} done; {now}"));
                 }
             }
         }
@@ -187,7 +199,8 @@ impl DrillCommand {
         };
         let (passed, failed, not_tried) =
             (with(Verdict::Passed), with(Verdict::Failed), with(Verdict::NotTried));
-        text += &format!("\n{} passed, {} failed, {} not tried", passed.len(), failed.len(), not_tried.len());
+        text += &format!("\n{}", wrap("", 0, NOT_COVERED));
+        text += &format!("{} passed, {} failed, {} not tried", passed.len(), failed.len(), not_tried.len());
         if let Some(row) = failed.first() {
             let file = self.setup.to_string_lossy();
             text += &format!(

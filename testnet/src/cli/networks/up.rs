@@ -24,7 +24,7 @@ use crate::{
         Fork, NewNetwork, Running, epochs,
         neurons::TOUR,
         plan,
-        programs::{failure, serving},
+        programs::{crashes, failure},
         record::{Home, Record},
         state::StateFile,
         time::TimeControl,
@@ -354,7 +354,7 @@ impl Up {
         let report = async {
             tokio::select! {
                 report = epochs::until(&network.nodes, record, epoch, ready_s, screen) => report,
-                ended = serving::until_one_ends(record) => Err(ended),
+                ended = crashes::until_one_ends(record) => Err(ended),
             }
         };
         let Some(Pace::OnRequest(_)) = self.blocks else {

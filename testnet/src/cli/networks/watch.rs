@@ -6,7 +6,7 @@ use crate::{
         chain::ask::collections,
         output::{CliError, exact, without_control_codes},
     },
-    network::{Running, blocks::health::Health, node::NodeState, programs::serving, record::Record},
+    network::{Running, blocks::health::Health, node::NodeState, programs::crashes, record::Record},
     screen::{Screen, program, wrapping::list},
 };
 use std::{
@@ -109,9 +109,9 @@ impl Watch<'_> {
                 self.screen.line(format!(" ✔ {} is back", neuron.name));
             }
         }
-        for neuron in serving::ended(self.record).filter(|neuron| !neuron.is_restarting()) {
+        for neuron in crashes::ended(self.record).filter(|neuron| !neuron.is_restarting()) {
             if self.ended_neurons.insert(neuron.name.clone()) {
-                self.screen.line(format!(" ✘ {}", serving::has_ended(neuron)));
+                self.screen.line(format!(" ✘ {}", crashes::has_ended(neuron)));
             }
         }
     }

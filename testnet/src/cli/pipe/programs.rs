@@ -5,10 +5,7 @@ use crate::{
     cli::output::block_on,
     network::{
         blocks::{awaited::Awaited, follow::Follower},
-        programs::{
-            failure::keep_logs,
-            serving::{self, IF_IT_SLEEPS},
-        },
+        programs::{crashes, failure::keep_logs, waits::IF_IT_SLEEPS},
         record::Record,
     },
 };
@@ -38,7 +35,7 @@ impl Ask {
         let answer = block_on(async {
             Ok(match self {
                 Ask::Follow { may_crash } => {
-                    serving::none_ended(&mut record, |one| {
+                    crashes::none_ended(&mut record, |one| {
                         !one.is_killed() && !may_crash.contains(&one.name)
                     })?;
                     follower.next_block(&record).await?.into()
@@ -60,7 +57,7 @@ impl Ask {
 }
 
 fn troubles(record: &Record) -> Value {
-    let dead = record.neurons.iter().filter_map(|one| Some((&one.name, serving::death(one)?.to_detail())));
-    let warnings = record.neurons.iter().filter_map(serving::warning);
+    let dead = record.neurons.iter().filter_map(|one| Some((&one.name, crashes::death(one)?.to_detail())));
+    let warnings = record.neurons.iter().filter_map(crashes::warning);
     json!({ "dead": Vec::from_iter(dead), "warnings": Vec::from_iter(warnings) })
 }

@@ -5,7 +5,13 @@ use crate::network::{
     asking::ANSWER_TIMEOUT,
     neurons::VALIDATOR,
     node::NodeState,
-    programs::{failure::of_program, on_chain::metagraph, serving::lack, trouble},
+    programs::{
+        failure::of_program,
+        look::{Look, has_submitted},
+        state::Lack,
+        trouble,
+        waits::lack,
+    },
     stored::record::{NeuronRecord, Record},
 };
 use crate::screen::Screen;
@@ -23,7 +29,7 @@ const NOTICE_INTERVAL: Duration = Duration::from_secs(10);
 /// What a network waits for.
 #[derive(Default)]
 pub(crate) struct Awaited {
-    /// Such as `the weights of judge`.
+    /// Such as `the weights of judge`; empty if it only needs its next block.
     missing: Vec<String>,
     /// The neurons that may explain a timeout, the likeliest first, each with what is known about it.
     suspects: Vec<(NeuronRecord, String)>,
@@ -41,10 +47,10 @@ impl Awaited {
                 .extend(absent.map(|(name, state)| format!("the node {name}, which is {}", state.name())));
         }
         if awaited.missing.is_empty() {
-            awaited.missing.push(match asked {
-                Ok(Ok(())) => "its next block".to_owned(),
-                Ok(Err(error)) => format!("an answer of its first node: {}", error.sentence),
-                Err(_) => "an answer of its first node".to_owned(),
+            awaited.missing.extend(match asked {
+                Ok(Ok(())) => None,
+                Ok(Err(error)) => Some(format!("an answer of its first node: {}", error.sentence)),
+                Err(_) => Some("an answer of its first node".to_owned()),
             });
         }
         for neuron in record.neurons.iter().filter(|one| trouble::of(one).is_some()) {
@@ -60,34 +66,28 @@ impl Awaited {
         let runs = |process| NodeState::of(process) == NodeState::Running;
         let Some(node) = record.nodes.iter().find(|node| runs(node.process)) else { return Ok(()) };
         let (client, mut others) = (node.connect().await?, Vec::new());
-        for netuid in record.netuids() {
-            let metagraph = metagraph(&client, netuid).await?.unwrap_or_default();
-            let last_epoch = metagraph.subnet.as_ref().map_or(0, |subnet| subnet.last_epoch_block);
-            let mut own = Vec::from_iter(record.neurons.iter().filter(|one| one.netuid == netuid));
-            own.retain(|one| one.is_awaited() && runs(one.process));
-            // Axons come first, because validators need them.
-            own.sort_by_key(|one| one.role == VALIDATOR);
-            for neuron in own {
-                let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey);
-                if neuron.role != VALIDATOR {
-                    if on_chain.is_some_and(|one| one.axon.is_none())
-                        && neuron.next_nonce(&client).await? == 0
-                    {
-                        self.add("axon", neuron, format!("it has {}", lack(neuron)));
+        let mut all =
+            Vec::from_iter(record.neurons.iter().filter(|one| one.is_awaited() && runs(one.process)));
+        // Axons come first, because validators need them.
+        all.sort_by_key(|one| (one.netuid, one.role == VALIDATOR));
+        let mut look = Look::new(&client);
+        for neuron in all {
+            let facts = look.at(neuron, None).await?;
+            if !facts.is_validator {
+                if facts.lack() == Some(Lack::FirstWork) && !has_submitted(&client, neuron).await? {
+                    self.add("axon", neuron, format!("it has {}", lack(neuron)));
+                }
+            } else if facts.is_custom {
+                let last = match facts.chain.filter(|chain| chain.has_set_weights()) {
+                    Some(chain) => format!("its last weights are of block {}", chain.last_update),
+                    None => "it has set no weights".to_owned(),
+                };
+                match forbidden::why(&client, neuron).await? {
+                    Some(why) => {
+                        others.push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))))
                     }
-                } else if neuron.program.is_some() {
-                    let set_in =
-                        on_chain.filter(|one| one.last_update > one.registered_at).map(|one| one.last_update);
-                    let last = set_in.map_or("it has set no weights".to_owned(), |block| {
-                        format!("its last weights are of block {block}")
-                    });
-                    match forbidden::why(&client, neuron).await? {
-                        Some(why) => {
-                            others.push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))));
-                        }
-                        None if set_in < Some(last_epoch) => self.add("weights", neuron, last),
-                        None => others.push((neuron.clone(), last)),
-                    }
+                    None if facts.lack().is_some() => self.add("weights", neuron, last),
+                    None => others.push((neuron.clone(), last)),
                 }
             }
         }
@@ -101,12 +101,12 @@ impl Awaited {
         self.suspects.push((neuron.clone(), known));
     }
 
-    /// The missing things in one line.
-    pub(crate) fn summary(&self) -> String {
+    /// The missing things in one line; `None` if the network only needs its next block.
+    pub(crate) fn summary(&self) -> Option<String> {
         let named = self.missing[..self.missing.len().min(SHOWN)].join(", ");
         match self.missing.len().saturating_sub(SHOWN) {
-            0 => named,
-            more => format!("{named} and {more} more"),
+            0 => Some(named).filter(|named| !named.is_empty()),
+            more => Some(format!("{named} and {more} more")),
         }
     }
 
@@ -133,7 +133,7 @@ pub(crate) async fn saying<T>(record: &Record, screen: &mut Screen, work: impl F
     let say = async {
         loop {
             sleep(NOTICE_INTERVAL).await;
-            let summary = Awaited::of(record).await.summary();
+            let summary = Awaited::of(record).await.summary().unwrap_or_else(|| "its next block".into());
             screen.progress(&format!(" waiting for {summary} · {:.0} s", screen.seconds()));
         }
     };

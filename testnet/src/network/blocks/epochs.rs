@@ -12,8 +12,10 @@
 //!    - At least two miners earn different amounts. If the network comes from a network file, it is enough that one
 //!      miner earns something.
 
-pub use crate::network::programs::serving::{
-    ended, has_ended, none_ended, open_axon, serving, serving_again, until_one_ends,
+pub use crate::network::programs::{
+    crashes::{ended, has_ended, none_ended, until_one_ends},
+    on_chain::open_axon,
+    serving::{serving, serving_again},
 };
 
 use crate::{
@@ -21,7 +23,7 @@ use crate::{
         neurons::VALIDATOR,
         node::{self, Node},
         plan,
-        programs::{on_chain::parameter, serving::EPOCHS_TO_WEIGHTS},
+        programs::{on_chain::parameter, waits::EPOCHS_TO_WEIGHTS},
         stored::record::{AccountRecord, NeuronRecord, Record},
     },
     screen::Screen,

@@ -43,23 +43,3 @@ impl Follower {
         mined.and_then(|mined| released.map(|()| mined.height))
     }
 }
-
-/// The error of a block on a network that ends with that error, so that nobody can mend its node.
-pub(crate) fn overloaded(error: ApiError) -> ApiError {
-    ApiError { remedy: "The computer may be overloaded. Try again while less runs on it.".into(), ..error }
-}
-
-/// Runs `work` while blocks follow the programs. Afterwards, blocks come on request.
-pub(crate) async fn during<T>(
-    record: &Record,
-    work: impl Future<Output = Result<T, ApiError>>,
-) -> Result<T, ApiError> {
-    TimeControl::of(record).await?.switch_to(Production::Manual).await?;
-    let blocks = async {
-        let mut follower = Follower::default();
-        loop {
-            follower.next_block(record).await.map_err(overloaded)?;
-        }
-    };
-    tokio::select! { done = work => done, failed = blocks => failed }
-}

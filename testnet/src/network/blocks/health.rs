@@ -17,7 +17,7 @@ use crate::network::{
     asking::ANSWER_TIMEOUT,
     links::Quorum,
     node::NodeState,
-    programs::serving,
+    programs::crashes,
     stored::{
         record::{NeuronRecord, NodeRecord, Record},
         seats::Vacancy,
@@ -167,7 +167,7 @@ impl Health {
         let neurons = self.record.neurons.iter();
         verdict.problems.extend(neurons.filter_map(|neuron| recorded::neuron_problem(neuron, &self.seen)));
         let is_well = |neuron: &&NeuronRecord| recorded::neuron_problem(neuron, &self.seen).is_none();
-        verdict.notes.extend(self.record.neurons.iter().filter(is_well).filter_map(serving::warning));
+        verdict.notes.extend(self.record.neurons.iter().filter(is_well).filter_map(crashes::warning));
         verdict
     }
 

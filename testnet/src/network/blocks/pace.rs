@@ -10,24 +10,25 @@
 //! 3. A validator that does not use the SDK needs the time of every block.
 //! 4. A validator that uses the SDK needs the time while it computes ([`QUIET`]), and while its weights are *due*: a
 //!    tempo and the rate limit have passed since its last weights.
-//! 5. If an epoch will wait for weights, they are also due in the last [`LAST_BLOCKS`] blocks before it, because a
+//! 5. If it has then made requests during [`LOOKS`] blocks, and has sent no weights, it only polls, and probably counts
+//!    blocks. So [`HURRIED`] more come early. Then a tempo comes slowly, in case it waits for one certain block.
+//! 6. If an epoch will wait for weights, they are also due in the last [`LAST_BLOCKS`] blocks before it, because a
 //!    program may need new blocks to notice the epoch.
-//! 6. For a caller that waits for no weights (`follow.rs`), rule 4 applies to every custom validator, and a commit that
-//!    it has yet to reveal is due too. A block comes after [`LONGEST_PAUSE`] at the latest. It takes that long while a
-//!    validator computes whose weights are due, so that a transaction does not expire while it is being signed.
+//! 7. For a caller that waits for no weights, these rules apply to every custom validator, and a commit that it has yet
+//!    to reveal is due too. A block comes after [`LONGEST_PAUSE`] at the latest. It takes that long while a validator
+//!    computes whose weights are due, so that a transaction does not expire while it is being signed.
 
-use super::{
-    forbidden::RATE_LIMIT,
-    time::TimeControl,
-    waiting::{before_block, has_submitted},
-};
+use super::{forbidden::RATE_LIMIT, time::TimeControl, waiting::before_block};
 use crate::{
     network::{
+        neuron_links,
         neurons::VALIDATOR,
         node::{NodeState, request_failure},
         programs::{
-            on_chain::{metagraph, parameter},
-            serving::warning,
+            crashes::warning,
+            look::{Look, has_submitted},
+            on_chain::parameter,
+            state::{Lack, OnChain},
         },
         stored::record::{NeuronRecord, Record},
     },
@@ -39,11 +40,16 @@ use std::{
 };
 use taonet_node::{
     ApiError, Client,
-    proto::{Mined, Neuron, Production, Subnet, mine_request::Until},
+    proto::{Mined, Production, mine_request::Until},
 };
 use tokio::time::{Instant, sleep, sleep_until};
 
-/// See rule 5.
+/// See rule 5. The slow blocks are a tempo, and at least this many.
+const LOOKS: u32 = 3;
+pub(crate) const HURRIED: u64 = 720;
+const LEAST_SLOW: u64 = 100;
+
+/// See rule 6.
 pub(crate) const LAST_BLOCKS: u64 = 20;
 
 /// A program does not compute if it has used at most one tick of processor time, 10 ms, for this long.
@@ -51,9 +57,9 @@ const QUIET: Duration = Duration::from_millis(250);
 
 /// The most blocks that are mined at once. A validator may wake meanwhile, and SDK 9 signs weights that last only
 /// eight blocks.
-const BATCH: u64 = 4;
+pub(crate) const BATCH: u64 = 4;
 
-/// See rule 6.
+/// See rule 7.
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
 /// The shortest time for a block, and how often the neurons are checked.
@@ -67,14 +73,35 @@ pub(crate) fn has_sdk_programs(record: &Record) -> bool {
 /// Decides when the next block comes.
 #[derive(Default)]
 pub(crate) struct Pace {
-    /// Whether rule 5 applies.
-    epochs_wait: bool,
     /// Whether rule 6 applies.
+    epochs_wait: bool,
+    /// Whether rule 7 applies.
     follows: bool,
+    /// Whether rule 5 needs no requests. Then it also serves a validator that subscribes to blocks.
+    is_eager: bool,
     /// The rate limit for weights, by netuid.
     rate_limits: BTreeMap<u16, u64>,
-    /// The processor time of each validator at recent moments, by name.
+    /// By the name of each validator: its processor time at recent moments, and what it has done while it was due.
     ticks: BTreeMap<String, VecDeque<(Instant, u64)>>,
+    overdue: BTreeMap<String, Overdue>,
+    /// When the last wait began.
+    began: Option<Instant>,
+}
+
+/// What a validator has done since its weights are due.
+#[derive(Default)]
+struct Overdue {
+    last_update: u64,
+    requests: Option<u64>,
+    looks: u32,
+}
+
+/// A neuron that may need time.
+struct Need<'r> {
+    neuron: &'r NeuronRecord,
+    /// How many blocks may pass while it sleeps.
+    spare: u64,
+    is_due: bool,
 }
 
 impl Pace {
@@ -88,31 +115,43 @@ impl Pace {
         Pace { follows: true, ..Pace::default() }
     }
 
+    pub(crate) fn drilling() -> Pace {
+        Pace { is_eager: true, ..Pace::following() }
+    }
+
     /// Waits until the next block may come. Returns how many blocks may come early; 0 after a slot.
     pub(crate) async fn wait(&mut self, client: &Client, record: &Record) -> Result<u64, ApiError> {
-        // Each neuron that may need time, and how many blocks may pass while it sleeps.
-        let (started, mut needs) = (Instant::now(), Vec::new());
-        let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
-        for neuron in running {
-            if neuron.role == VALIDATOR {
-                let may_sleep = neuron.sdk == Some(true) || self.follows && neuron.program.is_some();
-                needs.push((neuron, if may_sleep { self.until_due(client, neuron).await? } else { 0 }));
-            } else if neuron.is_awaited() && client.account(&neuron.account()?).await?.nonce == 0 {
-                needs.push((neuron, 0));
+        let (started, mut needs, mut look) =
+            (*self.began.insert(Instant::now()), Vec::new(), Look::new(client));
+        for neuron in record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running) {
+            let facts = look.at(neuron, None).await?;
+            let may_sleep =
+                facts.is_validator && (neuron.sdk == Some(true) || self.follows && facts.is_custom);
+            let has_sent = facts.chain.is_some_and(|chain| chain.has_sent);
+            match facts.chain {
+                Some(chain) if may_sleep => needs.push(self.need(client, record, neuron, chain).await?),
+                None if may_sleep => needs.push(Need { neuron, spare: BATCH, is_due: false }),
+                _ if neuron.role == VALIDATOR || facts.lack() == Some(Lack::FirstWork) && !has_sent => {
+                    needs.push(Need { neuron, spare: 0, is_due: false });
+                }
+                _ => {}
             }
         }
         let slot = Duration::from_millis(record.slot_ms);
         let slot = if self.follows { slot.min(LONGEST_PAUSE) } else { slot };
         'poll: loop {
-            let is_signing =
-                self.follows && self.due_one_computes(&needs) && started.elapsed() < LONGEST_PAUSE;
+            let is_signing = self.follows
+                && started.elapsed() >= slot
+                && self.due_one_computes(&needs)
+                && started.elapsed() < LONGEST_PAUSE;
             if started.elapsed() >= slot && !is_signing {
                 return Ok(0);
             }
             sleep(POLL_INTERVAL).await;
             let mut blocks = BATCH;
-            for (neuron, spare) in &needs {
-                if *spare > 0 && !self.computes(neuron) {
+            for Need { neuron, spare, is_due } in &needs {
+                // One that is due is looked at too, to keep its history.
+                if (*spare > 0 || *is_due && self.follows) && !self.computes(neuron) && *spare > 0 {
                     blocks = blocks.min(*spare);
                 } else if has_submitted(client, neuron).await? {
                     blocks = 1;
@@ -124,28 +163,52 @@ impl Pace {
         }
     }
 
-    fn due_one_computes(&mut self, needs: &[(&NeuronRecord, u64)]) -> bool {
-        let due =
-            needs.iter().filter(|(one, spare)| *spare == 0 && one.role == VALIDATOR && one.program.is_some());
-        // Other systems do not tell who computes. Each validator must be looked at, to keep its history.
-        cfg!(target_os = "linux") && due.filter(|(one, _)| self.computes(one)).count() > 0
+    /// Mines blocks on a held network, after a [`Pace::wait`]. Returns the height.
+    pub(crate) async fn mine(&self, control: &TimeControl, blocks: u64) -> Result<u64, ApiError> {
+        let height = control.mine(Until::Blocks(blocks), |_| {}).await?.height;
+        control.wait_for_all(height, TimeControl::time_limit(blocks), |_| {}).await?;
+        sleep_until(self.began.unwrap_or_else(Instant::now) + POLL_INTERVAL * blocks as u32).await;
+        Ok(height)
     }
 
-    async fn until_due(&mut self, client: &Client, validator: &NeuronRecord) -> Result<u64, ApiError> {
-        let netuid = validator.netuid;
-        let Some(metagraph) = metagraph(client, netuid).await? else { return Ok(BATCH) };
-        let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == validator.hotkey);
-        let Some((subnet, on_chain)) = metagraph.subnet.as_ref().zip(on_chain) else { return Ok(BATCH) };
-        if self.follows && !client.commits(netuid, 0, Some(&validator.account()?)).await?.by_hash.is_empty() {
-            return Ok(0);
+    fn due_one_computes(&mut self, needs: &[Need]) -> bool {
+        // Other systems do not tell who computes. Each validator must be looked at, to keep its history.
+        cfg!(target_os = "linux")
+            && needs.iter().filter(|one| one.is_due && self.computes(one.neuron)).count() > 0
+    }
+
+    /// Rules 4 to 7, for a validator that may sleep.
+    async fn need<'r>(
+        &mut self,
+        client: &Client,
+        record: &Record,
+        neuron: &'r NeuronRecord,
+        chain: OnChain,
+    ) -> Result<Need<'r>, ApiError> {
+        let netuid = neuron.netuid;
+        if self.follows && !client.commits(netuid, 0, Some(&neuron.account()?)).await?.by_hash.is_empty() {
+            return Ok(Need { neuron, spare: 0, is_due: true });
         }
-        // The caller of rule 6 may change a parameter between two blocks.
+        // The caller of rule 7 may change a parameter between two blocks.
         let rate_limit = match self.rate_limits.get(&netuid).filter(|_| !self.follows) {
             Some(known) => *known,
             None => parameter(client, netuid, RATE_LIMIT).await?,
         };
         self.rate_limits.insert(netuid, rate_limit);
-        Ok(until_due(subnet, on_chain, rate_limit, self.epochs_wait))
+        let is_due = spare(&chain, rate_limit, false, false) == 0;
+        let overdue = self.overdue.entry(neuron.name.clone()).or_default();
+        if !is_due || overdue.last_update != chain.last_update {
+            *overdue = Overdue { last_update: chain.last_update, ..Overdue::default() };
+        } else if overdue.looks < LOOKS {
+            let requests = neuron_links::requests(record, neuron).await;
+            let has_looked = overdue.requests.replace(requests).is_some_and(|before| requests > before);
+            overdue.looks += u32::from(has_looked || self.is_eager);
+        }
+        Ok(Need {
+            neuron,
+            spare: spare(&chain, rate_limit, overdue.looks == LOOKS, self.epochs_wait),
+            is_due,
+        })
     }
 
     fn computes(&mut self, neuron: &NeuronRecord) -> bool {
@@ -162,12 +225,16 @@ impl Pace {
     }
 }
 
-/// The number of blocks until the weights of a validator are due (rules 4 and 5).
-fn until_due(subnet: &Subnet, validator: &Neuron, rate_limit: u64, epochs_wait: bool) -> u64 {
-    let usual = validator.last_update.saturating_add(rate_limit.max(subnet.tempo.into())).saturating_add(1);
-    let is_missing = validator.last_update < subnet.last_epoch_block.max(validator.registered_at + 1);
-    let epoch = if epochs_wait && is_missing { subnet.next_epoch_block } else { None };
-    epoch.map_or(usual, |epoch| usual.min(epoch.saturating_sub(LAST_BLOCKS))).saturating_sub(subnet.height)
+/// How many blocks may come early while a validator sleeps (rules 4 to 6).
+fn spare(chain: &OnChain, rate_limit: u64, only_polls: bool, epochs_wait: bool) -> u64 {
+    let due = chain.last_update.saturating_add(rate_limit.max(chain.tempo)).saturating_add(1);
+    let usual = match chain.height.checked_sub(due) {
+        None => due - chain.height,
+        Some(late) if only_polls => HURRIED.saturating_sub(late % (HURRIED + chain.tempo.max(LEAST_SLOW))),
+        Some(_) => 0,
+    };
+    let epoch = chain.next_epoch.filter(|_| epochs_wait && !chain.has_weights_for_next_epoch());
+    epoch.map_or(usual, |epoch| usual.min(epoch.saturating_sub(LAST_BLOCKS + chain.height)))
 }
 
 /// Runs `work` while blocks come at this pace. Afterwards, and if blocks cannot be mined, they come once in a slot.
@@ -184,21 +251,20 @@ pub(crate) async fn during<T>(
         holding.as_ref().map_err(ApiError::clone)?;
         control.hold().await?;
         loop {
-            let started = Instant::now();
             // Only this wait may be cut short. A request to hold or to mine could arrive after the release.
             let blocks = tokio::select! {
                 biased;
                 () = is_done.notified() => return Ok(()),
                 blocks = pace.wait(control.client(), record) => blocks?.max(1),
             };
-            let height = control.mine(Until::Blocks(blocks), |_| {}).await?.height;
-            control.wait_for_all(height, TimeControl::time_limit(blocks), |_| {}).await?;
-            sleep_until(started + POLL_INTERVAL * blocks as u32).await;
+            pace.mine(&control, blocks).await?;
         }
     };
     let blocks = async {
         // A program may have mined a block itself, or stopped a node. If that matters, `work` fails.
-        let _: Result<(), ApiError> = mine().await;
+        if let Err::<(), ApiError>(error) = mine().await {
+            Screen::new(false).line(format!("warning: no more blocks come early: {}", error.sentence));
+        }
         control.release(Production::Interval).await
     };
     let work = async {
@@ -253,26 +319,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn weights_are_due_after_a_tempo_and_before_an_epoch_that_waits() {
-        let table = [
-            (150, 50, 0, false, 1),
-            (151, 50, 0, false, 0),
-            (151, 50, 120, false, 20),
-            (179, 90, 0, true, 1),
-            (180, 90, 0, true, 0),
-            (180, 90, 0, false, 11),
-            (180, 100, 0, true, 21),
-        ];
-        for (height, last_update, rate_limit, epochs_wait, left) in table {
-            let (last_epoch_block, next_epoch_block) = (100, Some(200));
-            let subnet =
-                Subnet { height, tempo: 100, last_epoch_block, next_epoch_block, ..Subnet::default() };
-            let validator = Neuron { last_update, ..Neuron::default() };
-            assert_eq!(
-                until_due(&subnet, &validator, rate_limit, epochs_wait),
-                left,
-                "{height} {last_update}"
-            );
+    fn blocks_hurry_until_weights_are_due_and_while_a_validator_only_polls() {
+        for (height, last_update, rate_limit, only_polls, epochs_wait, left) in [
+            (150, 50, 0, false, false, 1),
+            (151, 50, 0, false, false, 0),
+            (151, 50, 120, false, false, 20),
+            (179, 90, 0, false, true, 1),
+            (180, 90, 0, false, true, 0),
+            (180, 90, 0, false, false, 11),
+            (180, 100, 0, false, true, 21),
+            (155, 50, 0, true, false, 716),
+            (155, 50, 0, true, true, 25),
+            (871, 50, 0, true, false, 0),
+            (970, 50, 0, true, false, 0),
+            (971, 50, 0, true, false, 720),
+        ] {
+            let (last_epoch, next_epoch) = (100, Some(200));
+            let chain =
+                OnChain { height, tempo: 100, last_epoch, next_epoch, last_update, ..OnChain::default() };
+            assert_eq!(spare(&chain, rate_limit, only_polls, epochs_wait), left, "{height} {last_update}");
         }
     }
 }

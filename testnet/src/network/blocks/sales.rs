@@ -161,7 +161,7 @@ pub(crate) fn run(dir: &Path) -> ExitCode {
 }
 
 /// Sends the sales that are due before a block that is made on request.
-pub(super) async fn before_block(record: &Record) -> Result<(), ApiError> {
+pub(crate) async fn before_block(record: &Record) -> Result<(), ApiError> {
     if !record.dir.join(FOLDER).exists() {
         return Ok(());
     }

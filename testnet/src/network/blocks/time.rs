@@ -25,7 +25,7 @@ use crate::network::{
     asking::{ANSWER_TIMEOUT, SILENT, in_order},
     neurons::VALIDATOR,
     node::{Node, NodeState},
-    programs::serving,
+    programs::state::{Facts, State},
     stored::{record::Record, turn::Turn},
 };
 use std::{
@@ -370,7 +370,10 @@ impl TimeControl {
 
     /// The working validators, without those that have crashed since this command began. They must become inactive.
     pub(crate) fn without_crashed(&self, record: &Record) -> Vec<String> {
-        let crashed = record.neurons.iter().filter(|one| serving::has_crashed_as_declared(one));
+        let crashed = record.neurons.iter().filter(|one| {
+            let facts = Facts::of(one);
+            facts.may_crash && facts.state() == State::Excused
+        });
         let crashed: Vec<&String> = crashed.map(|one| &one.hotkey).collect();
         self.validators.iter().filter(|hotkey| !crashed.contains(hotkey)).cloned().collect()
     }

@@ -1,10 +1,13 @@
 //! The rows about what the chain refuses, forgets and changes.
 
-use super::trial::{Stop, Trial};
-use crate::network::{calls::Row as Sent, neuron_links::NeuronChange, neurons, node::failure};
+use super::{
+    trial::{Stop, Trial},
+    written::Earlier,
+};
+use crate::network::{calls::Row as Sent, neuron_links::NeuronChange, neurons};
 use std::time::Duration;
-use taonet_chain::{Call, keys::DEV_ACCOUNTS, params::ParamId};
-use taonet_node::{ApiError, config::parse_secret};
+use taonet_chain::{CallError, params::ParamId};
+use taonet_node::ApiError;
 
 /// For how long calls are refused after the first one. Libraries repeat a call some times before the program hears of
 /// its failure.
@@ -20,61 +23,54 @@ const INTERVALS: u32 = 3;
 
 /// The raised `weights_version`: above the versions in use, and unlikely to be in a log by chance.
 const VERSION: u64 = 987_654_321_987;
-const VERSION_ERROR: &str = "IncorrectWeightVersionKey";
+const OUTDATED: CallError = CallError::IncorrectWeightVersionKey;
 
-/// A validator that has sent so many weights in vain has not noticed.
+/// A validator that has sent so many weights in vain, and goes on after the time of a wait, has not noticed.
 const IN_VAIN: u32 = 3;
 
-/// How long a program may take to log a refusal, and how many lines of the log are searched.
-const TIME_TO_LOG: Duration = Duration::from_secs(5);
-const SEARCHED_LINES: usize = 5_000;
+/// How many characters of the deciding line are quoted.
+const QUOTED: usize = 160;
 
 /// The states that a public node keeps, and how many blocks pass before the older ones go.
-const KEPT_STATES: u32 = 300;
+const KEPT_STATES: u32 = 256;
 const AGE: u64 = 400;
 
 /// An SDK may sign with the version of the block before the newest.
 const BLOCKS_TO_UPGRADE: u64 = 2;
 
-async fn set_parameter(trial: &mut Trial, param: ParamId, value: u64) -> Result<(), ApiError> {
-    let key = parse_secret(DEV_ACCOUNTS[0]).map_err(|error| failure(DEV_ACCOUNTS[0], error))?;
-    let netuid = Some(trial.validator().netuid);
-    trial.send(key, Call::DevSetParam { netuid, param, value: value.into() }).await
-}
-
 /// How many of the calls were refused or have failed, with any error or with the named one.
-fn refusals(calls: &[Sent], name: Option<&str>) -> u32 {
+pub(super) fn refusals(calls: &[Sent], name: Option<&str>) -> u32 {
     let is_meant =
         |call: &&Sent| call.error.as_ref().is_some_and(|error| name.is_none_or(|name| error.name == name));
     calls.iter().filter(is_meant).map(|call| call.count.max(1)).sum()
 }
 
-pub(super) async fn refused_weights(trial: &mut Trial) -> Result<String, Stop> {
+pub(super) async fn refused_weights(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let began = trial.height;
     trial.inject(NeuronChange { fail_next: Some(MAX_REFUSALS), ..NeuronChange::default() }).await?;
     let is_refused = async |trial: &Trial| {
         let is_hit = trial.traffic().await?.hits.failed > 0;
         Ok((is_hit && refusals(&trial.weight_calls(began).await?, None) > 0).then_some(()))
     };
-    trial.expect("it has sent no weights", is_refused).await?;
-    trial.let_pass(REFUSALS).await?;
+    trial.expect("weights", "it has sent no weights", is_refused).await?;
+    trial.let_pass("the end of the refusals", REFUSALS).await?;
     trial.heal().await?;
     let refused = trial.traffic().await?.hits.failed;
     trial.recovery(trial.height).await?;
     Ok(format!("it went on after its calls were refused, {refused} in all"))
 }
 
-pub(super) async fn rate_limit(trial: &mut Trial) -> Result<String, Stop> {
+pub(super) async fn rate_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let limit = PUBLIC_RATE_LIMIT.max(trial.habits.blocks * u64::from(INTERVALS));
     let old = trial.parameter("weights_set_rate_limit").await?;
-    set_parameter(trial, ParamId::weights_set_rate_limit, limit).await?;
+    trial.set_parameter(ParamId::weights_set_rate_limit, limit).await?;
     let (height, time) = (trial.height, LIMITED.max(trial.habits.time * INTERVALS));
     // Its usual time for weights must come while the limit holds, whether it counts blocks or seconds.
     trial.gap = time.div_f64(limit as f64);
     trial.block_limit += limit;
     trial.sent_after(height).await?;
     trial.gap = Duration::ZERO;
-    set_parameter(trial, ParamId::weights_set_rate_limit, old).await?;
+    trial.set_parameter(ParamId::weights_set_rate_limit, old).await?;
     let refused = refusals(&trial.weight_calls(height).await?, None);
     trial.recovery(height).await?;
     Ok(match refused {
@@ -83,47 +79,65 @@ pub(super) async fn rate_limit(trial: &mut Trial) -> Result<String, Stop> {
     })
 }
 
+/// Whether a line has the raised version, or the error: by its name, in words, or as the chain describes it.
+fn tells_of_the_version(line: &str) -> bool {
+    let letters = |text: &str| text.to_lowercase().replace(|one: char| !one.is_alphanumeric(), "");
+    let (line, error) = (letters(line), ApiError::from(OUTDATED));
+    [VERSION.to_string(), error.name, error.sentence].iter().any(|sign| line.contains(&letters(sign)))
+}
+
 /// An unchanged validator cannot have the new version, unless it copies the subnet's. But it must notice.
-pub(super) async fn weights_version(trial: &mut Trial) -> Result<String, Stop> {
-    let old = trial.parameter("weights_version_key").await?;
-    set_parameter(trial, ParamId::weights_version_key, VERSION).await?;
+pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Stop> {
+    let (old, earlier) = (trial.parameter("weights_version_key").await?, Earlier::now(trial));
+    trial.set_parameter(ParamId::weights_version_key, VERSION).await?;
     let height = trial.height;
-    let has_reported = |trial: &Trial| {
-        let (log, version) = (trial.log(SEARCHED_LINES), VERSION.to_string());
-        log.iter().any(|line| line.contains(&version) || line.contains(VERSION_ERROR))
+    let report = |trial: &Trial| earlier.new_line(trial, tells_of_the_version);
+    let in_vain = async |trial: &Trial| {
+        Ok::<_, ApiError>(refusals(&trial.weight_calls(height).await?, Some(OUTDATED.name())))
     };
-    let has_counted = |calls: &[Sent]| calls.iter().any(|call| call.counted_in.is_some());
-    let is_decided = async |trial: &Trial| {
-        let calls = trial.weight_calls(height).await?;
-        let goes_on = refusals(&calls, Some(VERSION_ERROR)) >= IN_VAIN;
-        Ok((has_counted(&calls) || has_reported(trial) || goes_on).then_some(()))
+    // It has noticed, or it has sent weights in vain more often than this.
+    let decides = async |trial: &mut Trial<'_>, most: u32| {
+        let is_decided = async |trial: &Trial| {
+            let has_noticed = !trial.counted(height).await?.is_empty() || report(trial).is_some();
+            Ok((has_noticed || in_vain(trial).await? > most).then_some(()))
+        };
+        trial.wait("a sign that it has noticed", is_decided).await
     };
-    let decided = trial.wait(is_decided).await;
-    // A program may end because it is outdated, and may log that just before.
-    let waited = trial.let_pass(TIME_TO_LOG).await;
-    if has_counted(&trial.weight_calls(height).await?) {
+    // It may compare the versions by the clock, so the first wait does not count its weights.
+    let goes_on = async {
+        let has_noticed = decides(trial, u32::MAX).await?.is_some();
+        let so_far = in_vain(trial).await?;
+        Ok::<_, Stop>(!has_noticed && decides(trial, so_far.max(IN_VAIN - 1)).await?.is_some())
+    };
+    let goes_on = goes_on.await;
+    if !trial.counted(height).await?.is_empty() {
         trial.recovery(height).await?;
         return Ok("its weights have the raised version".into());
     }
-    let sentence = match has_reported(trial) {
-        true => "it logged that it is outdated",
-        false if waited.and(decided)?.is_none() => "it stopped sending weights that could not count",
-        false => {
+    // A program may end because it is outdated, and may write that just before.
+    let sentence = match report(trial) {
+        Some(line) => format!("it wrote `{:.QUOTED$}`", trial.folder.as_original(line.trim())),
+        None if !goes_on? => "it stopped sending weights that could not count".into(),
+        None => {
             return Err(Stop::Failed(format!(
-                "it goes on sending weights that cannot count, and its log has neither the subnet's version, \
-                 {VERSION}, nor {VERSION_ERROR}"
+                "it goes on sending weights that cannot count, {} so far, and no new line of its output or its files \
+                 has the subnet's version, {VERSION}, or the error {}",
+                in_vain(trial).await?,
+                OUTDATED.name()
             )));
         }
     };
-    set_parameter(trial, ParamId::weights_version_key, old).await?;
-    if !trial.validator().is_running() {
+    trial.set_parameter(ParamId::weights_version_key, old).await?;
+    let height = trial.height;
+    let mut recovered = trial.recovery(height).await;
+    if recovered.is_err() && !trial.validator().is_running() {
         neurons::restart(&mut trial.network.record, trial.index).await?;
+        recovered = trial.recovery(height).await;
     }
-    trial.recovery(trial.height).await?;
-    Ok(format!("{sentence}, and worked again under the old version"))
+    recovered.map(|_| format!("{sentence}, and worked again under the old version"))
 }
 
-pub(super) async fn pruned_state(trial: &mut Trial) -> Result<String, Stop> {
+pub(super) async fn pruned_state(trial: &mut Trial<'_>) -> Result<String, Stop> {
     // The blocks pass just after its weights, so that no transaction expires. Then it may catch up with them.
     trial.sent_after(trial.height).await?;
     let height = trial.mine(AGE).await?;
@@ -135,11 +149,11 @@ pub(super) async fn pruned_state(trial: &mut Trial) -> Result<String, Stop> {
     trial.counted_after(counted.block).await?;
     Ok(match trial.traffic().await?.hits.discarded {
         0 => format!("it asked for no state older than {KEPT_STATES} blocks"),
-        refused => format!("it went on after its requests for old states were refused, {refused} in all"),
+        refused => format!("it went on after its node had refused it old states, {refused} in all"),
     })
 }
 
-pub(super) async fn runtime_upgrade(trial: &mut Trial) -> Result<String, Stop> {
+pub(super) async fn runtime_upgrade(trial: &mut Trial<'_>) -> Result<String, Stop> {
     trial.inject(NeuronChange { upgrade: true, ..NeuronChange::default() }).await?;
     let height = trial.mine(BLOCKS_TO_UPGRADE).await?;
     trial.recovery(height).await?;

@@ -2,7 +2,11 @@
 
 use super::trial::{Stop, Trial};
 use crate::network::{
-    links::Change, neuron_links::NeuronChange, neurons, programs::sleeps, stored::folders::unwritable,
+    links::Change,
+    neuron_links::NeuronChange,
+    neurons,
+    programs::{sleeps, state::State},
+    stored::folders::unwritable,
 };
 use std::{env, time::Duration};
 use taonet_consensus::LinkStatus;
@@ -15,9 +19,6 @@ const OUTAGE: Duration = Duration::from_secs(15);
 /// The delay of a slow connection, in each direction.
 const LATENCY: Duration = Duration::from_millis(500);
 
-/// Weights count as sent over the slow connection only after so many of its requests.
-const SLOW_REQUESTS: u64 = 3;
-
 /// The block time of the public network.
 pub(super) const PUBLIC_SLOT_MS: u64 = 12_000;
 
@@ -25,22 +26,31 @@ pub(super) const PUBLIC_SLOT_MS: u64 = 12_000;
 const ALLOWED_REQUESTS: u64 = 60;
 const WINDOW: Duration = Duration::from_secs(ALLOWED_REQUESTS);
 
+/// The minutes in which they are counted, until one decides.
+const MINUTES: [&str; 4] = ["first", "second", "third", "fourth"];
+
+/// A program that has waited longer than this for a processor may have made fewer requests than it usually does.
+const MAX_STARVED: Duration = Duration::from_secs(10);
+
+/// A validator that sends weights so often in two minutes runs with a shortened interval.
+const HASTY_WEIGHTS: u32 = 3;
+
 fn with_status(status: LinkStatus) -> NeuronChange {
     NeuronChange { link: Change { status: Some(status), ..Change::default() }, ..NeuronChange::default() }
 }
 
-pub(super) async fn dropped(trial: &mut Trial) -> Result<String, Stop> {
+pub(super) async fn dropped(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let open = trial.traffic().await?.open_connections;
     trial.inject(with_status(LinkStatus::Cut)).await?;
     // A program that sleeps through the outage has not met it.
     trial.expect_traffic("it has not tried to connect again", |seen| seen.hits.cut > open).await?;
-    trial.let_pass(OUTAGE).await?;
+    trial.let_pass("the end of the outage", OUTAGE).await?;
     trial.heal().await?;
     trial.recovery(trial.height).await?;
     Ok(format!("it connected again after an outage of {} s", OUTAGE.as_secs()))
 }
 
-pub(super) async fn half_dead(trial: &mut Trial) -> Result<String, Stop> {
+pub(super) async fn half_dead(trial: &mut Trial<'_>) -> Result<String, Stop> {
     // This also catches a program that opens a connection only for a moment.
     trial.inject(with_status(LinkStatus::Mute)).await?;
     trial.expect_traffic("it has sent nothing to its node", |seen| seen.hits.muted > 0).await?;
@@ -56,22 +66,28 @@ pub(super) async fn half_dead(trial: &mut Trial) -> Result<String, Stop> {
     Ok(format!("it left the silent connection, and sent weights after {seconds} s"))
 }
 
-pub(super) async fn slow(trial: &mut Trial) -> Result<String, Stop> {
+pub(super) async fn slow(trial: &mut Trial<'_>) -> Result<String, Stop> {
+    // Fast blocks would let its transactions expire, which those of the public network would not. So the blocks of its
+    // interval pass at once, just after its weights, and the others slowly.
+    let (usual, interval) = (trial.block_limit, trial.habits.blocks);
+    trial.sent_after(trial.height).await?;
     let link = Change { latency_ms: Some(LATENCY.as_millis() as u64), ..Change::default() };
     trial.inject(NeuronChange { link, ..NeuronChange::default() }).await?;
-    // Fast blocks would let its transactions expire, which those of the public network would not.
     trial.gap = 3 * LATENCY;
+    trial.block_limit = trial.parameter("tempo").await? + trial.parameter("weights_set_rate_limit").await?;
     trial.time_limit += (4 * LATENCY).saturating_mul(trial.habits.requests.try_into().unwrap_or(u32::MAX));
-    let enough = trial.traffic().await?.requests + SLOW_REQUESTS;
-    trial
-        .expect_traffic("it has made hardly any requests", |seen| {
-            seen.hits.delayed > 0 && seen.requests >= enough
-        })
-        .await?;
-    let height = trial.mine(1).await?;
+    let height = trial.mine(interval).await?;
     // Only the second weights have had a whole round over the slow connection.
-    let first = trial.sent_after(height).await?;
-    trial.sent_after(first.block).await?;
+    trial.sent_after(height).await?;
+    let second = trial.mine(interval).await?;
+    trial.sent_after(second).await?;
+    if trial.traffic().await?.hits.delayed == 0 {
+        let why = "it does not use its own address of the node";
+        return Err(
+            ApiError::invalid(why, "Let it take the address from BT_CHAIN_ENDPOINT or TAONET_RPC.").into()
+        );
+    }
+    trial.block_limit = usual;
     trial.heal().await?;
     trial.gap = Duration::ZERO;
     trial.recovery(height).await?;
@@ -79,7 +95,7 @@ pub(super) async fn slow(trial: &mut Trial) -> Result<String, Stop> {
 }
 
 /// Counts requests at the public network's pace: with blocks of 12 s, and with the program's real sleeps.
-pub(super) async fn request_limit(trial: &mut Trial) -> Result<String, Stop> {
+pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
     if trial.traffic().await?.json_rpc_requests == 0 {
         let why = "it makes no request to the SDK's endpoint, which is all that a public node serves";
         return Err(ApiError::invalid(why, "Leave this row out, with --skip.").into());
@@ -93,29 +109,57 @@ pub(super) async fn request_limit(trial: &mut Trial) -> Result<String, Stop> {
     let before = trial.traffic().await?.requests;
     trial.expect_traffic("it has made no request after a restart", |seen| seen.requests > before).await?;
     trial.gap = Duration::from_millis(PUBLIC_SLOT_MS);
-    // The first minute has the start, so a second one decides if that was too much.
-    let first = requests_in_a_minute(trial, before, u64::MAX).await?;
-    if first <= ALLOWED_REQUESTS {
-        return Ok(format!(
-            "it made {first} requests in its first minute, of about {ALLOWED_REQUESTS} allowed"
-        ));
-    }
-    match requests_in_a_minute(trial, before + first, ALLOWED_REQUESTS).await? {
-        second @ ..=ALLOWED_REQUESTS => {
-            Ok(format!("it made {first} requests in its first minute, and {second} in its second"))
+    let (mut counted, mut heights, mut first) = (before, vec![trial.height], None);
+    for minute in MINUTES {
+        let (starved, most) = (trial.starved(), if first.is_some() { ALLOWED_REQUESTS } else { u64::MAX });
+        let requests = requests_in_a_minute(trial, counted, most).await?;
+        let has_had_processor = trial.starved().saturating_sub(starved) <= MAX_STARVED;
+        let earlier =
+            first.map(|first| format!("{first} requests in its first minute, and ")).unwrap_or_default();
+        if requests <= ALLOWED_REQUESTS && has_had_processor {
+            return Ok(match first {
+                None => format!(
+                    "it made {requests} requests in its first minute, of about {ALLOWED_REQUESTS} allowed"
+                ),
+                Some(_) => format!("it made {earlier}{requests} in its {minute}"),
+            });
         }
-        _ => Err(Stop::Failed(format!(
-            "it made {first} requests in its first minute, and more than the allowed {ALLOWED_REQUESTS} in its second"
-        ))),
+        // The first minute has the start, so only a later one can have too many.
+        if requests > ALLOWED_REQUESTS && first.is_some() {
+            let sentence =
+                format!("it made {earlier}more than the allowed {ALLOWED_REQUESTS} in its {minute}");
+            return Err(too_many(trial, sentence, heights[heights.len() - 2]).await?);
+        }
+        (counted, first) = (counted + requests, first.or(Some(requests)));
+        heights.push(trial.height);
     }
+    let why = "the program often waited for a processor, so it may usually make more requests";
+    Err(ApiError::invalid(why, "Try this row again while less runs on the computer.").into())
+}
+
+/// The verdict on too many requests in the two minutes since `height`.
+async fn too_many(trial: &mut Trial<'_>, sentence: String, height: u64) -> Result<Stop, ApiError> {
+    let sent: u32 = trial.weight_calls(height).await?.iter().map(|call| call.count.max(1)).sum();
+    if sent < HASTY_WEIGHTS {
+        trial.hit = Some(sentence);
+        return Ok(Stop::Failed("it asks its node too often".into()));
+    }
+    let why =
+        format!("{sentence}; but it also sent weights {sent} times, so it does not run at a public pace");
+    let remedy = "Shorten its interval only while TAONET_MAX_SLEEP_MS is set, which this row unsets: \
+                  ${TAONET_MAX_SLEEP_MS:+--interval 30}";
+    Ok(ApiError::invalid(why, remedy).into())
 }
 
 /// The requests beyond `before`. The count ends early when it is over `most`.
-async fn requests_in_a_minute(trial: &mut Trial, before: u64, most: u64) -> Result<u64, Stop> {
+async fn requests_in_a_minute(trial: &mut Trial<'_>, before: u64, most: u64) -> Result<u64, Stop> {
     let (mut requests, began) = (0, Instant::now());
     while began.elapsed() < WINDOW && requests <= most {
-        trial.let_pass(Duration::from_millis(1)).await?;
+        trial.let_pass("a minute of requests", Duration::from_millis(1)).await?;
         requests = trial.traffic().await?.requests.saturating_sub(before);
     }
-    trial.check_its_loop().map(|()| requests)
+    match trial.state() {
+        State::Dead => Err(Stop::Failed("its loop has ended".into())),
+        _ => Ok(requests),
+    }
 }

@@ -80,6 +80,10 @@ impl Folder {
         self.place_of(&self.original)
     }
 
+    pub(super) fn root(&self) -> &Path {
+        &self.root
+    }
+
     /// A line of a log, with the paths that the user knows.
     pub(super) fn as_original(&self, line: &str) -> String {
         line.replace(&*self.root.to_string_lossy(), "")

@@ -4,35 +4,26 @@
 //! miner that has an axon, and has never answered.
 
 use super::{
+    scoring::{CLEAR_LEAD, Miner, Subnet, end, percent, sound_weights, take_place},
     stand_in::{KINDS, Manner, StandIn},
     trial::{Stop, Trial},
 };
 use crate::network::{
-    calls::Row as Sent,
-    members::NewNeuron,
-    neuron_links::position,
-    neurons::{self, VALIDATOR},
-    node::failure,
-    plan::Options,
-    programs::on_chain::open_axon,
+    calls::Row as Sent, members::NewNeuron, neuron_links::position, neurons, node::failure, plan::Options,
     stored::names::hotkey_uri,
 };
-use serde_json::Value;
-use std::net::{Ipv4Addr, SocketAddr};
-use taonet_chain::{AxonInfo, Call};
-use taonet_node::{ApiError, config::parse_secret, proto::Neuron};
+use std::net::Ipv4Addr;
+use taonet_chain::{AxonInfo, Call, params::ParamId};
+use taonet_node::{ApiError, config::parse_secret};
 use taonet_simulator::harness::MinerSpec;
 
 const CONTROL: &str = "drill-control";
 const NEWCOMER: &str = "drill-newcomer";
 
-/// A miner whose share of the weights is this much above the control's has a score of its own.
-const CLEAR_LEAD: f64 = 0.01;
-
 /// The smallest lead that is no rounding error.
 const LEAST_LEAD: f64 = 0.001;
 
-/// A restart has lost the scores if it leaves less than this part of the lead.
+/// A score is lost, and has not just faded, if less than this part of the lead is left from one weights to the next.
 const KEPT_PART: f64 = 0.25;
 
 /// How many weights a restarted miner gets to earn half of its lead again.
@@ -41,13 +32,6 @@ const WEIGHTS_TO_EARN: usize = 10;
 /// How often a validator may ask a silent miner between two weights.
 const MAX_ROUNDS: usize = 100;
 
-/// A miner of the network file.
-struct Miner {
-    name: String,
-    uid: u32,
-    axon: Option<SocketAddr>,
-}
-
 pub(super) fn add_control(options: &mut Options, netuid: u16) {
     let Some(setup) = &mut options.setup else { return };
     let index = setup.numbered().position(|(number, _)| number == netuid);
@@ -55,75 +39,36 @@ pub(super) fn add_control(options: &mut Options, netuid: u16) {
     index.into_iter().for_each(|index| setup.subnets[index].miners.push(control.clone()));
 }
 
-/// The part of the weights that goes to a UID.
-fn share(weights: &Sent, uid: u32) -> f64 {
-    let arguments = weights.arguments.get("reveal").unwrap_or(&weights.arguments);
-    let column = |name| arguments[name].as_array().into_iter().flatten().filter_map(Value::as_f64);
-    let own = column("uids").zip(column("values")).find(|(one, _)| *one as u32 == uid);
-    own.map_or(0.0, |(_, value)| value / column("values").sum::<f64>().max(1.0))
+/// Fails unless one miner can misbehave while another is left to weigh.
+pub(super) fn need_two_axons(axons: usize) -> Result<(), ApiError> {
+    let remedy =
+        "Add a miner to the network file. If your miners serve no axon, leave this row out, with --skip.";
+    let why = format!("this needs two miners with an axon, and the subnet has {axons}");
+    if axons < 2 { Err(ApiError::not_found(why, remedy)) } else { Ok(()) }
 }
 
-fn percent(share: f64) -> String {
-    format!("{:.1} %", 100.0 * share)
-}
-
-/// The subnet's miners, as the chain has them now.
-async fn miners(trial: &Trial) -> Result<Vec<Miner>, ApiError> {
-    let netuid = trial.validator().netuid;
-    let miner = |on_chain: Neuron| {
-        let mut all =
-            trial.record().neurons.iter().filter(|one| one.netuid == netuid && one.role != VALIDATOR);
-        let name = all.find(|one| one.hotkey == on_chain.hotkey)?.name.clone();
-        let axon =
-            on_chain.axon.and_then(|axon| Some(SocketAddr::new(axon.ip.parse().ok()?, axon.port as u16)));
-        Some(Miner { name, uid: on_chain.uid, axon })
-    };
-    Ok(trial.client().metagraph(netuid).await?.neurons.into_iter().filter_map(miner).collect())
-}
-
-async fn miner_named(trial: &Trial, name: &str) -> Result<Miner, ApiError> {
-    let found = miners(trial).await?.into_iter().find(|miner| miner.name == name);
-    found.ok_or_else(|| ApiError::not_found(format!("{name} has lost its UID"), "Give the subnet more UIDs."))
-}
-
-/// The miner with the most weight before the fault, and its share.
-fn best(trial: &Trial, miners: Vec<Miner>) -> Result<(Miner, f64), ApiError> {
-    let with_share = |miner: Miner| Some((share(trial.usual_weights.as_ref()?, miner.uid), miner));
-    let candidates = miners.into_iter().filter(|miner| miner.name != CONTROL).filter_map(with_share);
-    let best =
-        candidates.max_by(|one, other| one.0.total_cmp(&other.0)).filter(|(share, _)| *share > CLEAR_LEAD);
-    best.map(|(share, miner)| (miner, share)).ok_or_else(|| {
-        let remedy = "Give the network file a miner that this validator pays.";
-        ApiError::not_found("its weights give no miner of the network file a share", remedy)
-    })
-}
-
-/// Like [`best`], among the miners with an axon. Another one must be left, or there might be nothing to weigh.
-async fn best_with_axon(trial: &Trial) -> Result<(Miner, f64), ApiError> {
-    let mut all = miners(trial).await?;
-    all.retain(|miner| miner.axon.is_some() && miner.name != CONTROL);
-    if all.len() < 2 {
-        let remedy =
-            "Add a miner to the network file. If your miners serve no axon, leave this row out, with --skip.";
-        let why = format!("this needs two miners with an axon, and the subnet has {}", all.len());
-        return Err(ApiError::not_found(why, remedy));
+/// Some miners with their shares before the fault, the least paid first. Fails if none of them is paid.
+fn by_pay(trial: &Trial, subnet: &Subnet, miners: Vec<Miner>) -> Result<Vec<(Miner, f64)>, ApiError> {
+    let with_share = |miner: Miner| Some((subnet.share(trial.usual_weights.as_ref()?, miner.uid), miner));
+    let mut all =
+        Vec::from_iter(miners.into_iter().filter_map(with_share).map(|(share, miner)| (miner, share)));
+    all.sort_by(|one, other| one.1.total_cmp(&other.1));
+    if all.last().is_some_and(|(_, share)| *share > CLEAR_LEAD) {
+        return Ok(all);
     }
-    best(trial, all)
+    let why = "its weights give no miner of the network file a share, unless that is the subnet's owner";
+    Err(ApiError::not_found(why, "Give the network file a miner that this validator pays."))
 }
 
-/// Ends a miner, and listens at its axon. Other validators end too, so that all requests are this one's.
-async fn take_place(trial: &Trial, miner: &Miner, manner: Manner) -> Result<StandIn, ApiError> {
-    let own = trial.validator();
-    let others = trial.record().neurons.iter().filter(|one| one.netuid == own.netuid && one.name != own.name);
-    let mut in_the_way =
-        others.filter(|one| one.is_running() && (one.name == miner.name || one.role == VALIDATOR));
-    in_the_way.try_for_each(neurons::kill)?;
-    let axon = miner.axon.ok_or_else(|| failure(&miner.name, "it has no axon"))?;
-    StandIn::listen(axon, manner).await
+/// Like [`by_pay`], for the miners that answer. There are at least two.
+async fn answering(trial: &Trial<'_>) -> Result<Vec<(Miner, f64)>, ApiError> {
+    let subnet = Subnet::of(trial).await?;
+    need_two_axons(subnet.answering().len())?;
+    by_pay(trial, &subnet, subnet.answering())
 }
 
 /// Gives a miner without a program an axon that never answers.
-async fn publish_dead_axon(trial: &mut Trial, name: &str) -> Result<StandIn, ApiError> {
+async fn publish_dead_axon(trial: &mut Trial<'_>, name: &str) -> Result<StandIn, ApiError> {
     let server = StandIn::listen((Ipv4Addr::LOCALHOST, 0).into(), Manner::HangsUp).await?;
     let neuron = trial.network.neuron(name)?;
     let key = parse_secret(&hotkey_uri(neuron)).map_err(|error| failure(name, error))?;
@@ -134,8 +79,19 @@ async fn publish_dead_axon(trial: &mut Trial, name: &str) -> Result<StandIn, Api
 }
 
 /// Waits until the validator has asked a stand-in so often. Returns whether it has.
-async fn asks(trial: &mut Trial, server: &StandIn, times: usize) -> Result<bool, Stop> {
-    Ok(trial.wait(async |_| Ok((server.asked() >= times).then_some(()))).await?.is_some())
+async fn asks(trial: &mut Trial<'_>, server: &StandIn, times: usize) -> Result<bool, Stop> {
+    let asked =
+        trial.wait("a request to a miner", async |_| Ok((server.asked() >= times).then_some(()))).await;
+    Ok(asked?.is_some())
+}
+
+/// Like [`asks`], for the first request. That is how the fault reaches the validator, which `how` says.
+async fn meets(trial: &mut Trial<'_>, server: &StandIn, how: String) -> Result<bool, Stop> {
+    let has_met = asks(trial, server, 1).await;
+    if server.asked() > 0 {
+        trial.hit = Some(how);
+    }
+    has_met
 }
 
 fn never_asks(miner: &Miner) -> Stop {
@@ -143,39 +99,86 @@ fn never_asks(miner: &Miner) -> Stop {
     ApiError::not_found(why, "Raise --timeout. If it asks no axons, leave this row out, with --skip.").into()
 }
 
-pub(super) async fn reused_uid(trial: &mut Trial) -> Result<String, Stop> {
-    let (old, _) = best(trial, miners(trial).await?)?;
-    let (control, program) = (miner_named(trial, CONTROL).await?, Some((String::new(), ".".into())));
-    let netuid = Some(trial.validator().netuid);
-    let newcomer =
-        NewNeuron { replaces: Some(old.name.clone()), program, netuid, ..NewNeuron::miner(NEWCOMER) };
-    trial.network.record.add_neuron(&newcomer).await?;
+/// Starts miners again whose stand-ins have left, and waits until they serve.
+async fn bring_back(trial: &mut Trial<'_>, miners: &[&Miner]) -> Result<(), ApiError> {
+    let mut started = Vec::new();
+    for miner in miners {
+        let index = position(trial.record(), &miner.name)?;
+        started.push((index, neurons::restart(&mut trial.network.record, index).await?.1));
+    }
+    trial.until_serving(&started).await
+}
+
+/// The newcomer takes the UID of the best miner, and the control gets a new one.
+pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
+    let (before, netuid) = (Subnet::of(trial).await?, trial.validator().netuid);
+    let mut all = by_pay(trial, &before, before.miners().cloned().collect())?;
+    let (old, usual) = all.swap_remove(all.len() - 1);
+    let size = trial.client().metagraph(netuid).await?.neurons.len() as u64;
+    if trial.parameter("max_allowed_uids").await? <= size {
+        trial.set_parameter(ParamId::max_allowed_uids, size + 1).await?;
+    }
+    end(trial, None)?;
     let mut servers = Vec::new();
+    for (name, replaces) in [(NEWCOMER, Some(old.name.clone())), (CONTROL, None)] {
+        let (netuid, program) = (Some(netuid), Some((String::new(), ".".into())));
+        trial
+            .network
+            .record
+            .add_neuron(&NewNeuron { replaces, program, netuid, ..NewNeuron::miner(name) })
+            .await?;
+    }
     for name in [NEWCOMER, CONTROL].into_iter().filter(|_| old.axon.is_some()) {
         servers.push(publish_dead_axon(trial, name).await?);
     }
+    let (subnet, changed) = (Subnet::of(trial).await?, trial.mine(1).await?);
+    let control = subnet.named(CONTROL)?.uid;
+    let lead = |weights: &Sent| subnet.share(weights, old.uid) - subnet.share(weights, control);
     // Its first weights may have been computed before the change.
-    let height = trial.mine(1).await?;
-    let first = trial.recovery(height).await?;
-    let second = trial.counted_after(first.block).await?;
-    let (inherited, usual) = (share(&second, old.uid), share(&second, control.uid));
-    if inherited - usual <= CLEAR_LEAD {
-        return Ok(format!("the newcomer at the UID of {} inherited no weight", old.name));
+    let first = trial.recovery(changed).await?;
+    let mut last = trial.counted_after(first.block).await?;
+    if lead(&last) > CLEAR_LEAD {
+        // It may read the subnet by the clock. A request to the newcomer shows that it has, and so does a lost weight.
+        let has_asked = || servers.first().is_some_and(|newcomer| newcomer.asked() > 0);
+        let has_read = async |trial: &Trial| {
+            let is_lost = trial.counted(changed).await?.last().is_some_and(|last| lead(last) <= CLEAR_LEAD);
+            Ok((has_asked() || is_lost).then_some(()))
+        };
+        let had_asked = has_asked();
+        trial.wait("its next look at the subnet", has_read).await?;
+        let height = trial.mine(1).await?;
+        let next = trial.counted_after(height).await?;
+        let newest = trial.counted_after(next.block).await?;
+        let all = trial.counted(changed).await?;
+        let inherited = all.iter().rfind(|one| lead(one) > CLEAR_LEAD).unwrap_or(&last);
+        let has_faded = lead(inherited) < usual * KEPT_PART && (had_asked || servers.is_empty());
+        last = if has_faded { last.clone() } else { newest };
     }
+    if lead(&last) <= CLEAR_LEAD {
+        return Ok(format!(
+            "the subnet grew, and the newcomer at the UID of {} inherited no weight",
+            old.name
+        ));
+    }
+    let [inherited, other] = [old.uid, control].map(|uid| percent(subnet.share(&last, uid)));
     Err(Stop::Failed(format!(
-        "the newcomer at the UID of {} has never answered, and has {} of its second weights; another such miner has {}",
-        old.name,
-        percent(inherited),
-        percent(usual)
+        "the newcomer at the UID of {} has never answered, and has {inherited} of its weights of block {}; another \
+         such miner has {other}",
+        old.name, last.block
     )))
 }
 
-pub(super) async fn silent(trial: &mut Trial) -> Result<String, Stop> {
-    let (miner, _) = best_with_axon(trial).await?;
-    let server = take_place(trial, &miner, Manner::IsSilent).await?;
-    asks(trial, &server, 1).await?.then_some(()).ok_or_else(|| never_asks(&miner))?;
+/// First the least paid miner is silent, and then all are.
+pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
+    let all = answering(trial).await?;
+    let (miner, others) = (&all[0].0, Vec::from_iter(all[1..].iter().map(|(other, _)| other)));
+    let server = take_place(trial, miner, Manner::IsSilent).await?;
+    let has_met = meets(trial, &server, format!("it had asked the silent {}", miner.name)).await?;
+    has_met.then_some(()).ok_or_else(|| never_asks(miner))?;
     let gives_up = async |_: &Trial| Ok((server.ended() > 0 || server.asked() > 1).then_some(()));
-    trial.expect(&format!("it has not given up on the silent {}", miner.name), gives_up).await?;
+    trial
+        .expect("its timeout", &format!("it has not given up on the silent {}", miner.name), gives_up)
+        .await?;
     let height = trial.height;
     // Each round now takes as long as the validator waits for an answer, so each gets the whole time limit.
     while server.asked() < MAX_ROUNDS && trial.first_sent(height).await?.is_none() {
@@ -183,76 +186,128 @@ pub(super) async fn silent(trial: &mut Trial) -> Result<String, Stop> {
         let moves = async |trial: &Trial| {
             Ok((server.asked() > asked || trial.first_sent(height).await?.is_some()).then_some(()))
         };
-        trial.expect("it has set no weights", moves).await?;
+        trial.expect("weights", "it has set no weights", moves).await?;
     }
-    trial.sent_after(height).await?;
+    sound_weights(trial, height, Some(miner.uid)).await?;
+
+    let mut servers = Vec::new();
+    for other in &others {
+        servers.push(take_place(trial, other, Manner::IsSilent).await?);
+    }
+    trial.hit = Some("no miner had answered for a while".into());
+    // Only the second request to a miner surely belongs to a round that began in the silence.
+    let is_over = async |_: &Trial| Ok(servers.iter().all(|server| server.asked() > 1).then_some(()));
+    trial.wait("a round without answers", is_over).await?;
+    for server in servers {
+        server.leave().await;
+    }
     server.leave().await;
-    trial.recovery(height).await?;
-    Ok(format!("it gave up on the silent {}, and set weights", miner.name))
+    bring_back(trial, &others).await?;
+    let counted = trial.recovery(trial.height).await?;
+    sound_weights(trial, counted.block, Some(miner.uid)).await?;
+    Ok(format!("it gave up on the silent {}, and went on after all miners had been silent", miner.name))
 }
 
-pub(super) async fn garbage(trial: &mut Trial) -> Result<String, Stop> {
-    let (miner, _) = best_with_axon(trial).await?;
-    let server = take_place(trial, &miner, Manner::SendsGarbage).await?;
-    // A validator may stop asking such a miner.
-    while server.asked() < KINDS && asks(trial, &server, server.asked() + 1).await? {}
-    let kinds = server.asked().min(KINDS);
-    (kinds > 0).then_some(()).ok_or_else(|| never_asks(&miner))?;
-    trial.recovery(trial.height).await?;
-    Ok(format!("it went on after {kinds} of {KINDS} kinds of garbage from {}", miner.name))
+/// The least paid miner sends each kind until weights have counted.
+pub(super) async fn garbage(trial: &mut Trial<'_>) -> Result<String, Stop> {
+    let (miner, mut survived) = (answering(trial).await?.remove(0).0, 0);
+    let (mut height, bad) = (trial.height, Some(miner.uid));
+    for (kind, name) in KINDS.into_iter().enumerate() {
+        let server = take_place(trial, &miner, Manner::SendsGarbage(kind)).await?;
+        // A validator may stop asking such a miner.
+        if !meets(trial, &server, format!("{} had answered with {name}", miner.name)).await? {
+            break;
+        }
+        // Weights that are on their way now belong to an earlier round.
+        height = trial.mine(1).await?;
+        sound_weights(trial, height, bad).await?;
+        server.leave().await;
+        survived += 1;
+    }
+    (survived > 0).then_some(()).ok_or_else(|| never_asks(&miner))?;
+    let counted = trial.recovery(height).await?;
+    sound_weights(trial, counted.block, bad).await?;
+    Ok(format!("it went on after {survived} of {} kinds of garbage from {}", KINDS.len(), miner.name))
 }
 
 /// The best miner dies when the validator restarts, so only a saved score can give it weight. If it has none, it dies
 /// once more without a restart. That shows whether the validator keeps scores at all.
-pub(super) async fn restart(trial: &mut Trial) -> Result<String, Stop> {
-    let (miner, usual) = best_with_axon(trial).await?;
-    let (control, _control) = (miner_named(trial, CONTROL).await?, publish_dead_axon(trial, CONTROL).await?);
-    let lead = |weights: &Sent| share(weights, miner.uid) - share(weights, control.uid);
-    let server = take_place(trial, &miner, Manner::HangsUp).await?;
-    neurons::restart(&mut trial.network.record, trial.index).await?;
-    let height = trial.mine(1).await?;
-    trial.sent_after(height).await?;
-    let asked = server.asked();
-    let with_restart = lead(&trial.recovery(height).await?);
-    if with_restart >= CLEAR_LEAD {
+pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
+    trial.hit = Some("it had been restarted".into());
+    let (miner, usual) = match answering(trial).await {
+        Ok(mut all) => all.swap_remove(all.len() - 1),
+        Err(why) => {
+            neurons::restart(&mut trial.network.record, trial.index).await?;
+            let height = trial.mine(1).await?;
+            trial.recovery(height).await?;
+            let sentence =
+                format!("it came back, but it is unknown whether it keeps scores: {}", why.sentence);
+            return Err(ApiError { sentence, ..why }.into());
+        }
+    };
+    let (_control, subnet) = (publish_dead_axon(trial, CONTROL).await?, Subnet::of(trial).await?);
+    let control = subnet.named(CONTROL)?.uid;
+    let lead = |weights: &Sent| subnet.share(weights, miner.uid) - subnet.share(weights, control);
+    let has_earned = |weights: &Sent| lead(weights) >= usual / 2.0;
+    let (weights, asked) = restart_without(trial, &miner).await?;
+    if lead(&weights) >= CLEAR_LEAD {
         return Ok(format!("it still knew the score of {}", miner.name));
     }
-    server.leave().await;
-    earn_again(trial, &miner, |weights| lead(weights) >= usual / 2.0).await?;
-    let server = take_place(trial, &miner_named(trial, &miner.name).await?, Manner::HangsUp).await?;
+    earn_again(trial, &miner, has_earned).await?;
+    let server = take_place(trial, &Subnet::of(trial).await?.named(&miner.name)?, Manner::HangsUp).await?;
     // The miner must miss more rounds than it had missed after the restart.
     asks(trial, &server, asked + 2).await?.then_some(()).ok_or_else(|| never_asks(&miner))?;
     let height = trial.mine(1).await?;
     let without = lead(&trial.counted_after(height).await?);
-    if without < LEAST_LEAD || with_restart >= without * KEPT_PART {
+    if without < LEAST_LEAD || lead(&weights) >= without * KEPT_PART {
         return Ok("its weights are the same with and without a restart".into());
     }
+    server.leave().await;
+    earn_again(trial, &miner, has_earned).await?;
+    // It may save by the clock.
+    let (time, seconds) = (trial.subject.timeout, trial.subject.timeout.as_secs());
+    trial.let_pass("the time to save its scores", time).await?;
+    let with_restart = lead(&restart_without(trial, &miner).await?.0);
+    if with_restart >= without * KEPT_PART {
+        return Ok(format!(
+            "it still knew the score of {}, once it had had {seconds} s to save it",
+            miner.name
+        ));
+    }
     Err(Stop::Failed(format!(
-        "a restart resets its scores: when {} stops answering, it keeps {} of the weights, but {} after a restart",
+        "a restart resets its scores, also after {seconds} s of work: when {} stops answering, it keeps {} of the \
+         weights, but {} after a restart",
         miner.name,
         percent(without),
         percent(with_restart.max(0.0))
     )))
 }
 
+/// Restarts the validator, and ends a miner. Returns the first weights, and how often the miner was asked for them.
+async fn restart_without(trial: &mut Trial<'_>, miner: &Miner) -> Result<(Sent, usize), Stop> {
+    let server = take_place(trial, &Subnet::of(trial).await?.named(&miner.name)?, Manner::HangsUp).await?;
+    neurons::restart(&mut trial.network.record, trial.index).await?;
+    let height = trial.mine(1).await?;
+    trial.sent_after(height).await?;
+    let (asked, weights) = (server.asked(), trial.recovery(height).await?);
+    server.leave().await;
+    Ok((weights, asked))
+}
+
 /// Starts a miner again, and waits until the validator's weights show that.
-async fn earn_again(trial: &mut Trial, miner: &Miner, is_enough: impl Fn(&Sent) -> bool) -> Result<(), Stop> {
-    let index = position(trial.record(), &miner.name)?;
-    neurons::restart(&mut trial.network.record, index).await?;
-    let serves = async |trial: &Trial| {
-        let all = trial.client().metagraph(trial.validator().netuid).await?.neurons;
-        let Some(on_chain) = all.iter().find(|one| one.uid == miner.uid) else { return Ok(None) };
-        Ok(open_axon(on_chain).await)
-    };
-    if trial.wait(serves).await?.is_some() {
-        let mut height = trial.height;
-        for _ in 0..WEIGHTS_TO_EARN {
-            let weights = trial.counted_after(height).await?;
-            if is_enough(&weights) {
-                return Ok(());
-            }
-            height = weights.block;
+async fn earn_again(
+    trial: &mut Trial<'_>,
+    miner: &Miner,
+    is_enough: impl Fn(&Sent) -> bool,
+) -> Result<(), Stop> {
+    bring_back(trial, &[miner]).await?;
+    let mut height = trial.height;
+    for _ in 0..WEIGHTS_TO_EARN {
+        let weights = trial.counted_after(height).await?;
+        if is_enough(&weights) {
+            return Ok(());
         }
+        height = weights.block;
     }
     let why =
         format!("{} did not earn its weight again, so it is unknown whether scores are kept", miner.name);

@@ -1,12 +1,13 @@
 //! The rows of the drill, and the remedy for each.
 
 use super::{
-    chain, connection, miners,
+    chain, connection, miners, scoring,
     trial::{Stop, Subject, Trial},
 };
 use crate::network::plan::Options;
 use clap::ValueEnum;
 use std::fmt;
+use taonet_node::ApiError;
 
 /// A fault of the drill. Those that take longest come first, so that they start first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
@@ -32,19 +33,68 @@ impl fmt::Display for Row {
     }
 }
 
+/// Whether the fault has reached the program.
+pub(super) enum Reach {
+    No,
+    /// The program can have seen it, but was refused nothing.
+    Maybe,
+    /// With the fact that shows it.
+    Yes(String),
+}
+
 impl Row {
+    /// Fails if the row is known to be of no use before its network starts.
+    pub(super) fn check(self, subject: &Subject) -> Result<(), ApiError> {
+        let axons = subject.axons.get().filter(|_| [Row::SilentMiner, Row::GarbageAnswers].contains(&self));
+        axons.map_or(Ok(()), |axons| miners::need_two_axons(*axons))
+    }
+
     /// Changes the network before it starts.
     pub(super) fn prepare(self, options: &mut Options, subject: &Subject) {
         match self {
             Row::RequestLimit => options.slot_ms = Some(connection::PUBLIC_SLOT_MS),
-            Row::ReusedUid | Row::Restart => miners::add_control(options, subject.netuid),
+            Row::Restart => miners::add_control(options, subject.netuid),
             _ => {}
         }
     }
 
     /// Returns the sentence of a row that has passed.
-    pub(super) async fn try_on(self, trial: &mut Trial) -> Result<String, Stop> {
+    pub(super) async fn try_on(self, trial: &mut Trial<'_>) -> Result<String, Stop> {
+        let axons = scoring::Subnet::of(trial).await?.answering().len();
+        trial.subject.axons.get_or_init(|| axons);
+        self.check(trial.subject)?;
         trial.learn_its_habits().await?;
+        let sentence = self.fault(trial).await?;
+        // The rows about miners have judged the weights themselves.
+        if self < Row::ReusedUid && self != Row::RequestLimit {
+            scoring::sound_weights(trial, trial.height.saturating_sub(trial.habits.blocks), None).await?;
+        }
+        if ![Row::RequestLimit, Row::Restart].contains(&self) {
+            scoring::still_asks(trial).await?;
+        }
+        Ok(sentence)
+    }
+
+    pub(super) async fn reach(self, trial: &Trial<'_>) -> Result<Reach, ApiError> {
+        let hits = trial.traffic().await?.hits;
+        let refused = chain::refusals(&trial.weight_calls(trial.fault_began.unwrap_or(0)).await?, None);
+        let (count, what, may_have_seen) = match self {
+            Row::DroppedRpc => (hits.cut, "closed or refused connections", false),
+            Row::HalfDeadRpc => (hits.muted, "messages without an answer", false),
+            Row::SlowRpc => (0, "", hits.delayed > 0),
+            Row::RefusedWeights => (hits.failed, "refused calls", false),
+            Row::RateLimit | Row::WeightsVersion => (refused.into(), "refused weights", true),
+            Row::PrunedState => (hits.discarded, "refused reads of old states", false),
+            Row::RuntimeUpgrade => (hits.outdated, "calls signed for the old version", hits.announced > 0),
+            Row::ReusedUid => (0, "", true),
+            Row::RequestLimit | Row::SilentMiner | Row::GarbageAnswers | Row::Restart => (0, "", false),
+        };
+        let counted = (count > 0).then(|| format!("its node counts {what}: {count}"));
+        let hit = trial.hit.clone().or(counted);
+        Ok(hit.map_or(if may_have_seen { Reach::Maybe } else { Reach::No }, Reach::Yes))
+    }
+
+    async fn fault(self, trial: &mut Trial<'_>) -> Result<String, Stop> {
         match self {
             Row::DroppedRpc => connection::dropped(trial).await,
             Row::HalfDeadRpc => connection::half_dead(trial).await,
@@ -93,12 +143,16 @@ impl Row {
                 "Read the runtime's version and metadata anew after a refused transaction, as a new connection does."
             }
             Row::ReusedUid => {
-                "Read the metagraph before each round. Keep scores by hotkey, or reset that of a UID whose hotkey has \
-                 changed."
+                "Read the metagraph again and again. Keep scores by hotkey; or else add one for each new UID, and reset \
+                 that of a UID whose hotkey has changed."
             }
-            Row::SilentMiner => "Give each request to a miner a time limit, and score a missing answer as 0.",
+            Row::SilentMiner => {
+                "Give each request to a miner a time limit, and score a missing answer as 0. Expect a round in which all \
+                 scores are 0."
+            }
             Row::GarbageAnswers => {
-                "Read and score each answer inside its own error handling, check its types, and score a bad one as 0."
+                "Read and score each answer inside its own error handling, check its types and its range, and score a \
+                 bad one as 0."
             }
             Row::Restart => {
                 "Save the scores after each round, by renaming a new file. At the start, load them before anything \

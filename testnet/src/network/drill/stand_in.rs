@@ -16,8 +16,18 @@ use tokio::{
     task::{JoinHandle, JoinSet},
 };
 
-/// How many kinds of garbage [`garbage`] has.
-pub(super) const KINDS: usize = 9;
+/// The kinds of garbage, in the order of [`garbage`].
+pub(super) const KINDS: [&str; 9] = [
+    "bytes that are no HTTP",
+    "the status 500",
+    "a text that is no JSON",
+    "the JSON `[null]`",
+    "half of a body",
+    "a text of 8 MB",
+    "\"nonsense\" in each empty field",
+    "-1e308 in each empty field",
+    "`[{}, null]` in each empty field",
+];
 
 /// The most bytes of a request that are read, and the size of the largest answer.
 const MAX_BYTES: usize = 8 << 20;
@@ -30,8 +40,8 @@ const MAX_CONNECTIONS: usize = 64;
 pub(super) enum Manner {
     HangsUp,
     IsSilent,
-    /// Each answer is the next kind of garbage.
-    SendsGarbage,
+    /// The number is the place in [`KINDS`].
+    SendsGarbage(usize),
 }
 
 #[derive(Default)]
@@ -84,29 +94,30 @@ impl StandIn {
 async fn serve(listener: TcpListener, manner: Manner, counts: Arc<Counts>) {
     let mut open = JoinSet::new();
     while let Ok((stream, _)) = listener.accept().await {
-        let (number, counts) = (counts.asked.fetch_add(1, Ordering::Relaxed), counts.clone());
+        counts.asked.fetch_add(1, Ordering::Relaxed);
+        let counts = counts.clone();
         while open.try_join_next().is_some() {}
         if open.len() < MAX_CONNECTIONS {
             open.spawn(async move {
                 // The validator may hang up at any time.
-                let _ = answer(stream, manner, number).await;
+                let _ = answer(stream, manner).await;
                 counts.ended.fetch_add(1, Ordering::Relaxed);
             });
         }
     }
 }
 
-async fn answer(mut stream: TcpStream, manner: Manner, number: usize) -> io::Result<()> {
+async fn answer(mut stream: TcpStream, manner: Manner) -> io::Result<()> {
     match manner {
         Manner::HangsUp => return Ok(()),
         Manner::IsSilent => {}
-        Manner::SendsGarbage => {
+        Manner::SendsGarbage(kind) => {
             let mut request = Vec::new();
             while body_of(&request).is_none()
                 && request.len() < MAX_BYTES
                 && stream.read_buf(&mut request).await? > 0
             {}
-            stream.write_all(&garbage(number, body_of(&request).unwrap_or_default())).await?;
+            stream.write_all(&garbage(kind, body_of(&request).unwrap_or_default())).await?;
             stream.shutdown().await?;
         }
     }
@@ -125,7 +136,7 @@ fn body_of(request: &[u8]) -> Option<&[u8]> {
     body.get(..length.unwrap_or(0))
 }
 
-fn garbage(number: usize, question: &[u8]) -> Vec<u8> {
+fn garbage(kind: usize, question: &[u8]) -> Vec<u8> {
     let http = |status: &str, length: usize, body: &str| {
         let head = "Content-Type: application/json\r\nConnection: close\r\nContent-Length";
         format!("HTTP/1.1 {status}\r\n{head}: {length}\r\n\r\n{body}").into_bytes()
@@ -137,7 +148,7 @@ fn garbage(number: usize, question: &[u8]) -> Vec<u8> {
         fields.values_mut().filter(|value| value.is_null()).for_each(|value| *value = nonsense.clone());
         ok(&Value::from(fields).to_string())
     };
-    match number % KINDS {
+    match kind {
         0 => b"\xff\x00 no HTTP\r\n\r\n".to_vec(),
         1 => http("500 Internal Server Error", 13, "<html></html>"),
         2 => ok("{no JSON"),

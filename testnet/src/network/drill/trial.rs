@@ -1,54 +1,56 @@
 //! The network of one row, and the waits for its validator.
 //!
 //! Rules:
-//! 1. Blocks go on during every wait, at a pace that the validator can follow.
+//! 1. Blocks go on during every wait. They hurry (`pace.rs`) until the wait has had its blocks.
 //! 2. A wait fails at once if the program has ended. Otherwise it fails only when both its time and its blocks have run
 //!    out. Both grow with what the validator has needed between two weights before the fault.
-//! 3. While more programs want to run than the computer has cores, the time runs out more slowly.
+//! 3. The time in which the program had to wait for a processor does not count. If that is most of the time, there is no
+//!    verdict.
 
 use super::folder::Folder;
 use crate::{
     network::{
         NewNetwork, Running,
         blocks::{
-            follow::{Follower, overloaded},
+            pace::{BATCH, HURRIED, Pace},
+            sales,
             time::TimeControl,
         },
         calls::{MAX_CALLS, Outcome, Row as Sent, Wanted},
         neuron_links::{self, NeuronChange, Traffic},
-        node::{system_failure, tail},
+        node::system_failure,
         plan::Options,
         programs::{
-            failure::IF_IT_STILL_RUNS,
+            failure::Diagnosis,
             on_chain::parameter,
-            serving::IF_IT_SLEEPS,
-            trouble::{self, Kind},
+            serving,
+            state::{Facts, State},
             user_home,
+            waits::{MAX_STRETCH, TIMEOUT_VARIABLE},
         },
         stored::record::{Home, NeuronRecord, Record},
     },
     screen::Screen,
 };
-use std::{fs, num::NonZero, thread, time::Duration};
-use taonet_chain::{Call, SigningKey};
+use std::{
+    fs,
+    sync::OnceLock,
+    time::{Duration, SystemTime},
+};
+use taonet_chain::{Call, SigningKey, keys::DEV_ACCOUNTS, params::ParamId};
 use taonet_node::{
     ApiError, Client,
+    config::parse_secret,
     proto::{Production, mine_request::Until},
     store::Syncs,
 };
 use tokio::time::{Instant, sleep_until};
 
-/// How often a wait looks at the validator.
+/// How often a wait looks at the validator. That is also the time of a block while blocks need not hurry.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// A validator gets so many of its usual intervals between two weights, and so many epochs.
 const SPARE: u32 = 3;
-
-/// Many validators set weights every so many blocks.
-const COMMON_INTERVAL: u64 = 100;
-
-/// The most by which a busy computer stretches a time limit (rule 3).
-const MAX_STRETCH: f64 = 5.0;
 
 /// The validator that is drilled, and its network.
 pub(crate) struct Subject {
@@ -57,6 +59,8 @@ pub(crate) struct Subject {
     pub(crate) netuid: u16,
     /// The time that each wait has beyond the validator's usual intervals.
     pub(crate) timeout: Duration,
+    /// How many miners of its subnet have an axon, once a network has shown that.
+    pub(crate) axons: OnceLock<usize>,
 }
 
 /// Why a row ends without passing.
@@ -79,9 +83,12 @@ pub(super) struct Habits {
     pub(super) requests: u64,
 }
 
-pub(super) struct Trial {
+pub(super) struct Trial<'d> {
+    pub(super) subject: &'d Subject,
     pub(super) network: Running,
     pub(super) folder: Folder,
+    /// When the folder was copied.
+    pub(super) created: SystemTime,
     pub(super) index: usize,
     pub(super) height: u64,
     pub(super) habits: Habits,
@@ -94,35 +101,70 @@ pub(super) struct Trial {
     pub(super) gap: Duration,
     /// The height at which the fault began.
     pub(super) fault_began: Option<u64>,
+    /// How the fault has reached the program, if the nodes cannot count that.
+    pub(super) hit: Option<String>,
+    /// The traceback of the run that met the fault, if the drill has restarted the program since.
+    pub(super) earlier_traceback: Vec<String>,
     pub(super) blocks_to_recover: Option<u64>,
-    follower: Follower,
+    blocks: Blocks,
+    /// Is told what the row waits for.
+    show: &'d dyn Fn(&str),
 }
 
-pub(super) fn cores() -> usize {
-    thread::available_parallelism().map_or(1, NonZero::get)
+/// Makes the blocks of a row.
+struct Blocks {
+    control: TimeControl,
+    pace: Pace,
 }
 
-/// Rule 3. Only Linux tells how many threads want to run.
-fn stretch() -> f64 {
-    let load = fs::read_to_string("/proc/loadavg").unwrap_or_default();
-    let ready = load.split([' ', '/']).nth(3).and_then(|ready| ready.parse::<f64>().ok());
-    (ready.unwrap_or(0.0) / cores() as f64).clamp(1.0, MAX_STRETCH)
+impl Blocks {
+    async fn of(record: &Record) -> Result<Blocks, ApiError> {
+        // Repeated weights would look like the validator's own.
+        let control = TimeControl { validators: Vec::new(), ..TimeControl::of(record).await? };
+        control.switch_to(Production::Manual).await?;
+        Ok(Blocks { control, pace: Pace::drilling() })
+    }
+
+    /// Makes the next blocks, each of which takes at least `gap`. Returns the height.
+    async fn next(&mut self, record: &Record, gap: Duration) -> Result<u64, ApiError> {
+        let (began, most) = (Instant::now(), if gap < POLL_INTERVAL { BATCH } else { 1 });
+        sales::before_block(record).await?;
+        let blocks = self.pace.wait(self.control.client(), record).await.map_err(overloaded)?.clamp(1, most);
+        let height = self.pace.mine(&self.control, blocks).await.map_err(overloaded)?;
+        sleep_until(began + gap * blocks as u32).await;
+        Ok(height)
+    }
+
+    /// Runs `work` while blocks come.
+    async fn during<T>(
+        &mut self,
+        record: &Record,
+        work: impl Future<Output = Result<T, Diagnosis>>,
+    ) -> Result<T, ApiError> {
+        let blocks = async {
+            loop {
+                self.next(record, Duration::ZERO).await?;
+            }
+        };
+        tokio::select! { done = work => done.map_err(for_a_drill), failed = blocks => failed }
+    }
 }
 
-/// The error of a start, without the remedies that need a running network. A drill makes blocks without waiting, and
-/// has shortened the sleeps.
-fn for_a_drill(error: ApiError) -> ApiError {
-    let if_it_is_slow = "if the validator looks at a clock, counts many rounds or is not in Python, shorten its \
-                         interval between weights in its command";
-    let remedy = error.remedy.replace(IF_IT_SLEEPS, if_it_is_slow);
-    let remedy = match remedy.split_once(IF_IT_STILL_RUNS) {
-        Some((first, _)) => format!("{first}`taonet up --setup FILE` tries the start alone"),
-        None => remedy,
-    };
-    ApiError { remedy, ..error }
+/// The error of a block on a network that ends with that error, so that nobody can mend its node.
+fn overloaded(error: ApiError) -> ApiError {
+    ApiError { remedy: "The computer may be overloaded. Try again while less runs on it.".into(), ..error }
 }
 
-impl Drop for Trial {
+/// The error of a start, with a remedy that needs no running network.
+fn for_a_drill(Diagnosis { error, blames_program }: Diagnosis) -> ApiError {
+    let remedy = format!(
+        "`taonet up --setup FILE` tries the start alone. If the program only needs longer, set {TIMEOUT_VARIABLE}=5min. \
+         If it is a miner that sends nothing to the chain, write `wait = false` beside its command."
+    );
+    if blames_program { ApiError { remedy, ..error } } else { error }
+}
+
+impl Drop for Trial<'_> {
     fn drop(&mut self) {
         self.network.record.stop();
         // What is left would be saved for the user.
@@ -130,37 +172,49 @@ impl Drop for Trial {
     }
 }
 
-impl Trial {
+impl<'d> Trial<'d> {
     /// Starts a network, and waits until the validator has sent its first weights.
     pub(super) async fn start(
-        subject: &Subject,
+        subject: &'d Subject,
         prepare: impl FnOnce(&mut Options),
-    ) -> Result<Trial, ApiError> {
+        show: &'d dyn Fn(&str),
+    ) -> Result<Trial<'d>, ApiError> {
+        show("its start");
         let (home, mut options) = (Home::find(), subject.options.clone());
         let unwritable = |error| system_failure("a program's home cannot be written", &error);
         let neurons = options.neurons().map_err(|why| ApiError::invalid(why, "Correct the network file."))?;
         let commands = Vec::from_iter(neurons.into_iter().filter_map(|one| one.program));
-        let folder = Folder::copy(&options.folder, &commands, home.path())?;
+        let (folder, created) = (Folder::copy(&options.folder, &commands, home.path())?, SystemTime::now());
         options.folder = folder.path();
         prepare(&mut options);
         let new = NewNetwork { syncs: Syncs::Off, ..NewNetwork::new(&home, &options) };
-        let network = Running::start_paced(new, &mut Screen::new(true), |_| {}, true).await;
-        let network = network.map_err(for_a_drill)?;
+        let until_ready = async |network: &Running, held_back, _: &mut Screen| {
+            let (record, node) = (&network.record, &network.nodes[0]);
+            Blocks::of(record).await?.during(record, serving::start(node, record, held_back)).await
+        };
+        let network = Running::start_with(new, &mut Screen::new(true), |_| {}, until_ready).await;
+        let network =
+            network.map_err(|error| ApiError { sentence: folder.as_original(&error.sentence), ..error })?;
         network.record.homes().try_for_each(|home| user_home::keep_private(&home)).map_err(unwritable)?;
-        let height = TimeControl::of(&network.record).await?.switch_to(Production::Manual).await?;
+        let blocks = Blocks::of(&network.record).await?;
         Ok(Trial {
+            subject,
             index: neuron_links::position(&network.record, &subject.name)?,
+            height: blocks.control.hold().await?,
             network,
             folder,
-            height,
+            created,
             habits: Habits::default(),
             usual_weights: None,
             time_limit: subject.timeout,
             block_limit: 0,
             gap: Duration::ZERO,
             fault_began: None,
+            hit: None,
+            earlier_traceback: Vec::new(),
             blocks_to_recover: None,
-            follower: Follower::default(),
+            blocks,
+            show,
         })
     }
 
@@ -169,7 +223,7 @@ impl Trial {
         let epochs = u64::from(SPARE) + self.parameter("reveal_period").await?;
         let of_chain =
             epochs * self.parameter("tempo").await? + self.parameter("weights_set_rate_limit").await?;
-        self.block_limit = of_chain + COMMON_INTERVAL;
+        self.block_limit = of_chain + HURRIED;
         let (first, began, requests) = (self.height, Instant::now(), self.traffic().await?.requests);
         let blocks = self.sent_after(first).await?.block - first;
         let requests = self.traffic().await?.requests.saturating_sub(requests);
@@ -189,17 +243,27 @@ impl Trial {
         &self.record().neurons[self.index]
     }
 
+    pub(super) fn state(&self) -> State {
+        Facts { may_crash: false, ..Facts::of(self.validator()) }.state()
+    }
+
+    /// For how long the running program has waited for a processor.
+    pub(super) fn starved(&self) -> Duration {
+        self.validator().process.map(|process| process.time_without_processor()).unwrap_or_default()
+    }
+
     pub(super) fn client(&self) -> &Client {
         &self.network.nodes[0].client
     }
 
-    /// The last lines of the validator's log.
-    pub(super) fn log(&self, lines: usize) -> Vec<String> {
-        tail(&self.validator().log, lines)
-    }
-
     pub(super) async fn parameter(&self, name: &str) -> Result<u64, ApiError> {
         parameter(self.client(), self.validator().netuid, name).await
+    }
+
+    pub(super) async fn set_parameter(&mut self, param: ParamId, value: u64) -> Result<(), ApiError> {
+        let key = parse_secret(DEV_ACCOUNTS[0]).map_err(|error| ApiError::invalid(error, "Report this."))?;
+        let netuid = Some(self.validator().netuid);
+        self.send(key, Call::DevSetParam { netuid, param, value: value.into() }).await
     }
 
     pub(super) async fn traffic(&self) -> Result<Traffic, ApiError> {
@@ -221,7 +285,7 @@ impl Trial {
     pub(super) async fn weight_calls(&self, height: u64) -> Result<Vec<Sent>, ApiError> {
         let (validator, since) = (self.validator(), height + 1);
         let wanted = Wanted { accounts: vec![validator.account()?], since, until: None, last: MAX_CALLS };
-        let mut all = wanted.in_network(self.record()).await?.calls;
+        let mut all = wanted.at_node(self.client()).await?.calls;
         let is_here = |call: &Sent| {
             call.arguments["netuid"].as_u64().is_none_or(|one| one == u64::from(validator.netuid))
         };
@@ -229,13 +293,14 @@ impl Trial {
         Ok(all)
     }
 
+    /// Those of its weights after `height` that the chain has stored, oldest first.
+    pub(super) async fn counted(&self, height: u64) -> Result<Vec<Sent>, ApiError> {
+        Ok(self.weight_calls(height).await?.into_iter().filter(|call| call.counted_in.is_some()).collect())
+    }
+
     /// Mines blocks at once. Afterwards no transaction waits that was sent before.
     pub(super) async fn mine(&mut self, blocks: u64) -> Result<u64, ApiError> {
-        let mut control = TimeControl::of(self.record()).await?;
-        // Repeated weights would look like the validator's own.
-        control.validators.clear();
-        self.height = control.mine(Until::Blocks(blocks), |_| {}).await?.height;
-        control.wait_for_all(self.height, TimeControl::time_limit(blocks), |_| {}).await?;
+        self.height = self.blocks.control.mine(Until::Blocks(blocks), |_| {}).await?.height;
         Ok(self.height)
     }
 
@@ -247,68 +312,74 @@ impl Trial {
         Ok(())
     }
 
-    async fn next_block(&mut self) -> Result<(), Stop> {
-        if !self.validator().is_running() {
+    /// Waits until restarted miners serve. Each is an index with its nonce.
+    pub(super) async fn until_serving(&mut self, started: &[(usize, u64)]) -> Result<(), ApiError> {
+        (self.show)("its miners");
+        let Running { record, nodes, .. } = &self.network;
+        self.blocks.during(record, serving::again(&nodes[0].client, record, started, Vec::new())).await?;
+        self.mine(1).await.map(drop)
+    }
+
+    async fn next_blocks(&mut self, gap: Duration) -> Result<(), Stop> {
+        if matches!(self.state(), State::Ended | State::Finished) {
             return Err(Stop::Failed("its program has ended".into()));
         }
-        let due = Instant::now() + self.gap;
-        self.height = self.follower.next_block(&self.network.record).await.map_err(overloaded)?;
-        sleep_until(due).await;
+        self.height = self.blocks.next(&self.network.record, self.gap.max(gap)).await?;
         Ok(())
     }
 
     /// Lets blocks come for some time.
-    pub(super) async fn let_pass(&mut self, time: Duration) -> Result<(), Stop> {
-        let (end, gap) = (Instant::now() + time, self.gap);
-        self.gap = gap.max(POLL_INTERVAL);
+    pub(super) async fn let_pass(&mut self, what: &str, time: Duration) -> Result<(), Stop> {
+        (self.show)(what);
+        let end = Instant::now() + time;
         while Instant::now() < end {
-            self.next_block().await?;
+            self.next_blocks(POLL_INTERVAL).await?;
         }
-        self.gap = gap;
         Ok(())
-    }
-
-    /// Fails if the thread that talked to the chain has ended.
-    pub(super) fn check_its_loop(&self) -> Result<(), Stop> {
-        match trouble::of(self.validator()).filter(|trouble| trouble.kind == Kind::Ended) {
-            Some(_) => Err(Stop::Failed("its loop has ended, although its process still runs".into())),
-            None => Ok(()),
-        }
     }
 
     /// Waits until `look` finds something. Returns `None` if the limits run out first.
     pub(super) async fn wait<T>(
         &mut self,
+        what: &str,
         look: impl AsyncFn(&Trial) -> Result<Option<T>, ApiError>,
     ) -> Result<Option<T>, Stop> {
-        let (first, mut used) = (self.height, Duration::ZERO);
+        (self.show)(what);
+        let (first, began, starved) = (self.height, Instant::now(), self.starved());
         loop {
             if let Some(found) = look(self).await? {
                 return Ok(Some(found));
             }
             // Another thread may still start the loop again.
-            if used > self.time_limit / 4 {
-                self.check_its_loop()?;
+            if began.elapsed() > self.subject.timeout / 4 && self.state() == State::Dead {
+                return Err(Stop::Failed("its loop has ended, although its process still runs".into()));
             }
-            if used > self.time_limit && self.height - first > self.block_limit {
-                return Ok(None);
+            let has_had_blocks = self.height - first > self.block_limit;
+            if has_had_blocks && began.elapsed() > self.time_limit {
+                if began.elapsed() > self.time_limit + self.starved().saturating_sub(starved) {
+                    return Ok(None);
+                } else if began.elapsed() > self.time_limit * MAX_STRETCH {
+                    let why =
+                        format!("while the row waited for {what}, the program mostly waited for a processor");
+                    return Err(overloaded(ApiError::invalid(why, "")).into());
+                }
             }
-            let began = Instant::now();
-            while began.elapsed() < POLL_INTERVAL {
-                self.next_block().await?;
+            let looked = Instant::now();
+            while looked.elapsed() < POLL_INTERVAL {
+                self.next_blocks(if has_had_blocks { POLL_INTERVAL } else { Duration::ZERO }).await?;
             }
-            used += began.elapsed().div_f64(stretch());
         }
     }
 
     /// Like [`Trial::wait`], but the row fails if nothing is found. `lack` says what the validator has not done.
     pub(super) async fn expect<T>(
         &mut self,
+        what: &str,
         lack: &str,
         look: impl AsyncFn(&Trial) -> Result<Option<T>, ApiError>,
     ) -> Result<T, Stop> {
         let (first, began) = (self.height, Instant::now());
-        let found = self.wait(look).await?;
+        let found = self.wait(what, look).await?;
         let (blocks, seconds) = (self.height - first, began.elapsed().as_secs());
         found
             .ok_or_else(|| Stop::Failed(format!("{lack} in {blocks} blocks and {seconds} s (see --timeout)")))
@@ -320,7 +391,7 @@ impl Trial {
         lack: &str,
         is_seen: impl Fn(&Traffic) -> bool,
     ) -> Result<(), Stop> {
-        self.expect(lack, async |trial| Ok(is_seen(&trial.traffic().await?).then_some(()))).await
+        self.expect("a request", lack, async |trial| Ok(is_seen(&trial.traffic().await?).then_some(()))).await
     }
 
     /// The first weights after `height` that a block has taken, even if they are not revealed yet.
@@ -331,15 +402,13 @@ impl Trial {
     }
 
     pub(super) async fn sent_after(&mut self, height: u64) -> Result<Sent, Stop> {
-        self.expect("it has set no weights", async |trial| trial.first_sent(height).await).await
+        self.expect("weights", "it has set no weights", async |trial| trial.first_sent(height).await).await
     }
 
     /// Waits until the chain has stored weights that were sent after `height`.
     pub(super) async fn counted_after(&mut self, height: u64) -> Result<Sent, Stop> {
-        let counted = async |trial: &Trial| {
-            Ok(trial.weight_calls(height).await?.into_iter().find(|call| call.counted_in.is_some()))
-        };
-        self.expect("none of its weights have counted", counted).await
+        let first = async |trial: &Trial| Ok(trial.counted(height).await?.into_iter().next());
+        self.expect("weights that count", "none of its weights have counted", first).await
     }
 
     /// Waits until weights have counted that were sent after `height`, and until it has sent the next ones. The first

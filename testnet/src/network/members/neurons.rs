@@ -172,7 +172,7 @@ impl Record {
         drop(turn);
         let neuron = &self.neurons[index];
         let mut works =
-            async { serving::diagnose_start(&chain.client, neuron, started?.1, self.slot_ms).await }.await;
+            async { serving::again(&chain.client, self, &[(index, started?.1)], Vec::new()).await }.await;
         crate::network::programs::wallet::settle(std::slice::from_ref(neuron)).await;
         if neuron.is_marked(OPENED) {
             let remedy = "add it under another name with --sdk, which gives it sr25519 keys".into();

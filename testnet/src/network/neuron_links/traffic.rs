@@ -5,17 +5,12 @@
 use super::ports::{OwnLink, sdk_node};
 use crate::network::{
     links::describe,
-    node::NodeState,
     stored::record::{NeuronRecord, Record},
 };
 use serde::Serialize;
 use std::{fmt, time::Duration};
 use taonet_consensus::{Link, LinkStatus};
 use taonet_node::proto::{self, FaultHits, NeuronFaults, NeuronLink, NeuronTraffic};
-use tokio::time::timeout;
-
-/// How long a node may take to report its counts.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The links that the nodes report, each with the name of its node.
 pub(super) struct Reports {
@@ -27,11 +22,9 @@ pub(super) struct Reports {
 impl Reports {
     pub(super) async fn ask(record: &Record) -> Reports {
         let mut reports = Reports { links: Vec::new(), is_partial: false };
-        for node in &record.nodes {
-            let ask = timeout(ANSWER_TIMEOUT, async { node.connect().await?.neuron_links().await });
-            if NodeState::of(node.process) == NodeState::Running
-                && let Ok(Ok(list)) = ask.await
-            {
+        let answers = record.ask_all(|client| async move { client.neuron_links().await }).await;
+        for (node, answer) in record.nodes.iter().zip(answers) {
+            if let Ok(list) = answer {
                 reports.links.extend(list.links.into_iter().map(|link| (node.name.clone(), link)));
             } else {
                 reports.is_partial = true;
@@ -109,6 +102,11 @@ pub(crate) struct Traffic {
     pub(crate) hits: FaultHits,
     /// Whether counts are missing, because a node has restarted or does not answer.
     pub(crate) is_partial: bool,
+}
+
+/// How many requests the nodes have counted at a neuron's ports.
+pub(crate) async fn requests(record: &Record, neuron: &NeuronRecord) -> u64 {
+    Reports::ask(record).await.of(neuron).map_or(0, |seen| seen.requests)
 }
 
 /// A row for each neuron that has ports of its own.

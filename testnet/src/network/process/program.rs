@@ -10,6 +10,7 @@ use rustix::process::Pid;
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
+    time::Duration,
 };
 
 impl Process {
@@ -20,6 +21,17 @@ impl Process {
         all.retain(|_, stat| Some(stat.group) != own);
         let groups = BTreeSet::from_iter(started_by(self.pid, &all).into_iter().map(|(_, stat)| stat.group));
         groups.into_iter().filter_map(|group| Pid::from_raw(group.try_into().ok()?)).collect()
+    }
+
+    /// For how long the living threads of a neuron's program have waited for a processor, in all. Only Linux tells.
+    pub(crate) fn time_without_processor(&self) -> Duration {
+        let threads = |(pid, _)| fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
+        let waited = |thread: fs::DirEntry| {
+            fs::read_to_string(thread.path().join("schedstat")).ok()?.split(' ').nth(1)?.parse::<u64>().ok()
+        };
+        Duration::from_nanos(
+            started_by(self.pid, &all_stats()).into_iter().flat_map(threads).filter_map(waited).sum(),
+        )
     }
 
     /// The resident memory of a neuron's program in bytes, or 0 if the neuron is not running.

@@ -51,7 +51,7 @@ impl From<ApiError> for Diagnosis {
 
 /// Builds the error for a neuron that failed a check. The remedy is addressed to the author of the neuron's program.
 pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Diagnosis {
-    let (refused, log) = (refused(neuron), tail(&neuron.log, SEARCHED_LINES));
+    let (refused, log) = (refused(neuron), output(neuron, SEARCHED_LINES));
     let trouble = trouble::of(neuron);
     let mut text = trouble.iter().fold(check.to_string(), |text, trouble| format!("{text}; {trouble}"));
     let mut section = |title: &str, lines: &[String]| {
@@ -62,8 +62,7 @@ pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Dia
     section("its refused transactions", last(&refused, SHOWN_REFUSALS));
     let run = latest_run(&log);
     // A program that goes on printing may have pushed the traceback out of reach.
-    let known =
-        trouble.as_ref().filter(|one| one.kind == trouble::Kind::Ended).map(|one| (&one.traceback[..], run));
+    let known = trouble.as_ref().filter(|one| one.worker.is_some()).map(|one| (&one.traceback[..], run));
     match known.or_else(|| traceback::last(run)) {
         Some((traceback, after)) => {
             section("its last traceback", last(traceback, SHOWN_TRACEBACK));
@@ -74,11 +73,21 @@ pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Dia
     with_remedy(neuron, failure(&neuron.name, text), &refused)
 }
 
-/// How the remedy for a neuron ends.
-pub(crate) const IF_IT_STILL_RUNS: &str = "if the network still runs";
+/// The last lines of a program's log.
+pub(crate) fn output(neuron: &NeuronRecord, lines: usize) -> Vec<String> {
+    tail(&neuron.log, lines).iter().map(|line| without_colors(line)).collect()
+}
+
+/// The SDK colors its log even in a file.
+pub(crate) fn without_colors(line: &str) -> String {
+    let mut parts = line.split("\x1b[");
+    let first = parts.next().unwrap_or_default();
+    let rest = parts.map(|part| part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';'));
+    [first].into_iter().chain(rest.map(|part| part.strip_prefix('m').unwrap_or(part))).collect()
+}
 
 fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Diagnosis {
-    let restart = format!("{IF_IT_STILL_RUNS}, `taonet restart {}` starts it again", neuron.name);
+    let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
     let netuid = |line: &String| line.split_once(": ")?.0.split_once(" on subnet ")?.1.parse::<u16>().ok();
     let other = refused.iter().rev().filter_map(netuid).find(|netuid| ![0, neuron.netuid].contains(netuid));
     let remedy = match (sdk::remedy(&error.sentence), &neuron.program, other) {
@@ -104,7 +113,7 @@ fn last(lines: &[String], count: usize) -> &[String] {
 
 /// The neuron's refused transactions, oldest first, and each kind once.
 fn refused(neuron: &NeuronRecord) -> Vec<String> {
-    let network = neuron.log.ancestors().nth(2).and_then(|dir| Record::read(dir).ok());
+    let network = neuron.network().ok();
     let (coldkey, mut all) = (neuron.coldkey().unwrap_or_default(), Vec::<String>::new());
     for line in
         network.iter().flat_map(|network| &network.nodes).flat_map(|node| tail(&node.log, SEARCHED_LINES))
@@ -132,8 +141,11 @@ fn latest_run(log: &[String]) -> &[String] {
 
 /// The last traceback of a program's latest run; empty if there is none.
 pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
-    let of_log = || Some(traceback::last(latest_run(&tail(&neuron.log, SEARCHED_LINES)))?.0.to_vec());
-    trouble::of(neuron).map(|one| one.traceback).or_else(of_log).unwrap_or_default()
+    let of_log = || Some(traceback::last(latest_run(&output(neuron, SEARCHED_LINES)))?.0.to_vec());
+    trouble::of(neuron)
+        .map(|one| one.traceback.iter().map(|line| without_colors(line)).collect())
+        .or_else(of_log)
+        .unwrap_or_default()
 }
 
 /// Keeps the logs of a network that is about to be removed, and says in `error` where they are.

@@ -3,17 +3,20 @@
 //! The program's wrapper watches for this, and keeps a file in the neuron's folder while it is so.
 //!
 //! Rules:
-//! 1. The shim may say that the thread or task which talked to the chain has ended after a traceback
-//!    (`shim/taonet_failures.py`). After [`ENDED_SECONDS`], the program is [`Kind::Ended`], whatever it prints.
-//! 2. Otherwise the log must end with a traceback, and the program must print nothing and use no processor time for
-//!    [`SILENT_SECONDS`]. It [`Kind::Waits`] if the shim says that it is alive, and is [`Kind::Silent`] if not.
-//! 3. A program is well if it has sent a transaction since, or is a miner whose axon accepts connections.
+//! 1. The shim may say that a thread or task which talked to the chain has ended after a traceback
+//!    (`shim/taonet_failures.py`). If that was the program's loop, it is [`Kind::Ended`]. If another one may be, it is
+//!    [`Kind::Unsure`].
+//! 2. Otherwise the log must end with a traceback, and the program must print nothing and use no processor time. It
+//!    [`Kind::Waits`] if the shim says that it is alive, and is [`Kind::Silent`] if not.
+//! 3. What the program does afterwards overrules all that ([`Kind::holds`]).
 
 use super::{
     on_chain::{metagraph, open_axon},
     traceback,
 };
 use crate::network::{
+    neuron_links,
+    neurons::VALIDATOR,
     node::tail,
     process::Process,
     stored::record::{NeuronRecord, Record},
@@ -27,8 +30,8 @@ use std::{
     path::{Path, PathBuf},
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
-use taonet_node::{Client, files};
-use tokio::time::{sleep, timeout};
+use taonet_node::files;
+use tokio::time::sleep;
 
 /// The variable that tells the shim where to put its note.
 pub(super) const NOTE_VARIABLE: &str = "TAONET_FAILURE_FILE";
@@ -36,10 +39,6 @@ pub(super) const NOTE_VARIABLE: &str = "TAONET_FAILURE_FILE";
 /// The files in a neuron's folder: the note of the shim, and the report of the wrapper.
 pub(super) const NOTE: &str = "failure.json";
 const REPORT: &str = "trouble.json";
-
-/// See rules 1 and 2.
-const ENDED_SECONDS: u32 = 3;
-const SILENT_SECONDS: u32 = 8;
 
 /// How often the wrapper looks at the log and the note. It counts its looks, so a pause does not count as silence.
 const LOOKS_PER_SECOND: u32 = 5;
@@ -50,18 +49,44 @@ const IDLE_TICKS: u64 = 2;
 /// How many lines from the end of a log are searched.
 const SEARCHED_LINES: usize = 400;
 
-/// How long a node may take to answer.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
-
 /// How much is known about a program after its traceback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Kind {
     /// Its loop has ended.
     Ended,
+    /// One of its threads or tasks has ended, and another that has talked to the chain lives.
+    Unsure,
     /// Only its log and its silence are known.
     Silent,
     /// It has handled the error, and may go on.
     Waits,
+}
+
+/// What a program has done since its traceback.
+#[derive(Clone, Copy, Debug, Default)]
+struct Since {
+    /// For how many seconds it has shown no work.
+    quiet: u32,
+    has_sent: bool,
+    has_asked: bool,
+    /// Whether it is a miner whose axon accepts connections.
+    serves: bool,
+}
+
+impl Kind {
+    /// Rule 3. Another thread may go on with its requests after the loop has ended.
+    fn holds(self, since: Since) -> bool {
+        let seconds = match self {
+            Kind::Ended => 3,
+            Kind::Silent | Kind::Waits => 8,
+            // More than two blocks of the public network.
+            Kind::Unsure => 30,
+        };
+        since.quiet >= seconds
+            && !since.has_sent
+            && !since.serves
+            && (self == Kind::Ended || !since.has_asked)
+    }
 }
 
 /// A program that has printed a traceback, and has shown no work since.
@@ -70,7 +95,7 @@ pub(crate) struct Trouble {
     pub(crate) kind: Kind,
     pub(crate) traceback: Vec<String>,
     /// The thread or task that has ended.
-    worker: Option<String>,
+    pub(super) worker: Option<String>,
     /// When the program's sleep ends, in seconds since 1970.
     wakes_at: Option<f64>,
 }
@@ -82,9 +107,8 @@ pub(crate) fn of(neuron: &NeuronRecord) -> Option<Trouble> {
 }
 
 impl Trouble {
-    /// Whether it is of no use to wait this long for the program.
-    pub(crate) fn outlasts(&self, wait: Duration) -> bool {
-        self.kind != Kind::Waits || self.sleep_left() > Some(wait.as_secs_f64())
+    pub(super) fn sleeps_beyond(&self, wait: Duration) -> bool {
+        self.sleep_left() > Some(wait.as_secs_f64())
     }
 
     fn sleep_left(&self) -> Option<f64> {
@@ -122,6 +146,8 @@ struct Note {
     pid: i32,
     ended: Option<String>,
     #[serde(default)]
+    is_unsure: bool,
+    #[serde(default)]
     traceback: Vec<String>,
     wakes_at: Option<f64>,
 }
@@ -129,8 +155,9 @@ struct Note {
 /// Rules 1 and 2, without their times.
 fn suspicion(dir: &Path, note: Option<&str>) -> Option<Trouble> {
     let note = note.and_then(|text| serde_json::from_str::<Note>(text).ok());
-    if let Some(Note { ended: worker @ Some(_), traceback, .. }) = note {
-        return Some(Trouble { kind: Kind::Ended, traceback, worker, wakes_at: None });
+    if let Some(Note { ended: worker @ Some(_), traceback, is_unsure, .. }) = note {
+        let kind = if is_unsure { Kind::Unsure } else { Kind::Ended };
+        return Some(Trouble { kind, traceback, worker, wakes_at: None });
     }
     let log = tail(&dir.join("log"), SEARCHED_LINES);
     let (traceback, _) = traceback::last(&log).filter(|(_, after)| after.is_empty())?;
@@ -150,34 +177,28 @@ fn read_note(dir: &Path) -> Option<String> {
     test_kill_process(pid).ok().map(|()| text)
 }
 
-/// What has followed one traceback.
+/// Follows a program from one traceback on.
 #[derive(Default)]
 struct Signs {
-    /// For how many looks the program has shown no work.
-    quiet: u32,
-    /// The next nonce of the hotkey, and the program's processor time, when they were read last.
-    nonce: Option<u64>,
+    since: Since,
+    looks: u32,
+    /// Its next nonce and its requests at the first look, and its processor time at the last.
+    first: Option<(u64, u64)>,
     ticks: Option<u64>,
-    /// Rule 3; `None` until the chain has told.
-    is_well: Option<bool>,
 }
 
 impl Signs {
-    /// Returns whether the trouble has lasted long enough.
+    /// Looks once more, and returns whether the trouble holds.
     async fn confirm(&mut self, kind: Kind, dir: &Path) -> bool {
-        if self.is_well == Some(true) {
-            return false;
+        let is_overruled = !kind.holds(Since { quiet: u32::MAX, ..self.since });
+        if !is_overruled && self.looks.is_multiple_of(LOOKS_PER_SECOND) {
+            let has_computed = kind != Kind::Ended && self.has_computed();
+            self.since.quiet =
+                if has_computed || self.looks == 0 { 0 } else { self.since.quiet.saturating_add(1) };
+            self.ask_chain(kind, dir).await;
         }
-        let limit = LOOKS_PER_SECOND * if kind == Kind::Ended { ENDED_SECONDS } else { SILENT_SECONDS };
-        if self.quiet.is_multiple_of(LOOKS_PER_SECOND) {
-            // If no node answers, there is no sign of life.
-            let _ = timeout(ANSWER_TIMEOUT, self.ask_chain(dir, self.quiet >= limit)).await;
-            if kind != Kind::Ended && self.has_computed() {
-                self.quiet = 0;
-            }
-        }
-        self.quiet = self.quiet.saturating_add(1);
-        self.quiet > limit && self.is_well == Some(false)
+        self.looks = self.looks.wrapping_add(1);
+        kind.holds(self.since)
     }
 
     /// Only Linux tells the processor time. It gives none at a moment in which the program computes.
@@ -189,33 +210,27 @@ impl Signs {
         }
     }
 
-    async fn ask_chain(&mut self, dir: &Path, is_due: bool) -> Option<()> {
+    async fn ask_chain(&mut self, kind: Kind, dir: &Path) -> Option<()> {
         let record = Record::read(dir.parent()?).ok()?;
-        let neuron = record.neurons.iter().find(|one| dir.ends_with(&one.name))?;
-        if neuron.role == "validator" {
-            self.is_well = Some(false);
-        }
-        let client = first_node(&record).await?;
-        let nonce = neuron.next_nonce(&client).await.ok()?;
-        if self.nonce.replace(nonce).is_some_and(|before| nonce > before) {
-            self.is_well = Some(true);
-        } else if is_due && self.is_well.is_none() {
-            let neurons = metagraph(&client, neuron.netuid).await.ok()?.unwrap_or_default().neurons;
-            let own = neurons.into_iter().find(|one| one.hotkey == neuron.hotkey).unwrap_or_default();
-            self.is_well = Some(open_axon(&own).await.is_some());
-        }
+        let neuron = record.neurons.iter().find(|one| dir.ends_with(&one.name))?.clone();
+        let requests = neuron_links::requests(&record, &neuron).await;
+        // Each connection to an axon may leave a line in its log, so there is only one.
+        let may_serve = neuron.role != VALIDATOR && kind.holds(self.since);
+        let ask = async move |client| {
+            let all = if may_serve { metagraph(&client, neuron.netuid).await? } else { None };
+            let own = all.unwrap_or_default().neurons.into_iter().find(|one| one.hotkey == neuron.hotkey);
+            Ok((neuron.next_nonce(&client).await?, own.unwrap_or_default()))
+        };
+        let answer = record.ask_all(ask).await.into_iter().flatten().max_by_key(|(nonce, _)| *nonce);
+        // Without a node, it is unknown whether a miner serves.
+        self.since.quiet *= u32::from(answer.is_some() || !may_serve);
+        let (nonce, own) = answer?;
+        let first = *self.first.get_or_insert((nonce, requests));
+        self.since.has_sent |= nonce > first.0;
+        self.since.has_asked |= requests > first.1;
+        self.since.serves |= open_axon(&own).await.is_some();
         Some(())
     }
-}
-
-/// A connection to the first node that accepts one.
-async fn first_node(record: &Record) -> Option<Client> {
-    for node in &record.nodes {
-        if let Ok(client) = node.connect().await {
-            return Some(client);
-        }
-    }
-    None
 }
 
 /// The files of a watch, which exist only as long as it does.
@@ -261,7 +276,7 @@ async fn keep_report(dir: &Path, earlier: u64) -> Infallible {
         let now = (length_of_log(dir), read_note(dir));
         if now != seen {
             let new = suspicion(dir, now.1.as_deref());
-            let has_ended = |one: &Option<Trouble>| one.as_ref().is_some_and(|one| one.kind == Kind::Ended);
+            let has_ended = |one: &Option<Trouble>| one.as_ref().is_some_and(|one| one.worker.is_some());
             let is_another = if has_ended(&new) { new != suspected } else { now.0 != seen.0 };
             if is_another {
                 signs = Signs::default();
@@ -281,6 +296,31 @@ async fn keep_report(dir: &Path, earlier: u64) -> Infallible {
                 eprintln!("cannot write into {}: {error}", dir.display());
             }
             reported = found;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_a_program_does_overrules_its_traceback() {
+        let quiet = |quiet| Since { quiet, ..Since::default() };
+        for (since, holds) in [
+            (quiet(2), [false, false, false]),
+            (quiet(3), [true, false, false]),
+            (quiet(8), [true, true, false]),
+            (quiet(30), [true, true, true]),
+            (Since { has_asked: true, ..quiet(30) }, [true, false, false]),
+            (Since { has_sent: true, ..quiet(30) }, [false, false, false]),
+            (Since { serves: true, ..quiet(30) }, [false, false, false]),
+        ] {
+            assert_eq!(
+                [Kind::Ended, Kind::Silent, Kind::Unsure].map(|kind| kind.holds(since)),
+                holds,
+                "{since:?}"
+            );
         }
     }
 }

@@ -8,13 +8,12 @@
 //!    raised until its next commit, because an outdated program may stop sending.
 
 use super::on_chain::parameter;
-use crate::network::stored::record::{NeuronRecord, Record};
-use serde::{Deserialize, Serialize};
-use std::{
-    fs::{self, File},
-    io::{self, Read, Seek, SeekFrom},
-    path::Path,
+use crate::network::{
+    calls::{MAX_CALLS, Row, Wanted},
+    stored::{folders::unwritable, record::NeuronRecord},
 };
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use taonet_chain::{CallError, Code};
 use taonet_node::{ApiError, Client, files, proto::Neuron};
 
@@ -23,20 +22,21 @@ const PARAMETER: &str = "weights_version_key";
 /// The file in a neuron's folder with its [`Start`]. A program that has never been restarted has none.
 const FILE: &str = "started.json";
 
-/// How many bytes from the end of a node's log are searched.
-const SEARCHED_BYTES: u64 = 1 << 20;
-
-/// When a program was started: the height, and the length of each node's log.
+/// When a program was started.
 #[derive(Default, Serialize, Deserialize)]
 struct Start {
     height: u64,
-    logs: Vec<u64>,
+    /// How often its earlier run has been refused at that height.
+    #[serde(default)]
+    refusals: u64,
 }
 
-/// Notes that a neuron starts again at this height.
-pub(crate) fn note_start(record: &Record, neuron: &NeuronRecord, height: u64) -> io::Result<()> {
-    let logs = record.nodes.iter().map(|node| fs::metadata(&node.log).map_or(0, |log| log.len())).collect();
-    files::replace(&neuron.log.with_file_name(FILE), &serde_json::to_vec(&Start { height, logs })?)
+/// Notes that a validator starts again at this height.
+pub(crate) async fn note_start(validator: &NeuronRecord, height: u64) -> Result<(), ApiError> {
+    // A node of an earlier release may keep no record of calls.
+    let refusals = times(&refused(validator, height).await.unwrap_or_default());
+    let text = json!(Start { height, refusals }).to_string();
+    files::replace(&validator.log.with_file_name(FILE), text.as_bytes()).map_err(unwritable)
 }
 
 /// Whether a validator's version is known to be too low. `own` is its row of the metagraph.
@@ -52,48 +52,44 @@ pub(crate) async fn is_outdated(
     let start = files::read_own(&validator.log.with_file_name(FILE)).ok();
     let start: Start = start.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
     if own.last_update <= start.height.max(own.registered_at) {
-        return Ok(refused_version(validator, &start).is_some_and(|version| version < needed));
+        let refused = refused(validator, start.height).await?;
+        let newest =
+            refused.iter().max_by_key(|call| call.last_block).filter(|_| times(&refused) > start.refusals);
+        return Ok(newest.is_some_and(|call| version(call).unwrap_or(0) < needed));
     }
-    let version = async {
-        let mut sent = client.block_at(own.last_update).await?.transactions;
-        sent.retain(|one| one.signer == validator.hotkey && one.error.is_none());
-        match sent.iter().rev().find_map(|one| version_in(&one.arguments_json)) {
+    let last = async {
+        let (accounts, block) = (vec![validator.account()?], own.last_update);
+        let sent =
+            Wanted { accounts, since: block, until: Some(block), last: MAX_CALLS }.at_node(client).await?;
+        let mut executed = sent.calls.iter().filter(|call| call.counted_in == Some(block));
+        match executed.next_back().and_then(version) {
             Some(version) => Ok(version),
-            None => parameter(&client.at(own.last_update), validator.netuid, PARAMETER).await,
+            None => parameter(&client.at(block), validator.netuid, PARAMETER).await,
         }
     };
-    match version.await {
+    match last.await {
         // The node has dropped that block.
         Err(error) if error.code == Code::NotFound => Ok(false),
         version => Ok(version? < needed),
     }
 }
 
-/// The version key among the arguments of a call, or of a call inside it.
-fn version_in(arguments: &str) -> Option<u64> {
-    arguments.rsplit_once("\"version_key\":")?.1.split([',', '}']).next()?.parse().ok()
+fn version(call: &Row) -> Option<u64> {
+    let key = &call.arguments["version_key"];
+    key.as_u64().or_else(|| key[0].as_u64()).or_else(|| call.arguments["version_keys"][0].as_u64())
 }
 
-/// The version of the last weights that were refused for it; 0 if the log has cut it off.
-fn refused_version(validator: &NeuronRecord, start: &Start) -> Option<u64> {
-    let record = Record::read(validator.log.ancestors().nth(2)?).ok()?;
-    let error = CallError::IncorrectWeightVersionKey.name();
-    record.nodes.iter().enumerate().find_map(|(index, node)| {
-        let text = text_after(&node.log, start.logs.get(index).copied().unwrap_or(0)).ok()?;
-        let line = text.lines().rfind(|line| line.contains(&validator.hotkey) && line.contains(error))?;
-        Some(version_in(line).unwrap_or(0))
-    })
+/// The weights that any node has refused for their version after the block at `height`.
+async fn refused(validator: &NeuronRecord, height: u64) -> Result<Vec<Row>, ApiError> {
+    let wanted =
+        Wanted { accounts: vec![validator.account()?], since: height + 1, until: None, last: MAX_CALLS };
+    let mut calls = wanted.in_network(&validator.network()?).await?.calls;
+    let name = CallError::IncorrectWeightVersionKey.name();
+    calls.retain(|call| call.error.as_ref().is_some_and(|error| error.name == name));
+    Ok(calls)
 }
 
-/// What a log has got since it had this length. One that is shorter now has been emptied meanwhile.
-fn text_after(log: &Path, earlier: u64) -> io::Result<String> {
-    let (mut file, mut bytes) = (File::open(log)?, Vec::new());
-    let length = file.metadata()?.len();
-    file.seek(SeekFrom::Start(length.saturating_sub(SEARCHED_BYTES).max(if earlier > length {
-        0
-    } else {
-        earlier
-    })))?;
-    file.take(SEARCHED_BYTES).read_to_end(&mut bytes)?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+/// A node counts the repetitions of a refused call.
+fn times(calls: &[Row]) -> u64 {
+    calls.iter().map(|call| u64::from(call.count.max(1))).sum()
 }

@@ -105,8 +105,24 @@ pub(crate) async fn settle(neurons: &[NeuronRecord]) {
     }
 }
 
-/// Fails if a program has opened a wallet with the wrong keys (rule 3).
-pub(crate) async fn check(record: &Record) -> Result<(), ApiError> {
+/// Runs `work`, but fails as soon as a program has opened a wallet with the wrong keys. That may also be the cause of an
+/// error of `work`.
+pub(crate) async fn unless_opened<T, E: From<ApiError>>(
+    record: &Record,
+    work: impl Future<Output = Result<T, E>>,
+) -> Result<T, E> {
+    let opened = async {
+        while !record.neurons.iter().any(|neuron| neuron.is_marked(OPENED)) {
+            sleep(LOOK_INTERVAL).await;
+        }
+    };
+    let done = tokio::select! { done = work => done, () = opened => Err(ApiError::stopping().into()) };
+    check(record).await?;
+    done
+}
+
+/// Rule 3.
+async fn check(record: &Record) -> Result<(), ApiError> {
     let opened = || record.neurons.iter().filter(|neuron| neuron.is_marked(OPENED));
     if opened().next().is_none() {
         return Ok(());

@@ -311,15 +311,9 @@ impl Running {
         screen.status(" waiting until all miners and validators work");
         // While hundreds of programs start, this thread answers no ping, so the old connection may have closed.
         let client = first.record.connect().await?;
-        if !held_back.is_empty() {
-            serving::axons_again(&client, &self.record, &started).await?;
-        }
-        drop(held_back);
-        for &(index, nonce) in &started {
-            let works =
-                serving::serving_again(&client, &self.record.neurons[index], nonce, self.record.slot_ms);
-            crate::network::blocks::awaited::saying(&self.record, screen, works).await?;
-        }
+        let works = serving::again(&client, &self.record, &started, held_back);
+        let works = crate::network::blocks::awaited::saying(&self.record, screen, works).await;
+        works.map_err(|failure| failure.error)?;
         screen.done("neurons", format!("{} started", started.len()));
         Ok(())
     }

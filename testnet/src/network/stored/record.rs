@@ -232,6 +232,13 @@ impl NeuronRecord {
         !self.is_idle() && !self.is_marked(NOT_AWAITED)
     }
 
+    /// The neuron's network, as it is now.
+    pub(crate) fn network(&self) -> Result<Record, ApiError> {
+        let gone =
+            || ApiError::not_found(format!("the network of {} is gone", self.name), "Start a new network.");
+        self.log.ancestors().nth(2).and_then(Record::with_processes).ok_or_else(gone)
+    }
+
     pub(crate) fn is_marked(&self, marker: &str) -> bool {
         self.log.with_file_name(marker).exists()
     }

@@ -104,7 +104,11 @@ impl Action {
         for (index, (client, nonce)) in starting {
             let neuron = &record.neurons[index];
             screen.status(&format!(" waiting until {} works", neuron.name));
-            let works = serving::serving_again(&client, neuron, nonce, record.slot_ms);
+            let works = async {
+                serving::again(&client, record, &[(index, nonce)], Vec::new())
+                    .await
+                    .map_err(|failure| failure.error)
+            };
             if let Err(failure) = crate::network::blocks::awaited::saying(record, screen, works).await {
                 done.retain(|one| *one != record.nodes.len() + index);
                 failed = failed.or(Some(failure));

@@ -4,7 +4,10 @@ use crate::network::{
     blocks::held::Held,
     links::Faults,
     node::NodeState,
-    programs::trouble::{self, Kind},
+    programs::{
+        state::{self, State},
+        trouble,
+    },
     stored::{
         record::{NeuronRecord, NodeRecord, Record},
         seats::{BEFORE_SEATS, Vacancy},
@@ -128,7 +131,8 @@ pub(super) fn vacancies(record: &Record, seen: &Seen) -> Vec<(AccountId, Vacancy
 
 /// Why a neuron does not work.
 pub(super) fn neuron_problem(neuron: &NeuronRecord, seen: &Seen) -> Option<Problem> {
-    if let Some(trouble) = trouble::of(neuron).filter(|one| one.kind != Kind::Waits) {
+    let state = state::Facts { may_crash: false, ..state::Facts::of(neuron) }.state();
+    if let Some(trouble) = trouble::of(neuron).filter(|_| [State::Dead, State::Silent].contains(&state)) {
         let (name, role) = (&neuron.name, &neuron.role);
         let sentence = format!("the {role} {name} runs, but {}", trouble.sentence());
         return Some(Problem::lasting("NeuronDead", sentence, seen.command(&format!("restart {name}"))));

@@ -1,0 +1,242 @@
+//! Whether the validator still does what it did before the fault: it asks the miners, and tells good ones from bad.
+//!
+//! Rules:
+//! 1. A *share* is a part of the weights that do not go to the subnet's owner, because those are burned.
+//! 2. The weights are *ruined* if a UID has caught up with the best miner that answers, although it was behind before,
+//!    and has no program or misbehaves. One set of sound weights is enough.
+//! 3. At the end of a row, stand-ins take the places of the miners, and must be asked. If they are not, the validator is
+//!    restarted, which shows whether it asks miners again and again at all.
+
+use super::{
+    stand_in::{Manner, StandIn},
+    trial::{Stop, Trial},
+};
+use crate::network::{
+    calls::Row as Sent,
+    neurons::{self, VALIDATOR},
+    node::failure,
+    programs::failure::last_traceback,
+};
+use serde_json::Value;
+use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
+use taonet_node::{ApiError, proto::Metagraph};
+
+/// A miner whose share is this much above another's has a score of its own.
+pub(super) const CLEAR_LEAD: f64 = 0.01;
+
+/// A UID has caught up if it has this part of a good miner's share, and has gained more than rounding explains.
+const CAUGHT_UP: f64 = 0.99;
+const ROUNDING: f64 = 0.01;
+
+/// How long a validator that has set weights twice since its start may still take to ask its first miner.
+const FIRST_QUESTION: Duration = Duration::from_secs(5);
+
+/// A UID of the validator's subnet.
+#[derive(Clone)]
+pub(super) struct Miner {
+    pub(super) name: String,
+    pub(super) uid: u32,
+    pub(super) axon: Option<SocketAddr>,
+    /// Whether the network file has it as a miner, and whether that has a program.
+    is_miner: bool,
+    has_program: bool,
+    /// Whether it has an axon, and its program runs.
+    answers: bool,
+}
+
+/// The UIDs of the validator's subnet, without the owner's.
+pub(super) struct Subnet(Vec<Miner>);
+
+pub(super) fn percent(share: f64) -> String {
+    format!("{:.1} %", 100.0 * share)
+}
+
+impl Subnet {
+    pub(super) async fn of(trial: &Trial<'_>) -> Result<Subnet, ApiError> {
+        let netuid = trial.validator().netuid;
+        let Metagraph { subnet, neurons } = trial.client().metagraph(netuid).await?;
+        let owner = subnet.unwrap_or_default().owner_hotkey;
+        let all = neurons.into_iter().filter(|one| one.hotkey != owner).map(|one| {
+            let known =
+                trial.record().neurons.iter().find(|own| own.netuid == netuid && own.hotkey == one.hotkey);
+            let miner = known.filter(|known| known.role != VALIDATOR);
+            let axon =
+                one.axon.and_then(|axon| Some(SocketAddr::new(axon.ip.parse().ok()?, axon.port as u16)));
+            Miner {
+                name: known.map_or_else(|| format!("UID {}", one.uid), |known| known.name.clone()),
+                uid: one.uid,
+                axon,
+                is_miner: miner.is_some(),
+                has_program: miner.is_some_and(|miner| !miner.is_idle()),
+                answers: axon.is_some() && miner.is_some_and(|miner| miner.is_running()),
+            }
+        });
+        Ok(Subnet(all.collect()))
+    }
+
+    pub(super) fn miners(&self) -> impl Iterator<Item = &Miner> {
+        self.0.iter().filter(|one| one.is_miner)
+    }
+
+    pub(super) fn answering(&self) -> Vec<Miner> {
+        self.0.iter().filter(|one| one.answers).cloned().collect()
+    }
+
+    pub(super) fn named(&self, name: &str) -> Result<Miner, ApiError> {
+        let found = self.0.iter().find(|one| one.name == name).cloned();
+        found.ok_or_else(|| {
+            ApiError::not_found(format!("{name} has lost its UID"), "Give the subnet more UIDs.")
+        })
+    }
+
+    /// Rule 1.
+    pub(super) fn share(&self, weights: &Sent, uid: u32) -> f64 {
+        let arguments = weights.arguments.get("reveal").unwrap_or(&weights.arguments);
+        let column = |name| arguments[name].as_array().into_iter().flatten().filter_map(Value::as_f64);
+        let all = BTreeMap::from_iter(column("uids").map(|uid| uid as u32).zip(column("values")));
+        let sum: f64 = self.0.iter().filter_map(|one| all.get(&one.uid)).sum();
+        all.get(&uid).map_or(0.0, |value| value / sum.max(1.0))
+    }
+
+    /// What shows that `now` is ruined, if `before` was sound (rule 2). `bad` is the UID of a miner that misbehaves.
+    fn ruin(&self, before: &Sent, now: &Sent, bad: Option<u32>) -> Option<String> {
+        let best = |weights: &Sent| {
+            let good = self.0.iter().filter(|one| one.answers && Some(one.uid) != bad);
+            good.map(|one| (self.share(weights, one.uid), one)).max_by(|one, other| one.0.total_cmp(&other.0))
+        };
+        let ((was_good, _), (good, miner)) = (best(before).filter(|best| best.0 > CLEAR_LEAD)?, best(now)?);
+        if good == 0.0 {
+            return Some("no miner that answers gets any weight".into());
+        }
+        let has_caught_up = |one: &&Miner| {
+            let (was, is) = (self.share(before, one.uid) / was_good, self.share(now, one.uid) / good);
+            (!one.has_program || Some(one.uid) == bad) && is >= CAUGHT_UP && is > was + ROUNDING
+        };
+        let other = self.0.iter().find(has_caught_up)?;
+        let [was, is] = [before, now].map(|weights| percent(self.share(weights, other.uid)));
+        let does = if Some(other.uid) == bad { "gives no answer that counts" } else { "has never answered" };
+        let (name, good) = (&other.name, percent(good));
+        Some(format!(
+            "{name} {does}, but has risen from {was} to {is}, while the honest {} has {good}",
+            miner.name
+        ))
+    }
+}
+
+/// Waits until weights have counted that were sent after `height` and are not ruined. Later ones are compared with them.
+pub(super) async fn sound_weights(trial: &mut Trial<'_>, height: u64, bad: Option<u32>) -> Result<(), Stop> {
+    let (subnet, first) = (Subnet::of(trial).await?, trial.counted_after(height).await?);
+    let before = trial.usual_weights.clone().unwrap_or(first.clone());
+    let newest =
+        async |trial: &Trial| Ok::<_, ApiError>(trial.counted(height).await?.pop().unwrap_or(first.clone()));
+    let is_sound = async |trial: &Trial| {
+        Ok(Some(newest(trial).await?).filter(|weights| subnet.ruin(&before, weights, bad).is_none()))
+    };
+    let last = match trial.wait("weights that favour good miners", is_sound).await? {
+        Some(sound) => sound,
+        None => newest(trial).await?,
+    };
+    if let Some(ruin) = subnet.ruin(&before, &last, bad) {
+        return Err(Stop::Failed(format!("its weights stay ruined: in block {}, {ruin}", last.block)));
+    }
+    trial.usual_weights = Some(last);
+    Ok(())
+}
+
+/// Ends a miner, and listens at its axon. Other validators end too, so that all requests are this one's.
+pub(super) async fn take_place(
+    trial: &Trial<'_>,
+    miner: &Miner,
+    manner: Manner,
+) -> Result<StandIn, ApiError> {
+    end(trial, Some(&miner.name))?;
+    StandIn::listen(miner.axon.ok_or_else(|| failure(&miner.name, "it has no axon"))?, manner).await
+}
+
+/// Ends the other validators, and the miner with this name.
+pub(super) fn end(trial: &Trial<'_>, name: Option<&str>) -> Result<(), ApiError> {
+    let own = trial.validator();
+    let others = trial.record().neurons.iter().filter(|one| one.netuid == own.netuid && one.name != own.name);
+    others
+        .filter(|one| one.is_running() && (Some(&*one.name) == name || one.role == VALIDATOR))
+        .try_for_each(neurons::kill)
+}
+
+/// Rule 3. A miner whose axon is not on this computer cannot be replaced.
+pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
+    let mut servers = Vec::new();
+    for miner in Subnet::of(trial).await?.answering() {
+        if miner.axon.is_some_and(|axon| axon.ip().is_loopback()) {
+            servers.push(take_place(trial, &miner, Manner::HangsUp).await?);
+        }
+    }
+    let asked = || servers.iter().map(StandIn::asked).sum::<usize>();
+    let asks_more_than = async |trial: &mut Trial<'_>, times| {
+        let more = async |_: &Trial| Ok((asked() > times).then_some(()));
+        trial.expect("a request to a miner", "it sends weights, but has asked no miner", more).await
+    };
+    let lack = match if servers.is_empty() { Ok(()) } else { asks_more_than(trial, 0).await } {
+        Err(Stop::Failed(lack)) if trial.validator().is_running() => lack,
+        other => return other,
+    };
+    trial.earlier_traceback = last_traceback(trial.validator());
+    neurons::restart(&mut trial.network.record, trial.index).await?;
+    let height = trial.mine(1).await?;
+    let asks_again_and_again = async {
+        let first = trial.sent_after(height).await?;
+        trial.sent_after(first.block).await?;
+        if asked() == 0 {
+            trial.let_pass("a request to a miner", FIRST_QUESTION).await?;
+        }
+        Ok::<_, Stop>(asked() > 0 && asks_more_than(trial, asked()).await.is_ok())
+    };
+    match asks_again_and_again.await {
+        Ok(false) => Ok(()),
+        Ok(true) => Err(Stop::Failed(format!("{lack}; after a restart it asks them again and again"))),
+        Err(Stop::Failed(why)) => {
+            let why = format!("{lack}. It is unknown whether it usually does: after a restart, {why}");
+            Err(ApiError::invalid(why, "Let it outlast a restart, and miners that hang up.").into())
+        }
+        Err(not_tried) => Err(not_tried),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+    use taonet_node::proto::AccountCall;
+
+    #[test]
+    fn weights_are_ruined_only_if_a_bad_uid_has_caught_up() {
+        let uid = |uid, has_program| Miner {
+            name: format!("m{uid}"),
+            uid,
+            axon: None,
+            is_miner: has_program,
+            has_program,
+            answers: has_program,
+        };
+        // UID 0 is the owner's, and UID 1 a validator's.
+        let subnet = Subnet(vec![uid(1, false), uid(2, true), uid(3, true)]);
+        let weights = |values: [u16; 4]| {
+            let arguments_json = json!({ "uids": [0, 1, 2, 3], "values": values }).to_string();
+            Sent::from(AccountCall { arguments_json, ..AccountCall::default() })
+        };
+        for (before, now, bad, is_ruined) in [
+            ([0, 0, 8, 2], [0, 0, 2, 8], None, false),
+            ([0, 0, 9, 0], [0, 0, 0, 9], None, false),
+            ([990, 0, 8, 2], [990, 0, 7, 3], None, false),
+            ([1, 1, 1, 1], [1, 1, 1, 1], Some(3), false),
+            ([0, 0, 5, 5], [0, 0, 5, 5], Some(3), false),
+            ([0, 0, 8, 2], [0, 0, 7, 3], Some(3), false),
+            ([9, 0, 0, 0], [9, 0, 0, 0], None, false),
+            ([0, 0, 8, 2], [1, 1, 1, 1], None, true),
+            ([0, 0, 8, 2], [9, 0, 0, 0], None, true),
+            ([0, 0, 6, 5], [0, 0, 5, 5], Some(3), true),
+        ] {
+            let ruin = subnet.ruin(&weights(before), &weights(now), bad);
+            assert_eq!(ruin.is_some(), is_ruined, "{before:?} {now:?}: {ruin:?}");
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! What the programs of a row have written: the validator's output, and the files in their folders.
+
+use super::trial::Trial;
+use crate::network::programs::failure::without_colors;
+use std::{
+    collections::BTreeSet,
+    fs::{self, File},
+    io::{Read, Seek, SeekFrom},
+    path::{Path, PathBuf},
+};
+
+/// How many bytes from the end of each file are read, and how many files.
+const MAX_BYTES: u64 = 1 << 20;
+const MAX_FILES: usize = 32;
+
+/// The lines that were written before some moment, without their numbers.
+pub(super) struct Earlier(BTreeSet<String>);
+
+impl Earlier {
+    pub(super) fn now(trial: &Trial) -> Earlier {
+        Earlier(lines(trial).iter().map(|line| shape(line)).collect())
+    }
+
+    /// The first line that `is_wanted`, and that was not written earlier with other numbers.
+    pub(super) fn new_line(&self, trial: &Trial, is_wanted: impl Fn(&str) -> bool) -> Option<String> {
+        lines(trial).into_iter().find(|line| is_wanted(line) && !self.0.contains(&shape(line)))
+    }
+}
+
+/// The words of a line that have no digit. That also leaves out times, hashes and addresses.
+fn shape(line: &str) -> String {
+    let words = line.split(|one: char| !one.is_alphanumeric());
+    Vec::from_iter(words.filter(|word| !word.is_empty() && !word.contains(char::is_numeric))).join(" ")
+}
+
+/// The lines of the log, and of the files that have changed last. No link is followed.
+fn lines(trial: &Trial) -> Vec<String> {
+    let log = &trial.validator().log;
+    let (mut folders, mut changed) =
+        (vec![trial.folder.root().to_owned(), log.with_file_name("")], Vec::new());
+    while let Some(folder) = folders.pop() {
+        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+            let Ok(metadata) = entry.metadata() else { continue };
+            if metadata.is_dir() {
+                folders.push(entry.path());
+            } else if metadata.is_file() && entry.path() != *log {
+                changed.extend(
+                    metadata.modified().ok().filter(|at| *at > trial.created).map(|at| (at, entry.path())),
+                );
+            }
+        }
+    }
+    changed.sort();
+    let files: Vec<PathBuf> = changed.into_iter().rev().take(MAX_FILES).map(|(_, file)| file).collect();
+    let texts = [log].into_iter().chain(&files).filter_map(|file| end_of(file));
+    texts.flat_map(|text| Vec::from_iter(text.lines().map(without_colors))).collect()
+}
+
+/// `None` if the file has gone, or is no text.
+fn end_of(file: &Path) -> Option<String> {
+    let (mut file, mut bytes) = (File::open(file).ok()?, Vec::new());
+    file.seek(SeekFrom::Start(file.metadata().ok()?.len().saturating_sub(MAX_BYTES))).ok()?;
+    file.take(MAX_BYTES).read_to_end(&mut bytes).ok()?;
+    (!bytes.contains(&0)).then(|| String::from_utf8_lossy(&bytes).into_owned())
+}

@@ -1,0 +1,82 @@
+//! Notices the neurons whose programs have ended, or are dead.
+
+use super::{
+    failure::{Diagnosis, of_program},
+    state::{Facts, State},
+    trouble::{self, Kind},
+    wallet,
+};
+use crate::network::stored::record::{NeuronRecord, OPENED, Record};
+use std::time::Duration;
+use taonet_node::ApiError;
+use tokio::time::sleep;
+
+/// How often the processes of neurons are checked.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The neurons whose processes have ended, except those that have [finished](NeuronRecord::is_finished) or that
+/// `TAONET_MAY_CRASH` names.
+pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
+    record.neurons.iter().filter(|one| Facts::of(one).state() == State::Ended)
+}
+
+/// Checks that no neuron has ended. Ignores neurons for which `counts` returns `false`. If another command has
+/// restarted a neuron, stores the new process in `record`.
+///
+/// # Errors
+/// Fails if a neuron has ended and is not being restarted, or if its loop has ended after a traceback.
+pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Result<(), ApiError> {
+    first_crash(record, counts).map_or(Ok(()), |crash| Err(crash.error))
+}
+
+/// The failure of [`none_ended`].
+pub(super) fn first_crash(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Option<Diagnosis> {
+    // Check the process first, and `is_restarting` second. A restart sets that flag before the old process ends, and
+    // clears the flag once the new process runs. If the two checks were swapped, a restart that begins between them
+    // would look like a crash.
+    let has_crashed = |one: &&NeuronRecord| {
+        matches!(Facts::of(one).state(), State::Ended | State::Dead) && counts(one) && !one.is_restarting()
+    };
+    let mut crashed = Vec::from_iter(record.neurons.iter().filter(has_crashed).cloned());
+    if !crashed.is_empty() {
+        record.find_restarted();
+    }
+    crashed.retain(|old| record.neurons.iter().any(|one| one.name == old.name && one.process == old.process));
+    crashed.first().map(of_crash)
+}
+
+fn of_crash(neuron: &NeuronRecord) -> Diagnosis {
+    of_program(
+        neuron,
+        if neuron.is_running() { "its program has stopped working" } else { "its program has ended" },
+    )
+}
+
+/// The error of a program whose process runs, but whose loop has ended after a traceback.
+pub(crate) fn death(neuron: &NeuronRecord) -> Option<ApiError> {
+    (Facts::of(neuron).state() == State::Dead).then(|| of_crash(neuron).error)
+}
+
+/// What a user should know about a program, although nothing fails because of it.
+pub(crate) fn warning(neuron: &NeuronRecord) -> Option<String> {
+    let trouble = trouble::of(neuron).filter(|one| [Kind::Silent, Kind::Waits].contains(&one.kind));
+    let about =
+        neuron.is_marked(OPENED).then(|| wallet::DECLARE.to_owned()).or(trouble.map(|one| one.sentence()))?;
+    Some(format!("{}: {about}", neuron.name))
+}
+
+/// The error of a neuron that has ended.
+pub fn has_ended(neuron: &NeuronRecord) -> ApiError {
+    of_program(neuron, "its program has ended").error
+}
+
+/// Waits until a neuron has ended.
+pub async fn until_one_ends(record: &Record) -> ApiError {
+    let mut record = record.clone();
+    loop {
+        match first_crash(&mut record, |_| true) {
+            Some(crash) => return crash.error,
+            None => sleep(POLL_INTERVAL).await,
+        }
+    }
+}

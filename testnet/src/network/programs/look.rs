@@ -1,0 +1,176 @@
+//! Collects the facts about a neuron, from which `state.rs` tells its state.
+
+use super::{
+    on_chain::{metagraph, open_axon},
+    state::{Facts, Life, OnChain},
+    trouble,
+};
+use crate::network::{
+    blocks::forbidden, calls::Wanted, neuron_links, neurons::VALIDATOR, node::NodeState,
+    stored::record::NeuronRecord,
+};
+use std::{collections::BTreeMap, env};
+use taonet_chain::AccountId;
+use taonet_node::{
+    ApiError, Client,
+    proto::{Metagraph, Neuron, Subnet},
+};
+use taonet_subnets::values;
+
+/// The environment variable with the names of the neurons that may crash, separated by commas.
+const MAY_CRASH_VARIABLE: &str = "TAONET_MAY_CRASH";
+
+/// Among how many of a miner's last calls one must have succeeded.
+const LAST_CALLS: usize = 16;
+
+impl Facts {
+    /// What is known without a node.
+    pub(crate) fn of(neuron: &NeuronRecord) -> Facts {
+        let is_named = |names: String| values::list(&names).any(|name| name == neuron.name);
+        // The mark of a finished program is written before its process ends.
+        let life = match NodeState::of(neuron.process) {
+            _ if neuron.is_finished() => Life::Finished,
+            NodeState::Running => Life::Runs,
+            NodeState::Paused => Life::Paused,
+            NodeState::Ended => Life::Ended,
+        };
+        Facts {
+            is_validator: neuron.role == VALIDATOR,
+            is_custom: neuron.program.is_some(),
+            is_awaited: neuron.is_awaited(),
+            may_crash: env::var(MAY_CRASH_VARIABLE).is_ok_and(is_named),
+            life,
+            trouble: trouble::of(neuron).map(|trouble| trouble.kind),
+            ..Facts::default()
+        }
+    }
+}
+
+impl OnChain {
+    /// What a metagraph tells. It does not have the calls.
+    pub(crate) fn of(subnet: &Subnet, own: &Neuron) -> OnChain {
+        OnChain {
+            height: subnet.height,
+            tempo: subnet.tempo.into(),
+            last_epoch: subnet.last_epoch_block,
+            next_epoch: subnet.next_epoch_block,
+            registered_at: own.registered_at,
+            last_update: own.last_update,
+            has_permit: own.validator_permit,
+            has_axon: own.axon.is_some(),
+            ..OnChain::default()
+        }
+    }
+}
+
+/// One look at the chain. It reads each metagraph once.
+pub(crate) struct Look<'c> {
+    client: &'c Client,
+    metagraphs: BTreeMap<u16, Metagraph>,
+}
+
+impl<'c> Look<'c> {
+    pub(crate) fn new(client: &'c Client) -> Look<'c> {
+        Look { client, metagraphs: BTreeMap::new() }
+    }
+
+    /// The facts about a neuron, except for its pending transactions and what hinders it. After a restart, `nonce` is
+    /// that of its next transaction at that time.
+    pub(crate) async fn at(&mut self, neuron: &NeuronRecord, nonce: Option<u64>) -> Result<Facts, ApiError> {
+        let (mut facts, client) = (Facts::of(neuron), self.client);
+        if neuron.is_idle() || facts.is_validator && !facts.is_custom {
+            return Ok(facts);
+        }
+        if !self.metagraphs.contains_key(&neuron.netuid) {
+            self.metagraphs
+                .insert(neuron.netuid, metagraph(client, neuron.netuid).await?.unwrap_or_default());
+        }
+        let Metagraph { subnet, neurons } = &self.metagraphs[&neuron.netuid];
+        let own = neurons.iter().find(|one| one.hotkey == neuron.hotkey);
+        let Some((subnet, own)) = subnet.as_ref().zip(own) else { return Ok(facts) };
+        let (mut chain, is_finished) = (OnChain::of(subnet, own), facts.life == Life::Finished);
+        if facts.is_custom && (is_finished || !facts.is_validator && !chain.has_axon) {
+            let coldkey = is_finished.then(|| neuron.coldkey()).flatten();
+            let accounts = Vec::from_iter([neuron.account()?].into_iter().chain(coldkey));
+            for account in &accounts {
+                chain.has_sent |= client.account(account).await?.nonce > 0;
+            }
+            if chain.has_sent && !facts.is_validator {
+                let calls =
+                    Wanted { accounts, since: 0, until: None, last: LAST_CALLS }.at_node(client).await?;
+                chain.has_succeeded =
+                    calls.calls.iter().any(|call| call.is_in_block() && call.error.is_none());
+            }
+        }
+        if let Some(nonce) = nonce {
+            facts.is_back = Some(neuron.next_nonce(client).await? > nonce || open_axon(own).await.is_some());
+        }
+        Ok(Facts { chain: Some(chain), ..facts })
+    }
+
+    /// How many epochs the subnet of a neuron has run, if that neuron has been looked at.
+    pub(crate) fn epochs(&self, neuron: &NeuronRecord) -> u64 {
+        let subnet = self.metagraphs.get(&neuron.netuid).and_then(|metagraph| metagraph.subnet.as_ref());
+        subnet.map_or(0, |subnet| subnet.epochs)
+    }
+}
+
+/// What keeps a neuron from sending.
+pub(crate) enum Hindrance {
+    Fault,
+    Refusal(ApiError),
+}
+
+impl Hindrance {
+    pub(crate) async fn of(
+        client: &Client,
+        neuron: &NeuronRecord,
+        facts: &Facts,
+    ) -> Result<Option<Hindrance>, ApiError> {
+        if neuron_links::is_excused(neuron, facts.chain.map_or(0, |chain| chain.last_epoch)).await {
+            return Ok(Some(Hindrance::Fault));
+        }
+        let refusal = if facts.is_validator { forbidden::why(client, neuron).await? } else { None };
+        Ok(refusal.map(Hindrance::Refusal))
+    }
+
+    /// What a user is told when a wait goes on without the neuron.
+    pub(crate) fn warning(&self, neuron: &NeuronRecord) -> String {
+        match self {
+            Hindrance::Fault => {
+                format!("not waiting for {}, because its connection has a fault", neuron.name)
+            }
+            Hindrance::Refusal(refusal) => forbidden::not_awaited(neuron, refusal),
+        }
+    }
+}
+
+/// Whether a transaction of the neuron is in the node's mempool. A custom program may sign with its coldkey too.
+pub(crate) async fn has_submitted(client: &Client, neuron: &NeuronRecord) -> Result<bool, ApiError> {
+    let coldkey = neuron.program.as_ref().and_then(|_| neuron.coldkey());
+    for account in coldkey.into_iter().chain([neuron.account()?]) {
+        if has_pending(client, &account).await? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Whether a transaction of the account is in the node's mempool.
+pub(crate) async fn has_pending(client: &Client, account: &AccountId) -> Result<bool, ApiError> {
+    Ok(client.prepare(account).await?.nonce > client.account(account).await?.nonce)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_failed_request_is_no_dissolved_subnet() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let address = listener.local_addr().expect("an address").to_string();
+        let client = taonet_node::client::Access::default().lazy(&address).expect("a client");
+        tokio::spawn(async move { while listener.accept().await.is_ok() {} });
+        metagraph(&client, 1).await.expect_err("the connection closes");
+    }
+}

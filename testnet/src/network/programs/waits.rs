@@ -1,0 +1,288 @@
+//! The one loop that waits for neurons. It looks at each (`look.rs`), and acts on its state (`state.rs`).
+//!
+//! Rules:
+//! 1. A wait fails when one of its neurons has ended or is dead. Other commands may pause, kill and restart neurons
+//!    meanwhile; nothing waits for one that is paused or killed.
+//! 2. It fails at once if a neuron that it needs is silent, or will sleep beyond the time limit.
+//! 3. It goes on without a neuron that is hindered. A start first gives a permit or a rate limit one epoch to pass.
+//! 4. The time in which a starting program had to wait for a processor does not count, up to [`MAX_STRETCH`].
+
+use super::{
+    crashes::first_crash,
+    failure::{Diagnosis, of_program},
+    look::{Hindrance, Look, has_submitted},
+    state::{BLOCKS_TO_SERVE, Facts, Lack, Life, State},
+    trouble::{self, Kind},
+};
+use crate::network::{
+    blocks::forbidden,
+    neuron_links,
+    neurons::VALIDATOR,
+    node::request_failure,
+    stored::record::{NeuronRecord, Record},
+};
+use std::{env, time::Duration};
+use taonet_node::{ApiError, Client};
+use taonet_subnets::values;
+use tokio::time::{Instant, sleep};
+
+/// How long a neuron may take to start working, or to send what a block waits for.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The environment variable whose duration replaces [`TIMEOUT`].
+pub(crate) const TIMEOUT_VARIABLE: &str = "TAONET_NEURON_TIMEOUT";
+
+/// Programs that start together share the processor. Each group of so many adds one [`TIMEOUT`].
+const PROGRAMS_PER_TIMEOUT: usize = 32;
+
+/// A busy computer makes a time limit at most so many times as long.
+pub(crate) const MAX_STRETCH: u32 = 5;
+
+/// A validator must set its first weights within this number of epochs.
+pub(crate) const EPOCHS_TO_WEIGHTS: u64 = 3;
+
+/// The last transaction of a program that has exited gets this number of blocks.
+const BLOCKS_AFTER_EXIT: u64 = 2;
+
+/// The pauses between two looks. Most waits are short, so the first pauses are too.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(5);
+const LONGEST_PAUSE: Duration = Duration::from_millis(50);
+
+/// How often a wait asks what hinders a neuron.
+const HINDRANCE_INTERVAL: Duration = Duration::from_millis(500);
+
+/// What helps if a validator is sound, but does not set weights while the chain stands still.
+pub(crate) const IF_IT_SLEEPS: &str = "if a validator sleeps or counts blocks between its weights, make blocks without \
+    waiting for it (in Python, until(…) or wait=False; here, leave out --with-neurons), or shorten its sleeps with \
+    TAONET_MAX_SLEEP=1s (in Python, max_sleep=1)";
+
+/// What a wait is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Goal {
+    /// The neurons have done their first work.
+    Start,
+    /// The miners that a validator could ask have done so.
+    Miners,
+    /// The next block may come. Each validator gets up to a slot to send something; a scenario has no such slot.
+    Block { slot: Option<Duration> },
+}
+
+/// A neuron that a wait is about.
+#[derive(Clone)]
+pub(crate) struct Pending {
+    name: String,
+    pub(crate) netuid: u16,
+    /// After a restart, the nonce of its next transaction at that time.
+    nonce: Option<u64>,
+    /// When it was last asked what hinders it.
+    asked_at: Option<Instant>,
+    /// The number of epochs at the first look.
+    epochs: Option<u64>,
+    /// The height at which it was first seen to have finished.
+    finished_at: Option<u64>,
+}
+
+impl Pending {
+    pub(crate) fn new(neuron: &NeuronRecord, nonce: Option<u64>) -> Pending {
+        let (name, netuid) = (neuron.name.clone(), neuron.netuid);
+        Pending { name, netuid, nonce, asked_at: None, epochs: None, finished_at: None }
+    }
+}
+
+/// The time limit of a wait for a neuron. A start also gets the time of the blocks that the neuron needs.
+pub(crate) fn time_limit(record: &Record, goal: Goal) -> Result<Duration, ApiError> {
+    let invalid = |error| ApiError::invalid(format!("{TIMEOUT_VARIABLE}: {error}"), "Example: 5min");
+    let chosen = env::var(TIMEOUT_VARIABLE).ok().map(|text| values::millis(&text, None)).transpose();
+    let limit = chosen.map_err(invalid)?.map_or(TIMEOUT, Duration::from_millis);
+    let programs = record.neurons.iter().filter(|one| one.program.is_some() && !one.is_idle()).count();
+    let groups = if matches!(goal, Goal::Block { .. }) { 1 } else { programs.div_ceil(PROGRAMS_PER_TIMEOUT) };
+    Ok(limit.saturating_mul(u32::try_from(groups).unwrap_or(u32::MAX).max(1)))
+}
+
+/// One wait.
+struct Wait<'c> {
+    client: &'c Client,
+    goal: Goal,
+    began: Instant,
+    limit: Duration,
+    slot_ms: u64,
+    /// A sentence for each neuron that the wait has gone on without.
+    left_out: Vec<String>,
+    /// Whom the last look has found lacking, and what.
+    lacking: Option<String>,
+}
+
+/// Waits until these neurons have reached the goal. After each look, `look_done` gets those that have not, and a
+/// sentence on the first that lacks something. Returns a sentence for each neuron that it had to leave out.
+pub(crate) async fn until(
+    client: &Client,
+    record: &mut Record,
+    goal: Goal,
+    mut pending: Vec<Pending>,
+    mut look_done: impl FnMut(&[Pending], Option<&str>),
+) -> Result<Vec<String>, Diagnosis> {
+    let (began, limit, slot_ms) = (Instant::now(), time_limit(record, goal)?, record.slot_ms);
+    let mut wait = Wait { client, goal, began, limit, slot_ms, left_out: Vec::new(), lacking: None };
+    let names = Vec::from_iter(pending.iter().map(|one| one.name.clone()));
+    let counts = |one: &NeuronRecord| names.contains(&one.name) && !one.is_killed();
+    loop {
+        let (looking, mut look, mut late) = (Instant::now(), Look::new(client), Vec::new());
+        for mut one in pending {
+            if let Some(neuron) = record.neurons.iter().find(|neuron| neuron.name == one.name)
+                && wait.goes_on(&mut look, neuron, &mut one).await?
+            {
+                late.push(one);
+            }
+        }
+        first_crash(record, counts).map_or(Ok(()), Err)?;
+        look_done(&late, wait.lacking.take().as_deref());
+        if late.is_empty() {
+            return Ok(wait.left_out);
+        }
+        pending = late;
+        // A look at hundreds of neurons must leave them time to work.
+        sleep((began.elapsed() / 8).clamp(SHORTEST_PAUSE, LONGEST_PAUSE).max(looking.elapsed())).await;
+    }
+}
+
+impl Wait<'_> {
+    /// Whether the wait goes on for this neuron.
+    async fn goes_on(
+        &mut self,
+        look: &mut Look<'_>,
+        neuron: &NeuronRecord,
+        one: &mut Pending,
+    ) -> Result<bool, Diagnosis> {
+        let is_block = matches!(self.goal, Goal::Block { .. });
+        if neuron.is_killed() || is_block && neuron.role != VALIDATOR && neuron.program.is_none() {
+            return Ok(false);
+        }
+        let mut facts = look.at(neuron, one.nonce).await.map_err(request_failure)?;
+        let (is_starting, is_finished) =
+            (facts.lack() == Some(Lack::FirstWork), facts.life == Life::Finished);
+        let (is_needed, has_slot) = match self.goal {
+            Goal::Start => (is_starting, false),
+            Goal::Miners => (is_starting && !facts.is_validator && !facts.may_rest(), false),
+            Goal::Block { slot } => {
+                let may_send = facts.is_validator && facts.is_awaited && !neuron_links::is_cut_off(neuron);
+                (facts.holds_block(slot.is_none()), may_send && Some(self.began.elapsed()) < slot)
+            }
+        };
+        if (is_needed || has_slot) && (is_block || is_finished) {
+            facts.has_pending = has_submitted(self.client, neuron).await.map_err(request_failure)?;
+        }
+        if is_needed && !facts.has_pending {
+            facts.is_hindered = self.is_hindered(look, neuron, one, &facts).await.map_err(request_failure)?;
+        }
+        let height = facts.chain.map_or(0, |chain| chain.height);
+        match facts.state() {
+            State::Excused | State::Hindered => Ok(false),
+            State::Sending if is_block => Ok(false),
+            State::Finished if !is_needed || one.nonce.is_some() => Ok(false),
+            _ if !is_needed => Ok(has_slot),
+            State::Finished
+                if is_block || height > *one.finished_at.get_or_insert(height) + BLOCKS_AFTER_EXIT =>
+            {
+                Err(of_lack(neuron, format!("its program has ended with code 0, but has {}", lack(neuron))))
+            }
+            // The next look finds the crash, or the new process of a restart.
+            State::Ended | State::Dead => Ok(true),
+            _ => self.has_time(neuron, &facts),
+        }
+    }
+
+    /// Rule 3.
+    async fn is_hindered(
+        &mut self,
+        look: &Look<'_>,
+        neuron: &NeuronRecord,
+        one: &mut Pending,
+        facts: &Facts,
+    ) -> Result<bool, ApiError> {
+        let is_block = matches!(self.goal, Goal::Block { .. });
+        let has_had_epoch = look.epochs(neuron) > *one.epochs.get_or_insert(look.epochs(neuron));
+        // A program that is about to exit, or to open its wallet, gets a moment for that.
+        let asked_at = one.asked_at.or((!is_block).then_some(self.began));
+        if asked_at.is_some_and(|at| at.elapsed() < HINDRANCE_INTERVAL) {
+            return Ok(false);
+        }
+        one.asked_at = Some(Instant::now());
+        let hindrance =
+            Hindrance::of(self.client, neuron, facts).await?.filter(|hindrance| match hindrance {
+                Hindrance::Refusal(refusal) => is_block || has_had_epoch || !forbidden::may_pass(refusal),
+                Hindrance::Fault => true,
+            });
+        self.left_out.extend(hindrance.as_ref().map(|hindrance| hindrance.warning(neuron)));
+        Ok(hindrance.is_some())
+    }
+
+    /// Rules 2 and 4. Returns `false` if the time has run out for a neuron that need not send.
+    fn has_time(&mut self, neuron: &NeuronRecord, facts: &Facts) -> Result<bool, Diagnosis> {
+        let tempo = facts.chain.map_or(0, |chain| chain.tempo);
+        let (blocks, lack) = match (self.goal, facts.is_validator) {
+            (Goal::Block { .. }, true) => (0, "set no weights for the next epoch"),
+            (Goal::Block { .. }, false) => (0, lack(neuron)),
+            (_, true) => (EPOCHS_TO_WEIGHTS * tempo, lack(neuron)),
+            (_, false) => (BLOCKS_TO_SERVE, lack(neuron)),
+        };
+        self.lacking.get_or_insert_with(|| format!(" waiting for {}, which has {lack}", neuron.name));
+        let limit = self.limit.saturating_add(Duration::from_millis(blocks.saturating_mul(self.slot_ms)));
+        let stretched = || {
+            let process = neuron.process.filter(|_| facts.state() == State::Starting)?;
+            Some(
+                limit.saturating_add(process.time_without_processor()).min(limit.saturating_mul(MAX_STRETCH)),
+            )
+        };
+        let used = self.began.elapsed();
+        let left = limit.checked_sub(used).or_else(|| stretched()?.checked_sub(used));
+        match left {
+            Some(left) if !is_lost(neuron, facts, left) => Ok(true),
+            None if facts.may_rest() => Ok(false),
+            _ => Err(gave_up(neuron, lack, left.is_none().then_some(limit))),
+        }
+    }
+}
+
+/// Rule 2, for a wait with this much time left.
+pub(crate) fn is_lost(neuron: &NeuronRecord, facts: &Facts, left: Duration) -> bool {
+    match facts.trouble {
+        Some(Kind::Waits) => trouble::of(neuron).is_some_and(|trouble| trouble.sleeps_beyond(left)),
+        _ => facts.state() == State::Silent,
+    }
+}
+
+/// What a neuron has not done, although it should have.
+pub(crate) fn lack(neuron: &NeuronRecord) -> &'static str {
+    match (neuron.role == VALIDATOR, &neuron.program) {
+        (true, _) => "set no weights",
+        (false, Some(_)) => "published no axon and no commitment",
+        (false, None) => "published no axon",
+    }
+}
+
+/// Like [`of_program`], for a neuron that has not done its work.
+fn of_lack(neuron: &NeuronRecord, check: String) -> Diagnosis {
+    let mut diagnosis = of_program(neuron, check);
+    if neuron.role != VALIDATOR && diagnosis.blames_program {
+        diagnosis.error.remedy +=
+            ". If this miner sends nothing to the chain, write `wait = false` beside its command";
+    }
+    diagnosis
+}
+
+/// The failure of a wait for a neuron that still has `lack`. `limit` is the time limit, if that has run out.
+fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> Diagnosis {
+    let after = |limit| {
+        format!(" after {limit:?} ({TIMEOUT_VARIABLE}=5min raises this limit, or timeout= in Python)")
+    };
+    let mut diagnosis = of_lack(neuron, format!("it has {lack}{}", limit.map(after).unwrap_or_default()));
+    let first = match trouble::of(neuron).map(|one| one.kind) {
+        _ if !diagnosis.blames_program => return diagnosis,
+        Some(Kind::Ended | Kind::Unsure) => return diagnosis,
+        Some(Kind::Silent) => "if it only waits to try again, let it print a line after the traceback",
+        _ if neuron.role == VALIDATOR => IF_IT_SLEEPS,
+        _ => "if it only needs longer to start, raise the limit",
+    };
+    diagnosis.error.remedy = format!("{first}. Otherwise {}", diagnosis.error.remedy);
+    diagnosis
+}
