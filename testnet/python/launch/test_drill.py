@@ -29,6 +29,12 @@ WEAK = {
     "garbage-answers": "its program has ended",
     "restart": "a restart resets its scores",
 }
+# Changes that must not fail their rows.
+SOUND = {
+    "has-a-helper": ("request-limit", "passed", "requests in its first minute"),
+    "is-hasty": ("request-limit", "not_tried", "does not run at a public pace"),
+    "reads-the-archive": ("pruned-state", "passed", "its node had refused it old states"),
+}
 ERRORS = {
     "dropped-rpc": "RpcConnectionError",
     "slow-rpc": "TimeoutError",
@@ -61,13 +67,17 @@ def drills(subnet):
         started["sdk"] = alone.submit(subprocess.run, step, shell=True, stdout=subprocess.PIPE, text=True)
         for row in WEAK:
             file = network(row, f"python3 {PROGRAMS}/weak.py {row} --allow-private-ips")
-            # Two of them wait for ever, so only the timeout ends their rows.
-            timeout = 15 if row in ("half-dead-rpc", "silent-miner") else None
+            # Only the timeout ends these rows.
+            timeout = 15 if row in ("half-dead-rpc", "silent-miner", "weights-version", "restart") else None
             started[row] = pool.submit(taonet.drill, file, only=row, timeout=timeout)
+        for name, (row, *_) in SOUND.items():
+            file = network(name, f"python3 {PROGRAMS}/weak.py {name} --allow-private-ips")
+            started[name] = pool.submit(taonet.drill, file, only=row)
         started["plain"] = pool.submit(taonet.drill, "../plain/subnet.toml", "judge", jobs=13)
         for name, loop in zip(["broken", "repaired"], loops):
             Path(f"{name}.py").write_text(start + loop)
-            started[name] = pool.submit(taonet.drill, network(name, f"python3 {name}.py", ["one"]), only="dropped-rpc")
+            file = network(name, f"python3 {name}.py", ["one"])
+            started[name] = pool.submit(taonet.drill, file, only="dropped-rpc", timeout=30)
         yield started
         pool.shutdown(cancel_futures=True)
 
@@ -87,6 +97,12 @@ def test_a_weakness_fails_its_row(name, drills):
     assert not drill.passed and row.result == "failed" and WEAK[name] in row.sentence, str(drill)
     assert ERRORS.get(name, "") in " ".join([*row.traceback, *row.last_lines, row.refusal or ""]), str(drill)
     assert row.remedy and Path(row.logs, "judge.log").exists()
+
+
+@pytest.mark.parametrize("name", SOUND)
+def test_a_row_does_not_fail_without_evidence(name, drills):
+    (row, result, words), drill = SOUND[name], drills[name].result()
+    assert drill[row].result == result and words in drill[row].sentence, str(drill)
 
 
 def test_the_local_validator_passes_the_rows_that_apply_to_it(drills):

@@ -1,6 +1,7 @@
-"""The generated validator with one weakness. Its first argument names the row of the drill that must find it."""
+"""The generated validator with one change. Its first argument names the row that must find it, or a sound habit."""
 
 import json
+import logging
 import os
 import sys
 import time
@@ -96,7 +97,32 @@ def weights_version():
 
 
 def pruned_state():
+    """It has no archive node, and reads only a little too far back."""
+    client = bt.Subtensor(os.environ["BT_NETWORK"], archive_endpoints=[])
+    before_each_step(lambda _: client.timestamp(block=max(1, client.block - 290)))
+
+
+def reads_the_archive():
     before_each_step(lambda chain: chain.client.timestamp(block=max(1, chain.client.block - 360)))
+
+
+def has_a_helper():
+    """A short thread talks to the chain, logs an error that it has handled, and ends."""
+
+    def helper():
+        try:
+            with bt.Subtensor(os.environ["BT_NETWORK"]) as client:
+                client.block / 0
+        except ZeroDivisionError:
+            logging.exception("the helper has failed")
+
+    around(Chain, "follow")(lambda follow, *values: (Thread(target=helper).start(), follow(*values)))
+
+
+def is_hasty():
+    """Its interval was shortened, whatever the network is."""
+    request_limit()
+    before_each_step(lambda chain: [chain.send(bt.SetWeights(netuid=1, weights={1: 1}, version_key=1)) for _ in "123"])
 
 
 def runtime_upgrade():
