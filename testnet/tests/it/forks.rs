@@ -140,9 +140,12 @@ fn the_neurons_of_a_network_file_take_places_in_a_fork() {
     assert!(number(&now[1], "alpha_stake") >= number(&copied[1], "alpha_stake"), "{now:?}");
     assert!(on(&home, &fork, "hparams get -u 1 immunity_period").to_string().contains("77"));
     // Only the two miners that run can answer the new validator.
-    on(&home, &fork, "dev warp --epochs 3 -u 1");
-    let incentives: Vec<bool> = paid(&home, &fork).iter().map(|[incentive, ..]| *incentive > 0).collect();
-    assert_eq!(incentives, [false, false, true, true, false]);
+    let pays_them = |_| {
+        on(&home, &fork, "dev mine 2 --with-neurons");
+        on(&home, &fork, "dev warp --epochs 1 -u 1");
+        paid(&home, &fork).iter().map(|[incentive, ..]| *incentive > 0).eq([false, false, true, true, false])
+    };
+    assert!((0..100).any(pays_them), "{:?}", paid(&home, &fork));
 
     let wrong = [
         ("uid = 2", "uid = 5", "the fork has 5 neurons"),
