@@ -10,13 +10,14 @@
 //!    can break the invariants of economics.md section 5.
 
 use crate::{
-    crypto::AccountId,
+    crypto::{AccountId, Hash},
     ledger::{
         accounts,
         added_params::{self, Place},
         children,
+        commits::{self, HashCommit},
         epochs::{self, Earnings},
-        issuance, params,
+        issuance, neurons, params,
         subnets::{self, SubnetState},
     },
     params::ParamId,
@@ -25,6 +26,7 @@ use crate::{
 use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::{I96F32, U96F32},
+    yuma::{Row, submission::CommitTime},
 };
 
 /// A direct write.
@@ -55,6 +57,29 @@ pub enum Write {
 pub fn record_epoch(state: &mut Overlay<'_>, netuid: u16, recorded: &[Earnings]) {
     let emission = |earned: &Earnings| earned.incentive.units().saturating_add(earned.dividend);
     epochs::set_emission(state, netuid, &recorded.iter().map(emission).collect());
+}
+
+/// A mechanism's index, a UID, the weights that its commits have revealed, and its commits that are still open.
+#[doc(hidden)]
+pub type Commits = (u16, u16, Option<Row>, Vec<CommitTime>);
+
+/// Stores what the commits of another chain, which this one cannot open, have left for the epoch in `block`.
+#[doc(hidden)]
+pub fn record_commits(state: &mut Overlay<'_>, netuid: u16, block: u64, recorded: Vec<Commits>) {
+    let all = neurons::neurons(state, netuid);
+    for (index, uid, revealed, mut open) in recorded {
+        let Some(neuron) = all.get(usize::from(uid)) else { continue };
+        if let Some(row) = revealed {
+            epochs::set_weights(state, index, uid, &row);
+            if !params::subnet(state, netuid).commit_reveal_enabled {
+                epochs::set_last_update(state, index, uid, block);
+            }
+        }
+        // An epoch reads only when a commit was made, and no block opens a hash commit by itself.
+        open.sort_by_key(|time| time.block);
+        let unopened = |CommitTime { epoch, block }| HashCommit { hash: Hash::ZERO, epoch, block };
+        commits::put_by_hash(state, index, &neuron.hotkey, &open.into_iter().map(unopened).collect());
+    }
 }
 
 /// Applies a write. An error leaves the state unchanged.

@@ -47,7 +47,7 @@ pub use scale_info;
 /// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
 /// version, so the version must change whenever the metadata changes. A network whose extrinsics have the mode
 /// (rule 6) has other metadata, and reports this number plus 100.
-pub const SPEC_VERSION: u32 = 8;
+pub const SPEC_VERSION: u32 = 9;
 
 /// The versions of the metadata that has `CheckMetadataHash`.
 const PUBLIC_VERSIONS: std::ops::Range<u32> = 100..200;
@@ -57,6 +57,7 @@ const PUBLIC_VERSIONS: std::ops::Range<u32> = 100..200;
 const METADATA_HASHES: &[(u32, &str)] = &[
     (107, "a043df89e4817bf1dbb2e1d2cabc7510d947db9b272e79afee6879ddd794ba18"),
     (108, "31b483d8320a123982757c3f6fb9c5d516e00cc4ae1c65a0a9c94fa69f914694"),
+    (109, "125f4213cb243412ff93d4d2e103fe1c39780d3f950fdaa34492d84469127b51"),
 ];
 
 /// The version of the format that signatures cover.

@@ -1,6 +1,7 @@
 """Forks a local network through a gateway that refuses as the public nodes do, or that shows another runtime."""
 
 import json
+import re
 import signal
 import subprocess
 import sys
@@ -8,7 +9,6 @@ import threading
 import time
 from contextlib import contextmanager, suppress
 from http import HTTPStatus
-from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -133,10 +133,41 @@ def test_a_fork_waits_shrinks_its_pages_reconnects_and_stays_at_its_block(source
     assert (done.returncode, done.stdout) == (0, direct.stdout), done.stderr
     assert fork(source, source.url).stdout != direct.stdout, "the source has moved on"
     assert len({block for _, block in queries}) == 1 and len(handshakes) == 3
-    refused = [(size, after) for (size, _), (after, _) in pairwise(queries) if size > 300]
-    assert refused and all(after == (size + 1) // 2 for size, after in refused)
+    assert [size for size, _ in queries[1:5]] == [1000, 1000, 500, 250]
     for reason in ["429", "Storage work rate limit exceeded", "Limit exceeded", "closed"]:
         assert reason in done.stderr
+
+
+@pytest.mark.parametrize(("budget", "refusals"), [(0, 1), (5, 1), (5, 3)])
+def test_a_budget_of_requests_costs_a_fork_no_further_page(source, budget, refusals):
+    """Once the budget is used up, the node refuses each request a few times before it answers."""
+    free, pages, requests = [], [], []
+
+    def answer(request, forward):
+        requests.append(request)
+        if len(requests) > budget and (len(requests) - budget) % (refusals + 1):
+            return refusal(-32004, "Storage work rate limit exceeded", retry_after_ms=1)
+        if len(pages) > len(free):
+            return refusal(429, "Too Many Requests", retry_after=86_400)
+        return recording(pages)(request, forward)
+
+    with gateway(source, recording(free)) as url:
+        direct = fork(source, url)
+    with gateway(source, answer) as url:
+        done = fork(source, url)
+    assert list(map(len, pages)) == list(map(len, free)) and done.stdout == direct.stdout, done.stderr
+
+
+def test_a_fork_that_must_wait_shows_the_time_that_is_left(source):
+    replies = [refusal(-32004, "Storage work rate limit exceeded")]
+
+    def answer(request, forward):
+        is_large = request["method"] == QUERY and len(request["params"][0]) > 1
+        return replies.pop() if replies and is_large else forward()
+
+    with gateway(source, answer) as url:
+        done = fork(source, url)
+    assert done.returncode == 0 and re.search(r"values found so far, \d+ (s|min) left", done.stderr), done.stderr
 
 
 @pytest.mark.parametrize(
@@ -341,6 +372,16 @@ def test_an_item_that_is_missing_or_different_is_an_error(source, renames, says)
     with gateway(source, other_runtime(495, change)) as url:
         done = fork(source, url)
     assert (done.returncode, done.stdout) == (1, "") and says in done.stderr, done.stderr
+
+
+@pytest.mark.parametrize("flags", [[], ["--block", "20"], ["--check"]])
+def test_a_block_before_weighted_pools_fails_at_once(source, part, flags):
+    older, pages = other_runtime(430, lambda metadata: renamed(metadata, "SwapBalancer", "CurrentTick")), []
+    with gateway(source, lambda request, forward: recording(pages)(request, lambda: older(request, forward))) as url:
+        error = json.loads(fork(source, url, "--json", *flags).stdout)["error"]
+    assert "runtime 430" in error["sentence"] and "SwapBalancer is missing" in error["sentence"]
+    assert "a later block" in error["remedy"] and "update" not in error["remedy"]
+    assert sum(map(len, pages)) < 10 and not list(part.parent.glob("*.part"))
 
 
 def test_an_absent_value_is_the_default_of_the_metadata(source):

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -29,6 +30,7 @@ validators = [{{ name = "small", stake = 3000 }}, {{ name = "large", stake = 700
 miners = [{{ name = "poor" }}, {{ name = "good" }}, {{ name = "fair" }}]
 """
 WHOLE = 2**64 - 1
+FULL = "max_allowed_uids = 5, min_allowed_uids = 1, immunity_period = 0, min_non_immune_uids = 0"
 
 
 @pytest.fixture
@@ -200,8 +202,7 @@ def test_what_the_source_lacks_is_not_called_equal(source, key):
 
 
 def test_what_a_transaction_has_overwritten_is_not_compared(started):
-    full = "max_allowed_uids = 5, min_allowed_uids = 1, immunity_period = 0, min_non_immune_uids = 0"
-    source = started(425, subnet=full)
+    source = started(425, subnet=FULL)
     source.taonet("dev warp --epochs 1 -u 1")
     source.taonet("dev set-param 2 registration_allowed false")
     in_the_epochs_block(source, "stake add -u 1 -H large --amount 5 -k bob", "subnets register -u 1 -k eve -H //new")
@@ -211,25 +212,136 @@ def test_what_a_transaction_has_overwritten_is_not_compared(started):
     assert "a registration" in registration and "subnet 1: a trade in that block" in trade and "subnet 2" in old
 
 
-def test_weights_that_were_still_encrypted_are_named(started):
-    source = started()
+def incentives(source):
+    return [neuron["incentive"] for neuron in source.taonet("subnets show 1")["neurons"]]
+
+
+@pytest.mark.parametrize(
+    ("runtime", "subnet", "mechanism", "meanwhile"),
+    [
+        (425, "", 0, ""),
+        (495, 'epoch_consensus = "null"', 0, ""),
+        (495, "mechanism_count = 2, max_allowed_uids = 64", 1, ""),
+        (495, "reveal_period = 2", 0, "dev warp --epochs 1 -u 1"),
+        (495, "", 0, "dev set-param 1 commit_reveal_enabled false"),
+    ],
+)
+def test_weights_that_the_epochs_block_reveals_are_replayed(started, runtime, subnet, mechanism, meanwhile):
+    source = started(runtime, subnet=subnet)
     source.taonet("dev set-param 1 commit_reveal_enabled true")
-    source.taonet("weights set 1 --uids 2,3,4 --weights 9,1,1 -k large")
+    source.taonet(f"weights set 1 --uids 2,3,4 --weights 9,1,1 -k large --mechanism {mechanism}")
+    if meanwhile:
+        source.taonet(meanwhile)
     source.taonet("dev warp --epochs 1 -u 1")
     result = check(source)
-    assert "incentives" in differing(result) and "UID 1 were still encrypted" in result["causes"][0], result
+    events = source.taonet(f"query block {result['block']}")["events"]
+    assert "TimelockedWeightsRevealed" in [event["name"] for event in events]
+    assert result["verdict"] == "equal", result
+
+
+def test_commits_are_read_with_the_types_of_the_public_network(started):
+    source = started()
+    source.taonet("dev set-param 1 commit_reveal_enabled true")
+    source.taonet("weights commit -u 1 --uids 2,3,4 --weights 1,1,1 -k small")
+    source.taonet("weights set 1 --uids 2,3,4 --weights 9,1,1 -k large")
+    source.taonet("dev warp --epochs 1 -u 1")
+    recorded = json.loads((Path(sys.prefix) / "golden.json").read_text())
+    public = bytes.fromhex(recorded["metadata"]["v14_hex"][2:])
+    with gateway(source, other_runtime(recorded["network"]["spec_version"], lambda _: public)) as url:
+        result = check(source, url=url)
+    assert counts(result)["incentives"] == 5 and "incentives" not in differing(result), result
+
+
+def test_weights_that_a_transaction_reveals_after_the_epoch_are_not_replayed(started):
+    source = started()
+    source.taonet("dev set-param 1 commit_reveal_enabled true")
+    source.taonet("weights commit -u 1 --uids 2,3,4 --weights 9,1,1 -k large")
+    in_the_epochs_block(source, "weights reveal -u 1 -k large")
+    assert check(source)["verdict"] == "equal" and incentives(source)[2] < incentives(source)[3]
+    source.taonet("dev warp --epochs 1 -u 1")
+    assert check(source)["verdict"] == "equal" and incentives(source)[2] > incentives(source)[3]
+
+
+@pytest.mark.parametrize("kind", ["commit", "commit-timelocked"])
+def test_an_open_commit_hides_a_newcomer_in_the_fork_too(started, kind):
+    source = started(subnet="reveal_period = 3, weights_set_rate_limit = 0")
+    for command in [
+        "dev warp --epochs 1 -u 1",
+        "dev set-param 1 commit_reveal_enabled true",
+        f"weights {kind} -u 1 --uids 2,3,4 --weights 9,1,1 -k large",
+        "subnets register -u 1 -k eve -H //new",
+        "dev set-param 1 commit_reveal_enabled false",
+        "weights set 1 --uids 2,5 --weights 1,1 -k large",
+        "dev set-param 1 commit_reveal_enabled true",
+        "dev warp --epochs 1 -u 1",
+    ]:
+        source.taonet(command)
+    assert incentives(source)[2:] == [65535, 0, 0, 0] and check(source)["verdict"] == "equal"
+
+
+def test_revealed_weights_that_a_registration_has_erased_are_named(started):
+    source = started(425, subnet=FULL)
+    source.taonet("dev set-param 1 commit_reveal_enabled true")
+    source.taonet("weights set 1 --uids 0,2,3,4 --weights 1,2,9,8 -k large")
+    in_the_epochs_block(source, "subnets register -u 1 -k eve -H //new")
+    result = check(source)
+    assert "incentives" in differing(result) and "a registration in the same block" in result["causes"][0], result
+
+
+def test_a_newcomer_hides_no_other_rule(started, key):
+    source = started()
+    source.taonet("dev warp --epochs 1 -u 1")
+    source.taonet("dev set-param 1 commit_reveal_enabled true")
+    source.taonet("weights set 1 --uids 2,3,4 --weights 9,1,1 -k large")
+    source.taonet("subnets register -u 1 -k eve -H //new")
     source.taonet("dev warp --epochs 1 -u 1")
     assert check(source)["verdict"] == "equal"
+    with gateway(source, changing({key("Yuma3On", 1): lambda _: "0x00"}, answer=other_runtime(495))) as url:
+        result = check(source, url=url)
+    [cause] = result["causes"]
+    assert "bonds" in differing(result) and "incentives" not in differing(result) and "a rule that" in cause
 
 
-def test_bonds_that_a_transaction_has_reset_are_named(started):
+@pytest.mark.parametrize(
+    ("rule", "odd", "named", "unexplained"),
+    [
+        # No epoch reads these.
+        ("Yuma3On", ("SubnetMovingAlpha",), None, None),
+        ("Yuma3On", ("Swap.FeeRate", 1), None, None),
+        # This is of another subnet.
+        ("Yuma3On", ("BondsMovingAverage", 2), None, None),
+        # These can change what differs, or a part of it.
+        (None, ("BondsMovingAverage", 1), "Subnet 1: bonds_moving_average", None),
+        (None, ("MinerBurned", 2), "Subnet 2: MinerBurned", None),
+        ("PendingServerEmission", ("Swap.SwapBalancer", 2), "Subnet 2: the quote_weight", "emission of neurons."),
+        ("Kappa", ("BondsMovingAverage", 1), "Subnet 1: bonds_moving_average", "incentives."),
+        ("Yuma3On", ("MinerBurned", 2), "Subnet 2: MinerBurned", "dividends, bonds."),
+    ],
+)
+def test_a_clamped_value_is_named_only_for_what_it_can_change(source, key, rule, odd, named, unexplained):
+    """The source shows a value beyond its range, and beside it one that it does not follow."""
+    changes = {key(*odd): lambda value: "0x" + "ff" * (len(value) // 2 - 2) + "7f"}
+    if rule:
+        changes[key(rule, 1)] = lambda value: "0x" + ("f" if rule == "Kappa" else "0") * (len(value) - 2)
+    with gateway(source, changing(changes)) as url:
+        result, warnings = check(source, url=url), fork(source, url=url).stderr
+    *causes, last = result["causes"]
+    assert "there, and" in " ".join(warnings.split()), "the fork has clamped it"
+    assert [cause[: len(named or "")] for cause in causes] == [named] * bool(named), result["causes"]
+    start = f"Nothing above can explain all differences in: {unexplained}" if unexplained else "The source may"
+    assert last.startswith(start), last
+
+
+def test_bonds_that_a_transaction_has_reset_are_not_compared_and_hide_no_other_rule(started, key):
     source = started(subnet="bonds_reset_enabled = true")
     source.taonet("dev warp --epochs 1 -u 1")
     in_the_epochs_block(source, "tx set-commitment 1 --reset-bonds -k good")
     result = check(source)
-    assert differing(result) == {"bonds"} and "reset the bonds to UID 3" in result["causes"][0], result
-    source.taonet("dev warp --epochs 1 -u 1")
-    assert check(source)["verdict"] == "equal"
+    assert (result["verdict"], counts(result)["bonds"]) == ("equal", 2), result
+    assert result["not_compared"] == ["The bonds to UID 3: a transaction in that block has reset them."]
+    with gateway(source, changing({key("Yuma3On", 1): lambda _: "0x00"})) as url:
+        result = check(source, url=url)
+    assert "bonds" in differing(result) and len(result["causes"]) == 1, result
 
 
 @pytest.mark.parametrize(("burn", "change", "is_named"), [(5, 1, True), (5, 1000, False), (0, 1, False)])
@@ -307,7 +419,7 @@ def test_an_interrupted_download_continues_only_for_its_block(source):
     assert requests(10, "--block", 5)[0] == "" and fork(source, "--block", 6).stdout == other
 
 
-@pytest.mark.parametrize(("version", "is_warned"), [(494, True), (496, False), (497, False), (498, True)])
+@pytest.mark.parametrize(("version", "is_warned"), [(494, True), (496, False), (498, False), (499, True)])
 def test_runtimes_with_the_same_rules_get_no_warning(source, version, is_warned):
     with gateway(source, other_runtime(version)) as url:
         done = fork(source, url=url)

@@ -238,3 +238,45 @@ def test_a_network_without_records_refuses_to_show_dividends(start, tmp_path):
     for method, params in [("getStorage", [key]), ("queryStorageAt", [[key]]), ("getKeysPaged", [key[:66], 10])]:
         assert "do not record AlphaDividendsPerSubnet" in post(network, f"state_{method}", params)["message"]
     assert bt.Subtensor(network.url).get_metagraph_info(1).alpha_dividends_per_hotkey == []
+
+
+def test_the_alpha_of_a_hotkey_at_the_last_epoch_stays_until_the_next(start):
+    network = start("--bare", "--nodes", "1", "--blocks", "instant")
+    hotkey, substrate = network.taonet("query metagraph 1")["neurons"][0]["hotkey"], bt.Subtensor(network.url).substrate
+
+    def alpha(item="TotalHotkeyAlphaLastEpoch", block=None):
+        return substrate.query("SubtensorModule", item, [hotkey, 1], block or substrate.get_chain_head())
+
+    assert alpha() == 0
+    network.taonet("dev warp --epochs 1 -u 1")
+    first = alpha("TotalHotkeyAlpha")
+    network.taonet("stake add -u 1 -H //val-a --amount 5 -k bob")
+    between = substrate.get_chain_head()
+    assert alpha() == first != alpha("TotalHotkeyAlpha")
+    assert dict(substrate.query_map("SubtensorModule", "TotalHotkeyAlphaLastEpoch", [hotkey])) == {1: first}
+    network.taonet("dev warp --epochs 1 -u 1")
+    assert alpha() == alpha("TotalHotkeyAlpha") != first == alpha(block=between)
+
+    network.taonet("dev set-param 1 tempo 5000")
+    network.taonet("dev mine 1100")
+    key = substrate.create_storage_key("SubtensorModule", "TotalHotkeyAlphaLastEpoch", [hotkey, 1]).to_hex()
+    assert "no longer has" in post(network, "state_getStorage", [key])["message"]
+
+
+def test_delegates_come_in_the_order_of_their_storage(start):
+    network = start("--bare", "--nodes", "1", "--blocks", "instant")
+    for hotkey, owner in [("//val-a", "//Alice"), ("//val-c", "//One"), ("//m1", "//Two"), ("//m2", "//Three")]:
+        network.taonet(f"tx decrease-take --hotkey {hotkey} --take 0.1 --key {owner}")
+        network.taonet(f"stake add -u 1 -H {hotkey} --amount 1 -k eve")
+    sdk = bt.Subtensor(network.url)
+    stored = [hotkey for hotkey, _ in sdk.substrate.query_map("SubtensorModule", "Delegates")]
+    assert len(stored) == 4 and [one.hotkey_ss58 for one in sdk.get_delegates()] == stored
+    eve = network.taonet("wallet balance //Eve")["account"]
+    assert [one.hotkey_ss58 for one in sdk.get_delegated(eve)] == stored
+
+
+def test_the_storage_and_the_metagraph_agree_on_proofs_of_work(localnet, manual):
+    for network, is_allowed in [(localnet, True), (manual, False)]:
+        sdk = bt.Subtensor(network.url)
+        stored = sdk.substrate.query("SubtensorModule", "NetworkPowRegistrationAllowed", [1])
+        assert stored == sdk.get_metagraph_info(1).pow_registration_allowed == is_allowed

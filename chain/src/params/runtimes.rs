@@ -134,8 +134,8 @@ const R425: Runtime = Runtime {
 
 const R495: Runtime = Runtime {
     number: 495,
-    // The notes of the releases 496 and 497 name no new call, migration or parameter.
-    last_alike: 497,
+    // The notes of the releases 496 to 498 name no new call, migration or parameter.
+    last_alike: 498,
     month: "November 2026",
     // The public network's settings at block 9,579,058.
     live_settings: &[

@@ -15,6 +15,7 @@
 mod baskets;
 mod check;
 mod conversion;
+mod effect;
 mod emission;
 mod harmless;
 mod market;
@@ -240,6 +241,7 @@ fn convert(source: &Source, netuid: u16) -> Result<Result<Genesis, Vec<Vec<u8>>>
     source.forked.set(netuid);
     // Which items must exist depends on the runtime, so nothing else is read until the runtime is known.
     let genesis = source.version().map(|_| conversion::genesis(source, netuid));
+    source.check_age()?;
     let checked = source.check();
     let missing: Vec<Vec<u8>> = source.missing.take().into_iter().collect();
     if !missing.is_empty() {

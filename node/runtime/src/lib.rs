@@ -55,6 +55,10 @@ impl Runtime for Subtensor {
         storage::value(at, key)
     }
 
+    fn earlier_block(&self, at: &BlockState<'_>, key: &[u8]) -> Option<u64> {
+        storage::earlier_block(at, key)
+    }
+
     fn check_key(&self, at: &BlockState<'_>, key: &[u8]) -> Result<(), ApiError> {
         storage::records::check(at, key)
     }

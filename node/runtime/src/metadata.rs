@@ -276,7 +276,7 @@ mod tests {
         });
         let help = "the metadata has changed: raise SPEC_VERSION and add to METADATA_HASHES in \
                     chain/src/extrinsic.rs, and pin the new hash here";
-        assert_eq!(hash.join(" "), "189baefdb6c7a614 a37606f675f6c19d", "{help}");
+        assert_eq!(hash.join(" "), "f4f8062b5a24af34 2d8214cd7445019e", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

@@ -13,7 +13,7 @@
 
 mod emission;
 mod items;
-mod miners;
+pub(super) mod miners;
 pub(super) mod readers;
 pub(super) mod records;
 mod timelocks;
@@ -185,6 +185,15 @@ pub(super) fn value(at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>> {
     let item = ITEMS.get(prefix)?;
     let parts: Vec<Vec<u8>> = item.parts.iter().map(|part| part.read(&mut rest)).collect::<Option<_>>()?;
     if rest.is_empty() { (item.read)(at, &parts.concat()) } else { None }
+}
+
+/// The block of the last epoch, if the raw key is one of `TotalHotkeyAlphaLastEpoch`. The endpoint reads that item
+/// from the state after that block, so the chain needs no record of it.
+pub(super) fn earlier_block(at: &BlockState<'_>, key: &[u8]) -> Option<u64> {
+    static PREFIX: LazyLock<Vec<u8>> =
+        LazyLock::new(|| raw_prefix("SubtensorModule", "TotalHotkeyAlphaLastEpoch"));
+    let netuid = u16::from_le_bytes(*key.strip_prefix(PREFIX.as_slice())?.last_chunk()?);
+    readers::last_epoch(at, netuid)
 }
 
 /// The first `limit` raw keys that begin with `prefix` and are above `after`, ascending.

@@ -7,7 +7,11 @@ use crate::{
     store::View,
 };
 use serde_json::{Value, json};
-use std::ops::Deref;
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, btree_map::Entry},
+    ops::Deref,
+};
 use taonet_chain::{
     Code, Hash,
     execute::movements,
@@ -86,10 +90,14 @@ const EVENTS: [u128; 2] =
 /// Asks a runtime for the events of a block, given the state after it.
 type ReadEvents<'a> = dyn Fn(&dyn Runtime, &BlockState<'_>) -> Option<Vec<u8>> + 'a;
 
-/// The state after a block, with the means to read its events.
+/// Asks a runtime for the value of a key after an earlier block.
+type ReadEarlier<'a> = dyn Fn(&dyn Runtime, u64, &[u8]) -> Option<Vec<u8>> + 'a;
+
+/// The state after a block, with the means to read its events and earlier states.
 pub(super) struct At<'a> {
     pub(super) state: BlockState<'a>,
     pub(super) events: &'a ReadEvents<'a>,
+    pub(super) earlier: &'a ReadEarlier<'a>,
 }
 
 impl<'a> Deref for At<'a> {
@@ -103,6 +111,9 @@ impl<'a> Deref for At<'a> {
 impl At<'_> {
     /// The value of a storage key; `None` if there is none.
     pub(super) fn value(&self, runtime: &dyn Runtime, key: &[u8]) -> Option<Vec<u8>> {
+        if let Some(height) = runtime.earlier_block(&self.state, key) {
+            return (self.earlier)(runtime, height, key);
+        }
         let is_events = key == EVENTS.map(u128::to_be_bytes).as_flattened();
         let events = if is_events { (self.events)(runtime, &self.state) } else { None };
         events.or_else(|| runtime.value(&self.state, key))
@@ -142,6 +153,30 @@ pub(super) fn with_state<T>(
         runtime.events(at, &before, &movements(&context.network(), &before, &committed.block).ok()?)
     };
     let state = BlockState { state: &state, height, hash, timestamp_ms, slot_ms, executed: &executed };
-    let answer = read(&At { state, events: &events });
+    // One request can name many keys, so it computes each earlier state only once.
+    let known = RefCell::new(BTreeMap::new());
+    let earlier = |runtime: &dyn Runtime, height: u64, key: &[u8]| {
+        let (height, mut known) = (height.max(context.genesis.height), known.borrow_mut());
+        let past = match known.entry(height) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => {
+                let fail = |error| failure.set(Some(earlier_not_kept(error, height)));
+                entry.insert(history.state(view, height).map_err(fail).ok())
+            }
+        };
+        runtime.value(&BlockState { state: past.as_ref()?, height, ..state }, key)
+    };
+    let answer = read(&At { state: BlockState { ..state }, events: &events, earlier: &earlier });
     failure.take().map_or(Ok(answer), Err)
+}
+
+/// If a state is missing, says that it is not the one which the client has named.
+fn earlier_not_kept(error: ApiError, height: u64) -> ApiError {
+    if error.code != Code::NotFound {
+        return error;
+    }
+    ApiError::invalid(
+        format!("this value is one of block {height}, whose state this node no longer has"),
+        "Read it after the subnet's next epoch, or start the network with `taonet up --archive`.",
+    )
 }

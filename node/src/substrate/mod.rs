@@ -15,6 +15,7 @@ mod errors;
 mod faults;
 mod finality;
 mod methods;
+mod pace;
 mod params;
 mod reader;
 mod server;
@@ -110,6 +111,12 @@ pub trait Runtime: Sync {
 
     /// The value of a storage key; `None` if there is none.
     fn value(&self, at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>>;
+
+    /// The block after which to read a key, if its value is one of an earlier state.
+    #[doc(hidden)]
+    fn earlier_block(&self, _at: &BlockState<'_>, _key: &[u8]) -> Option<u64> {
+        None
+    }
 
     /// Refuses a storage key, or the start of one, whose value the network does not know.
     #[doc(hidden)]

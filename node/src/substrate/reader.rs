@@ -4,33 +4,23 @@
 //! 1. The reader sends one request a second, which is what the public nodes allow. A node on loopback is asked without
 //!    a pause until it refuses.
 //! 2. After a refusal, the reader waits as long as the node asks. If the node names no time, it waits a second, and
-//!    twice as long after each further failure. It then asks for half as many values. Each answer lets the page grow
-//!    again.
+//!    twice as long after each further failure. Its [`Pace`] then has a longer pause, or a smaller page.
 //! 3. A lost connection is opened again. Every request names the same block, so the values fit together.
 //! 4. A node that has never answered is not asked again, unless it refused with a rate limit.
 
-use super::client::{self, Cause, Client, Failure, Values, quoted, unreachable};
+use super::{
+    client::{self, Cause, Client, Failure, Values, quoted, unreachable},
+    pace::{PUBLIC_PAUSE, Pace},
+};
 use crate::api_error::ApiError;
 use serde_json::{Value, json};
-use std::{net::IpAddr, time::Duration};
+use std::{
+    net::IpAddr,
+    time::{Duration, Instant},
+};
 use taonet_chain::Code;
 use tokio::time::sleep;
 use tokio_tungstenite::tungstenite::http::Uri;
-
-/// The pause between two requests to a public node.
-const PUBLIC_PAUSE: Duration = Duration::from_secs(1);
-
-/// A fork asks for at most this many values in one request.
-const MAX_PAGE: usize = 1_000;
-
-/// A fork gives up after this many failures in a row, which take two minutes if the node names no time.
-const MAX_FAILURES: u32 = 8;
-
-/// A fork waits at most this long after a failure, if the node names no time.
-const MAX_BACKOFF: Duration = Duration::from_secs(60);
-
-/// A fork gives up if the node asks it to wait longer than this.
-const MAX_WAIT: Duration = Duration::from_secs(600);
 
 /// How far a [`Reader`] is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -42,6 +32,9 @@ pub struct Progress {
     pub wanted: usize,
     /// How long the reader now waits after a failure, and the reason.
     pub waiting: Option<(Duration, String)>,
+    /// About how long it takes to read the rest of the wanted values.
+    #[doc(hidden)]
+    pub left: Duration,
 }
 
 /// Reads the state after one block. At first that is the last finalized one.
@@ -50,10 +43,10 @@ pub struct Reader<'a> {
     client: Option<Client>,
     /// The hash of the block; null until the node has answered.
     block: Value,
-    pause: Duration,
-    page: usize,
-    /// The failures since the last answer.
-    failures: u32,
+    pace: Pace,
+    began: Instant,
+    /// The number of requests that the node has answered.
+    answers: u32,
     progress: Progress,
     report: &'a mut dyn FnMut(&Progress),
 }
@@ -63,9 +56,9 @@ impl<'a> Reader<'a> {
     pub async fn open(url: &'a str, report: &'a mut dyn FnMut(&Progress)) -> Result<Reader<'a>, ApiError> {
         let pause = if is_loopback(url) { Duration::ZERO } else { PUBLIC_PAUSE };
         let (block, progress) = (Value::Null, Progress::default());
-        let mut reader =
-            Reader { url, client: None, block, pause, page: MAX_PAGE, failures: 0, progress, report };
-        reader.block = reader.call("chain_getFinalizedHead", |_| json!([])).await?;
+        let (pace, began) = (Pace::new(pause), Instant::now());
+        let mut reader = Reader { url, client: None, block, pace, began, answers: 0, progress, report };
+        reader.block = reader.call("chain_getFinalizedHead", json!([])).await?;
         match is_hash(&reader.block) {
             true => Ok(reader),
             false => Err(unreachable(url, "it names no finalized block")),
@@ -83,9 +76,9 @@ impl<'a> Reader<'a> {
     pub async fn return_to(&mut self, block: &str, key: &[u8], value: &[u8]) -> Result<bool, ApiError> {
         let (block, keys) = (json!(block), [key.to_vec()]);
         let values = loop {
-            match self.attempt(client::QUERY, client::query(&keys, &block)).await {
+            match self.attempt(client::QUERY, client::query(&keys, &block), 1).await {
                 Ok(answer) => break client::values(self.url, &keys, &answer).unwrap_or_default(),
-                Err(failure @ (Cause::Limited(_) | Cause::Lost, _)) => self.recover(failure).await?,
+                Err(failure @ (Cause::Limited(_) | Cause::Lost, _)) => self.recover(failure, 1).await?,
                 Err(_) => return Ok(false),
             }
         };
@@ -99,7 +92,7 @@ impl<'a> Reader<'a> {
     /// Changes to the block with this number. Returns whether the node has such a block.
     #[doc(hidden)]
     pub async fn go_to(&mut self, height: u64) -> Result<bool, ApiError> {
-        let block = self.call("chain_getBlockHash", |_| json!([height])).await?;
+        let block = self.call("chain_getBlockHash", json!([height])).await?;
         if block.is_null() {
             return Ok(false);
         }
@@ -112,82 +105,78 @@ impl<'a> Reader<'a> {
 
     /// The `spec_version` of the block's runtime.
     pub async fn spec_version(&mut self) -> Result<u32, ApiError> {
-        let answer = self.call("state_getRuntimeVersion", |reader| json!([reader.block])).await?;
+        let answer = self.call("state_getRuntimeVersion", json!([self.block])).await?;
         let version = answer["specVersion"].as_u64().and_then(|version| u32::try_from(version).ok());
         version.ok_or_else(|| unreachable(self.url, "its runtime version cannot be read"))
     }
 
     /// The encoded metadata of the block's runtime.
     pub async fn metadata(&mut self) -> Result<Vec<u8>, ApiError> {
-        let answer = self.call("state_getMetadata", |reader| json!([reader.block])).await?;
+        let answer = self.call("state_getMetadata", json!([self.block])).await?;
         client::bytes(&answer).ok_or_else(|| unreachable(self.url, "its metadata cannot be read"))
     }
 
     /// Reads the values of the first keys, as many as the node gives at once, and removes those keys from `keys`.
     pub async fn page(&mut self, keys: &mut &[Vec<u8>]) -> Result<Values, ApiError> {
         self.progress.wanted = self.progress.done + keys.len();
-        // A page that shrinks after a failure must be smaller than the request that failed.
-        let (all, usual) = (*keys, self.page);
-        let first = self.page.min(all.len());
-        self.page = first;
-        let query = |reader: &Reader<'_>| client::query(&all[..reader.page.min(first)], &reader.block);
-        let answer = self.call(client::QUERY, query).await?;
-        let (page, rest) = all.split_at(self.page.min(first));
-        *keys = rest;
-        let size = if page.len() == first { usual } else { page.len() };
-        self.page = (size + size.div_ceil(4)).min(MAX_PAGE);
-        self.progress.done += page.len();
-        (self.report)(&self.progress);
-        client::values(self.url, page, &answer)
-    }
-
-    /// Calls a method until the node answers.
-    async fn call(&mut self, method: &str, params: impl Fn(&Reader<'_>) -> Value) -> Result<Value, ApiError> {
         loop {
-            let params = params(self);
-            match self.attempt(method, params).await {
+            let (page, rest) = keys.split_at(self.pace.page.min(keys.len()));
+            match self.attempt(client::QUERY, client::query(page, &self.block), page.len()).await {
                 Ok(answer) => {
-                    self.failures = 0;
-                    return Ok(answer);
+                    *keys = rest;
+                    self.progress.done += page.len();
+                    self.tell(None);
+                    return client::values(self.url, page, &answer);
                 }
-                Err(failure) => self.recover(failure).await?,
+                Err(failure) => self.recover(failure, page.len()).await?,
             }
         }
     }
 
-    async fn attempt(&mut self, method: &str, params: Value) -> Result<Value, Failure> {
+    /// Calls a method until the node answers.
+    async fn call(&mut self, method: &str, params: Value) -> Result<Value, ApiError> {
+        loop {
+            match self.attempt(method, params.clone(), 0).await {
+                Ok(answer) => return Ok(answer),
+                Err(failure) => self.recover(failure, 0).await?,
+            }
+        }
+    }
+
+    /// Sends one request, which asks for this many values.
+    async fn attempt(&mut self, method: &str, params: Value, values: usize) -> Result<Value, Failure> {
         let client = match self.client.take().filter(|client| !client.is_closed) {
             Some(client) => client,
             None => Client::open(self.url).await?,
         };
         // Opening a connection counts as a request too.
-        sleep(self.pause).await;
-        self.client.insert(client).call(method, params).await
+        sleep(self.pace.pause).await;
+        let answer = self.client.insert(client).call(method, params).await?;
+        self.pace.answered(values);
+        self.answers += 1;
+        Ok(answer)
     }
 
     /// Prepares the next attempt and waits for it, or gives up.
-    async fn recover(&mut self, (cause, reason): Failure) -> Result<(), ApiError> {
-        let backoff = (PUBLIC_PAUSE * (1 << self.failures)).min(MAX_BACKOFF);
-        self.failures += 1;
-        let wait = match cause {
-            Cause::Limited(asked) => asked.unwrap_or(backoff),
-            Cause::TooLong => Duration::ZERO,
-            Cause::Lost if !self.block.is_null() => backoff,
-            Cause::Lost | Cause::Discarded | Cause::Forbidden | Cause::Other => {
-                return Err(self.given_up(cause, &reason));
-            }
-        };
-        if self.failures == MAX_FAILURES || wait > MAX_WAIT {
+    async fn recover(&mut self, (cause, reason): Failure, values: usize) -> Result<(), ApiError> {
+        let is_absent = cause == Cause::Lost && self.block.is_null();
+        let Some(wait) = self.pace.failed(cause, values).filter(|_| !is_absent) else {
             return Err(self.given_up(cause, &reason));
+        };
+        if !matches!(cause, Cause::Limited(_)) {
+            self.client = None;
         }
-        match cause {
-            Cause::Limited(_) => self.pause = (self.pause + wait).min(PUBLIC_PAUSE),
-            _ => self.client = None,
-        }
-        self.page = self.page.div_ceil(2);
-        (self.report)(&Progress { waiting: Some((wait, quoted(reason))), ..self.progress.clone() });
+        self.tell(Some((wait + self.pace.pause, quoted(reason))));
         sleep(wait).await;
         Ok(())
+    }
+
+    /// Reports the progress. A page that is left takes as long as an answer has taken, and at least the pause.
+    fn tell(&mut self, waiting: Option<(Duration, String)>) {
+        let pages = self.progress.wanted.saturating_sub(self.progress.done).div_ceil(self.pace.page);
+        let each = (self.began.elapsed() / self.answers.max(1)).max(self.pace.pause);
+        let left = each.saturating_mul(pages.try_into().unwrap_or(u32::MAX));
+        (self.report)(&Progress { waiting, left, ..self.progress });
     }
 
     fn given_up(&self, cause: Cause, reason: &str) -> ApiError {

@@ -248,7 +248,7 @@ fn reading_ends_when_the_values_are_too_long_for_an_answer() {
         .expect("the preset builds");
     let (state, hash) = (&chain.state, chain.head.id);
     let state = BlockState { state, height: 0, hash, timestamp_ms: 0, slot_ms: 250, executed: &|| None };
-    let at = super::blocks::At { state, events: &|_, _| None };
+    let at = super::blocks::At { state, events: &|_, _| None, earlier: &|_, _, _| None };
     let keys = vec![vec![1]; 15_000];
     assert!(changes(&Filled, &at, &keys[..100]).is_ok() && changes(&Filled, &at, &keys).is_err());
 }

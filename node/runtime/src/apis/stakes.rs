@@ -4,11 +4,12 @@
 //! 1. Locks, trade costs and subnet costs are computed for the next block, because that is the earliest block in which
 //!    a client's transaction can run.
 //! 2. A delegate is a hotkey with a take. Its return is computed from its last emission on each subnet, with alpha
-//!    counted as TAO.
+//!    counted as TAO. Delegates are listed in the order of their storage keys (matches subtensor).
 //! 3. A stake's `emission` is what the last epoch paid to all stakers of its hotkey together (matches subtensor).
 
 use super::types::structure;
 use crate::{ApiError, BlockState};
+use blake2::{Blake2b, Digest, digest::consts::U16};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId,
@@ -181,7 +182,14 @@ pub(super) fn delegate(at: &BlockState<'_>, hotkey: &AccountId) -> Option<Delega
 
 /// All delegates with their nominators.
 pub(super) fn delegates(at: &BlockState<'_>) -> Vec<DelegateInfo> {
-    stakes::takes(at.state).into_iter().filter_map(|(hotkey, _)| delegate(at, &hotkey)).collect()
+    let hotkeys = stakes::takes(at.state).into_iter().map(|(hotkey, _)| hotkey);
+    in_storage_order(hotkeys.collect()).iter().filter_map(|hotkey| delegate(at, hotkey)).collect()
+}
+
+/// The keys of the item `Delegates` begin with this hash of the hotkey.
+fn in_storage_order(mut hotkeys: Vec<AccountId>) -> Vec<AccountId> {
+    hotkeys.sort_by_cached_key(|hotkey| Blake2b::<U16>::digest(hotkey.0));
+    hotkeys
 }
 
 /// A stake with a delegate: the delegate, the netuid and the amount.
@@ -190,7 +198,7 @@ pub(crate) type Delegated = (DelegateInfo, (Compact<u16>, Compact<u64>));
 /// The stakes that a coldkey has on delegates: one entry for each delegate and subnet.
 pub(super) fn delegated(at: &BlockState<'_>, coldkey: &AccountId) -> Vec<Delegated> {
     let mut all = Vec::new();
-    for hotkey in stakes::staking_hotkeys(at.state, coldkey) {
+    for hotkey in in_storage_order(stakes::staking_hotkeys(at.state, coldkey)) {
         for netuid in stakes::netuids_of_stake(at.state, &hotkey, coldkey) {
             let alpha = stakes::stake(at.state, netuid, &hotkey, coldkey);
             let stake = (Compact(netuid), Compact(alpha.units()));
@@ -204,17 +212,12 @@ fn without_nominators(at: &BlockState<'_>, hotkey: &AccountId) -> Option<Delegat
     let take = stakes::take(at.state, hotkey)?;
     let registrations = neurons::registrations(at.state, hotkey);
     let has_permit = |(netuid, uid): &&(u16, u16)| epochs::has_permit(at.state, *netuid, *uid);
-    let daily = registrations.iter().fold(0u128, |sum, (netuid, uid)| {
+    let daily = registrations.iter().fold(U64F64::ZERO, |sum, (netuid, uid)| {
         let emission =
             epochs::emission(at.state, *netuid).get(usize::from(*uid)).copied().unwrap_or_default();
         let tempo = params::subnet(at.state, *netuid).tempo;
-        let of_day = u128::from(emission) * u128::from(BLOCKS_PER_DAY);
-        sum.saturating_add(of_day.checked_div(tempo.into()).unwrap_or_default())
+        sum.add(U64F64::from_int(emission).mul(U64F64::from_ratio(BLOCKS_PER_DAY, tempo)))
     });
-    let without_take = daily.saturating_mul((u16::MAX - take).into()) / u128::from(u16::MAX);
-    let per_1000 = without_take.saturating_mul((1_000 * RAO_PER_TAO).into());
-    let per_1000 = per_1000.checked_div(stakes::root_stake(at.state, hotkey).units().into());
-    let in_rao = |amount: u128| Compact(u64::try_from(amount).unwrap_or(u64::MAX));
     Some(DelegateInfo {
         delegate_ss58: *hotkey,
         take: Compact(take),
@@ -226,9 +229,15 @@ fn without_nominators(at: &BlockState<'_>, hotkey: &AccountId) -> Option<Delegat
             .filter(has_permit)
             .map(|(netuid, _)| Compact(*netuid))
             .collect(),
-        return_per_1000: in_rao(per_1000.unwrap_or_default()),
-        total_daily_return: in_rao(daily),
+        return_per_1000: Compact(return_per_1000(daily, take, stakes::root_stake(at.state, hotkey))),
+        total_daily_return: Compact(daily.to_u64()),
     })
+}
+
+/// What 1,000 TAO on root get of a delegate's daily return. Each step rounds as on the public network.
+pub(super) fn return_per_1000(daily: U64F64, take: u16, stake: Tao) -> u64 {
+    let without_take = U64F64::from_int(1).sub(U64F64::from_ratio(take, u16::MAX));
+    daily.mul(without_take).div(U64F64::from_ratio(stake.units(), 1_000 * RAO_PER_TAO)).to_u64()
 }
 
 /// The price of a subnet's alpha in RAO; 0 if there is no such subnet.

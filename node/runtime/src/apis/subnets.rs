@@ -16,7 +16,10 @@
 use super::types::{AxonInfo, ChainIdentityV2, FixedI64, source, structure, structures, values};
 use crate::{
     BlockState,
-    storage::types::{Registration, subnet_identity},
+    storage::{
+        miners::allows_work,
+        types::{Registration, subnet_identity},
+    },
 };
 use std::collections::BTreeMap;
 use taonet_chain::{
@@ -33,7 +36,7 @@ use taonet_chain::{
         epochs::{self, Mechanism, Vectors},
         identities,
         neurons::{self, Neuron},
-        params, records, stakes, subnets, work,
+        params, records, stakes, subnets,
     },
     params::SubnetParams,
     state::StateRead,
@@ -206,10 +209,7 @@ values! {
     burn: Compact<u64> = self.current.burn.units();
     difficulty: Compact<u64> = self.params.difficulty;
     registration_allowed: bool = self.params.registration_allowed;
-    pow_registration_allowed: bool = match added_params::runtime(self.state).work_registration {
-        true => work::is_accepted(self.state, self.netuid),
-        false => params::network(self.state).pow_registration,
-    };
+    pow_registration_allowed: bool = allows_work(self.state, self.netuid);
     immunity_period: Compact<u16> = self.params.immunity_period;
     min_difficulty: Compact<u64> = self.params.min_difficulty;
     max_difficulty: Compact<u64> = self.params.max_difficulty;

@@ -16,7 +16,10 @@ use taonet_chain::{
     params::runtimes::Runtime,
     query,
 };
-use taonet_subnets::amount::{Alpha, Tao};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    fixed::U64F64,
+};
 
 fn key(uri: &str) -> Keypair {
     Keypair::from_uri(uri).expect("a URI")
@@ -181,6 +184,13 @@ fn answers_agree_with_queries() {
         assert_eq!(stakes::price(at, 1), info.pool.price.rao);
         assert_eq!(stakes::price(at, 0), 1_000_000_000);
     });
+}
+
+#[test]
+fn the_return_of_a_delegate_is_that_of_a_compiled_runtime() {
+    let daily = U64F64::from_int(1_384_565_078_160u64);
+    assert_eq!(stakes::return_per_1000(daily, 11_796, Tao::whole(20)), 56_767_485_111_192);
+    assert_eq!(stakes::return_per_1000(daily, 11_796, Tao::ZERO), 0);
 }
 
 #[test]

@@ -6,15 +6,23 @@
 //!    change those. But they can overwrite what was stored.
 //! 2. A value that the source does not have, or that a transaction has overwritten, is *not compared*. It counts
 //!    neither as equal nor as different, and a sentence says why ([`compare`]).
-//! 3. A cause of a difference is named only if the state of the source shows it ([`causes`]).
-//! 4. One [`Reader`] sends all requests, so they keep to its rate.
+//! 3. The fork gets the weights that the block has revealed before its epoch, and the open [`commits`].
+//! 4. A cause is named only if the state of the source shows it, and if it can change a value that differs
+//!    ([`causes`]).
+//! 5. One [`Reader`] sends all requests, so they keep to its rate.
 
 mod causes;
+mod commits;
 mod compare;
 
-use super::{Download, fetch, go_to, go_to_named, naming_block, source::Source};
+use super::{Download, effect::Effect, fetch, go_to, go_to_named, naming_block, source::Source};
 use futures::future::LocalBoxFuture;
-use taonet_chain::{Code, Genesis, memory::MemoryChain, state::MemoryState};
+use taonet_chain::{
+    Code,
+    conformance::{Commits, record_commits},
+    memory::MemoryChain,
+    state::{MemoryState, Overlay, tree::Tree},
+};
 use taonet_node::{
     ApiError,
     substrate::{Progress, Reader},
@@ -41,13 +49,13 @@ pub struct Check {
 }
 
 /// The values of one kind.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 #[non_exhaustive]
 pub struct Compared {
     /// What they are, such as "incentives".
     pub what: &'static str,
-    /// Whether they are results of the epoch. Otherwise each subnet has one.
-    is_of_epoch: bool,
+    /// The least effect that changes them. It is [`Effect::Pool`] for the values that each subnet has.
+    changed_by: Effect,
     /// How many were compared.
     pub count: usize,
     /// Whether the source has values of this kind, of which none could be compared.
@@ -70,22 +78,22 @@ pub struct Difference {
     pub fork: u64,
 }
 
-/// The fork before and after the block of the epoch.
+/// The fork after the block of the epoch.
 struct Replay {
     netuid: u16,
     block: u64,
-    before: MemoryState,
     after: MemoryState,
 }
 
 impl Replay {
-    fn of(genesis: &Genesis, netuid: u16) -> Result<Replay, ApiError> {
-        let broken =
-            |error| ApiError::invalid(format!("the fork cannot start: {error}"), "Name another node.");
-        let mut chain = MemoryChain::new(genesis).map_err(broken)?;
-        let before = chain.state.clone();
-        chain.produce(Vec::new());
-        Ok(Replay { netuid, block: chain.head.height, before, after: chain.state })
+    fn of(mut fork: MemoryChain, (netuid, block): (u16, u64), commits: Vec<Commits>) -> Replay {
+        let mut state = Overlay::new(&fork.state);
+        record_commits(&mut state, netuid, block, commits);
+        let changes = state.into_changes();
+        fork.state.apply(&changes);
+        fork.tree = Tree::of(&fork.state);
+        fork.produce(Vec::new());
+        Replay { netuid, block, after: fork.state }
     }
 }
 
@@ -129,17 +137,24 @@ impl Download {
         go_to(node, block - 1).await?;
         self.is_resumed = self.block == node.block();
         let (genesis, mut source) = self.copy(node, url, netuid, save).await?;
-        let (replay, notes) = (Replay::of(&genesis, netuid)?, source.notes.take());
-        let earlier = read(node, url, &mut source, |chain| compare::Earlier::read(chain, &replay)).await?;
+        let broken =
+            |error| ApiError::invalid(format!("the fork cannot start: {error}"), "Name another node.");
+        let (fork, notes) = (MemoryChain::new(&genesis).map_err(broken)?, source.notes.take());
+        let before = |chain: &Source| {
+            (compare::Earlier::read(chain, &fork.state), commits::before(chain, &fork.state, netuid))
+        };
+        let (earlier, committed) = read(node, url, &mut source, before).await?;
         // The runtime of a block's parent executes the block, so the metadata stays.
         go_to(node, block).await?;
         source.values.clear();
+        let at_epoch = |chain: &Source| commits::at_epoch(chain, &fork.state, (netuid, block), &committed);
+        let (commits, erased) = read(node, url, &mut source, at_epoch).await?;
+        let replay = Replay::of(fork, (netuid, block), commits);
         let mut check = read(node, url, &mut source, |chain| compare::all(chain, &replay, &earlier)).await?;
         let record = genesis.fork().unwrap_or_default();
         (check.block, check.hash) = (block, node.block().to_owned());
         (check.source_runtime, check.runtime) = (record.source_runtime, genesis.runtime().number);
-        let causes = |chain: &Source| causes::all(chain, &replay, &check, (&record, &notes));
-        check.causes = read(node, url, &mut source, causes).await?;
+        check.causes = causes::all(&source, &replay, &check, (&record, notes), &Vec::from_iter(erased));
         Ok(check)
     }
 }
@@ -153,6 +168,7 @@ async fn read<T>(
 ) -> Result<T, ApiError> {
     loop {
         let result = of(source);
+        source.check_age()?;
         let checked = source.check();
         let missing = Vec::from_iter(source.missing.take());
         if missing.is_empty() {

@@ -13,7 +13,9 @@
 //!
 //! The fork does not copy miners' addresses, unrevealed commits, locks, or the unclaimed root dividends of runtime 425.
 
-use super::{baskets, emission, market::market, neurons, params, record, source::Source, supply};
+use super::{
+    baskets, effect::Effect, emission, market::market, neurons, params, record, source::Source, supply,
+};
 use crate::ApiError;
 use taonet_chain::{
     AccountId, Genesis,
@@ -31,13 +33,14 @@ const USUAL_NETUIDS: u16 = 1_024;
 
 /// Builds the genesis. The result is valid only if `chain` has all values that this function reads.
 pub(super) fn genesis(chain: &Source, netuid: u16) -> Result<Genesis, ApiError> {
+    // This comes first, so that a source with an older kind of pool fails before any value is read.
+    let mut forked = market(chain, netuid);
     let netuids = netuids(chain);
     if !netuids.contains(&netuid) {
         let known = netuids.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
         let sentence = format!("that network has no subnet {netuid}; it has: {known}");
         return Err(ApiError::not_found(sentence, "Name another one with --netuid."));
     }
-    let mut forked = market(chain, netuid);
     let owners = neurons::add(chain, &mut forked);
     emission::add(chain, &mut forked);
     let others = netuids.into_iter().filter(|other| *other != netuid);
@@ -62,7 +65,7 @@ pub(super) fn genesis(chain: &Source, netuid: u16) -> Result<Genesis, ApiError> 
     }
     baskets::add(chain, &mut genesis, &mut record, &owners);
     supply::fit_alpha(chain, &mut genesis, &mut record);
-    record.notes = chain.notes.borrow().iter().map(|(_, sentence)| sentence.clone()).collect();
+    record.notes = chain.notes.borrow().iter().map(|(_, sentence, _)| sentence.clone()).collect();
     genesis.set_fork(&record);
     Ok(genesis.with_revision(Revision::LATEST))
 }
@@ -84,8 +87,9 @@ fn other_subnet(chain: &Source, netuid: u16) -> Option<GenesisSubnet> {
     let mut subnet = GenesisSubnet { params: params::of_market(chain, netuid), ..market(chain, netuid) };
     emission::add(chain, &mut subnet);
     if subnet.tao.is_zero() || subnet.alpha.is_zero() {
-        chain.notes.borrow_mut().retain(|(about, _)| *about != netuid);
-        chain.note(netuid, format!("Subnet {netuid} is left out, because its pool is empty."));
+        chain.notes.borrow_mut().retain(|(about, ..)| *about != netuid);
+        let effect = if subnet.started { Effect::Markets } else { Effect::Nothing };
+        chain.note(netuid, effect, format!("Subnet {netuid} is left out, because its pool is empty."));
         return None;
     }
     Some(subnet)

@@ -1,6 +1,6 @@
 //! Copies what the emission stores for a subnet: its split and its reservoirs.
 
-use super::{params::texts, source::Source};
+use super::{effect::Effect, params::texts, source::Source};
 use taonet_chain::{
     genesis::{GenesisSubnet, extras},
     params::{AddedSubnetParams, ParamId},
@@ -38,8 +38,8 @@ fn add_split(chain: &Source, subnet: &mut GenesisSubnet) {
     let burn = burn.saturating_add(lacking);
     let rest = [burn, recycle, owner, validator].into_iter().fold(WHOLE, u64::saturating_sub);
     if Split::from_parts([burn, recycle, owner, validator, rest]).check_copy().is_err() {
-        return chain
-            .note_on(subnet.netuid, "its split breaks the limits of a split; the fork has the default");
+        let clause = "its split breaks the limits of a split; the fork has the default";
+        return chain.note_on(subnet.netuid, Effect::Pay, clause);
     }
     let ids = [ParamId::split_burn, ParamId::split_recycle, ParamId::split_owner, ParamId::split_validator];
     let values = ids.into_iter().zip([burn, recycle, owner, validator].map(i128::from));
@@ -48,8 +48,8 @@ fn add_split(chain: &Source, subnet: &mut GenesisSubnet) {
         let part = values::show_percent(lacking, WHOLE);
         let clause =
             format!("its split gives {part} to what taonet lacks, such as Gamma; that part is burned here");
-        chain.note_on(subnet.netuid, clause);
+        chain.note_on(subnet.netuid, Effect::Nothing, clause);
     } else if miner > rest {
-        chain.note_change(subnet.netuid, "the miners' part of its split", miner, rest);
+        chain.note_change(subnet.netuid, Effect::Pay, "the miners' part of its split", miner, rest);
     }
 }

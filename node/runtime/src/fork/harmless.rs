@@ -7,7 +7,7 @@ const HARMLESS: [&str; 6] = [
     "AlphaMapLastKey AlphaV2MapLastKey HasMigrationRun Swap.HasMigrationRun TaoInRefundDeploymentBlock",
     // Indices, cursors, and records of the past.
     "AlphaAssets.AlphaRecycled AutoStakeDestinationColdkeys ColdkeyGammaHotkeys Commitments.TimelockRevealCursor \
-     LoadedEmission StakingColdkeys TotalHotkeyAlphaLastEpoch UsedWork",
+     LoadedEmission StakingColdkeys UsedWork",
     // Limits of transactions.
     "BasketRows* BasketTrade* StakeMoveCooldownUntil SubnetFastMovingPrice TransactionKeyLastBlock",
     // Keys, and who may act for them.

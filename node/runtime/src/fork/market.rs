@@ -1,6 +1,6 @@
 //! Copies what every subnet has in a fork: its pool, its prices, its owner and its identity.
 
-use super::source::Source;
+use super::{effect::Effect, source::Source};
 use taonet_chain::{
     call::SubnetIdentity,
     extrinsic::types::SubnetIdentityV3,
@@ -19,12 +19,13 @@ pub(super) fn market(chain: &Source, netuid: u16) -> GenesisSubnet {
     let quote_weight = quote_weight(chain, netuid);
     // Both have 32 fraction bits.
     let price = chain.get::<i128>("SubnetMovingPrice", &netuid);
-    let price = chain.clamp(netuid, "SubnetMovingPrice", price, 0..=u64::MAX.into());
-    let burned = chain.clamp(netuid, "MinerBurned", chain.get::<u128>("MinerBurned", &netuid), 0..=1 << 32);
+    let price = chain.clamp(netuid, Effect::Markets, "SubnetMovingPrice", price, 0..=u64::MAX.into());
+    let burned = chain.get::<u128>("MinerBurned", &netuid);
+    let burned = chain.clamp(netuid, Effect::Markets, "MinerBurned", burned, 0..=1 << 32);
     // The genesis opens a started subnet for trade, which would make it emit.
     let trades: bool = chain.get("SubtokenEnabled", &netuid);
     if first_emission_block.is_some() && !trades {
-        chain.note_on(netuid, "subtoken_enabled is off, so it counts as not started");
+        chain.note_on(netuid, Effect::Nothing, "subtoken_enabled is off, so it counts as not started");
     }
     let history = SubnetHistory {
         registered_at: chain.get("NetworkRegisteredAt", &netuid),
@@ -59,6 +60,7 @@ pub(super) fn quote_weight(chain: &Source, netuid: u16) -> u64 {
     let quote = chain.find("Swap.SwapBalancer", &netuid).unwrap_or(QuoteWeight::EQUAL.quote());
     chain.clamp(
         netuid,
+        Effect::Pool,
         "the quote_weight of its pool",
         quote,
         QuoteWeight::MIN.quote()..=QuoteWeight::MAX.quote(),
@@ -71,6 +73,7 @@ fn identity(chain: &Source, netuid: u16) -> Option<SubnetIdentity> {
     if identity.is_none() {
         chain.note(
             netuid,
+            Effect::Nothing,
             format!("The identity of subnet {netuid} is left out, because it is too long or not UTF-8."),
         );
     }

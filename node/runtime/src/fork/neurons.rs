@@ -1,6 +1,6 @@
 //! Copies the neurons of the forked subnet, with their stakes and child keys, and the state of its epochs.
 
-use super::{params, source::Source, supply::Budget};
+use super::{effect::Effect, params, source::Source, supply::Budget};
 use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId,
@@ -39,7 +39,7 @@ pub(super) fn add(chain: &Source, subnet: &mut GenesisSubnet) -> Vec<(AccountId,
     let owners: Vec<_> = all.into_iter().map(|hotkey| (hotkey, chain.get("Owner", &hotkey))).collect();
     let stake = |&(hotkey, coldkey): &(AccountId, AccountId)| {
         let units = chain.get("TotalHotkeyAlpha", &(hotkey, netuid));
-        let alpha = Alpha::new(budget.take(chain, netuid, "a stake", units));
+        let alpha = Alpha::new(budget.take(chain, netuid, Effect::Epoch, "a stake", units));
         GenesisStake { hotkey, coldkey, alpha }
     };
     subnet.stakes = owners.iter().map(stake).filter(|stake| !stake.alpha.is_zero()).collect();
@@ -48,7 +48,8 @@ pub(super) fn add(chain: &Source, subnet: &mut GenesisSubnet) -> Vec<(AccountId,
     subnet.params = params::of_forked(chain, netuid, count);
     let history = subnet.history.get_or_insert_default();
     history.children = children;
-    let mut alpha = |name| Alpha::new(budget.take(chain, netuid, name, chain.get(name, &netuid)));
+    let mut alpha =
+        |name| Alpha::new(budget.take(chain, netuid, Effect::Pay, name, chain.get(name, &netuid)));
     history.pending = Pending {
         server: alpha("PendingServerEmission"),
         validator: alpha("PendingValidatorEmission"),
@@ -73,7 +74,11 @@ fn hotkeys(chain: &Source, netuid: u16, count: u16) -> Vec<AccountId> {
         if taken.insert(hotkey) && !is_subnet_account(&hotkey) {
             return hotkey;
         }
-        chain.note_on(netuid, format!("UID {uid} has no hotkey of its own; it gets one without stake"));
+        chain.note_on(
+            netuid,
+            Effect::Epoch,
+            format!("UID {uid} has no hotkey of its own; it gets one without stake"),
+        );
         let mut bytes = *b"taonet/placeholder/of/the/uid/..";
         bytes[30..].copy_from_slice(&uid.to_be_bytes());
         AccountId(bytes)
@@ -87,6 +92,7 @@ pub(super) fn row(chain: &Source, name: &str, index: u16, uid: u16) -> Row {
     if row.extract_if(.., |(target, _)| !seen.insert(*target)).count() > 0 {
         chain.note_on(
             chain.forked.get(),
+            if name == "Bonds" { Effect::Bonds } else { Effect::Epoch },
             format!("the {name} of UID {uid} name a UID twice; the first counts"),
         );
     }
@@ -163,7 +169,11 @@ fn children(chain: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<GenesisCh
         all.extend(others.map(|(proportion, child)| link(*parent, child, proportion)));
     }
     for link in all.extract_if(.., |link| link.parent == link.child) {
-        chain.note_on(netuid, format!("{} is its own child; that link is left out", link.child));
+        chain.note_on(
+            netuid,
+            Effect::Epoch,
+            format!("{} is its own child; that link is left out", link.child),
+        );
     }
     all
 }

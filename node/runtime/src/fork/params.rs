@@ -5,7 +5,7 @@
 //!    inside, with a note.
 //! 2. An unknown choice has no nearest value. It gets the default, with a note.
 
-use super::source::Source;
+use super::{effect::Effect, source::Source};
 use crate::params::PublicType;
 use std::collections::BTreeMap;
 use taonet_chain::{
@@ -21,10 +21,6 @@ use taonet_chain::{
 };
 
 type Values = BTreeMap<ParamId, i128>;
-
-/// The note on a subnet that uses commit-reveal.
-pub(super) const WITHOUT_COMMITS: &str =
-    "it uses commit-reveal; weights that are committed but not revealed are left out";
 
 /// The parameters that a source may lack, because no payment of the public network depends on them.
 const OPTIONAL: [ParamId; 10] = [
@@ -44,13 +40,14 @@ const OPTIONAL: [ParamId; 10] = [
 pub(super) fn of_network(chain: &Source, mechanisms: usize) -> ParamTexts {
     let mut values = read(chain, None, |param| param.scope == Scope::Network);
     if let Some(most) = values.get_mut(&ParamId::max_mechanism_count) {
-        *most = chain.clamp(None, "max_mechanism_count", *most, mechanisms as i128..=i128::MAX);
+        *most =
+            chain.clamp(None, Effect::Nothing, "max_mechanism_count", *most, mechanisms as i128..=i128::MAX);
     }
     // The genesis converts the cut into a split, of which an owner gets at most 33 %.
     if chain.runtime().owner_split
         && let Some(cut) = values.get_mut(&ParamId::subnet_owner_cut)
     {
-        *cut = chain.clamp(None, "subnet_owner_cut", *cut, 0..=i128::from(u16::MAX) * 33 / 100);
+        *cut = chain.clamp(None, Effect::Pay, "subnet_owner_cut", *cut, 0..=i128::from(u16::MAX) * 33 / 100);
     }
     let mut params = texts(chain, None, &values);
     GATE_BAR
@@ -75,7 +72,7 @@ pub(super) fn of_market(chain: &Source, netuid: u16) -> ParamTexts {
     let mut values = read(chain, Some(netuid), is_wanted);
     values.insert(ParamId::tempo, 0);
     if let Some(slots) = values.get_mut(&ParamId::max_allowed_uids) {
-        *slots = chain.clamp(netuid, "max_allowed_uids", *slots, 0..=MAX_UIDS.into());
+        *slots = chain.clamp(netuid, Effect::Nothing, "max_allowed_uids", *slots, 0..=MAX_UIDS.into());
     }
     texts(chain, Some(netuid), &values)
 }
@@ -84,9 +81,11 @@ pub(super) fn of_market(chain: &Source, netuid: u16) -> ParamTexts {
 pub(super) fn of_forked(chain: &Source, netuid: u16, neurons: u16) -> ParamTexts {
     let mut values = read(chain, Some(netuid), |param| param.scope != Scope::Network);
     let slots = values.entry(ParamId::max_allowed_uids).or_insert(MAX_UIDS.into());
-    *slots = chain.clamp(netuid, "max_allowed_uids", *slots, neurons.into()..=i128::MAX);
+    *slots = chain.clamp(netuid, Effect::Nothing, "max_allowed_uids", *slots, neurons.into()..=i128::MAX);
     if values.get(&ParamId::commit_reveal_enabled) == Some(&1) {
-        chain.note_on(netuid, WITHOUT_COMMITS);
+        // A check replays the commits, so for it nothing is missing.
+        let clause = "it uses commit-reveal; weights that are committed but not revealed are left out";
+        chain.note_on(netuid, Effect::Nothing, clause);
     }
     // Under Null the source shows one validator. The genesis has the number for Yuma, and saves it as the switch does.
     let saved = chain.find_if::<u16>(|rules| rules.null_consensus, "SavedYumaMaxAllowedValidators", &netuid);
@@ -108,6 +107,7 @@ pub(super) fn texts(chain: &Source, netuid: Option<u16>, values: &Values) -> Par
         } else {
             chain.note_change(
                 netuid,
+                Effect::of_param(param.id),
                 param.name,
                 param.show(value),
                 param.show(value.clamp(param.min, param.max)),
@@ -140,6 +140,7 @@ fn of_item(chain: &Source, netuid: Option<u16>, param: &Param) -> Option<i128> {
         Some(number) if is_choice && !param.allows(number) => {
             chain.note_change(
                 netuid,
+                Effect::of_param(param.id),
                 param.name,
                 format!("the unknown choice {number}"),
                 param.show(param.new),

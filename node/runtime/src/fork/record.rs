@@ -1,7 +1,7 @@
 //! Copies what goes into the table `[fork]` of the genesis: the further mechanisms, the last consensus, commitments,
 //! collateral, suspended parents, and root's neurons.
 
-use super::{market::quote_weight, neurons::row, source::Source};
+use super::{effect::Effect, market::quote_weight, neurons::row, source::Source};
 use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, Genesis,
@@ -82,7 +82,11 @@ fn mechanism_split(chain: &Source, netuid: u16, count: u8) -> Vec<u16> {
     if split.is_empty() || is_valid_split(&split, count) {
         return split;
     }
-    chain.note_on(netuid, "the shares of its mechanisms do not add up; they are equal in the fork");
+    chain.note_on(
+        netuid,
+        Effect::Epoch,
+        "the shares of its mechanisms do not add up; they are equal in the fork",
+    );
     Vec::new()
 }
 
@@ -114,6 +118,7 @@ fn commitments(chain: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<ForkCo
     if left_out > 0 {
         chain.note_on(
             netuid,
+            Effect::Nothing,
             format!("commitments with an unknown or too long field are left out: {left_out}"),
         );
     }
@@ -128,14 +133,18 @@ fn revealed(chain: &Source, netuid: u16, uid: u16, hotkey: &AccountId) -> Vec<Fo
     }
     let mut all: Vec<(Vec<u8>, u64)> = chain.get(NAME, &(netuid, hotkey));
     if all.extract_if(.., |(payload, _)| payload.len() > MAX_TIMELOCKED_FIELD_BYTES).count() > 0 {
-        chain.note_on(netuid, format!("a revealed commitment of UID {uid} is too long, and is left out"));
+        chain.note_on(
+            netuid,
+            Effect::Nothing,
+            format!("a revealed commitment of UID {uid} is too long, and is left out"),
+        );
     }
     all.iter().map(|(payload, block)| ForkRevealed::new(uid, *block, payload)).collect()
 }
 
 fn root_members(chain: &Source, owners: &[(AccountId, AccountId)]) -> Vec<ForkRootMember> {
     let count: u16 = chain.get("SubnetworkN", &ROOT);
-    let count = chain.clamp(ROOT, "the number of neurons", count, 0..=MAX_ROOT_NEURONS);
+    let count = chain.clamp(ROOT, Effect::Nothing, "the number of neurons", count, 0..=MAX_ROOT_NEURONS);
     let member = |uid: u16| ForkRootMember {
         hotkey: chain.get("Keys", &(ROOT, uid)),
         registered_at: chain.get("BlockAtRegistration", &(ROOT, uid)),

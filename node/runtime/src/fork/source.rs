@@ -7,8 +7,10 @@
 //! 3. An absent value is the default that the source's metadata gives.
 //! 4. A source that is older than the fork's runtime may lack the items of newer rules ([`Source::has_newer`]).
 //! 5. A value that cannot be read fails the fork, unless it is another subnet's ([`Source::about`]).
+//! 6. If an item of a source from before taonet's newest runtime is missing or different, the fork fails before it
+//!    reads more. Only a later block helps then.
 
-use super::{harmless::is_harmless, schema::Schema};
+use super::{effect::Effect, harmless::is_harmless, schema::Schema};
 use crate::{ApiError, metadata::metadata, storage};
 use std::{
     cell::{Cell, RefCell},
@@ -35,6 +37,10 @@ const ECONOMY: [&str; 4] = ["SubtensorModule", "Swap", "AlphaAssets", "Commitmen
 /// A fork lists at most this many pallets and items that taonet does not know.
 const MAX_UNKNOWN: usize = 1_000;
 
+/// A sentence about what the fork has changed or left out, between its netuid and its effect. Those about the network
+/// are under root.
+pub(super) type Note = (u16, String, Effect);
+
 /// The network that is forked. An item is named `Pallet.Item`, or only `Item` in the pallet `SubtensorModule`.
 pub(super) struct Source {
     spec_version: u32,
@@ -49,8 +55,7 @@ pub(super) struct Source {
     used: RefCell<BTreeMap<String, Option<&'static str>>>,
     /// The items that have a value which cannot be read.
     unreadable: RefCell<BTreeSet<String>>,
-    /// Sentences about what the fork has changed or left out, by netuid. Those about the network are under root.
-    pub(super) notes: RefCell<BTreeSet<(u16, String)>>,
+    pub(super) notes: RefCell<BTreeSet<Note>>,
     /// The subnet that is forked.
     pub(super) forked: Cell<u16>,
     /// The subnet whose values are being read, if it is not the forked one.
@@ -125,7 +130,7 @@ impl Source {
     pub(super) fn has_optional(&self, name: &str) -> bool {
         let Some(difference) = self.own.difference(&self.schema, &full(name)) else { return true };
         if self.has(name) {
-            self.note(ROOT, format!("{name} {difference} there; the fork has its default."));
+            self.note(ROOT, Effect::Nothing, format!("{name} {difference} there; the fork has its default."));
         }
         false
     }
@@ -151,12 +156,30 @@ impl Source {
         listed.collect::<BTreeSet<String>>().into_iter().take(MAX_UNKNOWN).collect()
     }
 
+    /// The items that were requested since the last check and are missing or different, as clauses.
+    fn differences(&self) -> Vec<String> {
+        self.used.borrow().iter().filter_map(|(name, wrong)| Some(format!("{name} {}", (*wrong)?))).collect()
+    }
+
+    /// Applies rule 6.
+    pub(super) fn check_age(&self) -> Result<(), ApiError> {
+        let (version, wrong) = (self.spec_version, self.differences().join("; "));
+        if wrong.is_empty() || self.is_taonet() || version >= Runtime::LATEST.number.into() {
+            return Ok(());
+        }
+        Err(ApiError {
+            remedy: "Name a later block with --block, or a network with a newer runtime.".to_owned(),
+            ..other_form(format!(
+                "that block has runtime {version}, whose storage is too old for a fork: {wrong}"
+            ))
+        })
+    }
+
     /// Fails if an item that was requested since the last check is missing, has another type, or has a value that
     /// cannot be read.
     pub(super) fn check(&self) -> Result<(), ApiError> {
-        let used = self.used.take();
-        let mut wrong: Vec<String> =
-            used.iter().filter_map(|(name, wrong)| Some(format!("{name} {}", (*wrong)?))).collect();
+        let mut wrong = self.differences();
+        self.used.take();
         wrong.extend(
             self.unreadable.take().iter().map(|name| format!("{name} has a value that taonet cannot read")),
         );
@@ -180,22 +203,26 @@ impl Source {
     /// Records that a value of an item cannot be used.
     pub(super) fn refuse(&self, name: &str) {
         if let Some(netuid) = self.other.get() {
-            self.note_on(netuid, format!("a value of {name} cannot be read, and is left out"));
+            self.note_on(
+                netuid,
+                Effect::of_item(name),
+                format!("a value of {name} cannot be read, and is left out"),
+            );
         } else {
             self.unreadable.borrow_mut().insert(full(name));
         }
     }
 
     /// Records what the fork changes or leaves out. `netuid` gives the sentence its place in the list.
-    pub(super) fn note(&self, netuid: u16, sentence: String) {
-        self.notes.borrow_mut().insert((netuid, sentence));
+    pub(super) fn note(&self, netuid: u16, effect: Effect, sentence: String) {
+        self.notes.borrow_mut().insert((netuid, sentence, effect));
     }
 
     /// Like [`Source::note`], and begins the sentence with the subnet; with `None`, with the network.
-    pub(super) fn note_on(&self, netuid: impl Into<Option<u16>>, clause: impl Display) {
+    pub(super) fn note_on(&self, netuid: impl Into<Option<u16>>, effect: Effect, clause: impl Display) {
         match netuid.into() {
-            Some(netuid) => self.note(netuid, format!("Subnet {netuid}: {clause}.")),
-            None => self.note(ROOT, format!("The network: {clause}.")),
+            Some(netuid) => self.note(netuid, effect, format!("Subnet {netuid}: {clause}.")),
+            None => self.note(ROOT, effect, format!("The network: {clause}.")),
         }
     }
 
@@ -203,24 +230,26 @@ impl Source {
     pub(super) fn note_change<T: Display>(
         &self,
         netuid: impl Into<Option<u16>>,
+        effect: Effect,
         what: &str,
         theirs: T,
         own: T,
     ) {
-        self.note_on(netuid, format!("{what} is {theirs} there, and {own} in the fork"));
+        self.note_on(netuid, effect, format!("{what} is {theirs} there, and {own} in the fork"));
     }
 
     /// The nearest value in `range`. Notes it if that is another.
     pub(super) fn clamp<T: Copy + Display + Ord>(
         &self,
         netuid: impl Into<Option<u16>>,
+        effect: Effect,
         what: &str,
         theirs: T,
         range: RangeInclusive<T>,
     ) -> T {
         let own = theirs.clamp(*range.start(), *range.end());
         if own != theirs {
-            self.note_change(netuid, what, theirs, own);
+            self.note_change(netuid, effect, what, theirs, own);
         }
         own
     }

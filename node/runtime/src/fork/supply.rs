@@ -6,7 +6,7 @@
 //! 2. A pool that shrinks keeps its price.
 //! 3. A subnet has at least as much alpha outside its pool as it owes.
 
-use super::source::Source;
+use super::{effect::Effect, source::Source};
 use taonet_chain::{
     Genesis,
     genesis::{Continued, GenesisRootStake, GenesisSubnet, extras::TAO_RESERVOIR, fork::ForkRecord},
@@ -30,12 +30,20 @@ impl Budget {
     }
 
     /// The amount, if it fits. Otherwise a hundredth of what is left, which leaves room for the next ones.
-    pub(super) fn take(&mut self, chain: &Source, netuid: u16, what: &str, units: u64) -> u64 {
+    pub(super) fn take(
+        &mut self,
+        chain: &Source,
+        netuid: u16,
+        effect: Effect,
+        what: &str,
+        units: u64,
+    ) -> u64 {
         let own = if units <= self.0 { units } else { self.0 / 100 };
         self.0 -= own;
         if own != units {
             chain.note_on(
                 netuid,
+                effect,
                 format!("{what} exceeds the supply; it shrinks from {units} to {own} base units"),
             );
         }
@@ -44,14 +52,26 @@ impl Budget {
 
     fn take_subnet(&mut self, chain: &Source, subnet: &mut GenesisSubnet) {
         let theirs = subnet.tao.units();
-        let own = self.take(chain, subnet.netuid, "the TAO of its pool", theirs);
+        let own = self.take(chain, subnet.netuid, Effect::Pool, "the TAO of its pool", theirs);
         if own < theirs {
             // The cast is lossless, because the result is below the pool's alpha.
             let alpha = (u128::from(subnet.alpha.units()) * u128::from(own)).div_ceil(theirs.into()) as u64;
-            chain.note_change(subnet.netuid, "the alpha of its pool", subnet.alpha, Alpha::new(alpha));
+            chain.note_change(
+                subnet.netuid,
+                Effect::Pool,
+                "the alpha of its pool",
+                subnet.alpha,
+                Alpha::new(alpha),
+            );
             (subnet.tao, subnet.alpha) = (Tao::new(own), Alpha::new(alpha));
         }
-        let waiting = self.take(chain, subnet.netuid, "the TAO of its reservoir", reservoir(subnet).units());
+        let waiting = self.take(
+            chain,
+            subnet.netuid,
+            Effect::Pool,
+            "the TAO of its reservoir",
+            reservoir(subnet).units(),
+        );
         TAO_RESERVOIR.write(&mut subnet.params, waiting);
     }
 }
@@ -70,14 +90,14 @@ pub(super) fn fit_tao(chain: &Source, copy: &mut Continued) {
     let mut rest: u64 = chain.about(ROOT, || chain.get("SubnetTAO", &ROOT));
     for stake in &mut copy.root_stakes {
         rest = rest.saturating_sub(stake.tao.units());
-        stake.tao =
-            Tao::new(budget.take(chain, ROOT, &format!("the stake of {}", stake.hotkey), stake.tao.units()));
+        let what = format!("the stake of {}", stake.hotkey);
+        stake.tao = Tao::new(budget.take(chain, ROOT, Effect::Everything, &what, stake.tao.units()));
     }
     let size = |subnet: &GenesisSubnet| subnet.tao.saturating_add(reservoir(subnet)).units();
     others.sort_by_key(|subnet| size(subnet));
     let larger = others.split_off(others.partition_point(|subnet| size(subnet) < rest));
     others.into_iter().for_each(|subnet| budget.take_subnet(chain, subnet));
-    let tao = Tao::new(budget.take(chain, ROOT, "the stake of other hotkeys", rest));
+    let tao = Tao::new(budget.take(chain, ROOT, Effect::Markets, "the stake of other hotkeys", rest));
     larger.into_iter().for_each(|subnet| budget.take_subnet(chain, subnet));
     copy.root_stakes.push(GenesisRootStake { hotkey: BURN_ACCOUNT, coldkey: BURN_ACCOUNT, tao });
     copy.root_stakes.retain(|stake| stake.tao >= EXISTENTIAL_DEPOSIT);
@@ -86,10 +106,11 @@ pub(super) fn fit_tao(chain: &Source, copy: &mut Continued) {
     if held > issued {
         chain.note_on(
             None,
+            Effect::Markets,
             format!("pools and stakes hold {held} TAO, so the issuance grows from {issued} TAO"),
         );
     }
-    let issued = chain.clamp(None, "the issuance", issued, Tao::ZERO..=Tao::new(MAX_SUPPLY));
+    let issued = chain.clamp(None, Effect::Markets, "the issuance", issued, Tao::ZERO..=Tao::new(MAX_SUPPLY));
     // On top of this issuance, the genesis creates the reservoirs, and what a pool's account needs to exist.
     let on_top = |subnet: &GenesisSubnet| {
         reservoir(subnet).saturating_add(EXISTENTIAL_DEPOSIT.saturating_sub(subnet.tao))
@@ -107,7 +128,13 @@ pub(super) fn fit_alpha(chain: &Source, genesis: &mut Genesis, record: &mut Fork
         for basket in &mut record.baskets {
             let held = basket.holdings.iter_mut().filter(|(own, _)| *own == netuid).map(|(_, alpha)| alpha);
             for alpha in held.chain(is_forked.then_some(&mut basket.waiting)) {
-                *alpha = Alpha::new(budget.take(chain, netuid, "the alpha of a basket", alpha.units()));
+                *alpha = Alpha::new(budget.take(
+                    chain,
+                    netuid,
+                    Effect::Pool,
+                    "the alpha of a basket",
+                    alpha.units(),
+                ));
                 owed = owed.saturating_add(*alpha);
             }
         }
@@ -120,6 +147,7 @@ pub(super) fn fit_alpha(chain: &Source, genesis: &mut Genesis, record: &mut Fork
             history.other_alpha = owed.saturating_add(uncovered);
             chain.note_change(
                 netuid,
+                Effect::Pool,
                 "the alpha outside its pool",
                 theirs,
                 staked.saturating_add(history.other_alpha),
@@ -127,8 +155,9 @@ pub(super) fn fit_alpha(chain: &Source, genesis: &mut Genesis, record: &mut Fork
         }
         if is_forked {
             let range = Alpha::ZERO..=history.other_alpha.saturating_sub(owed);
-            record.burned =
-                record.burned.map(|burned| chain.clamp(netuid, "its burned alpha", burned, range));
+            record.burned = record
+                .burned
+                .map(|burned| chain.clamp(netuid, Effect::Nothing, "its burned alpha", burned, range));
         }
     }
 }

@@ -279,7 +279,8 @@ items! {
         AlphaValues[I netuids] = Some((SubnetParams::DEFAULT.alpha_low, SubnetParams::DEFAULT.alpha_high)),
             of_params(|params| (params.alpha_low, params.alpha_high));
         MechanismEmissionSplit[T netuids] = None, |at, netuid| epochs::split(at.state, netuid);
-        NetworkPowRegistrationAllowed[I netuids] = Some(false), miners::accepts_work;
+        NetworkPowRegistrationAllowed[I netuids] = Some(false),
+            |at, netuid| (subnets::exists(at.state, netuid) && miners::allows_work(at.state, netuid)).then_some(true);
         RootClaimableThreshold[B netuids] =
             Some(FixedI128 { bits: i128::from(SubnetParams::DEFAULT.root_claim_threshold) << 32 }),
             of_params(|params| FixedI128 { bits: i128::from(params.root_claim_threshold) << 32 });
@@ -337,6 +338,10 @@ items! {
         Delegates[B all_of(keys::TAKES)] = Some(stakes::DEFAULT_TAKE), |at, hotkey| stakes::take(at.state, &hotkey);
         TotalHotkeyAlpha[B others_of(keys::STAKE_POOLS), I netuids] = Some(0), |at, (hotkey, netuid)| {
             positive(stakes::hotkey_total(at.state, netuid, &hotkey).units())
+        };
+        // This is read from an earlier state: see `storage::earlier_block`.
+        TotalHotkeyAlphaLastEpoch[B others_of(keys::STAKE_POOLS), I netuids] = Some(0), |at, (hotkey, netuid)| {
+            readers::last_epoch(at, netuid).map(|_| stakes::hotkey_total(at.state, netuid, &hotkey).units())
         };
         TotalAlphaStaked[I netuids] = Some(0), |at, netuid| {
             let stakes = stakes::share_pools(at.state, netuid).into_iter().map(|(_, pool)| pool.value);

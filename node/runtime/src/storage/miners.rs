@@ -6,6 +6,7 @@ use taonet_chain::{
     extrinsic::types::{BoundedVec, FixedU128, public::EpochConsensus},
     ledger::{added_params, collateral, null, params, work},
     public_types,
+    state::StateRead,
 };
 
 public_types! {
@@ -23,15 +24,12 @@ pub(super) fn last_yuma_epoch(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
     Some(null::last_yuma_epoch(at.state, netuid)).filter(|block| is_kept && *block > 0)
 }
 
-/// Whether a subnet accepts the proof of work of its runtime.
-pub(super) fn accepts_work(at: &BlockState<'_>, netuid: u16) -> Option<bool> {
-    let accepts = match added_params::runtime(at.state).work_registration {
-        true => work::is_accepted(at.state, netuid),
-        false => {
-            params::subnet(at.state, netuid).uses_intervals() && params::network(at.state).pow_registration
-        }
-    };
-    accepts.then_some(true)
+/// Whether clients read that a subnet allows a proof of work. Under runtime 425, that is a setting of the network.
+pub(crate) fn allows_work(state: &dyn StateRead, netuid: u16) -> bool {
+    match added_params::runtime(state).work_registration {
+        true => work::is_accepted(state, netuid),
+        false => params::network(state).pow_registration,
+    }
 }
 
 /// The hotkeys that have collateral on a subnet.

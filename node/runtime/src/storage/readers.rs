@@ -250,6 +250,11 @@ pub(super) fn safe_float(share: share_pool::SafeFloat) -> Option<SafeFloat> {
     (!share.is_zero()).then(|| SafeFloat { mantissa: share.mantissa(), exponent: share.exponent() })
 }
 
+/// The block of a subnet's last epoch; `None` before its first.
+pub(super) fn last_epoch(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
+    positive(subnets::state_of(at.state, netuid)?.clock.last_step_block)
+}
+
 pub(super) fn last_emission(at: &BlockState<'_>, (hotkey, netuid): (AccountId, u16)) -> Option<u64> {
     let uid = neurons::uid(at.state, netuid, &hotkey)?;
     epochs::emission(at.state, netuid).get(usize::from(uid)).copied().and_then(positive)

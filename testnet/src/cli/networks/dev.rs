@@ -14,7 +14,8 @@ use crate::{
     cli::{
         input::{limits, lookup::find, names::Names},
         output::{
-            CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, amount, block_on, prefix, table::Table,
+            CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, amount, block_on, duration, prefix,
+            table::Table,
         },
     },
     network::{
@@ -494,15 +495,6 @@ async fn mint(time_control: &TimeControl, amount: u64) -> Result<(), ApiError> {
 /// Formats a count with its noun: `1 node`, `4 nodes`.
 fn counted(count: u64, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
-}
-
-/// Formats a duration with one unit: `45 s`, `12 min`, `22 h`.
-fn duration(seconds: f64) -> String {
-    match seconds {
-        seconds if seconds < 100.0 => format!("{seconds:.0} s"),
-        seconds if seconds < 6_000.0 => format!("{:.0} min", seconds / 60.0),
-        seconds => format!("{:.0} h", seconds / 3_600.0),
-    }
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ mod saved;
 use crate::{
     cli::{
         input::{spellings, toml_strings},
-        output::{CliError, Outcome, Output, block_on, grouped, printable, stdout, wrap},
+        output::{CliError, Outcome, Output, block_on, duration, grouped, printable, stdout, wrap},
     },
     network::Fork,
     screen::Screen,
@@ -98,8 +98,10 @@ async fn download<T>(
             return;
         }
         let (bar, done, wanted) = (bar(done, wanted), grouped(done), grouped(wanted));
-        screen
-            .long_progress(&format!(" reading subnet {netuid} {bar} {done} of {wanted} values found so far"));
+        let left = duration(now.left.as_secs_f64());
+        screen.long_progress(&format!(
+            " subnet {netuid} {bar} {done} of {wanted} values found so far, {left} left"
+        ));
     };
     let mut download = pages.earlier().unwrap_or_default();
     let save = &mut |page: &[u8]| {

@@ -1,97 +1,80 @@
-//! Finds what may explain the differences of a check. A cause is named only if it was found in the source, and if it
-//! can change a value that differs.
+//! Finds what may explain the differences of a check.
+//!
+//! Rules:
+//! 1. A cause is named only if it was found in the source, and if its [`Effect`] reaches a value that differs.
+//! 2. The last sentence is about a rule that the fork lacks. It says which values no other cause reaches, so that none
+//!    of them hides such a rule.
 
-use super::{Check, Compared, Replay, compare::PAY, listed};
-use crate::fork::{params::WITHOUT_COMMITS, source::Source};
+use super::{Check, Compared, Replay, listed};
+use crate::fork::{
+    effect::Effect,
+    source::{Note, Source},
+};
 use std::collections::BTreeSet;
 use taonet_chain::{
     genesis::fork::ForkRecord,
-    ledger::{added_params, emission, epochs, neurons, params, subnets::ROOT},
+    ledger::{added_params, emission, epochs, subnets::ROOT},
     params::{revisions::Revision, runtimes::Runtime},
 };
-use taonet_subnets::{emission::split::Split, yuma::Row};
+use taonet_subnets::emission::split::Split;
 
-/// At most this many notes of the fork are named, and as many storage items.
+/// At most this many causes are named, and as many storage items.
 const NAMED: usize = 8;
 
-/// The sentences. `chain` has the state after the block, and `notes` are those of the fork, by netuid.
+/// The sentences. `notes` are those of the fork, and `erased` the UIDs whose revealed weights are not known.
 pub(super) fn all(
     chain: &Source,
     replay: &Replay,
     check: &Check,
-    (record, notes): (&ForkRecord, &BTreeSet<(u16, String)>),
+    (record, notes): (&ForkRecord, BTreeSet<Note>),
+    erased: &[u16],
 ) -> Vec<String> {
-    let differing: Vec<&Compared> =
-        check.compared.iter().filter(|kind| !kind.differences.is_empty()).collect();
+    let differing = Vec::from_iter(check.compared.iter().filter(|kind| !kind.differences.is_empty()));
     if differing.is_empty() {
         return Vec::new();
     }
-    let mut all = Vec::new();
-    if differing.iter().any(|kind| kind.is_of_epoch) {
-        all.extend(encrypted_weights(chain, replay));
-    }
-    if differing.iter().any(|kind| kind.what == "bonds") {
-        all.extend(reset_bonds(chain, replay));
-    }
-    all.extend(differing.iter().find(|kind| kind.what == PAY).and_then(|pay| own_rounding(replay, pay)));
-    all.extend(other_runtime(replay, record.source_runtime));
-    let netuids: BTreeSet<u16> =
-        differing.iter().flat_map(|kind| &kind.differences).map(|one| one.netuid).collect();
-    let matters = |(netuid, note): &&(u16, String)| {
-        (*netuid == ROOT || netuids.contains(netuid)) && !note.contains(WITHOUT_COMMITS)
+    let pay = differing.iter().find(|kind| kind.changed_by == Effect::Pay);
+    let found = [
+        (erased_weights(erased), Effect::Epoch),
+        (pay.and_then(|pay| own_rounding(replay, pay)), Effect::Pay),
+        (other_runtime(replay, record.source_runtime), Effect::Everything),
+    ];
+    let found = found.into_iter().filter_map(|(sentence, effect)| Some((replay.netuid, sentence?, effect)));
+    let has_other_emission = differing.iter().any(|kind| kind.changed_by == Effect::Pool);
+    // Whether a cause can change a value of this kind and subnet.
+    let reaches = |&(about, _, effect): &Note, kind: &Compared, netuid: u16| match (effect, kind.changed_by) {
+        (Effect::Everything, _) | (Effect::Markets, Effect::Pool) => true,
+        // A part of the pay is the emission of this block.
+        (Effect::Markets, Effect::Pay) => has_other_emission,
+        (Effect::Pool, Effect::Pool | Effect::Pay) => about == netuid,
+        (Effect::Pay | Effect::Bonds | Effect::Epoch, least) => {
+            least <= effect && [ROOT, netuid].contains(&about)
+        }
+        _ => false,
     };
-    all.extend(notes.iter().filter(matters).take(NAMED).map(|(_, note)| note.clone()));
-    all.push(rule_left_out(chain, record));
-    all
+    let matters = |cause: &Note| {
+        differing.iter().any(|kind| kind.differences.iter().any(|one| reaches(cause, kind, one.netuid)))
+    };
+    let causes = Vec::from_iter(found.chain(notes).filter(matters).take(NAMED));
+    let is_open = |kind: &&&Compared| {
+        kind.differences.iter().any(|one| !causes.iter().any(|cause| reaches(cause, kind, one.netuid)))
+    };
+    let open = Vec::from_iter(differing.iter().filter(is_open).map(|kind| kind.what)).join(", ");
+    let mut last = rule_left_out(chain, record);
+    if !causes.is_empty() && !open.is_empty() {
+        last = format!("Nothing above can explain all differences in: {open}. {last}");
+    }
+    causes.into_iter().map(|(_, sentence, _)| sentence).chain([last]).collect()
 }
 
-/// The fork has no commits, so it lacks both the weights that the block has revealed and what open commits hide.
-fn encrypted_weights(chain: &Source, replay: &Replay) -> Option<String> {
-    let Replay { netuid, block, before, .. } = replay;
-    let (rules, all) = (params::subnet(before, *netuid), neurons::neurons(before, *netuid));
-    if !rules.commit_reveal_enabled {
-        return None;
-    }
-    // A registration sets the weights for its UID to 0, so only a weight above 0 shows a reveal.
-    let is_revealed = |index: u16, uid: u16| {
-        let old = BTreeSet::from_iter(epochs::weights(before, index, uid));
-        chain.get::<Row>("Weights", &(index, uid)).iter().any(|weight| weight.1 > 0 && !old.contains(weight))
-    };
-    let has_revealed = |uid: &u16| epochs::indices(before, *netuid).any(|index| is_revealed(index, *uid));
-    let revealed: Vec<u16> = (0..).take(all.len()).filter(has_revealed).collect();
-    if !revealed.is_empty() {
-        return Some(format!(
-            "The weights of {} were still encrypted before that block, which revealed them. The fork has the \
-             older ones.",
-            listed("UID", &revealed)
-        ));
-    }
-    let open = rules.reveal_period.saturating_add(1).saturating_mul(rules.tempo.into());
-    let is_recent =
-        |(_, neuron): &(u16, &neurons::Neuron)| block.saturating_sub(neuron.registered_at) <= open;
-    let recent: Vec<u16> = (0..).zip(&all).filter(is_recent).map(|(uid, _)| uid).collect();
-    (!recent.is_empty()).then(|| {
+fn erased_weights(uids: &[u16]) -> Option<String> {
+    (!uids.is_empty()).then(|| {
         format!(
-            "{} registered shortly before. A validator's weight for a new neuron does not count while older weights \
-             of that validator are still encrypted, and the fork has no such commits.",
-            listed("UID", &recent)
+            "That block has revealed weights of or for {}, and a registration in the same block has erased them. \
+             The fork has the older ones. Check another epoch.",
+            listed("UID", uids)
         )
     })
-}
-
-fn reset_bonds(chain: &Source, replay: &Replay) -> Option<String> {
-    const NAME: &str = "Commitments.LastBondsReset";
-    let Replay { netuid, block, before, .. } = replay;
-    if !params::subnet(before, *netuid).bonds_reset_enabled || !chain.has_optional(NAME) {
-        return None;
-    }
-    let has_reset = |(_, neuron): &(u16, neurons::Neuron)| {
-        chain.find::<u32>(NAME, &(netuid, neuron.hotkey)).map(u64::from) == Some(*block)
-    };
-    let uids: Vec<u16> =
-        (0..).zip(neurons::neurons(before, *netuid)).filter(has_reset).map(|(uid, _)| uid).collect();
-    (!uids.is_empty())
-        .then(|| format!("A transaction in that block has reset the bonds to {}.", listed("UID", &uids)))
 }
 
 /// A share has 32 fraction bits, so two roundings differ by a few of these steps of the whole emission.

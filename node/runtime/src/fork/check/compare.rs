@@ -1,7 +1,7 @@
 //! Sets the fork's values beside those that the source has stored after the block of the epoch.
 
 use super::{Check, Compared, Difference, Replay, listed};
-use crate::fork::source::Source;
+use crate::fork::{effect::Effect, source::Source};
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
@@ -9,9 +9,10 @@ use std::{
 use taonet_chain::{
     extrinsic::codec::Decode,
     ledger::{
-        epochs, neurons,
+        epochs, neurons, params,
         subnets::{self, ROOT, SubnetState},
     },
+    state::MemoryState,
 };
 use taonet_subnets::yuma::Row;
 
@@ -31,8 +32,13 @@ const EXCESS: &str = "SubnetExcessTao";
 /// The reserve shows what the chain's buy has got.
 const RESERVE: OfSubnet = ("alpha reserves", "SubnetAlphaIn", |subnet| subnet.pool.alpha.units());
 
-/// The name of the values that show what the epoch has paid to each neuron.
-pub(super) const PAY: &str = "emission of neurons";
+/// The results of an epoch, each with the least effect that changes it.
+const OF_EPOCH: [(&str, Effect); 4] = [
+    ("incentives", Effect::Epoch),
+    ("dividends", Effect::Bonds),
+    ("bonds", Effect::Bonds),
+    ("emission of neurons", Effect::Pay),
+];
 
 /// What the source had stored for each subnet before the block, and the fork does not copy.
 pub(super) struct Earlier {
@@ -43,10 +49,10 @@ pub(super) struct Earlier {
 }
 
 impl Earlier {
-    pub(super) fn read(chain: &Source, replay: &Replay) -> Earlier {
+    pub(super) fn read(chain: &Source, fork: &MemoryState) -> Earlier {
         let (copied, left_out): (Vec<u16>, _) = crate::fork::conversion::netuids(chain)
             .into_iter()
-            .partition(|netuid| subnets::exists(&replay.before, *netuid));
+            .partition(|netuid| subnets::exists(fork, *netuid));
         Earlier {
             emission: copied.iter().map(|netuid| (*netuid, emission(chain, *netuid))).collect(),
             volume: copied.iter().map(|netuid| (*netuid, optional(chain, "SubnetVolume", *netuid))).collect(),
@@ -65,6 +71,10 @@ fn emission(chain: &Source, netuid: u16) -> [Option<u64>; 4] {
 }
 
 impl Compared {
+    const fn new(what: &'static str, changed_by: Effect) -> Compared {
+        Compared { what, changed_by, count: 0, is_unknown: false, differences: Vec::new() }
+    }
+
     fn add(&mut self, netuid: u16, of: impl FnOnce() -> String, source: u64, fork: u64) {
         self.count += 1;
         if source != fork {
@@ -86,7 +96,7 @@ pub(super) fn all(chain: &Source, replay: &Replay, earlier: &Earlier) -> Check {
 
 /// The UIDs whose results the source still has; an error if it has none that belong to the fork's.
 fn kept_uids(chain: &Source, replay: &Replay, check: &mut Check) -> Result<Vec<u16>, &'static str> {
-    let Replay { netuid, block, after, .. } = replay;
+    let Replay { netuid, block, after } = replay;
     let (own, theirs) = (neurons::count(after, *netuid), chain.get::<u16>("SubnetworkN", netuid));
     if epochs_ran(replay) != Some(*block) {
         return Err("the fork has run no epoch in that block, although the source has");
@@ -113,11 +123,7 @@ fn epochs_ran(replay: &Replay) -> Option<u64> {
 
 fn of_epoch(chain: &Source, replay: &Replay, check: &mut Check) {
     let Replay { netuid, after, .. } = replay;
-    let mut kinds = ["incentives", "dividends", "bonds", PAY].map(|what| Compared {
-        what,
-        is_of_epoch: true,
-        ..Compared::default()
-    });
+    let mut kinds = OF_EPOCH.map(|(what, effect)| Compared::new(what, effect));
     let uids = match kept_uids(chain, replay, check) {
         Ok(uids) => uids,
         Err(why) => {
@@ -125,6 +131,11 @@ fn of_epoch(chain: &Source, replay: &Replay, check: &mut Check) {
             return check.compared.extend(kinds.map(|kind| Compared { is_unknown: true, ..kind }));
         }
     };
+    let reset = reset_bonds(chain, replay);
+    if !reset.is_empty() {
+        let to = listed("UID", &reset);
+        check.not_compared.push(format!("The bonds to {to}: a transaction in that block has reset them."));
+    }
     let [incentives, dividends, bonds, pay] = &mut kinds;
     let mut by_uid = |kind: &mut Compared, place: &str, source: Vec<u64>, fork: Vec<u64>| {
         let (stored, lacking): (Vec<u16>, Vec<u16>) =
@@ -147,7 +158,7 @@ fn of_epoch(chain: &Source, replay: &Replay, check: &mut Check) {
             wide(chain.get("Incentive", &index)),
             wide(epochs::incentive(after, index)),
         );
-        add_bonds(chain, replay, (index, &place), &uids, bonds);
+        add_bonds(chain, replay, (index, &place), (&uids, &reset), bonds);
     }
     by_uid(dividends, "", wide(chain.get("Dividends", netuid)), wide(vectors.dividends));
     by_uid(pay, "", chain.get("Emission", netuid), vectors.emission);
@@ -160,12 +171,25 @@ fn of_epoch(chain: &Source, replay: &Replay, check: &mut Check) {
     check.compared.extend(kinds);
 }
 
-/// Compares the bonds of a mechanism that are above 0 on either side. `uids` ascend.
+/// The UIDs to which a transaction of the block has reset all bonds.
+fn reset_bonds(chain: &Source, replay: &Replay) -> Vec<u16> {
+    const NAME: &str = "Commitments.LastBondsReset";
+    let Replay { netuid, block, after } = replay;
+    if !params::subnet(after, *netuid).bonds_reset_enabled || !chain.has_optional(NAME) {
+        return Vec::new();
+    }
+    let has_reset = |(_, neuron): &(u16, neurons::Neuron)| {
+        chain.find::<u32>(NAME, &(netuid, neuron.hotkey)).map(u64::from) == Some(*block)
+    };
+    (0..).zip(neurons::neurons(after, *netuid)).filter(has_reset).map(|(uid, _)| uid).collect()
+}
+
+/// Compares the bonds of a mechanism that are above 0 on either side, except those to `reset`. `uids` ascend.
 fn add_bonds(
     chain: &Source,
     replay: &Replay,
     (index, place): (u16, &str),
-    uids: &[u16],
+    (uids, reset): (&[u16], &[u16]),
     kind: &mut Compared,
 ) {
     for uid in uids {
@@ -173,7 +197,9 @@ fn add_bonds(
         let miners: BTreeSet<u16> =
             rows.iter().flatten().filter(|bond| bond.1 > 0).map(|bond| bond.0).collect();
         let rows = rows.map(BTreeMap::from_iter);
-        for miner in miners.into_iter().filter(|miner| uids.binary_search(miner).is_ok()) {
+        for miner in
+            miners.into_iter().filter(|miner| uids.binary_search(miner).is_ok() && !reset.contains(miner))
+        {
             let [source, fork] = rows.each_ref().map(|row| row.get(&miner).copied().unwrap_or(0).into());
             kind.add(replay.netuid, || format!("UID {uid} to UID {miner}{place}"), source, fork);
         }
@@ -181,7 +207,7 @@ fn add_bonds(
 }
 
 fn of_subnets(chain: &Source, replay: &Replay, earlier: &Earlier, check: &mut Check) {
-    let kind = |(what, ..): OfSubnet| Compared { what, ..Compared::default() };
+    let kind = |(what, ..): OfSubnet| Compared::new(what, Effect::Pool);
     let (mut kinds, mut reserves) = (EMISSION.map(kind), kind(RESERVE));
     // By what was not compared, and why.
     let mut skipped: BTreeMap<(&str, &str), Vec<u16>> = BTreeMap::new();
