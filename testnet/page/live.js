@@ -244,9 +244,7 @@ PANELS.governance = {
 source = {
   run,
   href: path => `#${token()}${path && `/${encodeURI(path)}`}`,
-  async explain(epoch, topic) {
-    return (epoch.texts ??= {})[topic] ??= await run(explainCommand(epoch, topic));
-  },
+  explain: (epoch, topic) => run(explainCommand(epoch, topic)),
   changed() {
     forgetOtherPast();
     if (state.cursor === undefined) wake();

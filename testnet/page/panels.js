@@ -99,8 +99,18 @@ function reflowed(text) {
   return parts;
 }
 
-/** A topic is what follows `taonet explain`: `epoch`, `neuron 4`, `weight 0 4`, `bond 0 4` or `payment owner`. */
-const explainCommand = (epoch, topic) => `explain ${topic} --netuid ${state.netuid} --block ${epoch.block}`;
+/**
+ * A topic is what follows `taonet explain`: `epoch`, `neuron 4`, `weight 0 4`, `bond 0 4` or `payment owner`. The last
+ * epoch is explained as of the newest block, so that the answer says what has changed since. A UID may have changed
+ * hands by then.
+ */
+function explainCommand(epoch, topic) {
+  const isLast = epoch.block === shownSubnet()?.last_epoch;
+  const keyOf = ({ name, hotkey }) => name in state.network.participants ? name : hotkey;
+  const words = isLast ? topic.replace(/\d+/g, uid => keyOf(epoch.neurons[uid])) : topic;
+  return `explain ${words} --netuid ${state.netuid} --block ${isLast ? state.network.height : epoch.block}`;
+}
+
 const toBlock = block => [`Block ${number(block)}`, `block/${block}`];
 const toSubnet = () => [`Subnet ${state.netuid}`, `subnet/${state.netuid}`];
 /** A UID of a past epoch may belong to another neuron by now, so the link leads to the hotkey. */
@@ -127,7 +137,9 @@ function aboutShares() {
     const values = paid.map(subnet => subnet[field]);
     return values.length > 1 && smallest(values) > largest(values) * .995;
   };
-  const isCapped = paid.length > 1 && paid.some(subnet => subnet.price > 1);
+  // A moving price can start above 1. It then counts in full, until it has sunk.
+  const isCapped = paid.length > 1 && paid.some(subnet => subnet.price > 1)
+    && paid.every(subnet => subnet.moving_price < 1.001);
   const cap = isCapped ? 'A price above 1\u00a0τ counts as 1\u00a0τ. ' : '';
   if (!areEqual('emission') || !areEqual('moving_price')) return cap;
   return 'The shares are equal because the moving prices are. A moving price is a slow average of the price. '
@@ -234,7 +246,7 @@ const PANELS = {
     why: () => explainSubnet('Why the price moves', 'price'),
   },
   subnets: {
-    title: 'Emission by subnet', hint: 'The new TAO of a block, shared by moving price.', plot: bars,
+    title: 'Emission by subnet', hint: 'The new TAO of a block. By default, moving prices share it.', plot: bars,
     remark: () => source.run ? aboutShares() : '',
     needs: () => [state.network, state.netuid],
     data() {

@@ -83,7 +83,7 @@ describe('the explorer', () => {
   });
 
   it('says why the shares of the default network are equal', async () => {
-    await shows('#panel-subnets .remark', /shares are equal.*above 1\sτ counts as 1\sτ.*taonet up --dtao/);
+    await shows('#panel-subnets .remark', /shares are equal.*average of the price\. To see.*taonet up --dtao/);
   });
 
   it('leads from an event to a transaction, a block, an account, a subnet and a neuron, by keyboard', async () => {
@@ -125,6 +125,9 @@ describe('the explorer', () => {
     const [{ balance, stakes: [stake] }, { calls }] = [taonet('query account //zoe'), taonet('calls //zoe')];
     await shows('#view dd', `${balance / 1e9} τ`);
     await shows('#view td', `${(stake.alpha / 1e9).toFixed(4)} α`);
+    await page.getByRole('button', { name: 'What these stakes earn' }).click();
+    await shows('#why pre', 'Stake of //zoe');
+    await page.keyboard.press('Escape');
     assert.equal(page.url(), `${url}/account/${zoe}`);
     assert.deepEqual(calls.map(call => call.result), ['executed', 'failed', 'refused']);
     for (const [index, { call, result, error }] of calls.toReversed().entries()) {

@@ -4,7 +4,9 @@
 mod bounds;
 mod causes;
 mod market_note;
+mod notes;
 mod remarks;
+mod shortfalls;
 
 use crate::home::{Home, TAONET, number};
 use serde_json::Value;

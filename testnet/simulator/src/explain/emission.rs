@@ -32,7 +32,7 @@ use taonet_chain::{
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
-    emission::{Candidate, InjectionRule, ShareRule, price_shares, root_sells, shares},
+    emission::{InjectionRule, ShareRule, price_shares, root_sells, shares},
     fixed::{I96F32, U64F64},
 };
 
@@ -66,6 +66,10 @@ pub struct Emission {
     /// The number of state entries that were verified against the chain's state.
     pub entries_checked: usize,
 }
+
+/// The injection rule under which the chain recycles the alpha that it buys.
+pub(super) const BY_BLOCK_EMISSION: &str =
+    "one α for each τ that the block mints, if the price is low (before November 2025)";
 
 const fn describe(rule: Share) -> &'static str {
     match rule {
@@ -202,9 +206,7 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, H
         InjectionRule::AlphaEmission => {
             "at most the alpha emission, and at most one α for each τ minted (winter 2025/26)"
         }
-        InjectionRule::BlockEmission => {
-            "one α for each τ that the block mints, if the price is low (before November 2025)"
-        }
+        InjectionRule::BlockEmission => BY_BLOCK_EMISSION,
     };
     let all_shares = shares(rules.0, &candidates).into_iter().zip(price_shares(&candidates));
     for (subnet, (share, price_share)) in subnets.values_mut().zip(all_shares) {
@@ -214,12 +216,20 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, H
     for (subnet, gated) in subnets.values_mut().zip(newer.gate.iter().flat_map(|gate| &gate.subnets)) {
         subnet.share = gated.after;
     }
-    let moving_price = |candidate: &Candidate| price_of(candidate.moving_price);
-    emission.price_sum = candidates.iter().map(moving_price).sum();
-    emission.root_sells = root_sells(&candidates);
+    (emission.price_sum, emission.root_sells) = moving_prices(trace);
     emission.subnets = subnets.into_values().collect();
     check(&emission, &newer)?;
     Ok(emission)
+}
+
+/// The sum of the moving prices in a block, and whether it is enough for root dividends.
+pub(super) fn moving_prices(trace: &BlockTrace) -> (f64, bool) {
+    let candidates = Vec::from_iter(trace.step_events.iter().filter_map(|event| match event {
+        StepEvent::Offered { candidate, .. } => Some(*candidate),
+        _ => None,
+    }));
+    // `sum` would return -0.0 for an empty iterator.
+    (candidates.iter().fold(0.0, |sum, one| sum + price_of(one.moving_price)), root_sells(&candidates))
 }
 
 /// The next halving.

@@ -1,11 +1,16 @@
 //! The explanation of an epoch as data: stakes, weights, bonds and payments. [`epoch`] computes it.
 
+mod causes;
 #[doc(hidden)]
 pub mod change;
 mod commits;
 mod compute;
+#[doc(hidden)]
+pub mod pay;
 mod reasons;
 mod replay;
+#[doc(hidden)]
+mod shortfall;
 #[cfg(test)]
 mod tests;
 
@@ -66,6 +71,12 @@ impl Epoch {
         self.payments.iter().any(|paid| paid.uid == Some(uid) && paid.reason.starts_with("withheld"))
     }
 
+    /// Whether validators were paid what was set aside for miners, because nobody mined.
+    pub(super) fn validators_get_miners_part(&self) -> bool {
+        let nobody_mined = self.neurons.iter().all(|neuron| neuron.mined == 0);
+        nobody_mined && self.pending.miners > 0 && self.earned.iter().any(|one| one.for_alpha > 0.0)
+    }
+
     /// The alpha that miners have earned beyond what was set aside for them.
     pub(super) fn mined_beyond(&self) -> u64 {
         self.neurons.iter().map(|neuron| neuron.mined).sum::<u64>().saturating_sub(self.pending.miners)
@@ -73,11 +84,15 @@ impl Epoch {
 
     /// The alpha that a validator and its stakers received.
     pub(super) fn dividends_paid(&self, uid: usize) -> u64 {
-        let reasons = ["take", "dividends to stakers", "take of root dividends", "root dividends to claim"];
-        let own = self.payments.iter().filter(|paid| paid.uid == Some(uid) && reasons.contains(&paid.reason));
+        let own =
+            self.payments.iter().filter(|paid| paid.uid == Some(uid) && DIVIDENDS.contains(&paid.reason));
         own.map(|paid| paid.amount).sum()
     }
 }
+
+/// The reasons of the payments to a validator and its stakers.
+const DIVIDENDS: [&str; 4] =
+    ["take", "dividends to stakers", "take of root dividends", "root dividends to claim"];
 
 /// The alpha that was set aside for an epoch, by recipients.
 #[allow(missing_docs)]
@@ -182,6 +197,11 @@ impl Neuron {
     /// This validator's weight for the neuron `uid`. If there is no such weight, all fields of the result are zero.
     pub fn weight_for(&self, uid: usize) -> Weight {
         self.weights.iter().find(|weight| weight.uid == uid).copied().unwrap_or_default()
+    }
+
+    /// Whether this validator's weight for the neuron `uid` counts.
+    pub(super) fn counts_for(&self, uid: usize) -> bool {
+        self.vote > 0.0 && self.weight_for(uid).weight > 0.0
     }
 
     pub(super) fn rates_anybody(&self) -> bool {
@@ -329,6 +349,12 @@ pub struct Sums {
     /// part of the alpha that was set aside for the epoch.
     pub recycled_beside: u64,
 }
+
+const NO_OWNER: &str = "the subnet has no owner with a hotkey";
+const ABOVE_HALF: &str =
+    "miners get half of the epoch's alpha, and root's recycled part is missing from that";
+const IDLE_MECHANISM: &str = "in one mechanism, no miner earned anything";
+pub(super) const FROZEN_BONDS: &str = "no bond can grow while bonds_moving_average is 100 %";
 
 /// Alpha that was set aside and that nobody could earn.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

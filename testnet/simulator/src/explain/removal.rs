@@ -11,7 +11,7 @@ use taonet_chain::{
     AccountId, Event,
     calls::subnet_slots,
     ledger::{
-        identities, neurons, params, registration, stakes,
+        added_params, identities, neurons, params, registration, stakes,
         subnets::{self, ROOT},
     },
     query::Price,
@@ -133,21 +133,30 @@ fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names)
         rule.min_non_immune = 0;
     }
     if netuid == ROOT {
-        // The root subnet has no immunity, and ranks its members only by stake and UID.
-        rule = PruneRule { immunity_period: 0, min_non_immune: 0 };
+        // Root ranks its members by stake. Their age counts only where slots are paid for.
+        let is_priced = added_params::runtime(state).priced_root_slots;
+        rule = PruneRule {
+            immunity_period: if is_priced { rule.immunity_period } else { 0 },
+            min_non_immune: 0,
+        };
         for (slot, neuron) in slots.iter_mut().zip(&all) {
-            (slot.emission, slot.registered) = (stakes::root_stake(state, &neuron.hotkey).units(), 0);
+            slot.emission = stakes::root_stake(state, &neuron.hotkey).units();
+            slot.registered = if is_priced { neuron.registered_at } else { 0 };
         }
     }
     slots.sort_by_key(|slot| (slot.emission, slot.registered));
     let choose = |rest: &[NeuronSlot]| {
         let uid = neuron_to_prune(rest, &immortal, now, rule)?;
-        rest.iter().position(|slot| slot.uid == uid)
+        let is_immune = |slot: &NeuronSlot| now.saturating_sub(slot.registered) < rule.immunity_period;
+        rest.iter().position(|slot| slot.uid == uid && !(netuid == ROOT && is_immune(slot)))
     };
     let candidate = |(slot, is_chosen): (NeuronSlot, bool)| {
         let neurons::Neuron { hotkey, registered_at } = all[usize::from(slot.uid)];
-        let protection =
-            if immortal.contains(&slot.uid) { "the subnet's owner" } else { "min_non_immune_uids" };
+        let protection = match netuid {
+            ROOT => "immunity",
+            _ if immortal.contains(&slot.uid) => "the subnet's owner",
+            _ => "min_non_immune_uids",
+        };
         Candidate {
             number: slot.uid,
             name: names.of(&hotkey),

@@ -69,8 +69,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     let paid = vec![
         format!(
             "The subnet pays in new tokens of its own, called alpha (α). Miners split {all}\u{a0}α according to their \
-             shares: {} gets {first}\u{a0}α, and {} gets {second}\u{a0}α. Validators, stakers and the subnet’s owner \
-             are paid too.",
+             shares: {} gets {first}\u{a0}α, and {} gets {second}\u{a0}α. The subnet’s other alpha is for validators, \
+             stakers and its owner.",
             best.name, other.name
         ),
         format!("Why did {} earn more?", best.name),
@@ -106,7 +106,7 @@ fn clipping(epoch: &Epoch, voters: &[&Neuron]) -> Option<Vec<String>> {
     let rule = format!(
         "A miner’s consensus is the highest weight that at least {} of the vote supports. A validator supports \
          every weight up to the one it gave. Any weight above the consensus is clipped: the excess does not count. \
-         So a minority cannot overpay a friend.",
+         So less stake than that cannot overpay a friend.",
         percent(epoch.rules.kappa)
     );
     let example = match cell.weight - cell.clipped < VISIBLE {

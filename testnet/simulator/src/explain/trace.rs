@@ -8,11 +8,14 @@
 use crate::HarnessError;
 use std::cell::RefCell;
 use taonet_chain::{
-    Block, Event, Network, Receipt,
-    ledger::epochs::{self, Earnings},
-    replay,
+    Block, BlockContext, Event, Hash, Network, Receipt,
+    ledger::{
+        epochs::{self, Earnings},
+        subnets,
+    },
+    query, replay,
     state::{Overlay, StateRead},
-    step::StepEvent,
+    step::{StepEvent, step_observed},
 };
 use taonet_subnets::{
     amount::Alpha,
@@ -78,15 +81,8 @@ pub fn trace(
 ) -> Result<BlockTrace, HarnessError> {
     let block = record.block.header.height;
     let (mut step_events, ran) = (Vec::new(), RefCell::new(Vec::new()));
-    let run_epoch = |state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha| {
-        let (subnet, ballots) = epochs::epoch_input(state, netuid);
-        let split = epochs::split(state, netuid);
-        let earnings = epochs::run(state, netuid, block, emission);
-        let kept = EpochRun { netuid, block, emission: emission.units(), subnet, ballots, split, earnings };
-        let earnings = kept.earnings.clone();
-        ran.borrow_mut().push(kept);
-        earnings
-    };
+    let run_epoch =
+        |state: &mut Overlay<'_>, netuid, block, emission| run(state, netuid, block, emission, &ran);
     let replayed = replay(network, before, &record.block, &run_epoch, &mut step_events)
         .map_err(|error| HarnessError::CannotExecute(block, error))?;
     if replayed.receipts != record.receipts {
@@ -107,6 +103,50 @@ pub fn trace(
         events: replayed.events,
         entries: replayed.changes.len(),
         receipts: replayed.receipts.len(),
+    })
+}
+
+/// Runs an epoch, and adds it to `ran`.
+fn run(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    block: u64,
+    emission: Alpha,
+    ran: &RefCell<Vec<EpochRun>>,
+) -> Vec<Earnings> {
+    let (subnet, ballots) = epochs::epoch_input(state, netuid);
+    let split = epochs::split(state, netuid);
+    let earnings = epochs::run(state, netuid, block, emission);
+    let kept = EpochRun { netuid, block, emission: emission.units(), subnet, ballots, split, earnings };
+    let earnings = kept.earnings.clone();
+    ran.borrow_mut().push(kept);
+    earnings
+}
+
+/// Runs the block step of a subnet's next epoch on a copy of the state after block `height`. The blocks between are
+/// left out, and the epochs of other subnets pay no neuron. Returns `None` if no epoch is scheduled.
+pub(super) fn next_epoch(state: &dyn StateRead, height: u64, netuid: u16) -> Option<BlockTrace> {
+    let next = height.saturating_add(1);
+    let due = query::subnet(state, netuid)?.epochs.next_block?.max(next.saturating_add(1));
+    let (mut copy, ran) = (Overlay::new(state), RefCell::new(Vec::new()));
+    let run_epoch = |state: &mut Overlay<'_>, of, block, emission| match of == netuid {
+        true => run(state, netuid, block, emission, &ran),
+        false => Vec::new(),
+    };
+    // An overdue epoch runs at once, and each other subnet can defer an epoch by a block.
+    let later = due..=due.saturating_add(subnets::netuids(state).len() as u64);
+    [next].into_iter().chain(later).find_map(|number| {
+        let (block, mut step_events) =
+            (BlockContext { number, author: None, parent_hash: Hash::ZERO }, Vec::new());
+        let events = step_observed(&mut copy, &block, &run_epoch, &mut step_events);
+        let epochs = ran.take();
+        (!epochs.is_empty()).then(|| BlockTrace {
+            block: number,
+            step_events,
+            epochs,
+            events,
+            ..BlockTrace::default()
+        })
     })
 }
 

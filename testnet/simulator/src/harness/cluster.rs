@@ -21,7 +21,7 @@ use super::{
     view::{Directory, Done, History, View},
 };
 use crate::{
-    explain::{Record, epoch::Epoch, screen},
+    explain::{Record, epoch::Epoch},
     sim::{Link, Options, World, byzantine::MessageFilter},
 };
 use std::{collections::BTreeMap, fmt};
@@ -321,7 +321,7 @@ impl Cluster {
     /// The node or the subnet does not exist, the node is down, no epoch has run, or the last epoch's block is no
     /// longer kept.
     pub fn explain_epoch(&self, node: &str, subnet: &str) -> Result<String, HarnessError> {
-        Ok(screen::epoch(&self.epoch(node, subnet)?, false))
+        self.history.explain_epoch(&self.view(node)?, subnet)
     }
 
     /// The explanation of [`Cluster::explain_epoch`] as data.

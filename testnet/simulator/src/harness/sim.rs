@@ -22,7 +22,6 @@ use crate::explain::{
     Record,
     epoch::Epoch,
     payout::{Payout, PayoutObserver},
-    screen,
 };
 use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
 use taonet_chain::{
@@ -313,7 +312,7 @@ impl Sim {
     /// # Errors
     /// The subnet does not exist, no epoch has run, or its block is no longer kept.
     pub fn explain_epoch(&self, subnet: &str) -> Result<String, HarnessError> {
-        Ok(screen::epoch(&self.epoch(subnet)?, false))
+        self.now.history.explain_epoch(&self.view(), subnet)
     }
 
     /// The explanation of [`Sim::explain_epoch`] as data.

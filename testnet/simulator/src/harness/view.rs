@@ -10,9 +10,9 @@ use super::{
     spec::{NetworkSpec, Roster, SubnetSpec},
 };
 use crate::explain::{
-    self, Names, Record,
-    epoch::{Epoch, epoch},
-    share_of_u16, whole,
+    self, BlockTrace, Names, Record,
+    epoch::{Epoch, epoch, pay::Pay},
+    screen, share_of_u16, whole,
 };
 use std::{
     collections::BTreeMap,
@@ -291,6 +291,23 @@ impl History {
 
     /// Explains a subnet's most recent epoch, as of the block of `view`.
     pub(super) fn last_epoch(&self, view: &View<'_>, subnet: &str) -> Result<Epoch, HarnessError> {
+        self.executed(view, subnet).map(|(epoch, ..)| epoch)
+    }
+
+    /// The text of `taonet explain epoch`, as of the block of `view`.
+    pub(super) fn explain_epoch(&self, view: &View<'_>, subnet: &str) -> Result<String, HarnessError> {
+        let (epoch, trace, before) = self.executed(view, subnet)?;
+        let last = Some((&epoch, &trace, &before as &dyn StateRead));
+        let pay = Pay::new(epoch.netuid, last, (view.state, view.height), &view.directory.names);
+        Ok(screen::with_causes(&screen::epoch(&epoch, false), &screen::told(&pay.shortfalls(None))))
+    }
+
+    /// A subnet's most recent epoch, the trace of its block, and the state before that block.
+    fn executed<'s>(
+        &self,
+        view: &View<'s>,
+        subnet: &str,
+    ) -> Result<(Epoch, BlockTrace, Overlay<'s>), HarnessError> {
         let netuid = view.netuid(subnet)?;
         let dissolved = || HarnessError::Dissolved(subnet.to_owned());
         let height = subnets::state_of(view.state, netuid).ok_or_else(dissolved)?.clock.last_step_block;
@@ -301,7 +318,8 @@ impl History {
         let record = self.get(height).ok_or_else(forgotten)?;
         let before = self.state_after(view, height - 1).ok_or_else(forgotten)?;
         let after = self.state_after(view, height).ok_or_else(forgotten)?;
-        View { state: &after, height, ..*view }.epoch(subnet, record, &before)
+        let (epoch, trace) = View { state: &after, height, ..*view }.traced(subnet, record, &before)?;
+        Ok((epoch, trace, before))
     }
 
     /// The state after the block at `height`; `None` if a later block is no longer kept.
@@ -326,9 +344,18 @@ impl View<'_> {
     /// # Errors
     /// The subnet does not exist, or it had no epoch in this block.
     pub fn epoch(&self, subnet: &str, block: &Record, before: &dyn StateRead) -> Result<Epoch, HarnessError> {
+        self.traced(subnet, block, before).map(|(epoch, _)| epoch)
+    }
+
+    fn traced(
+        &self,
+        subnet: &str,
+        block: &Record,
+        before: &dyn StateRead,
+    ) -> Result<(Epoch, BlockTrace), HarnessError> {
         let network = Network { genesis: self.directory.id, branch: 0 };
         let trace = explain::trace(&network, before, self.state, block)?;
-        epoch(&trace, before, self.netuid(subnet)?, 0, &self.directory.names)
+        Ok((epoch(&trace, before, self.netuid(subnet)?, 0, &self.directory.names)?, trace))
     }
 }
 

@@ -2,6 +2,7 @@
 //!
 //! The data comes from a node's public API; [`taonet_simulator::explain`] computes the explanation.
 
+mod causes;
 mod market;
 mod past;
 pub(crate) mod terms;
@@ -33,8 +34,11 @@ use taonet_simulator::{
     HarnessError,
     explain::{
         self, BlockTrace, Record, baskets, collateral,
-        epoch::{Epoch, Neuron, epoch},
-        removal, screen, stake,
+        epoch::{
+            Epoch, Neuron, epoch,
+            pay::{self, Role},
+        },
+        screen, stake,
     },
 };
 
@@ -216,21 +220,33 @@ pub(crate) fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<
     Ok((before, trace.map_err(disagreement)?))
 }
 
-/// Explains one mechanism of the epoch that a subnet ran in this block.
-pub(crate) fn epoch_in_block(
-    client: &BlockingClient,
-    block: u64,
-    netuid: u16,
-    mechanism: usize,
-    names: &explain::Names,
-) -> Result<Epoch, CliError> {
-    let (before, trace) = execute(client, block)?;
-    let explained = epoch(&trace, &before, netuid, mechanism, names);
-    before.finish()?;
-    explained.map_err(|error| match error {
-        HarnessError::NoMechanism(..) => CliError::new(error, "Leave out --mechanism to use mechanism 0."),
-        _ => disagreement(error),
-    })
+/// One mechanism of an epoch, with the trace of its block and the state before that block.
+pub(crate) struct Executed<'c> {
+    pub(crate) epoch: Epoch,
+    trace: BlockTrace,
+    before: PastState<'c>,
+}
+
+impl<'c> Executed<'c> {
+    /// Explains the epoch that a subnet ran in this block.
+    pub(crate) fn new(
+        client: &'c BlockingClient,
+        block: u64,
+        netuid: u16,
+        mechanism: usize,
+        names: &explain::Names,
+    ) -> Result<Executed<'c>, CliError> {
+        let (before, trace) = execute(client, block)?;
+        let explained = epoch(&trace, &before, netuid, mechanism, names);
+        before.finish()?;
+        let epoch = explained.map_err(|error| match error {
+            HarnessError::NoMechanism(..) => {
+                CliError::new(error, "Leave out --mechanism to use mechanism 0.")
+            }
+            _ => disagreement(error),
+        })?;
+        Ok(Executed { epoch, trace, before })
+    }
 }
 
 /// The connection to a node, and the height of the block to explain.
@@ -252,6 +268,10 @@ fn wait_for_epoch(subnet: &proto::Subnet) -> String {
         "Wait for the next epoch: `taonet query block {next} --wait`, or `taonet dev warp --epochs 1 -u {}`.",
         subnet.netuid
     )
+}
+
+fn stopped(netuid: u16, cause: &str) -> String {
+    format!("Subnet {netuid} emits no alpha, so its epochs run and pay nothing, because {cause}.")
 }
 
 impl Node {
@@ -302,14 +322,10 @@ impl Node {
         Ok(events?)
     }
 
-    fn last_epoch(&self, netuid: u16, mechanism: usize) -> Result<(proto::Subnet, Epoch), CliError> {
+    fn last_epoch(&self, netuid: u16, mechanism: usize) -> Result<(proto::Subnet, Executed<'_>), CliError> {
         let subnet = self.client.ask(async |client| client.at(self.height).subnet(netuid).await)?;
-        let stopped = (!subnet.emits && netuid != 0).then(|| {
-            format!(
-                "Nobody earns now, because the subnet runs no epochs: {}",
-                screens::why_no_emission(&subnet).join("; ")
-            )
-        });
+        let stopped =
+            pay::why_no_alpha(netuid, subnet.started, subnet.emits).map(|cause| stopped(netuid, &cause));
         if subnet.last_epoch_block <= subnet.registered_at {
             let message = format!("subnet {netuid} has had no epoch up to block {}", self.height);
             return Err(CliError::new(message, &stopped.unwrap_or_else(|| wait_for_epoch(&subnet))));
@@ -317,7 +333,7 @@ impl Node {
         stopped.into_iter().for_each(|stopped| self.output.note(format!("note: {stopped}")));
         self.note_halvings([netuid])?;
         let explained =
-            epoch_in_block(&self.client, subnet.last_epoch_block, netuid, mechanism, &self.names.all())?;
+            Executed::new(&self.client, subnet.last_epoch_block, netuid, mechanism, &self.names.all())?;
         Ok((subnet, explained))
     }
 
@@ -333,10 +349,11 @@ impl Node {
     fn pair(&self, pair: &Pair, text: fn(&Epoch, &Neuron, &Neuron, bool) -> String) -> Result<(), CliError> {
         let (netuid, miner) = self.find(pair.epoch.netuid, Some(&pair.miner))?;
         let (netuid, validator) = self.find(netuid, Some(&pair.validator))?;
-        let (_, epoch) = self.last_epoch(self.names.netuid(netuid), pair.epoch.mechanism)?;
+        let (_, last) = self.last_epoch(self.names.netuid(netuid), pair.epoch.mechanism)?;
+        let epoch = &last.epoch;
         let neuron = |hotkey: Option<AccountId>| {
             let (hotkey, netuid) = (hotkey.unwrap_or_default(), epoch.netuid);
-            let (uid, swap) = self.uid_in(&epoch, hotkey)?.ok_or_else(|| {
+            let (uid, swap) = self.uid_in(epoch, hotkey)?.ok_or_else(|| {
                 let name = self.names.of(&hotkey.to_string());
                 let message = format!("{name} had no UID in the last epoch of subnet {netuid}");
                 CliError::new(message, &format!("`taonet explain epoch -u {netuid}` shows who took part."))
@@ -345,22 +362,36 @@ impl Node {
             Ok::<_, CliError>(&epoch.neurons[uid])
         };
         let (validator, miner) = (neuron(validator)?, neuron(miner)?);
+        let (since, shortfalls) = self.pay((epoch.netuid, self.height), Some(&last), |pay| {
+            let own = |neuron: &Neuron, role| {
+                pay.of_neuron(neuron.uid).into_iter().filter(move |one| one.role == role)
+            };
+            let shortfalls = own(miner, Role::Miner).chain(own(validator, Role::Validator));
+            (pay.weight_since(validator.uid, miner.uid), Vec::from_iter(shortfalls))
+        })?;
+        let told = Vec::from_iter(since.into_iter().chain(screen::told(&shortfalls)));
         let value = json!({
             "block": epoch.block, "netuid": epoch.netuid, "rules": epoch.rules, "validator": validator, "miner": miner,
-            "weight": validator.weights.iter().find(|weight| weight.uid == miner.uid),
+            "weight": validator.weights.iter().find(|weight| weight.uid == miner.uid), "shortfalls": shortfalls,
         });
-        self.output.result(&value, || text(&epoch, validator, miner, pair.epoch.formulas));
+        self.output.result(&value, || {
+            screen::with_causes(&text(epoch, validator, miner, pair.epoch.formulas), &told)
+        });
         Ok(())
     }
 
     fn payment(&self, word: &str, netuid: u16) -> Result<(), CliError> {
-        let (_, epoch) = self.last_epoch(netuid, 0)?;
+        let (_, last) = self.last_epoch(netuid, 0)?;
+        let epoch = &last.epoch;
         for kind in screen::PAYMENT_KINDS.iter().filter(|kind| kind.word == word) {
+            let shortfalls = self.pay((netuid, self.height), Some(&last), |pay| kind.shortfalls(&pay))?;
             let value = json!({
                 "block": epoch.block, "netuid": netuid, "pending": epoch.pending, "sum": (kind.sum)(&epoch.sums),
-                "payments": kind.payments(&epoch), "unearned": epoch.unearned,
+                "payments": kind.payments(epoch), "unearned": epoch.unearned, "shortfalls": shortfalls,
             });
-            self.output.result(&value, || screen::payment(&epoch, kind));
+            self.output.result(&value, || {
+                screen::with_causes(&screen::payment(epoch, kind), &screen::told(&shortfalls))
+            });
         }
         Ok(())
     }
@@ -368,12 +399,27 @@ impl Node {
     fn epoch(&self, wanted: &OneEpoch, neuron: Option<&str>) -> Result<(), CliError> {
         let (netuid, hotkey) = self.find(wanted.netuid, neuron)?;
         let netuid = self.names.netuid(netuid);
-        let (subnet, mut explained) = self.last_epoch(netuid, wanted.mechanism)?;
+        let (subnet, last) = self.last_epoch(netuid, wanted.mechanism)?;
         let Some(key) = hotkey else {
-            self.output.result(&explained, || screen::epoch(&explained, wanted.formulas));
+            let told =
+                self.pay((netuid, self.height), Some(&last), |pay| screen::told(&pay.shortfalls(None)))?;
+            self.output.result(&last.epoch, || {
+                screen::with_causes(&screen::epoch(&last.epoch, wanted.formulas), &told)
+            });
             return Ok(());
         };
-        let uid = self.find_in_epoch(&mut explained, &subnet, key)?;
+        let (uid, taken_over) = self.find_in_epoch(&last.epoch, &subnet, key)?;
+        let all = if self.is_past { Vec::new() } else { self.ask_validators(netuid, None) };
+        let scores: Vec<_> = all.iter().filter(|(_, score)| score.hotkey == hotkey).cloned().collect();
+        let (rating, why_zero) =
+            (scores.first().and_then(|(_, own)| screens::rating(&all, own.uid)), screens::why_zero(&scores));
+        let (summary, shortfalls) = self.pay((netuid, self.height), Some(&last), |pay| {
+            let pay = pay.with_score(uid, why_zero.as_deref());
+            (pay.summary(uid), pay.of_neuron(uid))
+        })?;
+        let is_rating_told = why_zero.is_some_and(|cause| summary.contains(&cause));
+        let mut explained = last.epoch;
+        explained.neurons[uid].summary = Vec::from_iter(taken_over.into_iter().chain([summary])).join(" ");
         let (neuron, (change, about_change)) = (&explained.neurons[uid], self.change_of_pay(&explained, uid));
         let payments: Vec<_> =
             explained.payments.iter().filter(|paid| paid.uid == Some(neuron.uid)).collect();
@@ -381,9 +427,6 @@ impl Node {
             let own = voter.ignored.iter().filter(|one| one.uid == neuron.uid);
             own.map(|one| json!({ "validator": voter.name, "weight": one.weight, "because": one.because }))
         });
-        let all = if self.is_past { Vec::new() } else { self.ask_validators(netuid, None) };
-        let scores: Vec<_> = all.iter().filter(|(_, score)| score.hotkey == hotkey).cloned().collect();
-        let rating = scores.first().and_then(|(_, own)| screens::rating(&all, own.uid));
         let (hotkey, until) = (hotkey.unwrap_or_default(), self.is_past.then_some(self.height));
         let refusal = self.client.ask(|client| calls::first_refusal(&self.names, client, hotkey, until));
         let unknown = |error: &_| self.output.warn(format!("its refused calls are unknown: {error}"));
@@ -392,10 +435,11 @@ impl Node {
             "block": explained.block, "netuid": netuid, "index": explained.index, "rules": explained.rules,
             "neuron": neuron, "payments": payments, "ignored": ignored.collect::<Vec<_>>(),
             "scores": scores_json(&scores), "rating": rating, "first_refusal": refusal, "change": change,
+            "shortfalls": shortfalls,
         });
         self.output.result(&value, || {
             let mut explained = explained.clone();
-            let more = about_refusal.into_iter().chain(rating);
+            let more = about_refusal.into_iter().chain(rating.filter(|_| !is_rating_told));
             explained.neurons[neuron.uid].summary.extend(more.map(|sentence| format!(" {sentence}")));
             let text =
                 screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default() + &about_change;
@@ -471,14 +515,16 @@ impl Node {
             genesis = Some(file.and_then(|file| MemoryChain::new(&file)).map_err(disagreement)?.state);
         }
         let names = self.names.all();
-        let (explained, shares, locked) = self.read(|state| {
+        let (explained, shares, locked, earning) = self.read(|state| {
             let info = query::account(state, &account);
             let coldkey = if info.stakes.is_empty() { info.owner.unwrap_or(account) } else { account };
             let genesis = genesis.as_ref().map(|state| state as &dyn StateRead);
             let explained = stake::stake(state, genesis, &events, &coldkey, &names);
-            (explained, baskets::shares(state, &coldkey), collateral::collateral(state, &coldkey, &names))
+            let locked = collateral::collateral(state, &coldkey, &names);
+            (explained, baskets::shares(state, &coldkey), locked, pay::of_coldkey(state, coldkey))
         })?;
-        let mut json = serde_json::json!(explained);
+        let ((shortfalls, told), mut json) = (self.shortfalls(&earning), json!(explained));
+        json["shortfalls"] = json!(shortfalls);
         json["baskets"] = serde_json::json!(shares);
         json["collateral"] = serde_json::json!(locked);
         let note = self
@@ -489,28 +535,8 @@ impl Node {
             let gap = if shares.is_empty() { "" } else { "\n" };
             let shares = screen::shares(&shares, &|hotkey| names.of(hotkey));
             let locked = screen::collateral(&locked);
-            format!("{}{gap}{shares}{locked}", screen::stake(&explained, (first, self.height)))
-        });
-        Ok(())
-    }
-
-    fn removal(&self, of: &Neurons) -> Result<(), CliError> {
-        let (netuid, of) = self.find(of.netuid, of.neuron.as_deref())?;
-        let (first, events) = self.past_events(&removal::EVENTS)?;
-        let left = events.iter().rev().find_map(|(_, event)| match event {
-            Event::NeuronRemoved { netuid, hotkey, .. } if Some(*hotkey) == of => Some(*netuid),
-            _ => None,
-        });
-        let (netuid, names) = (self.names.netuid(netuid.or(left)), self.names.all());
-        let explained = self.read(|state| removal::removal(state, self.height, netuid, &events, &names))?;
-        let name = of.map(|hotkey| names.of(&hotkey));
-        if let Some((swap, command)) =
-            of.map(|hotkey| self.swapped_away(netuid, hotkey)).transpose()?.flatten()
-        {
-            self.output.note(format!("note: {swap}: {command}"));
-        }
-        self.output.result(&explained, || {
-            screen::removal(&explained, (first, self.height), of.zip(name.as_deref()))
+            let stake = screen::with_causes(&screen::stake(&explained, (first, self.height)), &told);
+            format!("{stake}{gap}{shares}{locked}")
         });
         Ok(())
     }
@@ -530,7 +556,13 @@ impl Node {
         for (key, more) in serde_json::json!(rules).as_object().into_iter().flatten() {
             value[key] = more.clone();
         }
-        self.output.result(&value, || screen::emission_with(&explained, &rules, formulas));
+        let idle = Vec::from_iter(query::subnets(&before).into_iter().filter_map(|one| {
+            Some(stopped(one.netuid, &pay::why_no_alpha(one.netuid, one.started, one.emits)?))
+        }));
+        before.finish()?;
+        self.output.result(&value, || {
+            screen::with_causes(&screen::emission_with(&explained, &rules, formulas), &idle)
+        });
         Ok(())
     }
 

@@ -79,16 +79,21 @@ fn a_miner_hears_why_the_weights_are_missing() {
 fn a_subnet_without_emission_is_the_first_cause() {
     let net = Net::new();
     net.set("registration_allowed false");
-    net.refuses("explain neuron m1", &["no epochs", "registration is off"]);
-    net.set("registration_allowed true");
+    net.refuses("explain neuron m1", &["pay nothing", "registration is off"]);
+    net.all_vote("--uids m1 --weights 1");
     net.epoch();
-    net.set("registration_allowed false");
-    net.says("explain neuron m1", &["no epochs", "registration is off"]);
-}
-
-#[test]
-fn a_moving_price_that_cannot_follow_the_price_has_a_remark() {
-    Net::new().says("explain emission", &["a price above 1 counts as 1"]);
+    net.explains("m1", "mined less than usual: the subnet emits no alpha");
+    net.epoch();
+    net.explains("m1", "mined nothing: the subnet emits no alpha, because registration is off");
+    for screen in ["neuron m1", "emission", "epoch", "payment owner", "stake //Alice", "removal m1"] {
+        let text = net.says(&format!("explain {screen}"), &["because registration is off"]);
+        assert!(
+            !text.contains("no epochs") && !text.contains("-0.000000") && !text.contains("part too"),
+            "{text}"
+        );
+    }
+    net.set("registration_allowed true");
+    net.explains("m1", "That has changed since: as things stand, the epoch in block 60 pays it.");
 }
 
 #[test]

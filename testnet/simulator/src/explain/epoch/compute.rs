@@ -7,8 +7,8 @@
 //!    plus about a millionth of the total. A larger difference is an error.
 
 use super::{
-    ChildDividends, EarnedBy, Epoch, Neuron, Paid, PendingAlpha, ROOT_RECYCLED, Rules, Sums, Unearned,
-    Weight, reasons, replay::Replay,
+    ABOVE_HALF, ChildDividends, EarnedBy, Epoch, IDLE_MECHANISM, NO_OWNER, Neuron, Paid, PendingAlpha,
+    ROOT_RECYCLED, Rules, Sums, Unearned, Weight, reasons, replay::Replay,
 };
 use crate::{
     HarnessError,
@@ -299,15 +299,15 @@ fn unearned(epoch: &Epoch, idle: u64, pays_half: bool) -> Vec<Unearned> {
     let (for_validators, root) =
         (for_validators - from_validators, root.saturating_sub(beyond - from_validators));
     let parts = [
-        (epoch.sums.owner == 0, owner, "the subnet has no owner with a hotkey"),
-        (
-            true,
-            above_half,
-            "miners get half of the epoch's alpha, and root's recycled part is missing from that",
-        ),
-        (true, for_miners.saturating_sub(mined).min(idle), "in one mechanism, no miner earned anything"),
+        (epoch.sums.owner == 0, owner, NO_OWNER),
+        (true, above_half, ABOVE_HALF),
+        (true, for_miners.saturating_sub(mined).min(idle), IDLE_MECHANISM),
         (nobody(|earned| earned.for_alpha), for_validators, "no validator earned dividends on alpha stake"),
-        (nobody(|earned| earned.for_root), root, "the validators that earned dividends have no root stake"),
+        (
+            nobody(|earned| earned.for_root),
+            root,
+            "the validators that earned dividends have no weight from root",
+        ),
     ];
     let missing = parts.into_iter().filter(|(is_missing, amount, _)| *is_missing && *amount > 0);
     missing.map(|(_, amount, because)| Unearned { amount, because }).collect()

@@ -1,4 +1,4 @@
-//! Says what each neuron earned in an epoch. If it earned nothing, follows the consequences back to the first cause.
+//! Says why weights did not count, and so why a neuron has no share of the incentive or of the dividends.
 //!
 //! Rules:
 //! 1. The trace of the epoch shows which weights counted. This file finds out why the other weights did not count.
@@ -8,7 +8,11 @@
 //! 4. A miner needs the weights of enough stake. If the largest validator that gave it none could not, its cause is
 //!    named too.
 
-use super::{Epoch, Ignored, Neuron, VALIDATOR_STAKE, commits, no_vote};
+use super::{
+    Epoch, Ignored, Neuron,
+    causes::{Causes, NO_UID},
+    commits, no_vote,
+};
 use crate::explain::{
     Names, amount, percent, ratio,
     trace::{BlockTrace, EpochRun},
@@ -37,7 +41,8 @@ pub(super) fn add(
         let voter = &epoch.neurons[uid];
         let of_commits = |open| commits::notes(open, earned.hotkey, mechanism, (trace, before));
         let mut notes = open.as_ref().map(of_commits).unwrap_or_default();
-        let ignored = Causes { epoch, ran, before, names }.ignored(voter, ballot);
+        let ignored = Causes::new(epoch, trace, before, names).map(|causes| causes.ignored(voter, ballot));
+        let ignored = ignored.unwrap_or_default();
         if notes.is_empty() && ignored.is_empty() && voter.vote > 0.0 && !voter.rates_anybody() {
             notes.extend(match (ballot.weights.is_empty(), ballot.last_update > voter.registered_at) {
                 (true, false) if voter.only_mines() => None,
@@ -53,92 +58,54 @@ pub(super) fn add(
     let silent = epoch.neurons.iter().filter(|neuron| !neuron.rates_anybody());
     epoch.silent_stake = silent.fold(0.0, |sum, neuron| sum + neuron.vote);
     for uid in 0..ran.earnings.len() {
-        epoch.neurons[uid].summary = Causes { epoch, ran, before, names }.summary(&epoch.neurons[uid]);
+        let summary = Causes::new(epoch, trace, before, names).map(|causes| {
+            let neuron = &causes.epoch.neurons[uid];
+            causes.summary(neuron, &causes.of_neuron(neuron, &|who| causes.shortfall(who)))
+        });
+        epoch.neurons[uid].summary = summary.unwrap_or_default();
     }
 }
 
 const NO_WEIGHTS: &str = "never set weights";
 
-/// How a score above 0 becomes the weight 0.
-const ROUNDING: &str =
-    "A weight has 65,535 steps, so a score below 1/131,070 of the validator's highest is rounded to 0";
+/// What the weight 0 says about a score that is unknown.
+const ROUNDING: &str = "That stands for a score of 0, or of less than 1/131,070 of the validator's highest";
 
 /// The most hotkeys of a line of swaps that are searched for stake.
 const MAX_LINEAGE: usize = 64;
 
-/// An epoch, and the places where its causes are found.
-struct Causes<'e> {
-    epoch: &'e Epoch,
-    ran: &'e EpochRun,
-    /// The state before the epoch's block.
-    before: &'e dyn StateRead,
-    names: &'e Names,
-}
-
 impl Causes<'_> {
-    fn hotkey(&self, neuron: &Neuron) -> AccountId {
-        self.ran.earnings.get(neuron.uid).map(|earned| earned.hotkey).unwrap_or_default()
-    }
-
     /// The block in which the neuron last published an axon.
-    fn serves_since(&self, neuron: &Neuron) -> Option<u64> {
+    pub(super) fn serves_since(&self, neuron: &Neuron) -> Option<u64> {
         neurons::axon(self.before, self.epoch.netuid, &self.hotkey(neuron)).map(|axon| axon.block)
     }
 
-    /// What a neuron earned, and the main reason.
-    fn summary(&self, neuron: &Neuron) -> String {
-        let (epoch, name, mined) = (self.epoch, &neuron.name, amount(neuron.mined));
-        if epoch.pending.total() == 0 {
-            return format!("{name} earned nothing: the subnet had no emission.");
-        }
-        let mut own = epoch.payments.iter().filter(|paid| paid.uid == Some(neuron.uid) && paid.amount > 0);
-        let is_miner = self.serves_since(neuron).is_some() || neuron.support > 0.0 || neuron.mined > 0;
-        let has_voted = !neuron.weights.is_empty() || !neuron.ignored.is_empty() || neuron.has_sent_weights();
-        let is_validator =
-            has_voted || self.lending(neuron).is_some() || !is_miner && neuron.stake_share >= VALIDATOR_STAKE;
-        let mut sentences = Vec::new();
-        if let Some(paid) = own.find(|paid| paid.reason.starts_with("withheld")) {
-            sentences
-                .push(format!("mined {mined} α, which was {}: the subnet's owner cannot mine", paid.reason));
-        } else if neuron.mined > 0 {
-            let place = epoch.neurons.iter().filter(|other| other.mined > neuron.mined).count() + 1;
-            let part = percent(ratio(neuron.mined, epoch.neurons.iter().map(|other| other.mined).sum()));
-            sentences.push(format!("mined {mined} α: {part} of the miners' pay. It is in place {place}"));
-        } else if is_miner || !is_validator {
-            sentences.push(format!("mined nothing: {}", self.why_no_incentive(neuron)));
-        }
-        // A neuron that has done nothing may be a validator whose weights the chain refuses.
-        if neuron.validated > 0 || is_validator || !is_miner {
-            sentences.push(self.dividends(neuron));
-        }
-        Vec::from_iter(sentences.iter().map(|sentence| format!("{name} {sentence}."))).join(" ")
+    /// Whether a neuron shares its dividends with parents.
+    pub(super) fn is_child(&self, neuron: &Neuron) -> bool {
+        self.epoch.shared.iter().any(|shared| shared.uid == Some(neuron.uid))
     }
 
-    /// What a neuron earned as a validator; the sentence lacks its subject.
-    fn dividends(&self, neuron: &Neuron) -> String {
+    /// What is special about the way in which a neuron earned its dividends, as the end of a sentence.
+    pub(super) fn how_earned(&self, neuron: &Neuron) -> String {
         let epoch = self.epoch;
-        let is_child = epoch.shared.iter().any(|shared| shared.uid == Some(neuron.uid));
-        let paid = if is_child { neuron.validated } else { epoch.dividends_paid(neuron.uid) };
-        if paid == 0 {
-            return format!("earned no dividends: {}", self.why_no_dividends(neuron));
-        }
-        let shared = if is_child { ", and shares them with the hotkeys that lend it stake" } else { "" };
+        let shared =
+            if self.is_child(neuron) { ", and shares them with the hotkeys that lend it stake" } else { "" };
         let is_by_stake =
             !epoch.is_null() && epoch.neurons.iter().all(|one| one.dividends + one.incentive == 0.0);
         let parents = || epoch.shared.iter().flat_map(|shared| &shared.parents);
         let is_parent = parents().any(|(name, part)| *name == neuron.name && *part > 0);
-        let because = match self.lending(neuron).filter(|_| is_parent) {
-            Some(lends) if neuron.validated > 0 => format!(": {lends}, and earns a part through that"),
-            Some(lends) => format!(": {lends}, and earns through that"),
+        let because = match self.lending(self.hotkey(neuron)).filter(|_| is_parent) {
+            Some(lends) if neuron.validated > 0 => format!(": it {lends}, and earns a part through that"),
+            Some(lends) => format!(": it {lends}, and earns through that"),
             None if is_by_stake => ": no weights had a consensus, so validators are paid by stake".into(),
             None => String::new(),
         };
-        format!("earned dividends of {} α{shared}{because}", amount(paid))
+        format!("{shared}{because}")
     }
 
-    /// To whom the neuron lends stake weight, if it has any to lend.
-    fn lending(&self, neuron: &Neuron) -> Option<String> {
-        let (state, netuid, hotkey) = (self.before, self.epoch.netuid, self.hotkey(neuron));
+    /// To whom a hotkey lends stake weight, if it has any to lend. The sentence lacks its subject.
+    pub(super) fn lending(&self, hotkey: AccountId) -> Option<String> {
+        let (state, netuid) = (self.before, self.epoch.netuid);
         let children = children::counted_children(state, netuid, &hotkey);
         let has_stake = || {
             stakes::hotkey_total(state, netuid, &hotkey).units() > 0
@@ -149,7 +116,7 @@ impl Causes<'_> {
         }
         let part = percent(children.iter().map(|(part, _)| ratio(*part, u64::MAX)).sum());
         let names = Vec::from_iter(children.iter().map(|(_, child)| self.names.of(child)));
-        Some(format!("it lends {part} of its stake weight to {}", names.join(", ")))
+        Some(format!("lends {part} of its stake weight to {}", names.join(", ")))
     }
 
     /// Says so if a hotkey that the neuron has replaced still has more stake than the neuron.
@@ -168,7 +135,8 @@ impl Causes<'_> {
     /// Why a neuron has less stake weight than it seems to have.
     fn why_little_stake(&self, neuron: &Neuron) -> Option<String> {
         let (state, netuid, hotkey) = (self.before, self.epoch.netuid, self.hotkey(neuron));
-        self.lending(neuron).or_else(|| self.left_behind(neuron)).or_else(|| {
+        let lends = self.lending(hotkey).map(|lends| format!("it {lends}"));
+        lends.or_else(|| self.left_behind(neuron)).or_else(|| {
             let counted = children::counted_parents(state, netuid, &hotkey);
             let (_, parent) =
                 children::parents(state, netuid, &hotkey).into_iter().find(|link| !counted.contains(link))?;
@@ -213,7 +181,7 @@ impl Causes<'_> {
     }
 
     /// Why none of a neuron's weights counted; `None` if some did.
-    fn why_silent(&self, neuron: &Neuron) -> Option<String> {
+    pub(super) fn why_silent(&self, neuron: &Neuron) -> Option<String> {
         self.why_no_vote(neuron).or_else(|| {
             let ignored = neuron.ignored.first().map(|one| &one.because);
             let cause = neuron.notes.iter().find(|note| *note != NO_WEIGHTS).or(ignored);
@@ -221,67 +189,67 @@ impl Causes<'_> {
         })
     }
 
-    fn why_no_dividends(&self, neuron: &Neuron) -> String {
+    /// Why a hotkey has no share of the dividends, neither its own nor through a child; `None` if it has one.
+    pub(super) fn why_no_dividends(&self, hotkey: AccountId) -> Option<String> {
+        let own = match self.neuron(hotkey) {
+            Some(neuron) => self.why_no_share(neuron)?,
+            None => self.lending(hotkey).map_or(NO_UID.into(), |lends| format!("it {lends}")),
+        };
+        let mut children = children::counted_children(self.before, self.epoch.netuid, &hotkey);
+        children.retain(|_| self.lending(hotkey).is_some());
+        children.sort_unstable();
+        let of_child = |(_, child): &(u64, AccountId)| {
+            let cause = self.neuron(*child).map_or(Some(NO_UID.into()), |child| self.why_no_share(child))?;
+            Some(format!(". The share of {} is missing: {cause}", self.names.of(child)))
+        };
+        Some(own + &children.iter().map(of_child).collect::<Option<Vec<_>>>()?.pop().unwrap_or_default())
+    }
+
+    /// Why a neuron's own weights and stake earn no share of the dividends.
+    fn why_no_share(&self, neuron: &Neuron) -> Option<String> {
         let (epoch, kappa) = (self.epoch, percent(self.epoch.rules.kappa));
-        if neuron.dividends > 0.0 || neuron.validated > 0 {
-            return self.why_share_is_unpaid(neuron).into();
-        }
-        if epoch.is_null() {
-            return self
-                .why_little_stake(neuron)
-                .unwrap_or("it has no stake, or too little for one unit".into());
-        }
-        if let Some(cause) = self.why_silent(neuron) {
+        Some(if neuron.dividends > 0.0 || neuron.validated > 0 {
+            return None;
+        } else if epoch.is_null() {
+            self.why_little_stake(neuron).unwrap_or("it has no stake, or too little for one unit".into())
+        } else if let Some(cause) = self.why_silent(neuron) {
             cause
+        } else if epoch.neurons.iter().all(|one| one.dividends + one.incentive == 0.0) {
+            // Validators are paid by stake.
+            return None;
         } else if neuron.validator_trust == 0.0 {
             format!("none of the miners that it rates has κ = {kappa} of the voting stake behind it")
         } else if epoch.rules.bond_rate == 0.0 && !epoch.rules.liquid {
-            "no bond can grow while bonds_moving_average is 100 %".into()
+            super::FROZEN_BONDS.into()
         } else {
             "its bonds to the miners that earned are too small to count".into()
-        }
+        })
     }
 
-    /// Why a validator's share of the dividends became no alpha.
-    fn why_share_is_unpaid(&self, neuron: &Neuron) -> &'static str {
-        let pending = self.epoch.pending;
-        let is_recycled =
-            self.epoch.earned.iter().any(|one| one.uid == Some(neuron.uid) && one.for_root == 0.0);
-        if pending.validators == 0 && pending.root == 0 {
-            "the subnet's split gives validators no alpha"
-        } else if self.is_mechanism_unpaid() {
-            UNPAID_MECHANISM
-        } else if neuron.alpha_stake == 0 && pending.root == 0 {
-            "all its stake is on root, and root got no alpha from this subnet (see `taonet explain emission`)"
-        } else if neuron.alpha_stake == 0 && is_recycled {
-            "all its stake is on root, and only hotkeys with a UID on root get root dividends"
-        } else {
-            "its share is less than one unit"
-        }
-    }
-
-    fn is_mechanism_unpaid(&self) -> bool {
-        self.epoch.mechanisms.get(self.epoch.mechanism) == Some(&0)
-    }
-
-    fn why_no_incentive(&self, neuron: &Neuron) -> String {
+    /// Why a miner has no share of the incentive, or may not keep it; `None` if it has one.
+    pub(super) fn why_no_incentive(&self, neuron: &Neuron) -> Option<String> {
         let epoch = self.epoch;
         let ignored = epoch
             .neurons
             .iter()
             .filter_map(|voter| Some((voter, voter.ignored.iter().find(|one| one.uid == neuron.uid)?)));
-        if epoch.pending.miners == 0 {
-            "the subnet's split gives miners no alpha".into()
-        } else if self.is_mechanism_unpaid() {
-            UNPAID_MECHANISM.into()
+        let mut own = epoch.payments.iter().filter(|paid| paid.uid == Some(neuron.uid) && paid.amount > 0);
+        let scored = self.scored.filter(|(uid, _)| *uid == neuron.uid).map(|(_, why)| format!("{why}. So "));
+        Some(if let Some(paid) = own.find(|paid| paid.reason.starts_with("withheld")) {
+            format!(
+                "the subnet's owner cannot mine, so its incentive of {} α was {}",
+                amount(paid.amount),
+                paid.reason
+            )
         } else if neuron.incentive > 0.0 || neuron.consensus > 0.0 {
-            "its share of this mechanism's alpha is less than one unit".into()
+            return None;
         } else if neuron.support > 0.0 {
             let (support, kappa) = (percent(neuron.support), percent(epoch.rules.kappa));
             let cause = self.missing_validator(neuron, |one| one.vote > 0.0).unwrap_or_default();
             format!("it is rated by only {support} of the voting stake, and κ = {kappa} is needed{cause}")
         } else if let Some(voter) = self.largest_with_zero(neuron) {
-            format!("{} gave it the weight 0, and no validator gave it more. {ROUNDING}", voter.name)
+            let zero = format!("{} gave it the weight 0, and no validator gave it more", voter.name);
+            scored.map_or_else(|| format!("{zero}. {ROUNDING}"), |scored| scored + &zero)
         } else if let Some((voter, weight)) = ignored.max_by_key(|(voter, _)| voter.stake) {
             format!("the weights for it did not count ({}: {})", voter.name, weight.because)
         } else if epoch.neurons.iter().all(|other| other.support == 0.0) {
@@ -292,8 +260,8 @@ impl Causes<'_> {
                 cause.unwrap_or(", as no other neuron has stake".into())
             )
         } else {
-            self.came_late(neuron).unwrap_or_else(|| self.why_unrated(neuron))
-        }
+            self.came_late(neuron).unwrap_or_else(|| scored.unwrap_or_default() + &self.why_unrated(neuron))
+        })
     }
 
     /// A further sentence about the largest of some validators that gave a miner no weight (rule 4).
@@ -358,7 +326,7 @@ impl Causes<'_> {
         let one = |&(uid, value): &(u16, u16)| {
             let Neuron { uid, registered_at, name, .. } = self.epoch.neurons.get(usize::from(uid))?;
             let is_older = ballot.last_update <= *registered_at;
-            let counted = voter.vote > 0.0 && voter.weight_for(*uid).weight > 0.0;
+            let counted = voter.counts_for(*uid);
             // The chain sets weights to 0 when their target is replaced. A zero weight is therefore reported as ignored
             // if its target registered after the weights were set. Any other zero was the validator's own choice.
             if counted || value == 0 && !is_older {
@@ -377,5 +345,3 @@ impl Causes<'_> {
         ballot.weights.iter().filter_map(one).collect()
     }
 }
-
-const UNPAID_MECHANISM: &str = "the subnet gives this mechanism no alpha";

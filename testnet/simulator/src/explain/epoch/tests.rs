@@ -1,7 +1,8 @@
-//! On random networks, every reason that an explanation gives must hold in the chain's state, and every change of a
-//! neuron's pay must have a cause.
+//! On random networks, every reason that an explanation gives must hold in the chain's state, and every missing pay
+//! and every change of a neuron's pay must have a cause.
 
 mod facts;
+mod shortfalls;
 
 use super::{
     Epoch,
@@ -125,7 +126,6 @@ impl Net {
         let changes = state.into_changes();
         if succeeds {
             self.chain.state.apply(&changes);
-            self.chain.tree = Tree::of(&self.chain.state);
         }
         succeeds
     }
@@ -190,6 +190,7 @@ impl Net {
     /// Makes a block, and explains its epoch if it has one.
     fn block(&mut self) -> Option<Ran> {
         let before = self.chain.state.clone();
+        self.chain.tree = Tree::of(&before);
         let (block, outcome) = self.chain.produce(Vec::new());
         outcome.events.iter().find(|event| matches!(event, taonet_chain::Event::EpochRan { .. }))?;
         let record = Record { block, receipts: outcome.receipts, events: outcome.events };
@@ -257,11 +258,17 @@ fn check_emission(Ran { facts, trace, .. }: &Ran) {
     let has_no_part = emitted::split(&facts.before, NETUID).validator == 0;
     for (phrase, holds) in [
         ("so stakers on root get dividends", is_root_paid),
-        ("so stakers on root get no dividends", !is_root_paid && old.moving_price.to_bits() <= 1 << 32),
+        (
+            "so stakers on root get no dividends",
+            !is_root_paid && (old.moving_price.to_bits() <= 1 << 32 || facts.is_closed()),
+        ),
         ("but root gets nothing", !is_root_paid && (is_weightless || has_no_part)),
         ("buys alpha with the remaining TAO", !new.last.excess.is_zero()),
         ("so all the TAO becomes liquidity", new.last.excess.units() < 100),
-        ("a price above 1 counts as 1", old.pool.price().to_bits() > 1 << 64),
+        (
+            "a price above 1 counts as 1",
+            old.pool.price().to_bits() > 1 << 64 && old.moving_price.to_bits() < 1_001 * (1 << 32) / 1_000,
+        ),
     ] {
         assert!(holds || !text.contains(phrase), "`{phrase}` is false in: {text}");
     }
@@ -311,11 +318,19 @@ fn on_random_networks_every_reason_holds_and_every_change_of_pay_has_a_cause() {
     let rng = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
     let (mut runner, (mut phrases, mut kinds)) =
         (TestRunner::new_with_rng(Config::default(), rng), (BTreeSet::new(), BTreeSet::new()));
-    let mut of_pairs = BTreeSet::new();
+    let (mut of_pairs, mut met) = (BTreeSet::new(), BTreeSet::new());
     let actions = proptest::collection::vec(proptest::array::uniform5(0..1_000_000usize), 120);
     for (network, runtime) in (0..60).zip(Runtime::ALL.iter().cycle()) {
         let (mut net, mut earlier) = (Net::new(runtime, network % 5 == 0), None);
-        for pair in actions.new_tree(&mut runner).expect("numbers").current().chunks(2) {
+        for (turn, pair) in actions.new_tree(&mut runner).expect("numbers").current().chunks(2).enumerate() {
+            let setting = match (network % 7, turn) {
+                (3, 15 | 35) => Some(set("registration_allowed", if turn == 15 { "false" } else { "true" })),
+                (5, 15) => Some(set("subnet_owner_cut", if network % 4 < 2 { "5%" } else { "60%" })),
+                _ => None,
+            };
+            if let Some(call) = setting {
+                net.call(account("//Alice"), &call);
+            }
             pair.iter().for_each(|action| net.act(*action));
             let Some(ran) = net.block() else { continue };
             phrases.extend(check_reasons(&ran));
@@ -324,9 +339,16 @@ fn on_random_networks_every_reason_holds_and_every_change_of_pay_has_a_cause() {
             check_price(&net);
             of_pairs.extend(check_pairs(&ran));
             kinds.extend(earlier.iter().flat_map(|earlier| check_changes(earlier, &ran, &net.names)));
+            if let Some((roles, causes)) =
+                earlier.map(|earlier| shortfalls::check(&earlier, &ran, &net.names))
+            {
+                met.extend(roles);
+                phrases.extend(causes);
+            }
             earlier = Some(ran);
         }
     }
+    assert_eq!(met.len(), 15, "each role must get nothing, little, and pay again: {met:?}");
     assert_eq!(of_pairs.len(), 6, "the networks must show every reason for a weight or a bond: {of_pairs:?}");
     // The owner never changes here. `a_single_change_is_the_largest_cause` has that cause.
     kinds.insert(Kind::Owner);

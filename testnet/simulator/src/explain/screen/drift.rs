@@ -33,7 +33,7 @@ pub fn drift(drift: &Drift) -> String {
         }
         None => step!(page, " 2 trades", "accounts and root's stakers {}", net(drift.root_dividends)),
     }
-    if drift.root_dividends < 0 {
+    if drift.root_dividends < 0 && drift.accounts.is_some() {
         page.step(
             "",
             "root's stakers earn new alpha, and a claim sells it for TAO. So the price falls if nobody buys",

@@ -127,9 +127,9 @@ fn rows(page: &mut Page, label: &str, epoch: &Epoch, value: impl Fn(&Weight) -> 
     page.lines(label, lines);
 }
 
-/// Joins the first eight names, and says how many more there are.
-fn first_names(names: &[&str]) -> String {
-    match names.split_at_checked(8).filter(|(_, more)| !more.is_empty()) {
+/// Joins the first `count` names, and says how many more there are.
+pub(super) fn first_names(names: &[&str], count: usize) -> String {
+    match names.split_at_checked(count).filter(|(_, more)| !more.is_empty()) {
         Some((first, more)) => format!("{} and {} more", first.join(", "), more.len()),
         None => names.join(", "),
     }
@@ -145,7 +145,7 @@ fn by_reason<'e>(pairs: impl Iterator<Item = (&'e String, &'e String)>) -> Vec<(
             None => groups.push((vec![name], reason)),
         }
     }
-    groups.into_iter().map(|(names, reason)| (first_names(&names), reason)).collect()
+    groups.into_iter().map(|(names, reason)| (first_names(&names, 8), reason)).collect()
 }
 
 /// Adds lines that say why weights of these validators did not count. If `only` names a UID, weights for other UIDs are
@@ -229,9 +229,9 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
 fn incentive(page: &mut Page, epoch: &Epoch) {
     let earning = epoch.neurons.iter().filter(|neuron| neuron.incentive > 0.0);
     let entries = earning.map(|neuron| entry(neuron, neuron.incentive));
-    let none = match epoch.neurons.iter().any(|neuron| neuron.mined > 0) {
-        true => "nobody earns in this mechanism",
-        false => "nobody earns: validators get the miners' half too",
+    let none = match epoch.validators_get_miners_part() {
+        true => "nobody earns: validators get the miners' part too",
+        false => "nobody earns in this mechanism",
     };
     page.list_or(" 5 incentive", entries, none);
     page.formula("rank = Σ stake × clipped weight; incentive = rank / sum of all ranks");
@@ -298,14 +298,6 @@ fn paid(page: &mut Page, epoch: &Epoch) {
         step!(page, "", "nobody got {} α: {}", exact(unearned.amount), unearned.because);
     }
     by_mechanism(page, epoch, &epoch.neurons);
-    for paid in epoch.payments.iter().filter(|paid| paid.reason.starts_with("withheld") && paid.amount > 0) {
-        let (name, amount, reason) = (&paid.name, exact(paid.amount), paid.reason);
-        step!(
-            page,
-            "",
-            "← {name} belongs to the subnet's owner, so its incentive of {amount} α was {reason}"
-        );
-    }
     epoch.shared.iter().take(MAX_ENTRIES).for_each(|one| step!(page, "", "← {}", shared(one)));
     if sums.recycled_beside > 0 {
         step!(
@@ -392,8 +384,9 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
             page,
             "",
             "the metagraph has {} α as its dividends: its part of the whole. What is paid differs, because the alpha \
-             for root and for the subnet's stakers is divided separately, and children share with parents",
-            exact(neuron.validated)
+             for root and for the subnet's stakers is divided separately{}",
+            exact(neuron.validated),
+            if epoch.shared.is_empty() { "" } else { ", and children share with parents" }
         );
     }
     by_mechanism(&mut page, epoch, std::slice::from_ref(neuron));

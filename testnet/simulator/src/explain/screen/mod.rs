@@ -7,7 +7,7 @@
 
 use super::{
     amount,
-    emission::{Emission, NewerRules, SubnetEmission},
+    emission::{BY_BLOCK_EMISSION, Emission, NewerRules, SubnetEmission},
     error::Explained,
     grouped, percent,
     price::{Price, Trade},
@@ -22,6 +22,7 @@ macro_rules! step {
 }
 
 mod baskets;
+mod causes;
 mod change;
 mod collateral;
 mod drift;
@@ -31,6 +32,8 @@ mod part;
 mod risks;
 
 pub use baskets::{baskets, shares};
+#[doc(hidden)]
+pub use causes::{told, with_causes};
 #[doc(hidden)]
 pub use change::change;
 pub use collateral::collateral;
@@ -163,8 +166,8 @@ fn exact(units: u64) -> String {
 }
 
 /// Why a young subnet gets little TAO, and what to do about it.
-pub const SLOW_MOVING_PRICE: &str = "a subnet's share of the TAO depends on its moving price, which takes weeks to \
-    reach the pool's price (after `subnets create`, it starts at 0). To speed that up: \
+pub const SLOW_MOVING_PRICE: &str = "by default, a subnet's share of the TAO depends on its moving price, which takes \
+    weeks to reach the pool's price (after `subnets create`, it starts at 0). To speed that up: \
     taonet dev set-param subnet_moving_alpha 0.1; taonet dev set-param ema_price_halving 10 -u SUBNET";
 
 /// A share between 0 and 1: `0.5000`.
@@ -236,13 +239,16 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     };
     let rows: Vec<_> = emission.subnets.iter().map(row).collect();
     page.table(2, ["SUBNET", "MOVING PRICE(τ)", "OF ALL", "WITHHELD", "SHARE", "GETS(τ)"], &rows);
-    let lags = |subnet: &&SubnetEmission| subnet.moving_price < subnet.price.min(1.0) / 2.0;
+    let lags =
+        |subnet: &&SubnetEmission| subnet.moving_price < subnet.price.min(1.0) / 2.0 && subnet.share < 1.0;
     let lagging: Vec<String> =
         emission.subnets.iter().filter(lags).map(|one| one.netuid.to_string()).collect();
     if !lagging.is_empty() && follows_price {
         step!(page, "", "← subnet {}: {SLOW_MOVING_PRICE}", lagging.join(", "));
     }
-    if follows_price && emission.subnets.iter().any(|subnet| subnet.price > 1.0) {
+    // A moving price can start above 1. It then counts in full, until it has sunk.
+    let is_capped = emission.subnets.iter().all(|subnet| subnet.moving_price < 1.001);
+    if follows_price && is_capped && emission.subnets.iter().any(|subnet| subnet.price > 1.0) {
         page.step("", "← for the moving price, a price above 1 counts as 1, and so brings no more TAO");
     }
     rules.gate.iter().for_each(|gate| emission_effects::gate(&mut page, emission, gate));
@@ -304,7 +310,8 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
         .iter()
         .filter(|one| one.netuid == subnet.netuid)
         .for_each(|one| emission_effects::reservoir(page, one));
-    step!(page, " 3 bought", "{} α for {} τ, kept by the chain", exact(subnet.bought), exact(subnet.spent));
+    let fate = if rule == BY_BLOCK_EMISSION { "recycled" } else { "kept" };
+    step!(page, " 3 bought", "{} α for {} τ, {fate} by the chain", exact(subnet.bought), exact(subnet.spent));
     let alpha_out = exact(subnet.alpha_out);
     step!(page, " 4 alpha", "{alpha_out} α for its participants, which the next epoch pays:");
     let split = rules.split(subnet.netuid);

@@ -8,7 +8,10 @@ use super::{
     exact, percent, share,
 };
 use crate::explain::{
-    epoch::{Epoch, Neuron, Paid, ROOT_RECYCLED, Sums, Weight, no_vote},
+    epoch::{
+        Epoch, FROZEN_BONDS, Neuron, Paid, ROOT_RECYCLED, Sums, Weight, no_vote,
+        pay::{Pay, Role, Shortfall},
+    },
     ratio,
 };
 use std::cmp::Reverse;
@@ -25,6 +28,8 @@ pub struct PaymentKind {
     /// A payment is of this kind if its [`Paid::reason`] starts with this text.
     reason: &'static str,
     rule: &'static str,
+    /// Those who can get this kind of payment.
+    role: Option<Role>,
 }
 
 /// All kinds of payments. Their amounts, plus the rounding remainder, add up to the alpha of an epoch.
@@ -34,6 +39,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Miners",
         sum: |sums| sums.miners,
         reason: "incentive",
+        role: Some(Role::Miner),
         rule: "miners get their part of the alpha in proportion to their incentives; by default, that part is half of \
                what the owner's cut leaves",
     },
@@ -42,6 +48,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Validators’ takes",
         sum: |sums| sums.takes,
         reason: "take",
+        role: Some(Role::Validator),
         rule: "each validator keeps a fraction of its dividends, called its take; its stakers get the rest",
     },
     PaymentKind {
@@ -49,6 +56,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Stakers of alpha",
         sum: |sums| sums.stakers,
         reason: "dividends",
+        role: Some(Role::Staker),
         rule: "each validator earns dividends for the alpha that is staked with it. The validator keeps its take, and \
                the rest goes to its stakers in proportion to their stakes",
     },
@@ -57,14 +65,16 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Stakers on root",
         sum: |sums| sums.root,
         reason: "root",
-        rule: "TAO on root adds to a validator's vote, so this TAO earns dividends too. The validator keeps its \
-               take, and its stakers on root can claim the rest",
+        role: Some(Role::RootStaker),
+        rule: "TAO on root adds to a validator's vote, and earns a part of its dividends while the moving prices sum \
+               to more than 1. The validator keeps its take, and its stakers on root can claim the rest",
     },
     PaymentKind {
         word: "owner",
         title: "Owner",
         sum: |sums| sums.owner,
         reason: "owner",
+        role: Some(Role::Owner),
         rule: "the subnet's owner gets its cut of this alpha, whatever the weights are (see `taonet subnets split`); \
                the cut becomes stake with the owner's hotkey",
     },
@@ -73,19 +83,27 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Withheld",
         sum: |sums| sums.withheld,
         reason: "withheld",
-        rule: "the subnet's owner cannot mine: the incentive of its hotkeys is burned or recycled. Root's part is \
-               recycled if no hotkey with a UID on root earns root dividends",
+        role: None,
+        rule: "the subnet's owner cannot mine: the incentive of its hotkeys is burned or recycled. Under runtime \
+               495, root's part is recycled if no hotkey with a UID on root earns root dividends",
     },
     PaymentKind {
         word: "unearned",
         title: "Earned by nobody",
         sum: |sums| sums.unearned,
         reason: "unearned",
+        role: None,
         rule: "alpha that was set aside is not paid if nobody qualifies for it",
     },
 ];
 
 impl PaymentKind {
+    /// The shortfalls of those who can get this kind of payment.
+    #[doc(hidden)]
+    pub fn shortfalls(&self, pay: &Pay<'_>) -> Vec<Shortfall> {
+        self.role.map(|role| pay.shortfalls(Some(role))).unwrap_or_default()
+    }
+
     /// The payments of this kind in an epoch, the largest first.
     pub fn payments<'e>(&self, epoch: &'e Epoch) -> Vec<&'e Paid> {
         let reason = |paid: &Paid| if paid.reason == ROOT_RECYCLED { "withheld" } else { paid.reason };
@@ -109,9 +127,9 @@ fn begin(epoch: &Epoch, formulas: bool, answer: &str) -> Page {
 pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -> String {
     let (from, to, cell) = (&validator.name, &miner.name, validator.weight_for(miner.uid));
     let [weight, clipped, lost] = [cell.weight, cell.clipped, cell.weight - cell.clipped].map(share);
-    let counts = cell.weight > 0.0 && validator.vote > 0.0;
+    let counts = validator.counts_for(miner.uid);
     let answer = match counts {
-        false => format!("{from} gave {to} no weight that counts."),
+        false => format!("{from} gave {to} no weight that counts in this epoch."),
         true if epoch.is_null() => {
             format!("{from} gave {weight} to {to}. All of it counts: {from} has the most stake.")
         }
@@ -134,7 +152,7 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
         None if validator.ignored.iter().any(|one| one.uid == miner.uid) => {
             step!(page, " 1 weight", "the weight of {from} for {to} counts as 0");
         }
-        None => step!(page, " 1 weight", "{from} set no weight for {to}, or one that was rounded to 0"),
+        None => step!(page, " 1 weight", "{from} had no weight for {to}, or one that was rounded to 0"),
     }
     not_counted(&mut page, epoch, [validator].into_iter(), Some(miner.uid));
     as_miner(&mut page, " 2 the miner", epoch, miner);
@@ -164,6 +182,9 @@ pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -
     let all_earn = validator.weights.iter().fold(0.0, |sum, cell| sum + earns(cell));
     let holds = format!("{from} holds {} of the bonds with {to}", percent(cell.bond));
     let answer = match (cell.bond > 0.0, earns(&cell) * validator.dividends > 0.0) {
+        (false, _) if validator.counts_for(miner.uid) && cell.bond_rate == 0.0 && !epoch.rules.liquid => {
+            format!("{from} has no bond with {to}: {FROZEN_BONDS}.")
+        }
         (false, _) => format!("{from} has no bond with {to}: a bond grows only from a weight that counts."),
         (true, false) => format!("{holds}. This share earns nothing now."),
         (true, true) => {
@@ -217,8 +238,8 @@ pub fn payment(epoch: &Epoch, kind: &PaymentKind) -> String {
     ];
     page.list(" 1 set aside", &parts.map(|(name, units)| format!("{name} {} α", amount(units))));
     page.step(" 2 rule", kind.rule);
-    if epoch.neurons.iter().all(|neuron| neuron.mined == 0) {
-        page.step("", "← no miner earned anything, so validators get the miners' half too");
+    if epoch.validators_get_miners_part() {
+        page.step("", "← no miner earned anything, so validators get the miners' part too");
     }
     for unearned in &epoch.unearned {
         step!(page, "", "← nobody got {} α: {}", exact(unearned.amount), unearned.because);

@@ -66,7 +66,12 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
     step!(page, " paid", "{} τ{back}{}", amount(one.paid), since.unwrap_or_default());
     let older = if known_from.is_some() { ", plus any stake from pruned blocks" } else { "" };
     if one.netuid == ROOT {
-        step!(page, " result", "{} τ from claimed root dividends{older}", signed(one.gain));
+        step!(
+            page,
+            " result",
+            "{} τ from claimed root dividends{older} (the others: taonet root claims)",
+            signed(one.gain)
+        );
         page.step(" risk", "none from prices: stake on root stays TAO");
         return;
     }
@@ -136,8 +141,8 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
         );
         match netuid {
             ROOT => {
-                let rule =
-                    "when root is full, a newcomer with more stake replaces the member with the lowest stake";
+                let rule = "when root is full, a newcomer replaces the member with the lowest stake. Under runtime 425 \
+                            it needs more stake than that member. Under 495 it pays, and immune members are skipped";
                 order(&mut page, all, ["UID", "STAKE(τ)"], rule);
             }
             _ => order(&mut page, all, ["UID", "EMISSION(α)"], &rule),

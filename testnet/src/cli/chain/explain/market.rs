@@ -6,7 +6,7 @@ use crate::cli::{
     output::{CliError, amount, table::Table},
 };
 use clap::Args;
-use taonet_simulator::explain::{self, drift::drift, price::Order, screen, stakers::stakers};
+use taonet_simulator::explain::{self, drift::drift, epoch::pay, price::Order, screen, stakers::stakers};
 use taonet_subnets::amount::Tao;
 
 /// The numbers of blocks over which a price is explained: the first for which the node has the state and the subnet.
@@ -69,17 +69,21 @@ impl Node {
     pub(super) fn stakers(&self, hotkey: &str) -> Result<(), CliError> {
         let (hotkey, names) = (self.names.account(hotkey)?, self.names.all());
         let all = self.read(|state| stakers(state, &hotkey, &names))?;
+        let (_, told) = self.shortfalls(&self.read(|state| pay::of_stakers(state, hotkey))?);
         self.output.result(&all, || match all.is_empty() {
             true => format!("nobody stakes with {}", names.of(&hotkey)),
-            false => Table::new(&all)
-                .number("NETUID", |one| one.netuid)
-                .address("COLDKEY", &self.names, |one| &one.coldkey)
-                .number("STAKE", |one| {
-                    format!("{} {}", amount(one.stake), if one.netuid == 0 { "τ" } else { "α" })
-                })
-                .number("SHARE", |one| format!("{:.2} %", one.share * 100.0))
-                .text("ROLE", |one| if one.is_owner { "owner" } else { "nominator" })
-                .to_string(),
+            false => {
+                Table::new(&all)
+                    .number("NETUID", |one| one.netuid)
+                    .address("COLDKEY", &self.names, |one| &one.coldkey)
+                    .number("STAKE", |one| {
+                        format!("{} {}", amount(one.stake), if one.netuid == 0 { "τ" } else { "α" })
+                    })
+                    .number("SHARE", |one| format!("{:.2} %", one.share * 100.0))
+                    .text("ROLE", |one| if one.is_owner { "owner" } else { "nominator" })
+                    .to_string()
+                    + &screen::with_causes("", &told)
+            }
         });
         Ok(())
     }

@@ -1,7 +1,7 @@
-//! What `taonet explain` adds from the blocks around an epoch: swaps of hotkeys, and the epoch before.
+//! What `taonet explain` adds from the blocks around an epoch: swaps of hotkeys, removals, and the epoch before.
 
-use super::{Node, disagreement, execute, wait_for_epoch};
-use crate::cli::output::CliError;
+use super::{Neurons, Node, disagreement, execute, wait_for_epoch};
+use crate::cli::output::{CliError, wrap};
 use serde_json::{Value, json};
 use taonet_chain::{AccountId, Event};
 use taonet_node::proto;
@@ -11,7 +11,7 @@ use taonet_simulator::explain::{
         change::{Change, Inputs, change},
         epoch,
     },
-    grouped, screen,
+    grouped, removal, screen,
 };
 
 /// The variant indices of the events `HotkeySwapped` and `HotkeySwappedOnSubnet`.
@@ -72,10 +72,10 @@ impl Node {
     /// Like [`Node::uid_in`], but says what has happened to the neuron since the epoch, or why it has no part in it.
     pub(super) fn find_in_epoch(
         &self,
-        epoch: &mut Epoch,
+        epoch: &Epoch,
         subnet: &proto::Subnet,
         hotkey: AccountId,
-    ) -> Result<usize, CliError> {
+    ) -> Result<(usize, Option<String>), CliError> {
         let (netuid, name, address) = (epoch.netuid, self.name(&hotkey), hotkey.to_string());
         let is_registered =
             self.client.ask(async |client| self.names.uid(&client.at(self.height), netuid, &address).await);
@@ -92,25 +92,56 @@ impl Node {
                 format!("{name} registered after the last epoch, so it cannot be paid before the next epoch");
             return Err(CliError::new(message, &wait_for_epoch(subnet)));
         };
-        if let Some(sentence) = taken_over {
-            epoch.neurons[uid].summary.insert_str(0, &format!("{sentence} "));
-        }
         if let Some((swap, command)) = swapped {
             self.output.note(format!("note: {swap}, after this epoch: {command}"));
         } else if is_registered.is_err() {
             self.output
                 .note(format!("the neuron has lost its UID since this epoch: taonet explain removal {name}"));
         }
-        Ok(uid)
+        Ok((uid, taken_over))
+    }
+
+    pub(super) fn removal(&self, of: &Neurons) -> Result<(), CliError> {
+        let (netuid, of) = self.find(of.netuid, of.neuron.as_deref())?;
+        let (first, events) = self.past_events(&[&removal::EVENTS[..], &SWAPS].concat())?;
+        let left = events.iter().rev().find_map(|(block, event)| match *event {
+            Event::NeuronRemoved { netuid: on, hotkey, .. }
+            | Event::HotkeySwappedOnSubnet { netuid: on, old_hotkey: hotkey, .. }
+                if Some(hotkey) == of && netuid.is_none_or(|netuid| netuid == on) =>
+            {
+                Some((on, *block))
+            }
+            _ => None,
+        });
+        let (netuid, names) = (self.names.netuid(netuid.or(left.map(|(on, _)| on))), self.names.all());
+        let explained = self.read(|state| removal::removal(state, self.height, netuid, &events, &names))?;
+        let name = of.map(|hotkey| names.of(&hotkey));
+        let swapped = of.map(|hotkey| self.swapped_away(netuid, hotkey)).transpose()?.flatten();
+        let has_uid = explained.neurons.iter().flat_map(|all| &all.candidates).any(|one| one.hotkey == of);
+        // The epoch that has put a removed neuron last is the one before its removal.
+        let height = if has_uid { Some(self.height) } else { left.map(|(_, block)| block.saturating_sub(1)) };
+        let asked = of.zip(height).filter(|_| swapped.is_none());
+        let (shortfalls, told) = match asked {
+            Some((hotkey, height)) => self.shortfalls_of_neuron((netuid, height), hotkey, has_uid),
+            None => Default::default(),
+        };
+        let mut value = json!(explained);
+        value["shortfalls"] = json!(shortfalls);
+        let swapped = swapped.map(|(swap, command)| format!("{swap}, which took over its UID: {command}"));
+        if self.output.json {
+            swapped.iter().for_each(|swapped| self.output.note(format!("note: {swapped}")));
+        }
+        let text = |of| screen::removal(&explained, (first, self.height), of);
+        self.output.result(&value, || match swapped {
+            Some(swapped) => format!("{}\n{}", wrap("", 0, &swapped), text(None)),
+            None => screen::with_causes(&text(of.zip(name.as_deref())), &told),
+        });
+        Ok(())
     }
 
     /// Says so if a hotkey has no UID on a subnet because of a swap. Also returns the command that explains its
     /// successor.
-    pub(super) fn swapped_away(
-        &self,
-        netuid: u16,
-        hotkey: AccountId,
-    ) -> Result<Option<(String, String)>, CliError> {
+    fn swapped_away(&self, netuid: u16, hotkey: AccountId) -> Result<Option<(String, String)>, CliError> {
         if self.read(|state| taonet_chain::ledger::neurons::uid(state, netuid, &hotkey))?.is_some() {
             return Ok(None);
         }

@@ -52,6 +52,12 @@ const SENTENCES: [(&str, &str); 20] = [
     ("BasketClaimed", "{coldkey} got {tao} of root stake from the basket of {hotkey}"),
 ];
 
+/// The templates that come first on root, which has no pool and no alpha.
+const ON_ROOT: [(&str, &str); 2] = [
+    ("StakeAdded", "{coldkey} staked {tao_in} with {hotkey} on root"),
+    ("StakeRemoved", "{coldkey} unstaked {tao_out} from {hotkey} on root"),
+];
+
 pub(crate) fn fields(event: &proto::Event) -> Map<String, Value> {
     serde_json::from_str(&event.fields_json).unwrap_or_default()
 }
@@ -248,10 +254,14 @@ fn joined(event: &proto::Event, names: &Names) -> String {
             .filter(|value| !value.is_null())
             .map(|value| text(&event.name, name, value, names)),
     };
-    let sentence = SENTENCES.iter().find(|(name, _)| *name == event.name).and_then(|(_, sentence)| {
-        let parts = sentence.split(['{', '}']).enumerate();
-        parts.map(|(index, part)| if index % 2 == 0 { Some(part.to_owned()) } else { field(part) }).collect()
-    });
+    let on_root = ON_ROOT.iter().filter(|_| fields.get("netuid") == Some(&json!(0)));
+    let sentence =
+        on_root.chain(&SENTENCES).find(|(name, _)| *name == event.name).and_then(|(_, sentence)| {
+            let parts = sentence.split(['{', '}']).enumerate();
+            parts
+                .map(|(index, part)| if index % 2 == 0 { Some(part.to_owned()) } else { field(part) })
+                .collect()
+        });
     sentence.unwrap_or_else(|| listed(&event.name, &fields, names))
 }
 

@@ -1,6 +1,7 @@
 //! Formats subnets: their pools, neurons, weights and parameters.
 
 use crate::cli::{
+    chain::market_note::MarketNote,
     input::names::Names,
     output::{
         amount, compact, exact, grouped, printable, ratio, share,
@@ -10,9 +11,11 @@ use crate::cli::{
 };
 use taonet_chain::params::Param;
 use taonet_node::{proto, roles::MinerScore};
-use taonet_simulator::explain::screen::SLOW_MOVING_PRICE;
+use taonet_simulator::explain::{epoch::pay::why_no_alpha, screen::SLOW_MOVING_PRICE};
 
 pub(crate) fn subnets(answer: &proto::Subnets, _: &Names) -> String {
+    let note = MarketNote::of(&answer.subnets);
+    let gets_little_tao = |subnet: &proto::Subnet| lags(subnet) && note.about(subnet.netuid).is_none();
     // The root network has no emission of its own.
     let emission = |subnet: &proto::Subnet| match (subnet.netuid, subnet.emits, subnet.emission_enabled) {
         (0, ..) => "",
@@ -37,10 +40,8 @@ pub(crate) fn subnets(answer: &proto::Subnets, _: &Names) -> String {
     format!("{table}{}", note.unwrap_or_default())
 }
 
-/// Whether a subnet's moving price is below half of its current price. Such a subnet gets little TAO, because its share
-/// of the emission depends on the moving price. The moving price is capped at 1 TAO, so this check applies the same cap
-/// to the current price.
-fn gets_little_tao(subnet: &proto::Subnet) -> bool {
+/// Whether a subnet's moving price is below half of the value towards which it moves: the price, or at most 1 TAO.
+fn lags(subnet: &proto::Subnet) -> bool {
     let pool = pool(subnet);
     subnet.emits && subnet.emission_enabled && pool.moving_price < pool.price.min(1_000_000_000) / 2
 }
@@ -78,8 +79,7 @@ pub(crate) fn subnet(metagraph: &proto::Metagraph, names: &Names) -> String {
         .add("registration", format_args!("{} τ", exact(subnet.burn)))
         .add("neurons", format_args!("{} of {}", subnet.neurons, subnet.max_neurons));
     let lines = why_no_emission(subnet).iter().fold(lines, |lines, reason| lines.add("no emission", reason));
-    let lines =
-        if gets_little_tao(subnet) { lines.add_wrapped("little TAO", SLOW_MOVING_PRICE) } else { lines };
+    let lines = if lags(subnet) { lines.add_wrapped("moving price", SLOW_MOVING_PRICE) } else { lines };
     format!("{}\n{}", lines.0, self::metagraph(metagraph, names))
 }
 
@@ -98,16 +98,22 @@ fn epochs(subnet: &proto::Subnet) -> String {
 
 /// Lists the reasons why a subnet does not emit. Each reason includes the command that fixes the problem.
 pub(crate) fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
-    let netuid = subnet.netuid;
-    let sudo = |name| format!("sudo can run `taonet hparams set {name} true --netuid {netuid}`");
-    let checks = [
-        (subnet.started, format!("not started: its owner can run `taonet subnets start -u {netuid}`")),
-        (subnet.emission_enabled, format!("no share of TAO: {}", sudo("emission_enabled"))),
-        (subnet.emits || !subnet.started, format!("registration is off: {}", sudo("registration_allowed"))),
-    ];
-    let failed = checks.into_iter().filter(|(holds, _)| !holds && netuid != 0);
-    failed.map(|(_, reason)| reason).collect()
+    let netuid = u16::try_from(subnet.netuid).unwrap_or_default();
+    let no_tao = (!subnet.emission_enabled && netuid != 0).then(|| {
+        format!("no share of TAO: sudo can run `taonet hparams set emission_enabled true --netuid {netuid}`")
+    });
+    why_no_alpha(netuid, subnet.started, subnet.emits).into_iter().chain(no_tao).collect()
 }
+
+const METAGRAPH_LEGEND: &str = "\
+VAL marks validators. VTRUST is the part of a validator's weights that counted, and CONSENSUS the
+weight that enough stake gave a miner. INCENTIVE and DIVIDENDS are shares of the miners' and the
+validators' pay. EMISSION is the pay of the whole last epoch, not of one block. UPDATED counts the
+blocks since the neuron set weights or registered. Why a neuron earns: taonet explain neuron NAME
+";
+
+const ROOT_LEGEND: &str =
+    "Root has no epochs: its STAKE is TAO, and its members earn on the other subnets.\n";
 
 pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
     let height = metagraph.subnet.as_ref().map_or(0, |subnet| subnet.height);
@@ -118,11 +124,13 @@ pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
         ip => format!("{ip}:{}", axon.port),
     };
     let split = metagraph.subnet.as_ref().map_or(&[][..], |subnet| &subnet.mechanism_split);
+    let is_root = metagraph.subnet.as_ref().is_some_and(|subnet| subnet.netuid == 0);
+    let (stake, legend) = if is_root { ("STAKE(τ)", ROOT_LEGEND) } else { ("STAKE(α)", METAGRAPH_LEGEND) };
     let table = Table::new(&metagraph.neurons)
         .number("UID", |neuron| neuron.uid)
         .address("HOTKEY", names, |neuron| &neuron.hotkey)
         .address("COLDKEY", names, |neuron| &neuron.coldkey)
-        .number("STAKE(α)", |neuron| compact(neuron.stake))
+        .number(stake, |neuron| compact(neuron.stake))
         .text("VAL", |neuron| if validates(neuron) { "*" } else { "" })
         .number("VTRUST", |neuron| share(neuron.validator_trust))
         .number("CONSENSUS", |neuron| share(neuron.consensus))
@@ -135,7 +143,7 @@ pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
                 mechanism's share is applied twice, as on the public network. `taonet explain epoch` shows \
                 the real pay.";
     let note = (split.len() > 1).then(|| wrap(&format!("{} mechanisms: ", split.len()), 14, note));
-    format!("{table}{}{}", note.unwrap_or_default(), withheld(metagraph, |_| true))
+    format!("{table}{legend}{}{}", note.unwrap_or_default(), withheld(metagraph, |_| true))
 }
 
 /// A note for each chosen neuron whose incentive the chain withheld, because it belongs to the subnet's owner.
@@ -194,14 +202,25 @@ pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String
         0.0 => String::new(),
         _ => ", the best of all miners".to_owned(),
     };
-    let cause = match last.last_score {
-        0.0 if last.why.contains("baseline") => {
-            " Its last answers scored 0, because they were no better than those of the subnet's simplest method.".into()
-        }
-        0.0 => format!(" Its last round scored 0: {}.", printable(&last.why)),
-        _ => String::new(),
-    };
-    Some(format!("Its average score from the validators is {own:.4}{rank}.{cause}"))
+    let cause = (last.last_score == 0.0).then(|| format!(" Its last round scored 0: {}.", verdict(last)));
+    Some(format!("Its average score from the validators is {own:.4}{rank}.{}", cause.unwrap_or_default()))
+}
+
+/// Why a miner's last answers scored 0.
+fn verdict(score: &MinerScore) -> String {
+    match score.why.contains("baseline") {
+        true => "its answers were no better than those of the subnet's simplest method".into(),
+        false => printable(&score.why),
+    }
+}
+
+/// Why a miner has the score 0, if all these scores of it are 0.
+pub(crate) fn why_zero(scores: &[(String, MinerScore)]) -> Option<String> {
+    let (_, first) = scores.first().filter(|_| scores.iter().all(|(_, one)| one.score == 0.0))?;
+    Some(match verdict(first) {
+        why if why.is_empty() => "its score is 0".into(),
+        why => format!("its score is 0 ({why})"),
+    })
 }
 
 /// Formats the scores of miners as a table. Each score comes with the name of its validator.

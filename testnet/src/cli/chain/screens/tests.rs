@@ -89,6 +89,10 @@ fn a_subnet_with_its_metagraph() {
     UID HOTKEY    COLDKEY   STAKE(α) VAL VTRUST CONSENSUS INCENTIVE DIVIDENDS EMISSION(α) UPDATED AXON
       0 5FA9…TTpu 5GoN…gN3E 6,000.00 *   1.0000    0.0000    0.0000    0.6667        5.46       4
       1 5GoN…gN3E 5FA9…TTpu     0.00     0.0000    0.5000    1.0000    0.0000        8.20     143 :41233
+    VAL marks validators. VTRUST is the part of a validator's weights that counted, and CONSENSUS the
+    weight that enough stake gave a miner. INCENTIVE and DIVIDENDS are shares of the miners' and the
+    validators' pay. EMISSION is the pay of the whole last epoch, not of one block. UPDATED counts the
+    blocks since the neuron set weights or registered. Why a neuron earns: taonet explain neuron NAME
     UID 1 is the subnet owner's. It did not receive what it mined: the chain withheld that alpha.
     ");
 }

@@ -24,12 +24,13 @@ use taonet_chain::Code;
 use taonet_node::ApiError;
 use tokio::time::timeout;
 
-const READS: [&str; 16] = [
+const READS: [&str; 17] = [
     "explain epoch --netuid _ --block _",
     "explain neuron _ --netuid _ --block _",
     "explain weight _ _ --netuid _ --block _",
     "explain bond _ _ --netuid _ --block _",
     "explain payment _ --netuid _ --block _",
+    "explain stake _",
     "explain transaction _",
     "explain scores --netuid _",
     "explain emission --block _",

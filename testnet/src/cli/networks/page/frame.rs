@@ -292,8 +292,23 @@ impl Overview {
         self.chosen.and_then(|chosen| self.epochs.get(..=chosen)).unwrap_or(&self.epochs)
     }
 
-    pub(super) fn explain_command(&self, topic: &str) -> Option<String> {
-        Some(format!("explain {topic} --netuid {} --block {}", self.netuid, self.past().last()?.block))
+    /// The command that explains the epoch on the screen. A subnet's last epoch is explained as of the newest block,
+    /// so that the answer says what has changed since. A UID may have changed hands by then.
+    pub(super) fn explain_command(&self, topic: &str, neurons: &[&NeuronRecord]) -> Option<String> {
+        let ran = self.past().last()?.block;
+        let is_last = self.subnet().is_some_and(|subnet| subnet.last_epoch == ran);
+        let word = |neuron: &&NeuronRecord| match is_last {
+            true => format!(" {}", self.key_of(neuron)),
+            false => format!(" {}", neuron.uid),
+        };
+        let (neurons, block) =
+            (String::from_iter(neurons.iter().map(word)), if is_last { self.network.height } else { ran });
+        Some(format!("explain {topic}{neurons} --netuid {} --block {block}", self.netuid))
+    }
+
+    /// How a command names a neuron's hotkey.
+    pub(super) fn key_of<'n>(&self, neuron: &'n NeuronRecord) -> &'n str {
+        if self.network.participants.contains_key(&neuron.name) { &neuron.name } else { &neuron.hotkey }
     }
 
     pub(super) fn validators(&self) -> Vec<&NeuronRecord> {
@@ -324,7 +339,7 @@ impl Overview {
     }
 
     fn row(&self, neuron: &NeuronRecord, text: &str) -> Line {
-        let command = self.explain_command(&format!("neuron {}", neuron.uid));
+        let command = self.explain_command("neuron", &[neuron]);
         Line { command, ..plain(cell(&neuron.name) + text) }
     }
 
@@ -437,8 +452,7 @@ fn matrix(seen: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
             cell(&if value == kept { format!("{shade} {value}") } else { format!("{shade} {value}>{kept}") })
         };
         let column = column.min(miners.len().saturating_sub(1));
-        let explain =
-            |miner: &&NeuronRecord| seen.explain_command(&format!("{topic} {} {}", validator.uid, miner.uid));
+        let explain = |miner: &&NeuronRecord| seen.explain_command(topic, &[validator, miner]);
         let text = cell(&validator.name) + &miners.iter().map(entry).collect::<String>();
         lines.push(Line { command: miners.get(column).and_then(explain), cell: Some(column), ..plain(text) });
     }
@@ -484,7 +498,7 @@ fn payments(seen: &Overview) -> Vec<Line> {
     let paid = seen.past().last().into_iter().flat_map(|epoch| &epoch.paid);
     let total: f64 = paid.clone().map(|(_, alpha, _)| alpha).sum();
     let rows = paid.map(|(title, alpha, word)| Line {
-        command: seen.explain_command(&format!("payment {word}")),
+        command: seen.explain_command(&format!("payment {word}"), &[]),
         ..plain(format!("{title:24}{alpha:10.4}  {}", bar(alpha / total)))
     });
     [heading("PAID TO                      ALPHA")].into_iter().chain(rows).collect()

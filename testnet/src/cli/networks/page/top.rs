@@ -248,7 +248,7 @@ fn press(view: &mut View, key: Key) -> Option<KeyAction> {
 fn command(seen: &Overview, key: char) -> Option<String> {
     let Overview { network, netuid, .. } = seen;
     Some(match key {
-        'x' => seen.explain_command("epoch")?,
+        'x' => seen.explain_command("epoch", &[])?,
         'g' => "guard show ".to_owned(),
         'w' => format!("explain scores --netuid {netuid}"),
         ' ' if network.production == "interval" => "dev blocks manual".to_owned(),
@@ -268,8 +268,7 @@ fn command(seen: &Overview, key: char) -> Option<String> {
         's' => format!("dev set-param {netuid} kappa 60%"),
         't' | 'T' => {
             let (verb, first) = (if key == 't' { "add" } else { "remove" }, *seen.validators().first()?);
-            let hotkey =
-                if network.participants.contains_key(&first.name) { &first.name } else { &first.hotkey };
+            let hotkey = seen.key_of(first);
             let (trader, order) = (&network.trader, format!("-H {hotkey} -u {netuid} --amount 100"));
             match network.production {
                 "manual" => format!("dev impersonate {trader} -- {verb}-stake {order}"),
@@ -316,6 +315,12 @@ mod tests {
         ] {
             assert_eq!(keys(&mut view, pressed), [KeyAction::Run(command.to_owned())]);
         }
+        (view.seen.network.subnets[0].last_epoch, view.seen.network.height) = (20, 27);
+        view.seen.epochs[0].neurons[255].hotkey = "5Key".into();
+        assert_eq!(
+            keys(&mut view, "1\n"),
+            [KeyAction::Run("explain neuron 5Key --netuid 1 --block 27".into())]
+        );
         assert_eq!(keys(&mut view, "?qq"), [KeyAction::Quit]);
     }
 

@@ -2,7 +2,7 @@
 
 use crate::{
     cli::{
-        chain::explain::epoch_in_block,
+        chain::explain::Executed,
         input::old_forms,
         output::{CliError, Output, failure_if},
     },
@@ -57,7 +57,7 @@ fn why_unpaid(record: &Record, height: u64) -> Result<Vec<String>, CliError> {
     record.neurons.iter().for_each(|one| names.add(one.hotkey.parse().ok(), &one.name));
     for netuid in record.netuids() {
         let subnet = client.ask(async |client| client.at(height).subnet(netuid).await)?;
-        let epoch = epoch_in_block(&client, subnet.last_epoch_block, netuid, 0, &names)?;
+        let epoch = Executed::new(&client, subnet.last_epoch_block, netuid, 0, &names)?.epoch;
         let mut miners =
             Vec::from_iter(record.neurons.iter().filter(|one| one.netuid == netuid && one.role == "miner"));
         // The user's own programs come first.

@@ -74,10 +74,12 @@ impl Pair<'_> {
         let split = earlier.splits.iter().any(|old| *old != later.splits[1]);
         let split =
             split.then(|| "the subnet's split of its alpha has changed (taonet subnets split)".to_owned());
-        let root = (earlier.recycles_root != later.recycles_root).then(|| match later.recycles_root {
-            true => "the moving prices sum to at most 1 now, so root's part is recycled".to_owned(),
-            false => "root's part is not recycled now, as it was in the epoch before".to_owned(),
-        });
+        let root = (earlier.recycles_root != later.recycles_root
+            && (later.recycles_root || later.epoch.pending.root > 0))
+            .then(|| match later.recycles_root {
+                true => "the moving prices sum to at most 1 now, so root's part is recycled".to_owned(),
+                false => "root's part is not recycled now, as it was in the epoch before".to_owned(),
+            });
         let known = Vec::from_iter(halving.into_iter().chain(split).chain(root));
         if !known.is_empty() {
             return known.join("; ");

@@ -15,7 +15,7 @@ use taonet_chain::{
     params::{Param, SubnetParams},
     state::MemoryState,
 };
-use taonet_subnets::halving::halvings;
+use taonet_subnets::{emission::split::Split, halving::halvings};
 
 /// Whether a reason holds for the neuron with this UID.
 type Holds = fn(&Facts, usize) -> bool;
@@ -35,7 +35,12 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
     ("too small a share to count", |facts, uid| {
         facts.stake(uid) <= facts.uids().map(|one| facts.stake(one)).sum::<u64>() >> 31
     }),
-    ("its share is less than one unit", |facts, uid| facts.stored.dividends[uid] == 0),
+    ("its share is less than one unit", |facts, uid| {
+        let here = stakes::hotkey_total(&facts.before, NETUID, &facts.hotkeys[uid]).units();
+        facts.stored.dividends[uid] == 0
+            || [here, facts.root_stake(uid)].iter().any(|stake| (1..1_000_000).contains(stake))
+    }),
+    ("root's part takes all", |facts, _| added_params::runtime(&facts.before).owner_split),
     ("where no bond earns", |facts, _| {
         let has_no_bond = |index| {
             facts.uids().all(|uid| {
@@ -82,7 +87,9 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
         let mut voters = facts.uids().filter(|voter| facts.votes(*voter));
         voters.all(|voter| facts.last_update(voter) <= known.max(facts.registered(voter)))
     }),
-    ("it lends", |facts, uid| !children::children(&facts.before, NETUID, &facts.hotkeys[uid]).is_empty()),
+    ("of its stake weight to", |facts, uid| {
+        !children::children(&facts.before, NETUID, &facts.hotkeys[uid]).is_empty()
+    }),
     ("votes with lent stake", |facts, uid| {
         !children::parents(&facts.before, NETUID, &facts.hotkeys[uid]).is_empty()
     }),
@@ -92,7 +99,36 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
     ("validators are paid by stake", |facts, _| facts.nobody_mines()),
     ("no miner can earn", |facts, _| facts.nobody_mines()),
     ("owner cannot mine", Facts::belongs_to_owner),
-    ("belongs to the subnet's owner", Facts::belongs_to_owner),
+    ("passes all its dividends on", |facts, uid| {
+        !children::parents(&facts.before, NETUID, &facts.hotkeys[uid]).is_empty()
+    }),
+    ("registration is off", |facts, _| facts.is_closed()),
+    ("the moving prices sum to", |facts, _| {
+        subnets::state_of(&facts.before, NETUID).is_some_and(|one| one.moving_price.to_bits() <= 1 << 32)
+    }),
+    ("tao_weight is 0", |facts, _| params::network(&facts.before).tao_weight == 0),
+    ("has no UID on root", |facts, uid| neurons::uid(&facts.before, 0, &facts.hotkeys[uid]).is_none()),
+    ("split gives its owner no alpha", |facts, _| emission::split(&facts.before, NETUID).owner == 0),
+    ("% instead of", |facts, _| emission::split(&facts.before, NETUID) != Split::DEFAULT),
+    ("in some of the epoch's blocks", Facts::has_changed_emission),
+    ("no block of this epoch", Facts::has_changed_emission),
+    ("root's recycled part is missing", |facts, _| !added_params::runtime(&facts.before).owner_split),
+    ("in one mechanism, no miner", |facts, _| {
+        let is_idle = |index| epochs::incentive(&facts.after, index).iter().all(|one| *one == 0);
+        epochs::indices(&facts.after, NETUID).any(is_idle)
+    }),
+    ("in other mechanisms", |facts, _| facts.params().mechanism_count > 1),
+    ("give it less weight than", |facts, uid| {
+        facts.uids().any(|other| facts.given(other) > facts.given(uid))
+    }),
+    ("its highest weights are clipped", |facts, uid| {
+        let consensus = f64::from(facts.stored.consensus[uid]) / 65_535.0;
+        facts.params().mechanism_count > 1 || facts.uids().any(|voter| facts.part(voter, uid) > consensus)
+    }),
+    ("clipping leaves", |facts, uid| {
+        facts.params().mechanism_count > 1 || facts.stored.validator_trust[uid] < u16::MAX
+    }),
+    ("earn less than those of", |facts, uid| !facts.is_null() && facts.votes(uid)),
     ("no bond can grow", |facts, _| facts.params().bonds_moving_average == 1_000_000),
     ("are too small to count", |facts, uid| facts.stored.dividends[uid] == 0),
     ("split gives miners no alpha", |facts, _| emission::split(&facts.before, NETUID).miner == 0),
@@ -112,7 +148,10 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
 ];
 
 /// The reasons that the random networks need not show, because they are rare.
-pub(super) const RARE: [&str; 4] = [
+pub(super) const RARE: [&str; 7] = [
+    "no block of this epoch",
+    "root's recycled part is missing",
+    "root's part takes all",
     "were empty or not revealed",
     "too small a share to count",
     "its share is less than one unit",
@@ -126,6 +165,10 @@ pub(super) struct Facts {
     pub(super) before: MemoryState,
     pub(super) after: MemoryState,
     stored: Vectors,
+    /// By UID, the block of the oldest commit that hides weights.
+    hidden: Vec<Option<u64>>,
+    stakes: Vec<u64>,
+    params: SubnetParams,
     pub(super) block: u64,
     pub(super) hotkeys: Vec<AccountId>,
     names: Vec<String>,
@@ -136,15 +179,59 @@ impl Facts {
         let hotkeys =
             Vec::from_iter(neurons::neurons(&before, NETUID).into_iter().map(|neuron| neuron.hotkey));
         let names = hotkeys.iter().map(|hotkey| names.of(hotkey)).collect();
-        Facts { stored: epochs::vectors(&after, NETUID), start, before, after, block, hotkeys, names }
+        let (params, (_, ballots)) = (params::subnet(&before, NETUID), epochs::epoch_input(&before, NETUID));
+        let hidden =
+            ballots[0].iter().map(|one| one.oldest_commit.filter(|_| params.commit_reveal_enabled)).collect();
+        let stakes = hotkeys.iter().map(|hotkey| children::stake_weight(&before, NETUID, hotkey)).collect();
+        Facts {
+            stored: epochs::vectors(&after, NETUID),
+            hidden,
+            stakes,
+            params,
+            start,
+            before,
+            after,
+            block,
+            hotkeys,
+            names,
+        }
     }
 
     fn uids(&self) -> std::ops::Range<usize> {
         0..self.hotkeys.len()
     }
 
-    fn params(&self) -> SubnetParams {
-        params::subnet(&self.before, NETUID)
+    fn params(&self) -> &SubnetParams {
+        &self.params
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        !self.params.registration_allowed
+    }
+
+    /// Whether the epoch's first block had other rules for its emission than its last one.
+    fn has_changed_emission(&self, _: usize) -> bool {
+        let rules = |state| {
+            let price = subnets::state_of(state, NETUID).map(|one| one.moving_price.to_bits() > 1 << 32);
+            let is_open = params::subnet(state, NETUID).registration_allowed;
+            (emission::split(state, NETUID), is_open, price, params::network(state).tao_weight)
+        };
+        rules(&self.start) != rules(&self.before)
+    }
+
+    /// The part of a voter's weights that counts for a neuron.
+    fn part(&self, voter: usize, rated: usize) -> f64 {
+        let counted =
+            |uid| self.weight(voter, uid).filter(|_| self.counts(voter, uid)).map_or(0.0, f64::from);
+        counted(rated) / self.uids().map(counted).sum::<f64>().max(1.0)
+    }
+
+    /// The weights for a neuron, each times its voter's stake.
+    fn given(&self, rated: usize) -> f64 {
+        self.uids()
+            .filter(|voter| self.counts(*voter, rated))
+            .map(|voter| self.part(voter, rated) * self.stake(voter).max(1) as f64)
+            .sum()
     }
 
     fn kappa(&self) -> f64 {
@@ -160,7 +247,7 @@ impl Facts {
     }
 
     fn stake(&self, uid: usize) -> u64 {
-        children::stake_weight(&self.before, NETUID, &self.hotkeys[uid])
+        self.stakes[uid]
     }
 
     fn root_stake(&self, uid: usize) -> u64 {
@@ -224,13 +311,11 @@ impl Facts {
 
     /// Whether the epoch counts a weight above 0.
     fn counts(&self, voter: usize, rated: usize) -> bool {
-        let (_, ballots) = epochs::epoch_input(&self.before, NETUID);
-        let hidden = ballots[0][voter].oldest_commit.filter(|_| self.params().commit_reveal_enabled);
-        self.votes(voter)
-            && self.weight(voter, rated).is_some_and(|value| value > 0)
+        self.weight(voter, rated).is_some_and(|value| value > 0)
+            && self.votes(voter)
             && (voter != rated || self.is_owner(voter))
             && self.last_update(voter) > self.registered(rated)
-            && hidden.is_none_or(|commit| commit >= self.registered(rated))
+            && self.hidden[voter].is_none_or(|commit| commit >= self.registered(rated))
     }
 
     /// Whether a validator whose weights count has named the neuron with the weight 0.
@@ -279,7 +364,11 @@ impl Facts {
     pub(super) fn check_summary(&self, uid: usize, summary: &str) -> Result<Vec<&'static str>, String> {
         let mut clauses = Vec::new();
         for sentence in summary.split(". ") {
-            if let Some(rest) = sentence.strip_prefix("The vote of ") {
+            if let Some((start, _)) = sentence.split_once(" is missing: it has no UID") {
+                assert_eq!(start.rsplit(' ').next().and_then(|name| self.uid(name)), None, "{summary}");
+            } else if let Some(rest) =
+                sentence.strip_prefix("The vote of ").or(sentence.strip_prefix("The share of "))
+            {
                 clauses.extend(rest.split_once(" is missing: ").map(|(name, cause)| (self.uid(name), cause)));
             } else if let Some((own, rest)) = sentence.split_once("did not count (") {
                 clauses.push((Some(uid), &sentence[..own.len() + "did not count".len()]));
@@ -298,9 +387,7 @@ impl Facts {
 
     /// The share of the voting stake that gives a neuron at least as much of its weights as `voter` does.
     fn support_like(&self, voter: usize, rated: usize) -> f64 {
-        let counted =
-            |one, uid| self.weight(one, uid).filter(|_| self.counts(one, uid)).map_or(0.0, f64::from);
-        let part = |one| counted(one, rated) / self.uids().map(|uid| counted(one, uid)).sum::<f64>().max(1.0);
+        let part = |one| self.part(one, rated);
         let (own, voters) = (part(voter), || self.uids().filter(|one| self.votes(*one)));
         let stake = |one| self.stake(one) as f64;
         voters().filter(|one| part(*one) >= own).map(stake).sum::<f64>() / voters().map(stake).sum::<f64>()

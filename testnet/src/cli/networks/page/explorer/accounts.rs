@@ -4,7 +4,7 @@ use super::{
     Explorer,
     blocks::result,
     to_block, to_neuron, to_subnet, to_transaction,
-    view::{Section, Text, View, link, text},
+    view::{Section, Text, View, Why, link, text},
 };
 use crate::{
     cli::{
@@ -42,6 +42,10 @@ impl Explorer<'_> {
             stakes.footer = stakes.footer + " " + note;
         } else if account.stakes.is_empty() && !account.owner.is_empty() {
             stakes.footer = stakes.footer + " What a hotkey earns belongs to its coldkey and to its stakers.";
+        }
+        if !account.stakes.is_empty() {
+            let (title, command) = ("What these stakes earn".to_owned(), format!("explain stake {id}"));
+            stakes.footer = stakes.footer + " What they earn:" + Why { title, command, answer: None };
         }
         let mut sections = vec![fields, stakes];
         if !account.registrations.is_empty() {

@@ -61,8 +61,8 @@ impl Explorer<'_> {
         let pool = subnet.pool.as_ref().filter(|_| netuid != 0);
         let why = |title: &str, command| Why { title: title.to_owned(), command, answer: None };
         let price = why("Why the price moves", format!("explain price --netuid {netuid}"));
-        let last = subnet.last_epoch_block;
-        let epoch = why("How this epoch paid", format!("explain epoch --netuid {netuid} --block {last}"));
+        let (last, now) = (subnet.last_epoch_block, subnet.height);
+        let epoch = why("How this epoch paid", format!("explain epoch --netuid {netuid} --block {now}"));
         let stopped = screens::why_no_emission(&subnet).join("; ");
         let fields = Section::fields([
             ("Owner", self.owner(&subnet)),
@@ -75,7 +75,8 @@ impl Explorer<'_> {
             ("Blocks between epochs", pool.map(|_| text(subnet.tempo))),
             ("As of block", Some(to_block(subnet.height))),
         ]);
-        let columns = &["Neuron", "Hotkey", "Coldkey", "Role", "Stake", "Incentive", "Dividends", "Emission"];
+        let columns =
+            &["Neuron", "Hotkey", "Coldkey", "Role", "Stake", "Incentive", "Dividends", "Last epoch’s pay"];
         let table = self.table((&path, "Neurons"), columns, &neurons, |one| {
             vec![
                 to_neuron(subnet.netuid, one.uid),
@@ -99,7 +100,7 @@ impl Explorer<'_> {
             return Err(ApiError::not_found(format!("subnet {netuid} has no UID {uid}"), &remedy));
         };
         let (name, last) = (self.name(&one.hotkey), subnet.last_epoch_block);
-        let command = format!("explain neuron {uid} --netuid {netuid} --block {last}");
+        let command = format!("explain neuron {uid} --netuid {netuid} --block {}", subnet.height);
         let why = Why { title: format!("Why {name} earns this"), command, answer: None };
         let note =
             if screens::is_withheld(&metagraph, one) { " (withheld: a hotkey of the owner)" } else { "" };

@@ -1,0 +1,452 @@
+//! Finds the causes of missing or low pay in one epoch, for every role.
+//!
+//! Rules:
+//! 1. If there is no pay, the causes that concern the whole role come first, and then the participant's own, which
+//!    `reasons` finds.
+//! 2. Pay is *low* below [`USUAL`] of the usual share. For a role, that is its part by the default split. For a miner,
+//!    it is the mean of the paid miners, and for stake it is the mean yield of the paid stake.
+//! 3. Each cause of low pay has the fraction of the pay that it leaves. The smallest fraction decides.
+
+use super::{
+    ABOVE_HALF, EarnedBy, Epoch, IDLE_MECHANISM, Neuron, Paid, VALIDATOR_STAKE,
+    shortfall::{Participant, Role, Shortfall, why_no_alpha},
+};
+use crate::explain::{
+    BlockTrace, Names, amount,
+    emission::{alpha_per_block, moving_prices},
+    grouped, percent, ratio,
+    trace::EpochRun,
+    wide_decimal,
+};
+use taonet_chain::{
+    AccountId,
+    ledger::{
+        added_params, emission, neurons, stakes,
+        subnets::{self, ROOT},
+    },
+    query,
+    state::StateRead,
+};
+use taonet_subnets::emission::split::{Split, WHOLE};
+
+/// Pay below this fraction of the usual share is low.
+const USUAL: f64 = 0.9;
+
+/// A cause of low pay is named if it leaves less than this fraction. Several small ones can add up.
+const NOTABLE: f64 = 0.98;
+
+/// Causes, each with the fraction of the pay that it leaves.
+type Losses = Vec<(f64, String)>;
+
+/// Gives the shortfall of a participant.
+type Ask<'a> = &'a dyn Fn(Participant) -> Option<Shortfall>;
+
+/// An epoch, and the places where its causes are found.
+#[derive(Clone, Copy)]
+pub(super) struct Causes<'e> {
+    pub(super) epoch: &'e Epoch,
+    pub(super) ran: &'e EpochRun,
+    pub(super) trace: &'e BlockTrace,
+    /// The state before the epoch's block.
+    pub(super) before: &'e dyn StateRead,
+    pub(super) names: &'e Names,
+    /// The number of blocks for which the epoch pays.
+    pub(super) blocks: u64,
+    /// A miner's UID, and why the validators score it 0.
+    pub(super) scored: Option<(usize, &'e str)>,
+}
+
+impl<'e> Causes<'e> {
+    /// `None` if the epoch is not that of `trace`.
+    pub(super) fn new(
+        epoch: &'e Epoch,
+        trace: &'e BlockTrace,
+        before: &'e dyn StateRead,
+        names: &'e Names,
+    ) -> Option<Causes<'e>> {
+        let ran = trace.epochs.iter().find(|ran| ran.netuid == epoch.netuid)?;
+        let blocks = epoch.block.saturating_add(1).saturating_sub(epoch.since);
+        Some(Causes { epoch, ran, trace, before, names, blocks, scored: None })
+    }
+
+    /// Why a participant got nothing, or less than usual.
+    pub(super) fn shortfall(&self, who: Participant) -> Option<Shortfall> {
+        let is_unpaid = self.paid(who) == 0;
+        let causes = if is_unpaid { self.why_nothing(who) } else { self.why_little(who) };
+        let (netuid, name) = (self.epoch.netuid, self.names.of(&who.hotkey));
+        (!causes.is_empty()).then(|| Shortfall {
+            netuid,
+            role: who.role,
+            name,
+            is_unpaid,
+            causes,
+            since: Vec::new(),
+        })
+    }
+
+    pub(super) fn hotkey(&self, neuron: &Neuron) -> AccountId {
+        self.ran.earnings.get(neuron.uid).map(|earned| earned.hotkey).unwrap_or_default()
+    }
+
+    pub(super) fn neuron(&self, hotkey: AccountId) -> Option<&'e Neuron> {
+        self.epoch.neurons.get(self.ran.earnings.iter().position(|earned| earned.hotkey == hotkey)?)
+    }
+
+    /// The roles of a neuron. One that has done nothing may be a miner, or a validator whose weights the chain refuses.
+    fn roles(&self, neuron: &Neuron) -> impl Iterator<Item = Role> + use<> {
+        let hotkey = self.hotkey(neuron);
+        let mines = self.serves_since(neuron).is_some() || neuron.support > 0.0 || neuron.mined > 0;
+        let has_voted = !neuron.weights.is_empty() || !neuron.ignored.is_empty() || neuron.has_sent_weights();
+        let validates =
+            has_voted || self.lending(hotkey).is_some() || !mines && neuron.stake_share >= VALIDATOR_STAKE;
+        let is_backed = validates || neuron.validated > 0;
+        let roles = [
+            (mines || !validates, Role::Miner),
+            (is_backed || !mines, Role::Validator),
+            (is_backed && self.staked(Role::Staker.with(hotkey)) > 0, Role::Staker),
+            (is_backed && self.staked(Role::RootStaker.with(hotkey)) > 0, Role::RootStaker),
+            (self.ran.subnet.owner_uid.map(usize::from) == Some(neuron.uid), Role::Owner),
+        ];
+        roles.into_iter().filter_map(|(has, role)| has.then_some(role))
+    }
+
+    /// The shortfalls of a neuron in all its roles. Those of its stakers are left out if they only repeat its own.
+    pub(super) fn of_neuron(&self, neuron: &Neuron, ask: Ask<'_>) -> Vec<Shortfall> {
+        let mut all: Vec<Shortfall> = Vec::new();
+        for found in self.roles(neuron).filter_map(|role| ask(role.with(self.hotkey(neuron)))) {
+            let repeats = |own: &Shortfall| {
+                own.role == Role::Validator && (own.is_unpaid || own.causes == found.causes)
+            };
+            if found.role == Role::Owner || !all.iter().any(repeats) {
+                all.push(found);
+            }
+        }
+        all
+    }
+
+    /// The shortfalls of all neurons and of the owner, or of all who have one role.
+    pub(super) fn shortfalls(&self, role: Option<Role>, ask: Ask<'_>) -> Vec<Shortfall> {
+        let of_neuron = |neuron| match role {
+            None => self.of_neuron(neuron, ask),
+            Some(role) => {
+                let own = self.roles(neuron).filter(|own| *own == role);
+                own.filter_map(|role| ask(role.with(self.hotkey(neuron)))).collect()
+            }
+        };
+        let mut all = Vec::from_iter(self.epoch.neurons.iter().flat_map(of_neuron));
+        if self.ran.subnet.owner_uid.is_none() && role.is_none_or(|role| role == Role::Owner) {
+            let owner =
+                subnets::subnet(self.before, self.epoch.netuid).and_then(|subnet| subnet.owner_hotkey);
+            all.extend(ask(Role::Owner.with(owner.unwrap_or_default())));
+        }
+        all
+    }
+
+    /// What a neuron earned in each role, with its shortfalls.
+    pub(super) fn summary(&self, neuron: &Neuron, shortfalls: &[Shortfall]) -> String {
+        let (epoch, name, mut sentences) = (self.epoch, &neuron.name, Vec::new());
+        for role in self.roles(neuron) {
+            let paid = self.paid(role.with(self.hotkey(neuron)));
+            if paid > 0 && role == Role::Miner {
+                let place = epoch.neurons.iter().filter(|other| other.mined > paid).count() + 1;
+                let part = percent(ratio(paid, epoch.neurons.iter().map(|other| other.mined).sum()));
+                let paid = amount(paid);
+                sentences.push(format!(
+                    "{name} mined {paid} α: {part} of the miners' pay. It is in place {place}."
+                ));
+            } else if paid > 0 && role == Role::Validator {
+                sentences.push(format!(
+                    "{name} earned dividends of {} α{}.",
+                    amount(paid),
+                    self.how_earned(neuron)
+                ));
+            }
+            let subject = if paid > 0 && role <= Role::Validator { "It" } else { name };
+            sentences
+                .extend(shortfalls.iter().filter(|one| one.role == role).map(|one| one.told_of(subject)));
+        }
+        sentences.join(" ")
+    }
+
+    /// The stake of a staker, or of all stakers of a hotkey.
+    fn staked(&self, who: Participant) -> u64 {
+        let netuid = if who.role == Role::RootStaker { ROOT } else { self.epoch.netuid };
+        match who.coldkey {
+            Some(coldkey) => stakes::stake(self.before, netuid, &who.hotkey, &coldkey).units(),
+            None => stakes::hotkey_total(self.before, netuid, &who.hotkey).units(),
+        }
+    }
+
+    fn is_late(&self, who: Participant) -> bool {
+        who.coldkey.is_some() && self.staked(who) == 0
+    }
+
+    /// The alpha that a participant has received. For a staker, it is that of all stakers of its hotkey.
+    fn paid(&self, who: Participant) -> u64 {
+        let (epoch, neuron) = (self.epoch, self.neuron(who.hotkey));
+        let sum = |reasons: &[&str]| {
+            let address = neuron.map_or_else(|| who.hotkey.to_string(), |neuron| neuron.hotkey.clone());
+            let is_own = |paid: &&Paid| paid.hotkey == address && reasons.contains(&paid.reason);
+            epoch.payments.iter().filter(is_own).map(|paid| paid.amount).sum()
+        };
+        match (who.role, neuron) {
+            _ if self.is_late(who) => 0,
+            (Role::Owner, _) => epoch.sums.owner,
+            (Role::Miner, _) => sum(&["incentive"]),
+            (Role::Validator, Some(neuron)) if self.is_child(neuron) => neuron.validated,
+            (Role::Validator, _) => sum(&super::DIVIDENDS),
+            (Role::Staker, _) => sum(&["dividends to stakers"]),
+            (Role::RootStaker, _) => sum(&["root dividends to claim"]),
+        }
+    }
+
+    /// Rule 1.
+    fn why_nothing(&self, who: Participant) -> Vec<String> {
+        let (name, neuron) = (self.names.of(&who.hotkey), self.neuron(who.hotkey));
+        if self.is_late(who) {
+            return vec![format!("the stake came after the epoch in block {}", grouped(self.epoch.block))];
+        }
+        let mut causes = self.why_role_is_unpaid(who.role);
+        causes.extend(self.off_root(who.hotkey).filter(|_| who.role == Role::RootStaker));
+        causes.extend(match (who.role, neuron) {
+            (Role::Owner, _) => (self.epoch.pending.owner > 0).then(|| super::NO_OWNER.into()),
+            (Role::Miner, None) => Some(NO_UID.into()),
+            (Role::Miner, Some(neuron)) => self.why_no_incentive(neuron),
+            (Role::Validator, _) => self.why_no_dividends(who.hotkey).or_else(|| {
+                let on_root =
+                    self.why_role_is_unpaid(Role::RootStaker).into_iter().chain(self.off_root(who.hotkey));
+                let mut on_root =
+                    on_root.filter(|_| causes.is_empty() && self.staked(Role::Staker.with(who.hotkey)) == 0);
+                on_root.next().map(|cause| format!("all its stake is on root, and {cause}"))
+            }),
+            (_, Some(neuron))
+                if self.is_child(neuron)
+                    && self.epoch.earned.iter().all(|one| one.uid != Some(neuron.uid)) =>
+            {
+                let lends =
+                    self.lending(who.hotkey).map(|lends| format!(", and {lends}")).unwrap_or_default();
+                Some(format!("{name} passes all its dividends on to its parents{lends}"))
+            }
+            _ if self.paid(Role::Validator.with(who.hotkey)) > 0 => {
+                self.take(who.hotkey).filter(|(left, _)| *left == 0.0).map(|(_, cause)| cause)
+            }
+            _ => self
+                .why_no_dividends(who.hotkey)
+                .map(|cause| format!("{name} earned no dividends, because {cause}")),
+        });
+        if causes.is_empty() {
+            let is_unfunded = self.epoch.mechanisms.get(self.epoch.mechanism) == Some(&0);
+            causes.push(match is_unfunded {
+                true => "the subnet gives this mechanism no alpha".into(),
+                false => "its share is less than one unit".into(),
+            });
+        }
+        causes
+    }
+
+    /// Why the epoch had no alpha for a role. It is empty if there was some.
+    fn why_role_is_unpaid(&self, role: Role) -> Vec<String> {
+        let (pending, is_root) = (self.epoch.pending, role == Role::RootStaker);
+        let unmined = if self.epoch.neurons.iter().all(|one| one.mined == 0) { pending.miners } else { 0 };
+        let set_aside = match role {
+            Role::Miner => pending.miners,
+            Role::Validator => pending.validators + unmined + pending.root,
+            Role::Staker => pending.validators + unmined,
+            Role::RootStaker => pending.root,
+            Role::Owner => pending.owner,
+        };
+        let is_weightless = is_root && self.epoch.rules.tao_weight == 0.0;
+        if set_aside > 0 && !is_weightless {
+            return Vec::new();
+        }
+        let (whom, part) = part_of(role, emission::split(self.before, self.epoch.netuid));
+        let for_root = wide_decimal(emission::root_baseline(self.before, self.epoch.netuid));
+        let is_displaced = role == Role::Staker
+            && added_params::runtime(self.before).owner_split
+            && part > 0.0
+            && part <= for_root;
+        let causes = [
+            self.stopped(),
+            (part == 0.0).then(|| format!("the subnet's split gives {whom} no alpha")),
+            is_displaced.then(|| "root's part takes all that the subnet's split gives validators".into()),
+            is_weightless.then(|| "tao_weight is 0, so root has no part".into()),
+            self.low_prices().filter(|_| is_root),
+        ];
+        match Vec::from_iter(causes.into_iter().flatten()) {
+            causes if causes.is_empty() => vec!["no block of this epoch set alpha aside for it".into()],
+            causes => causes,
+        }
+    }
+
+    fn stopped(&self) -> Option<String> {
+        let subnet = query::subnet(self.before, self.epoch.netuid)?;
+        let cause = why_no_alpha(subnet.netuid, subnet.started, subnet.emits)?;
+        Some(format!("the subnet emits no alpha, because {cause}"))
+    }
+
+    fn low_prices(&self) -> Option<String> {
+        let (sum, root_sells) = moving_prices(self.trace);
+        (!root_sells && self.stopped().is_none()).then(|| {
+            format!("the moving prices sum to {sum:.4} τ, which is not above 1, so root's part is recycled")
+        })
+    }
+
+    fn off_root(&self, hotkey: AccountId) -> Option<String> {
+        let is_off =
+            added_params::runtime(self.before).baskets && neurons::uid(self.before, ROOT, &hotkey).is_none();
+        is_off.then(|| format!("{} has no UID on root, which root dividends need", self.names.of(&hotkey)))
+    }
+
+    /// What a hotkey's take leaves to its stakers, compared with the default take.
+    fn take(&self, hotkey: AccountId) -> Option<(f64, String)> {
+        let take = stakes::take(self.before, &hotkey)?;
+        let left = ratio((u16::MAX - take).into(), (u16::MAX - stakes::DEFAULT_TAKE).into());
+        let take = percent(ratio(take.into(), u16::MAX.into()));
+        Some((left, format!("{} keeps a take of {take}", self.names.of(&hotkey))))
+    }
+
+    /// Rules 2 and 3.
+    fn why_little(&self, who: Participant) -> Vec<String> {
+        let mut losses = self.losses_of_role(who.role);
+        losses.extend(self.take(who.hotkey).filter(|_| matches!(who.role, Role::Staker | Role::RootStaker)));
+        losses.retain(|(left, _)| *left < USUAL);
+        let own = match who.role {
+            Role::Miner => self.neuron(who.hotkey).and_then(|neuron| self.losses_of_miner(neuron)),
+            Role::Owner => None,
+            _ => self.losses_of_stake(who),
+        };
+        if let Some(mut own) = own {
+            own.retain(|(left, _)| *left < NOTABLE);
+            own.extend(own.is_empty().then(|| (USUAL, "the cause is unknown".into())));
+            losses.append(&mut own);
+        }
+        losses.sort_by(|a, b| a.0.total_cmp(&b.0));
+        losses.into_iter().map(|(_, cause)| cause).collect()
+    }
+
+    /// What all who have a role lose. A fraction that is not a number passes no comparison, and so is left out.
+    fn losses_of_role(&self, role: Role) -> Losses {
+        let (epoch, split) = (self.epoch, emission::split(self.before, self.epoch.netuid));
+        let ((whom, part), (_, usual)) = (part_of(role, split), part_of(role, Split::DEFAULT));
+        let emitted = self.blocks as f64 * alpha_per_block(self.before, epoch.netuid) as f64;
+        // The validators' part also depends on root, so the miners' part tells how many blocks have emitted.
+        let filled = match role {
+            Role::Owner => epoch.pending.owner as f64 / (emitted * part),
+            _ => epoch.pending.miners as f64 / (emitted * part_of(Role::Miner, split).1),
+        };
+        let partly = "in some of the epoch's blocks, the subnet emitted no alpha or had another split";
+        let mut losses = vec![(filled, self.stopped().unwrap_or(partly.into()))];
+        if role != Role::RootStaker || !added_params::runtime(self.before).owner_split {
+            let [now, default] = [part, usual].map(percent);
+            losses
+                .push((part / usual, format!("the subnet's split gives {whom} {now} instead of {default}")));
+        }
+        losses.extend(self.low_prices().filter(|_| role == Role::RootStaker).map(|cause| (0.0, cause)));
+        let unearned =
+            epoch.unearned.iter().filter(|one| [ABOVE_HALF, IDLE_MECHANISM].contains(&one.because));
+        let unearned =
+            unearned.map(|one| (1.0 - ratio(one.amount, epoch.pending.miners), one.because.into()));
+        losses.extend(unearned.filter(|_| role == Role::Miner));
+        losses
+    }
+
+    /// What a miner loses against the best one; `None` if its pay is not low.
+    fn losses_of_miner(&self, miner: &Neuron) -> Option<Losses> {
+        let epoch = self.epoch;
+        let paid = epoch.neurons.iter().filter(|one| one.mined > 0);
+        let mean = paid.clone().map(|one| one.mined as f64).sum::<f64>() / paid.clone().count() as f64;
+        let best = paid.max_by_key(|one| one.mined).filter(|_| (miner.mined as f64) < USUAL * mean)?;
+        let given = |rated: &Neuron| -> f64 {
+            epoch.neurons.iter().map(|voter| voter.vote * voter.weight_for(rated.uid).weight).sum()
+        };
+        let elsewhere = |one: &Neuron| one.mined as f64 - one.mined_by_mechanism[epoch.mechanism] as f64;
+        let name = &best.name;
+        Some(vec![
+            (given(miner) / given(best), format!("the validators give it less weight than {name}")),
+            (
+                miner.rank / given(miner) / (best.rank / given(best)),
+                "its highest weights are clipped, as too little stake supports them".into(),
+            ),
+            (
+                1.0 - (elsewhere(best) - elsewhere(miner)) / best.mined as f64,
+                format!("it mines less than {name} in other mechanisms (--mechanism)"),
+            ),
+        ])
+    }
+
+    /// What the stake with a hotkey loses against that with the best validator; `None` if its yield is not low.
+    fn losses_of_stake(&self, who: Participant) -> Option<Losses> {
+        let (epoch, address) = (self.epoch, who.hotkey.to_string());
+        let own = epoch.earned.iter().find(|one| one.hotkey == address)?;
+        let with_usual = |of: fn(&EarnedBy) -> (f64, u64)| {
+            let paid = epoch.earned.iter().map(of).filter(|(alpha, _)| *alpha > 0.0);
+            let (alpha, stake) =
+                paid.fold((0.0, 0.0), |sum, (alpha, stake)| (sum.0 + alpha, sum.1 + stake as f64));
+            (of(own).0, of(own).1 as f64 * alpha / f64::max(stake, 1.0))
+        };
+        let (here, root) = (
+            with_usual(|one| (one.for_alpha, one.alpha_stake)),
+            with_usual(|one| (one.for_root, one.root_stake)),
+        );
+        let (got, usual) = match who.role {
+            Role::Staker => here,
+            Role::RootStaker => root,
+            _ => (here.0 + root.0, here.1 + root.1),
+        };
+        // Rounding can take a millionth of the whole.
+        if got + (1 + (epoch.pending.total() >> 20)) as f64 >= USUAL * usual {
+            return None;
+        }
+        let off_root = self.off_root(who.hotkey).filter(|_| who.role == Role::Validator);
+        let mut losses = Vec::from_iter(off_root.map(|cause| (1.0 - root.1 / usual, cause)));
+        losses.extend(self.lending(who.hotkey).map(|lends| (USUAL, format!("{} {lends}", own.name))));
+        let voter = self.neuron(who.hotkey).filter(|neuron| neuron.stake > 0 && !epoch.is_null());
+        losses.extend(voter.into_iter().flat_map(|neuron| self.losses_of_votes(neuron)));
+        Some(losses)
+    }
+
+    fn losses_of_votes(&self, neuron: &Neuron) -> Losses {
+        let (epoch, name) = (self.epoch, &neuron.name);
+        let best_by = |value: &dyn Fn(&Neuron) -> f64| {
+            let all = epoch.neurons.iter().filter(|one| one.stake_share > 1e-6);
+            all.max_by(|a, b| value(a).total_cmp(&value(b))).unwrap_or(neuron)
+        };
+        let (here, overall) =
+            (|one: &Neuron| one.dividends / one.stake_share, |one: &Neuron| ratio(one.validated, one.stake));
+        let best = best_by(&here);
+        let (left, trusted) = (here(neuron) / here(best), neuron.validator_trust / best.validator_trust);
+        let mut losses = match self.why_silent(neuron) {
+            Some(cause) => vec![(
+                if neuron.stake_share > 0.0 { left } else { USUAL },
+                format!("no weight of {name} counts, because {cause}"),
+            )],
+            None => vec![
+                (
+                    trusted,
+                    format!("clipping leaves {} of the weights of {name}", percent(neuron.validator_trust)),
+                ),
+                (
+                    left / trusted.min(1.0),
+                    format!("the bonds of {name} earn less than those of {}", best.name),
+                ),
+            ],
+        };
+        if epoch.mechanisms.len() > 1 {
+            let elsewhere =
+                overall(neuron) / overall(best_by(&overall)) / if left > 0.0 { left } else { 1.0 };
+            losses.push((elsewhere, format!("{name} earns less in other mechanisms (--mechanism)")));
+        }
+        losses
+    }
+}
+
+pub(super) const NO_UID: &str = "it has no UID on this subnet";
+
+/// Whom a split pays for a role, and which fraction.
+fn part_of(role: Role, split: Split) -> (&'static str, f64) {
+    match role {
+        Role::Miner => ("miners", ratio(split.miner, WHOLE)),
+        Role::Owner => ("its owner", ratio(split.owner, WHOLE)),
+        _ => ("validators", ratio(split.validator, WHOLE)),
+    }
+}

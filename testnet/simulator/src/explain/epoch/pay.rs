@@ -1,0 +1,196 @@
+//! Why a participant of a subnet got nothing, or less than usual. Every screen asks [`Pay::shortfall`].
+//!
+//! Rules:
+//! 1. The causes are those of the last epoch, the deciding one first. `causes` finds them.
+//! 2. The next epoch runs in advance, on a copy of the present state. If it pays, or fails to pay for another cause,
+//!    the shortfall says so. No cause needs a rule of its own for being mended.
+
+pub use super::shortfall::{Participant, Role, Shortfall, why_no_alpha};
+
+use super::{Epoch, Neuron, causes::Causes, epoch};
+use crate::{
+    HarnessError,
+    explain::{BlockTrace, Names, grouped, trace::next_epoch},
+};
+use std::cell::OnceCell;
+use taonet_chain::{
+    AccountId,
+    ledger::{
+        children, neurons, stakes,
+        subnets::{self, ROOT},
+    },
+    query,
+    state::StateRead,
+};
+
+/// Where stakes can earn, by subnet. Stake on root can earn
+/// wherever its hotkey has a UID or children. If there is no such subnet, the first one stands for all.
+fn by_subnet(
+    state: &dyn StateRead,
+    stakes: &[(u16, AccountId)],
+    coldkey: Option<AccountId>,
+) -> Vec<(u16, Vec<Participant>)> {
+    let netuids = Vec::from_iter(subnets::netuids(state).into_iter().filter(|netuid| *netuid != ROOT));
+    let is_on = |netuid: u16, hotkey| {
+        neurons::uid(state, netuid, hotkey).is_some() || !children::children(state, netuid, hotkey).is_empty()
+    };
+    let mut all = Vec::from_iter(netuids.iter().map(|netuid| (*netuid, Vec::new())));
+    for (of, hotkey) in stakes {
+        let role = if *of == ROOT { Role::RootStaker } else { Role::Staker };
+        let is_idle = *of == ROOT && !netuids.iter().any(|netuid| is_on(*netuid, hotkey));
+        let earns = |netuid: u16| {
+            netuid == *of || *of == ROOT && (is_on(netuid, hotkey) || is_idle && netuid == netuids[0])
+        };
+        for (_, here) in all.iter_mut().filter(|(netuid, _)| earns(*netuid)) {
+            here.push(Participant { role, hotkey: *hotkey, coldkey });
+        }
+    }
+    for (netuid, here) in &mut all {
+        let owned =
+            subnets::subnet(state, *netuid).filter(|subnet| coldkey.is_some() && subnet.owner == coldkey);
+        here.extend(owned.map(|subnet| Role::Owner.with(subnet.owner_hotkey.unwrap_or_default())));
+    }
+    all.retain(|(_, here)| !here.is_empty());
+    all
+}
+
+/// A coldkey as a staker and as an owner, by subnet.
+pub fn of_coldkey(state: &dyn StateRead, coldkey: AccountId) -> Vec<(u16, Vec<Participant>)> {
+    let held = query::account(state, &coldkey).stakes.into_iter().filter(|one| !one.alpha.is_zero());
+    by_subnet(state, &Vec::from_iter(held.map(|one| (one.netuid, one.hotkey))), Some(coldkey))
+}
+
+/// The stakers of a hotkey, by subnet.
+pub fn of_stakers(state: &dyn StateRead, hotkey: AccountId) -> Vec<(u16, Vec<Participant>)> {
+    let staked = subnets::netuids(state)
+        .into_iter()
+        .filter(|netuid| !stakes::hotkey_total(state, *netuid, &hotkey).is_zero());
+    by_subnet(state, &Vec::from_iter(staked.map(|netuid| (netuid, hotkey))), None)
+}
+
+/// The pay on a subnet: its last epoch, and the present state.
+pub struct Pay<'s> {
+    netuid: u16,
+    last: Option<Causes<'s>>,
+    now: &'s dyn StateRead,
+    height: u64,
+    names: &'s Names,
+    next: OnceCell<Result<Option<(Epoch, BlockTrace)>, HarnessError>>,
+}
+
+impl<'s> Pay<'s> {
+    /// `last` has the last epoch, the trace of its block and the state before that block. It is `None` before the
+    /// first epoch. `now` is the state after block `height`.
+    pub fn new(
+        netuid: u16,
+        last: Option<(&'s Epoch, &'s BlockTrace, &'s dyn StateRead)>,
+        (now, height): (&'s dyn StateRead, u64),
+        names: &'s Names,
+    ) -> Pay<'s> {
+        let last = last.and_then(|(epoch, trace, before)| Causes::new(epoch, trace, before, names));
+        Pay { netuid, last, now, height, names, next: OnceCell::new() }
+    }
+
+    /// Adds why the validators score a miner 0, which the chain does not know.
+    pub fn with_score(mut self, uid: usize, why_zero: Option<&'s str>) -> Pay<'s> {
+        self.last = self.last.map(|last| Causes { scored: why_zero.map(|why| (uid, why)), ..last });
+        self
+    }
+
+    /// Why a participant got nothing or less than usual in the last epoch; `None` if it got its usual share.
+    pub fn shortfall(&self, who: Participant) -> Option<Shortfall> {
+        let mut found = match &self.last {
+            Some(last) => last.shortfall(who)?,
+            None => Shortfall {
+                netuid: self.netuid,
+                role: who.role,
+                name: self.names.of(&who.hotkey),
+                is_unpaid: true,
+                causes: vec!["the subnet has had no epoch yet".into()],
+                since: Vec::new(),
+            },
+        };
+        found.since = match self.next() {
+            Ok(next) => next.map(|next| self.changes(who, &found, &next)).unwrap_or_default(),
+            Err(error) => vec![format!("Whether that still holds is unknown: {error}.")],
+        };
+        Some(found)
+    }
+
+    /// The shortfalls of the neurons and of the owner. With a role, those of all who have this role.
+    pub fn shortfalls(&self, role: Option<Role>) -> Vec<Shortfall> {
+        self.last.iter().flat_map(|last| last.shortfalls(role, &|who| self.shortfall(who))).collect()
+    }
+
+    /// The shortfalls of a hotkey that had a UID in the last epoch.
+    pub fn of_neuron(&self, uid: usize) -> Vec<Shortfall> {
+        let own = |last: &Causes<'_>| last.of_neuron(&last.epoch.neurons[uid], &|who| self.shortfall(who));
+        self.last.iter().flat_map(own).collect()
+    }
+
+    /// Like [`Neuron::summary`], with what has changed since.
+    pub fn summary(&self, uid: usize) -> String {
+        self.last.map(|last| last.summary(&last.epoch.neurons[uid], &self.of_neuron(uid))).unwrap_or_default()
+    }
+
+    /// Says so if a weight that did not count in the last epoch counts in the next one.
+    pub fn weight_since(&self, validator: usize, miner: usize) -> Option<String> {
+        let (last, next) = (self.last?, self.next().ok()??);
+        let (from, to) = (successor(&last, validator, &next)?, successor(&last, miner, &next)?);
+        (!last.epoch.neurons[validator].counts_for(miner) && from.counts_for(miner)).then(|| {
+            let (weight, block) = (from.weight_for(miner).weight, grouped(next.epoch.block));
+            format!(
+                "That has changed since: {} gives {} {weight:.4}, which counts in block {block}.",
+                from.name, to.name
+            )
+        })
+    }
+
+    /// The next epoch, as it would run if nobody did anything (rule 2).
+    fn next(&self) -> Result<Option<Causes<'_>>, &HarnessError> {
+        let next = self.next.get_or_init(|| {
+            let Some(trace) = next_epoch(self.now, self.height, self.netuid) else { return Ok(None) };
+            let count = trace.epochs.first().map_or(1, |ran| ran.ballots.len());
+            let mechanism = self.last.map_or(0, |last| last.epoch.mechanism).min(count.saturating_sub(1));
+            Ok(Some((epoch(&trace, self.now, self.netuid, mechanism, self.names)?, trace)))
+        });
+        Ok(next.as_ref()?.as_ref().and_then(|(epoch, trace)| {
+            // The blocks that lie between have not emitted.
+            let blocks = self.height.saturating_add(2).saturating_sub(epoch.since);
+            let scored = self.last.and_then(|last| last.scored);
+            Some(Causes { blocks, scored, ..Causes::new(epoch, trace, self.now, self.names)? })
+        }))
+    }
+
+    /// How the next epoch differs from the last one for a participant.
+    fn changes(&self, mut who: Participant, found: &Shortfall, next: &Causes<'_>) -> Vec<String> {
+        let (block, mut sentences) = (grouped(next.epoch.block), Vec::new());
+        if let (Role::Miner | Role::Validator, Some(last)) = (who.role, &self.last)
+            && let Some(neuron) = last.neuron(who.hotkey).and_then(|old| successor(last, old.uid, next))
+        {
+            who.hotkey = next.hotkey(neuron);
+            let counted =
+                |one: &Neuron| last.epoch.neurons.get(one.uid).is_some_and(|old| old.counts_for(neuron.uid));
+            let new = next.epoch.neurons.iter().filter(|one| one.counts_for(neuron.uid) && !counted(one));
+            if who.role == Role::Miner && new.count() > 0 {
+                sentences.push(format!("Weights for it have come since, and count in block {block}."));
+            }
+        }
+        let pays = format!("things stand, the epoch in block {block} pays");
+        let mended = if self.last.is_some() { "That has changed since: as" } else { "As" };
+        sentences.extend(match next.shortfall(who) {
+            Some(then) if then.gist() == found.gist() => None,
+            Some(then) if then.is_unpaid || !found.is_unpaid => {
+                Some(format!("As {pays} {}: {}.", then.how_much(), then.causes.join("; ")))
+            }
+            _ if found.is_unpaid => Some(format!("{mended} {pays} it.")),
+            _ => Some(format!("{mended} {pays} the usual share.")),
+        });
+        sentences
+    }
+}
+
+/// A neuron of the last epoch in the next one, also after a swap of its hotkey; `None` if it has lost its UID.
+fn successor<'n>(last: &Causes<'_>, uid: usize, next: &Causes<'n>) -> Option<&'n Neuron> {
+    next.epoch.neurons.get(uid).filter(|now| now.registered_at == last.epoch.neurons[uid].registered_at)
+}

@@ -1,0 +1,87 @@
+//! Who can be paid, and how missing pay is put into sentences.
+
+use serde::Serialize;
+use taonet_chain::{AccountId, ledger::subnets::ROOT};
+
+/// The ways of earning on a subnet.
+#[allow(missing_docs)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Role {
+    Miner,
+    Validator,
+    Staker,
+    RootStaker,
+    Owner,
+}
+
+/// Somebody who can be paid.
+#[derive(Clone, Copy, Debug)]
+pub struct Participant {
+    /// How it earns.
+    pub role: Role,
+    /// Its own hotkey, or the one that it stakes with.
+    pub hotkey: AccountId,
+    /// The coldkey of one staker; `None` stands for all stakers of the hotkey.
+    pub coldkey: Option<AccountId>,
+}
+
+impl Role {
+    /// Whoever has this role with a hotkey.
+    pub const fn with(self, hotkey: AccountId) -> Participant {
+        Participant { role: self, hotkey, coldkey: None }
+    }
+}
+
+/// Missing or low pay.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Shortfall {
+    /// The subnet.
+    pub netuid: u16,
+    /// The role whose pay is missing.
+    pub role: Role,
+    /// The name of the hotkey.
+    pub name: String,
+    /// Whether there was no pay at all.
+    pub is_unpaid: bool,
+    /// The causes, the deciding one first.
+    pub causes: Vec<String>,
+    /// Sentences about what has changed since the epoch.
+    pub since: Vec<String>,
+}
+
+impl Shortfall {
+    /// The shortfall in sentences. `name` stands for the hotkey.
+    pub fn told_of(&self, name: &str) -> String {
+        let (netuid, how) = (self.netuid, self.how_much());
+        let what = match (self.role, self.is_unpaid) {
+            (Role::Miner, _) => format!("{name} mined {how}"),
+            (Role::Validator, true) => format!("{name} earned no dividends"),
+            (Role::Validator, false) => format!("{name} earned {how} for its stake"),
+            (Role::Staker, _) => format!("Stake with {name} earned {how} on subnet {netuid}"),
+            (Role::RootStaker, _) => format!("Root stake with {name} earned {how} on subnet {netuid}"),
+            (Role::Owner, _) => format!("The subnet's owner got {how}"),
+        };
+        self.since.iter().fold(format!("{what}: {}.", self.causes.join("; ")), |text, more| text + " " + more)
+    }
+
+    pub(super) const fn how_much(&self) -> &'static str {
+        if self.is_unpaid { "nothing" } else { "less than usual" }
+    }
+
+    /// The deciding cause without its numbers, which drift from epoch to epoch.
+    pub(super) fn gist(&self) -> (bool, Option<String>) {
+        let is_of_number = |letter: char| letter.is_ascii_digit() || letter == ',';
+        (self.is_unpaid, self.causes.first().map(|cause| cause.replace(is_of_number, "")))
+    }
+}
+
+/// Why a subnet emits no alpha, with the remedy; `None` if it emits.
+pub fn why_no_alpha(netuid: u16, is_started: bool, emits: bool) -> Option<String> {
+    (!emits && netuid != ROOT).then(|| match is_started {
+        true => format!(
+            "registration is off: sudo can run `taonet hparams set registration_allowed true --netuid {netuid}`"
+        ),
+        false => format!("it is not started: its owner can run `taonet subnets start -u {netuid}`"),
+    })
+}
