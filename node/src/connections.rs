@@ -12,12 +12,12 @@
 
 use crate::error::Error;
 use axum::body::Bytes;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, OptionFuture};
 use hyper::Uri;
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,
-    net::{IpAddr, Ipv6Addr, SocketAddr},
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -51,10 +51,26 @@ pub(crate) async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAd
     Ok((listener, chosen))
 }
 
+/// Listens on `::1` at the port of a listener that 127.0.0.1 reaches, because `localhost` may mean either address.
+/// The listener works without this twin, for example on a computer without IPv6.
+pub(crate) async fn twin(listener: &TcpListener) -> Option<TcpListener> {
+    let own = listener.local_addr().ok();
+    let own =
+        own.filter(|own| [Ipv4Addr::LOCALHOST, Ipv4Addr::UNSPECIFIED].map(IpAddr::V4).contains(&own.ip()))?;
+    match listen((Ipv6Addr::LOCALHOST, own.port()).into()).await {
+        Ok((twin, _)) => return Some(twin),
+        Err(Error::Listen { address, source }) if source.kind() == io::ErrorKind::AddrInUse => {
+            tracing::warn!("{address} is in use, so `localhost` may lead to another server; use 127.0.0.1");
+        }
+        Err(error) => tracing::debug!("{error}"),
+    }
+    None
+}
+
 /// Accepts connections forever, and serves each one until it ends or is replaced (rule 4). The task of each connection
 /// is added to `open`. `serve` returns a box, so that this function compiles once for all servers.
 pub(crate) async fn accept(
-    listener: &TcpListener,
+    (listener, twin): (&TcpListener, Option<TcpListener>),
     limiter: &Arc<ConnectionLimiter>,
     open: &mut JoinSet<()>,
     serve: &(dyn Fn(TcpStream, Arc<Connection>) -> BoxFuture<'static, ()> + Sync),
@@ -63,6 +79,7 @@ pub(crate) async fn accept(
         let accepted = tokio::select! {
             Some(_) = open.join_next() => continue,
             accepted = listener.accept() => accepted,
+            Some(accepted) = OptionFuture::from(twin.as_ref().map(TcpListener::accept)) => accepted,
         };
         match accepted.and_then(|(stream, peer)| check_spare_files(&stream).map(|()| (stream, peer))) {
             Ok((stream, peer)) => match limiter.admit(peer.ip()) {

@@ -16,7 +16,7 @@
 use super::chain::Neuron;
 use crate::{
     btauth::ErrorReply,
-    connections::{Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect},
+    connections::{Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect, twin},
 };
 use axum::{
     Json,
@@ -236,7 +236,7 @@ async fn receive(listener: &TcpListener, time: Duration, jobs: mpsc::Sender<Job>
         unread_bytes: usize::MAX,
         unread_bytes_per_address: usize::MAX,
     });
-    accept(listener, &limiter, &mut JoinSet::new(), &|stream, connection| {
+    accept((listener, twin(listener).await), &limiter, &mut JoinSet::new(), &|stream, connection| {
         let jobs = jobs.clone();
         let service = service_fn(move |request| submit(request, Arc::clone(&connection), jobs.clone()));
         Box::pin(async move {

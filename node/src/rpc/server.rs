@@ -13,7 +13,7 @@ pub(crate) mod neurons;
 use super::guard::Protocol;
 use crate::{
     api_error::ApiError,
-    connections::{CLIENT, Connection, ConnectionLimiter, Limits, RequestPermit, accept},
+    connections::{CLIENT, Connection, ConnectionLimiter, Limits, RequestPermit, accept, twin},
 };
 use axum::{
     Router,
@@ -145,9 +145,10 @@ pub(crate) async fn serve(
             }
         })
     };
+    let twin = twin(&listener).await;
     tokio::select! {
         () = stop => {}
-        () = accept(&listener, &limiter, &mut open, &serve) => {}
+        () = accept((&listener, twin), &limiter, &mut open, &serve) => {}
     }
     drop((stop_all, listener));
     // Dropping the set closes the remaining connections.

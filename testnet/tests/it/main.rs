@@ -19,6 +19,7 @@ mod kept;
 mod laptops;
 mod layout;
 mod limits;
+mod localhost;
 mod logs;
 mod minimal_chain;
 mod neurons;

@@ -69,7 +69,7 @@ async fn serve_one(
     let mut open = JoinSet::new();
     tokio::select! {
         () = closed => {}
-        () = accept(&listener, &limiter, &mut open, &serve) => {}
+        () = accept((&listener, None), &limiter, &mut open, &serve) => {}
     }
 }
 
