@@ -9,8 +9,10 @@
 //! 5. So is a file without tabs whose lines have a comma or a semicolon in their first word, outside a number.
 //! 6. Anything else is `ANSWER INPUT`, and stays as it is.
 //!
-//! Comments ([`is_comment`]) have no part in that decision, and become empty lines.
+//! Comments ([`is_comment`]) have no part in that decision, and become empty lines. Each reading that is doubtful
+//! gets a remark, in whichever line it is.
 
+mod doubts;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -80,22 +82,40 @@ impl Questions {
         let is_json =
             ["json", "jsonl", "ndjson"].contains(&&*extension) && text.trim_start().starts_with('{');
         let mut lines = Lines { text: String::new(), ended: 0, are_sentences };
-        let (mut has_names, mut comment) = (true, None);
+        let (mut doubts, mut has_names, mut may_have_header) = (Vec::new(), true, false);
         let form = if is_json || text.lines().any(|line| line.starts_with('{') && object(line).is_ok()) {
             lines.add_json(text)?;
             "JSON Lines"
         } else if let Some(separator) = table::separator(whole, &extension, are_sentences) {
             has_names = table::read(whole, separator, &mut lines)?;
-            comment = table::doubtful_comment(whole, separator);
+            may_have_header = !has_names;
+            doubts.extend(table::doubtful_comments(whole, separator));
             if separator == '\t' { "TSV" } else { "CSV" }
         } else {
             (lines.text, has_names) = (without_header(text, are_sentences), false);
-            comment = doubtful_comment(whole);
+            // The questions of a network file are read twice. By then, their header is an empty line.
+            may_have_header = lines.text == *text && !whole.starts_with('\n');
+            doubts.extend(doubts::of_comments(whole));
+            if extension == "csv" && !are_sentences {
+                doubts.push(
+                    "the file has no columns, so the first word of each line counts as its answer".into(),
+                );
+            }
             if text.contains('\t') { "TSV" } else { "plain lines" }
         };
         let summary = lines.summary(form)?;
-        let remark = if has_names || are_sentences { None } else { remark(&lines.text) };
-        Ok(Questions { remark: remark.or(comment), text: lines.text, summary })
+        if !are_sentences {
+            let all = pairs(&lines.text).unwrap_or_default();
+            if !has_names {
+                doubts.extend(doubts::of_columns(&lines.text, &all));
+            }
+            doubts.extend(doubts::of_header(&all, may_have_header));
+        }
+        Ok(Questions {
+            remark: (!doubts.is_empty()).then(|| doubts.join(". Also, ")),
+            text: lines.text,
+            summary,
+        })
     }
 }
 
@@ -126,59 +146,12 @@ fn without_comments(text: &str) -> String {
     emptied.collect::<Vec<_>>().join("\n")
 }
 
-/// A remark on a plain line that begins with `#`, if it may be a comment as well as a question. That is a comment below
-/// the first question or with a question mark, or a first question that alone begins with the sign.
-fn doubtful_comment(text: &str) -> Option<String> {
-    let lines = (1..).zip(text.lines().map(str::trim)).filter(|(_, line)| !line.is_empty());
-    let mut questions = lines.clone().filter(|(_, line)| !is_comment(line));
-    let (first, question) = questions.next()?;
-    let mut comments = lines.filter(|(_, line)| is_comment(line));
-    if let Some((number, _)) = comments.find(|(number, line)| *number > first || line.ends_with('?')) {
-        return Some(format!(
-            "line {number} counts as a comment; if it is a question, put a tab after its `#`"
-        ));
-    }
-    let is_alone = question.starts_with('#') && !questions.any(|(_, line)| line.starts_with('#'));
-    (is_alone && !question.contains('\t'))
-        .then(|| format!("line {first} counts as a question; if it is a comment, put a space after its `#`"))
-}
-
 /// Empties a first line such as `ANSWER INPUT`.
 fn without_header(text: &str, are_sentences: bool) -> String {
     let first = text.trim_start().lines().next().unwrap_or_default();
     let is_header = matches!(first.split_whitespace().collect::<Vec<_>>()[..], [answer, input]
         if column([answer], &ANSWERS).is_some() && column([input], &INPUTS).is_some());
     if is_header && !are_sentences { text.replacen(first, "", 1) } else { text.to_owned() }
-}
-
-/// Another meaning of a text that has been read without a header.
-fn remark(text: &str) -> Option<String> {
-    let (all, lines) = (pairs(text).ok()?, text.lines().map(str::trim));
-    let written = lines.clone().filter(|line| !line.is_empty());
-    let untabbed = (1..).zip(lines).find(|(_, line)| !line.is_empty() && !line.contains('\t'));
-    let asks = all.iter().filter(|(_, answer, input)| answer.ends_with('?') && !input.ends_with('?')).count();
-    let longer = all.iter().filter(|(_, answer, input)| answer.len() > 2 * input.len()).count();
-    Some(match untabbed {
-        _ if written.clone().all(|line| line.matches('\t').count() > 1) => {
-            "every line has more than two columns, and all after the first count as the input; to choose \
-             columns, add a header with `answer` and `input`"
-                .to_owned()
-        }
-        _ if written.clone().all(|line| line.contains([',', ';']) && !line.contains('\t')) => {
-            "every line has a comma or a semicolon, but its first word counts as the answer; if this is CSV, \
-             add the header `answer,input`"
-                .to_owned()
-        }
-        Some((number, _)) if written.clone().any(|line| line.contains('\t')) => {
-            format!("line {number} has no tab, unlike others, so its first word counts as its answer")
-        }
-        None if 2 * asks.max(longer) > all.len() => {
-            "the first column counts as the answer, but looks like the input; to change the order, add a \
-             header with `input` and `answer`"
-                .to_owned()
-        }
-        _ => return None,
-    })
 }
 
 /// The index of the cell that has the best of `names`.

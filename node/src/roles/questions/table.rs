@@ -1,6 +1,6 @@
 //! Questions in a table whose cells are separated by tabs, semicolons or commas.
 
-use super::{ANSWERS, INPUTS, Lines, column};
+use super::{ANSWERS, INPUTS, Lines, column, doubts};
 use csv::{ReaderBuilder, StringRecord};
 use taonet_subnets::neurons::beliefs::questions::is_comment;
 
@@ -18,6 +18,8 @@ struct Row {
     is_well_quoted: bool,
     /// Whether the row is written like a comment. It may still be a header such as `# id,input,answer`.
     is_like_comment: bool,
+    /// Whether it begins with the sign of a comment, outside quotes.
+    has_sign: bool,
 }
 
 impl Row {
@@ -61,12 +63,15 @@ fn rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row>
     filled.skip_while(|row| row.width() == 1 && row.cell(0) == "sep=")
 }
 
-/// A remark on the first comment that has the cells of a question.
-pub(super) fn doubtful_comment(text: &str, separator: char) -> Option<String> {
-    let Row { line, .. } = all_rows(text, separator, true).find(|row| row.is_comment() && row.width() > 1)?;
-    Some(format!(
-        "line {line} counts as a comment; if it is a question, put its first cell into double quotes"
-    ))
+/// Remarks on the first comment that has the cells of a question, and on the first question that looks like a comment.
+pub(super) fn doubtful_comments(text: &str, separator: char) -> impl Iterator<Item = String> {
+    let comment = all_rows(text, separator, true).find(|row| row.is_comment() && row.width() > 1);
+    let comment = comment.map(|Row { line, .. }| {
+        format!("line {line} counts as a comment; if it is a question, put its first cell into double quotes")
+    });
+    let questions = rows(text, separator, true).filter(|row| row.width() > 1 && row.columns(false).is_none());
+    let signs = questions.map(|row| (row.line, row.has_sign));
+    comment.into_iter().chain(doubts::of_signs(signs.collect()))
 }
 
 fn all_rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row> {
@@ -85,7 +90,7 @@ fn all_rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = 
         let is_well_quoted = !quoting || is_well_quoted(written, &cells);
         // A comment is one line. If a quote in it swallows the next ones, the row must be reported.
         let is_like_comment = is_comment(written) && !written.trim_end().contains('\n');
-        Some(Row { line, cells, is_well_quoted, is_like_comment })
+        Some(Row { line, cells, is_well_quoted, is_like_comment, has_sign: doubts::has_sign(written) })
     })
 }
 
