@@ -18,6 +18,9 @@ use record::{Fields, Outcome, Results};
 use serde_json::{Value, json};
 use std::{error::Error, fmt, fs, io, path::Path};
 
+/// The size limit for a file of vectors. Parsing needs many times as much memory.
+const MAX_FILE_BYTES: u64 = 32 << 20;
+
 /// One difference between a golden vector and this implementation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
@@ -110,6 +113,14 @@ fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Outco
 }
 
 fn read(path: &Path) -> Outcome<Value> {
+    let about = fs::metadata(path)?;
+    if !about.is_file() {
+        return Err("something that is not a regular file".into());
+    }
+    if about.len() > MAX_FILE_BYTES {
+        let (size, limit) = (about.len().div_ceil(1 << 20), MAX_FILE_BYTES >> 20);
+        return Err(format!("one that is too long: it has {size} MiB, and the limit is {limit} MiB").into());
+    }
     Ok(serde_json::from_slice(&fs::read(path)?)?)
 }
 

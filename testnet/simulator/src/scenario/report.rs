@@ -194,12 +194,26 @@ pub fn csv(recording: &Recording) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Formats `text` as a CSV cell. The text is escaped so that a spreadsheet does not run it as a formula.
+/// Formats `text` as a CSV cell, of which a spreadsheet runs no part as a formula.
+///
+/// One that expects another separator than the comma cuts the cell there, in spite of its quotes. So an apostrophe
+/// precedes the sign of a formula wherever a cell can begin. After a space, only a word that could be one gets it.
 fn cell(text: &str) -> String {
-    let text = printable_lines(text);
-    let guarded =
-        if text.starts_with(['=', '+', '-', '@', '\t']) { format!("'{text}") } else { text.into_owned() };
-    if guarded.contains([',', '"', '\n']) { format!("\"{}\"", guarded.replace('"', "\"\"")) } else { guarded }
+    const SEPARATORS: [char; 4] = [';', '\t', '|', '\n'];
+    let is_formula = |text: &str| text.trim_start_matches([' ', '"']).starts_with(['=', '+', '-', '@']);
+    let (text, mut guarded) = (printable_lines(text), String::new());
+    for part in text.split_inclusive(SEPARATORS) {
+        for (index, word) in part.split_inclusive(' ').enumerate() {
+            let is_operator = word.trim().chars().all(|sign| "=+-@".contains(sign));
+            let is_harmless = is_operator || word.trim().parse::<f64>().is_ok();
+            if index == 0 && is_formula(part) || is_formula(word) && !is_harmless {
+                guarded.push('\'');
+            }
+            guarded += word;
+        }
+    }
+    let needs_quotes = guarded.contains([',', '"']) || guarded.contains(SEPARATORS);
+    if needs_quotes { format!("\"{}\"", guarded.replace('"', "\"\"")) } else { guarded }
 }
 
 /// A JUnit test case.
