@@ -24,7 +24,7 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 use std::{fs, io, path::Path};
-use taonet_chain::{AccountId, Genesis};
+use taonet_chain::{AccountId, Genesis, genesis::runtime::read_toml, text::places::line_at};
 use taonet_consensus::{Link, LinkStatus};
 use taonet_p2p::{FaultControl, NodeFaults};
 
@@ -76,10 +76,11 @@ pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, Error> {
         let remedy = "remove the file, or use the genesis of a development network";
         return Err(Error::config(&file, sentence, remedy));
     }
-    let invalid = |error: &dyn ToString| {
-        Error::config(&file, error.to_string(), "correct the file, or remove it to run without link faults")
-    };
-    let LinksFile { seed, link } = toml::from_str(&text).map_err(|error| invalid(&error))?;
+    let remedy = "correct the file, or remove it to run without link faults";
+    let invalid = |error: &dyn ToString| Error::config(&file, error.to_string(), remedy);
+    let LinksFile { seed, link } = read_toml(&text, &[]).map_err(|(message, span)| {
+        Error::config_at(&file, span.map(|span| line_at(&text, span.start)), message, remedy)
+    })?;
     crate::old_names::note_passage(&text, &file);
     let link_faults = link_faults(seed, link).map_err(|error| invalid(&error))?;
     FaultControl::new(link_faults.clone()).map_err(|error| invalid(&error))?;
@@ -173,6 +174,20 @@ mod tests {
         save(dir.path(), &NodeFaults { seed: 9, ..NodeFaults::default() }).unwrap();
         assert!(!dir.path().join(LINKS_FILE).exists());
         save(dir.path(), &NodeFaults::default()).unwrap();
+    }
+
+    #[test]
+    fn a_value_has_the_spellings_of_other_files() {
+        let (dir, peer) = (tempfile::tempdir().unwrap(), Keypair::from_seed([1; 32]).account());
+        let read = |latency| {
+            fs::write(
+                dir.path().join(LINKS_FILE),
+                format!("link = [{{ peer = '{peer}', latency_ms = {latency} }}]"),
+            )
+            .unwrap();
+            load(dir.path(), &dev()).unwrap()
+        };
+        assert_eq!(read("'0.04s'"), read("40"));
     }
 
     #[test]

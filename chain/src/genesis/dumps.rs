@@ -8,18 +8,25 @@
 //!    A dump may list parameters of a newer runtime, if they have their defaults. Its `activity_cutoff` is the one
 //!    that follows from `activity_cutoff_factor`, so it may be outside the range of that parameter.
 //! 4. SDK 9 and 10 print the integer of `alpha_sigmoid_steepness` with a point. So in a table that has
-//!    `user_liquidity_enabled`, `1000.0` is that integer.
+//!    `user_liquidity_enabled`, `1000.0` is that integer. SDK 9 prints `0.0` for every value, so that gets a note.
+//! 5. A dump may be older or newer than taonet. So a network file sets aside, with a note, the entries of a dump that
+//!    this chain cannot follow (`usable`). They never reach a genesis, where a later release could give them a
+//!    meaning.
 
 mod pasted;
 
 pub use pasted::as_toml;
+#[doc(hidden)]
+pub use pasted::unreadable;
 
-use super::{ParamText, ParamTexts};
+use super::{ParamText, ParamTexts, extras};
 use crate::params::{Param, ParamId, SubnetParams, WhoMaySet, names, runtimes::Runtime};
 use taonet_subnets::values;
 
 /// The flag for liquidity of users, which the public network shows but has switched off.
 const USER_LIQUIDITY: &str = "user_liquidity_enabled";
+
+const STEEPNESS: &str = "alpha_sigmoid_steepness";
 
 /// Whether these parameters are a dump (rule 3).
 pub fn is_dump(params: &ParamTexts) -> bool {
@@ -56,7 +63,7 @@ pub fn settings(params: &ParamTexts, runtime: &Runtime) -> ParamTexts {
     };
     let mut kept = params.clone();
     kept.retain(|name, text| !is_idle(name, &text.0));
-    if let Some(ParamText(text)) = kept.get_mut("alpha_sigmoid_steepness")
+    if let Some(ParamText(text)) = kept.get_mut(STEEPNESS)
         && params.contains_key(USER_LIQUIDITY)
         && let Some(integer) = text.strip_suffix(".0")
     {
@@ -65,9 +72,58 @@ pub fn settings(params: &ParamTexts, runtime: &Runtime) -> ParamTexts {
     kept
 }
 
-/// The note on an `activity_cutoff` that is not the cutoff which the subnet gets. `tempo` is the subnet's, if its
-/// parameters do not decide it.
-pub(super) fn remark_on_cutoff(params: &ParamTexts, tempo: Option<i128>) -> Option<String> {
+/// The parameters of a network file, as its genesis gets them (rule 5).
+#[doc(hidden)]
+pub fn usable(mut params: ParamTexts) -> ParamTexts {
+    if is_dump(&params) {
+        params.retain(|name, _| !is_unknown(name));
+        for (name, text) in &mut params {
+            fixed_value(name, &text.0).into_iter().for_each(|value| text.0 = value);
+        }
+    }
+    params
+}
+
+/// Whether a name may be a parameter of another release. One that is nearly a known name is misspelled instead.
+fn is_unknown(name: &str) -> bool {
+    let is_snake_case = name.contains('_') && !name.contains(pasted::ends_a_name);
+    let is_near = |known: &str| known.len().abs_diff(name.len()) <= 1;
+    let is_known = name == USER_LIQUIDITY || extras::OF_SUBNET.contains(&name) || name == "yuma_version";
+    is_snake_case && !is_known && !names::similar(name).is_some_and(is_near)
+}
+
+/// The value of something that nobody can set any more, if the entry has another one.
+fn fixed_value(name: &str, text: &str) -> Option<String> {
+    if name == USER_LIQUIDITY {
+        return (values::boolean(text) == Ok(true)).then(|| false.to_string());
+    }
+    let (param, value) = read(name, text)?;
+    (param.who == WhoMaySet::Constant && value != param.default).then(|| param.show(param.default))
+}
+
+/// The notes on a table of parameters, each with the name that it is about. `tempo` is the subnet's, if its parameters
+/// do not decide it.
+pub(super) fn remarks(params: &ParamTexts, tempo: Option<i128>, is_genesis: bool) -> Vec<(&str, String)> {
+    let is_dump = is_dump(params);
+    let remark = |name: &str, text: &str| match name {
+        STEEPNESS if is_dump && text == "0.0" => Some(format!(
+            "{name} = 0.0 is read as 0, but the tool has probably lost this value: SDK 9 and btcli 9 can print 0.0 \
+             for any steepness. Write the subnet's real value, or remove the entry to get the usual 1000"
+        )),
+        _ if is_genesis => None,
+        "activity_cutoff" => remark_on_cutoff(params, tempo),
+        _ if !is_dump => None,
+        _ if is_unknown(name) => {
+            Some(format!("`{name}` of this dump is ignored: taonet has no such parameter"))
+        }
+        _ => fixed_value(name, text)
+            .map(|value| format!("{name} = {text} of this dump is ignored: today it is always {value}")),
+    };
+    params.iter().filter_map(|(name, text)| Some((name.as_str(), remark(name, &text.0)?))).collect()
+}
+
+/// The note on an `activity_cutoff` that is not the cutoff which the subnet gets.
+fn remark_on_cutoff(params: &ParamTexts, tempo: Option<i128>) -> Option<String> {
     let value = |name: &str| Some(read(name, &params.get(name)?.0)?.1);
     let (cutoff, tempo) = (value("activity_cutoff")?, tempo.or(value("tempo")).filter(|tempo| *tempo > 0));
     let factor =

@@ -11,6 +11,7 @@ use crate::{
     params::{ROOT, revisions::Revision},
 };
 use std::{fmt::Display, marker::PhantomData, str::FromStr};
+use taonet_subnets::values;
 
 /// An entry with a value of type `T`.
 pub struct Extra<T> {
@@ -75,7 +76,9 @@ impl<T: FromStr<Err: Display> + Display + Default + PartialEq> Extra<T> {
     pub fn read(&self, params: &ParamTexts, field: &str) -> Result<T, Error> {
         let Some(ParamText(text)) = params.get(self.key) else { return Ok(T::default()) };
         let field = format!("{field}.{}", self.key);
-        text.parse().map_err(|why| Error::genesis(field, format!("invalid value {text}: {why}"), self.remedy))
+        let as_boolean = || values::boolean(text).ok()?.to_string().parse::<T>().ok();
+        let value = text.parse::<T>().or_else(|why| as_boolean().ok_or(why));
+        value.map_err(|why| Error::genesis(field, format!("invalid value {text}: {why}"), self.remedy))
     }
 
     /// Sets the value. The default has no entry, so that it changes no genesis hash.

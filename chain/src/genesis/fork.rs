@@ -247,13 +247,9 @@ impl Genesis {
 
     /// Parses a genesis file, with or without the table `[fork]`. An error is a message and its place in the file.
     pub(super) fn parse(text: &str) -> Result<Genesis, (String, Option<Range<usize>>)> {
-        let mut record = None;
-        let mut genesis: Genesis = spellings::read(|| {
-            let mut file = toml::de::DeTable::parse(text).map_err(located)?;
-            let table = file.get_mut().remove(KEY).map(toml::de::ValueDeserializer::from);
-            record = table.map(<ForkRecord as Deserialize>::deserialize).transpose().map_err(located)?;
-            runtime::as_parameter(text, file, &["params"])
-        })?;
+        let mut file = toml::de::DeTable::parse(text).map_err(located)?;
+        let record: Option<ForkRecord> = file.get_mut().remove(KEY).map(spellings::read).transpose()?;
+        let mut genesis: Genesis = spellings::read(runtime::as_parameter(text, file, &["params"])?)?;
         record.iter().for_each(|record| genesis.set_fork(record));
         Ok(genesis)
     }

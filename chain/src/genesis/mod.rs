@@ -209,11 +209,13 @@ impl<'de> Deserialize<'de> for ParamText {
         enum Value {
             Flag(bool),
             Number(i64),
+            Large(u64),
             Text(String),
         }
         Ok(match Value::deserialize(deserializer)? {
             Value::Flag(flag) => flag.into(),
             Value::Number(number) => number.into(),
+            Value::Large(number) => number.into(),
             Value::Text(text) => ParamText(text),
         })
     }
@@ -316,8 +318,8 @@ impl Genesis {
         let genesis = Genesis::parse(text).map_err(|(message, span)| {
             let before = span.and_then(|span| text.get(..span.start));
             let line = before.map(|before| crate::text::places::line_at(text, before.len()));
-            let pasted = before.and_then(|before| crate::text::pasted(text, before.len()));
-            let sentence = pasted.unwrap_or(&message).trim_end_matches('.').replace('\n', "; ");
+            let pasted = before.and_then(|before| dumps::unreadable(text, before.len()));
+            let sentence = pasted.unwrap_or(message).trim_end_matches('.').replace('\n', "; ");
             let remedy = "Correct this line; for an example, see the genesis.toml that `taonet up` writes.";
             Error::Genesis { line, field: String::new(), sentence: crate::text::shortened(sentence), remedy }
         })?;

@@ -212,7 +212,7 @@ pub fn read_toml<T: DeserializeOwned>(
     text: &str,
     path: &[&'static str],
 ) -> Result<T, (String, Option<Range<usize>>)> {
-    spellings::read(|| as_parameter(text, DeTable::parse(text).map_err(located)?, path))
+    spellings::read(as_parameter(text, DeTable::parse(text).map_err(located)?, path)?)
 }
 
 /// Moves the keys `runtime` and `revision` into the table at `path`.
@@ -220,10 +220,10 @@ pub(super) fn as_parameter<'t>(
     text: &str,
     mut file: Spanned<DeTable<'t>>,
     path: &[&'static str],
-) -> Result<Spanned<DeTable<'t>>, Located> {
+) -> Result<Spanned<DeValue<'t>>, Located> {
     move_key(text, file.get_mut(), path, KEY)?;
     move_key(text, file.get_mut(), path, REVISION.key)?;
-    Ok(file)
+    Ok(Spanned::new(file.span(), DeValue::Table(file.into_inner())))
 }
 
 fn move_key(

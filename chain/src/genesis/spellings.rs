@@ -1,28 +1,28 @@
 //! The spellings of values in TOML files, beyond TOML's own types.
 //!
 //! Rules:
-//! 1. A number with a fraction or an exponent counts as the text of its digits: `0.5` is `"0.5"`.
+//! 1. A number with a fraction, an exponent or more than 64 bits counts as the text of its digits: `0.5` is `"0.5"`.
 //! 2. Where a key takes an integer or a boolean, any spelling of [`values`] will do: `"1,000"`, `1e3`, `"True"`. A key
 //!    that ends in `_ms` takes a duration: `"1.5s"`.
-//! 3. Only the reader's error tells which type a key takes. All values of that key are then rewritten, and the file is
-//!    read again. So the number of readings is at most the number of keys.
-//! 4. Where an integer means base units or the chain's own integer, [`remarks`] says how it is read.
+//! 3. Where an integer means base units or the chain's own integer, [`remarks`] says how it is read.
+
+mod reader;
+
+pub(super) use reader::read;
 
 use super::{Genesis, ParamText, ParamTexts, dumps, extras};
 use crate::{
     params::{Param, Unit, names},
     text::places::line_at,
 };
-use serde::de::DeserializeOwned;
-use std::{collections::BTreeMap, ops::Range};
+use std::{collections::BTreeSet, ops::Range};
 use taonet_subnets::{
-    Error,
     amount::{MAX_SUPPLY, RAO_PER_TAO},
     values,
 };
 use toml::{
     Spanned,
-    de::{DeTable, DeValue, Deserializer},
+    de::{DeTable, DeValue},
 };
 
 /// The message of an error, and the bytes of the file that it is about.
@@ -66,133 +66,65 @@ fn descend<'t>(value: &mut Spanned<DeValue<'t>>, keys: &mut Vec<String>, visit: 
     }
 }
 
+/// The text of a string, a number or a boolean.
 fn text_of(value: &DeValue<'_>) -> Option<String> {
-    match value {
-        DeValue::String(text) => Some(text.to_string()),
-        DeValue::Float(number) => Some(number.as_str().to_owned()),
-        DeValue::Integer(number) => {
-            i128::from_str_radix(number.as_str(), number.radix()).ok().map(|number| number.to_string())
-        }
-        DeValue::Boolean(flag) => Some(flag.to_string()),
-        _ => None,
-    }
-}
-
-/// Writes `text` as the TOML value that `key` takes; `None` if no other spelling can stand for the `expected` type.
-fn rewrite(key: &str, expected: &str, text: &str) -> Option<Result<String, Error>> {
-    Some(match expected {
-        "u64" if key.ends_with("_ms") => values::millis(text, Some(1)).map(|millis| millis.to_string()),
-        "u8" | "u16" | "u32" | "u64" | "i64" | "usize" => {
-            values::count(text).map(|count: i128| count.to_string())
-        }
-        "a boolean" => values::boolean(text).map(|flag| flag.to_string()),
-        // The value of a parameter in a scenario's action.
-        "a string" if key == "value" => Ok(toml::Value::from(text).to_string()),
+    Some(match value {
+        DeValue::String(text) => text.to_string(),
+        DeValue::Float(number) => number.as_str().to_owned(),
+        DeValue::Integer(number) => i128::from_str_radix(number.as_str(), number.radix())
+            .map_or_else(|_| number.to_string(), |number| number.to_string()),
+        DeValue::Boolean(flag) => flag.to_string(),
         _ => return None,
     })
 }
 
-/// Reads the table that `parse` returns, by rules 1 to 3.
-pub(super) fn read<'t, T: DeserializeOwned>(
-    mut parse: impl FnMut() -> Result<Spanned<DeTable<'t>>, Located>,
-) -> Result<T, Located> {
-    let mut rewritten = BTreeMap::new();
-    loop {
-        let error = match T::deserialize(Deserializer::from(respelled(parse()?, &rewritten))) {
-            Ok(read) => return Ok(read),
-            Err(error) => located(error),
-        };
-        let expected =
-            error.0.strip_prefix("invalid type: ").and_then(|rest| rest.rsplit_once(", expected "));
-        let (Some((_, expected)), Some(span)) = (expected, &error.1) else { return Err(error) };
-        if rewritten.contains_key(&span.start) {
-            return Err(error);
-        }
-        rewrite_key(parse()?.get_mut(), span, expected, &mut rewritten)?;
-        if !rewritten.contains_key(&span.start) {
-            return Err(error);
-        }
-    }
-}
-
-/// Applies rule 1, and puts in the values that were rewritten. They are listed by their place in the file.
-fn respelled<'t>(
-    mut file: Spanned<DeTable<'t>>,
-    rewritten: &'t BTreeMap<usize, String>,
-) -> Spanned<DeTable<'t>> {
-    each_value(file.get_mut(), &mut Vec::new(), &mut |_, value| {
-        let new = rewritten.get(&value.span().start).and_then(|text| DeValue::parse(text).ok());
-        let digits =
-            value.get_ref().as_float().map(|number| DeValue::String(number.as_str().to_owned().into()));
-        if let Some(new) = new.map(Spanned::into_inner).or(digits) {
-            *value.get_mut() = new;
-        }
-    });
-    file
-}
-
-/// Rewrites all values of the key that has the value at `span`. Fails if that one value cannot be read.
-fn rewrite_key(
-    file: &mut DeTable<'_>,
-    span: &Range<usize>,
-    expected: &str,
-    rewritten: &mut BTreeMap<usize, String>,
-) -> Result<(), Located> {
-    let (mut wanted, mut result) = (Vec::new(), Ok(()));
-    each_value(file, &mut Vec::new(), &mut |keys, value| {
-        if value.span() == *span {
-            wanted = keys.to_vec();
-        }
-    });
-    let Some(key) = wanted.last() else { return result };
-    each_value(file, &mut Vec::new(), &mut |keys, value| {
-        let text = if keys == wanted { text_of(value.get_ref()) } else { None };
-        match text.and_then(|text| rewrite(key, expected, &text)) {
-            Some(Ok(text)) => drop(rewritten.insert(value.span().start, text)),
-            Some(Err(error)) if value.span() == *span => {
-                result = Err((format!("invalid value for `{key}`: {error}"), Some(span.clone())));
-            }
-            _ => {}
-        }
-    });
-    result
-}
-
-/// Says how the integers of a genesis or of a network file are read, wherever a reader may expect something else.
+/// Says how the values of a genesis or of a network file are read, wherever a reader may expect something else.
 pub fn remarks(text: &str, is_genesis: bool) -> Vec<String> {
     let Ok(mut file) = DeTable::parse(text) else { return Vec::new() };
+    let (of_tables, in_dumps) = of_subnets(file.get_ref(), is_genesis);
     let mut found = of_holdings(file.get_ref()).unwrap_or_default();
     each_value(file.get_mut(), &mut Vec::new(), &mut |keys, value| {
         found.extend(remark(keys, value.get_ref(), is_genesis).map(|remark| (value.span().start, remark)));
     });
-    found.sort();
-    let line = |at| line_at(text, at);
-    let first = found.iter().take(REMARKS).map(|(at, remark)| format!("line {}: {remark}", line(*at)));
-    let more = found.get(REMARKS).map(|(at, _)| {
-        format!("line {}: from here on, {} more integers are read likewise", line(*at), found.len() - REMARKS)
-    });
-    let cutoffs = if is_genesis { Vec::new() } else { of_cutoffs(file.get_ref()) };
-    let cutoffs =
-        cutoffs.into_iter().take(REMARKS).map(|(at, remark)| format!("line {}: {remark}", line(at)));
-    cutoffs.chain(first).chain(more).collect()
+    let (dumped, mut found): (Vec<_>, Vec<_>) = found.into_iter().partition(|(at, _)| in_dumps.contains(at));
+    let of_dumps = "in a dump, integers are read as the chain's own, as the SDK and btcli print them";
+    found.extend(dumped.into_iter().min().map(|(at, _)| (at, of_dumps.to_owned())));
+    let listed = |mut found: Vec<(usize, String)>, others: &str| {
+        found.sort();
+        if let Some(&(at, _)) = found.get(REMARKS) {
+            let more = found.split_off(REMARKS).len();
+            found.push((at, format!("from here on, {more} more {others}")));
+        }
+        found.into_iter().map(|(at, remark)| format!("line {}: {remark}", line_at(text, at)))
+    };
+    listed(of_tables, "parameters get such a note")
+        .chain(listed(found, "integers are read likewise"))
+        .collect()
 }
 
-/// Remarks on the `activity_cutoff` of each subnet of a network file, and of new subnets.
-fn of_cutoffs(file: &DeTable<'_>) -> Vec<(usize, String)> {
-    let of_table = |(parent, key): (&Spanned<DeValue<'_>>, &str)| {
-        let table = parent.get_ref().get(key)?.get_ref().as_table()?;
-        let at = table.get("activity_cutoff")?.span().start;
+/// Remarks on the parameters of each subnet and of new subnets, and the places of all values that are in dumps.
+fn of_subnets(file: &DeTable<'_>, is_genesis: bool) -> (Vec<(usize, String)>, BTreeSet<usize>) {
+    let subnets = file.get(if is_genesis { "subnets" } else { "subnet" });
+    let subnets = subnets.and_then(|subnets| subnets.get_ref().as_array()).into_iter().flatten();
+    let tables = subnets.map(|subnet| (subnet, "params"));
+    let (mut found, mut in_dumps) = (Vec::new(), BTreeSet::new());
+    for (parent, key) in tables.chain(file.get("network").map(|network| (network, "new_subnet"))) {
+        let Some(table) = parent.get_ref().get(key).and_then(|table| table.get_ref().as_table()) else {
+            continue;
+        };
         let params: ParamTexts = table
             .iter()
             .filter_map(|(name, value)| Some((name.get_ref().to_string(), text_of(value.get_ref())?.into())))
             .collect();
         let tempo =
             parent.get_ref().get("tempo").and_then(|tempo| values::count(&text_of(tempo.get_ref())?).ok());
-        Some((at, dumps::remark_on_cutoff(&params, tempo)?))
-    };
-    let subnets = file.get("subnet").and_then(|subnets| subnets.get_ref().as_array()).into_iter().flatten();
-    let tables = subnets.map(|subnet| (subnet, "params"));
-    tables.chain(file.get("network").map(|network| (network, "new_subnet"))).filter_map(of_table).collect()
+        let remarks = dumps::remarks(&params, tempo, is_genesis).into_iter();
+        found.extend(remarks.filter_map(|(name, remark)| Some((table.get(name)?.span().start, remark))));
+        if dumps::is_dump(&params) {
+            in_dumps.extend(table.values().map(|value| value.span().start));
+        }
+    }
+    (found, in_dumps)
 }
 
 /// Refuses a holding without quotes that could be whole tokens as well as base units. taonet writes none, so it is a

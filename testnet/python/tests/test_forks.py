@@ -113,11 +113,15 @@ def test_a_dump_goes_into_a_description_and_into_a_file(taonet, tmp_path):
     assert taonet.sim(PLAIN, params={"max_weight_limit": 1.0, "max_burn": 50}).params()["max_burn"] == 50
 
 
+def test_what_a_dump_has_from_another_release_is_ignored_with_a_note(taonet, capfd):
+    other = {"max_weight_limit": 455, "user_liquidity_enabled": True, "quadratic_voting_power": 1}
+    assert taonet.sim(PLAIN, params=NEW | other).params() == taonet.sim(PLAIN, params=NEW).params()
+    assert " ".join(capfd.readouterr().err.split()).count("of this dump is ignored") == len(other)
+
+
 @pytest.mark.parametrize(
     ("change", "says"),
     [
-        ({"max_weight_limit": 455}, "it is always 65535"),
-        ({"user_liquidity_enabled": True}, "is always false"),
         ({"epoch_consensus": 1}, "needs a newer runtime"),
         ({"yuma_version": 3, "yuma3_enabled": False}, "also set as"),
         ({"kapa": 1}, "did you mean `kappa`"),

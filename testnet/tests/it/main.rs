@@ -27,6 +27,7 @@ mod newcomers;
 mod old_forms;
 mod operators;
 mod page;
+mod pasted;
 mod platforms;
 mod policies;
 mod printed;

@@ -3,59 +3,166 @@
 //! Rules:
 //! 1. *Entries* are `kappa=32767` or `"kappa": 32767`, as Python and JSON print them. A line may have many, between
 //!    commas and brackets. The JSON of `btcli` 9 has a parameter's name under `hyperparameter`, and then its `value`.
-//! 2. A *row* of a printed table is `kappa  32767  ≈ 0.5`. Only its first two columns count.
-//! 3. A value may be `True`, `False`, or an integer that is too large for TOML. In a dump, `None` sets nothing.
-//! 4. A dump's printed table loses its headings, its footer, and the lines that only continue a later column.
-//! 5. Every other line stays as it is, so that the TOML reader reports it. No line gets another number.
+//!    The JSON of SDK 10 has some entries under `hyperparameters`.
+//! 2. A *row* of a printed table is `kappa  32767  ≈ 0.5`. Only its first two columns count. A chat or a web page may
+//!    have left single spaces between them: such a table is *tight*.
+//! 3. A value may be `True` or `False`. In a dump, `None` sets nothing. Anywhere in a network file, an integer may be
+//!    too large for TOML.
+//! 4. A dump loses the prompts, headings and sentences around it, and the lines that only continue a later column.
+//! 5. Every other line stays as it is, and [`unreadable`] says what is wrong with it. No line gets another number.
 
 use super::is_only_in_dumps;
 use crate::{
     params::{Param, names},
-    text::places::SAME_LINE,
+    text::{
+        pasted,
+        places::{SAME_LINE, line_at},
+    },
 };
+use std::collections::{BTreeMap, BTreeSet};
+use toml::de::{DeTable, DeValue};
 
 const QUOTES: [char; 2] = ['"', '\''];
 
-/// The file with its dumps as TOML. A file that is TOML already stays as it is.
+/// How Python begins the result of SDK 9 and 10.
+const CLASS: &str = "SubnetHyperparameters";
+
+/// The file with its dumps as TOML. A file that is TOML already keeps its meaning.
 pub fn as_toml(text: &str) -> String {
-    if text.parse::<toml::Table>().is_ok() {
-        return text.to_owned();
+    if is_toml(text) {
+        return with_large_integers_quoted(text);
     }
-    let (mut toml, mut lines) = (String::new(), text.split_inclusive('\n').peekable());
-    while let Some(line) = lines.next() {
-        toml += line;
-        if matches!(table_named_by(line), Some("params" | "new_subnet")) {
-            let body = std::iter::from_fn(|| lines.next_if(|line| table_named_by(line).is_none()));
-            toml += &parameters(&body.collect::<Vec<_>>());
-        }
-    }
-    toml
+    let converted = tables(text).into_iter().map(|(header, body)| match takes_a_dump(header) {
+        true => header.to_owned() + &parameters(&body),
+        false => header.to_owned() + &body.concat(),
+    });
+    with_large_integers_quoted(&converted.collect::<String>())
 }
 
-/// The last key of the line, if it is a header such as `[subnet.params]`.
-fn table_named_by(line: &str) -> Option<&str> {
-    let (header, _) = line.trim().strip_prefix('[')?.split_once(']')?;
-    header.rsplit('.').next().map(str::trim).filter(|_| !header.contains('{'))
+/// Puts quotes around the integers that are too large for TOML. A genesis needs none, and they would change the unit of
+/// its amounts.
+fn with_large_integers_quoted(text: &str) -> String {
+    let file = DeTable::parse(text).ok().filter(|file| !file.get_ref().contains_key("sudo"));
+    let mut open = Vec::from_iter(file.iter().flat_map(|file| file.get_ref().values()));
+    let mut large = BTreeMap::new();
+    while let Some(value) = open.pop() {
+        match value.get_ref() {
+            DeValue::Table(table) => open.extend(table.values()),
+            DeValue::Array(items) => open.extend(items),
+            DeValue::Integer(number) if i64::from_str_radix(number.as_str(), number.radix()).is_err() => {
+                large.insert(value.span().start, value.span().end);
+            }
+            _ => {}
+        }
+    }
+    let (mut quoted, mut copied) = (String::new(), 0);
+    for (start, end) in large {
+        quoted += &format!("{}\"{}\"", &text[copied..start], &text[start..end]);
+        copied = end;
+    }
+    quoted + &text[copied..]
+}
+
+/// Why the result of [`as_toml`] is no TOML at the byte `at`, if something that was pasted is the cause.
+pub fn unreadable(text: &str, at: usize) -> Option<String> {
+    if let Some(found) = pasted(text, at) {
+        return Some(found.to_owned());
+    }
+    let start = text.get(..at).filter(|_| !is_toml(text))?.rfind('\n').map_or(0, |end| end + 1);
+    let line = text[start..].lines().next()?;
+    let above = tables(&text[..start]);
+    let (header, before) = above.last()?;
+    let after = tables(&text[start..]).swap_remove(0).1;
+    let mut marked = before.iter().chain(&after).filter(|line| marks_a_dump(line));
+    if !takes_a_dump(header) {
+        let is_pasted = marked.any(|line| !line.contains(" = ") && !is_toml(line));
+        return is_pasted
+            .then(|| "a dump of hyperparameters belongs below the line [subnet.params]".to_owned());
+    }
+    marked.next()?;
+    let Some(name) = key_of(line) else {
+        return (!is_toml(line)).then(|| {
+            "this line in or beside a dump cannot be read; write it as `name = value`, or remove it"
+                .to_owned()
+        });
+    };
+    let first = before.iter().position(|other| key_of(other).as_ref() == Some(&name))?;
+    let first = line_at(text, start - before[first..].concat().len());
+    Some(format!(
+        "`{name}` is also set in line {first}, and a dump's table can have it only once; remove one"
+    ))
+}
+
+fn is_toml(text: &str) -> bool {
+    DeTable::parse(text).is_ok()
+}
+
+/// The key of a line that is TOML.
+fn key_of(line: &str) -> Option<String> {
+    DeTable::parse(line).ok()?.get_ref().keys().next().map(|key| key.get_ref().to_string())
+}
+
+/// Each header with the lines below it. The first header is empty.
+fn tables(text: &str) -> Vec<(&str, Vec<&str>)> {
+    let mut tables = vec![("", Vec::new())];
+    for line in text.split_inclusive('\n') {
+        match tables.last_mut() {
+            Some((_, body)) if !(line.trim_start().starts_with('[') && is_toml(line)) => body.push(line),
+            _ => tables.push((line, Vec::new())),
+        }
+    }
+    tables
+}
+
+/// Whether a header is one such as `[subnet.params]`.
+fn takes_a_dump(header: &str) -> bool {
+    let last = header.split(']').next().and_then(|keys| keys.rsplit(['.', '[']).next());
+    matches!(last.map(str::trim), Some("params" | "new_subnet"))
+}
+
+fn marks_a_dump(line: &str) -> bool {
+    line.split(ends_a_name).any(is_only_in_dumps)
 }
 
 /// The lines below the header of a table of parameters, as TOML.
-fn parameters(lines: &[&str]) -> String {
-    let is_dump = lines.iter().flat_map(|line| line.split(ends_a_name)).any(is_only_in_dumps);
+fn parameters(written: &[&str]) -> String {
+    let lines = Vec::from_iter(written.iter().map(|line| line.replace('\u{a0}', " ")));
+    let is_dump = lines.iter().any(|line| marks_a_dump(line));
     let is_list = is_dump && lines.iter().any(|line| line.contains("\"hyperparameter\""));
+    let is_tight = lines.iter().any(|line| {
+        let has_gap = line.trim().contains("  ") || line.contains('\t');
+        is_only_in_dumps(first_word(line).0) && !has_gap && row(line, true).is_some()
+    });
     let mut reader = Entries { is_dump, is_list, named: None };
-    let mut toml = String::new();
-    for (line, is_frame) in lines.iter().zip(frame(lines)) {
-        let entries = match line.parse::<toml::Table>() {
-            Ok(_) => None,
-            Err(_) if is_frame => Some(Vec::new()),
-            Err(_) => row(line).or_else(|| reader.read(line)),
-        };
-        toml += &entries.map_or_else(|| (*line).to_owned(), |entries| entries.join(SAME_LINE) + "\n");
-    }
-    toml
+    let lines = Vec::from_iter(lines.iter().map(|text| {
+        let row = row(text, is_tight).filter(|_| !is_toml(text));
+        let entries = || reader.read(text).or_else(|| reader.read(after_prompt(text).filter(|_| is_dump)?));
+        Line { text, is_row: row.is_some(), entries: if is_toml(text) { None } else { row.or_else(entries) } }
+    }));
+    let converted = |((written, line), is_frame): ((&&str, &Line<'_>), bool)| match &line.entries {
+        _ if is_toml(written) => (*written).to_owned(),
+        _ if is_frame => "\n".to_owned(),
+        Some(entries) => entries.join(SAME_LINE) + "\n",
+        None => line.text.to_owned(),
+    };
+    written.iter().zip(&lines).zip(frame(&lines, is_tight)).map(converted).collect()
 }
 
-fn ends_a_name(letter: char) -> bool {
+/// A line in a table of parameters.
+struct Line<'a> {
+    text: &'a str,
+    is_row: bool,
+    /// What it sets, as TOML; `None` if it is TOML already, or cannot be read.
+    entries: Option<Vec<String>>,
+}
+
+/// The rest of a line such as `Out[3]: {'kappa': 5}`.
+fn after_prompt(line: &str) -> Option<&str> {
+    let (prompt, rest) = line.split_at(line.find(CLASS).or(line.find('{'))?);
+    (!is_meant(prompt) && !prompt.contains(',')).then_some(rest)
+}
+
+pub(super) fn ends_a_name(letter: char) -> bool {
     !letter.is_ascii_alphanumeric() && letter != '_'
 }
 
@@ -66,7 +173,6 @@ fn entry(name: &str, value: &str) -> Option<String> {
     match value {
         _ if name.is_empty() || name.contains(ends_a_name) => None,
         "true" | "True" | "false" | "False" => Some(format!("{name} = {}", value.to_ascii_lowercase())),
-        _ if is_digits(value) && value.parse::<i64>().is_err() => Some(format!("{name} = \"{value}\"")),
         _ => (is_number || value.starts_with(QUOTES)).then(|| format!("{name} = {value}")),
     }
 }
@@ -84,12 +190,13 @@ impl<'a> Entries<'a> {
     /// The entries of a line as TOML; `None` if it has anything else.
     fn read(&mut self, line: &'a str) -> Option<Vec<String>> {
         let mut entries = Vec::new();
-        for part in parts(line.trim().trim_start_matches("SubnetHyperparameters"))? {
+        for part in parts(line.trim().trim_start_matches(CLASS))? {
             let (key, value) = part.split_once(['=', ':'])?;
             let (name, value) = (key.trim().trim_matches(QUOTES), value.trim());
             let is_listed = self.is_list && key.starts_with('"');
             match name {
                 _ if self.is_dump && matches!(value, "None" | "null") => {}
+                "hyperparameters" if value.is_empty() => {}
                 "hyperparameter" if is_listed => self.named = Some(value.trim_matches('"')),
                 "value" if is_listed => entries.push(entry(self.named.take()?, value)?),
                 _ if is_listed => {}
@@ -131,46 +238,80 @@ fn first_word(line: &str) -> (&str, &str) {
     (word, rest.trim_start())
 }
 
-/// The entry of a row (rule 2). Two spaces or a tab end its value. After one space, a unit could follow.
-fn row(line: &str) -> Option<Vec<String>> {
+/// The entry of a row (rule 2). Two spaces or a tab end its value. So does one space in a tight table, unless a unit
+/// follows, as in `min_burn 1 TAO`. In `min_burn 500000 τ 0.0005`, the unit belongs to the next column.
+fn row(line: &str, is_tight: bool) -> Option<Vec<String>> {
     let (name, rest) = first_word(line);
-    let value = rest.split('\t').next()?.split("  ").next().filter(|value| !value.starts_with(QUOTES))?;
-    Some(vec![entry(name.trim_end_matches(':'), value)?])
+    let name = name.trim_end_matches(':');
+    let column = rest.split('\t').next()?.split("  ").next().filter(|value| !value.starts_with(QUOTES))?;
+    let (value, later) = first_word(column);
+    let (unit, last) = first_word(later);
+    let has_unit = |param: &Param| param.read(&format!("{value} {unit}")).is_ok() && !starts_with_digit(last);
+    let is_whole = unit.is_empty() || is_tight && !Param::by_name(names::own(name)).is_some_and(has_unit);
+    is_whole.then_some(vec![entry(name, value)?])
+}
+
+fn starts_with_digit(text: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_digit())
 }
 
 /// For each line, whether rule 4 drops it.
-fn frame(lines: &[&str]) -> Vec<bool> {
+fn frame(lines: &[Line<'_>], is_tight: bool) -> Vec<bool> {
     // A narrow terminal cuts names short. Such a row stays, and gets an error.
-    let is_cut = |line: &str| first_word(line).0.ends_with('…');
-    let shows_a_dump =
-        |line: &str| is_cut(line) || row(line).is_some() && is_only_in_dumps(first_word(line).0);
-    let second_column = |line: &&str| line.trim_end().len() - first_word(line).1.len();
-    let Some(column) = lines.iter().filter(|line| shows_a_dump(line)).map(second_column).min() else {
-        return vec![false; lines.len()];
+    let is_cut = |line: &Line<'_>| first_word(line.text).0.ends_with('…');
+    let sets = |line: &Line<'_>, is_name: &dyn Fn(&str) -> bool| {
+        line.entries.iter().flatten().any(|entry| is_name(first_word(entry).0))
     };
-    let continues = |line: &str| line.len() - line.trim_start().len() >= column;
-    let is_row = |line: &&str| !continues(line) && (is_cut(line) || row(line).is_some());
-    let rows = lines.iter().position(is_row).unwrap_or(0)..=lines.iter().rposition(is_row).unwrap_or(0);
-    let is_frame = |(at, line): (usize, &&str)| continues(line) || !rows.contains(&at) && !is_meant(line);
+    let marked = Vec::from_iter(lines.iter().filter(|line| is_cut(line) || sets(line, &is_only_in_dumps)));
+    if marked.is_empty() {
+        return vec![false; lines.len()];
+    }
+    let second_column = |line: &&Line<'_>| line.text.trim_end().len() - first_word(line.text).1.len();
+    let column = marked.iter().filter(|line| is_cut(line) || line.is_row).map(second_column).min();
+    let is_indented = |line: &Line<'_>| {
+        column.is_some_and(|column| line.text.len() - line.text.trim_start().len() >= column)
+    };
+    // A prompt such as `Netuid: 19` has the form of an entry.
+    let is_prompt = |line: &Line<'_>| {
+        let is_label = |name: &str| !name.starts_with(|first: char| first.is_ascii_lowercase());
+        line.entries.as_ref().is_some_and(|all| all.len() == 1)
+            && sets(line, &is_label)
+            && !is_meant(line.text)
+    };
+    let is_data = |line: &Line<'_>| {
+        let has_form = if column.is_some() { is_cut(line) || line.is_row } else { line.entries.is_some() };
+        has_form && !is_indented(line) && !is_prompt(line)
+    };
+    let data = lines.iter().position(is_data).unwrap_or(0)..=lines.iter().rposition(is_data).unwrap_or(0);
+    // A tight table has lost its indentation too. Its descriptions may begin with the name of another row.
+    let rows =
+        BTreeSet::from_iter(lines.iter().filter(|line| line.is_row).map(|line| first_word(line.text).0));
+    let is_description = |line: &Line<'_>| {
+        let (word, rest) = first_word(line.text);
+        let names_a_row = rows.contains(word) && !starts_with_digit(rest) && !rest.starts_with('=');
+        is_tight && !is_cut(line) && line.entries.is_none() && (names_a_row || !is_meant(line.text))
+    };
+    let is_frame = |(at, line): (usize, &Line<'_>)| match data.contains(&at) {
+        true => is_indented(line) || is_description(line),
+        false => is_indented(line) || !is_meant(line.text),
+    };
     lines.iter().enumerate().map(is_frame).collect()
 }
 
-/// Whether a line above or below a printed table may be meant to set something.
+/// Whether a line above or below a dump may be meant to set something. `[ann@host]$` is a shell's prompt.
 fn is_meant(line: &str) -> bool {
     let (word, rest) = first_word(line);
     let name = word.trim_end_matches(':').trim_matches(QUOTES).to_ascii_lowercase();
     let is_name =
         name.contains('_') && !name.contains(ends_a_name) || Param::by_name(names::own(&name)).is_some();
-    is_name || word.contains('=') || rest.starts_with('=') || word.starts_with(['[', '{'])
+    let opens = word.starts_with(['[', '{']) && !word.contains('@');
+    is_name || word.contains('=') || rest.starts_with('=') || opens
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::text::{
-        pasted,
-        places::{line_at, line_of},
-    };
+    use crate::text::places::line_of;
 
     fn file(parameters: &str) -> String {
         format!("[[subnet]]\n[subnet.params]\n{parameters}\n[[subnet]]\ntempo = 5\n")

@@ -101,6 +101,7 @@ pub struct NetworkSettings {
     /// Parameters of the network, by name.
     pub params: ParamTexts,
     /// Parameters with which all subnets start, by name.
+    #[serde(deserialize_with = "tables::params")]
     pub new_subnet: ParamTexts,
     /// The delay, loss and other faults of every link between nodes. A simulated cluster always applies them. A network
     /// of real processes applies them only when it runs a scenario.

@@ -86,7 +86,7 @@ pub(super) struct MarketTable {
     validators_sell: Option<ParamText>,
 }
 
-/// Reads `true`, `false` or a table.
+/// Reads a boolean or a table.
 pub(super) fn read<'de, D: Deserializer<'de>>(from: D) -> Result<Option<MarketTable>, D::Error> {
     struct Forms;
     impl<'de> de::Visitor<'de> for Forms {
@@ -98,6 +98,15 @@ pub(super) fn read<'de, D: Deserializer<'de>>(from: D) -> Result<Option<MarketTa
 
         fn visit_bool<E>(self, is_on: bool) -> Result<Self::Value, E> {
             Ok(is_on.then(MarketTable::default))
+        }
+
+        fn visit_str<E: de::Error>(self, text: &str) -> Result<Self::Value, E> {
+            let is_on = values::boolean(text).map_err(|_| E::invalid_value(de::Unexpected::Str(text), &self));
+            self.visit_bool(is_on?)
+        }
+
+        fn visit_i64<E: de::Error>(self, number: i64) -> Result<Self::Value, E> {
+            self.visit_str(&number.to_string())
         }
 
         fn visit_map<A: de::MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {

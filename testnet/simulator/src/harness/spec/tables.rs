@@ -7,7 +7,7 @@ use super::{
 };
 use serde::{Deserialize, Deserializer, de};
 use std::time::Duration;
-use taonet_chain::genesis::{ParamTexts, runtime::read_toml};
+use taonet_chain::genesis::{ParamTexts, dumps, runtime::read_toml};
 use taonet_subnets::{
     amount::{Alpha, Tao},
     neurons::{MinerPolicy, Policy},
@@ -27,7 +27,7 @@ pub(super) struct SubnetTable {
     market: Option<MarketTable>,
     shares_per_unit: Option<u64>,
     started: Option<bool>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "params")]
     params: ParamTexts,
     #[serde(alias = "patience_ms")]
     timeout_ms: Option<u64>,
@@ -79,6 +79,11 @@ struct MinerTable {
     command: Option<String>,
     sdk: Option<bool>,
     wait: Option<bool>,
+}
+
+/// Reads the parameters of a subnet, which may be a dump.
+pub(super) fn params<'de, D: Deserializer<'de>>(from: D) -> Result<ParamTexts, D::Error> {
+    ParamTexts::deserialize(from).map(dumps::usable)
 }
 
 /// Reads a shell command. `false` is the empty command: the neuron has no program.

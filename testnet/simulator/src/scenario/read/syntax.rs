@@ -3,7 +3,7 @@
 use super::{HarnessError, Table, Value, lints, nearest};
 use crate::harness::spec::tables::path_of_wrong_key;
 use serde::de::DeserializeOwned;
-use taonet_chain::{genesis::runtime::read_toml, text::pasted};
+use taonet_chain::genesis::{dumps, runtime::read_toml};
 
 pub(super) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
     toml::from_str(text).map_err(|error| unreadable(text, error.span(), error.message()))
@@ -23,6 +23,9 @@ pub(super) fn parse_with_runtime<T: DeserializeOwned>(text: &str) -> Result<T, H
 /// The error for a message of the TOML parser, with a hint.
 fn unreadable(text: &str, span: Option<std::ops::Range<usize>>, message: &str) -> HarnessError {
     let at = span.map_or(0, |span| span.start);
+    if let Some(sentence) = dumps::unreadable(text, at) {
+        return HarnessError::at(text, at, sentence);
+    }
     let hinted = hint(text, at, message.trim_end())
         .map(|hint| format!("{}; {hint}", message.trim_end().replace('\n', "; ")));
     HarnessError::at(text, at, hinted.unwrap_or_else(|| with_nearest(message)))
@@ -41,9 +44,6 @@ fn with_nearest(message: &str) -> String {
 
 /// The hint for the TOML reader's `message` about the byte `at`.
 fn hint(text: &str, at: usize, message: &str) -> Option<String> {
-    if let Some(found) = pasted(text, at) {
-        return Some(found.to_owned());
-    }
     let start = text.get(..at)?.rfind('\n').map_or(0, |end| end + 1);
     let line = text[start..].lines().next().unwrap_or_default().trim();
     let table = line.strip_prefix('[').and_then(|rest| rest.trim_start_matches('[').split(']').next());
