@@ -25,6 +25,7 @@ pub(crate) use mining::ControlStatus;
 pub(crate) use rejoin::Rejoin;
 
 use crate::{
+    api_error::ApiError,
     calls::inner::concerns,
     error::Error,
     health::observer::Observer,
@@ -85,7 +86,7 @@ pub(crate) enum Request {
         until: Until,
         validators: Vec<AccountId>,
         progress: mpsc::Sender<proto::Mined>,
-        reply: oneshot::Sender<Result<(), taonet_consensus::Error>>,
+        reply: oneshot::Sender<Result<(), ApiError>>,
     },
     /// Reverts to a checkpoint. After an error nothing has changed.
     Revert { revert: Box<Revert>, reply: oneshot::Sender<Result<(), Error>> },

@@ -92,7 +92,8 @@ impl Follower {
                     failures += 1;
                     if failures == all.len() {
                         tracing::warn!(
-                            "none of the network's nodes answers, so this one waits; {url}: {error}"
+                            "none of the network's nodes answers, so this one waits; if they have moved, run \
+                             `taonet start --join` with their new address; {url}: {error}"
                         );
                     }
                 }

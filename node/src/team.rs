@@ -24,9 +24,12 @@ use taonet_p2p::Address;
 /// The name of the file in a node's directory.
 pub const TEAM_FILE: &str = "team.toml";
 
-/// The file in a node's directory with the addresses of the joined nodes that were last connected, one on each line.
+/// The file in a node's directory with the addresses of the joined nodes that have last connected, one on each line.
 #[doc(hidden)]
 pub const GUESTS_FILE: &str = "guests";
+
+/// So many nodes that are away are remembered in [`GUESTS_FILE`].
+const ABSENT_GUESTS: usize = 64;
 
 /// The file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -141,10 +144,13 @@ impl Roster {
 
     /// Writes [`GUESTS_FILE`].
     pub(crate) fn note(&self, guests: &BTreeMap<AccountId, (String, u16)>) {
-        let lines = guests
-            .iter()
-            .map(|(id, (host, port))| format!("{}\n", Address::of_host(host, *port).of_node(*id)));
-        if let Err(error) = files::replace(&self.dir.join(GUESTS_FILE), String::from_iter(lines).as_bytes()) {
+        let file = self.dir.join(GUESTS_FILE);
+        let present = guests.iter().map(|(id, (host, port))| Address::of_host(host, *port).of_node(*id));
+        let earlier = files::read(&file).unwrap_or_default();
+        let earlier = earlier.lines().filter_map(|line| line.parse::<Address>().ok());
+        let absent = earlier.filter(|one| one.node().is_some_and(|id| !guests.contains_key(&id)));
+        let lines = present.chain(absent.take(ABSENT_GUESTS)).map(|address| format!("{address}\n"));
+        if let Err(error) = files::replace(&file, String::from_iter(lines).as_bytes()) {
             tracing::warn!("cannot note the addresses of the joined nodes: {error}");
         }
     }

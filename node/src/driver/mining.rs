@@ -9,6 +9,7 @@
 
 use super::{Driver, Origin};
 use crate::{
+    api_error::ApiError,
     error::Error,
     proto::{self, mine_request::Until},
     store::{BLOCKS_PER_UNDO, DEFAULT_HISTORY},
@@ -87,10 +88,11 @@ impl Driver {
         until: Until,
         validators: Vec<AccountId>,
         progress: mpsc::Sender<proto::Mined>,
-    ) -> Result<(), taonet_consensus::Error> {
+    ) -> Result<(), ApiError> {
         if self.mining.is_some() {
-            return Err(taonet_consensus::Error::InProgress);
+            return Err(taonet_consensus::Error::InProgress.into());
         }
+        self.refuse_to_replace_chain()?;
         self.replica.check_mining(&DEVELOPMENT_KEYS)?;
         self.mining = Some(Mining::new(until, validators, progress, self.replica.store()));
         Ok(())

@@ -7,6 +7,7 @@
 
 use super::{Driver, Origin, mining::DEVELOPMENT_KEYS};
 use crate::{
+    api_error::ApiError,
     config::{DATABASE_NAME, FILE_NAME, HAS_BLOCKS, NEVER_SIGNED},
     error::Error,
 };
@@ -15,7 +16,7 @@ use std::{
     mem::{self, Discriminant},
     path::{Path, PathBuf},
 };
-use taonet_chain::{keys::DevKey, text::quoted};
+use taonet_chain::{Code, keys::DevKey, text::quoted};
 use taonet_consensus::{Incoming, NodeId, Rejoining, Surroundings};
 use taonet_p2p::Network;
 use tokio::sync::mpsc;
@@ -76,6 +77,16 @@ impl Driver {
         Ok(())
     }
 
+    /// Refuses to mine in the place of a lost chain, which another node may still have.
+    pub(super) fn refuse_to_replace_chain(&self) -> Result<(), ApiError> {
+        if self.rejoin.surroundings.had_blocks && self.has_no_blocks() && !self.replica.guard().is_open() {
+            let sentence = "nothing was mined: the node has lost its chain, and would begin another one";
+            let remedy = "`taonet status` says how to get the chain back.";
+            return Err(ApiError::new(Code::PolicyViolation, "ChainIsGone", sentence, remedy));
+        }
+        Ok(())
+    }
+
     /// Writes [`HAS_BLOCKS`], and logs how the rejoining goes.
     pub(super) fn watch_rejoining(&mut self) {
         if !self.rejoin.surroundings.had_blocks && !self.has_no_blocks() {
@@ -94,7 +105,8 @@ impl Driver {
         match now {
             _ if before == self.rejoin.logged => {}
             Some(Rejoining::ChainIsGone) => tracing::error!(
-                "the chain is gone: neither this node nor any other has a block; put a database back, or, {}",
+                "the chain is gone: no authority and no configured peer has a block; put a database back, or add a \
+                 node that has the chain to `peers`, which `taonet status` may name; only if there is none, {}",
                 self.rejoin.how_to_begin_again()
             ),
             Some(_) if before.is_none() => tracing::warn!(

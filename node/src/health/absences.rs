@@ -3,11 +3,9 @@
 use super::{
     facts::Facts,
     problem::{Kind, NO_QUORUM, Problem},
-    seen::{Process, Seen, duration, power_of},
+    seen::{CHECK_ADDRESSES, Process, Seen, duration, power_of},
 };
 use taonet_chain::AccountId;
-
-const CHECK_ADDRESSES: &str = "check the addresses of its peers, and that no firewall closes their ports";
 
 /// Returns `2 of 4 authorities reachable, 3 needed`, with percentages if the authorities have different powers. Both
 /// arguments are a number of authorities and their power.

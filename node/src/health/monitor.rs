@@ -29,7 +29,7 @@ use tokio::{
 };
 
 /// A peer that neither answers nor sends anything else in this time is silent. One that only does not answer is busy.
-const SILENT_TIME: Duration = Duration::from_secs(5);
+const SILENT_TIME: Duration = Duration::from_secs(4);
 /// How long the survey that has asked a follower waits for it (rule 4).
 const FOLLOWER_TIME: Duration = Duration::from_millis(200);
 const MIN_PAUSE: Duration = Duration::from_millis(50);

@@ -65,7 +65,8 @@ impl Seen {
         let sentence =
             format!("the authority {name} only observes, because it does not know what it has signed");
         let remedy = format!(
-            "it votes again when all other authorities have answered it; {}",
+            "it votes again when all other authorities have answered it. If most of them have lost their data, so must \
+             all peers in its node.toml; {}",
             self.restart(&node.account)
         );
         Some(Problem::passing("Observing", sentence, remedy))

@@ -14,6 +14,9 @@ const NAME_SIGNS: &str = "-_.";
 /// So many characters of its account follow the name of a node that shares it with another.
 const ACCOUNT_LENGTH: usize = 8;
 
+pub(super) const CHECK_ADDRESSES: &str =
+    "check the addresses of its peers, and that no firewall closes their ports";
+
 /// The input of a verdict.
 #[derive(Clone, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub struct Seen {
@@ -42,7 +45,7 @@ pub struct Recorded {
     pub closed: BTreeSet<(AccountId, AccountId)>,
     /// The checkpoint at which the nodes of the newest branch still are.
     pub checkpoint: Option<String>,
-    /// The colleagues' nodes that were last connected, each with its address for `peers`.
+    /// The colleagues' nodes that have connected, each with its address for `peers`.
     pub colleagues: Vec<(AccountId, String)>,
     /// The last checkpoint from before colleagues got the power to stop the chain.
     pub before_seats: Option<String>,
@@ -278,7 +281,8 @@ impl Seen {
         let mark = format!("create the file {NEVER_SIGNED} in the folder of {name}, and restart that node");
         let fetch = |holders: &[AccountId]| {
             let known = self.recorded.colleagues.iter().filter(|(holder, _)| holders.contains(holder));
-            let mut address = Vec::from_iter(known.map(|(_, address)| format!("\"{address}\""))).join(" or ");
+            let mut address =
+                Vec::from_iter(known.map(|(_, address)| format!("\"{address}\""))).join(" and ");
             if address.is_empty() {
                 address = format!("the address of {}", self.names_of(holders));
             }
@@ -309,7 +313,21 @@ impl Seen {
                 ),
             ),
         };
-        Problem::lasting("ChainIsGone", format!("{name} has lost its blocks, {rest}"), remedy)
+        let mut problem =
+            Problem::lasting("ChainIsGone", format!("{name} has lost its blocks, {rest}"), remedy);
+        // Nodes that run go on from the first copy that they get, so all copies must have been compared.
+        let mut away = unseen;
+        away.retain(|other| self.recorded.colleagues.iter().any(|(colleague, _)| colleague == other));
+        if !away.is_empty() && self.facts(account).is_some() {
+            let away = self.names_of(&away);
+            problem.sentence.extend(copy.map(|_| format!(", and {away} may have more")));
+            problem.remedy = format!(
+                "bring {away} back, and ask again: start each node that does not run. For one that runs, \
+                 {CHECK_ADDRESSES}; only if that fails, {}",
+                problem.remedy
+            );
+        }
+        problem
     }
 
     /// The remedy that opens all links.

@@ -10,11 +10,26 @@ use taonet_chain::Code;
 use taonet_node::{ApiError, Client, health::Facts};
 use tokio::{task::JoinSet, time::timeout};
 
-/// A node that runs, and does not answer in this time, is silent.
+/// A node that runs, and does not answer in this time, is silent. Two surveys of its peers fit into it, so a
+/// node that is asked for them may first finish one for somebody else.
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The name of the error for a node that gives no answer.
 pub(crate) const SILENT: &str = "NodeSilent";
+
+fn silent(name: &str, why: &str) -> ApiError {
+    let remedy = "If the node does not come back, restart it. `taonet status` says what a node of this computer needs.";
+    ApiError::new(Code::Unknown, SILENT, format!("{name}: {why}"), remedy)
+}
+
+/// Waits for the answer of the node with this name or address, until it counts as silent.
+pub(crate) async fn in_time<T>(
+    name: &str,
+    question: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
+    let answer = timeout(ANSWER_TIMEOUT, question).await;
+    answer.unwrap_or_else(|_| Err(silent(name, &format!("no answer in {ANSWER_TIMEOUT:?}"))))
+}
 
 impl NodeRecord {
     /// Connects to the node, and runs `question`.
@@ -22,17 +37,13 @@ impl NodeRecord {
         &self,
         question: impl FnOnce(Client) -> F,
     ) -> Result<T, ApiError> {
-        let silent = |why: &str| {
-            let remedy = "`taonet status` says what the node needs.";
-            ApiError::new(Code::Unknown, SILENT, format!("{}: {why}", self.name), remedy)
-        };
+        let silent = |why: &str| silent(&self.name, why);
         // A paused node accepts connections, and never answers.
         if NodeState::of(self.process) == NodeState::Paused {
             return Err(silent("it is paused"));
         }
         let asked = async { question(self.connect().await.map_err(|error| silent(&error.sentence))?).await };
-        let answer = timeout(ANSWER_TIMEOUT, asked).await;
-        answer.unwrap_or_else(|_| Err(silent(&format!("no answer in {ANSWER_TIMEOUT:?}"))))
+        in_time(&self.name, asked).await
     }
 
     /// What the node tells about itself, if it runs and answers.

@@ -35,7 +35,7 @@ use taonet_node::{
     store::Syncs,
     telemetry::last_lines,
 };
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 /// A new network counts as up at this height. With slots of more than a second, one block less is enough.
 pub const HEIGHT: u64 = 2;
@@ -45,6 +45,9 @@ pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The time between attempts to connect to a node that does not listen yet.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
+
+/// The longest pause before a node is asked for its height again.
+const LONGEST_PAUSE: Duration = Duration::from_millis(20);
 
 /// The timeout for one connection attempt. An unrelated process might listen at the address and never answer, which
 /// would block the attempt forever.
@@ -225,21 +228,36 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
 /// # Errors
 /// Fails if a node is not connected in time.
 pub async fn connected(nodes: &[Node]) -> Result<(), ApiError> {
+    let all = Vec::from_iter(nodes.iter().map(|node| &node.record));
     for node in nodes {
-        let failed = |error: ApiError| node.record.failure(format!("cannot read its peers: {error}"));
+        node.connected_to(&all).await?;
+    }
+    Ok(())
+}
+
+impl Node {
+    /// Waits until this node is connected to these. A shared network has further peers, so their number says nothing.
+    pub(super) async fn connected_to(&self, all: &[&NodeRecord]) -> Result<(), ApiError> {
+        let failed = |error: ApiError| self.record.failure(format!("cannot read its peers: {error}"));
+        let others = Vec::from_iter(all.iter().filter(|other| other.name != self.record.name));
+        let has_all = |peers: Vec<String>| others.iter().all(|other| peers.contains(&other.authority));
         let waiting = async {
-            // A shared network has further peers, so their number says nothing.
-            let others = || nodes.iter().filter(|other| other.record.name != node.record.name);
-            let has_all = |peers: Vec<String>| others().all(|other| peers.contains(&other.record.authority));
-            while !has_all(node.client.status().await.map_err(failed)?.connected) {
+            while !has_all(self.client.status().await.map_err(failed)?.connected) {
                 sleep(POLL_INTERVAL).await;
             }
             Ok(())
         };
-        let alone = || node.record.failure(format!("not connected to all other nodes in {TIMEOUT:?}"));
-        timeout(TIMEOUT, waiting).await.unwrap_or_else(|_| Err(alone()))?;
+        let alone = || self.record.failure(format!("not connected to all other nodes in {TIMEOUT:?}"));
+        timeout(TIMEOUT, waiting).await.unwrap_or_else(|_| Err(alone()))
     }
-    Ok(())
+
+    /// The hash of a block. A node that has just taken a snapshot knows that of its last block, but does not store it.
+    async fn hash_at(&self, height: u64) -> Result<String, ApiError> {
+        match self.client.status().await? {
+            status if status.height == height => Ok(status.hash),
+            _ => self.client.block_at(height).await.map(|block| block.hash),
+        }
+    }
 }
 
 /// Waits until every node has the block at `height`, and checks that all nodes have the same block.
@@ -247,31 +265,61 @@ pub async fn connected(nodes: &[Node]) -> Result<(), ApiError> {
 /// # Errors
 /// Fails if a node is late, has stopped, or has a different block.
 pub async fn agree(nodes: &[Node], height: u64, time_limit: Duration) -> Result<Block, ApiError> {
-    let mut first: Option<Block> = None;
-    for node in nodes {
-        let block = block_of(node, height, time_limit).await?;
-        let expected = first.get_or_insert_with(|| block.clone());
-        if (&expected.hash, &expected.state_root) != (&block.hash, &block.state_root) {
-            return Err(node.record.failure(format!(
-                "its block {height} has hash {} and state root {}, but {} has hash {} and state root {}",
-                block.hash, block.state_root, nodes[0].record.name, expected.hash, expected.state_root
-            )));
-        }
-    }
-    first.ok_or_else(|| system_failure("no nodes", &ErrorKind::NotFound.into()))
+    let first = nodes.first().ok_or_else(|| system_failure("no nodes", &ErrorKind::NotFound.into()))?;
+    let failed = |node: &Node, error: ApiError| node.record.failure(error.sentence);
+    reach(nodes, height, time_limit, |_| {}).await.map_err(|(node, error)| failed(node, error))?;
+    first.client.block_at(height).await.map_err(|error| failed(first, error))
 }
 
-async fn block_of(node: &Node, height: u64, time_limit: Duration) -> Result<Block, ApiError> {
-    let failed = |error: ApiError| node.record.failure(format!("cannot read block {height}: {error}"));
-    match timeout(time_limit, node.client.wait_for_height(height)).await {
-        Ok(result) => result.map_err(failed)?,
-        Err(_) => {
-            let at = node.client.status().await.map_err(failed)?.height;
-            let check = format!("did not reach block {height} within {time_limit:?}; it is at block {at}");
-            return Err(node.record.failure(check));
+/// The wait behind [`agree`]. It calls `progress` with the height of the slowest node. An error comes with the node
+/// that has caused it.
+pub(super) async fn reach(
+    nodes: &[Node],
+    height: u64,
+    time_limit: Duration,
+    mut progress: impl FnMut(u64),
+) -> Result<(), (&Node, ApiError)> {
+    let begun = Instant::now();
+    loop {
+        let mut heights = Vec::new();
+        for node in nodes {
+            heights.push((node.client.status().await.map_err(|error| (node, error))?.height, node));
         }
-    };
-    node.client.block_at(height).await.map_err(failed)
+        let slowest = heights.into_iter().filter(|(at, _)| *at < height).min_by_key(|(at, _)| *at);
+        let Some((at, node)) = slowest else { break };
+        progress(at);
+        if begun.elapsed() > time_limit {
+            return Err((node, late(&node.record.name, height, at, time_limit)));
+        }
+        pause_since(begun).await;
+    }
+    let mut first = None;
+    // Block 0 needs no check, because the nodes compared their genesis when they connected.
+    for node in nodes.iter().filter(|_| height > 0) {
+        let hash = node.hash_at(height).await.map_err(|error| (node, error))?;
+        let (name, expected) = (&node.record.name, first.get_or_insert_with(|| hash.clone()));
+        if hash != *expected {
+            let sentence = format!("block {height} of {name} is {hash}, but the first node has {expected}");
+            return Err((node, disagreement(sentence)));
+        }
+    }
+    Ok(())
+}
+
+/// Pauses between two requests of a wait that began at `begun`. Most waits are short, so the first pauses are too.
+pub(super) async fn pause_since(begun: Instant) {
+    sleep(LONGEST_PAUSE.min(begun.elapsed() / 8)).await;
+}
+
+pub(super) fn disagreement(sentence: impl fmt::Display) -> ApiError {
+    let remedy = "`taonet status` says what the nodes need. Unless a node failed earlier, this is a bug: keep the \
+                  network's folder for a bug report.";
+    ApiError::new(Code::Internal, "Disagreement", sentence, remedy)
+}
+
+pub(super) fn late(name: &str, height: u64, at: u64, time_limit: Duration) -> ApiError {
+    let sentence = format!("{name} did not reach block {height} within {time_limit:?}; it is at block {at}");
+    ApiError::new(Code::Internal, "NodeLate", sentence, "See `taonet status` and `taonet logs`.")
 }
 
 /// The error for a node or a neuron that is not running.

@@ -3,18 +3,25 @@
 //! Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node. Each
 //! revert starts a new *branch* of the chain, with a higher number.
 
-use super::time::{SYNC_TIMEOUT, TimeControl, disagreement, late, pause_since};
+use super::time::{SYNC_TIMEOUT, TimeControl};
 use crate::network::{
-    node::Node,
-    stored::{record::Record, seats::BEFORE_SEATS},
+    node::{Node, disagreement, late, pause_since},
+    stored::{folders::unwritable, record::Record, seats::BEFORE_SEATS},
 };
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::{
+    fs,
+    time::{SystemTime, UNIX_EPOCH},
+};
 use taonet_chain::Code;
 use taonet_node::{
-    ApiError,
+    ApiError, files,
     proto::{Checkpoint, Control, RevertRequest},
 };
 use tokio::time::{Instant, timeout};
+
+/// The file in a network's folder with the number of its last branch. Nodes forget that with their databases, and a
+/// colleague's node would take a number that is used again for its own branch.
+const LAST_BRANCH: &str = "last-branch";
 
 #[allow(clippy::missing_errors_doc)]
 impl TimeControl {
@@ -50,7 +57,9 @@ impl TimeControl {
             ApiError::not_found(sentence, "List the usable checkpoints with `taonet dev checkpoints`.")
         })?;
         let branches = self.controls().await?.into_iter().map(|(_, control)| control.branch);
-        let branch = branches.max().unwrap_or(0).saturating_add(1);
+        let file = self.dir().join(LAST_BRANCH);
+        let last = files::read_own(&file).ok().and_then(|text| text.parse().ok());
+        let branch = branches.chain(last).max().unwrap_or(0).saturating_add(1);
         let offset_ms = clock_offset(target.clock_ms);
         let revert = |node: Node, dry_run: bool| {
             let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
@@ -60,6 +69,7 @@ impl TimeControl {
             self.ask_all(|node| revert(node, true)).await?;
         }
         self.ask_all(|node| revert(node, false)).await?;
+        fs::write(file, branch.to_string()).map_err(unwritable)?;
         for node in &self.nodes {
             let name = &node.record.name;
             let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch)).await;

@@ -14,7 +14,7 @@ pub(crate) use taonet_node::health::NO_QUORUM;
 
 use super::held::{Held, mode_name};
 use crate::network::{
-    asking::ANSWER_TIMEOUT,
+    asking::in_time,
     links::Quorum,
     node::NodeState,
     programs::serving,
@@ -30,14 +30,11 @@ use taonet_node::{
     health::{Facts, Problem, Seen, Verdict},
     proto::{Control, Production, Status},
 };
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 /// See rule 2. A node restarts in less time.
 const LOOKS: usize = 5;
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
-
-/// How long a node may take to ask its peers. It may first have to finish asking them for somebody else.
-pub(crate) const SURVEY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// One look at all nodes of a network.
 pub(crate) struct Health {
@@ -95,7 +92,7 @@ impl Health {
             }));
         }
         let abandoned = Held::read(&record.dir).filter(Held::is_abandoned).map(|held| held.mode);
-        let checkpoint = timeout(ANSWER_TIMEOUT, recorded::checkpoint(&seen, &clients)).await.ok().flatten();
+        let checkpoint = recorded::checkpoint(&seen, &clients).await;
         seen.recorded = recorded::of(record, &seen, checkpoint);
         let missed_revert = seen.missed_revert().filter(|_| !seen.recorded.is_changing).map(|problem| {
             let remedy = "That reunites the nodes, and keeps the newest branch.";
@@ -146,7 +143,7 @@ impl Health {
             let mut others = Vec::from_iter(connected.iter().filter(is_wanted).copied());
             others.retain(|peer| !self.seen.was_asked(peer) && !tried.contains(peer));
             if !others.is_empty()
-                && let Ok(Ok(seen)) = timeout(SURVEY_TIMEOUT, client.facts(true)).await
+                && let Ok(seen) = in_time(client.address(), client.facts(true)).await
             {
                 self.seen.add(seen);
             }

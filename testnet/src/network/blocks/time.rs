@@ -22,9 +22,9 @@ use super::{
     held::{Held, Holding},
 };
 use crate::network::{
-    asking::{ANSWER_TIMEOUT, SILENT, in_order},
+    asking::{SILENT, in_order, in_time},
     neurons::VALIDATOR,
-    node::{Node, NodeState},
+    node::{Node, NodeState, disagreement, reach},
     programs::serving,
     stored::{record::Record, turn::Turn},
 };
@@ -41,13 +41,9 @@ use taonet_node::{
     proto::{Control, Mined, Production, Subnet, mine_request::Until},
 };
 use taonet_subnets::neurons::Policy;
-use tokio::time::{Instant, sleep, timeout};
 
 /// The timeout for the nodes to reach the same block, and for a node to revert. Both normally take far less time.
 pub(super) const SYNC_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// The longest pause before a node is asked for its height again.
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The lowest expected sync speed, in blocks per second. It is used to compute timeouts.
 const SLOWEST_SYNC: u64 = 50;
@@ -306,8 +302,8 @@ impl TimeControl {
         let _turn = self.turn("changing how blocks are made").await?;
         self.prepare_mode(before).await?;
         let unless_released = |node: Node| async move {
-            let answer = timeout(ANSWER_TIMEOUT, node.client.produce(before, 0)).await;
-            Ok((!matches!(answer, Ok(Ok(_)))).then_some(node.record.name))
+            let answer = in_time(&node.record.name, node.client.produce(before, 0)).await;
+            Ok(answer.is_err().then_some(node.record.name))
         };
         let left = Vec::from_iter(self.ask_all(unless_released).await?.into_iter().flatten());
         if left.is_empty() {
@@ -384,54 +380,9 @@ impl TimeControl {
         progress: impl FnMut(u64),
     ) -> Result<(), ApiError> {
         let clients = Vec::from_iter(self.nodes.iter().map(|node| &node.client));
-        with_quorum(self.dir(), &clients, self.poll_all(height, time_limit, progress)).await
-    }
-
-    async fn poll_all(
-        &self,
-        height: u64,
-        time_limit: Duration,
-        mut progress: impl FnMut(u64),
-    ) -> Result<(), ApiError> {
-        let begun = Instant::now();
-        loop {
-            let mut slowest = (u64::MAX, "");
-            for node in &self.nodes {
-                slowest = slowest.min((node.client.status().await?.height, node.record.name.as_str()));
-            }
-            let (lowest, name) = slowest;
-            if lowest >= height {
-                return self.compare(height).await;
-            }
-            progress(lowest);
-            if begun.elapsed() > time_limit {
-                return Err(late(name, height, lowest, time_limit));
-            }
-            pause_since(begun).await;
-        }
-    }
-
-    async fn compare(&self, height: u64) -> Result<(), ApiError> {
-        // Block 0 needs no check, because the nodes compared their genesis when they connected.
-        if height == 0 {
-            return Ok(());
-        }
-        // A node that has just taken a snapshot knows the hash of its last block, but does not store that block.
-        let hash_at = async |client: &Client| match client.status().await? {
-            status if status.height == height => Ok(status.hash),
-            _ => client.block_at(height).await.map(|block| block.hash),
-        };
-        let expected = hash_at(self.client()).await?;
-        for node in &self.nodes {
-            let hash = hash_at(&node.client).await?;
-            if hash != expected {
-                let name = &node.record.name;
-                let sentence =
-                    format!("block {height} of {name} is {hash}, but the first node has {expected}");
-                return Err(disagreement(sentence));
-            }
-        }
-        Ok(())
+        let reached =
+            async { reach(&self.nodes, height, time_limit, progress).await.map_err(|(_, error)| error) };
+        with_quorum(self.dir(), &clients, reached).await
     }
 
     /// How long the other nodes may take to fetch this number of mined blocks.
@@ -467,22 +418,6 @@ fn working_validators(record: &Record, height: u64) -> Vec<String> {
 pub(crate) fn stays_online(policy: Option<&str>, height: u64) -> bool {
     let offline = policy.and_then(|text| text.parse::<Policy<String>>().ok()?.offline);
     offline.is_none_or(|blocks| blocks.end <= height)
-}
-
-/// Pauses between two requests of a wait that began at `begun`. Most waits are short, so the first pauses are too.
-pub(super) async fn pause_since(begun: Instant) {
-    sleep(POLL_INTERVAL.min(begun.elapsed() / 8)).await;
-}
-
-pub(super) fn disagreement(sentence: impl fmt::Display) -> ApiError {
-    let remedy = "Revert all nodes to a checkpoint: `taonet dev checkpoints`, `taonet dev revert NAME`. Unless a \
-                  node failed earlier, this is a bug: keep the network's folder for a bug report.";
-    ApiError::new(Code::Internal, "Disagreement", sentence, remedy)
-}
-
-pub(super) fn late(name: &str, height: u64, at: u64, time_limit: Duration) -> ApiError {
-    let sentence = format!("{name} did not reach block {height} within {time_limit:?}; it is at block {at}");
-    ApiError::new(Code::Internal, "NodeLate", sentence, "See `taonet status` and `taonet logs`.")
 }
 
 pub(crate) fn list(absent: &[Absent]) -> String {

@@ -35,7 +35,6 @@ use taonet_node::{
     store::Saved,
 };
 use taonet_subnets::amount::Tao;
-use tokio::time::timeout;
 
 /// A marker file in the folder of a node whose address the older neurons do not have.
 const ADDED: &str = "added";
@@ -114,18 +113,8 @@ impl Record {
         let source = node::connect(&source).await?;
         let height = source.client.status().await?.height;
         // The new node hears of transactions and mined blocks only through a connection.
-        let runs =
-            |node: &&NodeRecord| node.name != name && NodeState::of(node.process) == NodeState::Running;
-        let has_all =
-            |peers: Vec<String>| self.nodes.iter().filter(runs).all(|node| peers.contains(&node.authority));
-        let connected = async {
-            while !has_all(started.client.status().await?.connected) {
-                tokio::time::sleep(Duration::from_millis(10)).await;
-            }
-            Ok::<_, ApiError>(())
-        };
-        let alone = |_| started.record.failure(format!("not connected to all nodes in {:?}", node::TIMEOUT));
-        timeout(node::TIMEOUT, connected).await.map_err(alone)??;
+        let running = self.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running);
+        started.connected_to(&Vec::from_iter(running)).await?;
         if height > copied {
             node::agree(&[source, started.clone()], height, node::TIMEOUT).await?;
         }
@@ -148,11 +137,8 @@ impl Record {
         let chain = Chain::in_turn(self, turn).await?;
         chain.set_authority(&self.nodes[index], false).await?;
         let height = chain.client.status().await?.height;
-        for other in self.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running) {
-            // A node behind a cut link stays behind.
-            let has_block = async { other.connect().await?.wait_for_height(height).await };
-            let _ = timeout(Duration::from_secs(5), has_block).await;
-        }
+        // A node behind a cut link stays behind.
+        self.ask_all(move |client| async move { client.wait_for_height(height).await }).await;
         self.keep_chain_without(&[&self.nodes[index].name]).await?;
         self.note_removal(&self.nodes[index]).map_err(unwritable)?;
         let gone = self.forget_node(index)?;

@@ -18,6 +18,7 @@
 use super::{P2P_PORT, RPC_PORT, settings};
 use crate::{
     network::{
+        links::Quorum,
         neurons,
         plan::{self, Options, invalid},
         ports::Ports,
@@ -308,7 +309,7 @@ async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, sc
                 screen.line(obstacle);
             }
         }
-        if 3 * without_blocks > 2 * hosts.len() {
+        if Quorum::count((0..hosts.len()).map(|host| (1, host < without_blocks))).suffices() {
             return true;
         }
         sleep(ATTEMPT_TIME).await;

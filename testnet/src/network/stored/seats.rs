@@ -2,6 +2,7 @@
 //! a time before `taonet net remove`.
 
 use super::record::{NodeRecord, Record};
+use crate::network::links::Quorum;
 use std::io::{self, Write};
 use taonet_chain::{AuthoritySet, DevOptions, Keypair};
 use taonet_node::files;
@@ -17,10 +18,9 @@ pub(crate) const BEFORE_SEATS: &str = "before-seats-";
 
 /// Says so if the authorities that are not the network's own can stop the chain.
 pub(crate) fn dependence(set: &AuthoritySet, is_own: impl Fn(&str) -> bool) -> Option<String> {
-    let others = set.iter().filter(|seat| !is_own(&seat.id.to_string()));
-    let power: u128 = others.map(|seat| u128::from(seat.power)).sum();
-    (power > 0 && !set.is_quorum(set.total() - power)).then(|| {
-        let percent = power * 100 / set.total();
+    let own = Quorum::count(set.iter().map(|seat| (seat.power, is_own(&seat.id.to_string()))));
+    (own.power < own.all_power && !own.suffices()).then(|| {
+        let percent = u128::from(own.all_power - own.power) * 100 / u128::from(own.all_power);
         format!("colleagues have {percent} % of the voting power, so no block comes without their nodes")
     })
 }

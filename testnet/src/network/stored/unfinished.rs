@@ -16,7 +16,7 @@ use taonet_node::files;
 pub(super) const RESERVED: [&str; 2] = ["keys", "logs"];
 
 /// What a network's folder has besides its record and the folders of its nodes and neurons.
-const ENTRIES: [&str; 21] = [
+const ENTRIES: [&str; 23] = [
     "genesis.toml",
     "names",
     "names.new",
@@ -36,6 +36,8 @@ const ENTRIES: [&str; 21] = [
     ".market",
     NO_SYNC,
     "listen.json",
+    "all-origins",
+    "last-branch",
     ".page",
     ".shim",
 ];

@@ -3,20 +3,15 @@
 use super::verdict;
 use crate::{
     cli::output::{CliError, Outcome, Output, block_on, failure_if, table::Table},
-    network::{
-        asking::{SILENT, in_order},
-        blocks::health::SURVEY_TIMEOUT,
-    },
+    network::asking::{SILENT, in_order, in_time},
 };
 use serde_json::json;
-use taonet_chain::Code;
 use taonet_node::{
     ApiError,
     cli::Global,
     client::Access,
     health::{Facts, Problem, Seen, Verdict},
 };
-use tokio::time::timeout;
 
 pub(super) fn show(global: &Global) -> Outcome {
     let output = Output::from(global);
@@ -47,11 +42,7 @@ pub(super) fn show(global: &Global) -> Outcome {
 }
 
 async fn ask(access: Access, address: String) -> Result<Seen, ApiError> {
-    let asked = timeout(SURVEY_TIMEOUT, async { access.connect(&address).await?.facts(true).await }).await;
-    asked.unwrap_or_else(|_| {
-        let sentence = format!("{address} has not answered in {SURVEY_TIMEOUT:?}");
-        Err(ApiError::new(Code::Unknown, SILENT, sentence, "Restart that node, or name another with --rpc."))
-    })
+    in_time(&address, async { access.connect(&address).await?.facts(true).await }).await
 }
 
 /// Fails if no address answers.

@@ -1,6 +1,7 @@
 //! What only the folder and the processes of a network tell about its health.
 
 use crate::network::{
+    asking::in_time,
     blocks::held::Held,
     links::Faults,
     node::NodeState,
@@ -105,8 +106,8 @@ pub(super) async fn checkpoint(seen: &Seen, clients: &[Client]) -> Option<String
     seen.nodes.iter().find(|node| node.branch != newest.branch)?;
     let mut common: Option<Vec<String>> = None;
     for client in clients {
-        let own =
-            client.checkpoints().await.ok()?.into_iter().filter(|one| one.hash == newest.hash.to_string());
+        let own = in_time(client.address(), client.checkpoints()).await.ok()?;
+        let own = own.into_iter().filter(|one| one.hash == newest.hash.to_string());
         let names =
             own.map(|one| one.name).filter(|name| common.as_ref().is_none_or(|all| all.contains(name)));
         common = Some(names.collect());
