@@ -1,6 +1,7 @@
 //! A colleague cannot stop or mislead the owner of a shared network, and each remedy works where its reader stands.
 
 use crate::{
+    clock::Library,
     home::{Home, TAONET, nodes, number, text, until},
     kept::{column, refused, run, status},
     shared::{Background, free_address, level, with_client},
@@ -71,7 +72,7 @@ impl Shared {
     }
 
     fn lose_all_databases(&self) {
-        self.run("net kill all");
+        self.home.taonet(&["net", "kill", "all"]);
         for node in 0..self.nodes {
             fs::remove_dir_all(self.file(&format!("n{node}/db"))).expect("removed");
         }
@@ -250,6 +251,97 @@ fn colleagues_have_different_names_and_one_that_sleeps_is_a_note() {
         assert!(verdict["well"] == true && verdict["moving"] == true, "{verdict}");
         verdict["notes"].to_string().contains("does not answer") || verdict["nodes"][0]["peers"] == 1
     });
+}
+
+#[test]
+fn the_wrong_clock_of_a_colleague_without_a_seat_is_a_note() {
+    let (home, theirs, address, library) = (Home::new(), Home::new(), free_address(83), Library::compile());
+    run(&home, &format!("up -d --preset mainnet --nodes 1 --no-sync --sdk-port 0 --listen {address}"));
+    let clock = library.clock(-300);
+    let _node = Background::start_with(&theirs, &["start", "--join", &address], clock.variables());
+    until("her clock is noted", || {
+        let verdict = status(&home);
+        assert!(verdict["well"] == true && verdict["moving"] == true, "{verdict}");
+        verdict["notes"].to_string().contains("ahead of the clock of guest")
+    });
+}
+
+#[test]
+fn a_peer_that_is_too_slow_to_greet_is_not_called_foreign() {
+    let home = Home::new();
+    let node = nodes(&run(&home, &format!("{UP} --nodes 2"))["network"]);
+    run(&home, "net link n0 n1 --latency 1s");
+    let logs =
+        || String::from_iter(node.iter().map(|one| fs::read_to_string(text(one, "log")).expect("a log")));
+    // The node must be paused after it has connected, and before its greeting has crossed the link.
+    let mut looks = 0..;
+    until("a peer is refused", || {
+        if looks.next().is_some_and(|look| look % 40 == 0) {
+            run(&home, "net restart n1");
+            run(&home, "net pause n1");
+        }
+        logs().contains("peer refused")
+    });
+    assert!(logs().contains("peer refused: it did not answer in time"), "{}", logs());
+}
+
+#[test]
+fn a_node_that_restarts_behind_a_partition_keeps_its_database() {
+    let net = Shared::up(84, 4);
+    let colleague = net.join();
+    for line in ["net partition n3", "kill n3", "dev fund //Zed 1", "net restart n3"] {
+        net.run(line);
+    }
+    let n3 = text(&status(&net.home)["nodes"][3], "rpc").to_owned();
+    until("the colleague is connected to n3", || {
+        net.run(&format!("query status --rpc {n3}"))["connected"].to_string().contains(&colleague.account)
+    });
+    let verdict = status(&net.home);
+    assert_eq!(column(&verdict, "problems", "remedy"), json!(["`taonet net heal`"]), "{verdict}");
+    net.run("net heal");
+    level(&net.home, &n3);
+}
+
+#[test]
+fn nothing_is_mined_in_the_place_of_a_lost_chain() {
+    let net = Shared::up(85, 2);
+    let colleague = net.join();
+    level(&net.home, &colleague.rpc);
+    net.lose_all_databases();
+    refused(&net.home, "dev mine 1", "has lost its chain");
+    assert_eq!(net.run("query status")["height"], 0);
+}
+
+#[test]
+fn a_revert_after_the_loss_of_all_databases_takes_the_colleague_along() {
+    let net = Shared::up(86, 2);
+    let colleague = net.join();
+    for line in ["dev checkpoint c", "dev revert c", "dev fund //Zed 1"] {
+        net.run(line);
+    }
+    level(&net.home, &colleague.rpc);
+    net.lose_all_databases();
+    net.run("dev revert c");
+    assert_eq!(net.run("dev blocks")[0]["branch"], 2, "she has other blocks on branch 1");
+}
+
+#[test]
+fn a_lost_chain_is_not_taken_from_one_colleague_while_another_may_have_more_of_it() {
+    let net = Shared::up(87, 2);
+    let [early, late] = [net.join(), net.join()];
+    signal(&early.node, Signal::STOP);
+    net.run("dev fund //Zed 1");
+    level(&net.home, &late.rpc);
+    let noted = || fs::read_to_string(net.file("n0/guests")).unwrap_or_default();
+    until("both are noted", || noted().lines().count() == 2);
+    net.run("net kill all");
+    let account = late.account.clone();
+    drop(late);
+    net.lose_all_databases();
+    signal(&early.node, Signal::CONT);
+    let problem = net.problem("has the chain up to block");
+    assert!(text(&problem, "sentence").contains(&account), "{problem}");
+    assert!(text(&problem, "remedy").starts_with(&format!("bring {account} back")), "{problem}");
 }
 
 #[test]

@@ -4,7 +4,9 @@ mod accidents;
 mod answers;
 mod authors;
 mod calls;
-#[cfg(target_os = "linux")]
+#[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
+mod clock;
+#[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod colleagues;
 mod commands;
 mod dependencies;

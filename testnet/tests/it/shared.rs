@@ -24,14 +24,18 @@ pub(crate) struct Background {
 
 impl Background {
     pub(crate) fn start(home: &Home, words: &[&str]) -> Background {
+        Background::start_with(home, words, Vec::new())
+    }
+
+    pub(crate) fn start_with(home: &Home, words: &[&str], variables: Vec<(&str, PathBuf)>) -> Background {
         let log = tempfile::NamedTempFile::new_in(home.0.path()).expect("a file").keep().expect("kept").1;
         let mut command = Command::new(TAONET);
-        command.args(words).env("TAONET_HOME", home.0.path()).stdin(Stdio::null());
+        command.args(words).envs(variables).env("TAONET_HOME", home.0.path()).stdin(Stdio::null());
         let child = command.stderr(File::create(&log).expect("a log")).spawn().expect("taonet runs");
         Background { child, log }
     }
 
-    fn said(&self) -> String {
+    pub(crate) fn said(&self) -> String {
         fs::read_to_string(&self.log).expect("a log")
     }
 

@@ -1,43 +1,53 @@
 //! A storm of operators: random documented commands and accidents on real nodes, some of them at the same time.
+//! Most networks are shared, with colleagues whose nodes stop, sleep, move and have wrong clocks.
 //!
 //! Rules:
 //! 1. No command may panic, or run for [`SILENCE`] without a word. One that has said what it waits for is interrupted.
-//! 2. After [`STEPS`] steps, the faults are undone as the manual says. While `status` fails, its remedy is run as
-//!    printed.
-//! 3. Then `status` must be well, a transfer must be executed, and all nodes must have the same block.
+//! 2. After [`STEPS`] steps, the owner undoes the faults as the manual says. While `status` fails for the owner or
+//!    for a colleague, its remedy is followed.
+//! 3. If `status` is well for all, a transfer must be executed, and all nodes must have the same block.
 //! 4. No receipt may be lost or be missing from a saved file, unless a revert has asked for that. So the only database
 //!    with a block is never deleted.
+//! 5. If the network has a token, no port of the owner's nodes answers without it.
 //!
 //! `TAONET_OPERATOR_SEEDS=0..200` chooses the seeds. A seed fixes the commands, but not the timing of the processes.
 
-use crate::home::{Home, TAONET, interrupt};
+mod colleagues;
+mod remedies;
+
+use crate::{
+    clock::Library,
+    home::{Home, TAONET, interrupt},
+    shared::free_address,
+};
+use colleagues::{Colleague, TOKEN, place};
 use serde_json::Value;
 use std::{
     collections::BTreeMap,
     env, fs,
     ops::Range,
+    panic::{self, AssertUnwindSafe},
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     sync::Mutex,
     thread,
     time::{Duration, Instant},
 };
-use taonet_node::store::Saved;
 use taonet_simulator::sim::Random;
 
-const STEPS: usize = 12;
+const STEPS: usize = 14;
 
 /// No working command needs this long, even on a busy computer.
-const SILENCE: Duration = Duration::from_secs(120);
+const SILENCE: Duration = Duration::from_secs(180);
 
 /// How long the operator watches a command that has said what it waits for.
 const PATIENCE: Duration = Duration::from_secs(8);
 
 /// How often a remedy may be needed. Each mends one problem, and may uncover the next.
-const REMEDIES: usize = 6;
+const REMEDIES: usize = 8;
 
 /// Most of a storm is waiting, so several run side by side.
-const SIDE_BY_SIDE: usize = 6;
+const SIDE_BY_SIDE: u8 = 4;
 
 type Verdict<T = ()> = Result<T, String>;
 
@@ -70,8 +80,15 @@ struct Ended {
     result: Value,
 }
 
-struct Storm {
+struct Storm<'a> {
+    colleagues: Vec<Colleague>,
     home: Home,
+    library: &'a Library,
+    /// Where a shared network listens, and where it moves next.
+    addresses: [String; 2],
+    has_token: bool,
+    /// The owner's nodes have all lost their databases, so only a colleague may have the chain.
+    has_lost_all: bool,
     random: Random,
     /// All commands so far, with what they said.
     diary: Vec<String>,
@@ -83,7 +100,7 @@ struct Storm {
     may_be_split: bool,
 }
 
-impl Storm {
+impl Storm<'_> {
     fn below(&mut self, limit: usize) -> usize {
         self.random.below(limit as u64) as usize
     }
@@ -96,10 +113,14 @@ impl Storm {
         self.home.0.path().join("a")
     }
 
-    /// The name and the address of each node.
+    fn record(&self) -> Value {
+        serde_json::from_slice(&fs::read(self.folder().join("network.json")).expect("a record"))
+            .expect("JSON")
+    }
+
+    /// The name and the address of each of the owner's nodes.
     fn nodes(&self) -> Vec<(String, String)> {
-        let record = fs::read(self.folder().join("network.json")).expect("a record");
-        let record: Value = serde_json::from_slice(&record).expect("JSON");
+        let record = self.record();
         let field = |node: &Value, name: &str| node[name].as_str().expect("text").to_owned();
         crate::home::nodes(&record).iter().map(|node| (field(node, "name"), field(node, "rpc"))).collect()
     }
@@ -114,6 +135,7 @@ impl Storm {
         command.args(["-c", &format!("exec {line}")]).current_dir(self.home.0.path());
         command.env("PATH", format!("{programs}:{}", env::var("PATH").unwrap_or_default()));
         command.env("TAONET_HOME", self.home.0.path()).stdin(Stdio::null()).stdout(out).stderr(err);
+        command.envs(self.has_token.then_some(("TAONET_TOKEN", TOKEN)));
         let child = command.spawn().expect("sh runs");
         Running { line: line.to_owned(), fate, child, files, begun: Instant::now() }
     }
@@ -142,7 +164,9 @@ impl Storm {
                 _ => {}
             }
             signalled |= gives_up;
-            thread::sleep(Duration::from_millis(10));
+            let is_timed = !matches!(command.fate, Fate::Watched | Fate::Awaited);
+            let longest = Duration::from_millis(if is_timed { 10 } else { 250 });
+            thread::sleep((time / 4).clamp(Duration::from_millis(10), longest));
         };
         let ([out, err], line) = (command.files.each_ref().map(read), command.line);
         let result: Value = serde_json::from_str(&out).unwrap_or_default();
@@ -194,7 +218,7 @@ impl Storm {
                 has_reverted = true;
             }
         }
-        let highest = self.receipts.values().max().copied();
+        let highest = self.receipts.values().max().copied().filter(|_| !self.has_lost_all);
         for ended in all {
             if let Some(name) = after(ended, "dev checkpoint ") {
                 self.checkpoints.insert(name, self.receipts.clone());
@@ -211,15 +235,16 @@ impl Storm {
         Ok(())
     }
 
-    /// A random command. Commands that run together have different `places`.
-    fn command(&mut self, place: usize) -> (String, Fate) {
-        let (nodes, number) = (self.nodes(), self.commands + place);
+    /// A random command. Commands that run together have different turns.
+    fn command(&mut self, turn: usize) -> (String, Fate) {
+        let (nodes, number) = (self.nodes(), self.commands + turn);
         let ((node, rpc), (other, _)) = (self.pick(&nodes), self.pick(&nodes));
         let names = Vec::from_iter(self.checkpoints.keys().cloned().chain(["start".to_owned()]));
-        let (checkpoint, key) = (self.pick(&names), ["//Ferdie", "//One", "//Two"][place]);
-        let transfer = format!("wallet transfer -k {key} --to //Paid{number} --amount 1 --rpc {rpc}");
+        let (checkpoint, key) = (self.pick(&names), ["//Ferdie", "//One", "//Two"][turn]);
+        let pay = format!("wallet transfer -k {key} --to //Paid{number} --amount 1");
+        let transfer = format!("{pay} --rpc {rpc}");
         let soon = Duration::from_millis(self.below(400) as u64);
-        let line = match self.below(30) {
+        let line = match self.below(if self.colleagues.is_empty() { 30 } else { 35 }) {
             0..=2 => format!("kill {node}"),
             3 => format!("pause {node}"),
             4 => "net resume all".to_owned(),
@@ -239,6 +264,11 @@ impl Storm {
             25 => format!("save s{number}"),
             26 => self.pick(&["down --keep", "up -d --name a"]).to_owned(),
             27 => return ("taonet --json dev mine 2000".to_owned(), Fate::Interrupted(soon)),
+            30 | 31 => self.seats(),
+            32.. => {
+                let her = self.below(self.colleagues.len());
+                return (self.colleagues[her].command(&pay), Fate::Watched);
+            }
             _ => {
                 let (revert, remove) = (format!("dev revert {checkpoint}"), format!("net remove {node}"));
                 let line = self.pick(&["dev mine 2000", &revert, "net add --authority", &remove]);
@@ -248,12 +278,12 @@ impl Storm {
         (format!("taonet --json {line}"), Fate::Watched)
     }
 
-    /// Kills a node and deletes its database, if another one has all its blocks.
+    /// Kills a node and deletes its database, if another of the owner's has all its blocks.
     fn lose_a_database(&mut self) -> Verdict {
         let nodes = self.nodes();
         let (node, _) = self.pick(&nodes);
         self.run(&format!("kill {node}"), Fate::Watched)?;
-        let place = |name: &str| Saved::branch_and_height_of(&self.folder().join(name).join("db"));
+        let place = |name: &str| place(&self.folder().join(name));
         if nodes
             .iter()
             .any(|(other, _)| *other != node && place(other).is_some() && place(other) >= place(&node))
@@ -267,16 +297,24 @@ impl Storm {
     }
 
     fn rage(&mut self) -> Verdict {
-        let (nodes, blocks) =
-            (self.pick(&[1, 2, 2, 3, 3, 4, 4, 5]), self.pick(&["250ms", "manual", "instant"]));
+        let (nodes, blocks) = (self.pick(&[1, 1, 2, 2, 3, 4]), self.pick(&["250ms", "manual", "instant"]));
         let consensus = self.pick(&["authority", "authority", "stake"]);
         let options = format!("--nodes {nodes} --blocks {blocks} --consensus {consensus}");
-        self.must(&format!("up -d --name a --bare --sdk-port 0 {options}"))?;
+        let is_shared = self.below(5) > 0;
+        let listen = if is_shared { format!(" --listen {}", self.addresses[0]) } else { String::new() };
+        self.must(&format!("up -d --name a --bare --no-sync --sdk-port 0 {options}{listen}"))?;
         self.must("dev fund //Paid0 1")?;
         self.must("dev checkpoint start")?;
+        if is_shared {
+            self.share()?;
+        }
         for _ in 0..STEPS {
+            if is_shared && self.below(3) == 0 {
+                self.befall()?;
+                continue;
+            }
             let count = self.pick(&[0, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 3]);
-            let lines = Vec::from_iter((0..count).map(|place| self.command(place)));
+            let lines = Vec::from_iter((0..count).map(|turn| self.command(turn)));
             if lines.is_empty() {
                 self.lose_a_database()?;
             } else {
@@ -295,30 +333,45 @@ impl Storm {
         for line in ["net resume all", "up -d --name a", "net heal --all"] {
             self.run(line, Fate::Awaited)?;
         }
+        self.await_colleagues();
+        let mut computers = Vec::from_iter([None].into_iter().chain((0..self.colleagues.len()).map(Some)));
+        let first = self.below(computers.len());
+        computers.rotate_left(first);
         for _ in 0..REMEDIES {
-            let status = self.run("status", Fate::Awaited)?.result;
-            if status["well"] == true {
-                return Ok(());
+            let mut is_well = true;
+            for computer in &computers {
+                is_well &= self.is_well_at(*computer)?;
             }
-            self.diary.push(format!("# {}", status["problems"]));
-            let remedy = status["problems"][0]["remedy"].as_str().ok_or("`status` fails without a remedy")?;
-            for line in remedy.split('`').skip(1).step_by(2) {
-                self.together(&[(line.to_owned(), Fate::Awaited)])?;
+            // A transaction that has been waiting since the storm may take the nonce, or change the authorities now.
+            if is_well && self.pay()?.is_some() && self.is_well_at(None)? {
+                return Ok(());
             }
         }
         Err("the remedies of `status` do not work".to_owned())
     }
 
-    /// Rules 3 and 4.
-    fn check(&mut self) -> Verdict {
+    /// Makes a transfer at a random node, and returns its height.
+    fn pay(&mut self) -> Verdict<Option<u64>> {
         let nodes = self.nodes();
         let (_, rpc) = self.pick(&nodes);
+        // Nothing can be mined if colleagues have a third of the power.
+        if !self.colleagues.is_empty()
+            && self.run("dev blocks", Fate::Awaited)?.result[0]["blocks"] == "manual"
+        {
+            self.run("dev blocks instant", Fate::Awaited)?;
+        }
         // This key may have transactions that have been waiting since the storm.
-        let transfer = format!("wallet transfer -k //Ferdie --to //Last --amount 1 --no-wait --rpc {rpc}");
-        self.must(&transfer)?;
-        let height = self.must(&format!("dev fund //Last 1 -k //Ferdie --rpc {rpc}"))?["height"].clone();
+        let paid = self.run(&format!("dev fund //Last 1 -k //Ferdie --rpc {rpc}"), Fate::Awaited)?;
+        Ok(paid.result["height"].as_u64())
+    }
+
+    /// Rules 3 to 5.
+    fn check(&mut self) -> Verdict {
+        let all = self.nodes().into_iter().map(|(_, rpc)| rpc);
+        let all = Vec::from_iter(all.chain(self.colleagues.iter().map(|her| her.rpc.clone())));
+        let height = self.pay()?.ok_or("the network is well, but executes no transfer")?;
         let mut hashes = Vec::new();
-        for (_, rpc) in &nodes {
+        for rpc in &all {
             hashes.push(self.must(&format!("query block {height} --wait --rpc {rpc}"))?["hash"].clone());
         }
         if hashes.iter().any(|hash| *hash != hashes[0] || hash.is_null()) {
@@ -332,14 +385,19 @@ impl Storm {
                 return Err(format!("a payment to {account} is lost"));
             }
         }
-        self.must("status").map(drop)
+        self.check_token()
     }
 }
 
-/// Runs one storm. Its failure has all its commands.
-fn storm(seed: u64) -> Verdict {
+/// Runs one storm. Its failure has all its commands. Storms that run side by side have different `lane`s.
+fn storm(seed: u64, lane: u8, library: &Library) -> Verdict {
     let mut storm = Storm {
+        colleagues: Vec::new(),
         home: Home::new(),
+        library,
+        addresses: [100, 150].map(|first| free_address(first + lane)),
+        has_token: false,
+        has_lost_all: false,
         random: Random::new(seed),
         diary: Vec::new(),
         commands: 0,
@@ -347,11 +405,14 @@ fn storm(seed: u64) -> Verdict {
         checkpoints: BTreeMap::new(),
         may_be_split: false,
     };
-    let verdict = storm.rage().and_then(|()| storm.repair()).and_then(|()| storm.check());
+    let run = || storm.rage().and_then(|()| storm.repair()).and_then(|()| storm.check());
+    let verdict = panic::catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|_| Err("a panic".to_owned()));
     verdict.map_err(|why| {
         let ends = ["status", "logs --lines 8"]
             .map(|line| storm.home.taonet(&Vec::from_iter(line.split(' '))).stdout);
-        format!("seed {seed}: {why}\n{}\n{}", storm.diary.join("\n"), String::from_utf8_lossy(&ends.concat()))
+        let theirs = String::from_iter(storm.colleagues.iter().map(Colleague::log));
+        let (diary, ends) = (storm.diary.join("\n"), String::from_utf8_lossy(&ends.concat()).into_owned());
+        format!("seed {seed}: {why}\n{diary}\n{ends}{theirs}")
     })
 }
 
@@ -365,14 +426,15 @@ fn seeds() -> Range<u64> {
 fn alone_a_network_survives_a_storm_of_operators() {
     let (left, failed) = (Mutex::new(seeds()), Mutex::new(Vec::new()));
     let next = || left.lock().expect("no thread panics with it").next();
-    let work = || {
+    let library = Library::compile();
+    let work = |lane| {
         while let Some(seed) = next() {
-            let verdict = storm(seed);
+            let verdict = storm(seed, lane, &library);
             eprintln!("{}", verdict.as_ref().err().unwrap_or(&format!("seed {seed} holds")));
             failed.lock().expect("no thread panics with it").extend(verdict.err().map(|_| seed));
         }
     };
-    thread::scope(|scope| (0..SIDE_BY_SIDE).for_each(|_| drop(scope.spawn(work))));
+    thread::scope(|scope| (0..SIDE_BY_SIDE).for_each(|lane| drop(scope.spawn(move || work(lane)))));
     let failed = failed.into_inner().expect("no thread panics with it");
     assert!(failed.is_empty(), "these seeds fail: {failed:?}; TAONET_OPERATOR_SEEDS=7..8 runs seed 7 again");
 }
