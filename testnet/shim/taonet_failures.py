@@ -7,7 +7,7 @@ Rules:
 2. It notes the worker in which a traceback is formatted, whether the error was handled or not.
 3. That worker has *ended* if it has talked to the chain and is gone, nobody has called its `join` or `is_alive`, and no
    other worker has run the same function. It was surely the program's loop if it has sent the last transaction, or if
-   no living worker has talked to the chain.
+   no other worker has talked to the chain.
 4. The program is *alive* while that worker lives. If the worker never talked to the chain, one that did counts too.
 5. Otherwise the shim says nothing, and the wrapper has only the log.
 """
@@ -88,7 +88,6 @@ class Program:
 
     def __init__(self) -> None:
         self.file = ""
-        self.talkers: weakref.WeakKeyDictionary[Worker, None] = weakref.WeakKeyDictionary()
         #: How many workers have run each function and talked to the chain.
         self.jobs: dict[object, int] = {}
         #: Who has talked last, and who has sent the last transaction.
@@ -103,7 +102,7 @@ class Program:
         """Rule 1."""
         self.talker = worker = current()
         if not worker.has_talked:
-            worker.has_talked, self.talkers[worker] = True, None
+            worker.has_talked = True
             if worker.job in self.jobs or len(self.jobs) < MAX_JOBS:
                 self.jobs[worker.job] = self.jobs.get(worker.job, 0) + 1
         if sends:
@@ -128,7 +127,7 @@ class Program:
 
     def note(self) -> dict[str, Any] | None:
         failures = list(self.failures.items())
-        has_others = any(other and other.is_alive() for other in (one() for one in self.talkers.keyrefs()))
+        has_others = len(self.jobs) > 1
         ended = [(has_others and one is not self.sender, one, text) for one, text in failures if self.has_ended(one)]
         for is_unsure, worker, traceback in sorted(ended, key=lambda one: one[0])[:1]:
             lines = "".join(traceback.format()).splitlines()

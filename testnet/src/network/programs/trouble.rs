@@ -54,7 +54,7 @@ const SEARCHED_LINES: usize = 400;
 pub(crate) enum Kind {
     /// Its loop has ended.
     Ended,
-    /// One of its threads or tasks has ended, and another that has talked to the chain lives.
+    /// One of its threads or tasks has ended, but another has talked to the chain too.
     Unsure,
     /// Only its log and its silence are known.
     Silent,
