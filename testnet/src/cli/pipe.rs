@@ -255,12 +255,6 @@ fn read(file: &Path) -> Answer {
     if description.contains_key("schema") {
         description.retain(|key, _| NETWORK_KEYS.contains(&key));
     }
-    // The package looks at this key itself, and knows only Python's booleans.
-    let subnets = description.get_mut("subnet").and_then(toml::Value::as_array_mut).into_iter().flatten();
-    for market in subnets.filter_map(|subnet| subnet.get_mut("market")) {
-        let text = market.as_str().map_or_else(|| market.to_string(), str::to_owned);
-        values::boolean(&text).into_iter().for_each(|is_on| *market = is_on.into());
-    }
     Ok(json!({ "description": description, "folder": source.folder.to_string_lossy() }))
 }
 

@@ -136,7 +136,8 @@ def fill(subnet: dict[str, Any], design: Design, share: float) -> tuple[list[str
         each = round(STAKE * (1 - share) / sum(len(names_of(one)) for one in validators))
         validators = [one | {"stake": each, "root": 0} for one in validators]
         validators.append({"name": CHALLENGER, "stake": round(STAKE * share)})
-    if (market := subnet.get("market")) is True or isinstance(market, dict):
+    market = subnet.get("market")
+    if isinstance(market, dict) or str(market).strip().lower() in ("true", "on", "yes", "1"):
         # Everybody keeps the pay until the end, so that an attacker and its twin sell at the same price.
         subnet["market"] = (market if isinstance(market, dict) else {}) | {"miners_sell": "0%", "validators_sell": "0%"}
     params = subnet.setdefault("params", {})
