@@ -43,8 +43,8 @@ def install(ports: str) -> None:
 
     def with_archive(real: Any) -> Any:
         def archives(network: str) -> Any:
-            is_here = network == "local" or network in [f"ws://{host}:{port}" for host in THIS_COMPUTER for port in both]
-            return [f"ws://127.0.0.1:{own}/archive"] if is_here else real(network)
+            here = ["local", *(f"ws://{host}:{port}" for host in THIS_COMPUTER for port in both)]
+            return [f"ws://127.0.0.1:{own}/archive"] if network in here else real(network)
 
         return archives
 

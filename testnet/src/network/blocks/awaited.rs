@@ -8,7 +8,7 @@ use crate::network::{
     programs::{
         failure::of_program,
         look::{Look, has_submitted},
-        state::Lack,
+        state::{Lack, OnChain},
         trouble,
         waits::lack,
     },
@@ -78,13 +78,13 @@ impl Awaited {
                     self.add("axon", neuron, format!("it has {}", lack(neuron)));
                 }
             } else if facts.is_custom {
-                let last = match facts.chain.filter(|chain| chain.has_set_weights()) {
+                let last = match facts.chain.filter(OnChain::has_set_weights) {
                     Some(chain) => format!("its last weights are of block {}", chain.last_update),
                     None => "it has set no weights".to_owned(),
                 };
                 match forbidden::why(&client, neuron).await? {
                     Some(why) => {
-                        others.push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))))
+                        others.push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))));
                     }
                     None if facts.lack().is_some() => self.add("weights", neuron, last),
                     None => others.push((neuron.clone(), last)),

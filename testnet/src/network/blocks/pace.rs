@@ -140,18 +140,15 @@ impl Pace {
         let slot = Duration::from_millis(record.slot_ms);
         let slot = if self.follows { slot.min(LONGEST_PAUSE) } else { slot };
         'poll: loop {
-            let is_signing = self.follows
-                && started.elapsed() >= slot
-                && self.due_one_computes(&needs)
-                && started.elapsed() < LONGEST_PAUSE;
+            let is_signing =
+                self.follows && self.due_one_computes(&needs) && started.elapsed() < LONGEST_PAUSE;
             if started.elapsed() >= slot && !is_signing {
                 return Ok(0);
             }
             sleep(POLL_INTERVAL).await;
             let mut blocks = BATCH;
-            for Need { neuron, spare, is_due } in &needs {
-                // One that is due is looked at too, to keep its history.
-                if (*spare > 0 || *is_due && self.follows) && !self.computes(neuron) && *spare > 0 {
+            for Need { neuron, spare, .. } in &needs {
+                if *spare > 0 && !self.computes(neuron) {
                     blocks = blocks.min(*spare);
                 } else if has_submitted(client, neuron).await? {
                     blocks = 1;

@@ -16,6 +16,7 @@ use crate::network::{
     neurons::{self, VALIDATOR},
     node::failure,
     programs::failure::last_traceback,
+    stored::record::NeuronRecord,
 };
 use serde_json::Value;
 use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
@@ -68,7 +69,7 @@ impl Subnet {
                 axon,
                 is_miner: miner.is_some(),
                 has_program: miner.is_some_and(|miner| !miner.is_idle()),
-                answers: axon.is_some() && miner.is_some_and(|miner| miner.is_running()),
+                answers: axon.is_some() && miner.is_some_and(NeuronRecord::is_running),
             }
         });
         Ok(Subnet(all.collect()))

@@ -9,7 +9,10 @@ use crate::network::{
     blocks::forbidden, calls::Wanted, neuron_links, neurons::VALIDATOR, node::NodeState,
     stored::record::NeuronRecord,
 };
-use std::{collections::BTreeMap, env};
+use std::{
+    collections::{BTreeMap, btree_map::Entry},
+    env,
+};
 use taonet_chain::AccountId;
 use taonet_node::{
     ApiError, Client,
@@ -81,9 +84,8 @@ impl<'c> Look<'c> {
         if neuron.is_idle() || facts.is_validator && !facts.is_custom {
             return Ok(facts);
         }
-        if !self.metagraphs.contains_key(&neuron.netuid) {
-            self.metagraphs
-                .insert(neuron.netuid, metagraph(client, neuron.netuid).await?.unwrap_or_default());
+        if let Entry::Vacant(entry) = self.metagraphs.entry(neuron.netuid) {
+            entry.insert(metagraph(client, neuron.netuid).await?.unwrap_or_default());
         }
         let Metagraph { subnet, neurons } = &self.metagraphs[&neuron.netuid];
         let own = neurons.iter().find(|one| one.hotkey == neuron.hotkey);
