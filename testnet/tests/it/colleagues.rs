@@ -2,7 +2,7 @@
 
 use crate::{
     clock::Library,
-    home::{Home, TAONET, nodes, number, text, until},
+    home::{Home, TAONET, nodes, number, ps, text, until},
     kept::{column, refused, run, status},
     shared::{Background, free_address, level, with_client},
 };
@@ -254,6 +254,24 @@ fn colleagues_have_different_names_and_one_that_sleeps_is_a_note() {
 }
 
 #[test]
+fn a_verdict_does_not_wait_for_a_colleague_who_sleeps() {
+    let net = Shared::up(80, 1);
+    let colleague = net.join();
+    // `status`, the page and `/health` rest on this survey. One that waits for her ends only when she counts as silent.
+    let has_her = || {
+        let seen = with_client(&net.address, async |client| client.facts(true).await);
+        seen.is_ok_and(|seen| seen.nodes.iter().any(|node| node.account.to_string() == colleague.account))
+    };
+    until("a survey ends before the sleeper is given up", || {
+        signal(&colleague.node, Signal::CONT);
+        until("she answers", has_her);
+        signal(&colleague.node, Signal::STOP);
+        until("she sleeps", || ps("state", colleague.node.child.id()).starts_with('T'));
+        has_her()
+    });
+}
+
+#[test]
 fn the_wrong_clock_of_a_colleague_without_a_seat_is_a_note() {
     let (home, theirs, address, library) = (Home::new(), Home::new(), free_address(83), Library::compile());
     run(&home, &format!("up -d --preset mainnet --nodes 1 --no-sync --sdk-port 0 --listen {address}"));
@@ -323,6 +341,14 @@ fn a_revert_after_the_loss_of_all_databases_takes_the_colleague_along() {
     net.lose_all_databases();
     net.run("dev revert c");
     assert_eq!(net.run("dev blocks")[0]["branch"], 2, "she has other blocks on branch 1");
+    let height = number(&net.run("dev fund //Yan 1"), "height");
+    until("she has the new block", || {
+        let hash = |rpc: &str| {
+            let output = net.home.taonet(&["query", "block", &height.to_string(), "--json", "--rpc", rpc]);
+            serde_json::from_slice::<Value>(&output.stdout).expect("JSON")["hash"].clone()
+        };
+        hash(&colleague.rpc).is_string() && hash(&colleague.rpc) == hash(&net.address)
+    });
 }
 
 #[test]
