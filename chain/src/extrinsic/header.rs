@@ -104,7 +104,7 @@ mod tests {
                 parent = header;
             }
         }
-        let error = genesis(Some("yes")).build().expect_err("neither true nor false");
+        let error = genesis(Some("perhaps")).build().expect_err("neither true nor false");
         assert!(matches!(error, Error::Genesis { field, .. } if field == "params.substrate_hashes"));
     }
 

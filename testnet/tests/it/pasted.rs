@@ -103,7 +103,7 @@ fn what_a_dump_has_from_another_release_is_ignored_with_a_note() {
             with("user_liquidity_enabled  True"),
             "line 16: user_liquidity_enabled = true of this dump is ignored",
         ),
-        (with("quadratic_voting_power  1"), "line 16: `validator_prune_len` of this dump is ignored"),
+        (with("quadratic_voting_power  1"), "line 16: `quadratic_voting_power` of this dump is ignored"),
         (dumped(&TABLE.replace("65535", "455  ")), "line 15: max_weight_limit = 455 of this dump is ignored"),
     ];
     for (form, note) in table {
