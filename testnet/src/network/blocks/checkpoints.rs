@@ -63,7 +63,13 @@ impl TimeControl {
         let offset_ms = clock_offset(target.clock_ms);
         let revert = |node: Node, dry_run: bool| {
             let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
-            async move { node.client.revert(request).await.map_err(|error| of_node(&node, error)) }
+            async move {
+                let Err(error) = node.client.revert(request).await else { return Ok(()) };
+                // A node without blocks follows another one as soon as that has reverted, and fetches its chain.
+                let has_followed =
+                    !dry_run && node.client.control().await.is_ok_and(|now| now.branch == branch);
+                has_followed.then_some(()).ok_or_else(|| of_node(&node, error))
+            }
         };
         if self.nodes.len() > 1 {
             self.ask_all(|node| revert(node, true)).await?;
@@ -72,7 +78,7 @@ impl TimeControl {
         fs::write(file, branch.to_string()).map_err(unwritable)?;
         for node in &self.nodes {
             let name = &node.record.name;
-            let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch)).await;
+            let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch, target.height)).await;
             let control = reverted.unwrap_or_else(|_| Err(late(name, target.height, 0, SYNC_TIMEOUT)))?;
             if control.hash != target.hash {
                 return Err(disagreement(format!("{name} continues with the wrong block {}", control.hash)));
@@ -107,12 +113,12 @@ impl Record {
     }
 }
 
-/// Waits until a node is on `branch` or a later branch. A node of version 0.1.0 answers before it has reverted.
-async fn reverted(node: &Node, branch: u32) -> Result<Control, ApiError> {
+/// Waits until a node has this height on `branch` or a later one. A node of 0.1.0 answers before it has reverted.
+async fn reverted(node: &Node, branch: u32, height: u64) -> Result<Control, ApiError> {
     let begun = Instant::now();
     loop {
         match node.client.control().await {
-            Ok(control) if control.branch >= branch => return Ok(control),
+            Ok(control) if control.branch >= branch && control.height >= height => return Ok(control),
             _ if node.record.is_running() => pause_since(begun).await,
             _ => {
                 let (name, log) = (&node.record.name, node.record.log.display());
