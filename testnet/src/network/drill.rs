@@ -4,8 +4,8 @@
 //! Rules:
 //! 1. Each row has a new network and a new copy of the programs' folder ([`trial`]). Rows run side by side.
 //! 2. A row passes only if its fault was in force, and the validator works as it did before ([`scoring`]).
-//! 3. A row fails only if its fault has reached the program. If the program ends although it was refused nothing, it must
-//!    do so twice. A row that lacks the evidence for either verdict is *not tried*.
+//! 3. A row fails only if its fault has reached the program. If the program ends although it was refused nothing, it
+//!    must do so twice. A row that lacks the evidence for either verdict is *not tried*.
 //! 4. The first network starts alone. If it does not come up, no row is tried.
 //! 5. If a later network does not come up, or a row must show its failure twice, it runs again at the end, alone.
 
@@ -42,7 +42,7 @@ use trial::{Stop, Trial};
 /// How many of a program's last lines are shown if it has printed no traceback.
 const LAST_LINES: usize = 5;
 
-const NOT_THE_FAULT: &str = "Look for the cause in its log. A shortened interval can let its rounds overlap, above all on a busy computer.";
+const NOT_THE_FAULT: &str = "Look for the cause in its log. A shortened interval can let its rounds overlap.";
 
 /// The verdict on a row.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]

@@ -143,12 +143,12 @@ impl Row {
                 "Read the runtime's version and metadata anew after a refused transaction, as a new connection does."
             }
             Row::ReusedUid => {
-                "Read the metagraph again and again. Keep scores by hotkey; or else add one for each new UID, and reset \
-                 that of a UID whose hotkey has changed."
+                "Read the metagraph again and again. Keep scores by hotkey; or else add one for each new UID, and \
+                 reset that of a UID whose hotkey has changed."
             }
             Row::SilentMiner => {
-                "Give each request to a miner a time limit, and score a missing answer as 0. Expect a round in which all \
-                 scores are 0."
+                "Give each request to a miner a time limit, and score a missing answer as 0. Expect a round in \
+                 which all scores are 0."
             }
             Row::GarbageAnswers => {
                 "Read and score each answer inside its own error handling, check its types and its range, and score a \

@@ -4,8 +4,8 @@
 //! 1. A *share* is a part of the weights that do not go to the subnet's owner, because those are burned.
 //! 2. The weights are *ruined* if a UID has caught up with the best miner that answers, although it was behind before,
 //!    and has no program or misbehaves. One set of sound weights is enough.
-//! 3. At the end of a row, stand-ins take the places of the miners, and must be asked. If they are not, the validator is
-//!    restarted, which shows whether it asks miners again and again at all.
+//! 3. At the end of a row, stand-ins take the places of the miners, and must be asked. If they are not, the
+//!    validator is restarted, which shows whether it asks miners again and again at all.
 
 use super::{
     stand_in::{Manner, StandIn},
@@ -124,7 +124,7 @@ impl Subnet {
     }
 }
 
-/// Waits until weights have counted that were sent after `height` and are not ruined. Later ones are compared with them.
+/// Waits until sound weights have counted that were sent after `height`. Later ones are compared with them.
 pub(super) async fn sound_weights(trial: &mut Trial<'_>, height: u64, bad: Option<u32>) -> Result<(), Stop> {
     let (subnet, first) = (Subnet::of(trial).await?, trial.counted_after(height).await?);
     let before = trial.usual_weights.clone().unwrap_or(first.clone());

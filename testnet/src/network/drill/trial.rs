@@ -4,8 +4,8 @@
 //! 1. Blocks go on during every wait. They hurry (`pace.rs`) until the wait has had its blocks.
 //! 2. A wait fails at once if the program has ended. Otherwise it fails only when both its time and its blocks have run
 //!    out. Both grow with what the validator has needed between two weights before the fault.
-//! 3. The time in which the program had to wait for a processor does not count. If that is most of the time, there is no
-//!    verdict.
+//! 3. The time in which the program had to wait for a processor does not count. If that is most of the time, there is
+//!    no verdict.
 
 use super::folder::Folder;
 use crate::{
@@ -158,8 +158,9 @@ fn overloaded(error: ApiError) -> ApiError {
 /// The error of a start, with a remedy that needs no running network.
 fn for_a_drill(Diagnosis { error, blames_program }: Diagnosis) -> ApiError {
     let remedy = format!(
-        "`taonet up --setup FILE` tries the start alone. If the program only needs longer, set {TIMEOUT_VARIABLE}=5min. \
-         If it is a miner that sends nothing to the chain, write `wait = false` beside its command."
+        "`taonet up --setup FILE` tries the start alone. If the program only needs longer, set \
+         {TIMEOUT_VARIABLE}=5min. If it is a miner that sends nothing to the chain, write `wait = false` beside its \
+         command."
     );
     if blames_program { ApiError { remedy, ..error } } else { error }
 }

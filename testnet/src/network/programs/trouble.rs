@@ -16,7 +16,6 @@ use super::{
 };
 use crate::network::{
     neuron_links,
-    neurons::VALIDATOR,
     node::tail,
     process::Process,
     stored::record::{NeuronRecord, Record},
@@ -215,7 +214,7 @@ impl Signs {
         let neuron = record.neurons.iter().find(|one| dir.ends_with(&one.name))?.clone();
         let requests = neuron_links::requests(&record, &neuron).await;
         // Each connection to an axon may leave a line in its log, so there is only one.
-        let may_serve = neuron.role != VALIDATOR && kind.holds(self.since);
+        let may_serve = neuron.role != "validator" && kind.holds(self.since);
         let ask = async move |client| {
             let all = if may_serve { metagraph(&client, neuron.netuid).await? } else { None };
             let own = all.unwrap_or_default().neurons.into_iter().find(|one| one.hotkey == neuron.hotkey);

@@ -105,8 +105,8 @@ pub(crate) async fn settle(neurons: &[NeuronRecord]) {
     }
 }
 
-/// Runs `work`, but fails as soon as a program has opened a wallet with the wrong keys. That may also be the cause of an
-/// error of `work`.
+/// Runs `work`, but fails as soon as a program has opened a wallet with the wrong keys. That may also be the cause of
+/// an error of `work`.
 pub(crate) async fn unless_opened<T, E: From<ApiError>>(
     record: &Record,
     work: impl Future<Output = Result<T, E>>,
