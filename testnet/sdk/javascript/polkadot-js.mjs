@@ -25,7 +25,8 @@ for (const count of [1n, 2n]) {
   const transfer = api.tx.balances.transferKeepAlive(payee.address, 10n ** 9n);
   const [fee, before] = [(await transfer.paymentInfo(alice)).partialFee.toBigInt(), await free(api, alice)];
   const { statuses, result } = await send(transfer);
-  assert.deepEqual(statuses, ["Ready", "InBlock", "Finalized"]);
+  // The client drops `InBlock` if it needs longer to read its events than the node pauses.
+  assert.match(statuses.join(" "), /^Ready (InBlock )?Finalized$/);
   assert.ok(transfer.era.isMortalEra && fee > 0n && result.dispatchError === undefined);
   assert.ok(result.events.some(({ event }) => api.events.balances.Transfer.is(event)));
   assert.deepEqual([await free(api, payee), await free(api, alice)], [count * 10n ** 9n, before - 10n ** 9n - fee]);

@@ -233,7 +233,6 @@ pub(super) async fn garbage(trial: &mut Trial<'_>) -> Result<String, Stop> {
 /// The best miner dies when the validator restarts, so only a saved score can give it weight. If it has none, it dies
 /// once more without a restart. That shows whether the validator keeps scores at all.
 pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
-    trial.hit = Some("it had been restarted".into());
     let (miner, usual) = match answering(trial).await {
         Ok(mut all) => all.swap_remove(all.len() - 1),
         Err(why) => {

@@ -86,8 +86,8 @@ impl Row {
             Row::RateLimit | Row::WeightsVersion => (refused.into(), "refused weights", true),
             Row::PrunedState => (hits.discarded, "refused reads of old states", false),
             Row::RuntimeUpgrade => (hits.outdated, "calls signed for the old version", hits.announced > 0),
-            Row::ReusedUid => (0, "", true),
-            Row::RequestLimit | Row::SilentMiner | Row::GarbageAnswers | Row::Restart => (0, "", false),
+            Row::ReusedUid | Row::Restart => (0, "", true),
+            Row::RequestLimit | Row::SilentMiner | Row::GarbageAnswers => (0, "", false),
         };
         let counted = (count > 0).then(|| format!("its node counts {what}: {count}"));
         let hit = trial.hit.clone().or(counted);
