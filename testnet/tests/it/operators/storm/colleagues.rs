@@ -170,7 +170,7 @@ impl Storm<'_> {
             "roams" => {
                 // From now on, each start gives her another address.
                 edit(&her.folder.join("node.toml"), |file| {
-                    file.p2p.listen = vec!["/ip4/127.0.0.1/tcp/0".into()]
+                    file.p2p.listen = vec!["/ip4/127.0.0.1/tcp/0".into()];
                 });
                 self.start_colleague(index);
             }
