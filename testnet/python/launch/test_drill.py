@@ -29,8 +29,9 @@ WEAK = {
     "garbage-answers": "its program has ended",
     "restart": "a restart resets its scores",
 }
-# Changes that must not fail their rows.
+# Changes that leave no evidence of a failure.
 SOUND = {
+    "is-starved": ("request-limit", "not_tried", "often waited for a processor"),
     "has-a-helper": ("request-limit", "passed", "requests in its first minute"),
     "is-hasty": ("request-limit", "not_tried", "does not run at a public pace"),
     "reads-the-archive": ("pruned-state", "passed", "its node had refused it old states"),
@@ -62,17 +63,17 @@ def drills(subnet):
     taonet, started = Taonet(subnet), {}
     subprocess.run(["taonet", "init", "--python", "../plain"], check=True)
     _, start, *loops = code("docs/book/drill.md", "python")
-    with ThreadPoolExecutor(1) as alone, ThreadPoolExecutor(5) as pool:
+    with ThreadPoolExecutor(1) as alone, ThreadPoolExecutor(7) as pool:
         step = re.findall("- run: (taonet drill.*)", Path(".github/workflows/ci.yml").read_text())
         started["sdk"] = alone.submit(subprocess.run, step, shell=True, stdout=subprocess.PIPE, text=True)
+        for name, (row, *_) in SOUND.items():
+            file = network(name, f"python3 {PROGRAMS}/weak.py {name} --allow-private-ips")
+            started[name] = pool.submit(taonet.drill, file, only=row)
         for row in WEAK:
             file = network(row, f"python3 {PROGRAMS}/weak.py {row} --allow-private-ips")
             # Only the timeout ends these rows.
             timeout = 15 if row in ("half-dead-rpc", "silent-miner", "weights-version", "restart") else None
             started[row] = pool.submit(taonet.drill, file, only=row, timeout=timeout)
-        for name, (row, *_) in SOUND.items():
-            file = network(name, f"python3 {PROGRAMS}/weak.py {name} --allow-private-ips")
-            started[name] = pool.submit(taonet.drill, file, only=row)
         started["plain"] = pool.submit(taonet.drill, "../plain/subnet.toml", "judge", jobs=13)
         for name, loop in zip(["broken", "repaired"], loops):
             Path(f"{name}.py").write_text(start + loop)

@@ -1,8 +1,10 @@
 """The generated validator with one change. Its first argument names the row that must find it, or a sound habit."""
 
+import hashlib
 import json
 import logging
 import os
+import select
 import sys
 import time
 from threading import Event, Thread
@@ -117,6 +119,20 @@ def has_a_helper():
             logging.exception("the helper has failed")
 
     around(Chain, "follow")(lambda follow, *values: (Thread(target=helper).start(), follow(*values)))
+
+
+def is_starved():
+    """Three times a minute, its threads queue for one core, as they do all the time on an overloaded computer."""
+    core = {min(os.sched_getaffinity(0))}
+
+    def work():
+        os.sched_setaffinity(0, core)
+        while True:
+            select.select([], [], [], 20 - time.time() % 20)
+            hashlib.pbkdf2_hmac("sha256", b"", b"", 50_000)
+
+    for _ in range(60):
+        Thread(target=work, daemon=True).start()
 
 
 def is_hasty():
