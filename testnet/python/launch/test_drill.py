@@ -18,7 +18,7 @@ WEAK = {
     "request-limit": "more than the allowed 60 in its second",
     "half-dead-rpc": "it has set no weights in",
     "silent-miner": "has not given up on the silent",
-    "dropped-rpc": "its loop has ended",
+    "dropped-rpc": "its node counts closed or refused connections",
     "slow-rpc": "its program has ended",
     "refused-weights": "its program has ended",
     "rate-limit": "its program has ended",
