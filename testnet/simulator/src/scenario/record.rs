@@ -297,11 +297,15 @@ fn texts(epochs: &[Epoch]) -> BTreeMap<u64, BTreeMap<String, String>> {
     };
     for epoch in epochs.iter().rev() {
         let neuron = |uid| Some((format!("neuron {uid}"), screen::neuron(epoch, uid, false)?));
-        let general =
-            [("epoch".to_owned(), screen::epoch(epoch, false))].into_iter().chain((0..).map_while(neuron));
+        let unpaid = epoch.neurons.iter().filter(|one| one.mined == 0 && one.validated == 0);
+        let causes = Vec::from_iter(unpaid.map(|one| one.summary.clone()));
+        let whole = screen::with_causes(&screen::epoch(epoch, false), &causes);
+        let general = [("epoch".to_owned(), whole)].into_iter().chain((0..).map_while(neuron));
         let general = general.take_while(|(_, text)| all.is_empty() || fits(&mut general_bytes, text));
-        let payments =
-            PAYMENT_KINDS.map(|kind| (format!("payment {}", kind.word), screen::payment(epoch, &kind)));
+        let payments = PAYMENT_KINDS.map(|kind| {
+            let text = screen::with_causes(&screen::payment(epoch, &kind), &kind.unpaid(epoch));
+            (format!("payment {}", kind.word), text)
+        });
         let validators = epoch.neurons.iter().filter(|one| !one.weights.is_empty());
         let miners = epoch.neurons.iter().filter(|one| one.weights.is_empty() || one.support > 0.0);
         let cells =
@@ -515,6 +519,18 @@ mod tests {
         assert!(texts[&format!("neuron {}", crony.uid)].contains("friend"));
         assert!(texts[&format!("weight {} {}", friend.uid, crony.uid)].contains("Only 0.0000 counts"));
         assert_eq!(recording.facts[0].0, "consensus('crony')");
+    }
+
+    #[test]
+    fn a_report_gives_the_cause_of_missing_pay_in_each_text_about_it() {
+        let explained = &recorded("clipping").subnets[&1].explanations;
+        let epoch = explained.last().expect("an epoch");
+        let crony = epoch.neurons.iter().find(|one| one.name == "crony").expect("the crony");
+        let (_, cause) = crony.summary.split_once("crony mined nothing: ").expect("a cause");
+        let texts = &texts(explained)[&epoch.block];
+        let tells = |topic: &str| Vec::from_iter(texts[topic].split_whitespace()).join(" ").contains(cause);
+        assert!(tells("epoch") && tells("payment miners") && tells(&format!("neuron {}", crony.uid)));
+        assert!(!tells("payment stakers"));
     }
 
     #[test]

@@ -44,7 +44,7 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
         &["so the call took no more", "nothing was traded"],
     );
     net.run("wallet associate-hotkey -k //Bob -H //idle");
-    net.says("stake add -u 1 -k //Bob -H //idle --amount 1", &["has no UID on subnet 1"]);
+    net.says("stake add -u 1 -k //Bob -H //idle --amount 1", &["this stake earns nothing", "has no UID"]);
     net.says("lock add -u 1 -k //Bob -H val-c --amount 5", &["no call ends a lock"]);
     net.says("root claim -k //Bob --netuids 1", &["nothing was paid"]);
 

@@ -117,6 +117,12 @@ impl<'s> Pay<'s> {
         Some(found)
     }
 
+    /// Why a participant gets nothing in the next epoch, if nobody does anything. `None` if it gets something, or if
+    /// that epoch cannot run in advance.
+    pub fn foreseen(&self, who: Participant) -> Option<Vec<String>> {
+        self.next().ok()??.shortfall(who).filter(|found| found.is_unpaid).map(|found| found.causes)
+    }
+
     /// The shortfalls of the neurons and of the owner. With a role, those of all who have this role.
     pub fn shortfalls(&self, role: Option<Role>) -> Vec<Shortfall> {
         self.last.iter().flat_map(|last| last.shortfalls(role, &|who| self.shortfall(who))).collect()

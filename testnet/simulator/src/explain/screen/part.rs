@@ -104,6 +104,17 @@ impl PaymentKind {
         self.role.map(|role| pay.shortfalls(Some(role))).unwrap_or_default()
     }
 
+    /// The summaries of the neurons that could have got this kind of payment, but got none. Each has the causes.
+    pub(crate) fn unpaid(&self, epoch: &Epoch) -> Vec<String> {
+        let paid = self.payments(epoch);
+        let could = |neuron: &&Neuron| match self.role {
+            None | Some(Role::Owner) => false,
+            Some(role) => neuron.only_mines() == (role == Role::Miner),
+        };
+        let got_none = |neuron: &&Neuron| paid.iter().all(|one| one.uid != Some(neuron.uid));
+        epoch.neurons.iter().filter(could).filter(got_none).map(|neuron| neuron.summary.clone()).collect()
+    }
+
     /// The payments of this kind in an epoch, the largest first.
     pub fn payments<'e>(&self, epoch: &'e Epoch) -> Vec<&'e Paid> {
         let reason = |paid: &Paid| if paid.reason == ROOT_RECYCLED { "withheld" } else { paid.reason };

@@ -3,12 +3,13 @@
 use super::Done;
 use crate::cli::{chain::screens, output::amount};
 use taonet_chain::{
-    Call,
+    AccountId, Call,
     call::stake_flow::{Kind, StakeFlow},
     calls::max_unstaked,
-    ledger::{added_params::runtime, neurons, stakes, subnets::ROOT},
+    ledger::{neurons, stakes, subnets::ROOT},
     state::StateRead,
 };
+use taonet_simulator::explain::epoch::pay::{Pay, Role, of_stakers};
 
 /// A difference of at most this many base units comes from rounding.
 const ROUNDING: u64 = 1_000;
@@ -88,20 +89,25 @@ pub(super) fn before(state: &dyn StateRead, done: &Done) -> Vec<String> {
     )
 }
 
-pub(super) fn after(state: &dyn StateRead, Done { actor, call, names, .. }: &Done) -> Vec<String> {
+/// Why stake with a hotkey earns nothing. The next epoch runs in advance to tell that, which takes time on a large
+/// subnet, so only a hotkey without a UID at the place of the stake is examined.
+fn idle(state: &dyn StateRead, done: &Done, hotkey: AccountId, netuid: u16) -> Option<String> {
+    if neurons::uid(state, netuid, &hotkey).is_some() {
+        return None;
+    }
+    let (role, names) = (if netuid == ROOT { Role::RootStaker } else { Role::Staker }, done.names.all());
+    let places = of_stakers(state, hotkey).into_iter();
+    let places = places.filter(|(_, all)| all.iter().any(|who| who.role == role)).map(|(on, _)| on);
+    let pay = |on| Pay::new(on, None, (state, done.executed.height), &names).foreseen(role.with(hotkey));
+    let causes: Option<Vec<_>> = places.filter(|on| netuid == ROOT || *on == netuid).map(pay).collect();
+    Some(format!("as things stand, this stake earns nothing: {}", causes?.first()?.join("; ")))
+}
+
+pub(super) fn after(state: &dyn StateRead, done: &Done) -> Vec<String> {
+    let Done { actor, call, .. } = done;
     let Some(flow) = call.stake_flow() else { return Vec::new() };
     if let (Kind::Buy | Kind::Move(_), Some((&hotkey, netuid))) = (flow.kind, flow.to) {
-        let uids = neurons::registrations(state, &hotkey);
-        let (is_member, hotkey) = (uids.iter().any(|(on, _)| *on == netuid), names.show(&hotkey));
-        let no_dividends =
-            |place: &str| format!("{hotkey} has no UID on {place}, so it earns no dividends of its own");
-        return Vec::from_iter(match netuid {
-            ROOT if !is_member && runtime(state).baskets => {
-                Some(format!("{hotkey} has no UID on root, so this stake gets no root dividends"))
-            }
-            ROOT => uids.is_empty().then(|| no_dividends("any subnet")),
-            _ => (!is_member).then(|| no_dividends(&format!("subnet {netuid}"))),
-        });
+        return Vec::from_iter(idle(state, done, hotkey, netuid));
     }
     let (Some((hotkey, from)), None) = (flow.from, flow.amount) else { return Vec::new() };
     let is_meant = |netuid: &u16| *netuid == from || flow.kind == Kind::SellAll && *netuid > from;
