@@ -17,7 +17,7 @@ OPERATORS = {"__getitem__": "self[{}]", "__contains__": "({}) in self"}
 HEAD = """# Python reference
 
 This page is generated from the package: `python3 testnet/python/reference.py > docs/book/python-reference.md`.
-[The Python package](python-api.md) explains how its parts work together.
+[Write and test a subnet](tutorial-python.md) is the introduction, and [Recipes](python-recipes.md) has complete tests.
 """
 
 

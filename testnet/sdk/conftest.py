@@ -56,7 +56,10 @@ class Network:
     def run_page(self, name, heading="#"):
         """Runs the first code below a heading of a page of the book, with this network as the local one."""
         _, text = (BOOK / name).read_text().split(heading, 1)
-        language, code = re.search(r"```(sh|python)\n(.*?)```", text, re.DOTALL).groups()
+        return self.run_code(*re.search(r"```(sh|python)\n(.*?)```", text, re.DOTALL).groups())
+
+    def run_code(self, language, code):
+        """Runs a program in `python`, or each line in `sh`, with this network as the local one."""
         self.environment |= dict.fromkeys(["BT_SUBTENSOR_CHAIN_ENDPOINT", "BT_CHAIN_ENDPOINT"], self.url)
         code = code.replace("--network local", f"--network {self.url}")
         return "".join(self.run(language, "-c", part) for part in (code.splitlines() if language == "sh" else [code]))

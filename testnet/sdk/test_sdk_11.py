@@ -44,7 +44,7 @@ def sudo(client, call):
 
 
 def test_the_program_of_the_page(localnet):
-    localnet.run_page("sdk-versions.md", "## SDK 11")
+    localnet.run_page("localnet.md", "With SDK 11")
 
 
 def test_balances_now_and_earlier(client):

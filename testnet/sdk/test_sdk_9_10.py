@@ -56,8 +56,44 @@ def set_parameter(here, name, **value):
     succeeds(here.subtensor.sign_and_send_extrinsic(call(here, "Sudo", "sudo", call=change), here.alice))
 
 
-def test_the_program_of_the_page(localnet):
-    localnet.run_page("sdk-versions.md", "## SDK 9" if IS_9 else "## SDK 10")
+PROGRAM_9 = """
+import bittensor as bt
+
+alice, key = bt.wallet("alice"), bt.Keypair.create_from_uri("//Alice")
+alice.set_coldkey(key, encrypt=False, overwrite=True)
+alice.set_coldkeypub(key, overwrite=True)
+alice.set_hotkey(key, encrypt=False, overwrite=True)
+
+subtensor = bt.subtensor("local")
+netuid = subtensor.get_total_subnets()
+assert subtensor.register_subnet(alice)
+assert subtensor.metagraph(netuid).hotkeys == [key.ss58_address]
+"""
+
+PROGRAM_10 = """
+import asyncio
+
+import bittensor as bt
+
+alice, key = bt.Wallet("alice"), bt.Keypair.create_from_uri("//Alice")
+alice.set_coldkey(key, encrypt=False, overwrite=True)
+alice.set_coldkeypub(key, overwrite=True)
+alice.set_hotkey(key, encrypt=False, overwrite=True)
+
+
+async def main():
+    async with bt.AsyncSubtensor("local") as subtensor:
+        netuid = await subtensor.get_total_subnets()
+        assert (await subtensor.register_subnet(alice)).success
+        assert (await subtensor.metagraph(netuid)).hotkeys == [key.ss58_address]
+
+
+asyncio.run(main())
+"""
+
+
+def test_a_program_creates_a_subnet_on_the_network_called_local(localnet):
+    localnet.run_code("python", PROGRAM_9 if IS_9 else PROGRAM_10)
 
 
 def test_balances_and_blocks(here):

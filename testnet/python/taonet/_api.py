@@ -48,7 +48,8 @@ class AnyNetwork(ABC):
 
     A name means its coldkey where money moves, and its hotkey where a neuron is meant. Each transaction makes a block.
     In a fork, the default `netuid` means the forked subnet. If there is no subnet 1, and only one subnet has neurons,
-    it means that subnet.
+    it means that subnet. A new name, such as `"zoe"`, is the key `//zoe`. Rows are dataclasses, so `pandas.DataFrame`
+    takes a list of them. `send` and `run` answer in base units.
     """
 
     def __init__(self, pipe: Pipe, neurons: Iterable[Any]) -> None:
@@ -323,7 +324,7 @@ class AnyNetwork(ABC):
         self._set_weights(validator, pairs, netuid)
 
     def commit(self, neuron: str, data: str | bytes, netuid: int = 1, *, reveal_at: int | None = None) -> None:
-        """Publishes a neuron's commitment. It is timelocked until the block `reveal_at`."""
+        """Publishes a neuron's commitment. It has up to 512 bytes, or 778 if timelocked until `reveal_at`."""
         __tracebackhide__ = True
         self.send(*commit_command(self._netuid(netuid), data, reveal_at), "-k", self._signing_hotkey(neuron))
 

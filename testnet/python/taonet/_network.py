@@ -53,7 +53,13 @@ class Saved:
 
 
 class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
-    """A network of real processes. Every method raises `TaonetError` if its command fails."""
+    """A network of real processes. Every method raises `TaonetError` if its command fails.
+
+    Blocks are made on request. Code that uses the official SDK on `sdk_url` gets the blocks that it waits for. A wait
+    in another thread, or a program with `environment()`, gets them when the test has waited two seconds in one call,
+    but never during `time.sleep`. Other clients, also Ethereum's, need `blocks="instant"`. Other waits, as for a change
+    of storage, need `blocks="250ms"`.
+    """
 
     def __init__(self, record: Any, env: Mapping[str, str], folder: str | os.PathLike[str] = ".") -> None:
         #: The name of the network's folder.

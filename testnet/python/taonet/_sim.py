@@ -82,6 +82,11 @@ class Sim(AnyNetwork):
 
     Once per epoch, a validator's function gets the list of `Miner`s, and returns their scores by name or UID. These
     become its weights; `None` sets no weights. A miner's function gets whatever the validator passes to `ask`.
+
+    A validator may be `async def`. A function may read the `Sim`, but not make blocks. A validator without a function
+    uses the first one of its subnet, and a [policy](policies.md) such as `late:1` changes what that returns. If a
+    subnet has functions, each miner needs one, or `command = false`. A subnet without any runs the built-in neurons.
+    The same description and the same answers give the same blocks, up to block 1,000,000.
     """
 
     def __init__(

@@ -57,7 +57,11 @@ def taonet(request: pytest.FixtureRequest) -> Iterator[Taonet]:
 
 @pytest.fixture(scope="module")
 def taonet_module(request: pytest.FixtureRequest) -> Iterator[Taonet]:
-    """Starts networks for a module's fixtures. Each test finds them as the first test found them."""
+    """Starts networks for a module's fixtures. Each test finds them as the first test found them.
+
+    The chain is reverted, faults are healed, and added nodes and neurons are removed. Programs that use the official
+    SDK are restarted. Other programs and functions keep their memory.
+    """
     with _starter(request) as starter:
         yield starter
 

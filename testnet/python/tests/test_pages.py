@@ -34,12 +34,6 @@ def test_the_workflow_of_a_new_subnet_passes(subnet):
         subprocess.run(step, shell=True, check=True)
 
 
-def test_the_examples_of_the_page_on_the_package_pass(subnet):
-    examples = "\n\n".join(["import operator, pytest", *code("docs/book/python-api.md", "python")])
-    (subnet / "test_page.py").write_text(examples.replace('"count": 64', '"count": 2'))
-    subprocess.run([sys.executable, "-m", "pytest", "-q", "test_page.py"], check=True)
-
-
 def test_the_commands_of_the_tutorial_work(subnet):
     # `make test-launch` runs those that need the SDK.
     script = code("docs/book/tutorial-python.md", "sh")[-1]

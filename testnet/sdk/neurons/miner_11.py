@@ -1,4 +1,4 @@
-"""A miner of SDK 11 in the place of a built-in one. docs/book/own-programs.md says what it is asked.
+"""A miner of SDK 11 in the place of a built-in one. docs/book/any-language.md says what it is asked.
 
 Its argument is the validators' type of key. The default is that of the built-in ones.
 """

@@ -64,10 +64,18 @@ class Auditor:
         budget: int = 800,
         workers: int | None = None,
     ) -> Audit:
-        """Tries to game a scoring on a full subnet. [Audit your scoring](audit.md) explains the arguments.
+        """Tries to game a scoring on a full subnet. [Audit your scoring](audit.md) explains the main arguments.
 
-        `scoring()` gives a fresh validator's function. `miners` are honest, from worse to better. `cost` is the TAO
-        that one answer costs. `budget` is the number of attacks that the search screens.
+        It takes the first subnet, or that of `netuid`, and replaces its miners, except the owner's and those with
+        `command = false`. `neurons` is the file's `max_allowed_uids`, or else 64. `scoring()` gives a fresh validator's
+        function. A miner with state is a class or an object, and each UID gets its own; UIDs share what cannot be
+        copied or exceeds 1 MiB. A miner's method `commit()` gives its commitment in each epoch. Scorings and miners may
+        be `async`. `cost` may be a list with one cost for each miner; only then are many cheap miners tried.
+
+        `only` and `skip` take names of rows, or `"checks"`, `"miners"`, `"validators"` and `"search"`. With `only`, the
+        search runs only if it is named. The same `seed` and `budget` give the same rows on every computer. `workers` is
+        the number of processes: one for each core, up to 8, but only one outside Linux or if your program has threads.
+        Pass 1 for a debugger or for logs.
         """
         __tracebackhide__ = True
         # At the top, these imports would slow down the start of every miner.
