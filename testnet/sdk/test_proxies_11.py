@@ -84,20 +84,8 @@ def failure(network, command):
     return json.loads(done.stdout or done.stderr.splitlines()[-1])["error"]
 
 
-COMMANDS = """\
-taonet proxy add //Dave --type staking -k //Eve
-taonet stake add -u 1 -H //val-a --amount 5 -k //Dave --proxy-for //Eve
-taonet proxy add //Ferdie --type transfer --delay 10 -k //Eve
-taonet proxy announce //Eve -k //Ferdie -- transfer --to //Bob --amount 1
-taonet dev mine 10
-taonet proxy execute //Eve -k //Ferdie -- transfer --to //Bob --amount 1
-taonet proxy remove //Ferdie -k //Eve
-taonet proxy list //Eve
-"""
-
-
-def test_the_commands_for_proxies(network):
-    network.run_code("sh", COMMANDS)
+def test_the_commands_of_the_page(network):
+    network.run_page("proxies.md")
     eve = network.taonet("proxy list //Eve")
     assert eve["reserved"] == 93_000_000 and eve["announcements"] == []
     assert [one["proxy_type"] for one in eve["proxies"]] == ["Staking"]

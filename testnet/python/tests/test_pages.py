@@ -2,12 +2,14 @@
 
 import importlib
 import json
+import operator
 import re
 import subprocess
 import sys
 from pathlib import Path
 
 import kubernetes_validate
+import pytest
 import yaml
 
 ROOT = Path(__file__).parents[3]
@@ -32,6 +34,38 @@ def test_the_workflow_of_a_new_subnet_passes(subnet):
     assert len(steps) == 3
     for step in steps:
         subprocess.run(step, shell=True, check=True)
+
+
+@pytest.mark.parametrize("kappa", [0.3, 0.5])
+def test_many_miners(taonet, subnet, kappa):
+    many = {"count": 2, "command": "python3 miner.py"}
+    net = taonet.up("subnet.toml", params={"kappa": kappa}, overrides={"subnet.0.miners.m": many})
+    assert "m-1" in net and "m-2" in net and net.params()["kappa"] == pytest.approx(kappa, abs=0.001)
+
+
+def test_a_miner_earns(taonet, subnet):
+    net = taonet.up("subnet.toml", max_sleep="1s")
+    net.until(lambda: net["smart"].incentive > 0)
+
+
+def test_a_saved_network(taonet, subnet):
+    old = taonet.up("subnet.toml")
+    old.epochs(2)
+    old.save("grown.taonet")
+
+    net = taonet.up("subnet.toml", state="grown.taonet")
+    assert net.subnet().epochs >= 2 and net["smart"].incentive > 0
+
+
+def judge(miners):
+    return {miner.name: miner.ask(6, 7) == 42 for miner in miners}
+
+
+def test_functions(taonet, subnet):
+    sim = taonet.sim("subnet.toml", functions={"judge": judge, "smart": operator.mul, "lazy": operator.add})
+    sim.epochs(10)
+    sim.report("run.html")
+    assert sim["smart"].incentive == 1
 
 
 def test_the_commands_of_the_tutorial_work(subnet):
