@@ -107,7 +107,7 @@ describe('the playground', () => {
     assertNear(await label('#bonds'), bonds.flatMap(bond => [bond, 30]), .0002);
   });
 
-  it('pays pal what lesson 2 pays', async () => {
+  it('pays pal what lesson 1 pays', async () => {
     await open('yuma?ann=4000&ben=4000&eve=2000&ann.good=90&ann.fair=0&ann.pal=10&ben.good=80&ben.fair=0&ben.pal=20');
     const [good, , pal, , , , owner] = await shown('#paid .value');
     assert.deepEqual([good, pal, owner], [32.8, 8.2, 18]);
