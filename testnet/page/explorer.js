@@ -62,6 +62,7 @@ async function followAddress({ known, keepsPlace } = {}) {
     setAttributes(link, { href: source.href(link.dataset.path), 'aria-current': link.dataset.path === path });
   }
   $('#why').close();
+  $('#result').hidden = true;
   setText($('#not-found'), '');
   document.body.classList.toggle('is-exploring', !!path);
   [$('#explorer').hidden, $('#plots').hidden] = [!path, !!path];

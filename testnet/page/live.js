@@ -5,14 +5,23 @@
 //    only for the network.
 // 2. Every list is bounded.
 // 3. The token begins the fragment of the address, which a browser never sends by itself.
+// 4. The page asks for the network also while it reads the past. It says "Live" only if the network answers, and the
+//    plots have every block that the last poll but one announced.
 
 const POLL_MS = 500;
+/** After so long without an answer, the page says that it waits. */
+const PATIENCE_MS = 2000;
 const KEPT = { epochs: 30, prices: 600, marks: 100, blocks: 40 };
 /** How much of the past a new page reads. */
 const FIRST = { epochs: 12, blocks: 240 };
 
-/** The subnet and the branch that the lists in `state` belong to. */
+/** The subnet and the branch that the lists in `state` belong to, and the `height` up to which they are read. */
 let loaded = {};
+/** The promise of the reading of the past, while that runs. */
+let reading;
+/** The height that the last poll but one announced. */
+let dueHeight = 0;
+let isWaiting = true;
 let parameters = [];
 /** The neurons to stake with, until an epoch tells who validates. */
 let validators = [];
@@ -21,6 +30,8 @@ let wake = () => {};
 
 const token = () => location.hash.slice(1).split('/')[0];
 
+const describe = ({ sentence, remedy }) => `${sentence.replace(/\.$/, '')}. ${remedy}`;
+
 async function api(path, body) {
   const headers = { authorization: `Bearer ${token()}` };
   const response = await fetch(`api/${path}`, { method: body ? 'POST' : 'GET', headers, body }).catch(() => {
@@ -28,7 +39,7 @@ async function api(path, body) {
   });
   const answer = await response.json();
   if (response.ok) return answer;
-  throw Object.assign(new Error(`${answer.error.sentence}. ${answer.error.remedy}`), { status: response.status });
+  throw Object.assign(new Error(describe(answer.error)), { status: response.status });
 }
 
 async function run(command) {
@@ -44,11 +55,28 @@ async function act(command) {
   $('#result pre').replaceChildren(`$ taonet ${command}\n`, text);
   follow();
   text.textContent = await run(command).catch(error => {
-    text.className = 'failed';
+    // The reader may have gone to another view meanwhile, which closes the result.
+    [text.className, $('#result').hidden] = ['failed', false];
     return error.message;
   });
   $('#result pre').scrollTop = $('#result pre').scrollHeight;
   wake();
+}
+
+/** Runs the command of Buy or Sell, and says below these buttons what came of it. */
+async function trade(command) {
+  const say = (textContent, className) => Object.assign($('#traded'), { textContent, className });
+  const [{ trader }, { netuid, name }] = [state.network, shownSubnet()];
+  say('Waiting for the block with this trade …', 'hint').scrollIntoView({ block: 'nearest' });
+  follow();
+  const { ok, text, json } = await api('command', `--json ${command}`).catch(error => ({ text: error.message }));
+  wake();
+  if (!ok) return say(json?.error ? describe(json.error) : text, 'failed');
+  const { fields } = json.events.findLast(event => ['StakeAdded', 'StakeRemoved'].includes(event.name));
+  const [size, cost] = [fields.alpha_out ?? fields.alpha_in, fields.tao_in ?? fields.tao_out].map(units => units / 1e9);
+  const pause = state.network.production === 'interval' ? '' : ' The shares change only when more blocks are made.';
+  say(`${trader} ${'tao_in' in fields ? 'bought' : 'sold'} ${number(size)}\u00a0α of subnet ${netuid} ${name} for `
+    + `${number(cost)}\u00a0τ in block ${number(json.height)}, at ${tao(cost / size)} each.${pause}`, '');
 }
 
 function follow() {
@@ -60,32 +88,45 @@ function follow() {
 function forgetOtherPast() {
   const key = [state.netuid, shownSubnet()?.registered_at, state.network.branch].join();
   if (key === loaded.key) return;
-  [loaded, validators] = [{ key }, []];
+  [loaded, validators] = [{ key, height: Math.max(0, state.network.height - FIRST.blocks) }, []];
+  setText($('#traded'), '');
   Object.assign(state, { epochs: [], prices: [], marks: [], blocks: [], isLoading: true });
   follow();
 }
 
+function setWaiting(value) {
+  isWaiting = value;
+  render();
+}
+
 async function poll() {
-  const before = state.network;
-  const network = await api('network');
+  const [before, timer] = [state.network, setTimeout(setWaiting, PATIENCE_MS, true)];
+  const network = await api('network').catch(error => {
+    setWaiting(true);
+    throw error;
+  }).finally(() => clearTimeout(timer));
   // While no node tells the height, as during a revert, the last picture stays.
   const answers = network.height > 0;
   const { height, branch, subnets, proposals, holders_govern } = answers ? network : before;
   state.network = { ...network, height, branch, subnets, proposals, holders_govern };
   if (!shownSubnet() || !before.subnets.length) state.netuid = subnets[0]?.netuid ?? 1;
   forgetOtherPast();
-  render();
+  dueHeight = Math.min(before.height, height);
+  setWaiting(!answers);
   const isWarping = before.height > 0 && height - before.height > FIRST.blocks;
-  if (answers && !isWarping && state.cursor === undefined && !state.view) {
-    const wanted = loaded;
-    await readPast(wanted).finally(() => {
-      state.isLoading &&= wanted !== loaded;
-      render();
-    });
-  }
+  if (answers && !isWarping && state.cursor === undefined && !state.view) reading ??= catchUp(loaded, height);
+  else loaded.problem = undefined;
   const until = network.safe_mode_until;
   const safeMode = until && `safe mode: no value moves until block ${until.toLocaleString('en')}`;
-  return verdict(network) ?? network.problem ?? safeMode;
+  return verdict(network) ?? network.problem ?? loaded.problem ?? safeMode;
+}
+
+async function catchUp(wanted, height) {
+  Object.assign(wanted, await readPast(wanted)
+    .then(() => ({ height, problem: undefined }), error => ({ problem: error.message })));
+  state.isLoading &&= wanted !== loaded;
+  reading = undefined;
+  render();
 }
 
 /** The first problem of a network that is not well, with its remedy. */
@@ -158,10 +199,10 @@ function buttons() {
   // A value in a command is one word of ASCII: `0.5 τ` becomes `0.5TAO`.
   const [amount, value] = ['amount', 'value'].map(id =>
     $(`#${id}`).value.trim().replace(/\s+(?=\D)/g, '').replace(/τ$/, 'TAO').replace(/α$/, 'alpha'));
-  const trade = verb => {
+  const order = verb => {
     // Only a command of `dev` mines the block that a paused network needs.
     const start = production === 'manual' ? `dev impersonate ${trader} -- ${verb}-stake` : `stake ${verb} -k ${trader}`;
-    return hotkey && amount && `${start} -H ${hotkey} -u ${netuid} --amount ${amount}`;
+    return shownSubnet() && hotkey && amount && `${start} -H ${hotkey} -u ${netuid} --amount ${amount}`;
   };
   const half = nodes.slice(0, nodes.length / 2).map(node => node.name).join();
   let free = 1;
@@ -172,8 +213,8 @@ function buttons() {
     warp: ['Next epoch', shownSubnet() && `dev warp --epochs 1 -u ${netuid}`],
     partition: ['Cut in two', half && `net partition ${half}`],
     heal: ['Heal links', 'net heal'],
-    buy: ['Buy with τ', trade('add')],
-    sell: ['Sell α', trade('remove')],
+    buy: ['Buy with τ', order('add')],
+    sell: ['Sell α', order('remove')],
     set: ['Set', value && `dev set-param ${netuid} ${parameter} ${value}`],
     checkpoint: ['Save', `dev checkpoint c${free}`],
     revert: ['Go back', saved && `dev revert ${saved}`],
@@ -181,7 +222,7 @@ function buttons() {
 }
 
 function showControls() {
-  $('#controls').hidden = !state.network.dev;
+  $('#controls').hidden = $('#trade').hidden = !state.network.dev;
   if (!state.network.dev) return;
   setOptions($('#saved'), state.network.checkpoints.map(name => [name, name]));
   const option = ({ hotkey, name }) => [name in state.network.participants ? name : hotkey, name];
@@ -195,12 +236,14 @@ function showControls() {
   }
 }
 
+const inBlocks = count => `${number(count)} block${count === 1 ? '' : 's'}`;
+
 function showStatus() {
   const [{ height, production, slot_ms: slot, problem }, subnet] = [state.network, shownSubnet()];
   const left = subnet?.next_epoch ? Math.max(0, subnet.next_epoch - height) : undefined;
   const seconds = Math.ceil(left * slot / 1000);
   const time = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
-  const wait = production === 'interval' && !problem ? time : `${left} block${left === 1 ? '' : 's'}`;
+  const wait = production === 'interval' && !problem ? time : inBlocks(left);
   const question = subnet?.question ? `“${subnet.question}”` : 'questions.';
   setText($('#about'), height && !subnet ? 'This network has no subnet yet. `taonet subnets create` makes one.'
     : `Miners answer ${question} Validators rate them, and each epoch pays in alpha (α).`);
@@ -208,7 +251,15 @@ function showStatus() {
   $('#market-note').hidden = !subnet?.note;
   setText($('#next-epoch'), left === undefined ? '–' : `in ${wait}`);
   $('#progress').value = clamp(1 - left / subnet?.tempo, 0, 1) || 0;
-  setAttributes($('#follow'), { 'aria-pressed': state.cursor === undefined });
+}
+
+/** Says on the button "Live" whether the page is that (rule 4). */
+function showLag() {
+  const follows = state.cursor === undefined;
+  const blocks = state.isLoading || loaded.height < dueHeight ? state.network.height - loaded.height : 0;
+  const lag = isWaiting ? 'Waiting for the network' : blocks > 0 && `${inBlocks(blocks)} behind`;
+  setAttributes($('#follow'), { 'aria-pressed': follows }).classList.toggle('behind', follows && !!lag);
+  setText($('#follow'), follows && lag || 'Live');
 }
 
 async function watch() {
@@ -251,7 +302,9 @@ source = {
   },
 };
 
-for (const form of document.querySelectorAll('#controls form')) {
+[...USUAL_PANELS, 'events', 'governance'].forEach(name => addPanel(name));
+$('#panel-subnets .remark').before($('#trading').content);
+for (const form of document.querySelectorAll('.controls form')) {
   const code = element('code', { id: `${form.id}-command` });
   const button = setAttributes(element('button'), { 'aria-describedby': code.id });
   form.append(button, code);
@@ -259,19 +312,19 @@ for (const form of document.querySelectorAll('#controls form')) {
     event.preventDefault();
     if (button.ariaBusy) return;
     button.ariaBusy = true;
-    await act(buttons()[form.id][1]);
+    await (form.closest('#trade') ? trade : act)(buttons()[form.id][1]);
     button.ariaBusy = null;
   };
 }
-$('#controls').oninput = render;
+$('#controls').oninput = $('#trade').oninput = render;
 $('#parameter').onchange = showParameter;
 $('#follow').onclick = () => state.cursor === undefined ? choose({ cursor: state.network.height }) : follow();
 $('#result button').onclick = () => $('#result').hidden = true;
 document.onvisibilitychange = () => wake();
 document.body.classList.add('is-live', 'is-loading');
 state.isLoading = true;
-updates.push(showStatus, showControls);
-[...USUAL_PANELS, 'events', 'governance'].forEach(name => addPanel(name));
+// The lag comes last, so that "Live" never appears before the plots that it speaks of.
+updates.push(showStatus, showControls, showLag);
 $('#panel-governance').append($('#guard').content);
 $('#panel-governance form').onsubmit = event => {
   event.preventDefault();

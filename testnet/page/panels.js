@@ -113,8 +113,8 @@ function explainCommand(epoch, topic) {
 
 const toBlock = block => [`Block ${number(block)}`, `block/${block}`];
 const toSubnet = () => [`Subnet ${state.netuid}`, `subnet/${state.netuid}`];
-/** A UID of a past epoch may belong to another neuron by now, so the link leads to the hotkey. */
-const toNeuron = ({ name, hotkey }) => [name, `account/${hotkey}`];
+/** A UID of a past epoch may belong to another neuron by now, so the link searches for the hotkey. */
+const toNeuron = ({ name, hotkey }) => [name, `search/${hotkey}`];
 const explain = (epoch, topic, title, neurons = []) => epoch && showAnswer(title, explainCommand(epoch, topic),
   source.explain(epoch, topic), [...neurons.map(toNeuron), toSubnet(), toBlock(epoch.block)]);
 const explainNeuron = (epoch, neuron) =>
@@ -273,7 +273,7 @@ const PANELS = {
   emission_by_uid: overEpochs('Emission by neuron', 'Alpha in each epoch.', 'emission', () => true),
 };
 
-const USUAL_PANELS = ['miners', 'earnings', 'weights', 'alpha_price', 'payments', 'subnets', 'validators',
+const USUAL_PANELS = ['miners', 'weights', 'subnets', 'alpha_price', 'earnings', 'payments', 'validators',
   'validator_trust', 'bonds', 'dividends'];
 
 /** The functions that update the parts of the page. */

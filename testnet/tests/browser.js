@@ -43,6 +43,12 @@ async function press(name) {
   await page.click('#result button');
 }
 
+/** Presses Buy or Sell, and waits for the sentence about the trade. */
+async function trade(name, verb) {
+  await page.getByRole('button', { name, disabled: false }).click();
+  await shows('#traded', `//Alice ${verb}`);
+}
+
 /** Checks the text of the dialog, and closes it. */
 async function explains(text) {
   await shows('#why[open] pre', text);
@@ -258,8 +264,9 @@ describe('the page', () => {
     await press('Mine a block');
     assert.equal(json('query status').height, height + 1);
     await paints('alpha_price', 'good', false);
-    await Promise.all([paints('alpha_price', 'good'), press('Buy')]);
-    await press('Sell');
+    await Promise.all([paints('alpha_price', 'good'), trade('Buy with τ', 'bought')]);
+    await trade('Sell α', 'sold');
+    await shows('#traded', HOSTILE);
     await paints('alpha_price', 'bad');
     await page.fill('#value', '61 %');
     await press('Set');
@@ -387,6 +394,41 @@ describe('the page', () => {
     await slow.close();
   });
 
+  it('says how many blocks it is behind, also while it loads, and when the network does not answer', async context => {
+    const slow = await browser.newPage();
+    context.after(() => slow.close());
+    slow.setDefaultTimeout(TIMEOUT_MS);
+    const says = text => slow.locator('#follow', { hasText: new RegExp(`^${text}$`) }).waitFor();
+    /** Holds requests back, until the function that it returns is called. */
+    const hold = async path => {
+      let release;
+      const held = new Promise(resolve => release = resolve);
+      await slow.route(`**/api/${path}*`, route => held.then(() => route.continue()).catch(() => {}));
+      return release;
+    };
+    let release = await hold('blocks');
+    await slow.goto(url);
+    await says(`${Math.min(240, json('query status').height)} blocks behind`);
+    release();
+    await says('Live');
+    for (const path of ['blocks', 'epoch']) {
+      release = await hold(path);
+      taonet('dev mine 20');
+      const { subnet } = json('query metagraph 1');
+      // The page may have read some of the blocks before the one with the epoch.
+      await says(path === 'blocks' ? '20 blocks behind' : '\\d+ blocks? behind');
+      await slow.locator('#height', { hasText: new RegExp(`^${subnet.height}$`) }).waitFor();
+      release();
+      await slow.locator('#moment', { hasText: `block ${subnet.last_epoch_block}` }).waitFor();
+      await slow.locator(`#blocks button[title^="Block ${subnet.height},"]`).waitFor();
+      await says('Live');
+    }
+    release = await hold('network');
+    await says('Waiting for the network');
+    release();
+    await says('Live');
+  });
+
   it(`does not grow in ${HOURS} hours`, async context => {
     // Real answers are repeated with higher blocks: two blocks and a trade for each poll, and an epoch for every tenth.
     await page.evaluate(async () => {
@@ -407,6 +449,7 @@ describe('the page', () => {
       const lists = await page.evaluate(async hours => {
         for (let count = 1; count <= hours * 3_600_000 / POLL_MS; count++) {
           await poll();
+          await reading;
           if (count % 600 === 0) updates.forEach(update => update());
         }
         return [document.querySelectorAll('*'), ...Object.values(state).filter(Array.isArray)].map(all => all.length);

@@ -155,7 +155,6 @@ describe('the explorer', () => {
       [`0x${transfer.id}`, 'Transaction: transfer'],
       [zoe, 'Account //zoe'],
       ['alice', 'Account //Alice'],
-      ['val-b', 'Account val-b'],
       ['Tour', 'Subnet 1 tour'],
       [HOSTILE, `Subnet 2 ${HOSTILE}`],
       ['0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266', /^Account 5\w+…\w+$/],
@@ -171,11 +170,56 @@ describe('the explorer', () => {
     await follow(link('Subnet 1 see'), 'Subnet 1 see');
   });
 
+  it('opens the neuron for the name of a miner', async () => {
+    await search('m2');
+    await heading('Neuron m2, UID 4');
+    await open('subnet/1');
+    await follow(link('m3'), 'Neuron m3, UID 5');
+    await open();
+    await page.getByRole('button', { name: /^m1/ }).click();
+    await follow(link('m1', page.locator('#why')), 'Neuron m1, UID 3');
+  });
+
+  it('finds the beginning of a name or of a hash, and lists the candidates if there are several', async () => {
+    for (const [text, title] of [
+      [transfer.block_hash.slice(0, 8), `Block ${transfer.height}`],
+      [`0x${transfer.id.slice(0, 8).toUpperCase()}`, 'Transaction: transfer'],
+      ['ZO', 'Account //zoe'],
+      [HOSTILE.slice(0, 4), `Subnet 2 ${HOSTILE}`],
+      ['val', 'Everything that begins with val'],
+    ]) {
+      await search(text);
+      await heading(title);
+    }
+    assert.deepEqual((await page.locator('#view a').allTextContents()).slice(0, 3), ['val-a', 'val-b', 'val-c']);
+    await follow(link('val-b'), 'Neuron val-b, UID 1');
+  });
+
+  it('gives the balance that was too low', async () => {
+    const failed = taonet('calls //zoe').calls.find(call => call.result === 'failed');
+    const { balance } = taonet(`query account //zoe --block ${failed.block - 1}`);
+    for (const path of ['account/zoe', `transaction/${failed.transaction}`]) {
+      await open(path);
+      await page.getByRole('button', { name: 'Why add_stake did not succeed' }).click();
+      await shows('#why pre', `Before block ${failed.block}, //zoe had ${balance / 1e9} τ.`);
+    }
+    await page.keyboard.press('Escape');
+  });
+
+  it('does not leave the result of a button over the next view', async () => {
+    await open();
+    await page.getByRole('button', { name: 'Heal links' }).click();
+    await shows('#result', 'net heal');
+    await follow(link('Blocks', page), 'Blocks');
+    assert.ok(await page.isHidden('#result'));
+  });
+
   it('says what it cannot find, and keeps that text out of the address', async () => {
     const address = page.url();
     for (const [text, message] of [
       ['999999', 'Block 999999 does not exist yet'],
       ['ab'.repeat(32), 'No stored block or transaction has this hash'],
+      ['ab'.repeat(6), 'no hash in the last 1,000 blocks begins like this'],
       [`${zoe.slice(0, -1)}0`, 'no known name and no valid address'],
       ['bottom drive obey lake curtain', '(not shown)'],
       ['<img src=y>', '`<img src=y>` is no known name'],
@@ -256,15 +300,42 @@ describe('the explorer', () => {
     await link('Next rows').click();
     await shows('#view .hint', 'Rows 101 to 150 of 150');
     await follow(link('UID 149'), 'Neuron m-150, UID 149');
+    await search('m-');
+    await shows('#view .hint', 'These are the first 100 of');
   });
 
-  it('shows how a purchase moves the emission of `up --dtao`', async () => {
-    start('--dtao');
-    await open();
-    await shows('#panel-subnets .rows > :first-child .value', /^0\.2[45]/);
-    await page.locator('#buy button:enabled').click();
-    await shows('#panel-subnets .rows > :first-child .value', /^0\.2[89]/);
-    await shows('#moment', 'paid in block');
+  it('has Buy beside the bar of `text`, on a desktop and on a phone', async () => {
+    start('--dtao --runtime latest --blocks instant');
+    for (const width of [390, 1280]) {
+      await page.setViewportSize({ width, height: 800 });
+      await open();
+      await shows('#panel-subnets [aria-current=true]', '1 text');
+      await shows('#buy button:enabled');
+      const top = async selector => (await page.locator(selector).first().boundingBox()).y;
+      const [bar, buy] = [await top('#panel-subnets .bar'), await top('#buy button')];
+      assert.ok(buy > bar && buy < bar + 300, `at ${width} pixels, the bar is at ${bar} and Buy at ${buy}`);
+      assert.ok(width === 390 || buy < 780, `Buy is at ${buy}, below the first screen`);
+    }
+  });
+
+  it('says in a sentence what a purchase brought or why it failed, and shows how it moves the emission', async () => {
+    const share = '#panel-subnets .rows > :first-child .value';
+    const before = parseFloat(await page.textContent(share));
+    await page.click('#buy button');
+    await shows('#traded', 'bought');
+    const { block, transaction } = taonet('calls //Alice').calls.at(-1);
+    const bought = taonet(`query transaction ${transaction}`).events[0].fields.alpha_out / 1e9;
+    await shows('#traded', `//Alice bought ${Number(bought.toFixed(4))} α of subnet 1 text for 100 τ `
+      + `in block ${block}, at ${(100 / bought).toFixed(4)} τ each.`);
+    assert.ok(await page.isHidden('#result'));
+    taonet('dev mine 40');
+    await shows('#height', new RegExp(`^${block + 40}$`));
+    await shows('#moment', 'paid in block 40');
+    await shows('#follow', 'Live');
+    assert.ok(parseFloat(await page.textContent(share)) > before * 1.1);
     assert.equal(await page.textContent('#panel-subnets .remark'), '');
+    await page.fill('#amount', '0.000001');
+    await page.click('#buy button');
+    await shows('#traded.failed', /^The amount is zero, below the minimum/);
   });
 });

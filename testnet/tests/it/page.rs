@@ -126,6 +126,8 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
         "a validator without weights is no miner: {screen}"
     );
 
+    let safe_mode = home.json(&["safe-mode", "show", "--json"]);
+    assert_eq!(server.json("POST /api/command", "--json safe-mode show")["json"], safe_mode);
     assert_eq!(server.json("POST /api/command", "net kill n0")["ok"], true);
     assert_eq!(server.json("GET /api/network", "")["problem"], "no node answers");
     assert_eq!(server.json("POST /api/command", "net restart n0")["ok"], true);
@@ -133,6 +135,21 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
     let folder = home.0.path().canonicalize().expect("it exists");
     home.json(&["down", "--keep", "--json"]);
     assert_eq!(taonet_testnet::network::process::Writers::below(&folder).others(), []);
+}
+
+#[test]
+fn the_beginning_of_a_hash_is_found_in_the_last_thousand_blocks() {
+    let home = Home::new();
+    home.up(&["--nodes", "1", "--bare", "--blocks", "manual"]);
+    let (server, block) = (Server::of(&home), home.json(&["query", "block", "--json"]));
+    let (hash, path) = (text(&block, "hash"), format!("block/{}", number(&block, "height")));
+    let beginning = format!("search/{}", &hash[..12]);
+    home.json(&["dev", "mine", "999", "--json"]);
+    assert_eq!(server.json("POST /api/view", &beginning)["path"], path);
+    home.json(&["dev", "mine", "1", "--json"]);
+    let (_, answer) = server.send("POST /api/view", &server.headers(), &beginning);
+    assert!(answer.contains("last 1,000 blocks") && answer.contains("whole hash"), "{answer}");
+    assert_eq!(server.json("POST /api/view", &format!("search/{hash}"))["path"], path);
 }
 
 #[test]

@@ -4,8 +4,9 @@
 //! Rules:
 //! 1. The server is one of the network's processes, and stops when the network stops. The server listens on loopback
 //!    only.
-//! 2. The server keeps no history and does nothing between requests. It handles only one read request at a time,
-//!    and besides it a few commands and views of the explorer.
+//! 2. The server keeps no history and does nothing between requests. It reads the past for one request at a time.
+//!    Beside that, it reads the present for one request, so that the page can tell how far it is behind, and it runs a
+//!    few commands and views of the explorer.
 //! 3. The server's address and token are in a file that only the current user can read.
 //!
 //! [`read`] collects the data, and [`commands`] runs the commands behind the buttons. [`top`] uses both modules to show
@@ -123,10 +124,12 @@ async fn serve(record: Record) -> Outcome {
         ("/page.css", "text/css", STYLE),
         ("/page.js", "text/javascript", &script),
     ];
-    let [reads, commands, views] = [1, MAX_COMMANDS, MAX_VIEWS].map(|count| Arc::new(Semaphore::new(count)));
+    let [present, past, commands, views] =
+        [1, 1, MAX_COMMANDS, MAX_VIEWS].map(|count| Arc::new(Semaphore::new(count)));
     let api = async |request: Request| {
         let queue = Arc::clone(match (request.method.as_str(), request.path.as_str()) {
-            ("GET", _) => &reads,
+            ("GET", "/api/network") => &present,
+            ("GET", _) => &past,
             (_, "/api/view") => &views,
             _ => &commands,
         });

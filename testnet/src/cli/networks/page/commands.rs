@@ -7,6 +7,7 @@
 //!    option nor a path, and `//_` matches a development key. These patterns prevent a request from choosing a file,
 //!    another node, or a stored key.
 //! 3. The commands in [`CHANGES`] run only on a development network.
+//! 4. A command may begin with [`AS_JSON`], for a caller that puts the result into its own words.
 
 use super::read::Live;
 use crate::{
@@ -15,6 +16,7 @@ use crate::{
 };
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;
+use serde_json::Value;
 use std::{
     pin::pin,
     process::{Command, Stdio},
@@ -23,6 +25,8 @@ use std::{
 use taonet_chain::Code;
 use taonet_node::ApiError;
 use tokio::time::timeout;
+
+const AS_JSON: &str = "--json ";
 
 const READS: [&str; 17] = [
     "explain epoch --netuid _ --block _",
@@ -75,6 +79,9 @@ pub(super) struct Printed {
     ok: bool,
     /// The command's stderr, followed by its stdout.
     pub(super) text: String,
+    /// Its stdout alone, if that is JSON (rule 4).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    json: Option<Value>,
 }
 
 /// Makes a `taonet` command use the network of `record`, whatever the environment variables say.
@@ -104,8 +111,9 @@ pub(super) fn run(live: &Live, line: &str) -> Result<Printed, ApiError> {
         timeout(COMMAND_TIME, output).await?
     };
     let output = block_on(async { Ok(work.await.map_err(failed)?) }).map_err(|error| error.error)?;
+    let json = serde_json::from_slice(&output.stdout).ok().filter(|_| line.starts_with(AS_JSON));
     let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).trim_end().to_owned();
-    Ok(Printed { ok: output.status.success(), text })
+    Ok(Printed { ok: output.status.success(), text, json })
 }
 
 /// Whether a command line is allowed and changes nothing.
@@ -122,7 +130,7 @@ fn check(line: &str, is_dev: bool) -> Result<(), ApiError> {
         Some(start) => word.strip_prefix(start).is_some_and(is_value),
         None => form == word,
     };
-    let words = line.split(' ');
+    let words = line.strip_prefix(AS_JSON).unwrap_or(line).split(' ');
     let has = |form: &&str| {
         form.split(' ').count() == words.clone().count() && form.split(' ').zip(words.clone()).all(fits)
     };
@@ -150,6 +158,7 @@ mod tests {
         for line in [
             "",
             "down",
+            "--json down",
             "keep reboot",
             "dev mine",
             "dev mine ",

@@ -9,6 +9,7 @@
 
 mod accounts;
 mod blocks;
+mod search;
 mod subnets;
 mod view;
 
@@ -26,9 +27,8 @@ use crate::{
 };
 use serde_json::Value;
 use std::{collections::BTreeSet, str::FromStr};
-use taonet_chain::{AccountId, Code, Hash, Keypair, ethereum::Address};
+use taonet_chain::{AccountId, Code, Keypair, ethereum::Address};
 use taonet_node::{ApiError, Client, cli::Global, proto};
-use taonet_subnets::values::count;
 use view::{Section, Text, View, link, linked, text};
 
 /// The longest path, in bytes. A search is a path too.
@@ -129,44 +129,6 @@ impl Explorer<'_> {
         }
     }
 
-    /// The view of what the text names, or a list if it names several things.
-    async fn search(&self, wanted: &str) -> Result<View, ApiError> {
-        let (account, mut matches) = (self.account_of(wanted), Vec::new());
-        let mut missing = account.as_ref().err().cloned();
-        matches.extend(account.ok().map(|one| (format!("The account {wanted}"), format!("account/{one}"))));
-        if let Ok(height) = count(wanted) {
-            missing = self.client.block_at(height).await.err();
-            matches.extend(missing.is_none().then(|| (format!("Block {height}"), format!("block/{height}"))));
-        }
-        if let Some(hash) = Hash::from_hex(wanted) {
-            let block = found(self.client.block_with_hash(&hash).await)?;
-            matches
-                .extend(block.map(|one| (format!("Block {}", one.height), format!("block/{}", one.height))));
-            let executed = found(self.client.transaction(&hash).await)?;
-            matches.extend(executed.map(|one| (one.call, format!("transaction/{}", one.id))));
-            let remedy = "Nodes forget old blocks, unless they run with --archive. A transaction that is in no \
-                          block is among the calls of its account.";
-            missing = Some(ApiError::not_found("no stored block or transaction has this hash", remedy));
-        }
-        let subnets = self.client.subnets().await?.subnets;
-        for subnet in subnets.iter().filter(|one| one.name.to_lowercase() == wanted.to_lowercase()) {
-            matches.push((
-                format!("Subnet {} {}", subnet.netuid, subnet.name),
-                format!("subnet/{}", subnet.netuid),
-            ));
-        }
-        match (matches.as_slice(), missing) {
-            ([], Some(error)) => Err(error),
-            ([(_, path)], _) => self.at(path).await,
-            _ => {
-                let rows = matches.into_iter().map(|(label, path)| vec![link(label, path)]).collect();
-                let sections = vec![Section { columns: &["Result"], rows, ..Section::default() }];
-                let title = format!("Everything with the name {wanted}");
-                Ok(View { path: format!("search/{wanted}"), title, sections, continued: None })
-            }
-        }
-    }
-
     /// The account of an address, a name, or a plain URI such as `//zoe` (rule 4).
     fn account_of(&self, word: &str) -> Result<AccountId, ApiError> {
         let of_ethereum = || Some(Address::from_hex(word)?.account());
@@ -177,7 +139,7 @@ impl Explorer<'_> {
         let account = word.parse().ok().or_else(of_ethereum).or_else(|| self.names.find_account(word));
         account.or_else(of_uri).ok_or_else(|| {
             let remedy =
-                "Use a height, a whole hash, an address, or the name of an account, a neuron or a subnet.";
+                "Use a height, an address, or the beginning of a name or of a hash (6 digits or more).";
             ApiError::not_found(format!("{} is no known name and no valid address", quoted(word)), remedy)
         })
     }

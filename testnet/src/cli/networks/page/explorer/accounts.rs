@@ -73,17 +73,21 @@ impl Explorer<'_> {
         let wanted = Wanted { accounts, since: 0, until: self.start_of("Calls"), last: LISTED };
         let (calls, path) =
             (wanted.in_network(&self.record).await?, format!("calls/{}", addresses.join(",")));
+        let mut rows = Vec::new();
+        for row in calls.calls.iter().rev() {
+            rows.push(self.call(row).await?);
+        }
         let section = Section {
             title: "Calls",
             columns: &["Block", "Account", "Call", "Result", "Arguments"],
-            rows: calls.calls.iter().rev().map(|row| self.call(row)).collect(),
+            rows,
             footer: older(&calls, &path) + calls.gaps().as_str(),
         };
         let whose = Vec::from_iter(addresses.iter().map(|address| self.name(address))).join(" and ");
         Ok(View { path, title: format!("What {whose} sent"), sections: vec![section], continued: None })
     }
 
-    fn call(&self, row: &Row) -> Vec<Text> {
+    async fn call(&self, row: &Row) -> Result<Vec<Text>, ApiError> {
         let (block, mut call) = match row.is_in_block() {
             true => (to_block(row.block), to_transaction(&row.call, &row.transaction)),
             false => (text(grouped(row.block)), text(&row.call)),
@@ -95,9 +99,11 @@ impl Explorer<'_> {
             call = call + " by " + self.to_account(&row.signer);
         }
         let command = format!("calls {} --since {1} --until {1}", self.names.of(&row.account), row.block);
-        let result = result(&row.call, &row.fate(), row.error.as_ref(), command);
+        let in_block = row.error.as_ref().filter(|_| row.is_in_block());
+        let fact = self.balance_before(row.block, &row.account, in_block).await?;
+        let result = result(&row.call, &row.fate(), row.error.as_ref(), &fact, command);
         let arguments = self.arguments(&row.call, row.arguments.to_string(), MAX_ARGUMENTS);
-        vec![block, self.to_account(&row.account), call, result, arguments]
+        Ok(vec![block, self.to_account(&row.account), call, result, arguments])
     }
 }
 

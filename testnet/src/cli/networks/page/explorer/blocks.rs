@@ -15,21 +15,32 @@ use taonet_node::{ApiError, proto};
 /// The number of blocks in their list.
 const LISTED: u64 = 20;
 
-/// Some events name a neuron only by its UID. Its hotkey is looked up only in so many of the newest blocks, because an
-/// archive needs seconds for an old state.
-const WITH_HOTKEYS: u64 = 1_000;
+/// The state of a block's time, with its hotkeys and balances, is read only for so many of the newest blocks, because
+/// an archive needs seconds for an old state.
+const WITH_STATE: u64 = 1_000;
 
-/// A result, and if it has an error, the error's name and a button that explains it. `command` prints the same cause.
-pub(super) fn result(call: &str, fate: &str, error: Option<&proto::ErrorDetail>, command: String) -> Text {
+/// The errors whose cause is the TAO that the sender had.
+const OF_BALANCE: [&str; 4] =
+    ["InsufficientBalance", "InsufficientTaoBalance", "NotEnoughBalanceToStake", "CannotAffordLockCost"];
+
+/// A result, and if it has an error, the error's name and a button that explains it. `command` prints the same cause,
+/// and `fact` follows that cause.
+pub(super) fn result(
+    call: &str,
+    fate: &str,
+    error: Option<&proto::ErrorDetail>,
+    fact: &str,
+    command: String,
+) -> Text {
     let Some(proto::ErrorDetail { name, sentence, remedy, .. }) = error else { return text(fate) };
-    let answer = format!("{name}: {}.\n\nWhat to do: {remedy}", sentence.trim_end_matches('.'));
+    let answer = format!("{name}: {}.{fact}\n\nWhat to do: {remedy}", sentence.trim_end_matches('.'));
     text(format!("{fate}: {name}"))
         + Why { title: format!("Why {call} did not succeed"), command, answer: Some(answer) }
 }
 
-fn result_of(one: &proto::ExecutedTransaction) -> Text {
+fn result_of(one: &proto::ExecutedTransaction, fact: &str) -> Text {
     let fate = if one.error.is_some() { "failed" } else { "executed" };
-    result(&one.call, fate, one.error.as_ref(), format!("explain transaction {}", one.id))
+    result(&one.call, fate, one.error.as_ref(), fact, format!("explain transaction {}", one.id))
 }
 
 impl Explorer<'_> {
@@ -79,7 +90,7 @@ impl Explorer<'_> {
         let (path, columns) = (format!("block/{height}"), &["Transaction", "Signer", "Call", "Result"]);
         let transactions = self.table((&path, "Transactions"), columns, &block.transactions, |one| {
             let id = to_transaction(&shorten(&one.id, 13, true), &one.id);
-            vec![id, self.to_account(&one.signer), text(&one.call), result_of(one)]
+            vec![id, self.to_account(&one.signer), text(&one.call), result_of(one, "")]
         });
         let sections = vec![fields, transactions, self.events(&path, height, block.events).await?];
         Ok(View { path, title: format!("Block {}", grouped(height)), sections, continued: None })
@@ -89,8 +100,12 @@ impl Explorer<'_> {
         let invalid = || ApiError::invalid(format!("invalid hash {}", quoted(id)), "Use 64 hex digits.");
         let one = self.client.transaction(&Hash::from_hex(id).ok_or_else(invalid)?).await?;
         let arguments: serde_json::Value = serde_json::from_str(&one.arguments_json).unwrap_or_default();
+        // A call within another call may spend the TAO of somebody who did not sign.
+        let is_plain = arguments.get("call").or(arguments.get("calls")).is_none();
+        let fact =
+            self.balance_before(one.height, &one.signer, one.error.as_ref().filter(|_| is_plain)).await?;
         let fields = Section::fields([
-            ("Result", Some(result_of(&one))),
+            ("Result", Some(result_of(&one, &fact))),
             ("Block", Some(to_block(one.height))),
             ("Signer", Some(self.to_account(&one.signer))),
             ("Subnet", arguments["netuid"].as_u64().map(to_subnet)),
@@ -103,6 +118,28 @@ impl Explorer<'_> {
         Ok(View { path, title: format!("Transaction: {}", one.call), sections, continued: None })
     }
 
+    /// A sentence with the balance that an account had before a block, if the error is about that balance.
+    pub(super) async fn balance_before(
+        &self,
+        height: u64,
+        address: &str,
+        error: Option<&proto::ErrorDetail>,
+    ) -> Result<String, ApiError> {
+        let is_about_it = error.is_some_and(|error| OF_BALANCE.contains(&error.name.as_str()));
+        if !is_about_it || !self.has_state(height).await? {
+            return Ok(String::new());
+        }
+        let (name, block) = (self.name(address), grouped(height));
+        Ok(match self.client.at(height.saturating_sub(1)).account(&self.account_of(address)?).await {
+            Ok(account) => format!("\nBefore block {block}, {name} had {} τ.", exact(account.balance)),
+            Err(error) => format!("\nThe balance of that time is unknown: {}.", error.sentence),
+        })
+    }
+
+    async fn has_state(&self, height: u64) -> Result<bool, ApiError> {
+        Ok(height + WITH_STATE > self.client.status().await?.height)
+    }
+
     async fn events(
         &self,
         path: &str,
@@ -110,7 +147,8 @@ impl Explorer<'_> {
         mut events: Vec<proto::Event>,
     ) -> Result<Section, ApiError> {
         events.retain(|event| !screens::is_empty_claim(event));
-        if height + WITH_HOTKEYS > self.client.status().await?.height {
+        // Some events name a neuron only by its UID.
+        if self.has_state(height).await? {
             screens::add_hotkeys(self.client, Output { json: false, quiet: true }, Some(height), &mut events)
                 .await;
         }

@@ -2,7 +2,7 @@
 
 use super::{
     Explorer, to_block, to_neuron, to_subnet,
-    view::{Section, Text, View, Why, text},
+    view::{Section, Text, View, Why, link, text},
 };
 use crate::cli::{
     chain::screens,
@@ -80,7 +80,7 @@ impl Explorer<'_> {
         let table = self.table((&path, "Neurons"), columns, &neurons, |one| {
             vec![
                 to_neuron(subnet.netuid, one.uid),
-                self.to_account(&one.hotkey),
+                link(self.name(&one.hotkey), format!("neuron/{netuid}/{}", one.uid)),
                 self.to_account(&one.coldkey),
                 role(&subnet, one),
                 alpha(&subnet, one.stake),

@@ -1,0 +1,153 @@
+//! The search field of the explorer.
+//!
+//! Rules:
+//! 1. A text is the beginning of a name or of a hash only if nothing has exactly this height, hash, name or address.
+//! 2. One result is opened. Several results are listed, so that nothing is guessed.
+//! 3. A hotkey with a UID on exactly one subnet leads to that neuron, because its own account is usually empty.
+
+use super::{
+    Explorer, MAX_ROWS, found,
+    view::{Section, Text, View, link, text},
+};
+use crate::{
+    cli::{input::keys, output::grouped},
+    network::stored::accounts::Named,
+};
+use std::collections::BTreeSet;
+use taonet_chain::{AccountId, Hash};
+use taonet_node::{ApiError, proto};
+use taonet_subnets::values::count;
+
+/// The beginning of a hash needs so many digits. Fewer would too often fit a hash by chance.
+const HASH_DIGITS: usize = 6;
+/// The beginning of a hash is looked for in so many of the newest blocks, because nodes index only whole hashes.
+const SEARCHED_BLOCKS: u64 = 1_000;
+
+/// A result, with the label that it has in a list.
+enum Match {
+    Account(String, AccountId),
+    View(String, String),
+}
+
+impl Match {
+    fn block(height: u64) -> Match {
+        Match::View(format!("Block {}", grouped(height)), format!("block/{height}"))
+    }
+
+    fn transaction(id: &Hash, height: u64) -> Match {
+        let label = format!("Transaction {} in block {}", id.short(), grouped(height));
+        Match::View(label, format!("transaction/{id}"))
+    }
+
+    fn subnet(one: &proto::Subnet) -> Match {
+        Match::View(format!("Subnet {} {}", one.netuid, one.name), format!("subnet/{}", one.netuid))
+    }
+
+    fn row(&self) -> Vec<Text> {
+        vec![match self {
+            Match::Account(name, account) => link(name, format!("search/{account}")),
+            Match::View(label, path) => link(label, path.clone()),
+        }]
+    }
+}
+
+impl Explorer<'_> {
+    /// The view of what the text names, or a list if it names several things.
+    pub(super) async fn search(&self, wanted: &str) -> Result<View, ApiError> {
+        let (subnets, lowercase) = (self.client.subnets().await?.subnets, wanted.to_lowercase());
+        let (mut matches, mut missing) = self.exactly(wanted).await?;
+        matches.extend(subnets.iter().filter(|one| one.name.to_lowercase() == lowercase).map(Match::subnet));
+        let mut title = format!("Everything with the name {wanted}");
+        if matches.is_empty() && !wanted.is_empty() {
+            title = format!("Everything that begins with {wanted}");
+            let begins = |name: &str| {
+                let name = name.to_lowercase();
+                name.starts_with(&lowercase) || name.trim_start_matches('/').starts_with(&lowercase)
+            };
+            matches.extend(subnets.iter().filter(|one| begins(&one.name)).map(Match::subnet));
+            matches.extend(self.accounts_named(begins)?);
+            let digits = lowercase.strip_prefix("0x").unwrap_or(&lowercase).trim_end_matches('…');
+            if (HASH_DIGITS..64).contains(&digits.len()) && digits.bytes().all(|one| one.is_ascii_hexdigit())
+            {
+                matches.extend(self.hashes_from(digits).await?);
+                if let Some(error) = &mut missing {
+                    let blocks = grouped(SEARCHED_BLOCKS);
+                    error.sentence += &format!(", and no hash in the last {blocks} blocks begins like this");
+                    "For an older block or transaction, use its whole hash.".clone_into(&mut error.remedy);
+                }
+            }
+        }
+        match (matches.as_slice(), missing) {
+            ([], Some(error)) => Err(error),
+            ([Match::Account(_, account)], _) => self.neuron_or_account(*account).await,
+            ([Match::View(_, path)], _) => self.at(path).await,
+            (all, _) => {
+                let rows = all.iter().take(MAX_ROWS).map(Match::row).collect();
+                let rest = format!("These are the first {MAX_ROWS} of {}. Type more letters.", all.len());
+                let footer = if all.len() > MAX_ROWS { text(rest) } else { Text::default() };
+                let sections = vec![Section { title: "", columns: &["Result"], rows, footer }];
+                Ok(View { path: format!("search/{wanted}"), title, sections, continued: None })
+            }
+        }
+    }
+
+    /// The account, block or transaction that the whole text names, and the error for the case that there is none.
+    async fn exactly(&self, wanted: &str) -> Result<(Vec<Match>, Option<ApiError>), ApiError> {
+        let (account, mut matches) = (self.account_of(wanted), Vec::new());
+        let mut missing = account.as_ref().err().cloned();
+        matches.extend(account.ok().map(|one| Match::Account(format!("The account {wanted}"), one)));
+        if let Ok(height) = count(wanted) {
+            missing = self.client.block_at(height).await.err();
+            matches.extend(missing.is_none().then(|| Match::block(height)));
+        }
+        if let Some(hash) = Hash::from_hex(wanted) {
+            let block = found(self.client.block_with_hash(&hash).await)?;
+            matches.extend(block.map(|one| Match::block(one.height)));
+            let executed = found(self.client.transaction(&hash).await)?;
+            matches.extend(executed.map(|one| Match::transaction(&hash, one.height)));
+            let remedy = "Nodes forget old blocks, unless they run with --archive. A transaction that is in no \
+                          block is among the calls of its account.";
+            missing = Some(ApiError::not_found("no stored block or transaction has this hash", remedy));
+        }
+        Ok((matches, missing))
+    }
+
+    /// The user's keys and the network's accounts whose names fit, each once, in the order of the alphabet.
+    fn accounts_named(&self, fits: impl Fn(&str) -> bool) -> Result<Vec<Match>, ApiError> {
+        let ((own, _), lines) = (keys::list()?, self.record.named_accounts());
+        let own = own.iter().map(|key| (key.name.as_str(), key.account.parse().ok()));
+        let neurons = self.record.neurons.iter().map(|one| (one.name.as_str(), one.hotkey.parse().ok()));
+        let others = lines.lines().filter_map(Named::parse).map(|one| (one.name, one.account()));
+        let mut seen = BTreeSet::<AccountId>::new();
+        let named = own.chain(neurons).chain(others).filter_map(|(name, account)| Some((name, account?)));
+        let all = BTreeSet::from_iter(named.filter(|(name, account)| fits(name) && seen.insert(*account)));
+        Ok(all.into_iter().map(|(name, account)| Match::Account(name.to_owned(), account)).collect())
+    }
+
+    /// The newest blocks and their transactions whose hashes begin with these digits.
+    async fn hashes_from(&self, digits: &str) -> Result<Vec<Match>, ApiError> {
+        let (newest, mut matches) = (self.client.status().await?.height, Vec::new());
+        for height in (newest.saturating_sub(SEARCHED_BLOCKS) + 1..=newest).rev() {
+            let Some(raw) = found(self.client.raw_block(height).await)? else { break };
+            if raw.committed.block.id().to_string().starts_with(digits) {
+                matches.push(Match::block(height));
+            }
+            let ids = raw.receipts.iter().map(|one| one.transaction);
+            let fitting = ids.filter(|id| id.to_string().starts_with(digits));
+            matches.extend(fitting.map(|id| Match::transaction(&id, height)));
+        }
+        Ok(matches)
+    }
+
+    /// Rule 3. A hotkey that is its own coldkey has money, so it keeps the view of its account.
+    async fn neuron_or_account(&self, id: AccountId) -> Result<View, ApiError> {
+        let mut account = self.client.account(&id).await?;
+        account.registrations.retain(|slot| slot.netuid != 0);
+        match account.registrations.as_slice() {
+            [slot] if account.owner != account.account => {
+                self.at(&format!("neuron/{}/{}", slot.netuid, slot.uid)).await
+            }
+            _ => self.account(id).await,
+        }
+    }
+}
