@@ -73,15 +73,15 @@ pub struct NodeFile {
     pub name: String,
     /// The genesis file.
     pub genesis: PathBuf,
-    /// The file with the node's secret seed.
+    /// The file with the node's secret seed: 64 hex digits, with mode 0600.
     pub key: PathBuf,
-    /// Which log lines are written, as a `tracing` filter.
+    /// Which log lines are written, as a `tracing` filter. `TAONET_LOG` overrides it.
     pub log: String,
     /// Lets a node vote although it has no write-ahead log. Set this only if the node has never voted, or if all nodes
     /// have lost their data.
     pub trust_empty: bool,
-    /// A block that the operator knows to be decided. Snapshot sync then verifies the changes of authorities from this
-    /// block on, instead of trusting all authorities since the genesis.
+    /// A block that the operator knows to be decided, as `HEIGHT:HASH`. Snapshot sync then verifies the changes of
+    /// authorities from this block on, instead of trusting all authorities since the genesis.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trust: Option<TrustedBlock>,
     /// On a development network, a node without blocks waits for a developer's command before it starts the first
@@ -104,7 +104,7 @@ pub struct NodeFile {
 pub struct P2pSettings {
     /// Multiaddresses to listen on.
     pub listen: Vec<String>,
-    /// Multiaddresses of the peers to dial first. Each may end in `/p2p/<peer id>`.
+    /// Multiaddresses of the peers to dial first, also as `/dns4/NAME/tcp/30333`. Each may end in `/p2p/PEER_ID`.
     pub peers: Vec<String>,
 }
 
@@ -141,10 +141,11 @@ pub struct TlsSettings {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct StorageSettings {
-    /// The number of recent blocks whose undo records the node keeps; at least 1. The node computes past states from
-    /// these records.
+    /// The number of past states that can be read; at least 1. The node computes them from the undo records of as many
+    /// blocks. It keeps twelve times as many blocks, with their events.
     pub history: u64,
-    /// Keeps all history, and ignores `history`.
+    /// Keeps all history, and ignores `history`. Once such a node has blocks, it never syncs from a snapshot. So if it
+    /// falls far behind, it needs another archive node as a peer.
     pub archive: bool,
     /// The free disk space, in MiB, below which the node stops.
     pub free_mib: u64,

@@ -12,6 +12,7 @@ mod commands;
 mod dependencies;
 mod extremes;
 mod faults;
+mod file_keys;
 mod files;
 mod forks;
 mod healing;

@@ -75,7 +75,7 @@ pub const SDK_TEMPO: u16 = 100;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NetworkSpec {
-    /// The seed of all random choices, such as the questions that validators ask.
+    /// The seed of all random choices in a simulation, such as the validators' questions; by default 0.
     pub seed: u64,
     /// The nodes, their links, and the parameters of the chain.
     pub network: NetworkSettings,
@@ -83,7 +83,7 @@ pub struct NetworkSpec {
     /// here.
     #[serde(rename = "account")]
     pub accounts: Vec<AccountSpec>,
-    /// The subnets. Unless they choose ([`SubnetSpec::netuid`]), the first has netuid 1, the next 2, and so on.
+    /// The subnets. Unless they choose a netuid, the first has netuid 1, the next 2, and so on.
     #[serde(rename = "subnet")]
     pub subnets: Vec<SubnetSpec>,
 }
@@ -92,19 +92,20 @@ pub struct NetworkSpec {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NetworkSettings {
-    /// The default parameters and timing.
+    /// The parameters and the timing to start from; by default `dev`.
     pub preset: Preset,
-    /// The number of authorities, 1 to 128.
+    /// The number of nodes, `n0`, `n1`, …; by default 4. Up to 64 run as processes, and up to 128 in a simulation.
     pub authorities: u16,
-    /// The minimum time between two blocks, in milliseconds.
+    /// The minimum time between two blocks, in milliseconds; by default the preset's. More than 32 processes on two
+    /// cores need 1000.
     pub slot_ms: Option<u64>,
-    /// Parameters of the network, by name.
+    /// Parameters of the network, by name: `{ era_length = 40 }`.
     pub params: ParamTexts,
     /// Parameters with which all subnets start, by name.
     #[serde(deserialize_with = "tables::params")]
     pub new_subnet: ParamTexts,
-    /// The delay, loss and other faults of every link between nodes. A simulated cluster always applies them. A network
-    /// of real processes applies them only when it runs a scenario.
+    /// The faults of every link between nodes: `latency_ms`, `jitter_ms` and `loss_percent`. Only a scenario or a
+    /// simulated cluster can have them.
     pub link: Link,
 }
 
@@ -114,10 +115,10 @@ pub struct NetworkSettings {
 pub struct AccountSpec {
     /// The account's name.
     pub name: String,
-    /// The account's free balance.
+    /// The account's free balance; by default 1,000 TAO.
     #[serde(default = "default_balance", with = "as_text")]
     pub balance: Tao,
-    /// The trades that the account makes.
+    /// The trades that the account makes. A network of processes makes them only in a scenario.
     #[serde(default)]
     pub trades: Vec<TradeSpec>,
 }
@@ -130,7 +131,7 @@ pub struct TradeSpec {
     pub subnet: String,
     /// The neuron to whose hotkey the account stakes; by default the first validator of the subnet.
     pub with: Option<String>,
-    /// When the account buys and sells, and how much.
+    /// When the account buys and sells, and how much: `whale:2000@100..200`.
     #[serde(with = "as_text")]
     pub policy: TraderPolicy,
 }

@@ -16,25 +16,43 @@ use taonet_subnets::{
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SubnetTable {
+    /// Its name. The names `text`, `hear`, `see`, `health` and `see-hear` also select that task for built-in neurons.
+    /// Any other name selects the task `tour`.
     name: String,
+    /// Its number, up to 4095; by default the lowest free one. Many programs have their subnet's number built in.
     netuid: Option<u16>,
+    /// The test set of built-in validators: the path of a file of questions, relative to this file, or the questions
+    /// themselves. A single question that looks like a path must end with `\n`.
     questions: Option<String>,
+    /// The number of blocks between two epochs; by default the preset's.
     tempo: Option<u16>,
+    /// The name of its owner, which may be one of its neurons; by default `owner`.
     owner: Option<String>,
+    /// The TAO in its pool; by default 5,000.
     tao: Option<Text<Tao>>,
+    /// The alpha in its pool; by default 4,000.
     alpha: Option<Text<Alpha>>,
+    /// `true` or a table places it among other subnets, so that it gets only a small share of the new TAO.
     #[serde(default, deserialize_with = "market::read")]
     market: Option<MarketTable>,
+    /// The number of shares for each base unit of a validator's stake; by default 1. More imitates shares that rounding
+    /// has inflated. The moving price and the price of a registration then start at their minimum.
     shares_per_unit: Option<u64>,
+    /// Whether it trades and emits from block 1; by default `true`.
     started: Option<bool>,
+    /// Its parameters, by name: `{ kappa = 0.6 }`.
     #[serde(default, deserialize_with = "params")]
     params: ParamTexts,
+    /// How long built-in validators wait for an answer, in milliseconds; by default 750.
     #[serde(alias = "patience_ms")]
     timeout_ms: Option<u64>,
+    /// A time such as `"1s"`, to which longer sleeps of your Python programs are cut.
     #[serde(default, deserialize_with = "max_sleep")]
     max_sleep: Option<Duration>,
+    /// Its validators.
     #[serde(default)]
     validators: Vec<ValidatorTable>,
+    /// Its miners.
     #[serde(default)]
     miners: Vec<MinerTable>,
 }
@@ -46,38 +64,59 @@ struct Text<T>(#[serde(with = "as_text")] T);
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ValidatorTable {
+    /// Its name in all commands and screens.
     name: String,
+    /// Makes up to 4096 such neurons, called `NAME-1`, `NAME-2`, …. Their UIDs count up from `uid`.
     #[serde(default, deserialize_with = "count")]
     count: Option<u16>,
+    /// Its UID, below `max_allowed_uids`; by default the lowest free one, validators first. Neurons without stake or
+    /// program fill the gaps.
     uid: Option<u16>,
+    /// The alpha that its coldkey has staked to it. This key is required.
     #[serde(with = "as_text")]
     stake: Alpha,
+    /// The TAO that its coldkey has staked to it on root; by default 0.
     #[serde(default, with = "as_text")]
     root: Tao,
+    /// The name of its owner; by default it has a coldkey of its own.
     coldkey: Option<String>,
+    /// How a built-in validator behaves, such as `late:1`; by default `honest`.
     #[serde(default, with = "as_text")]
     policy: Policy<String>,
+    /// A shell command that runs your own program in place of the built-in one. With `false`, the neuron is registered
+    /// and has a wallet, but nothing runs.
     #[serde(default, deserialize_with = "command")]
     command: Option<String>,
+    /// Whether that program uses the official SDK, which needs sr25519 keys; by default this is detected.
     sdk: Option<bool>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct MinerTable {
+    /// As for a validator.
     name: String,
+    /// As for a validator.
     #[serde(default, deserialize_with = "count")]
     count: Option<u16>,
+    /// As for a validator.
     uid: Option<u16>,
+    /// The alpha that its coldkey has staked to it; by default 0.
     #[serde(default, with = "as_text")]
     stake: Alpha,
+    /// As for a validator.
     coldkey: Option<String>,
+    /// The method of a built-in miner, and how it behaves: `sweep+slow:900`.
     #[serde(default, with = "as_text")]
     policy: MinerPolicy,
+    /// In a scenario, the block after which it registers; by default it is registered from the start.
     joins: Option<u64>,
+    /// As for a validator.
     #[serde(default, deserialize_with = "command")]
     command: Option<String>,
+    /// As for a validator.
     sdk: Option<bool>,
+    /// Whether the start of the network waits for its program's first transaction; by default `true`.
     wait: Option<bool>,
 }
 
