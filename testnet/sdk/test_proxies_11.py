@@ -1,4 +1,4 @@
-"""Proxies and Ethereum addresses of neurons with SDK 11, and the commands of the book's page on proxies."""
+"""Proxies and Ethereum addresses of neurons with SDK 11, and taonet's own commands for proxies."""
 
 import json
 import subprocess
@@ -84,8 +84,18 @@ def failure(network, command):
     return json.loads(done.stdout or done.stderr.splitlines()[-1])["error"]
 
 
-def test_the_commands_of_the_page(network):
-    network.run_page("proxies.md")
+def test_the_commands_for_proxies(network):
+    for command in [
+        "proxy add //Dave --type staking -k //Eve",
+        "stake add -u 1 -H //val-a --amount 5 -k //Dave --proxy-for //Eve",
+        "proxy add //Ferdie --type transfer --delay 10 -k //Eve",
+        "proxy announce //Eve -k //Ferdie -- transfer --to //Bob --amount 1",
+        "dev mine 10",
+        "proxy execute //Eve -k //Ferdie -- transfer --to //Bob --amount 1",
+        "proxy remove //Ferdie -k //Eve",
+        "proxy list //Eve",
+    ]:
+        network.run("taonet", *command.split())
     eve = network.taonet("proxy list //Eve")
     assert eve["reserved"] == 93_000_000 and eve["announcements"] == []
     assert [one["proxy_type"] for one in eve["proxies"]] == ["Staking"]

@@ -9,8 +9,13 @@ use std::{
 
 /// Each spelling of the glossary, with its meaning.
 fn glossary() -> Vec<(&'static str, &'static str)> {
-    let rows = include_str!("../../../docs/book/glossary.md").lines().filter(|line| line.starts_with("| "));
-    let cells = rows.skip(1).map(|row| Vec::from_iter(row.split('|').map(str::trim)));
+    let tables = [
+        include_str!("../../../docs/book/glossary.md"),
+        include_str!("../../src/cli/chain/explain/terms.txt"),
+    ];
+    let rows =
+        tables.into_iter().flat_map(|table| table.lines().filter(|line| line.starts_with("| ")).skip(1));
+    let cells = rows.map(|row| Vec::from_iter(row.split('|').map(str::trim)));
     cells.flat_map(|cells| Vec::from_iter(cells[1].split(", ").map(|word| (word, cells[2])))).collect()
 }
 

@@ -21,7 +21,9 @@ use taonet_simulator::{
     scenario::{facts, file::nearest},
 };
 
-const GLOSSARY: &str = include_str!("../../../../../docs/book/glossary.md");
+/// Two tables: the book's glossary, and the rarer words.
+const GLOSSARY: &str =
+    concat!(include_str!("../../../../../docs/book/glossary.md"), include_str!("terms.txt"));
 
 /// One meaning of a term.
 #[derive(Debug, Serialize)]
@@ -154,6 +156,8 @@ mod tests {
     fn the_glossary_is_sorted_and_has_each_word_once() {
         let first: Vec<String> = words().map(|row| row.0[0].to_lowercase()).collect();
         assert!(first.len() > 50);
-        assert_eq!(first.windows(2).find(|pair| pair[0] >= pair[1]), None);
+        let ascending = Vec::from_iter(first.chunk_by(|word, next| word < next).map(|run| &run[0]));
+        assert_eq!(ascending.len(), 2, "only a table may begin the alphabet again: {ascending:?}");
+        assert_eq!(std::collections::BTreeSet::from_iter(&first).len(), first.len());
     }
 }
