@@ -42,6 +42,7 @@ mod runtimes;
 mod scenarios;
 #[cfg(target_os = "linux")]
 mod shared;
+mod small_node;
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod syncs;
 mod terminal;
