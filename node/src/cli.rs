@@ -3,11 +3,11 @@
 use crate::{
     client::Access,
     config::{Config, TrustedBlock},
+    endpoints::substrate::{Options, Runtime},
     error::{Error, exit_code},
     node,
+    operations::telemetry,
     store::Syncs,
-    substrate::{Options, Runtime},
-    telemetry,
 };
 use clap::Args;
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode};

@@ -23,13 +23,14 @@ use crate::{
     Error,
     api_error::{ApiError, Paid, connect_error},
     config::NodeFile,
-    files, links,
+    operations::links,
     proto::{
         self, GetBlockRequest, GetTransactionRequest, Production, chain_client::ChainClient,
         development_client::DevelopmentClient, get_block_request::Block as BlockId,
         links_client::LinksClient, mine_request::Until, neuron_links_client::NeuronLinksClient,
     },
     rpc::{HEIGHT_HEADER, MAX_ANSWER_BYTES},
+    system::files,
 };
 use futures::future::BoxFuture;
 use std::{

@@ -44,8 +44,8 @@ pub use secrets::{OF_SDK, hex_bytes, is_secret, load_account, load_signing_key, 
 
 use crate::{
     Error,
+    operations::telemetry::DEFAULT_LOG,
     store::{DEFAULT_FREE_MIB, DEFAULT_HISTORY, History},
-    telemetry::DEFAULT_LOG,
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -299,9 +299,9 @@ const MAX_GENESIS_BYTES: u64 = 512 << 20;
 /// The text of a genesis or a fork.
 #[doc(hidden)]
 pub fn read_genesis(file: &Path) -> Result<String, Error> {
-    crate::files::read_text(
+    crate::system::files::read_text(
         file,
-        if file.is_file() { MAX_GENESIS_BYTES } else { crate::files::MAX_DATA_BYTES },
+        if file.is_file() { MAX_GENESIS_BYTES } else { crate::system::files::MAX_DATA_BYTES },
     )
 }
 
@@ -328,7 +328,7 @@ pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
 }
 
 fn read(file: &Path, if_missing: &str) -> Result<String, Error> {
-    crate::files::read(file).map_err(|error| unreadable(file, error, if_missing))
+    crate::system::files::read(file).map_err(|error| unreadable(file, error, if_missing))
 }
 
 fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> Error {

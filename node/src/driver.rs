@@ -26,13 +26,15 @@ pub(crate) use rejoin::Rejoin;
 
 use crate::{
     api_error::ApiError,
-    calls::inner::concerns,
     error::Error,
-    health::observer::Observer,
+    operations::{
+        calls::inner::concerns,
+        health::observer::Observer,
+        refusals::Refusals,
+        telemetry::{Metrics, Progress, contained},
+    },
     proto::{self, mine_request::Until},
-    refusals::Refusals,
     store::{Revert, RocksStore},
-    telemetry::{Metrics, Progress, contained},
 };
 use clock::{Clock, Timers};
 use mining::Mining;

@@ -151,7 +151,7 @@ impl Error {
 
     /// An error in the value of a TOML file at a path such as `p2p.peers.2`.
     pub(crate) fn config_key(file: &Path, path: &str, sentence: impl ToString, remedy: &str) -> Error {
-        let line = crate::files::read(file).ok().and_then(|text| places::line_of(&text, path));
+        let line = crate::system::files::read(file).ok().and_then(|text| places::line_of(&text, path));
         Error::config_at(file, line, sentence, remedy)
     }
 

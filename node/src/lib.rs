@@ -9,7 +9,11 @@
 //!
 //! Where to begin: [`config`] has the settings, and [`spawn`] starts a node. `driver.rs` is the main loop, and
 //! [`store`] is the database. `rpc/` serves the API that `proto/taonet/v1/node.proto` describes, and [`client`] is the
-//! client for that API. [`roles`] has the miner and the validator of a subnet.
+//! client for that API. [`roles`] has the miner and the validator of a subnet. `examples/small_node.rs` is a whole
+//! node in one file.
+//!
+//! A first reader can skip three folders. `endpoints/` serves the official SDK, Ethereum's tools and browsers.
+//! `operations/` has health, logs and the aids for development. `system/` has files, ports and connections.
 //!
 //! A crate that depends on this one needs the following lines in its workspace's `Cargo.toml`, with the source from
 //! which it takes taonet. `taonet init` writes them. Without them, cargo compiles the public `librocksdb-sys`, which
@@ -25,32 +29,23 @@ pub mod btauth;
 pub mod cli;
 pub mod client;
 pub mod config;
-pub mod error;
-mod ethereum;
-pub mod files;
-#[doc(hidden)]
-pub mod health;
-mod json_rpc;
-pub mod links;
-#[doc(hidden)]
-pub mod neuron_links;
-pub mod node;
-pub mod page;
-#[doc(hidden)]
-pub mod ports;
-pub mod refusals;
-pub mod roles;
-pub mod store;
-pub mod substrate;
-#[doc(hidden)]
-pub mod team;
-pub mod telemetry;
-
-mod calls;
-mod connections;
 mod driver;
-mod follower;
+mod endpoints;
+pub mod error;
+pub mod node;
+mod operations;
+pub mod roles;
 mod rpc;
+pub mod store;
+mod system;
+
+pub use endpoints::{page, substrate};
+#[doc(hidden)]
+pub use operations::{health, neuron_links, team};
+pub use operations::{links, refusals, telemetry};
+pub use system::files;
+#[doc(hidden)]
+pub use system::ports;
 
 /// The messages of the API. `proto/generate` generates them from `proto/taonet/v1`.
 pub mod proto {
@@ -88,7 +83,7 @@ pub use client::{Client, Signer};
 pub use config::{Config, NodeFile};
 pub use error::Error;
 pub use node::{Handle, run, spawn};
-pub use telemetry::Progress;
+pub use operations::telemetry::Progress;
 
 #[doc(hidden)]
 mod old_names;

@@ -3,7 +3,7 @@
 use super::{Client, other_version};
 use crate::{
     ApiError,
-    health::{FACTS_PATHS, Facts, Seen},
+    operations::health::{FACTS_PATHS, Facts, Seen},
     proto::Control,
     rpc::MAX_ANSWER_BYTES,
 };

@@ -49,7 +49,7 @@ pub fn load_key(file: &Path) -> Result<Keypair, Error> {
 
 /// Writes the seed of `key` into a new file that only its owner can read. Fails if the file already exists.
 pub fn save_key(file: &Path, key: &Keypair) -> io::Result<()> {
-    crate::files::create(file, format!("{}\n", hex::encode(key.seed())).as_bytes(), 0o600)
+    crate::system::files::create(file, format!("{}\n", hex::encode(key.seed())).as_bytes(), 0o600)
 }
 
 pub(super) fn read_secret(file: &Path, if_missing: &str) -> Result<String, Error> {

@@ -7,7 +7,7 @@
 //! 3. No error repeats any part of a secret.
 
 use super::credentials::read_secret;
-use crate::{Error, files};
+use crate::{Error, system::files};
 use bip39::{Language, Mnemonic};
 use ring::pbkdf2;
 use serde_json::Value;

@@ -14,7 +14,7 @@ use super::{
     customer::Market,
     protocol::{self, HttpRequest, protect},
 };
-use crate::{ApiError, btauth::now_ns, connections::listen, rpc::Guard};
+use crate::{ApiError, btauth::now_ns, rpc::Guard, system::connections::listen};
 use axum::{
     Json,
     http::{StatusCode, header::CONTENT_TYPE},

@@ -21,8 +21,8 @@ use super::{
 use crate::{
     ApiError,
     client::Access,
-    connections::{listen, locked},
     error::Error,
+    system::connections::{listen, locked},
 };
 use axum::{http::Uri, response::IntoResponse};
 use futures::{StreamExt, stream::FuturesUnordered};

@@ -45,7 +45,7 @@ use crate::{
     client::Access,
     error::{Error, exit_code},
     node::stop_signal,
-    telemetry::{DEFAULT_LOG, LogFormat, init_logging},
+    operations::telemetry::{DEFAULT_LOG, LogFormat, init_logging},
 };
 use std::process::ExitCode;
 use taonet_subnets::neurons::registry::AnyTask;

@@ -16,7 +16,7 @@
 use super::chain::Neuron;
 use crate::{
     btauth::ErrorReply,
-    connections::{Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect, twin},
+    system::connections::{Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect, twin},
 };
 use axum::{
     Json,

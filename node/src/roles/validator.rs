@@ -23,10 +23,12 @@ use crate::{
     api_error::{ApiError, escaped},
     btauth::{Request, now_ns},
     client::Access,
-    connections::listen,
     error::Error,
-    files::{MAX_DATA_BYTES, read_text},
     rpc::MAX_ANSWER_BYTES,
+    system::{
+        connections::listen,
+        files::{MAX_DATA_BYTES, read_text},
+    },
 };
 use axum::{
     body::Body,

@@ -7,9 +7,9 @@ use super::{
 };
 use crate::{
     api_error::ApiError,
+    operations::telemetry::Progress,
     proto::{self, get_block_request::Block},
     store::{NOT_RECORDED, Results, View},
-    telemetry::Progress,
 };
 use futures::{Stream, stream};
 use serde_json::Value;

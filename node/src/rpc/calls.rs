@@ -1,8 +1,8 @@
 //! The service `taonet.v1.Calls`: what an account has sent, and what became of it.
 //!
 //! Rules:
-//! 1. Calls in blocks come from the stored blocks and events ([`crate::calls::index`]). The others come from the
-//!    mempool, and from what this node has refused and dropped ([`crate::refusals`]).
+//! 1. Calls in blocks come from the stored blocks and events ([`crate::operations::calls::index`]). The others come
+//!    from the mempool, and from what this node has refused and dropped ([`crate::refusals`]).
 //! 2. A transaction that is in a block is listed only there, even if this node has dropped it.
 //! 3. An answer has the newest calls, within [`MAX_CALLS`] and [`MAX_BYTES`].
 
@@ -13,15 +13,17 @@ use super::{
 };
 use crate::{
     api_error::ApiError,
-    calls::{
-        index::{Commit, Fate},
-        inner::{self, Leaf, concerns},
-    },
-    connections::locked,
     driver::Request,
+    operations::{
+        calls::{
+            index::{Commit, Fate},
+            inner::{self, Leaf, concerns},
+        },
+        refusals::Refusal,
+    },
     proto::{self, AccountCall, CallOutcome, calls_server::Calls},
-    refusals::Refusal,
     store::View,
+    system::connections::locked,
 };
 use serde_json::json;
 use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc};

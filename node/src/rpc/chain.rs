@@ -9,10 +9,9 @@ use super::{
 use crate::{
     api_error::ApiError,
     driver::Request,
-    neuron_links,
+    operations::{neuron_links, telemetry},
     proto::{self, chain_server::Chain},
     store::View,
-    telemetry,
 };
 use std::sync::Arc;
 use taonet_chain::{

@@ -7,19 +7,21 @@
 //! 2. Each IP address has at most one slow read in the queue. So a read waits behind at most one read per address.
 //! 3. If a read takes at least [`LONG_READ`], the next slow read from the same address is delayed by the duration of
 //!    that read. This gives other clients their turn.
-//! 4. Loopback addresses are exempt from the limits per address, as in [`crate::connections`].
+//! 4. Loopback addresses are exempt from the limits per address, as in [`crate::system::connections`].
 
 use super::{history::History, server};
 use crate::{
     api_error::ApiError,
-    calls::index::Index,
-    connections::{CLIENT, ConnectionLimiter, locked},
     driver,
-    neuron_links::NeuronLinks,
-    refusals::Refusals,
+    operations::{
+        calls::index::Index,
+        neuron_links::NeuronLinks,
+        refusals::Refusals,
+        team::Roster,
+        telemetry::{Metrics, Progress, contained},
+    },
     store::{Checkpoints, Reader, Revert, View},
-    team::Roster,
-    telemetry::{Metrics, Progress, contained},
+    system::connections::{CLIENT, ConnectionLimiter, locked},
 };
 use std::{
     collections::BTreeMap,
@@ -417,7 +419,7 @@ pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateRea
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ethereum::Endpoint;
+    use crate::endpoints::ethereum::Endpoint;
     use futures::FutureExt;
     use tokio::task::unconstrained;
 

@@ -15,7 +15,7 @@ use super::{
 use crate::{
     api_error::{ApiError, quoted},
     driver::{ControlStatus, Request},
-    links::{from_proto, to_proto},
+    operations::links::{from_proto, to_proto},
     proto::{
         self, development_server::Development, links_server::Links, mine_request::Until,
         neuron_links_server::NeuronLinks,

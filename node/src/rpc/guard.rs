@@ -13,7 +13,7 @@
 //! 4. The Substrate endpoint refuses other sites even if it has a token, unless its operator allows all origins. A
 //!    browser hides the answer from its user, so the node logs it.
 
-use crate::{api_error::ApiError, connections::locked};
+use crate::{api_error::ApiError, system::connections::locked};
 use axum::{
     extract::{Request, State},
     http::{

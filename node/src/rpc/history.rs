@@ -13,10 +13,10 @@
 use super::convert::encoded;
 use crate::{
     api_error::ApiError,
-    connections::locked,
     driver::CertifiedTree,
     proto,
     store::{DEFAULT_HISTORY, View},
+    system::connections::locked,
 };
 use std::sync::{Arc, Mutex};
 use taonet_chain::{

@@ -1,4 +1,5 @@
-//! The API of a node: gRPC, the [Ethereum endpoint](crate::ethereum), `/health` and `/metrics`, on one address.
+//! The API of a node: gRPC, the [Ethereum endpoint](crate::endpoints::ethereum), `/health` and `/metrics`, on one
+//! address.
 //!
 //! Rules:
 //! 1. Each read gets its own snapshot of the database, and so sees the state after exactly one committed block.
@@ -6,8 +7,8 @@
 //!    only the driver can access the mempool.
 //! 2. A stream keeps neither a snapshot nor a queue of blocks. The stream only remembers the next height, and reads
 //!    that block once the block exists. So a slow client uses no extra memory and misses no blocks.
-//! 3. Every resource that clients can use is limited. [`server`] and [`crate::connections`] limit connections and
-//!    traffic, and [`StateReader`] limits reads and streams. [`guard`] rejects requests that lack the token or that
+//! 3. Every resource that clients can use is limited. [`server`] and [`crate::system::connections`] limit connections
+//!    and traffic, and [`StateReader`] limits reads and streams. [`guard`] rejects requests that lack the token or that
 //!    come from web pages.
 
 mod blocks;
@@ -37,7 +38,7 @@ mod fuzz;
 #[cfg(test)]
 pub(crate) use context::without_driver;
 
-use crate::{api_error::ApiError, config::ApiCredentials, driver, neuron_links::Port, proto};
+use crate::{api_error::ApiError, config::ApiCredentials, driver, operations::neuron_links::Port, proto};
 use axum::{
     Router,
     body::Body,

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. A connection is *idle* while it has no request in progress, even if the client sends other data. The server
 //!    closes an idle connection after [`IDLE_TIME`], or earlier if room is needed for a new connection
-//!    ([`crate::connections`]). Clients reconnect with their next request.
+//!    ([`crate::system::connections`]). Clients reconnect with their next request.
 //! 2. A connection whose client does not read its answers is closed.
 //! 3. HTTP/2 pings detect clients that disappeared, so that their streams end.
 //! 4. A server with TLS answers every plain HTTP request with an error that asks for TLS.
@@ -13,7 +13,7 @@ pub(crate) mod neurons;
 use super::guard::Protocol;
 use crate::{
     api_error::ApiError,
-    connections::{CLIENT, Connection, ConnectionLimiter, Limits, RequestPermit, accept, twin},
+    system::connections::{CLIENT, Connection, ConnectionLimiter, Limits, RequestPermit, accept, twin},
 };
 use axum::{
     Router,

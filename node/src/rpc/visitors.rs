@@ -3,9 +3,9 @@
 use super::{context::Context, convert, guard::Protocol};
 use crate::{
     api_error::ApiError,
-    connections::{CLIENT, locked},
+    operations::team::Team,
     proto,
-    team::Team,
+    system::connections::{CLIENT, locked},
 };
 use axum::{extract::Request, http::StatusCode, middleware::Next, response::Response};
 use std::net::Ipv4Addr;

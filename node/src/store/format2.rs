@@ -24,7 +24,7 @@ use super::{
     lock::Lock,
     open::{self, open_files, open_to_read, remove, stored_format, with_suffix},
 };
-use crate::{Error, files};
+use crate::{Error, system::files};
 use rocksdb::{IteratorMode, WriteBatch};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::{

@@ -19,7 +19,7 @@ use super::{
     lock::Lock,
     open::{open_files, open_to_read},
 };
-use crate::{Error, files};
+use crate::{Error, system::files};
 use borsh::BorshDeserialize;
 use rocksdb::{IteratorMode, WriteBatch};
 use sha2::{Digest, Sha256};

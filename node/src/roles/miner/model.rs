@@ -12,7 +12,7 @@
 //!    other questions still get their answers.
 
 use super::thinking::{self, Mode};
-use crate::{api_error::escaped, connections::locked, roles::protocol::exchange};
+use crate::{api_error::escaped, roles::protocol::exchange, system::connections::locked};
 use axum::{
     body::{Body, Bytes},
     http,

@@ -28,7 +28,7 @@ use super::{
 };
 use crate::{
     btauth::{ErrorReply, Request, Verifier, header, now_ns},
-    connections::locked,
+    system::connections::locked,
 };
 use axum::{
     Json,

@@ -26,7 +26,7 @@ use taonet_subnets::neurons::{
 };
 
 async fn listener() -> (TcpListener, SocketAddr) {
-    crate::connections::listen(([127, 0, 0, 1], 0).into()).await.expect("a free port")
+    crate::system::connections::listen(([127, 0, 0, 1], 0).into()).await.expect("a free port")
 }
 
 /// A custom task, in which the answer repeats the challenge.

@@ -2,9 +2,9 @@
 
 use super::{Server, TIMEOUTS};
 use crate::{
-    connections::{Connection, ConnectionLimiter, accept},
-    neuron_links::{Limited, NEURON, NeuronLink, NeuronLinks, Port, shaped},
+    operations::neuron_links::{Limited, NEURON, NeuronLink, NeuronLinks, Port, shaped},
     rpc::guard::Protocol,
+    system::connections::{Connection, ConnectionLimiter, accept},
 };
 use axum::{
     Router,

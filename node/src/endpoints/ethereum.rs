@@ -1,0 +1,320 @@
+//! The Ethereum endpoint: the JSON-RPC methods of Ethereum's execution API. A node serves them on the port of the SDK,
+//! and by `POST /` on the port of the gRPC API.
+//!
+//! Rules:
+//! 1. Every block is final, so `latest`, `safe`, `finalized` and `pending` all name the last block. The one exception
+//!    is a request for the `pending` nonce, which also counts the transactions in the mempool.
+//! 2. A request costs the client nothing, but a contract call can take as long as executing a whole block. So contract
+//!    calls run one at a time, as *slow reads* ([`StateReader::read_slow`]). Searching the logs is a slow read too, and
+//!    so is reading a block or a receipt with many logs.
+//! 3. An argument is refused if the answer might be to another question than the client asks ([`arguments`]).
+
+mod arguments;
+mod blocks;
+mod fees;
+mod filters;
+mod logs;
+mod simulation;
+mod submission;
+mod watch;
+
+pub(crate) use filters::{Filter, Filters};
+
+use crate::{
+    driver::Request,
+    endpoints::json_rpc::{Answer, RpcError, hex_text, parse, response},
+    rpc::{AddressQueues, Context, History, MAX_ANSWER_BYTES, Shared, StateReader},
+    store::View,
+    system::connections::CLIENT,
+};
+use arguments::{Block, address, bytes, flag, hash, number, slot, take};
+use axum::{
+    body::{Body, to_bytes},
+    http::header::CONTENT_TYPE,
+    response::{IntoResponse, Response},
+};
+use blocks::{Chain, Included, quantity};
+use logs::Query;
+use serde_json::{Value, json};
+use std::{net::IpAddr, sync::Arc};
+use taonet_chain::{
+    CallError,
+    contracts::{self, Address, wei},
+    ethereum::keccak,
+    ledger::{
+        accounts,
+        contracts::{chain_id, storage},
+    },
+};
+use tokio::sync::Semaphore;
+use watch::Topic;
+
+/// The maximum length of a message. It is twice the length of the longest hex-encoded transaction.
+const MAX_MESSAGE_BYTES: usize = 128 << 10;
+/// The maximum number of messages that are answered concurrently. Further messages wait before they are parsed.
+const MAX_MESSAGES: usize = 64;
+/// The maximum number of messages from one IP address that are answered concurrently. The limit keeps one client's
+/// batches from blocking other clients.
+const MAX_MESSAGES_PER_ADDRESS: usize = 4;
+/// The maximum number of JSON values in a message: enough for a batch of a few hundred calls.
+const MAX_VALUES: usize = 4_096;
+/// Once the answers to a batch add up to this many bytes, the remaining requests of the batch are refused.
+const MAX_BATCH_BYTES: usize = 1 << 20;
+/// Reading a block or a receipt with at least this many events counts as a slow read.
+const MANY_EVENTS: usize = 500;
+
+/// The methods that the endpoint answers. The last two need a WebSocket.
+#[rustfmt::skip]
+pub(crate) const METHODS: &[&str] = &[
+    "web3_clientVersion", "web3_sha3", "net_listening", "net_peerCount", "net_version",
+    "eth_accounts", "eth_blobBaseFee", "eth_blockNumber", "eth_chainId", "eth_coinbase", "eth_feeHistory",
+    "eth_gasPrice", "eth_hashrate", "eth_maxPriorityFeePerGas", "eth_mining", "eth_protocolVersion", "eth_syncing",
+    "eth_call", "eth_estimateGas", "eth_getBalance", "eth_getCode", "eth_getStorageAt", "eth_getTransactionCount",
+    "eth_getBlockByHash", "eth_getBlockByNumber", "eth_getBlockReceipts", "eth_getBlockTransactionCountByHash",
+    "eth_getBlockTransactionCountByNumber", "eth_getUncleByBlockHashAndIndex", "eth_getUncleByBlockNumberAndIndex",
+    "eth_getUncleCountByBlockHash", "eth_getUncleCountByBlockNumber",
+    "eth_getTransactionByBlockHashAndIndex", "eth_getTransactionByBlockNumberAndIndex", "eth_getTransactionByHash",
+    "eth_getTransactionReceipt", "eth_sendRawTransaction", "eth_sendTransaction",
+    "eth_getFilterChanges", "eth_getFilterLogs", "eth_getLogs", "eth_newBlockFilter", "eth_newFilter",
+    "eth_newPendingTransactionFilter", "eth_uninstallFilter", "eth_subscribe", "eth_unsubscribe",
+];
+
+/// The methods that are always slow reads.
+#[rustfmt::skip]
+const SLOW: [&str; 7] = [
+    "eth_call", "eth_estimateGas", "eth_feeHistory", "eth_getBlockReceipts", "eth_getFilterChanges",
+    "eth_getFilterLogs", "eth_getLogs",
+];
+
+/// Whether a method belongs to Ethereum, even if the endpoint lacks it.
+pub(crate) fn is_method(name: &str) -> bool {
+    ["eth_", "net_", "web3_", "debug_", "trace_", "txpool_"].iter().any(|prefix| name.starts_with(prefix))
+}
+
+pub(crate) struct Endpoint {
+    context: Arc<Context>,
+    reader: Arc<StateReader>,
+    history: Arc<History>,
+    pub(crate) filters: Arc<Filters>,
+    messages: Semaphore,
+    /// Limits the number of messages that wait for a slow read. A quarter of [`MAX_MESSAGES`] therefore stays available
+    /// for other requests, such as new transactions.
+    slow: Semaphore,
+    addresses: AddressQueues,
+}
+
+impl Endpoint {
+    pub(crate) fn new(Shared { context, reader, history }: Shared) -> Endpoint {
+        Endpoint {
+            context,
+            reader,
+            history,
+            filters: Arc::default(),
+            messages: Semaphore::new(MAX_MESSAGES),
+            slow: Semaphore::new(MAX_MESSAGES / 4 * 3),
+            addresses: AddressQueues::new(MAX_MESSAGES_PER_ADDRESS),
+        }
+    }
+
+    /// Answers a request, or a batch of them.
+    pub(crate) async fn serve(self: Arc<Self>, body: Body) -> Response {
+        let text =
+            self.answer_all(body).await.unwrap_or_else(|error| response(&Value::Null, Err(error)).to_vec());
+        ([(CONTENT_TYPE, "application/json")], text).into_response()
+    }
+
+    async fn answer_all(self: &Arc<Self>, body: Body) -> Answer<Vec<u8>> {
+        let bytes = to_bytes(body, MAX_MESSAGE_BYTES).await.map_err(|_| {
+            RpcError::new(-32600, format!("the message is incomplete or exceeds {MAX_MESSAGE_BYTES} bytes"))
+        })?;
+        let _permits = (self.addresses.enter().await, self.messages.acquire().await);
+        let (requests, is_batch) = parse(&String::from_utf8_lossy(&bytes), MAX_VALUES)?;
+        let mut text = Vec::new();
+        for request in requests {
+            text.extend(is_batch.then_some(if text.is_empty() { b'[' } else { b',' }));
+            let part = if text.len() < MAX_BATCH_BYTES {
+                Some(response(&request, self.answer(&request).await))
+            } else {
+                None
+            };
+            let part = part.filter(|part| text.len() + part.len() <= MAX_ANSWER_BYTES);
+            text.extend_from_slice(&part.unwrap_or_else(|| response(&request, Err(RpcError::too_long()))));
+        }
+        text.extend(is_batch.then_some(b']'));
+        Ok(text)
+    }
+
+    /// Answers one request.
+    pub(crate) async fn answer(self: &Arc<Self>, request: &Value) -> Answer {
+        let (method, params) = (request["method"].as_str().unwrap_or_default(), &request["params"]);
+        match method {
+            "eth_subscribe" | "eth_unsubscribe" => Err(RpcError::new(
+                -32601,
+                "notifications not supported here; use a WebSocket on the SDK's port, or eth_newFilter",
+            )),
+            "eth_sendTransaction" => Err(RpcError::new(
+                -32000,
+                "unknown account: the node has no keys; sign in the client, and use eth_sendRawTransaction",
+            )),
+            "eth_sendRawTransaction" => self.submit(&bytes(take::<1>(params)?[0])?).await,
+            "eth_getTransactionCount" if params[1] == "pending" => {
+                let account = address(take::<2>(params)?[0])?.account();
+                Ok(quantity(self.context.ask(|reply| Request::NextNonce { account, reply }).await?))
+            }
+            "eth_getTransactionByHash" => {
+                // The mempool comes first, because a block is stored before its transactions leave the mempool.
+                let waiting = self.waiting(hash(take::<1>(params)?[0])?).await?;
+                self.read(method, params).await.map(|found| if found.is_null() { waiting } else { found })
+            }
+            "eth_syncing" => take::<0>(params).map(|_| self.syncing())?.await,
+            _ if METHODS.contains(&method) => self.read(method, params).await,
+            _ => {
+                // When ethers sees these words, it does without the method.
+                let method = String::from_iter(method.chars().take(64));
+                Err(RpcError::new(-32601, format!("the method {method} does not exist/is not available")))
+            }
+        }
+    }
+
+    /// `false`, unless a peer is more than one block ahead.
+    async fn syncing(&self) -> Answer {
+        let status = self.context.ask(|reply| Request::Control { change: None, reply }).await?;
+        let (current, highest) = (status.head.height, status.highest);
+        if highest <= current.saturating_add(1) {
+            return Ok(false.into());
+        }
+        let first = quantity(self.context.genesis.height);
+        Ok(
+            json!({ "startingBlock": first, "currentBlock": quantity(current), "highestBlock": quantity(highest) }),
+        )
+    }
+
+    /// Answers from a snapshot of the database.
+    async fn read(self: &Arc<Self>, method: &str, params: &Value) -> Answer {
+        let request = Arc::new((Arc::clone(self), method.to_owned(), params.clone()));
+        let client = CLIENT.try_with(|address| *address).ok().flatten();
+        // Returns `None` if the read may not be slow, but would be.
+        let read = move |view: &View<'_>, may_be_slow: bool| -> Answer<Option<Value>> {
+            let (endpoint, method, params) = &*request;
+            if !may_be_slow && endpoint.has_many_events(view, method, &params[0])? {
+                return Ok(None);
+            }
+            endpoint.of_chain(&endpoint.chain(view)?, method, params, client).map(Some)
+        };
+        if !SLOW.contains(&method) {
+            let read = read.clone();
+            if let Some(answer) = self.reader.read(move |view| Ok(read(view, false))).await?? {
+                return Ok(answer);
+            }
+        }
+        let busy = |_| RpcError::new(-32005, "too many contract calls are waiting; try again later");
+        let _waiting = self.slow.try_acquire().map_err(busy)?;
+        Ok(self.reader.read_slow(move |view| Ok(read(view, true))).await??.unwrap_or_default())
+    }
+
+    /// Whether a request names a block or a receipt whose logs take long to hash and to convert to JSON.
+    fn has_many_events(&self, view: &View<'_>, method: &str, first: &Value) -> Answer<bool> {
+        let count = match method {
+            "eth_getBlockByHash" | "eth_getBlockByNumber" => {
+                let Ok(block) = Block::any(first) else { return Ok(false) };
+                let Some(height) = self.chain(view)?.find(block)? else { return Ok(false) };
+                view.results(height)?.unwrap_or_default().events.iter().filter_map(blocks::as_log).count()
+            }
+            "eth_getTransactionReceipt" => {
+                let Some(at) = view.location_of(&hash(first)?)? else { return Ok(false) };
+                let receipts = view.results(at.height)?.unwrap_or_default().receipts;
+                receipts.get(at.position as usize).map_or(0, |receipt| receipt.event_count as usize)
+            }
+            _ => 0,
+        };
+        Ok(count >= MANY_EVENTS)
+    }
+
+    fn chain<'a>(&'a self, view: &'a View<'a>) -> Answer<Chain<'a>> {
+        chain_id(view).ok_or_else(|| RpcError::new(-32000, CallError::ContractsDisabled.to_string()))?;
+        Ok(Chain { view, context: &self.context, head: view.head()? })
+    }
+
+    #[allow(clippy::redundant_closure_for_method_calls, reason = "a method is bound to one lifetime")]
+    fn of_chain(&self, chain: &Chain<'_>, method: &str, params: &Value, client: Option<IpAddr>) -> Answer {
+        if let Some(value) = self.fact(chain, method) {
+            return take::<0>(params).map(|_| value);
+        }
+        let only = || take::<1>(params).map(|[only]| only);
+        let install = |topic| self.filters.install(self.watch(chain, topic), client);
+        let state =
+            |block| -> Answer<_> { Ok(self.history.state(chain.view, chain.height(Block::any(block)?)?)?) };
+        match method {
+            "web3_sha3" => Ok(hex_text(&keccak(&bytes(only()?)?).0).into()),
+            "eth_feeHistory" => fees::history(chain, params),
+            "eth_call" | "eth_estimateGas" => {
+                simulation::answer(chain, &self.history, params, method != "eth_call")
+            }
+            "eth_getBalance" | "eth_getTransactionCount" | "eth_getCode" => {
+                let [owner, block] = take(params)?;
+                let (owner, state) = (address(owner)?, state(block)?);
+                Ok(match method {
+                    "eth_getBalance" => quantity(wei(accounts::balance(&state, &owner.account()))),
+                    "eth_getCode" => hex_text(&contracts::code(&state, owner)).into(),
+                    _ => quantity(accounts::nonce(&state, &owner.account())),
+                })
+            }
+            "eth_getStorageAt" => {
+                let [owner, index, block] = take(params)?;
+                let (owner, index) = (address(owner)?, slot(index)?);
+                Ok(hex_text(&storage(&state(block)?, owner, index).0).into())
+            }
+            "eth_getTransactionByHash" => chain.with_transaction(hash(only()?)?, |one| one.transaction()),
+            "eth_getTransactionReceipt" => chain.with_transaction(hash(only()?)?, |one| one.receipt()),
+            "eth_getLogs" => Query::read(only()?)?.search(chain),
+            "eth_newFilter" => install(Topic::logs(only()?)?),
+            "eth_newBlockFilter" => take::<0>(params).and_then(|_| install(Topic::BlockHashes)),
+            "eth_newPendingTransactionFilter" => install(self.accepted(only()?)?),
+            "eth_getFilterChanges" => self.filters.changes(chain, only()?),
+            "eth_getFilterLogs" => self.filters.logs(chain, only()?),
+            "eth_uninstallFilter" => self.filters.uninstall(only()?),
+            _ => of_block(chain, method, params),
+        }
+    }
+
+    /// The answer of a method without arguments.
+    fn fact(&self, chain: &Chain<'_>, method: &str) -> Option<Value> {
+        Some(match method {
+            "web3_clientVersion" => concat!("taonet/v", env!("CARGO_PKG_VERSION")).into(),
+            "net_listening" => true.into(),
+            "net_peerCount" => quantity(self.context.peers().len() as u64),
+            "net_version" => chain_id(chain.view)?.to_string().into(),
+            "eth_chainId" => quantity(chain_id(chain.view)?),
+            "eth_accounts" => json!([]),
+            "eth_blockNumber" => quantity(chain.head.height),
+            "eth_coinbase" => json!(Address::default()),
+            "eth_mining" => (chain.head.authorities.power(&self.context.node) > 0).into(),
+            "eth_gasPrice" => quantity(chain.gas_price()),
+            "eth_blobBaseFee" => quantity(1u8),
+            "eth_protocolVersion" => 1.into(),
+            "eth_hashrate" | "eth_maxPriorityFeePerGas" => quantity(0u8),
+            _ => return None,
+        })
+    }
+}
+
+/// The answer of a method whose first argument is a block; `null` if the chain has no such block.
+fn of_block(chain: &Chain<'_>, method: &str, params: &Value) -> Answer {
+    let block = if method.contains("Hash") { Block::hashed(&params[0]) } else { Block::any(&params[0]) };
+    if method.ends_with("AndIndex") {
+        let index: usize = number(take::<2>(params)?[1])?;
+        let is_uncle = method.starts_with("eth_getUncle");
+        let show =
+            |all: &[Included<'_>]| all.get(index).filter(|_| !is_uncle).map(Included::transaction).into();
+        return chain.with_transactions(block?, show);
+    }
+    if method.starts_with("eth_getBlockBy") {
+        return chain.block(block?, Some(flag(take::<2>(params)?[1])?));
+    }
+    take::<1>(params)?;
+    chain.with_transactions(block?, |all| match method {
+        "eth_getBlockReceipts" => all.iter().map(Included::receipt).collect(),
+        _ if method.starts_with("eth_getUncleCount") => quantity(0u8),
+        _ => quantity(all.len() as u64),
+    })
+}

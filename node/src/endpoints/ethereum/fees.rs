@@ -1,0 +1,85 @@
+//! `eth_feeHistory`: how full recent blocks were, and which priority fees they contained.
+
+use super::{
+    arguments::{Block, list, number, require, take},
+    blocks::{Chain, quantity},
+    logs::MAX_SEARCHED,
+};
+use crate::{
+    endpoints::json_rpc::{Answer, RpcError, note},
+    rpc::StoredBlock,
+};
+use serde_json::{Value, json};
+
+/// The maximum number of blocks in an answer of `eth_feeHistory`. As the execution API allows, the answer starts
+/// later if older blocks are not kept, or if reading them is too much work.
+const MAX_FEE_HISTORY: u64 = 1_024;
+/// The maximum number of percentiles in `eth_feeHistory`.
+const MAX_PERCENTILES: usize = 100;
+
+pub(super) fn history(chain: &Chain<'_>, params: &Value) -> Answer {
+    let [count, newest, percentiles] = take(params)?;
+    let count: u64 = number(count)?;
+    if count > MAX_FEE_HISTORY {
+        note("eth_feeHistory answers for fewer blocks than it is asked for");
+    }
+    let percentiles = read_percentiles(percentiles)?;
+    let (genesis, base) = (&chain.context.genesis, chain.gas_price());
+    let newest = match Block::any(newest)? {
+        Block::Number(height) if height > chain.head.height => {
+            note("eth_feeHistory ends at the last block, although it is asked for a later one");
+            Block::Latest
+        }
+        newest => newest,
+    };
+    let end = chain.height(newest)?.saturating_add(1);
+    let (mut ratios, mut rewards, mut searched) = (Vec::new(), Vec::new(), 0);
+    for height in (end.saturating_sub(count.min(MAX_FEE_HISTORY)).max(genesis.height)..end).rev() {
+        let mut paid = Vec::new();
+        if height > genesis.height {
+            let stored = match StoredBlock::read(chain.view, height) {
+                Ok(stored) if searched <= MAX_SEARCHED => stored,
+                Err(error) if ratios.is_empty() => return Err(error.into()),
+                _ => break,
+            };
+            searched +=
+                stored.results.search_cost() + borsh::object_length(&stored.committed).unwrap_or(0) / 64;
+            let all = chain.included(&stored);
+            paid.extend(all.iter().map(|one| (one.gas_price.saturating_sub(base), one.gas_used)));
+        }
+        paid.sort_unstable();
+        let used = paid.iter().map(|(_, gas)| gas).sum::<u64>() as f64;
+        ratios.insert(0, used / genesis.limits.block_gas() as f64);
+        rewards
+            .insert(0, Value::from_iter(percentiles.iter().map(|share| reward(&paid, used * share / 100.0))));
+    }
+    let mut fields = json!({
+        "oldestBlock": quantity(end - ratios.len() as u64),
+        "baseFeePerGas": vec![quantity(base); ratios.len() + 1],
+        "gasUsedRatio": ratios,
+    });
+    if !params[2].is_null() {
+        fields["reward"] = rewards.into();
+    }
+    Ok(fields)
+}
+
+fn read_percentiles(value: &Value) -> Answer<Vec<f64>> {
+    let wrong = || format!("give at most {MAX_PERCENTILES} percentiles from 0 to 100, in ascending order");
+    let read = |one: &Value| {
+        one.as_f64().filter(|share| (0.0..=100.0).contains(share)).ok_or_else(|| RpcError::params(wrong()))
+    };
+    let all = list(value, read)?;
+    require(all.len() <= MAX_PERCENTILES && all.is_sorted(), &wrong())?;
+    Ok(all)
+}
+
+/// The priority fee at which the transactions, cheapest first, have used `gas`. `paid` has their fees and their gas.
+fn reward(paid: &[(u128, u64)], gas: f64) -> Value {
+    let mut used = 0;
+    let reached = paid.iter().find(|(_, more)| {
+        used += more;
+        used as f64 >= gas
+    });
+    quantity(reached.or(paid.last()).map_or(0, |(fee, _)| *fee))
+}

@@ -1,0 +1,152 @@
+//! Follows the chain for a subscription or a filter. A [`Watch`] remembers the next height, not a queue of blocks, so
+//! it reports every block once and in order.
+
+use super::{
+    Endpoint,
+    arguments::{Block, number, require, take},
+    blocks::{Chain, waiting},
+    filters::Filter,
+    logs::Query,
+    submission::Accepted,
+};
+use crate::{
+    endpoints::json_rpc::{Answer, RpcError, hex_text},
+    store::View,
+    system::connections::locked,
+};
+use serde_json::Value;
+use std::sync::{Arc, Mutex};
+use taonet_chain::Hash;
+
+/// The maximum number of blocks in one report of a filter or an Ethereum subscription. The next report continues there.
+const MAX_BLOCKS_REPORTED: u64 = 1_024;
+/// A report also ends after this much work, in the units of `MAX_SEARCHED`.
+const MAX_WORK_REPORTED: usize = 20_000;
+
+/// What a client wants to be told.
+#[derive(Clone)]
+pub(super) enum Topic {
+    Headers,
+    BlockHashes,
+    Logs(Arc<Query>),
+    /// The transactions that this node accepts, from the number `next` on: in full, or their hashes.
+    Accepted {
+        next: u64,
+        is_full: bool,
+    },
+}
+
+/// A topic, and how far it has been reported.
+#[derive(Clone)]
+pub(super) struct Watch {
+    pub(super) topic: Topic,
+    /// The height of the next block to report.
+    pub(super) next: u64,
+    accepted: Arc<Mutex<Accepted>>,
+}
+
+impl Topic {
+    pub(super) fn logs(filter: &Value) -> Answer<Topic> {
+        let query = Query::read(filter)?;
+        query.check_for_watch()?;
+        Ok(Topic::Logs(Arc::new(query)))
+    }
+}
+
+impl Watch {
+    /// There is something to report as soon as the chain has reached this height.
+    pub(super) fn next(&self) -> u64 {
+        match self.topic {
+            Topic::Accepted { next, .. } if next < locked(&self.accepted).next => 0,
+            Topic::Accepted { .. } => u64::MAX,
+            _ => self.next,
+        }
+    }
+
+    /// Moves on towards the last block. Returns the news, each with the height of its block.
+    pub(super) fn advance(&mut self, chain: &Chain<'_>) -> Answer<Vec<(u64, Value)>> {
+        if let Topic::Accepted { next, is_full } = &mut self.topic {
+            let accepted = locked(&self.accepted);
+            let new = accepted.since(std::mem::replace(next, accepted.next));
+            drop(accepted);
+            let show = |(hash, whole): (Hash, Arc<_>)| match is_full {
+                true => (0, waiting(&whole)),
+                false => (0, hex_text(&hash.0).into()),
+            };
+            return Ok(new.into_iter().map(show).collect());
+        }
+        let (mut news, mut work, mut height) = (Vec::new(), 0, self.next);
+        while height <= chain.head.height
+            && height - self.next < MAX_BLOCKS_REPORTED
+            && work < MAX_WORK_REPORTED
+        {
+            if let Topic::Logs(query) = &self.topic {
+                let is_early = matches!(query.from, Block::Number(first) if height < first);
+                let is_late =
+                    matches!(query.to, Block::Number(last) if height > last) || query.to == Block::Earliest;
+                if !is_early && !is_late {
+                    news.extend(
+                        query.in_block(chain, height, &mut work)?.into_iter().map(|log| (height, log)),
+                    );
+                }
+            } else {
+                let mut header = chain.block(Block::Number(height), None)?;
+                work += number::<usize>(&header["size"])? / 64;
+                let is_whole = matches!(self.topic, Topic::Headers);
+                news.push((height, if is_whole { header } else { header["hash"].take() }));
+            }
+            height += 1;
+        }
+        self.next = height;
+        Ok(news)
+    }
+}
+
+impl Endpoint {
+    /// Watches the blocks after `chain`'s last one.
+    pub(super) fn watch(&self, chain: &Chain<'_>, topic: Topic) -> Watch {
+        Watch {
+            topic,
+            next: chain.head.height.saturating_add(1),
+            accepted: Arc::clone(&self.filters.accepted),
+        }
+    }
+
+    /// The topic of the transactions that this node accepts from now on.
+    pub(super) fn accepted(&self, is_full: &Value) -> Answer<Topic> {
+        require(
+            is_full.is_null() || is_full.is_boolean(),
+            "give true for whole transactions, or false for hashes",
+        )?;
+        Ok(Topic::Accepted { next: locked(&self.filters.accepted).next, is_full: is_full == true })
+    }
+
+    /// Starts what an `eth_subscribe` request asks for. The connection keeps the result.
+    pub(crate) async fn subscribe(self: &Arc<Self>, request: &Value) -> Answer<Filter> {
+        let [name, option] = take(&request["params"])?;
+        let topic = match name.as_str() {
+            Some("newHeads") => {
+                require(option.is_null(), "newHeads has no options").map(|()| Topic::Headers)?
+            }
+            Some("logs") if option.is_null() => Topic::logs(&Value::Object(Default::default()))?,
+            Some("logs") => Topic::logs(option)?,
+            Some("newPendingTransactions") => self.accepted(option)?,
+            _ => return Err(RpcError::params("subscribe to newHeads, logs or newPendingTransactions")),
+        };
+        let endpoint = Arc::clone(self);
+        let read = move |view: &View<'_>| Ok(endpoint.chain(view).map(|chain| endpoint.watch(&chain, topic)));
+        self.reader.read(read).await?.map(Filter::new)
+    }
+
+    /// The next notifications of a subscription.
+    pub(crate) async fn news(self: &Arc<Self>, watch: &mut Filter) -> Answer<Vec<Value>> {
+        let (endpoint, mut moved) = (Arc::clone(self), watch.clone());
+        let read = move |view: &View<'_>| {
+            let chain = Chain { view, context: &endpoint.context, head: view.head()? };
+            Ok((moved.changes(&chain), moved))
+        };
+        let news;
+        (news, *watch) = self.reader.read_for_stream(read).await?;
+        news
+    }
+}

@@ -1,0 +1,231 @@
+//! Extrinsics on their way from a client into a block.
+//!
+//! Rules:
+//! 1. A watched extrinsic is reported as `ready` at once, or as `future` while an earlier nonce is missing. Then it is
+//!    `inBlock`. If it leaves the mempool instead, it is `usurped` by another with its nonce, `invalid` or `dropped`.
+//! 2. A duplicate is not an error, because SDK 10 sends an extrinsic again after it reconnects.
+
+use super::{
+    Endpoint, blocks,
+    errors::{self, refused},
+    hex_text, shield,
+};
+use crate::{
+    api_error::ApiError, driver::Request, endpoints::json_rpc::Answer, operations::refusals, store::View,
+};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use taonet_chain::{
+    AccountId, Extrinsic, Hash, Transaction,
+    admit::admit,
+    extrinsic::{self, Form, blake2_256, codec::Encode},
+    ledger::{accounts, params::is_corrected},
+    params::revisions::Correction,
+};
+
+/// The maximum number of extrinsics in the answer of `author_pendingExtrinsics`, because consensus waits while they are
+/// copied.
+const MAX_PENDING: usize = 128;
+
+/// The runtime API with which `polkadot-api` checks an extrinsic before it sends it. The endpoint answers it, because
+/// the check needs the hash of an older block.
+pub(super) const VALIDATE: &str = "TaggedTransactionQueue_validate_transaction";
+
+/// An extrinsic that a client watches.
+#[derive(Clone, Copy)]
+pub(super) struct Watched {
+    id: Hash,
+    signer: AccountId,
+    nonce: u64,
+    valid_until: u64,
+    /// What was last reported while it waited: `ready`, `future`, or nothing.
+    status: &'static str,
+}
+
+/// What has become of a watched extrinsic.
+pub(super) enum Outcome {
+    Waiting,
+    InBlock(Hash),
+    Gone,
+}
+
+impl Watched {
+    pub(super) fn new(transaction: &Transaction) -> Watched {
+        let (id, body) = (transaction.id(), &transaction.body);
+        Watched { id, signer: body.signer, nonce: body.nonce, valid_until: body.valid_until, status: "" }
+    }
+
+    fn becomes(&mut self, status: &'static str) -> Option<Value> {
+        (std::mem::replace(&mut self.status, status) != status).then(|| status.into())
+    }
+}
+
+impl Endpoint {
+    /// Puts an extrinsic into the mempool. If it contains an encrypted extrinsic, that one is added next.
+    pub(super) async fn submit(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
+        let outer = self.transaction(bytes).await?;
+        let inner = match outer.extrinsic().and_then(Extrinsic::encrypted) {
+            Some(encrypted) => {
+                let bytes = shield::decrypt(&encrypted).ok_or_else(|| {
+                    let sentence = "the extrinsic was not encrypted with the key of this node";
+                    let remedy =
+                        "Read MevShield.NextKey again, from the node to which you send the extrinsic.";
+                    refused(&ApiError::invalid(sentence, remedy))
+                })?;
+                Some(self.transaction(bytes).await?)
+            }
+            None => None,
+        };
+        self.add(&outer).await?;
+        if let Some(inner) = inner {
+            self.add(&inner).await?;
+        }
+        Ok(outer)
+    }
+
+    /// The transaction of an extrinsic that was signed at or shortly before the last block.
+    async fn transaction(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
+        let invalid = |error: taonet_chain::Error| {
+            if self.context.genesis.is_dev() {
+                refusals::log_undecoded(&error);
+            }
+            refused(&ApiError::invalid(
+                error,
+                "Look at the calls and the signed extensions in this network's metadata.",
+            ))
+        };
+        let era = extrinsic::era(&bytes).map_err(invalid)?;
+        let endpoint = Arc::clone(self);
+        let birth = move |view: &View<'_>| {
+            let last = view.head()?.height;
+            let height = era.map_or(0, |era| era.birth(last));
+            Ok((
+                height,
+                blocks::hash(view, &endpoint.context, height)?,
+                Form::of(view),
+                endpoint.version_raise(last),
+            ))
+        };
+        let (birth, birth_hash, form, raise) = self.read(birth).await?;
+        let extrinsic = Extrinsic {
+            genesis: self.context.genesis_hash,
+            spec_version: form.spec_version() + raise,
+            birth,
+            birth_hash: birth_hash.unwrap_or_default(),
+            bytes,
+        };
+        if let Some(ciphertext) = extrinsic.encrypted()
+            && self.read(|view| Ok(is_corrected(view, Correction::PoolChecks))).await?
+        {
+            shield::check(era, &ciphertext).map_err(|error| {
+                let transaction = Transaction::from_extrinsic(extrinsic.clone());
+                transaction.iter().for_each(|transaction| self.context.refuse(transaction, &error));
+                refused(&error)
+            })?;
+        }
+        Transaction::from_extrinsic(extrinsic).map_err(invalid)
+    }
+
+    /// Puts a transaction into the mempool (rule 2).
+    async fn add(&self, transaction: &Transaction) -> Answer<()> {
+        if let Some(Err(error)) = self.neuron.as_ref().map(|link| link.check_call(transaction)) {
+            self.context.refuse(transaction, &error);
+            return Err(refused(&error));
+        }
+        let submitted = Box::new(transaction.clone());
+        match self.context.ask(|reply| Request::Submit { transaction: submitted, reply }).await? {
+            Ok(()) | Err(taonet_consensus::Error::Known) => Ok(()),
+            Err(error) if self.is_executed(transaction).await? => {
+                tracing::debug!("an executed extrinsic was sent again: {error}");
+                Ok(())
+            }
+            Err(error) => {
+                let mut error = ApiError::from(error);
+                if error.name == "BadSignature" && !self.context.genesis.has_substrate_hashes() {
+                    error.remedy += " This network's block hashes are not in Substrate's form, so polkadot.js must \
+                                     sign with { era: 0 }.";
+                }
+                if error.name == "BadSignature"
+                    && transaction.extrinsic().is_some_and(Extrinsic::checks_metadata)
+                {
+                    error.remedy +=
+                        " The metadata hash must be that of this node's metadata, for TAO with 9 decimals.";
+                }
+                self.context.refuse(transaction, &error);
+                Err(refused(&error))
+            }
+        }
+    }
+
+    async fn is_executed(&self, transaction: &Transaction) -> Answer<bool> {
+        let (id, signer, nonce) = (transaction.id(), transaction.body.signer, transaction.body.nonce);
+        self.read(move |view| Ok(accounts::nonce(view, &signer) > nonce && view.location_of(&id)?.is_some()))
+            .await
+    }
+
+    /// Answers [`VALIDATE`]: whether a mempool would admit an extrinsic after a block.
+    pub(super) async fn validate(self: &Arc<Self>, arguments: Vec<u8>, block: Option<Hash>) -> Answer {
+        let Some(([_source, bytes @ ..], _hash)) = arguments.split_last_chunk::<32>() else {
+            return Err(errors::params("the arguments must be a source, an extrinsic and a block hash"));
+        };
+        let transaction = self.transaction(bytes.to_vec()).await?;
+        let validity = self.at(block, move |at| {
+            if let Err(error) = admit(at.state.state, at.next_height(), &transaction) {
+                // `Err(TransactionValidityError::Invalid(..))`
+                return [vec![1, 0], errors::encoded_refusal(error.name())].concat();
+            }
+            let body = &transaction.body;
+            let tag = |nonce: u64| (body.signer, u32::try_from(nonce).unwrap_or(u32::MAX)).encode();
+            let is_ahead = body.nonce > accounts::nonce(at.state.state, &body.signer);
+            let requires = Vec::from_iter(is_ahead.then(|| tag(body.nonce - 1)));
+            let (priority, longevity) = (body.tip.units(), body.valid_until.saturating_sub(at.height));
+            Ok::<_, ()>((priority, requires, vec![tag(body.nonce)], longevity, true)).encode()
+        });
+        Ok(hex_text(&validity.await?).into())
+    }
+
+    /// The first transactions in the mempool.
+    pub(super) async fn pending(&self) -> Answer<Vec<Transaction>> {
+        Ok(self.context.ask(|reply| Request::Mempool { limit: MAX_PENDING, reply }).await?)
+    }
+
+    /// The new notices about an extrinsic (rule 1). `since` is the first block that it has not been looked for in.
+    pub(super) async fn follow(&self, watched: &mut Watched, since: u64) -> Answer<(Vec<Value>, Outcome)> {
+        let Watched { id, signer, nonce, valid_until, status } = *watched;
+        let mut notices = Vec::new();
+        if status != "ready" {
+            let next = self.context.ask(|reply| Request::NextNonce { account: signer, reply }).await?;
+            notices.extend(watched.becomes(if nonce > next { "future" } else { "ready" }));
+        }
+        // The mempool is checked before the database, because a block is stored before its transactions leave the
+        // mempool.
+        if self.context.ask(|reply| Request::IsWaiting { id, reply }).await? {
+            return Ok((notices, Outcome::Waiting));
+        }
+        let block = self.read(move |view| {
+            let block = view.location_of(&id)?.map(|location| view.block(location.height)).transpose()?;
+            Ok(block.flatten().map(|committed| committed.block.id()))
+        });
+        if let Some(hash) = block.await? {
+            notices.extend(watched.becomes("ready"));
+            notices.push(json!({ "inBlock": hex_text(&hash.0) }));
+            return Ok((notices, Outcome::InBlock(hash)));
+        }
+        let waiting = self.pending().await?;
+        let last = self.read(move |view| {
+            let is_rival = |other: &Transaction| (other.body.signer, other.body.nonce) == (signer, nonce);
+            let (head, mut rival) = (view.head()?.height, waiting.into_iter().find(is_rival));
+            for height in (since..=head).take(blocks::MAX_REPORTED as usize) {
+                let executed = view.block(height)?.map(|committed| committed.block.transactions);
+                rival = executed.unwrap_or_default().into_iter().find(is_rival).or(rival);
+            }
+            Ok(match rival {
+                Some(rival) => json!({ "usurped": hex_text(&blake2_256(&Form::of(view).show(&rival)).0) }),
+                None if head >= valid_until || accounts::nonce(view, &signer) > nonce => "invalid".into(),
+                None => "dropped".into(),
+            })
+        });
+        notices.push(last.await?);
+        Ok((notices, Outcome::Gone))
+    }
+}

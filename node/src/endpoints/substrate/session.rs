@@ -1,0 +1,172 @@
+//! The messages of one client: a single one over HTTP, or all those of a WebSocket connection.
+//!
+//! Rules:
+//! 1. A connection answers one message at a time, and reads the next message only when the client has received the
+//!    answer. So a client that does not read occupies the memory of only one answer, and its connection is closed after
+//!    a while. If clients have left too many answers unread, the node sends an error instead of each long answer.
+//! 2. When all connections are taken, a new connection replaces the connection that has been silent longest and has no
+//!    subscriptions.
+
+use super::{
+    Endpoint, errors, faults,
+    params::Params,
+    subscriptions::{Subscriptions, is_subscription},
+};
+use crate::{
+    api_error::ApiError,
+    endpoints::{
+        ethereum,
+        json_rpc::{Answer, RpcError, parse, response},
+    },
+    rpc::MAX_ANSWER_BYTES,
+    system::connections::{Connection, Stream},
+};
+use futures::{SinkExt, StreamExt, future::OptionFuture};
+use serde_json::Value;
+use std::{sync::Arc, time::Duration};
+use tokio::time::{sleep_until, timeout};
+use tokio_tungstenite::{
+    WebSocketStream,
+    tungstenite::{
+        Bytes, Message,
+        protocol::frame::{
+            Frame,
+            coding::{Data, OpCode},
+        },
+    },
+};
+
+/// The maximum number of JSON values in a message. A parsed value takes up to a hundred times the bytes of its text.
+const MAX_VALUES: usize = 16_384;
+/// The maximum length of one frame of an answer. A connection's buffer grows to the size of its longest frame.
+const MAX_FRAME_BYTES: usize = 64 << 10;
+/// How long a client may take to read an answer.
+const UNREAD_TIME: Duration = Duration::from_secs(60);
+
+type Socket = WebSocketStream<Box<dyn Stream>>;
+
+/// Why a connection ends.
+type Ended = String;
+
+pub(super) struct Session {
+    pub(super) endpoint: Arc<Endpoint>,
+    pub(super) connection: Arc<Connection>,
+}
+
+impl Session {
+    /// Serves a WebSocket connection until the client disconnects or breaks a rule.
+    pub(super) async fn run(&self, mut socket: Socket, finality_pause: Duration) -> Result<(), Ended> {
+        let mut progress = self.endpoint.context.progress.clone();
+        let mut branch = self.endpoint.context.branch.subscribe();
+        let mut subscriptions = Subscriptions::new(Arc::clone(&self.endpoint), finality_pause);
+        let ended = |error: RpcError| error.to_json().to_string();
+        loop {
+            let _permit = (!subscriptions.is_empty()).then(|| self.connection.begin_request());
+            tokio::select! {
+                message = socket.next() => match message.transpose().map_err(|error| error.to_string())? {
+                    Some(message @ (Message::Text(_) | Message::Binary(_))) => {
+                        let _permit = self.connection.begin_request();
+                        let parts = self.respond(&message.into_data(), Some(&mut subscriptions)).await;
+                        send(&mut socket, parts).await?;
+                    }
+                    // Sending nothing flushes the reply that the library has queued.
+                    Some(Message::Close(_)) => return send(&mut socket, Vec::new()).await.or(Ok(())),
+                    None => return Ok(()),
+                    // The library answers pings.
+                    Some(_) => {}
+                },
+                changed = progress.changed() => changed.map_err(|_| "the node stops".to_owned())?,
+                Ok(()) = branch.changed() => branch.mark_changed(),
+                Some(()) = OptionFuture::from(subscriptions.alarm().map(sleep_until)) => {}
+            }
+            if branch.has_changed().unwrap_or(false) {
+                subscriptions.revert(branch.borrow_and_update().first_height);
+            }
+            let height = progress.borrow_and_update().height;
+            while let Some(notifications) = subscriptions.report(height).await.map_err(ended)? {
+                for text in notifications {
+                    let bytes = text.len();
+                    send(&mut socket, vec![self.count(text, bytes).map_err(ended)?]).await?;
+                }
+            }
+        }
+    }
+
+    /// Answers a request, or a batch of them, in parts. HTTP has no `subscriptions`.
+    pub(super) async fn respond(
+        &self,
+        message: &[u8],
+        mut subscriptions: Option<&mut Subscriptions>,
+    ) -> Vec<Bytes> {
+        let (requests, is_batch) = match parse(&String::from_utf8_lossy(message), MAX_VALUES) {
+            Ok(parsed) => parsed,
+            Err(error) => return vec![response(&Value::Null, Err(error))],
+        };
+        let (mut parts, mut bytes, mut refusal) = (Vec::new(), 0, None);
+        for request in requests {
+            if is_batch {
+                parts.push(if parts.is_empty() { "[" } else { "," }.into());
+                tokio::task::yield_now().await;
+            }
+            // After a refusal, the remaining requests are not executed. Each gets the same error.
+            let part = match refusal.take() {
+                Some(error) => Err(error),
+                None => {
+                    let text = response(&request, self.answer(&request, subscriptions.as_deref_mut()).await);
+                    bytes += text.len();
+                    self.count(text, bytes)
+                }
+            };
+            refusal = part.as_ref().err().cloned();
+            parts.push(part.unwrap_or_else(|error| response(&request, Err(error))));
+        }
+        parts.extend(is_batch.then(|| "]".into()));
+        parts
+    }
+
+    async fn answer(&self, request: &Value, subscriptions: Option<&mut Subscriptions>) -> Answer {
+        self.endpoint.admit().map_err(faults::limit_exceeded)?;
+        let method = request["method"].as_str().unwrap_or_default();
+        if ethereum::is_method(method) {
+            return match subscriptions.filter(|_| matches!(method, "eth_subscribe" | "eth_unsubscribe")) {
+                Some(subscriptions) => subscriptions.answer_ethereum(request).await,
+                None => self.endpoint.ethereum.answer(request).await,
+            };
+        }
+        let params = Params::read(request)?;
+        if is_subscription(params.method) {
+            subscriptions.ok_or_else(errors::needs_websocket)?.answer(&params).await
+        } else {
+            self.endpoint.answer(&params).await
+        }
+    }
+
+    /// Counts a part of a message as unread until the part is sent. `total` is the length of all parts so far.
+    fn count(&self, part: Bytes, total: usize) -> Answer<Bytes> {
+        let busy = || ApiError::busy("unread answers").into();
+        match total {
+            ..=MAX_FRAME_BYTES => Ok(part),
+            _ if total > MAX_ANSWER_BYTES => Err(RpcError::too_long()),
+            _ if self.endpoint.limiter.is_full() => Err(busy()),
+            _ => self.connection.count_bytes(part).ok_or_else(busy),
+        }
+    }
+}
+
+/// Sends the parts as one message.
+async fn send(socket: &mut Socket, parts: Vec<Bytes>) -> Result<(), Ended> {
+    let send = async {
+        let (mut kind, mut left) = (Data::Text, parts.iter().map(Bytes::len).sum::<usize>());
+        for part in &parts {
+            for chunk in part.chunks(MAX_FRAME_BYTES) {
+                left -= chunk.len();
+                let frame = Frame::message(part.slice_ref(chunk), OpCode::Data(kind), left == 0);
+                socket.feed(Message::Frame(frame)).await?;
+                kind = Data::Continue;
+            }
+        }
+        socket.flush().await
+    };
+    let sent = timeout(UNREAD_TIME, send).await.map_err(|_| "the client does not read its answers")?;
+    sent.map_err(|error| error.to_string())
+}

@@ -1,0 +1,275 @@
+//! The methods that read the state after a block: storage, runtime APIs and metadata.
+
+use super::{
+    Endpoint, Runtime,
+    blocks::{self, At},
+    errors, faults, hex_text,
+    params::{Params, as_hash, as_number},
+};
+use crate::{
+    endpoints::json_rpc::{Answer, RpcError},
+    rpc::MAX_ANSWER_BYTES,
+    store::View,
+};
+use futures::{FutureExt, future::BoxFuture};
+use serde_json::{Value, json};
+use std::{collections::BTreeMap, sync::Arc};
+use taonet_chain::{
+    Code, Hash,
+    extrinsic::{
+        Form, blake2_256,
+        codec::{Decode, Encode},
+    },
+};
+
+/// The maximum number of keys in one answer of `state_getKeys` or `state_getPairs`, which have no pages.
+const MAX_KEYS: usize = 65_536;
+
+/// The maximum number of keys in a page.
+const MAX_PAGE: usize = 1_000;
+
+/// The maximum number of blocks that `state_queryStorage` goes through. Each costs as much as a request of its own.
+const MAX_QUERIED: u64 = 1_024;
+
+/// Storage keys, each with the hash of the value that was reported last.
+#[derive(Clone)]
+pub(super) struct WatchedKeys(Vec<(Vec<u8>, Option<Hash>)>);
+
+impl WatchedKeys {
+    pub(super) fn new(keys: Vec<Vec<u8>>) -> WatchedKeys {
+        WatchedKeys(keys.into_iter().map(|key| (key, None)).collect())
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.0.len()
+    }
+}
+
+impl Endpoint {
+    pub(super) async fn state(self: &Arc<Self>, params: &Params<'_>) -> Answer {
+        let (runtime, endpoint) = (self.runtime, Arc::clone(self));
+        let texts = |keys: Vec<Vec<u8>>| keys.iter().map(|key| hex_text(key)).collect();
+        let answer = match params.method {
+            "state_getRuntimeVersion" => {
+                return self.runtime_version(self.require_state(params.block(0)?).await?).await;
+            }
+            "state_getMetadata" => {
+                let height = self.require_state(params.block(0)?).await?;
+                // Encoding this long answer must not block tokio's threads, which serve all clients.
+                self.at(None, move |at| {
+                    let metadata = runtime.metadata_at(at, 14).unwrap_or_default();
+                    Ok(hex_text(&endpoint.with_version(at, height, metadata)?).into())
+                })
+            }
+            "state_call" => {
+                let (name, arguments) =
+                    (params.required(0, "text", Value::as_str)?.to_owned(), params.bytes(1)?);
+                self.at(params.block(2)?, move |at| match runtime.call(at, &name, &arguments) {
+                    Ok(result) if faults::has_version(&name) => {
+                        Ok(hex_text(&endpoint.with_version(at, at.height, result)?).into())
+                    }
+                    Ok(result) => Ok(hex_text(&result).into()),
+                    Err(error) => Err(errors::failed_call(&name, &error)),
+                })
+            }
+            method @ ("state_getStorage" | "state_getStorageHash" | "state_getStorageSize") => {
+                let show: fn(Vec<u8>) -> Value = match method {
+                    "state_getStorageSize" => |value| value.len().into(),
+                    "state_getStorageHash" => |value| hex_text(&blake2_256(&value).0).into(),
+                    _ => |value| hex_text(&value).into(),
+                };
+                let key = params.bytes(0)?;
+                self.at(params.block(1)?, move |at| {
+                    runtime.check_key(at, &key)?;
+                    Ok(value(runtime, at, &key).map_or(Value::Null, show))
+                })
+            }
+            method @ ("state_getKeys" | "state_getPairs") => {
+                let prefix = params.bytes(0)?;
+                self.at(params.block(1)?, move |at| {
+                    match list_keys(runtime, at, &prefix, None, MAX_KEYS + 1)? {
+                        keys if keys.len() > MAX_KEYS => {
+                            Err(errors::params("there are too many keys; use state_getKeysPaged"))
+                        }
+                        keys if method == "state_getKeys" => Ok(texts(keys)),
+                        keys => Ok(changes(runtime, at, &keys)?["changes"].take()),
+                    }
+                })
+            }
+            "state_getKeysPaged" => {
+                let (prefix, after) =
+                    (params.optional_bytes(0)?.unwrap_or_default(), params.optional_bytes(2)?);
+                let count: usize = params.required(1, "a number", as_number)?;
+                if count > MAX_PAGE {
+                    return Err(RpcError::new(
+                        4002,
+                        format!("count exceeds maximum value. value: {count}, max: {MAX_PAGE}"),
+                    ));
+                }
+                self.at(params.block(3)?, move |at| {
+                    Ok(texts(list_keys(runtime, at, &prefix, after.as_deref(), count)?))
+                })
+            }
+            "state_queryStorageAt" => {
+                let keys = params.keys(0)?;
+                self.at(params.block(1)?, move |at| Ok(vec![changes(runtime, at, &keys)?].into()))
+            }
+            "state_queryStorage" => return self.query_range(params).await,
+            other => return Err(errors::unknown_method(other)),
+        };
+        answer.await?
+    }
+
+    /// What tools need to decode the state and to sign. Without a fault, it is the same at every height.
+    pub(super) async fn runtime_version(self: &Arc<Self>, height: u64) -> Answer {
+        type Version = (String, String, u32, u32, u32, Vec<([u8; 8], u32)>, u32, u8);
+        let endpoint = Arc::clone(self);
+        let read = move |at: &At<'_>| {
+            endpoint.with_version(at, height, endpoint.runtime.call(at, "Core_version", &[])?)
+        };
+        let bytes = self.at(None, read).await??;
+        let (name, implementation, authoring, spec, version, apis, transaction, system) =
+            Version::decode(&mut &*bytes).map_err(|error| RpcError::new(-32603, error.to_string()))?;
+        let apis: Vec<Value> = apis.iter().map(|(id, version)| json!([hex_text(id), version])).collect();
+        Ok(json!({
+            "specName": name, "implName": implementation, "authoringVersion": authoring, "specVersion": spec,
+            "implVersion": version, "apis": apis, "transactionVersion": transaction,
+            "systemVersion": system, "stateVersion": system,
+        }))
+    }
+
+    /// The values of keys after the first block of a range, and their changes in the other blocks.
+    async fn query_range(self: &Arc<Self>, params: &Params<'_>) -> Answer {
+        let (mut keys, from) =
+            (WatchedKeys::new(params.keys(0)?), params.required(1, "a block hash", as_hash)?);
+        let (first, last) =
+            (self.require_state(Some(from)).await?, self.require_state(params.block(2)?).await?);
+        if last.checked_sub(first).is_none_or(|later| later >= MAX_QUERIED) {
+            let message = format!("Cannot resolve a block range ['{first}' ... '{last}'].");
+            let advice = format!("Name the older block first, and at most {MAX_QUERIED} blocks.");
+            return Err(RpcError::new(4001, message).with_data(advice));
+        }
+        let (mut all, mut bytes) = (Vec::new(), 0);
+        for height in first..=last {
+            let Some(changes) = self.changes_at(height, &mut keys).await?? else { continue };
+            bytes += changes.to_string().len();
+            if bytes > MAX_ANSWER_BYTES {
+                return Err(RpcError::too_long());
+            }
+            all.push(changes);
+        }
+        Ok(all.into())
+    }
+
+    /// The values after a block that differ from those reported last; `None` if none does. The inner error says that
+    /// the state cannot be read.
+    pub(super) async fn changes_at(
+        self: &Arc<Self>,
+        height: u64,
+        watched: &mut WatchedKeys,
+    ) -> Answer<Answer<Option<Value>>> {
+        let (endpoint, mut keys) = (Arc::clone(self), watched.clone());
+        let read = self.read(move |view| {
+            Ok(endpoint.with_state(view, height, |at| {
+                let mut changed = Vec::new();
+                for (key, last) in &mut keys.0 {
+                    let hash =
+                        value(endpoint.runtime, at, key).map_or(Hash::ZERO, |value| blake2_256(&value));
+                    changed.extend((last.replace(hash) != Some(hash)).then(|| key.clone()));
+                }
+                ((!changed.is_empty()).then(|| changes(endpoint.runtime, at, &changed)), keys)
+            }))
+        });
+        let (changes, keys) = match read.await? {
+            Ok(read) => read,
+            Err(error) => return Ok(Err(error)),
+        };
+        *watched = keys;
+        changes.transpose().map(Ok)
+    }
+
+    /// Runs `read` on the state after a block; `None` stands for the last block.
+    pub(super) fn at<T: Send + 'static>(
+        self: &Arc<Self>,
+        block: Option<Hash>,
+        read: impl FnOnce(&At<'_>) -> T + Send + 'static,
+    ) -> BoxFuture<'_, Answer<T>> {
+        let endpoint = Arc::clone(self);
+        let read: Box<dyn FnOnce(&At<'_>) -> T + Send> = Box::new(read);
+        let read = move |view: &View<'_>| endpoint.with_state(view, endpoint.height(view, block)?, read);
+        self.read(move |view| Ok(read(view))).map(Answer::flatten).boxed()
+    }
+
+    fn with_state<T>(&self, view: &View<'_>, height: u64, read: impl FnOnce(&At<'_>) -> T) -> Answer<T> {
+        blocks::with_state(view, (&self.context, &self.history), height, read).or_else(|error| {
+            match error.code {
+                Code::NotFound => Err(self.discarded(view, height)?),
+                _ => Err(error.into()),
+            }
+        })
+    }
+
+    /// The height of a block whose state is kept. This is much cheaper than reading that state.
+    async fn require_state(self: &Arc<Self>, block: Option<Hash>) -> Answer<u64> {
+        let endpoint = Arc::clone(self);
+        let check = move |view: &View<'_>| {
+            let height = endpoint.height(view, block)?;
+            let is_kept = height == view.head()?.height || view.undo(height.saturating_add(1))?.is_some();
+            if is_kept { Ok(height) } else { Err(endpoint.discarded(view, height)?) }
+        };
+        self.read(move |view| Ok(check(view))).await?
+    }
+
+    fn height(&self, view: &View<'_>, block: Option<Hash>) -> Answer<u64> {
+        let height = blocks::height(view, &self.context, block)?
+            .ok_or_else(|| errors::unknown_block(block.unwrap_or_default()))?;
+        if let Some(link) = self.neuron.as_ref().filter(|_| block.is_some() && !self.is_archive)
+            && let Err(advice) = link.check_state(view.head()?.height.saturating_sub(height))
+        {
+            return Err(self.discarded(view, height)?.with_data(advice));
+        }
+        Ok(height)
+    }
+
+    fn discarded(&self, view: &View<'_>, height: u64) -> Answer<RpcError> {
+        let hash = blocks::hash(view, &self.context, height)?.unwrap_or_default();
+        Ok(errors::discarded(hex_text(&hash.0)))
+    }
+}
+
+/// The value of a key. `polkadot-api` tells metadata apart by the hash of `:code`, where Substrate stores the runtime's
+/// program. Here that key has what the metadata depends on: the version and the time between blocks.
+fn value(runtime: &dyn Runtime, at: &At<'_>, key: &[u8]) -> Option<Vec<u8>> {
+    if key == b":code" {
+        Some((Form::of(at.state.state).spec_version(), at.slot_ms).encode())
+    } else {
+        at.value(runtime, key)
+    }
+}
+
+/// Like [`Runtime::keys`], unless the runtime refuses the prefix.
+fn list_keys(
+    runtime: &dyn Runtime,
+    at: &At<'_>,
+    prefix: &[u8],
+    after: Option<&[u8]>,
+    limit: usize,
+) -> Answer<Vec<Vec<u8>>> {
+    runtime.check_key(at, prefix)?;
+    Ok(runtime.keys(at, prefix, after, limit))
+}
+
+/// The values of keys after a block. Each key is read once, and reading ends as soon as the answer is too long.
+pub(super) fn changes(runtime: &dyn Runtime, at: &At<'_>, keys: &[Vec<u8>]) -> Answer {
+    let (mut known, mut changes, mut digits) = (BTreeMap::new(), Vec::new(), 0);
+    for key in keys {
+        runtime.check_key(at, key)?;
+        let value = known.entry(key.clone()).or_insert_with(|| value(runtime, at, key));
+        digits += 2 * value.as_ref().map_or(0, Vec::len);
+        if digits > MAX_ANSWER_BYTES {
+            return Err(RpcError::too_long());
+        }
+        changes.push(json!([hex_text(key), value.as_deref().map(hex_text)]));
+    }
+    Ok(json!({ "block": hex_text(&at.hash.0), "changes": changes }))
+}

@@ -1,0 +1,255 @@
+//! The subscriptions of a WebSocket connection.
+//!
+//! Rules:
+//! 1. A subscription remembers the next height, not a queue of blocks. Every block is reported once and in order. Only
+//!    a subscription to storage skips blocks, if it falls more than [`MAX_REPORTED`] behind.
+//! 2. An id is `0x` and 32 random hex digits, as on the public network.
+//! 3. An extrinsic is `finalized` right after it is `inBlock`, or for some clients after a pause (`finality.rs`).
+//! 4. A revert to a checkpoint looks like a reorganization. Subscriptions to heads and to storage report the newest
+//!    block of the new branch. An extrinsic whose block is gone is `retracted`, and is then watched as before.
+
+use super::{
+    Endpoint,
+    author::{Outcome, Watched},
+    blocks::{self, MAX_REPORTED},
+    errors, hex_text,
+    params::Params,
+    state::WatchedKeys,
+};
+use crate::{
+    api_error::ApiError,
+    endpoints::{
+        ethereum::Filter,
+        json_rpc::{Answer, RpcError, notification},
+    },
+    store::View,
+};
+use axum::body::Bytes;
+use serde_json::{Value, json};
+use std::{ops::Range, sync::Arc, time::Duration};
+use taonet_chain::Hash;
+use tokio::time::Instant;
+
+/// The maximum number of subscriptions of a connection.
+const MAX_SUBSCRIPTIONS: usize = 1_024;
+/// The maximum number of storage keys that a connection subscribes to. Each key is read after every block.
+const MAX_WATCHED_KEYS: usize = 1_024;
+/// The maximum length of a subscribed key: more than any storage item needs.
+const MAX_KEY_BYTES: usize = 256;
+
+pub(super) struct Subscriptions {
+    endpoint: Arc<Endpoint>,
+    /// The oldest first.
+    all: Vec<Subscription>,
+    /// The headers that were reported last, and their heights. They are cached for the other subscriptions.
+    headers: (Range<u64>, Vec<Value>),
+    /// The time between `inBlock` and `finalized`.
+    finality_pause: Duration,
+}
+
+struct Subscription {
+    id: String,
+    /// The method of its notifications.
+    method: &'static str,
+    /// The height of the next block to report.
+    next: u64,
+    topic: Topic,
+}
+
+enum Topic {
+    Heads,
+    Storage(WatchedKeys),
+    Extrinsic(Watched),
+    /// An extrinsic is in this block, and will be reported as finalized at this time.
+    Finality(Watched, Hash, Instant),
+    /// The version of the runtime, with its raise that was reported last. Only a fault changes it.
+    Version(Option<u32>),
+    Ethereum(Filter),
+    /// Everything has been reported.
+    Ended,
+}
+
+/// Whether a method of Substrate begins or ends a subscription.
+pub(super) fn is_subscription(method: &str) -> bool {
+    method.contains("subscribe")
+        || matches!(method, "author_submitAndWatchExtrinsic" | "author_unwatchExtrinsic")
+}
+
+impl Subscription {
+    fn is_due(&self, height: u64) -> bool {
+        match &self.topic {
+            Topic::Finality(_, _, time) => *time <= Instant::now(),
+            Topic::Ethereum(watch) => watch.next() <= height,
+            _ => self.next <= height,
+        }
+    }
+}
+
+impl Subscriptions {
+    pub(super) fn new(endpoint: Arc<Endpoint>, finality_pause: Duration) -> Subscriptions {
+        Subscriptions { endpoint, all: Vec::new(), headers: Default::default(), finality_pause }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
+    /// Continues on another branch, whose last block is at `height` (rule 4).
+    pub(super) fn revert(&mut self, height: u64) {
+        self.headers = Default::default();
+        for one in &mut self.all {
+            match &mut one.topic {
+                Topic::Ethereum(filter) => filter.revert(height),
+                _ => one.next = height,
+            }
+        }
+    }
+
+    /// Answers a request for which [`is_subscription`] holds.
+    pub(super) async fn answer(&mut self, params: &Params<'_>) -> Answer {
+        if params.values.first().is_some_and(|(name, _)| name.starts_with("subscription")) {
+            return Ok(self.end(params.required(0, "the id of a subscription", Some)?));
+        }
+        let id = self.new_id()?;
+        // As on the public network, the newest block is reported at once.
+        let next = self.endpoint.context.progress.borrow().height;
+        let (method, topic) = match params.method {
+            "author_submitAndWatchExtrinsic" => {
+                let transaction = self.endpoint.submit(params.bytes(0)?).await?;
+                ("author_extrinsicUpdate", Topic::Extrinsic(Watched::new(&transaction)))
+            }
+            "state_subscribeStorage" => ("state_storage", self.storage(params.keys(0)?)?),
+            "state_subscribeRuntimeVersion" => ("state_runtimeVersion", Topic::Version(None)),
+            "chain_subscribeNewHeads" => ("chain_newHead", Topic::Heads),
+            "chain_subscribeAllHeads" => ("chain_allHead", Topic::Heads),
+            "chain_subscribeFinalizedHeads" => ("chain_finalizedHead", Topic::Heads),
+            other => return Err(errors::unknown_method(other)),
+        };
+        self.all.push(Subscription { id: id.clone(), method, next, topic });
+        Ok(id.into())
+    }
+
+    /// Answers `eth_subscribe` or `eth_unsubscribe`.
+    pub(super) async fn answer_ethereum(&mut self, request: &Value) -> Answer {
+        if request["method"] == "eth_unsubscribe" {
+            return match request["params"].as_array().map(Vec::as_slice) {
+                Some([id]) => Ok(self.end(id)),
+                _ => Err(errors::params("the only parameter must be the id of a subscription")),
+            };
+        }
+        let id = self.new_id()?;
+        let topic = Topic::Ethereum(self.endpoint.ethereum.subscribe(request).await?);
+        self.all.push(Subscription { id: id.clone(), method: "eth_subscription", next: 0, topic });
+        Ok(id.into())
+    }
+
+    /// Ends a subscription, and tells whether it existed.
+    fn end(&mut self, id: &Value) -> Value {
+        let index = self.all.iter().position(|one| *id == one.id);
+        index.map(|index| self.all.remove(index)).is_some().into()
+    }
+
+    fn storage(&self, keys: Vec<Vec<u8>>) -> Answer<Topic> {
+        let count = |one: &Subscription| if let Topic::Storage(keys) = &one.topic { keys.count() } else { 0 };
+        let watched = keys.len() + self.all.iter().map(count).sum::<usize>();
+        if watched > MAX_WATCHED_KEYS || keys.iter().any(|key| key.len() > MAX_KEY_BYTES) {
+            return Err(errors::params(format!(
+                "a connection may watch at most {MAX_WATCHED_KEYS} keys of up to {MAX_KEY_BYTES} bytes"
+            )));
+        }
+        Ok(Topic::Storage(WatchedKeys::new(keys)))
+    }
+
+    /// The id of a further subscription, if there is room for one.
+    fn new_id(&self) -> Answer<String> {
+        if self.all.len() >= MAX_SUBSCRIPTIONS {
+            let reason = format!("a connection has at most {MAX_SUBSCRIPTIONS} subscriptions");
+            return Err(RpcError::new(-32006, "Too many subscriptions on the connection").with_data(reason));
+        }
+        let mut id = [0; 16];
+        getrandom::fill(&mut id).map_err(|error| RpcError::new(-32603, format!("no entropy: {error}")))?;
+        Ok(hex_text(&id))
+    }
+
+    /// When something will be due even without a new block.
+    pub(super) fn alarm(&self) -> Option<Instant> {
+        let time =
+            |one: &Subscription| if let Topic::Finality(_, _, time) = one.topic { Some(time) } else { None };
+        self.all.iter().filter_map(time).min()
+    }
+
+    /// The notifications of the first subscription that has not seen the blocks up to `height`; `None` if all have.
+    pub(super) async fn report(&mut self, height: u64) -> Answer<Option<Vec<Bytes>>> {
+        let Some(index) = self.all.iter().position(|one| one.is_due(height)) else { return Ok(None) };
+        let mut one = self.all.remove(index);
+        let branch = self.endpoint.context.branch.subscribe();
+        let results = match self.news(&mut one, height).await {
+            Err(_) if branch.has_changed().unwrap_or(false) => {
+                // The blocks up to `height` are gone. The caller is about to learn of the new branch.
+                self.all.insert(index, one);
+                return Ok(None);
+            }
+            results => results?,
+        };
+        let texts = results.into_iter().map(|result| notification(one.method, &one.id, result)).collect();
+        match one.topic {
+            Topic::Ended => {}
+            // One that is far behind lets the others go first.
+            _ if one.is_due(height) => self.all.push(one),
+            _ => self.all.insert(index, one),
+        }
+        Ok(Some(texts))
+    }
+
+    /// The results of one subscription for some of the blocks up to `height`.
+    async fn news(&mut self, one: &mut Subscription, height: u64) -> Answer<Vec<Value>> {
+        let (endpoint, next, after) = (Arc::clone(&self.endpoint), one.next, height.saturating_add(1));
+        match &mut one.topic {
+            Topic::Version(reported) => {
+                one.next = after;
+                let raise = endpoint.version_raise(height);
+                match reported.replace(raise) == Some(raise) {
+                    true => Ok(Vec::new()),
+                    false => Ok(vec![endpoint.runtime_version(height).await?]),
+                }
+            }
+            Topic::Heads => {
+                one.next = after.min(next.saturating_add(MAX_REPORTED));
+                let heights = next..one.next;
+                if self.headers.0 != heights {
+                    let read = move |view: &View<'_>| {
+                        let headers = heights.map(|height| blocks::header(view, &endpoint.context, height));
+                        headers.filter_map(Result::transpose).collect::<Result<_, ApiError>>()
+                    };
+                    self.headers = (next..one.next, self.endpoint.read(read).await?);
+                }
+                Ok(self.headers.1.clone())
+            }
+            Topic::Storage(keys) => {
+                let at = if after.saturating_sub(next) > MAX_REPORTED { height } else { next };
+                one.next = at.saturating_add(1);
+                // The state may have been discarded meanwhile. A later block then reports its changes.
+                Ok(Vec::from_iter(endpoint.changes_at(at, keys).await?.unwrap_or_default()))
+            }
+            Topic::Extrinsic(watched) => {
+                one.next = after;
+                let (notices, outcome) = endpoint.follow(watched, next).await?;
+                match outcome {
+                    Outcome::Waiting => {}
+                    Outcome::InBlock(hash) => {
+                        one.topic = Topic::Finality(*watched, hash, Instant::now() + self.finality_pause);
+                    }
+                    Outcome::Gone => one.topic = Topic::Ended,
+                }
+                Ok(notices)
+            }
+            &mut Topic::Finality(watched, hash, _) => {
+                let is_kept = endpoint.read(move |view| Ok(view.height_of(&hash)?.is_some())).await?;
+                one.topic = if is_kept { Topic::Ended } else { Topic::Extrinsic(watched) };
+                Ok(vec![json!({ if is_kept { "finalized" } else { "retracted" }: hex_text(&hash.0) })])
+            }
+            Topic::Ethereum(watch) => endpoint.ethereum.news(watch).await,
+            Topic::Ended => Ok(Vec::new()),
+        }
+    }
+}

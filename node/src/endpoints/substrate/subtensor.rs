@@ -1,0 +1,162 @@
+//! The methods that Subtensor's nodes add to Substrate's. Each calls one runtime API, and returns its result either as
+//! a list of bytes or as plain JSON.
+
+use super::{
+    Endpoint, errors,
+    params::{Params, as_list, as_number},
+};
+use crate::endpoints::json_rpc::{Answer, RpcError};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use taonet_chain::extrinsic::codec::{Compact, DecodeAll, Encode};
+
+/// A method: its name, the names of its parameters, the runtime API that it calls, and how it shows the result.
+pub(super) type Method = (&'static str, &'static str, &'static str, fn(&[u8]) -> Option<Value>);
+
+macro_rules! methods {
+    ($($api:ident { $($name:ident($($parameter:ident),*) = $function:ident -> $show:ident;)* })*) => {
+        /// All of them. The last parameter, `at`, is the hash of a block.
+        pub(super) const METHODS: &[Method] = &[$($((
+            stringify!($name),
+            concat!($(stringify!($parameter), " ",)* "at"),
+            concat!(stringify!($api), "_", stringify!($function)),
+            $show,
+        ),)*)*];
+    };
+}
+
+methods! {
+    DelegateInfoRuntimeApi {
+        delegateInfo_getDelegates() = get_delegates -> bytes;
+        delegateInfo_getDelegate(delegate_account_vec) = get_delegate -> bytes;
+        delegateInfo_getDelegated(delegatee_account_vec) = get_delegated -> bytes;
+    }
+    NeuronInfoRuntimeApi {
+        neuronInfo_getNeurons(netuid) = get_neurons -> bytes;
+        neuronInfo_getNeuron(netuid, uid) = get_neuron -> bytes;
+        neuronInfo_getNeuronsLite(netuid) = get_neurons_lite -> bytes;
+        neuronInfo_getNeuronLite(netuid, uid) = get_neuron_lite -> bytes;
+    }
+    SubnetInfoRuntimeApi {
+        subnetInfo_getSubnetInfo(netuid) = get_subnet_info -> bytes;
+        subnetInfo_getSubnetsInfo() = get_subnets_info -> bytes;
+        subnetInfo_getSubnetInfo_v2(netuid) = get_subnet_info_v2 -> bytes;
+        subnetInfo_getSubnetsInfo_v2() = get_subnets_info_v2 -> bytes;
+        subnetInfo_getSubnetHyperparams(netuid) = get_subnet_hyperparams -> bytes;
+        subnetInfo_getSubnetHyperparamsV2(netuid) = get_subnet_hyperparams_v2 -> bytes;
+        subnetInfo_getAllDynamicInfo() = get_all_dynamic_info -> bytes;
+        subnetInfo_getDynamicInfo(netuid) = get_dynamic_info -> bytes;
+        subnetInfo_getAllMetagraphs() = get_all_metagraphs -> bytes;
+        subnetInfo_getMetagraph(netuid) = get_metagraph -> bytes;
+        subnetInfo_getAllMechagraphs() = get_all_mechagraphs -> bytes;
+        subnetInfo_getMechagraph(netuid, mecid) = get_mechagraph -> bytes;
+        subnetInfo_getSubnetState(netuid) = get_subnet_state -> bytes;
+        subnetInfo_getBlockEmission() = get_block_emission -> amount;
+        subnetInfo_getSelectiveMetagraph(netuid, metagraph_index) = get_selective_metagraph -> bytes;
+        subnetInfo_getSelectiveMechagraph(netuid, mecid, metagraph_index) = get_selective_mechagraph -> bytes;
+        subnetInfo_getColdkeyAutoStakeHotkey(coldkey, netuid) = get_coldkey_auto_stake_hotkey -> bytes;
+        subnetInfo_getSubnetToPrune() = get_subnet_to_prune -> netuid;
+        subnetInfo_getSubnetAccountId(netuid) = get_subnet_account_id -> bytes;
+    }
+    SubnetRegistrationRuntimeApi {
+        subnetInfo_getLockCost() = get_network_registration_cost -> amount;
+    }
+    StakeInfoRuntimeApi {
+        stakeInfo_getColdkeyLock(coldkey, netuid) = get_coldkey_lock -> bytes;
+    }
+    BetaBasketRuntimeApi {
+        betaBasket_getStakerOwed(coldkey) = get_root_basket_owed -> amount;
+        betaBasket_getStakerValidatorOwed(hotkey, coldkey) = get_basket_payout -> amount;
+        betaBasket_getValidatorNav(hotkey) = get_validator_basket_nav -> amount;
+        betaBasket_getValidatorBasket(hotkey) = get_validator_basket -> bytes;
+        betaBasket_getTotalNav() = get_root_basket_total_nav -> amount;
+    }
+    SwapRuntimeApi {
+        swap_currentAlphaPrice(netuid) = current_alpha_price -> amount;
+        swap_currentAlphaPriceAll() = current_alpha_price_all -> prices;
+        swap_simSwapTaoForAlpha(netuid, tao) = sim_swap_tao_for_alpha -> bytes;
+        swap_simSwapAlphaForTao(netuid, alpha) = sim_swap_alpha_for_tao -> bytes;
+    }
+    TransactionPaymentApi {
+        payment_queryInfo(encoded_xt) = query_info -> dispatch_info;
+        payment_queryFeeDetails(encoded_xt) = query_fee_details -> fee_details;
+    }
+}
+
+/// The maximum length of a result that is shown as a list. Each byte takes 32 bytes of memory as a JSON value.
+const MAX_LISTED_BYTES: usize = 4 << 20;
+
+impl Endpoint {
+    pub(super) async fn subtensor(self: &Arc<Self>, params: &Params<'_>) -> Answer {
+        let found = METHODS.iter().find(|method| method.0 == params.method);
+        let &(_, _, api, show) = found.ok_or_else(|| errors::unknown_method(params.method))?;
+        let last = params.values.len().saturating_sub(1);
+        let arguments = (0..last).map(|index| argument(params, index)).collect::<Answer<Vec<_>>>()?.concat();
+        let runtime = self.runtime;
+        let answer = self.at(params.block(last)?, move |at| {
+            let result =
+                runtime.call(at, api, &arguments).map_err(|error| errors::failed_call(api, &error))?;
+            if result.len() > MAX_LISTED_BYTES {
+                return Err(RpcError::too_long());
+            }
+            show(&result)
+                .ok_or_else(|| RpcError::new(-32603, format!("the result of {api} cannot be decoded")))
+        });
+        answer.await?
+    }
+}
+
+/// A parameter in SCALE. Its name tells its type.
+fn argument(params: &Params<'_>, index: usize) -> Answer<Vec<u8>> {
+    Ok(match params.values.get(index).map_or("", |(name, _)| name) {
+        "netuid" | "uid" => params.required(index, "a number of 16 bits", as_number::<u16>)?.encode(),
+        "mecid" => params.required(index, "a number of 8 bits", as_number::<u8>)?.encode(),
+        "tao" | "alpha" => params.required(index, "a number of 64 bits", as_number::<u64>)?.encode(),
+        "coldkey" | "hotkey" => params.account(index)?.encode(),
+        "metagraph_index" => params
+            .required(index, "a list of numbers of 16 bits", |list| as_list(list, as_number::<u16>))?
+            .encode(),
+        "encoded_xt" => {
+            let extrinsic = params.bytes(index)?;
+            let length = u32::try_from(extrinsic.len()).unwrap_or(u32::MAX);
+            [extrinsic, length.encode()].concat()
+        }
+        _ => params.required(index, "an account as a list of 32 bytes", |list| {
+            as_list(list, as_number::<u8>).filter(|bytes| bytes.len() == 32)
+        })?,
+    })
+}
+
+fn decoded<T: DecodeAll>(mut result: &[u8]) -> Option<T> {
+    T::decode_all(&mut result).ok()
+}
+
+fn bytes(result: &[u8]) -> Option<Value> {
+    Some(result.into())
+}
+
+fn amount(result: &[u8]) -> Option<Value> {
+    decoded::<u64>(result).map(Value::from)
+}
+
+fn netuid(result: &[u8]) -> Option<Value> {
+    decoded::<Option<u16>>(result).map(Value::from)
+}
+
+fn prices(result: &[u8]) -> Option<Value> {
+    let prices = decoded::<Vec<(u16, u64)>>(result)?;
+    Some(prices.into_iter().map(|(netuid, price)| json!({ "netuid": netuid, "price": price })).collect())
+}
+
+fn dispatch_info(result: &[u8]) -> Option<Value> {
+    let (ref_time, proof_size, class, fee) = decoded::<(Compact<u64>, Compact<u64>, u8, u64)>(result)?;
+    let class = ["normal", "operational", "mandatory"].get(usize::from(class))?;
+    let weight = json!({ "ref_time": ref_time.0, "proof_size": proof_size.0 });
+    Some(json!({ "weight": weight, "class": class, "partialFee": fee.to_string() }))
+}
+
+fn fee_details(result: &[u8]) -> Option<Value> {
+    let (fees, _tip) = decoded::<(Option<[u64; 3]>, u64)>(result)?;
+    let show = |fee: [u64; 3]| json!({ "baseFee": fee[0], "lenFee": fee[1], "adjustedWeightFee": fee[2] });
+    Some(json!({ "inclusionFee": fees.map(show) }))
+}

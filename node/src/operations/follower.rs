@@ -1,0 +1,141 @@
+//! Keeps a joined node with its network. The mode and the clock come from its peers, as for any node that was away.
+//!
+//! Rules:
+//! 1. The node asks the network's own nodes in turn. It tells each where it listens, and dials every node that it hears
+//!    of. It stores the list, so that it also starts while the node is down through which it has joined.
+//! 2. It has no checkpoints. So when one of those nodes has been reverted, it drops its chain and fetches it again.
+//! 3. A network that has been started anew from a state file has another history on the same branch. The node then
+//!    starts again with an empty database. It dials only after its first question, so that it mixes no histories.
+//!    So it does if the owner has begun a new chain. Its last database is kept, because it may be the only copy.
+
+use crate::{
+    api_error::ApiError,
+    client::{Access, Client},
+    config::{Config, HAS_BLOCKS},
+    error::Error,
+    operations::team::{Joined, Member, TEAM_FILE, Team},
+    proto,
+    rpc::Context,
+};
+use std::{fs, io, path::PathBuf, sync::Arc, time::Duration};
+use taonet_p2p::{Address, Command};
+use tokio::{
+    sync::mpsc,
+    time::{sleep, timeout},
+};
+
+/// The pause before the next of the network's nodes is asked.
+const PAUSE: Duration = Duration::from_millis(500);
+/// How long a node may take to answer.
+const ANSWER_TIME: Duration = Duration::from_secs(5);
+
+/// Moves the database of a stopped node aside, and notes what the next one will hold (rule 3).
+pub(crate) fn start_afresh(config: &Config, team: &Team) -> Result<(), Error> {
+    let (database, old) = (config.database(), config.dir.join("db.outdated"));
+    let if_there = |removed: io::Result<()>| match removed {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed,
+    };
+    if_there(fs::remove_dir_all(&old))
+        .and_then(|()| if_there(fs::remove_file(config.dir.join(HAS_BLOCKS))))
+        .and_then(|()| fs::rename(&database, &old))
+        .and_then(|()| team.save(&config.dir))
+        .map_err(|error| Error::storage(&database, error))
+}
+
+/// The parts of a joined node that keep it with its network.
+pub(crate) struct Follower {
+    /// The node's directory.
+    pub(crate) dir: PathBuf,
+    pub(crate) context: Arc<Context>,
+    pub(crate) commands: mpsc::Sender<Command>,
+    /// Moves the node to block 0 of a later branch.
+    pub(crate) branches: mpsc::Sender<u32>,
+}
+
+impl Follower {
+    /// Runs until the database is outdated (rule 3), and returns the new contents of the node's file. `p2p_port` is
+    /// where the node listens for peers.
+    pub(crate) async fn follow(&self, p2p_port: u16) -> Result<Team, Error> {
+        let mut team = Team::load(&self.dir)?.unwrap_or_default();
+        let (joined, mut turn, mut failures) = (team.joined.clone().unwrap_or_default(), 0, 0);
+        let access = Access { token: joined.token.clone(), ca: joined.ca.clone(), insecure: joined.insecure };
+        loop {
+            let all = urls(&team, &joined);
+            let url = &all[turn % all.len()];
+            match self.ask(&access.lazy(url).map_err(Error::Access)?, p2p_port).await {
+                Ok(Some((answer, branch))) => {
+                    let members = Member::all_of(&answer, url);
+                    if answer.instance != team.instance {
+                        tracing::warn!(
+                            "the network has been started anew, so this node fetches its chain again"
+                        );
+                        return Ok(Team { instance: answer.instance, members, ..team });
+                    }
+                    if members != team.members {
+                        team.members = members;
+                        team.save(&self.dir).map_err(|error| Error::storage(&self.dir, error))?;
+                    }
+                    if branch > self.context.network().branch {
+                        // If the queue is full, the node is already moving.
+                        let _ = self.branches.try_send(branch);
+                    }
+                    failures = 0;
+                }
+                Ok(None) if *url == joined.address => {
+                    let remedy = "to join that one, run `taonet start --join` again";
+                    let sentence = format!("{url} runs another network now");
+                    return Err(Error::config(&self.dir.join(TEAM_FILE), sentence, remedy));
+                }
+                Ok(None) => {}
+                Err(error) => {
+                    failures += 1;
+                    if failures == all.len() {
+                        tracing::warn!(
+                            "none of the network's nodes answers, so this one waits; if they have moved, run \
+                             `taonet start --join` with their new address; {url}: {error}"
+                        );
+                    }
+                }
+            }
+            self.dial(&team.members).await;
+            turn += 1;
+            sleep(PAUSE).await;
+        }
+    }
+
+    /// What a node knows of the team, and its branch; `None` if it has another genesis.
+    async fn ask(&self, node: &Client, p2p_port: u16) -> Result<Option<(proto::Team, u32)>, ApiError> {
+        let both = async {
+            let account = self.context.node.to_string();
+            let team = node.team(proto::GetTeamRequest { account, p2p_port: p2p_port.into() }).await?;
+            if team.genesis != self.context.genesis_hash.to_string() {
+                return Ok(None);
+            }
+            Ok(Some((team, if self.context.genesis.is_dev() { node.control().await?.branch } else { 0 })))
+        };
+        let late = |_| ApiError::not_found(format!("no answer in {ANSWER_TIME:?}"), "Ask another node.");
+        timeout(ANSWER_TIME, both).await.map_err(late)?
+    }
+
+    /// Dials those of the members that are not connected.
+    async fn dial(&self, members: &[Member]) {
+        let peers = self.context.peers();
+        for member in members {
+            let Ok(account) = member.account.parse() else { continue };
+            if account != self.context.node && !peers.contains(&account) {
+                let address = Address::of_host(&member.host, member.p2p_port).of_node(account);
+                // If the network has stopped, the node reports why.
+                let _ = self.commands.send(Command::Dial(address)).await;
+            }
+        }
+    }
+}
+
+/// The URLs of the network's own nodes. The first is that through which this node has joined.
+fn urls(team: &Team, joined: &Joined) -> Vec<String> {
+    let scheme = if joined.address.starts_with("https") { "https" } else { "http" };
+    let own = team.members.iter().filter(|one| one.api_port != 0);
+    let others = own.map(|one| format!("{scheme}://{}:{}", one.host, one.api_port));
+    [joined.address.clone()].into_iter().chain(others.filter(|url| *url != joined.address)).collect()
+}

@@ -1,0 +1,236 @@
+//! `links.toml`: simulated faults on a node's links to its peers, for development networks. The node loads the file at
+//! startup.
+//!
+//! ```toml
+//! seed = 7                       # seeds the random jitter and packet loss
+//!
+//! [[link]]
+//! peer = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu"
+//! status = "open"                # open, mute (outgoing data is held back) or cut
+//! latency_ms = 40
+//! jitter_ms = 10                 # the latency varies by up to this much in either direction
+//! loss_ppm = 10000               # the packet loss in parts per million; lost packets are retransmitted
+//! ```
+//!
+//! Rules:
+//! 1. `taonet net` writes the file, so that a network partition survives the restart of a node. The node reads the file
+//!    only when it starts. While the node runs, clients change the faults through the API (`links.proto`).
+//! 2. Only development networks have link faults. On any other network, a node refuses to start if the file exists.
+
+use crate::{
+    Error,
+    api_error::{ApiError, quoted},
+    proto,
+    system::files,
+};
+use serde::{Deserialize, Serialize};
+use std::{fs, io, path::Path};
+use taonet_chain::{AccountId, Genesis, genesis::runtime::read_toml, text::places::line_at};
+use taonet_consensus::{Link, LinkStatus};
+use taonet_p2p::{FaultControl, NodeFaults};
+
+/// The name of the file in a node's directory.
+pub const LINKS_FILE: &str = "links.toml";
+
+/// The statuses, indexed by their numbers in `LinkStatus` of `links.proto`.
+const STATUSES: [LinkStatus; 3] = [LinkStatus::Open, LinkStatus::Mute, LinkStatus::Cut];
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+struct LinksFile {
+    seed: u64,
+    link: Vec<LinkEntry>,
+}
+
+/// One link, as the file and the API describe it.
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct LinkEntry {
+    peer: String,
+    #[serde(default, with = "StatusText", alias = "passage")]
+    status: LinkStatus,
+    #[serde(default)]
+    latency_ms: u32,
+    #[serde(default)]
+    jitter_ms: u32,
+    #[serde(default)]
+    loss_ppm: u32,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "LinkStatus", rename_all = "lowercase")]
+enum StatusText {
+    Open,
+    Mute,
+    Cut,
+}
+
+/// Reads the link faults from a node's directory. Without the file there are none.
+pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, Error> {
+    let file = dir.join(LINKS_FILE);
+    let text = match files::read(&file) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(NodeFaults::default()),
+        text => text.map_err(|error| Error::config(&file, error, "make it readable for this user"))?,
+    };
+    if !genesis.is_dev() {
+        let sentence = "link faults exist on development networks only";
+        let remedy = "remove the file, or use the genesis of a development network";
+        return Err(Error::config(&file, sentence, remedy));
+    }
+    let remedy = "correct the file, or remove it to run without link faults";
+    let invalid = |error: &dyn ToString| Error::config(&file, error.to_string(), remedy);
+    let LinksFile { seed, link } = read_toml(&text, &[]).map_err(|(message, span)| {
+        Error::config_at(&file, span.map(|span| line_at(&text, span.start)), message, remedy)
+    })?;
+    crate::old_names::note_passage(&text, &file);
+    let link_faults = link_faults(seed, link).map_err(|error| invalid(&error))?;
+    FaultControl::new(link_faults.clone()).map_err(|error| invalid(&error))?;
+    Ok(link_faults)
+}
+
+/// Writes the link faults into a node's directory. If there are no faults, the file is removed.
+pub fn save(dir: &Path, link_faults: &NodeFaults) -> io::Result<()> {
+    let file = dir.join(LINKS_FILE);
+    if link_faults.links.is_empty() {
+        return match fs::remove_file(&file) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+            _ => Ok(()),
+        };
+    }
+    let entries = LinksFile { seed: link_faults.seed, link: entries(link_faults).collect() };
+    files::replace(&file, toml::to_string(&entries).map_err(io::Error::other)?.as_bytes())
+}
+
+fn entries(link_faults: &NodeFaults) -> impl Iterator<Item = LinkEntry> + '_ {
+    // The conversion cannot overflow, because the transport allows delays of at most a second.
+    let milliseconds = |time: u64| u32::try_from(time).unwrap_or(u32::MAX);
+    link_faults.links.iter().map(move |(peer, link)| LinkEntry {
+        peer: peer.to_string(),
+        status: link.status,
+        latency_ms: milliseconds(link.latency_ms),
+        jitter_ms: milliseconds(link.jitter_ms),
+        loss_ppm: link.loss_ppm,
+    })
+}
+
+fn link_faults(seed: u64, entries: Vec<LinkEntry>) -> Result<NodeFaults, ApiError> {
+    let link = |entry: LinkEntry| {
+        let peer: AccountId = entry.peer.parse().map_err(|error| {
+            let sentence = format!("invalid node `{}`: {error}", quoted(&entry.peer));
+            ApiError::invalid(sentence, "Use the SS58 address of the node's account.")
+        })?;
+        let delay = Link::delay(entry.latency_ms.into(), entry.jitter_ms.into());
+        Ok((peer, Link { status: entry.status, loss_ppm: entry.loss_ppm, ..delay }))
+    };
+    Ok(NodeFaults { seed, links: entries.into_iter().map(link).collect::<Result<_, ApiError>>()? })
+}
+
+/// Converts link faults to their protobuf message.
+pub fn to_proto(link_faults: &NodeFaults) -> proto::LinkConditions {
+    let link = |entry: LinkEntry| {
+        let LinkEntry { peer, status, latency_ms, jitter_ms, loss_ppm } = entry;
+        let status = STATUSES.iter().position(|one| *one == status).unwrap_or_default() as i32;
+        proto::LinkCondition { peer, status, latency_ms, jitter_ms, loss_ppm }
+    };
+    proto::LinkConditions { seed: link_faults.seed, links: entries(link_faults).map(link).collect() }
+}
+
+/// Parses link faults from their protobuf message.
+pub fn from_proto(message: &proto::LinkConditions) -> Result<NodeFaults, ApiError> {
+    let entry = |link: &proto::LinkCondition| {
+        let status = usize::try_from(link.status).ok().and_then(|number| STATUSES.get(number).copied());
+        let status = status.ok_or_else(|| {
+            ApiError::invalid(format!("invalid status {}", link.status), "Send OPEN, MUTE or CUT.")
+        })?;
+        let proto::LinkCondition { peer, latency_ms, jitter_ms, loss_ppm, .. } = link.clone();
+        Ok(LinkEntry { peer, status, latency_ms, jitter_ms, loss_ppm })
+    };
+    link_faults(message.seed, message.links.iter().map(entry).collect::<Result<_, ApiError>>()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use taonet_chain::{DevOptions, Keypair, genesis::MainnetOptions};
+
+    fn dev() -> Genesis {
+        Genesis::dev(DevOptions::default())
+    }
+
+    fn link_faults() -> NodeFaults {
+        let peer = |n| Keypair::from_seed([n; 32]).account();
+        let slow = Link { loss_ppm: 10_000, ..Link::delay(40, 10) };
+        let cut = Link { status: LinkStatus::Cut, ..Link::default() };
+        let mute = Link { status: LinkStatus::Mute, ..slow };
+        NodeFaults { seed: 9, links: [(peer(1), slow), (peer(2), cut), (peer(3), mute)].into() }
+    }
+
+    #[test]
+    fn link_faults_round_trip_through_file_and_api() {
+        let dir = tempfile::tempdir().unwrap();
+        assert_eq!(load(dir.path(), &dev()).unwrap(), NodeFaults::default(), "the file does not exist");
+        save(dir.path(), &link_faults()).unwrap();
+        assert_eq!(load(dir.path(), &dev()).unwrap(), link_faults());
+        assert_eq!(from_proto(&to_proto(&link_faults())).unwrap(), link_faults());
+        save(dir.path(), &NodeFaults { seed: 9, ..NodeFaults::default() }).unwrap();
+        assert!(!dir.path().join(LINKS_FILE).exists());
+        save(dir.path(), &NodeFaults::default()).unwrap();
+    }
+
+    #[test]
+    fn a_value_has_the_spellings_of_other_files() {
+        let (dir, peer) = (tempfile::tempdir().unwrap(), Keypair::from_seed([1; 32]).account());
+        let read = |latency| {
+            fs::write(
+                dir.path().join(LINKS_FILE),
+                format!("link = [{{ peer = '{peer}', latency_ms = {latency} }}]"),
+            )
+            .unwrap();
+            load(dir.path(), &dev()).unwrap()
+        };
+        assert_eq!(read("'0.04s'"), read("40"));
+    }
+
+    #[test]
+    fn an_invalid_file_is_refused_with_a_remedy() {
+        let dir = tempfile::tempdir().unwrap();
+        let alice = Keypair::from_seed([1; 32]).account();
+        let table = [
+            "sede = 1".to_owned(),
+            "[[link]]\npeer = \"alice\"\n".to_owned(),
+            format!("[[link]]\npeer = \"{alice}\"\nstatus = \"closed\"\n"),
+            format!("[[link]]\npeer = \"{alice}\"\nlatency_ms = 1001\n"),
+            format!("[[link]]\npeer = \"{alice}\"\nloss_ppm = 500001\n"),
+        ];
+        for text in table {
+            fs::write(dir.path().join(LINKS_FILE), &text).unwrap();
+            let error = load(dir.path(), &dev()).expect_err(&text);
+            assert!(error.to_string().contains(LINKS_FILE) && !error.remedy().is_empty(), "{error}");
+        }
+    }
+
+    #[test]
+    fn only_development_networks_have_link_faults() {
+        let dir = tempfile::tempdir().unwrap();
+        save(dir.path(), &link_faults()).unwrap();
+        let options = MainnetOptions {
+            id: "real".into(),
+            sudo: dev().sudo,
+            authorities: vec![dev().sudo],
+            accounts: Vec::new(),
+        };
+        let error =
+            load(dir.path(), &Genesis::mainnet(options)).expect_err("this is not a development network");
+        assert!(error.to_string().contains("development networks only"), "{error}");
+    }
+
+    #[test]
+    fn an_invalid_message_is_refused() {
+        let good = to_proto(&link_faults());
+        let mut no_account = good.clone();
+        no_account.links[0].peer = "5Nobody".into();
+        let mut no_status = good;
+        no_status.links[0].status = 3;
+        assert!(from_proto(&no_account).is_err() && from_proto(&no_status).is_err());
+    }
+}

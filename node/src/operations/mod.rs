@@ -1,0 +1,20 @@
+//! What helps people to run a network and to develop on it. None of it is part of the chain's state.
+//!
+//! | subject | modules |
+//! |---|---|
+//! | whether a network is well, logs and metrics | [`health`], [`telemetry`] |
+//! | what an account has sent, and what was refused | [`calls`], [`refusals`] |
+//! | simulated faults, between nodes and for single neurons | [`links`], [`neuron_links`] |
+//! | a network that other computers may join | [`team`], [`follower`] |
+
+pub(crate) mod calls;
+pub(crate) mod follower;
+#[doc(hidden)]
+pub mod health;
+pub mod links;
+#[doc(hidden)]
+pub mod neuron_links;
+pub mod refusals;
+#[doc(hidden)]
+pub mod team;
+pub mod telemetry;

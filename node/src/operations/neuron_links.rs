@@ -1,0 +1,332 @@
+//! The links between a node and single neurons, on development networks. Such a neuron has ports of its own, at which
+//! the node serves the API and the Substrate endpoint once more. So the node knows whose request it answers, and can
+//! count it and apply that neuron's faults.
+//!
+//! Rules:
+//! 1. `taonet` chooses the ports, and writes them with the faults into the node's folder. The node reads that file when
+//!    it starts. While it runs, clients change them through the API (`links.proto`).
+//! 2. The counts and the number of calls that are still to fail last until the node ends.
+//! 3. The faults of the bytes are those of a link between nodes (`shaped`). The others are refusals.
+
+mod counts;
+pub(crate) mod shaped;
+
+use crate::{
+    Error,
+    api_error::{ApiError, quoted},
+    operations::telemetry::Progress,
+    proto::{self, FaultHits, LinkStatus, NeuronFaults, NeuronLinkList},
+    system::{connections::locked, files},
+};
+use counts::Counts;
+use prost::Message;
+use std::{
+    collections::BTreeMap,
+    io,
+    net::{Ipv4Addr, TcpListener},
+    path::Path,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use taonet_chain::{Code, Extrinsic, Genesis, Transaction};
+use taonet_p2p::MAX_LOSS_PPM;
+use tokio::{sync::watch, time::Instant};
+
+/// The name of the file in a node's directory. It has a [`NeuronLinkList`].
+const FILE: &str = "neuron-links.pb";
+
+/// The maximum number of neurons with ports of their own.
+const MAX_NEURON_LINKS: usize = 512;
+/// The maximum of latency plus jitter on the link of a neuron, in milliseconds.
+const MAX_NEURON_DELAY_MS: u32 = 10_000;
+/// The maximum number of runtime versions that are announced to a neuron.
+const MAX_UPGRADES: usize = 20;
+/// The periods of a limit on requests, in milliseconds. `Retry-After` counts whole seconds.
+const PERIODS_MS: std::ops::RangeInclusive<u32> = 1_000..=3_600_000;
+
+/// How far the announced versions are above the real one. Clients keep metadata on disk by its version, so an announced
+/// version must not be that of the next release.
+const VERSION_GAP: u32 = 50;
+
+tokio::task_local! {
+    /// The neuron at whose port of the API the current request has arrived.
+    pub(crate) static NEURON: Arc<NeuronLink>;
+}
+
+/// Writes the links into a node's directory.
+pub fn save(dir: &Path, list: &NeuronLinkList) -> io::Result<()> {
+    files::replace(&dir.join(FILE), &list.encode_to_vec())
+}
+
+/// Checks that faults are within their limits.
+pub fn check(faults: &NeuronFaults) -> Result<(), ApiError> {
+    let sentence = if LinkStatus::try_from(faults.status).is_err() {
+        format!("invalid status {}", faults.status)
+    } else if faults.latency_ms.saturating_add(faults.jitter_ms) > MAX_NEURON_DELAY_MS {
+        format!("latency and jitter together must not exceed {}s", MAX_NEURON_DELAY_MS / 1_000)
+    } else if faults.loss_ppm > MAX_LOSS_PPM {
+        format!("at most {} % of the packets may be lost", MAX_LOSS_PPM / 10_000)
+    } else if faults.limit.is_some() && !PERIODS_MS.contains(&faults.period_ms) {
+        "the period of a limit must be from a second to an hour".to_owned()
+    } else if faults.upgrades.len() > MAX_UPGRADES {
+        let sentence = format!("at most {MAX_UPGRADES} runtime versions can be announced to a neuron");
+        return Err(ApiError::invalid(sentence, "Take them back with `taonet net heal`."));
+    } else {
+        return Ok(());
+    };
+    Err(ApiError::invalid(sentence, "Choose a value within these limits."))
+}
+
+/// What a port of a neuron serves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Port {
+    Api,
+    Sdk,
+}
+
+/// The links of a node to its neurons.
+pub(crate) struct NeuronLinks {
+    all: watch::Sender<BTreeMap<String, Arc<NeuronLink>>>,
+    progress: watch::Receiver<Progress>,
+}
+
+impl NeuronLinks {
+    pub(crate) fn new(progress: watch::Receiver<Progress>) -> NeuronLinks {
+        NeuronLinks { all: watch::Sender::default(), progress }
+    }
+
+    /// Opens the ports that the file in a node's directory names.
+    pub(crate) fn load(&self, dir: &Path, genesis: &Genesis) -> Result<(), Error> {
+        let file = dir.join(FILE);
+        if !genesis.is_dev() || !file.exists() {
+            return Ok(());
+        }
+        let list = NeuronLinkList::decode(&*files::read_bytes(&file, files::MAX_FILE_BYTES)?);
+        let loaded = list.map_err(|error| error.to_string());
+        let loaded = loaded.and_then(|list| self.set(list).map_err(|error| error.sentence));
+        loaded.map_err(|error| Error::config(&file, error, "remove the file, and restart the neurons"))?;
+        self.all.borrow().values().for_each(|link| locked(&link.counts).traffic.is_partial = true);
+        Ok(())
+    }
+
+    /// Replaces the links; on an error nothing changes.
+    pub(crate) fn set(&self, NeuronLinkList { links }: NeuronLinkList) -> Result<(), ApiError> {
+        if links.len() > MAX_NEURON_LINKS {
+            let sentence = format!("at most {MAX_NEURON_LINKS} neurons can have ports of their own");
+            return Err(ApiError::invalid(sentence, "Remove a neuron."));
+        }
+        for link in &links {
+            link.faults.iter().try_for_each(check)?;
+            if link.api_port.max(link.sdk_port) > u16::MAX.into() {
+                let sentence = format!("a port of `{}` is invalid", quoted(&link.name));
+                return Err(ApiError::invalid(sentence, "Choose a port below 65536."));
+            }
+        }
+        self.all.send_modify(|all| {
+            let gone = all.extract_if(.., |name, _| links.iter().all(|link| link.name != *name));
+            let cut = NeuronFaults { status: LinkStatus::Cut.into(), ..NeuronFaults::default() };
+            for (_, link) in gone {
+                link.change(proto::NeuronLink { faults: Some(cut.clone()), ..Default::default() });
+            }
+            for link in links {
+                let new = || Arc::new(NeuronLink::new(link.name.clone(), self.progress.clone()));
+                all.entry(link.name.clone()).or_insert_with(new).change(link);
+            }
+        });
+        Ok(())
+    }
+
+    pub(crate) fn get(&self) -> NeuronLinkList {
+        NeuronLinkList { links: self.all.borrow().values().map(|link| link.to_proto()).collect() }
+    }
+
+    pub(crate) fn watch(&self) -> watch::Receiver<BTreeMap<String, Arc<NeuronLink>>> {
+        self.all.subscribe()
+    }
+
+    /// After a revert, the heights of earlier refusals mean nothing.
+    pub(crate) fn forget_refusals(&self) {
+        self.all.borrow().values().for_each(|link| locked(&link.counts).traffic.refused_at = None);
+    }
+}
+
+#[derive(Default)]
+struct Settings {
+    /// By [`Port`]; 0 if the node does not listen.
+    ports: [u16; 2],
+    faults: NeuronFaults,
+    /// Grows with each cut, so that a connection also ends if the link is open again before its task runs.
+    cuts: u64,
+    /// The connections up to this number are stalled. They are numbered from 1.
+    last_stalled: u64,
+}
+
+/// The link of a node to one neuron.
+pub(crate) struct NeuronLink {
+    name: String,
+    settings: watch::Sender<Settings>,
+    /// By [`Port`], until its server takes it.
+    listeners: Mutex<[Option<TcpListener>; 2]>,
+    counts: Mutex<Counts>,
+    progress: watch::Receiver<Progress>,
+}
+
+impl NeuronLink {
+    fn new(name: String, progress: watch::Receiver<Progress>) -> NeuronLink {
+        let (settings, counts) = (watch::Sender::default(), Mutex::new(Counts::new(Instant::now())));
+        NeuronLink { name, settings, listeners: Mutex::default(), counts, progress }
+    }
+
+    fn change(&self, wanted: proto::NeuronLink) {
+        let faults = wanted.faults.unwrap_or_default();
+        self.settings.send_modify(|settings| {
+            for (index, port) in [wanted.api_port as u16, wanted.sdk_port as u16].into_iter().enumerate() {
+                if settings.ports[index] != port {
+                    let listener = self.listen(port);
+                    settings.ports[index] = if listener.is_some() { port } else { 0 };
+                    locked(&self.listeners)[index] = listener;
+                }
+            }
+            let mut counts = locked(&self.counts);
+            counts.fail_next = wanted.fail_next.unwrap_or(counts.fail_next);
+            if (faults.limit, faults.period_ms) != (settings.faults.limit, settings.faults.period_ms) {
+                counts.period = None;
+            }
+            if wanted.fail_next == Some(0) {
+                counts.traffic.refused_at = None;
+            }
+            if faults.stalls != settings.faults.stalls {
+                settings.last_stalled = if faults.stalls == 0 { 0 } else { counts.traffic.connections };
+            }
+            settings.cuts += u64::from(faults.status() == LinkStatus::Cut);
+            settings.faults = faults;
+        });
+    }
+
+    fn listen(&self, port: u16) -> Option<TcpListener> {
+        let listener = (port != 0).then(|| TcpListener::bind((Ipv4Addr::LOCALHOST, port)))?;
+        let listener = listener.and_then(|listener| listener.set_nonblocking(true).map(|()| listener));
+        let name = quoted(&self.name);
+        let warn = |error: &io::Error| {
+            tracing::warn!(
+                "cannot listen for {name} on port {port}: {error}; a restart gives it another port"
+            );
+        };
+        listener.inspect_err(warn).ok()
+    }
+
+    /// A listener that no server has yet, and a future that resolves when it is to be closed.
+    pub(crate) fn take_listener(
+        &self,
+        kind: Port,
+    ) -> Option<(TcpListener, impl Future<Output = ()> + use<>)> {
+        let mut settings = self.settings.subscribe();
+        let (port, listener) = {
+            let now = settings.borrow();
+            (now.ports[kind as usize], locked(&self.listeners)[kind as usize].take()?)
+        };
+        Some((listener, async move { drop(settings.wait_for(|now| now.ports[kind as usize] != port).await) }))
+    }
+
+    fn to_proto(&self) -> proto::NeuronLink {
+        let settings = self.settings.borrow();
+        let ([api_port, sdk_port], counts) = (settings.ports.map(u32::from), locked(&self.counts));
+        proto::NeuronLink {
+            name: self.name.clone(),
+            api_port,
+            sdk_port,
+            faults: Some(settings.faults.clone()),
+            fail_next: Some(counts.fail_next),
+            traffic: Some(counts.to_proto(Instant::now())),
+        }
+    }
+
+    /// Counts that a fault has hit the neuron.
+    pub(crate) fn hit(&self, count: fn(&mut FaultHits) -> &mut u64) {
+        *count(locked(&self.counts).traffic.hits.get_or_insert_default()) += 1;
+    }
+
+    /// Counts that a fault has refused the neuron something.
+    fn refuse(&self, count: fn(&mut FaultHits) -> &mut u64) {
+        self.hit(count);
+        let height = self.progress.borrow().height;
+        locked(&self.counts).traffic.refused_at = Some(height);
+    }
+
+    /// How many seconds a request that came now would be told to wait; `None` if it would be answered.
+    pub(crate) fn retry_after(&self) -> Option<u64> {
+        let (limit, period) = self.limit()?;
+        locked(&self.counts).retry_after(Instant::now(), limit, period)
+    }
+
+    fn limit(&self) -> Option<(u32, Duration)> {
+        let faults = &self.settings.borrow().faults;
+        Some((faults.limit?, Duration::from_millis(faults.period_ms.into())))
+    }
+
+    /// Counts a request.
+    pub(crate) fn admit(&self, port: Port) -> Result<(), Limited> {
+        let limit = self.limit();
+        let retry_after = locked(&self.counts).request(Instant::now(), port == Port::Sdk, limit);
+        let (Some(retry_after), Some((limit, period))) = (retry_after, limit) else { return Ok(()) };
+        self.refuse(|hits| &mut hits.limited);
+        let sentence =
+            format!("rate limit exceeded: {limit} requests in {period:?}; retry after {retry_after}s");
+        let error = ApiError::new(Code::RateLimited, "RateLimited", sentence, &self.remedy());
+        Err(Limited { retry_after, error })
+    }
+
+    fn remedy(&self) -> String {
+        format!("This is a fault of the test. `taonet net heal {}` takes it back.", quoted(&self.name))
+    }
+
+    /// Fails if the state of a block that is `age` blocks before the last one counts as discarded. The error is advice.
+    pub(crate) fn check_state(&self, age: u64) -> Result<(), String> {
+        let kept = self.settings.borrow().faults.kept_states;
+        let Some(kept) = kept.filter(|kept| age > u64::from(*kept)) else { return Ok(()) };
+        self.refuse(|hits| &mut hits.discarded);
+        Err(format!("Ask for one of the last {kept} blocks. {}", self.remedy()))
+    }
+
+    /// By how much the runtime version after a block is above the real one.
+    pub(crate) fn version_raise(&self, height: u64) -> u32 {
+        let upgrades = self.settings.borrow().faults.upgrades.iter().filter(|at| **at <= height).count();
+        if upgrades == 0 { 0 } else { VERSION_GAP + upgrades as u32 }
+    }
+
+    /// Counts a transaction. Fails if a fault refuses it.
+    pub(crate) fn check_call(&self, transaction: &Transaction) -> Result<(), ApiError> {
+        if locked(&self.counts).call() {
+            self.refuse(|hits| &mut hits.failed);
+            let sentence = "the node was told to refuse this call";
+            return Err(ApiError::new(Code::PolicyViolation, "FailedOnRequest", sentence, &self.remedy()));
+        }
+        let raise = self.version_raise(self.progress.borrow().height);
+        let Some(extrinsic) = transaction.extrinsic().filter(|one| raise > 0 && !one.verify()) else {
+            return Ok(());
+        };
+        let now = extrinsic.spec_version;
+        let mut earlier = (VERSION_GAP + 1..raise).chain([0]).filter_map(|old| now.checked_sub(raise - old));
+        match earlier.find(|&spec_version| Extrinsic { spec_version, ..extrinsic.clone() }.verify()) {
+            None => Ok(()),
+            Some(old) => {
+                self.refuse(|hits| &mut hits.outdated);
+                let sentence = format!("it is signed for the runtime version {old}, but the node has {now}");
+                let remedy = "Read the runtime version again before signing.";
+                Err(ApiError::new(Code::InvalidArgument, "BadSignature", sentence, remedy))
+            }
+        }
+    }
+}
+
+/// A request is over the limit.
+pub(crate) struct Limited {
+    /// In seconds.
+    pub(crate) retry_after: u64,
+    pub(crate) error: ApiError,
+}
+
+/// [`NeuronLink::check_call`] for a request to the API, if it comes from a neuron.
+pub(crate) fn check_call(transaction: &Transaction) -> Result<(), ApiError> {
+    NEURON.try_with(|link| link.check_call(transaction)).unwrap_or(Ok(()))
+}

@@ -1,0 +1,275 @@
+//! The transactions that a node has refused or dropped. No block has them, and many programs hide these errors.
+//!
+//! Rules:
+//! 1. A node remembers the last 2,048 in its memory, and fewer if they are large. It forgets them when it stops or
+//!    reverts, and it says from which block on it knows them all.
+//! 2. If a signer repeats a call and gets the same error, that is one entry with a count.
+//! 3. A development node also logs them, and the transactions that fail in a block. `taonet up` shows the lines of a
+//!    program that does not start. Repetitions get a line after the next block, and then whenever they have doubled.
+
+use crate::{ApiError, rpc::convert::arguments, system::connections::locked};
+use std::{
+    collections::VecDeque,
+    fmt::Display,
+    sync::{Arc, Mutex, OnceLock},
+};
+use taonet_chain::{AccountId, Body, Call, Code, Genesis, Transaction};
+use taonet_consensus::{
+    Committed,
+    mempool::{Cause, MAX_DROPPED},
+};
+
+/// The words before the signer's address in a line of the log.
+pub const MARK: &str = "refused transaction of ";
+
+/// What stands for the signer of a transaction that cannot be decoded.
+pub const UNKNOWN: &str = "an unknown signer";
+
+/// How many characters of a call's arguments are logged.
+const SHOWN_ARGUMENTS: usize = 160;
+
+/// How many failed transactions of one block are logged, and how many that were dropped at once.
+const SHOWN_OF_BLOCK: usize = 8;
+
+/// The maximum number of entries. It is below [`MAX_DROPPED`], so what the mempool forgets would be forgotten here too.
+const MAX_KEPT: usize = MAX_DROPPED / 2;
+
+/// The maximum number of bytes of the entries' transactions.
+const MAX_KEPT_BYTES: usize = 4 << 20;
+
+type Namer = Box<dyn Fn(&AccountId) -> Option<String> + Send + Sync>;
+
+static NAMER: OnceLock<Namer> = OnceLock::new();
+
+/// Gives the signers in this process's log their names. Only the first call has an effect.
+#[doc(hidden)]
+pub fn name_signers(namer: impl Fn(&AccountId) -> Option<String> + Send + Sync + 'static) {
+    NAMER.get_or_init(|| Box::new(namer));
+}
+
+/// A transaction that was refused or dropped.
+#[derive(Clone)]
+pub(crate) struct Refusal {
+    pub(crate) transaction: Arc<Transaction>,
+    pub(crate) error: ApiError,
+    pub(crate) is_dropped: bool,
+    /// The blocks that were next at the first and at the last time.
+    pub(crate) block: u64,
+    pub(crate) last_block: u64,
+    pub(crate) count: u32,
+    /// The count that the log has.
+    logged: u32,
+}
+
+/// What a node has refused and dropped.
+pub(crate) struct Refusals {
+    is_logged: bool,
+    kept: Mutex<Kept>,
+}
+
+#[derive(Default)]
+struct Kept {
+    entries: VecDeque<Refusal>,
+    bytes: usize,
+    /// No entry of this block or a later one is missing.
+    from: u64,
+    /// Whether an entry was repeated since the last block.
+    has_repeats: bool,
+}
+
+impl Refusals {
+    /// An empty record that begins at the block `from`.
+    pub(crate) fn new(from: u64, is_logged: bool) -> Refusals {
+        Refusals { is_logged, kept: Mutex::new(Kept { from, ..Kept::default() }) }
+    }
+
+    /// The record of a node that starts with the block `head`. An earlier run may have refused calls after that block.
+    pub(crate) fn at_start(head: u64, genesis: &Genesis) -> Refusals {
+        Refusals::new(head.saturating_add(1 + u64::from(head > genesis.height)), genesis.is_dev())
+    }
+
+    /// Forgets everything, because the node begins another branch at the block `from`.
+    pub(crate) fn restart(&self, from: u64) {
+        *locked(&self.kept) = Kept { from, ..Kept::default() };
+    }
+
+    /// Notes and logs a transaction that was refused before `block`.
+    pub(crate) fn refuse(&self, block: u64, transaction: &Transaction, error: &ApiError) {
+        if self.note(block, transaction, error) && self.is_logged {
+            log(&format!("before block {block}"), &transaction.body, error);
+        }
+    }
+
+    /// Like [`Refusals::refuse`], without the log. Returns whether it is a new entry.
+    pub(crate) fn note(&self, block: u64, transaction: &Transaction, error: &ApiError) -> bool {
+        let (kept, body) = (&mut *locked(&self.kept), &transaction.body);
+        let last = kept.entries.iter_mut().rev().find(|old| old.transaction.body.signer == body.signer);
+        match last.filter(|old| old.is_repeated_by(&body.call, error)) {
+            Some(old) => {
+                (old.count, old.last_block, kept.has_repeats) = (old.count.saturating_add(1), block, true);
+                false
+            }
+            None => {
+                kept.push(block, transaction.clone(), error.clone(), false);
+                true
+            }
+        }
+    }
+
+    /// Notes and logs the transactions that have left the mempool before `block`.
+    pub(crate) fn dropped(&self, block: u64, all: Vec<(Transaction, Cause)>) {
+        for (index, (transaction, cause)) in all.into_iter().enumerate() {
+            let error = explained(cause);
+            if self.is_logged && index < SHOWN_OF_BLOCK {
+                log(&format!("dropped before block {block}"), &transaction.body, &error);
+            }
+            locked(&self.kept).push(block, transaction, error, true);
+        }
+    }
+
+    /// Logs the failed transactions of a block, and the repetitions before it (rule 3).
+    pub(crate) fn log_block(&self, committed: &Committed) {
+        if !self.is_logged {
+            return;
+        }
+        let repeated = locked(&self.kept).take_repeated();
+        for Refusal { transaction, error, block, count, .. } in repeated {
+            log(&format!("{count} times since block {block}"), &transaction.body, &error);
+        }
+        let block = &committed.block.block;
+        let all = block.transactions.iter().zip(&committed.receipts);
+        let failed = all.filter_map(|(transaction, receipt)| Some((transaction, receipt.result.err()?)));
+        for (transaction, error) in failed.take(SHOWN_OF_BLOCK) {
+            log(&format!("failed in block {}", block.header.height), &transaction.body, &error.into());
+        }
+    }
+
+    /// The block at which the record begins, and the entries whose transactions are wanted, oldest first.
+    pub(crate) fn list(&self, is_wanted: impl Fn(&Body) -> bool) -> (u64, Vec<Refusal>) {
+        let kept = locked(&self.kept);
+        (kept.from, kept.entries.iter().filter(|one| is_wanted(&one.transaction.body)).cloned().collect())
+    }
+}
+
+impl Kept {
+    fn push(&mut self, block: u64, transaction: Transaction, error: ApiError, is_dropped: bool) {
+        let size = |transaction: &Transaction| transaction.size() + transaction.body.call.extra_memory();
+        self.bytes += size(&transaction);
+        let transaction = Arc::new(transaction);
+        let entry = Refusal { transaction, error, is_dropped, block, last_block: block, count: 1, logged: 1 };
+        self.entries.push_back(entry);
+        while self.entries.len() > MAX_KEPT || self.bytes > MAX_KEPT_BYTES {
+            let Some(oldest) = self.entries.pop_front() else { break };
+            self.bytes -= size(&oldest.transaction);
+            self.from = self.from.max(oldest.last_block.saturating_add(1));
+        }
+    }
+
+    /// The entries whose count has doubled since it was logged.
+    fn take_repeated(&mut self) -> Vec<Refusal> {
+        if !std::mem::take(&mut self.has_repeats) {
+            return Vec::new();
+        }
+        let doubled = self.entries.iter_mut().filter(|one| one.count / 2 >= one.logged);
+        let take = |one: &mut Refusal| {
+            one.logged = one.count;
+            one.clone()
+        };
+        doubled.take(SHOWN_OF_BLOCK).map(take).collect()
+    }
+}
+
+impl Refusal {
+    /// Whether a refusal of `call` repeats this one (rule 2). A client encrypts its weights anew for each attempt.
+    fn is_repeated_by(&self, call: &Call, error: &ApiError) -> bool {
+        let commit = |call: &Call| match *call {
+            Call::CommitTimelockedWeights { netuid, mechanism, version, .. } => {
+                Some((netuid, mechanism, version))
+            }
+            _ => None,
+        };
+        let own = &self.transaction.body.call;
+        let is_same = own == call || commit(own).is_some_and(|own| Some(own) == commit(call));
+        !self.is_dropped && self.error.name == error.name && is_same
+    }
+}
+
+fn explained(cause: Cause) -> ApiError {
+    match cause {
+        Cause::Invalid(error) => error.into(),
+        Cause::Replaced => {
+            let remedy =
+                "Let only one program sign with a key, and give each transaction a nonce of its own.";
+            let sentence = "another transaction of the signer has taken its place";
+            ApiError::new(Code::AlreadyExists, "Replaced", sentence, remedy)
+        }
+        Cause::Evicted => taonet_consensus::Error::MempoolFull.into(),
+        Cause::LeftOut => {
+            let sentence =
+                "the transactions before it in the block made it invalid, or too many free calls failed";
+            let remedy = "Wait for the result of the signer's earlier transactions, and send it again.";
+            ApiError::new(Code::PolicyViolation, "LeftOut", sentence, remedy)
+        }
+    }
+}
+
+fn log(when: &str, body: &Body, error: &ApiError) {
+    let arguments = arguments(&body.call);
+    // The netuid comes first, because a wrong one is the usual cause, and the other arguments may be cut.
+    let subnet = arguments.get("netuid").filter(|netuid| netuid.is_u64());
+    let subnet = subnet.map(|netuid| format!(" on subnet {netuid}")).unwrap_or_default();
+    let arguments: String = arguments.to_string().chars().take(SHOWN_ARGUMENTS).collect();
+    let (signer, call) = (body.signer, body.call.name());
+    let name = NAMER.get().and_then(|name| name(&signer)).map(|name| format!("{name}, ")).unwrap_or_default();
+    let ApiError { name: error, sentence, .. } = error;
+    tracing::info!("{name}{when}: {MARK}{signer}: {call}{subnet}: {error}: {sentence} | {arguments}");
+}
+
+pub(crate) fn log_undecoded(error: &impl Display) {
+    tracing::info!("{MARK}{UNKNOWN}: {error}");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use taonet_chain::{CallError, Keypair};
+
+    fn signed(uri: &str, call: Call) -> Transaction {
+        let key = Keypair::from_uri(uri).expect("a URI");
+        let (genesis, tip) = Default::default();
+        let body =
+            Body { signer: key.account(), nonce: 0, genesis, valid_from: 0, valid_until: 9, tip, call };
+        Transaction::sign(&key, body)
+    }
+
+    #[test]
+    fn retries_are_one_entry_and_are_logged_when_they_have_doubled() {
+        let (refusals, error) = (Refusals::new(1, false), CallError::CommittingWeightsTooFast.into());
+        let commit = |uri, round: u64| {
+            let commit = round.to_le_bytes().into();
+            signed(uri, Call::CommitTimelockedWeights { netuid: 1, mechanism: 0, commit, round, version: 4 })
+        };
+        let mut logged = Vec::new();
+        for block in 1..=9 {
+            assert_eq!(refusals.note(block, &commit("//Alice", block), &error), block == 1);
+            refusals.note(block, &signed("//Bob", Call::Remark { bytes: vec![block as u8] }), &error);
+            logged.extend(locked(&refusals.kept).take_repeated().iter().map(|one| one.count));
+        }
+        assert_eq!(logged, [2, 4, 8]);
+        assert!(refusals.note(9, &commit("//Alice", 9), &CallError::InvalidRevealRound.into()));
+        let (_, all) = refusals.list(|_| true);
+        assert_eq!((all.len(), all[0].block, all[0].last_block, all[0].count), (11, 1, 9, 9));
+    }
+
+    #[test]
+    fn a_full_record_says_where_it_begins() {
+        for (bytes, most) in [(1, MAX_KEPT), (30_000, MAX_KEPT_BYTES / 30_000)] {
+            let (refusals, remark) =
+                (Refusals::new(1, false), signed("//Bob", Call::Remark { bytes: vec![0; bytes] }));
+            (1..=3_000).for_each(|block| refusals.dropped(block, vec![(remark.clone(), Cause::Evicted)]));
+            let (from, all) = refusals.list(|_| true);
+            assert!((most - 2..=most).contains(&all.len()), "{}", all.len());
+            assert_eq!(from, all[0].block);
+        }
+    }
+}

@@ -1,0 +1,6 @@
+//! Files, ports and connections, with the limits and the care that every part of a node needs.
+
+pub(crate) mod connections;
+pub mod files;
+#[doc(hidden)]
+pub mod ports;
