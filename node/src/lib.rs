@@ -71,7 +71,8 @@ fn the_generated_code_is_up_to_date() {
     let hash = hex::encode(Sha256::digest(descriptions.concat()));
     let code = include_str!("../proto/taonet.v1.rs");
     let command = "cargo run --manifest-path node/proto/generate/Cargo.toml --example generate";
-    assert!(code.starts_with(&format!("// {hash}\n")), "a description has changed: run `{command}`");
+    let header = code.lines().next().expect("a first line");
+    assert!(header.ends_with(&hash), "a description has changed: run `{command}`");
 }
 
 #[cfg(test)]
