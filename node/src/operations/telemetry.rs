@@ -89,7 +89,7 @@ impl FormatTime for LogFormat {
 /// Starts writing logs to stderr. Only the first call in a process has an effect.
 pub fn init_logging(filter: &str, format: LogFormat) {
     let parse = |text: &str| {
-        let parsed = text.parse::<Targets>();
+        let parsed = text.parse::<Targets>().map(crate::old_names::with_moved_targets);
         parsed.inspect_err(|error| eprintln!("warning: the log filter {text:?} is ignored: {error}")).ok()
     };
     let named = env::var(LOG_VARIABLE).ok().and_then(|named| parse(&named));
