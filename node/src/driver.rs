@@ -28,7 +28,6 @@ use crate::{
     api_error::ApiError,
     error::Error,
     operations::{
-        calls::inner::concerns,
         health::observer::Observer,
         refusals::Refusals,
         telemetry::{Metrics, Progress, contained},
@@ -47,14 +46,10 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
-use taonet_chain::{
-    AccountId, AuthoritySet, CertifiedHeader, Genesis, Head, Transaction,
-    state::{StateRead, tree::Tree},
-    violations,
-};
+use taonet_chain::{AccountId, AuthoritySet, Genesis, Head, Transaction, state::StateRead, violations};
 use taonet_consensus::{
     Acceptance, Committed, Config, Incoming, Lane, Message, NodeId, Outgoing, Production, Replica,
-    Surroundings, mempool::MAX_PER_ACCOUNT,
+    Surroundings,
 };
 use taonet_p2p::{Command, Event, GossipId, Network};
 use tokio::{
@@ -73,16 +68,10 @@ const MAX_BATCH: usize = 384;
 pub(crate) enum Request {
     /// Adds a transaction to the mempool.
     Submit { transaction: Box<Transaction>, reply: oneshot::Sender<Result<(), taonet_consensus::Error>> },
-    /// The nonce of an account's next transaction, after those in the mempool.
-    NextNonce { account: AccountId, reply: oneshot::Sender<u64> },
+    /// Looks at the replica, such as its mempool. The function sends its own reply.
+    Read(Read),
     /// Applies `change`, if there is one, and returns the state of block production.
     Control { change: Option<Production>, reply: oneshot::Sender<ControlStatus> },
-    /// The first `limit` transactions in the mempool.
-    Mempool { limit: usize, reply: oneshot::Sender<Vec<Transaction>> },
-    /// The transactions in the mempool that an account has signed or that act for it, as many as one signer can have.
-    WaitingFor { account: AccountId, reply: oneshot::Sender<Vec<Transaction>> },
-    /// Whether a transaction is in the mempool.
-    IsWaiting { id: taonet_chain::Hash, reply: oneshot::Sender<bool> },
     /// Mines until the goal is reached or the client disconnects.
     Mine {
         until: Until,
@@ -94,16 +83,9 @@ pub(crate) enum Request {
     Revert { revert: Box<Revert>, reply: oneshot::Sender<Result<(), Error>> },
     /// Drops the chain, and begins at block 0 of a later branch. After an error nothing has changed.
     Follow { genesis: Box<Genesis>, branch: u32, reply: oneshot::Sender<Result<(), Error>> },
-    /// The state tree after the last block; `None` if there is no block yet.
-    StateTree { reply: oneshot::Sender<Option<CertifiedTree>> },
 }
 
-/// A state tree for Merkle proofs, and the certified header that contains its root. Cloning the tree is cheap, and
-/// later blocks do not change the clone.
-pub(crate) struct CertifiedTree {
-    pub(crate) header: CertifiedHeader,
-    pub(crate) tree: Tree,
-}
+type Read = Box<dyn FnOnce(&Replica<RocksStore>) + Send>;
 
 /// Yields the result of a driver, when the driver and its network have stopped.
 pub(crate) type Ended = oneshot::Receiver<Result<(), Error>>;
@@ -337,29 +319,12 @@ impl Driver {
             }
             Request::Revert { revert, reply } => self.prepare_revert(*revert, reply),
             Request::Follow { genesis, branch, reply } => self.prepare_to_follow(&genesis, branch, reply),
-            Request::StateTree { reply } => {
-                let header = self.replica.certified_head();
-                let tree = |header| CertifiedTree { header, tree: self.replica.tree().clone() };
-                let _ = reply.send(header.map(tree));
-            }
-            Request::NextNonce { account, reply } => {
-                let _ = reply.send(self.replica.mempool().next_nonce(self.replica.store(), &account));
-            }
+            Request::Read(read) => read(&self.replica),
             Request::Control { change, reply } => {
                 if let Some(production) = change {
                     self.step(Incoming::Produce(production), Origin::Driver).await?;
                 }
                 let _ = reply.send(self.control_status());
-            }
-            Request::WaitingFor { account, reply } => {
-                let own = self.replica.mempool().transactions().filter(|one| concerns(&one.body, &account));
-                let _ = reply.send(own.take(MAX_PER_ACCOUNT).cloned().collect());
-            }
-            Request::IsWaiting { id, reply } => {
-                let _ = reply.send(self.replica.mempool().contains(&id));
-            }
-            Request::Mempool { limit, reply } => {
-                let _ = reply.send(self.replica.mempool().transactions().take(limit).cloned().collect());
             }
             Request::Mine { until, validators, progress, reply } => {
                 let _ = reply.send(self.start_mining(until, validators, progress));

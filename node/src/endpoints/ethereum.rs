@@ -159,7 +159,7 @@ impl Endpoint {
             "eth_sendRawTransaction" => self.submit(&bytes(take::<1>(params)?[0])?).await,
             "eth_getTransactionCount" if params[1] == "pending" => {
                 let account = address(take::<2>(params)?[0])?.account();
-                Ok(quantity(self.context.ask(|reply| Request::NextNonce { account, reply }).await?))
+                Ok(quantity(self.context.next_nonce(account).await?))
             }
             "eth_getTransactionByHash" => {
                 // The mempool comes first, because a block is stored before its transactions leave the mempool.

@@ -13,7 +13,6 @@ use super::{
 };
 use crate::{
     api_error::ApiError,
-    driver::Request,
     operations::{
         calls::{
             index::{Commit, Fate},
@@ -32,6 +31,7 @@ use taonet_chain::{
     beacon::{LocalBeacon, Opened},
     ledger::epochs::Mechanism,
 };
+use taonet_consensus::mempool::MAX_PER_ACCOUNT;
 use taonet_subnets::yuma::submission::WeightsPayload;
 
 /// The maximum number of calls in an answer.
@@ -50,7 +50,11 @@ grpc_service! {
             return Err(ApiError::invalid(format!("the limit must be from 1 to {MAX_CALLS}"), remedy));
         }
         // The mempool is read first, so that no transaction is missed on its way into a block.
-        let waiting = service.context.ask(|reply| Request::WaitingFor { account, reply }).await?;
+        let waiting = service.context.read_replica(move |replica| {
+            let own = replica.mempool().transactions().filter(|one| concerns(&one.body, &account));
+            Vec::from_iter(own.take(MAX_PER_ACCOUNT).cloned())
+        });
+        let waiting = waiting.await?;
         let (refusals_from, refusals) = service.context.refusals.list(|body| concerns(body, &account));
         let query = Query { account, blocks: request.since..=request.until.unwrap_or(u64::MAX), limit };
         let context = Arc::clone(&service.context);

@@ -87,7 +87,7 @@ grpc_service! {
         let account = convert::account(&request.account)?;
         // The branch comes first, so that a client can tell if a revert has outdated the nonce.
         let network = service.context.network();
-        let nonce = service.context.ask(|reply| Request::NextNonce { account, reply }).await?;
+        let nonce = service.context.next_nonce(account).await?;
         let (genesis, branch) = (network.genesis.to_string(), network.branch);
         let read = move |view: &View<'_>| {
             Ok(proto::Preparation { genesis, height: view.head()?.height, nonce, branch })
@@ -161,7 +161,7 @@ grpc_service! {
     }
 
     async fn prove_state(service, request: ProveStateRequest) -> proto::ProvenValue {
-        let tree = service.context.ask(|reply| Request::StateTree { reply }).await?;
+        let tree = service.context.read_replica(history::CertifiedTree::of).await?;
         let tree = tree.ok_or_else(|| {
             let remedy = "Ask again when there is a block. The genesis file defines the initial state.";
             ApiError::not_found("no block has been decided yet, so nothing can be proven", remedy)

@@ -20,7 +20,7 @@ use crate::{
         team::Roster,
         telemetry::{Metrics, Progress, contained},
     },
-    store::{Checkpoints, Reader, Revert, View},
+    store::{Checkpoints, Reader, Revert, RocksStore, View},
     system::connections::{CLIENT, ConnectionLimiter, locked},
 };
 use std::{
@@ -32,7 +32,7 @@ use std::{
 use taonet_chain::{
     AccountId, Call, Code, Genesis, Hash, Network, Transaction, calls::can_have_many_entries,
 };
-use taonet_consensus::NodeId;
+use taonet_consensus::{NodeId, Replica};
 use taonet_p2p::FaultControl;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, mpsc, oneshot, watch},
@@ -119,6 +119,26 @@ impl Context {
         let (reply, answer) = oneshot::channel();
         self.requests.send(request(reply)).await.map_err(|_| ApiError::stopping())?;
         answer.await.map_err(|_| ApiError::stopping())
+    }
+
+    /// Lets the driver run `read` between two steps. Consensus waits meanwhile, so it must be quick.
+    pub(crate) async fn read_replica<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&Replica<RocksStore>) -> T + Send + 'static,
+    ) -> Result<T, ApiError> {
+        // The client may have disconnected.
+        self.ask(|reply| driver::Request::Read(Box::new(|replica| drop(reply.send(read(replica)))))).await
+    }
+
+    /// The nonce of an account's next transaction, after those in the mempool.
+    pub(crate) async fn next_nonce(&self, account: AccountId) -> Result<u64, ApiError> {
+        self.read_replica(move |replica| replica.mempool().next_nonce(replica.store(), &account)).await
+    }
+
+    /// The first `limit` transactions in the mempool.
+    pub(crate) async fn waiting(&self, limit: usize) -> Result<Vec<Transaction>, ApiError> {
+        self.read_replica(move |replica| replica.mempool().transactions().take(limit).cloned().collect())
+            .await
     }
 
     /// Resolves when the driver has ended.

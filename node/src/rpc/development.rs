@@ -78,7 +78,7 @@ grpc_service! {
         let mut others = checkpoints.list();
         others.retain(|other| !replace || other.name != name);
         check_new(&others, &name)?;
-        let transactions = service.context.ask(|reply| Request::Mempool { limit: usize::MAX, reply }).await?;
+        let transactions = service.context.waiting(usize::MAX).await?;
         let info = CheckpointInfo { name, head: status.head, clock_ms: status.clock_ms, transactions };
         let answer = checkpoint(&info);
         service.reader.read(move |view| Ok(checkpoints.make(view, &info)?)).await?;

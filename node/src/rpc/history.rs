@@ -13,17 +13,17 @@
 use super::convert::encoded;
 use crate::{
     api_error::ApiError,
-    driver::CertifiedTree,
     proto,
-    store::{DEFAULT_HISTORY, View},
+    store::{DEFAULT_HISTORY, RocksStore, View},
     system::connections::locked,
 };
 use std::sync::{Arc, Mutex};
 use taonet_chain::{
-    AuthoritySetChange,
+    AuthoritySetChange, CertifiedHeader,
     ledger::params,
-    state::{Changes, StateRead},
+    state::{Changes, StateRead, tree::Tree},
 };
+use taonet_consensus::Replica;
 
 /// The maximum age of a readable state, in blocks. It equals the number of undo records that a node keeps by default.
 /// Merging more records would delay other reads.
@@ -38,6 +38,20 @@ const MAX_BYTES: usize = 1 << 20;
 /// The maximum number of authority changes in one answer. The answer stays below a megabyte, even with the largest
 /// authority sets.
 const MAX_CHANGES: usize = 32;
+
+/// A state tree for Merkle proofs, and the certified header that contains its root. Cloning the tree is cheap, and
+/// later blocks do not change the clone.
+pub(super) struct CertifiedTree {
+    header: CertifiedHeader,
+    tree: Tree,
+}
+
+impl CertifiedTree {
+    /// The tree after the last block; `None` if there is no block yet.
+    pub(super) fn of(replica: &Replica<RocksStore>) -> Option<CertifiedTree> {
+        Some(CertifiedTree { header: replica.certified_head()?, tree: replica.tree().clone() })
+    }
+}
 
 /// The difference between the state after a block and the current one.
 #[derive(Clone)]

@@ -70,7 +70,7 @@ impl Endpoint {
             return Ok(hex_text(&hash.0).into());
         }
         self.context.refusals.note(self.context.next_height(), &transaction, &error.into());
-        let next = self.context.ask(|reply| Request::NextNonce { account, reply }).await?;
+        let next = self.context.next_nonce(account).await?;
         // A transaction behind a gap does not count for the next nonce.
         let is_rival =
             |(_, other): &(_, Arc<Transaction>)| (other.body.signer, other.body.nonce) == (account, nonce);
@@ -105,7 +105,7 @@ impl Endpoint {
         let found = locked(&self.filters.accepted).last.iter().find(|(known, _)| *known == hash).cloned();
         let Some((_, transaction)) = found else { return Ok(Value::Null) };
         let id = transaction.id();
-        let is_waiting = self.context.ask(|reply| Request::IsWaiting { id, reply }).await?;
+        let is_waiting = self.context.read_replica(move |replica| replica.mempool().contains(&id)).await?;
         Ok(if is_waiting { waiting(&transaction) } else { Value::Null })
     }
 }

@@ -186,7 +186,7 @@ impl Endpoint {
 
     /// The first transactions in the mempool.
     pub(super) async fn pending(&self) -> Answer<Vec<Transaction>> {
-        Ok(self.context.ask(|reply| Request::Mempool { limit: MAX_PENDING, reply }).await?)
+        Ok(self.context.waiting(MAX_PENDING).await?)
     }
 
     /// The new notices about an extrinsic (rule 1). `since` is the first block that it has not been looked for in.
@@ -194,12 +194,12 @@ impl Endpoint {
         let Watched { id, signer, nonce, valid_until, status } = *watched;
         let mut notices = Vec::new();
         if status != "ready" {
-            let next = self.context.ask(|reply| Request::NextNonce { account: signer, reply }).await?;
+            let next = self.context.next_nonce(signer).await?;
             notices.extend(watched.becomes(if nonce > next { "future" } else { "ready" }));
         }
         // The mempool is checked before the database, because a block is stored before its transactions leave the
         // mempool.
-        if self.context.ask(|reply| Request::IsWaiting { id, reply }).await? {
+        if self.context.read_replica(move |replica| replica.mempool().contains(&id)).await? {
             return Ok((notices, Outcome::Waiting));
         }
         let block = self.read(move |view| {

@@ -6,7 +6,6 @@ use super::{
 };
 use crate::{
     api_error::ApiError,
-    driver::Request,
     endpoints::{ethereum, json_rpc::Answer},
     store::View,
 };
@@ -34,7 +33,7 @@ impl Endpoint {
             }
             "system_accountNextIndex" => {
                 let account = params.account(0)?;
-                Ok(self.context.ask(|reply| Request::NextNonce { account, reply }).await?.into())
+                Ok(self.context.next_nonce(account).await?.into())
             }
             "author_submitExtrinsic" => {
                 let bytes = params.bytes(0)?;
