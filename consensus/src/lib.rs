@@ -77,40 +77,58 @@ mod old_names;
 #[doc(hidden)]
 pub use old_names::*;
 
-use std::fmt;
 use taonet_chain::{Code, Hash, InvalidTransaction};
 
 /// An error from decoding a message, opening a store, adding a transaction to the mempool, or mining a block.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs)]
 pub enum Error {
     /// A message is longer than [`MAX_MESSAGE_BYTES`].
+    #[error("message too long: {0} bytes, limit {MAX_MESSAGE_BYTES}")]
     TooLong(usize),
     /// The bytes do not encode a message.
+    #[error("malformed message")]
     Malformed,
     /// A list in a message exceeds its limit.
+    #[error("a list in the message exceeds its limit")]
     TooMany,
     /// The root of the stored state differs from the root in the head of the chain.
+    #[error("the store is damaged: its state has root {found} instead of {expected}")]
     StateRoot { expected: Hash, found: Hash },
     /// The log entry with the index `record` belongs to another height or has an invalid signature. With a damaged log,
     /// the node cannot know what it signed before.
+    #[error(
+        "the write-ahead log is damaged: entry {record} is not valid for height {height}, so the node cannot vote \
+         safely; delete the node's data and sync again"
+    )]
     Log { height: u64, record: usize },
     /// The transaction is invalid.
+    #[error("{0}")]
     Invalid(InvalidTransaction),
     /// The transaction is already in the mempool.
+    #[error("the transaction is already waiting for a block")]
     Known,
     /// The account already has [`mempool::MAX_PER_ACCOUNT`] waiting transactions, or the new transaction may not
     /// replace the waiting one with the same nonce.
+    #[error(
+        "the account already has {most} waiting transactions, or has one with the same nonce",
+        most = mempool::MAX_PER_ACCOUNT
+    )]
     AccountFull,
     /// The mempool is full, and no waiting transaction ranks lower.
+    #[error("the mempool is full of transactions with higher tips")]
     MempoolFull,
     /// The network is not a development network.
+    #[error("blocks are mined on development networks only")]
     NotDevelopment,
     /// The next height is allowed to start, or has started. Mining could create a second block at the same height.
+    #[error("cannot mine while block production is running")]
     InProgress,
     /// The keys that are available for mining do not hold more than two thirds of the power.
+    #[error("the authorities with development keys have no quorum")]
     NoQuorum,
     /// The transaction must fail after one that waits already, such as a second commit within the rate limit.
+    #[error("a commit of weights or a proof of work of this hotkey is already waiting for a block")]
     Conflict,
 }
 
@@ -156,39 +174,3 @@ impl Error {
         self.details().2
     }
 }
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::TooLong(bytes) => write!(f, "message too long: {bytes} bytes, limit {MAX_MESSAGE_BYTES}"),
-            Error::Malformed => f.write_str("malformed message"),
-            Error::TooMany => f.write_str("a list in the message exceeds its limit"),
-            Error::StateRoot { expected, found } => {
-                write!(f, "the store is damaged: its state has root {found} instead of {expected}")
-            }
-            Error::Log { height, record } => write!(
-                f,
-                "the write-ahead log is damaged: entry {record} is not valid for height {height}, so the node cannot \
-                 vote safely; delete the node's data and sync again"
-            ),
-            Error::Invalid(reason) => reason.fmt(f),
-            Error::Known => f.write_str("the transaction is already waiting for a block"),
-            Error::Conflict => f.write_str(
-                "a commit of weights or a proof of work of this hotkey is already waiting for a block",
-            ),
-            Error::AccountFull => {
-                write!(
-                    f,
-                    "the account already has {} waiting transactions, or has one with the same nonce",
-                    mempool::MAX_PER_ACCOUNT
-                )
-            }
-            Error::MempoolFull => f.write_str("the mempool is full of transactions with higher tips"),
-            Error::NotDevelopment => f.write_str("blocks are mined on development networks only"),
-            Error::InProgress => f.write_str("cannot mine while block production is running"),
-            Error::NoQuorum => f.write_str("the authorities with development keys have no quorum"),
-        }
-    }
-}
-
-impl std::error::Error for Error {}
