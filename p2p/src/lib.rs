@@ -37,6 +37,7 @@ mod address;
 mod admission;
 mod batch;
 mod branch;
+mod capability;
 mod codec;
 mod config;
 mod dialer;

@@ -12,15 +12,11 @@
 //! 4. The direct messages that are queued for each peer are limited, so that a peer that stops reading cannot exhaust
 //!    this node's memory.
 
-use crate::{address::peer_id, config::*};
+use crate::{address::peer_id, capability::Capability, config::*};
 use libp2p::{PeerId, gossipsub::TopicHash, request_response::OutboundRequestId};
 use std::collections::{HashMap, HashSet, VecDeque};
 use taonet_consensus::NodeId;
 use tokio::time::Instant;
-
-/// The word in the agent version of a node that can read all messages. Others would count some as malformed
-/// ([`taonet_consensus::Message::is_for_healing`]).
-pub(crate) const HEALING: &str = "healing";
 
 #[derive(Debug)]
 struct Peer {
@@ -30,8 +26,8 @@ struct Peer {
     /// The time at which the peer is disconnected, unless it is admitted before then.
     deadline: Option<Instant>,
     refused: bool,
-    /// Whether the peer has named a version without [`HEALING`].
-    is_old: bool,
+    /// `None` until the peer has named its version.
+    capabilities: Option<Vec<Capability>>,
     /// The requests with messages for healing that may still be on their way.
     healing: Vec<OutboundRequestId>,
     record: Record,
@@ -81,7 +77,7 @@ impl Peers {
             topics: HashSet::new(),
             deadline: Some(now + HANDSHAKE_TIME),
             refused: false,
-            is_old: false,
+            capabilities: None,
             healing: Vec::new(),
             record: record.unwrap_or_else(|| Record::clean(now)),
             waiting: 0,
@@ -125,13 +121,13 @@ impl Peers {
     /// Records the agent version of a peer.
     pub(crate) fn identified(&mut self, id: &PeerId, agent_version: &str) {
         if let Some(peer) = self.connected.get_mut(id) {
-            peer.is_old = agent_version.split(' ').all(|word| word != HEALING);
+            peer.capabilities = Some(Capability::named_in(agent_version));
         }
     }
 
-    /// Whether a peer has named a version without [`HEALING`].
-    pub(crate) fn is_old(&self, id: &PeerId) -> bool {
-        self.connected.get(id).is_some_and(|peer| peer.is_old)
+    /// Whether a peer has a capability; `None` if it has not named its version.
+    pub(crate) fn has(&self, id: &PeerId, capability: Capability) -> Option<bool> {
+        Some(self.connected.get(id)?.capabilities.as_ref()?.contains(&capability))
     }
 
     /// The requests with messages for healing that were sent to a peer.

@@ -10,8 +10,7 @@
 //!    votes still find their way around a missing or mute link, and to a node with a single peer.
 //! 3. An announcement can be outdated or false. The votes that a node misses because of this are sent in response to
 //!    its `Status`. Proposals and transactions are always forwarded.
-//! 4. Only peers that name [`CAPABILITY`] in their agent version get announcements. Nodes of version 0.1.0 would count
-//!    them as malformed.
+//! 4. Only peers with this capability get announcements (`capability.rs`).
 
 use crate::{
     address::node_id,
@@ -24,9 +23,6 @@ use libp2p::{PeerId, request_response::OutboundRequestId};
 use std::collections::{HashMap, HashSet};
 use taonet_consensus::{LinkStatus, Message, NodeId};
 use tokio::time::Instant;
-
-/// The word in the agent version of a node that understands [`Request::Reach`].
-pub(crate) const CAPABILITY: &str = "reach";
 
 /// The reach of this node and of its peers.
 #[derive(Debug, Default)]
@@ -51,11 +47,10 @@ impl Reach {
         self.due.get_or_insert_with(|| Instant::now() + REACH_PAUSE);
     }
 
-    pub(crate) fn identified(&mut self, peer: PeerId, agent_version: &str) {
-        if agent_version.split(' ').any(|word| word == CAPABILITY) {
-            self.listeners.entry(peer).or_default();
-            self.changed();
-        }
+    /// Adds a peer that understands announcements.
+    pub(crate) fn add_listener(&mut self, peer: PeerId) {
+        self.listeners.entry(peer).or_default();
+        self.changed();
     }
 
     /// Repeats the announcement to `peer`, if it was the request that failed.

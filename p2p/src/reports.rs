@@ -3,8 +3,7 @@
 //! Rules:
 //! 1. A *report* is some bytes that the node writes and reads; this crate only carries them. The network's thread
 //!    answers, so a report also comes from a node whose replica is busy or on another branch.
-//! 2. Only peers that name [`CAPABILITY`] in their agent version are asked. Older nodes would count the request as
-//!    malformed.
+//! 2. Only peers with this capability are asked (`capability.rs`).
 //! 3. A request counts as a useless message, which limits the rate. A report above [`MAX_REPORT_BYTES`] is a violation.
 
 use crate::codec::{Frames, Request, Response};
@@ -13,14 +12,11 @@ use libp2p::{
     request_response::{Behaviour, OutboundRequestId},
 };
 use std::{
-    collections::{HashMap, HashSet},
+    collections::HashMap,
     sync::{Arc, OnceLock},
 };
 use taonet_consensus::NodeId;
 use tokio::sync::{mpsc, oneshot};
-
-/// The word in the agent version of a node that understands [`Request::Report`].
-pub(crate) const CAPABILITY: &str = "report";
 
 /// The longest report of a peer. It has room for the accounts of all authorities and all peers.
 const MAX_REPORT_BYTES: usize = 64 * 1024;
@@ -61,8 +57,6 @@ impl Reports {
 pub(crate) struct Reporting {
     pub(crate) questions: mpsc::Receiver<Question>,
     own: Source,
-    /// The connected peers of rule 2.
-    offering: HashSet<PeerId>,
     /// The requests without a response. Dropping an entry tells the node that there was no answer.
     open: HashMap<OutboundRequestId, Reply>,
 }
@@ -71,23 +65,12 @@ impl Reporting {
     pub(crate) fn new() -> (Reporting, Reports) {
         let ((sender, questions), own) = (mpsc::channel(WAITING_QUESTIONS), Source::default());
         let reports = Reports { questions: sender, own: Arc::clone(&own) };
-        (Reporting { questions, own, offering: HashSet::new(), open: HashMap::new() }, reports)
+        (Reporting { questions, own, open: HashMap::new() }, reports)
     }
 
-    pub(crate) fn identified(&mut self, peer: PeerId, agent_version: &str) {
-        if agent_version.split(' ').any(|word| word == CAPABILITY) {
-            self.offering.insert(peer);
-        }
-    }
-
-    /// Forgets a peer that has disconnected.
-    pub(crate) fn forget(&mut self, peer: &PeerId) {
-        self.offering.remove(peer);
-    }
-
-    /// Sends the node's question. `peer` is the id of the node that it is for.
+    /// Sends the node's question. `peer` is the node that it is for, if that node offers reports.
     pub(crate) fn ask(&mut self, direct: &mut Behaviour<Frames>, peer: Option<PeerId>, reply: Reply) {
-        match peer.filter(|peer| self.offering.contains(peer)) {
+        match peer {
             Some(peer) => drop(self.open.insert(direct.send_request(&peer, Ok(Request::Report)), reply)),
             // The node may have stopped waiting.
             None => drop(reply.send(None)),

@@ -16,6 +16,7 @@ use crate::{
     address::{node_id, peer_id},
     admission::Admission,
     batch::Batch,
+    capability::{self, Capability},
     codec::{self, Announcement, Frames, Names, Request},
     config::{
         DIRECT_STREAMS, DIRECT_TIMEOUT, FIRST_RETRY, GOSSIP_BYTES, HEALING_BACKLOG, REFUSED_RETRY,
@@ -25,10 +26,10 @@ use crate::{
     gossip::{self, Gossip, GossipEvent},
     messages::{BodyCache, Fetch},
     metrics::{DropReason, Metrics, RefusalReason, Violation},
-    peers::{HEALING, Peers},
+    peers::Peers,
     queue::{Event, EventSender, GossipId},
-    reach::{self, Reach},
-    reports::{self, Reporting},
+    reach::Reach,
+    reports::Reporting,
     transport::Throttle,
 };
 use futures::StreamExt;
@@ -99,12 +100,7 @@ impl Behaviour {
     /// Sets up the protocols for the node with `key`. `names` has the protocol names of the node's network.
     pub(crate) fn new(key: &Keypair, names: &Names, limits: &Limits) -> Result<Behaviour, Error> {
         let identify = identify::Config::new(names.network.clone(), key.public())
-            .with_agent_version(format!(
-                "taonet/{} {} {} {HEALING}",
-                env!("CARGO_PKG_VERSION"),
-                reach::CAPABILITY,
-                reports::CAPABILITY
-            ))
+            .with_agent_version(capability::agent_version())
             .with_hide_listen_addrs(true)
             .with_cache_size(0);
         Ok(Behaviour {
@@ -197,7 +193,9 @@ impl SwarmLoop {
                 event = self.swarm.select_next_some(), if has_room => self.on_swarm_event(event),
                 () = self.events.drained() => {}
                 Some((node, reply)) = self.reporting.questions.recv() => {
-                    self.reporting.ask(&mut self.swarm.behaviour_mut().direct, self.peers.id_of(&node), reply);
+                    let offers = |peer: &PeerId| self.peers.has(peer, Capability::Report) == Some(true);
+                    let peer = self.peers.id_of(&node).filter(offers);
+                    self.reporting.ask(&mut self.swarm.behaviour_mut().direct, peer, reply);
                 }
                 // After a change to the injected faults, a link may work again. So the dialer retries immediately.
                 Ok(()) = self.links.changed() => {
@@ -287,7 +285,7 @@ impl SwarmLoop {
             tracing::debug!(node = %to, "message not sent: the node is not connected");
             return self.metrics.dropped(DropReason::NotConnected);
         };
-        if message.is_for_healing() && self.peers.is_old(&peer) {
+        if message.is_for_healing() && self.peers.has(&peer, Capability::Healing) == Some(false) {
             if let Message::Recall { asked } = *message {
                 let message = Message::Recollection(Recollection::of_old_node(asked));
                 self.events.push(message.lane(), Event::Received { from: *to, message, id: None }, 0);
@@ -439,7 +437,6 @@ impl SwarmLoop {
         self.dialer.disconnected(peer, Instant::now());
         self.bodies.forget_peer(&peer);
         self.reach.forget(&peer);
-        self.reporting.forget(&peer);
         if let Some(node) = self.peers.closed(&peer) {
             tracing::info!(%node, ?cause, "disconnected");
             self.publish_peers(Event::Disconnected(node));
@@ -470,8 +467,9 @@ impl SwarmLoop {
             (Err(violation), _) => self.add_violation(peer_id, violation),
             (Ok(()), Received { info, .. }) => {
                 self.peers.identified(&peer_id, &info.agent_version);
-                self.reach.identified(peer_id, &info.agent_version);
-                self.reporting.identified(peer_id, &info.agent_version);
+                if self.peers.has(&peer_id, Capability::Reach) == Some(true) {
+                    self.reach.add_listener(peer_id);
+                }
                 self.on_identified(peer_id, &info.protocol_version);
             }
             (Ok(()), _) => {}

@@ -1,0 +1,27 @@
+//! The requests and messages that nodes have learned since the first release. A node names them in its agent version.
+//! An older node would count them as malformed, so it gets none that it has not named.
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Capability {
+    /// The announcements of `reach.rs`.
+    Reach,
+    /// The questions of `reports.rs`.
+    Report,
+    /// The messages of [`taonet_consensus::Message::is_for_healing`].
+    Healing,
+}
+
+const WORDS: [(Capability, &str); 3] =
+    [(Capability::Reach, "reach"), (Capability::Report, "report"), (Capability::Healing, "healing")];
+
+/// The agent version of this node.
+pub(crate) fn agent_version() -> String {
+    format!("taonet/{} {}", env!("CARGO_PKG_VERSION"), WORDS.map(|(_, word)| word).join(" "))
+}
+
+impl Capability {
+    pub(crate) fn named_in(agent_version: &str) -> Vec<Capability> {
+        let named = WORDS.iter().filter(|(_, word)| agent_version.split(' ').any(|named| named == *word));
+        named.map(|(capability, _)| *capability).collect()
+    }
+}
