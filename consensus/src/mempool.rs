@@ -80,18 +80,8 @@ pub const MAX_PER_ACCOUNT: usize = 64;
 /// covers the whole pool.
 const MAX_RECHECKED: usize = 320;
 
-/// The maximum cost of a protected call (rule 8). This is enough to set weights for all neurons of a full subnet.
-const MAX_PROTECTED_COST: u64 = 1_000;
-
-/// The maximum size of a protected call in memory. The limit prevents a few hundred such calls from filling the pool.
-const MAX_PROTECTED_BYTES: usize = 8 * 1024;
-
 /// The maximum number of waiting transactions that will fail for free (rule 12). Four blocks take them all.
 const MAX_FAILING: usize = 256;
-
-/// A transaction *expires soon* (rule 10) if it has fewer than `MIN_LIFETIME` blocks left. The value is large enough
-/// that several proposers get a chance to include the transaction.
-const MIN_LIFETIME: u64 = 6;
 
 /// Transactions that wait for a block.
 #[derive(Clone, Debug)]
@@ -219,27 +209,13 @@ impl Mempool {
         }
         check_body(state, height, &entry.transaction).map_err(Error::Invalid)?;
         self.check_gap(state, &entry)?;
-        let (body, replaced) = (&entry.transaction.body, self.get(&entry.account(), entry.nonce()));
-        let lasts = body.valid_until >= height.saturating_add(MIN_LIFETIME);
-        if !lasts && replaced.is_some() {
-            return Err(Error::AccountFull);
-        }
-        let is_preempting = lasts && preempts(state, &entry);
-        self.check_account(state, &entry, is_preempting)?;
-        entry.tag = hooks::tag(state, &entry.transaction);
+        let is_preempting = entry.lasts(height) && preempts(state, &entry);
+        self.check_account(state, height, &entry, is_preempting)?;
+        entry.classify(state, height);
         self.check_tag(state, &entry)?;
-        let settings = settings(state);
-        entry.will_pay = lasts
-            && body.cost() <= settings.limits.block_cost / 3
-            && !hooks::is_heavy(&settings, &entry.transaction);
-        entry.is_protected = body.call.is_free()
-            && body.cost() <= MAX_PROTECTED_COST
-            && entry.size <= MAX_PROTECTED_BYTES
-            && !neurons::registrations(state, &body.signer).is_empty();
-        entry.arrived = height;
-        let others = self.accounts.get(&entry.account()).filter(|_| is_preempting);
-        let others: Vec<u64> = others.into_iter().flat_map(|queue| queue.entries.keys().copied()).collect();
-        if others.is_empty() {
+        let queue = self.accounts.get(&entry.account()).filter(|_| is_preempting);
+        let preempted = Vec::from_iter(queue.into_iter().flat_map(|queue| queue.entries.keys().copied()));
+        if preempted.is_empty() {
             self.check_room(state, &entry)?;
         }
         if !is_checked(&entry.id) && !entry.transaction.verify_with(&mut self.verifier) {
@@ -248,28 +224,35 @@ impl Mempool {
         if self.count_failure(state, height, &entry)? {
             entry.is_protected = false;
         }
-        let id = entry.id;
-        let mut removed: Vec<_> =
-            others.into_iter().filter_map(|nonce| self.remove(&entry.account(), nonce)).collect();
-        removed.extend(self.put(state, entry));
-        let replaced = removed.len();
+        self.put_and_evict(state, entry, preempted)
+    }
+
+    /// Adds an entry in the place of its account's `preempted` nonces, and makes room for it (rule 3). If the entry
+    /// itself must give way, the pool stays as it was.
+    fn put_and_evict(
+        &mut self,
+        state: &dyn StateRead,
+        entry: Entry,
+        preempted: Vec<u64>,
+    ) -> Result<Hash, Error> {
+        let (id, account) = (entry.id, entry.account());
+        let mut replaced =
+            Vec::from_iter(preempted.into_iter().filter_map(|nonce| self.remove(&account, nonce)));
+        replaced.extend(self.put(state, entry));
+        let mut evicted = Vec::new();
         while self.len() > self.max_count || self.bytes > self.max_bytes {
-            let Some(lowest) = self.ranks.first() else { break };
-            let (account, nonce) = (lowest.account, lowest.last_nonce);
-            removed.extend(self.remove(&account, nonce));
+            let Some(&Rank { account, last_nonce, .. }) = self.ranks.first() else { break };
+            evicted.extend(self.remove(&account, last_nonce));
         }
-        if self.known.contains(&id) {
-            for (index, entry) in removed.into_iter().enumerate() {
-                self.dropped
-                    .add(entry.transaction, if index < replaced { Cause::Replaced } else { Cause::Evicted });
+        if !self.known.contains(&id) {
+            for other in replaced.into_iter().chain(evicted).filter(|other| other.id != id) {
+                self.put(state, other);
             }
-            return Ok(id);
+            return Err(Error::MempoolFull);
         }
-        // The new transaction was itself evicted, so evicting the others was pointless. Put them back.
-        for entry in removed.into_iter().filter(|entry| entry.id != id) {
-            self.put(state, entry);
-        }
-        Err(Error::MempoolFull)
+        replaced.into_iter().for_each(|other| self.dropped.add(other.transaction, Cause::Replaced));
+        evicted.into_iter().for_each(|other| self.dropped.add(other.transaction, Cause::Evicted));
+        Ok(id)
     }
 
     /// Runs the expensive checks of a new transaction. Returns whether rule 12 counts it.
@@ -414,11 +397,18 @@ impl Mempool {
         if is_ready(own) && others.any(is_ready) { Err(Error::Conflict) } else { Ok(()) }
     }
 
-    /// Checks that the account's queue can take this transaction, and that the account can pay for all its waiting
-    /// transactions.
-    fn check_account(&self, state: &dyn StateRead, entry: &Entry, is_preempting: bool) -> Result<(), Error> {
+    /// Checks that the account's queue can take this transaction (rules 3, 5, 9 and 10), and that the account can pay
+    /// for all its waiting transactions (rule 4).
+    fn check_account(
+        &self,
+        state: &dyn StateRead,
+        height: u64,
+        entry: &Entry,
+        is_preempting: bool,
+    ) -> Result<(), Error> {
         let Some(queue) = self.accounts.get(&entry.account()) else { return Ok(()) };
         let has_place = match queue.entries.get(&entry.nonce()) {
+            Some(_) if !entry.lasts(height) => false,
             Some(replaced) if preempts(state, replaced) && !(is_preempting && entry.outranks(replaced)) => {
                 false
             }

@@ -1,7 +1,23 @@
 //! The waiting transactions of one account, and their rank in a full mempool.
 
 use std::{cmp::Reverse, collections::BTreeMap};
-use taonet_chain::{AccountId, Hash, Transaction, hooks::Tag};
+use taonet_chain::{
+    AccountId, Hash, Transaction,
+    hooks::{self, Tag},
+    ledger::{neurons, params::settings},
+    state::StateRead,
+};
+
+/// The maximum cost of a protected call (rule 8 of the mempool). This is enough to set weights for all neurons of a
+/// full subnet.
+pub(super) const MAX_PROTECTED_COST: u64 = 1_000;
+
+/// The maximum size of a protected call in memory. The limit prevents a few hundred such calls from filling the pool.
+pub(super) const MAX_PROTECTED_BYTES: usize = 8 * 1024;
+
+/// A transaction *expires soon* (rule 10 of the mempool) if it has fewer than `MIN_LIFETIME` blocks left. The value is
+/// large enough that several proposers get a chance to include the transaction.
+const MIN_LIFETIME: u64 = 6;
 
 /// A waiting transaction.
 #[derive(Clone, Debug)]
@@ -38,6 +54,25 @@ impl Entry {
             arrived: 0,
             tag: None,
         }
+    }
+
+    /// Fills in what depends on the state, for an arrival at `height`.
+    pub(super) fn classify(&mut self, state: &dyn StateRead, height: u64) {
+        let (body, settings) = (&self.transaction.body, settings(state));
+        self.is_protected = body.call.is_free()
+            && body.cost() <= MAX_PROTECTED_COST
+            && self.size <= MAX_PROTECTED_BYTES
+            && !neurons::registrations(state, &body.signer).is_empty();
+        self.will_pay = self.lasts(height)
+            && body.cost() <= settings.limits.block_cost / 3
+            && !hooks::is_heavy(&settings, &self.transaction);
+        self.arrived = height;
+        self.tag = hooks::tag(state, &self.transaction);
+    }
+
+    /// Whether it has at least [`MIN_LIFETIME`] blocks left at `height`.
+    pub(super) fn lasts(&self, height: u64) -> bool {
+        self.transaction.body.valid_until >= height.saturating_add(MIN_LIFETIME)
     }
 
     pub(super) fn account(&self) -> AccountId {

@@ -2,7 +2,10 @@
 
 mod failures;
 
-use super::*;
+use super::{
+    queue::{MAX_PROTECTED_BYTES, MAX_PROTECTED_COST},
+    *,
+};
 use proptest::prelude::*;
 use taonet_chain::{
     BatchMode, Body, Call, Inner, Keypair, Proof,
