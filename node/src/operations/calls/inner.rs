@@ -1,13 +1,25 @@
 //! The calls inside a transaction, each with its result.
 //!
 //! A batch or a proxy succeeds even if a call inside it fails, and says so only in events. Those events end the call
-//! that they are about, so they are read from the last one back.
+//! that they are about, so they are read from the last one back. Each call then finds its own event on top, and
+//! below it those of the calls inside. For a proxy that makes a batch of A, B and C, of which B fails:
+//!
+//! | event, the last one first | who takes it | what follows |
+//! |---|---|---|
+//! | `ProxyExecuted` | the proxy | the batch has succeeded |
+//! | `BatchInterrupted`, at index 1 | the batch | C was not tried, and B has failed |
+//! | `ItemCompleted` | the batch | A has succeeded |
+//!
+//! A call that has failed, or was not tried, has left no events. The calls inside it share its result.
 
 use std::borrow::Cow;
 use taonet_chain::{
     AccountId, BatchMode, Body, Call, CallError, Event, Inner,
     call::{ActFor, InnerCalls},
 };
+
+/// The result of a call; `None` if it was not tried.
+type Tried = Option<Result<(), CallError>>;
 
 /// A call that makes no other calls.
 pub(crate) struct Leaf<'a> {
@@ -16,8 +28,7 @@ pub(crate) struct Leaf<'a> {
     pub(crate) call: Cow<'a, Call>,
     /// The names of the calls around it, outermost first.
     pub(crate) within: Vec<&'static str>,
-    /// `None` if it was not tried.
-    pub(crate) result: Option<Result<(), CallError>>,
+    pub(crate) result: Tried,
 }
 
 /// Whether `account` has signed a transaction, or a call in it is made in its name.
@@ -39,11 +50,7 @@ pub(crate) fn accounts(body: &Body) -> Vec<AccountId> {
 }
 
 /// The calls of a transaction in their order. `result` and `events` are those of its receipt, if it has one.
-pub(crate) fn leaves<'a>(
-    body: &'a Body,
-    result: Option<Result<(), CallError>>,
-    events: &[Event],
-) -> Vec<Leaf<'a>> {
+pub(crate) fn leaves<'a>(body: &'a Body, result: Tried, events: &[Event]) -> Vec<Leaf<'a>> {
     let mut walk = Walk {
         ends: events.iter().filter(|event| is_end(event)).collect(),
         within: Vec::new(),
@@ -74,6 +81,17 @@ const fn is_end(event: &Event) -> bool {
     )
 }
 
+/// Whether `event` is the one with which a batch like `call` ends, if it has not been interrupted.
+const fn completes(event: &Event, call: &Call) -> bool {
+    match call {
+        Call::Batch { .. } => matches!(event, Event::BatchCompleted | Event::BatchCompletedWithErrors),
+        Call::BatchSetWeights { .. } | Call::BatchCommitWeights { .. } => {
+            matches!(event, Event::BatchWeightsCompleted { .. })
+        }
+        _ => false,
+    }
+}
+
 /// The calls for single subnets that a batch of weights makes, each with its netuid. Other calls have none.
 fn of_subnets(call: &Call) -> Vec<(u16, Call)> {
     match call {
@@ -102,64 +120,53 @@ struct Walk<'a, 'e> {
 
 impl<'a> Walk<'a, '_> {
     /// Reads the last event if the call at hand has succeeded so far, and if `pick` wants the event.
-    fn take<T>(
-        &mut self,
-        so_far: Option<Result<(), CallError>>,
-        pick: impl Fn(&Event) -> Option<T>,
-    ) -> Option<T> {
+    fn take<T>(&mut self, so_far: Tried, pick: impl Fn(&Event) -> Option<T>) -> Option<T> {
         so_far?.ok()?;
         let picked = pick(self.ends.last()?)?;
         self.ends.pop();
         Some(picked)
     }
 
-    fn visit(&mut self, account: AccountId, call: &'a Call, mut result: Option<Result<(), CallError>>) {
-        let of_sudo = |event: &Event| if let Event::Sudid { error } = *event { Some(error) } else { None };
-        while let Some(error) = self.take(result, of_sudo) {
-            result = Some(error.map_or(Ok(()), Err));
-        }
-        let (inner, single) = (made_by(call), of_subnets(call));
-        if let Call::Batch { .. } | Call::BatchSetWeights { .. } | Call::BatchCommitWeights { .. } = call {
-            use Event::{BatchCompleted, BatchCompletedWithErrors, BatchWeightsCompleted};
-            let is_last = |event: &Event| match event {
-                BatchCompleted | BatchCompletedWithErrors => matches!(call, Call::Batch { .. }),
-                _ => matches!(event, BatchWeightsCompleted { .. }) && !matches!(call, Call::Batch { .. }),
-            };
-            self.take(result, |event| is_last(event).then_some(()));
-        }
-        if inner.is_none() && single.is_empty() {
+    /// `result` is what the call around this one, or the receipt, says about it.
+    fn visit(&mut self, account: AccountId, call: &'a Call, result: Tried) {
+        let result = self.take_sudo(result);
+        self.take(result, |event| completes(event, call).then_some(()));
+        let (inner, of_subnets) = (made_by(call), of_subnets(call));
+        if inner.is_none() && of_subnets.is_empty() {
             return self.push(account, Cow::Borrowed(call), result);
         }
         self.within.push(call.name());
         match (call, inner) {
             (Call::Batch { calls, mode }, _) => self.visit_batch(account, calls, *mode, result),
             (_, Some(InnerCalls { calls: [one], act_for: ActFor::Account(real), .. })) => {
-                let error = self.take(result, |event| match *event {
-                    Event::ProxyExecuted { error, .. } if !call.is_development() => Some(error),
-                    _ => None,
-                });
-                self.visit(*real, one.call(), error.flatten().map(Err).or(result));
+                // An impersonation fails with the call inside it, and has no event of its own.
+                let result = if call.is_development() { result } else { self.take_proxy(result) };
+                self.visit(*real, one.call(), result);
             }
-            _ => {
-                for (own, call) in single.into_iter().rev() {
-                    let error = self.take(result, |event| match *event {
-                        Event::BatchWeightItemFailed { netuid, error } if netuid == own => Some(error),
-                        _ => None,
-                    });
-                    self.push(account, Cow::Owned(call), error.map(Err).or(result));
-                }
-            }
+            _ => self.visit_subnets(account, of_subnets, result),
         }
         self.within.pop();
     }
 
-    fn visit_batch(
-        &mut self,
-        account: AccountId,
-        calls: &'a [Inner],
-        mode: BatchMode,
-        result: Option<Result<(), CallError>>,
-    ) {
+    /// The result of a call that may be wrapped in `Sudo.sudo`, even several times.
+    fn take_sudo(&mut self, mut result: Tried) -> Tried {
+        let of_sudo = |event: &Event| if let Event::Sudid { error } = *event { Some(error) } else { None };
+        while let Some(error) = self.take(result, of_sudo) {
+            result = Some(error.map_or(Ok(()), Err));
+        }
+        result
+    }
+
+    /// The result of the call inside a proxy.
+    fn take_proxy(&mut self, result: Tried) -> Tried {
+        let inside = self.take(result, |event| match *event {
+            Event::ProxyExecuted { error, .. } => Some(error.map_or(Ok(()), Err)),
+            _ => None,
+        });
+        inside.or(result)
+    }
+
+    fn visit_batch(&mut self, account: AccountId, calls: &'a [Inner], mode: BatchMode, result: Tried) {
         let stop = self.take(result, |event| match *event {
             Event::BatchInterrupted { index, error } if mode == BatchMode::Stop => {
                 Some((index as usize, error))
@@ -170,24 +177,36 @@ impl<'a> Walk<'a, '_> {
             let result = match stop {
                 Some((last, _)) if own > last => None,
                 Some((last, error)) if own == last => Some(Err(error)),
-                _ => {
-                    let ended = self.take(result, |event| match *event {
-                        Event::ItemFailed { index, error }
-                            if mode == BatchMode::Force && index as usize == own =>
-                        {
-                            Some(Err(error))
-                        }
-                        Event::ItemCompleted => Some(Ok(())),
-                        _ => None,
-                    });
-                    ended.or(result)
-                }
+                _ => self.take_item(own, mode, result),
             };
             self.visit(account, call.call(), result);
         }
     }
 
-    fn push(&mut self, account: AccountId, call: Cow<'a, Call>, result: Option<Result<(), CallError>>) {
+    /// The result of the call with the index `own` in a batch that has gone past it.
+    fn take_item(&mut self, own: usize, mode: BatchMode, result: Tried) -> Tried {
+        let of_item = self.take(result, |event| match *event {
+            Event::ItemFailed { index, error } if mode == BatchMode::Force && index as usize == own => {
+                Some(Err(error))
+            }
+            Event::ItemCompleted => Some(Ok(())),
+            _ => None,
+        });
+        of_item.or(result)
+    }
+
+    /// In a batch of weights, only the subnets that have failed have an event.
+    fn visit_subnets(&mut self, account: AccountId, calls: Vec<(u16, Call)>, result: Tried) {
+        for (own, call) in calls.into_iter().rev() {
+            let failure = self.take(result, |event| match *event {
+                Event::BatchWeightItemFailed { netuid, error } if netuid == own => Some(Err(error)),
+                _ => None,
+            });
+            self.push(account, Cow::Owned(call), failure.or(result));
+        }
+    }
+
+    fn push(&mut self, account: AccountId, call: Cow<'a, Call>, result: Tried) {
         self.leaves.push(Leaf { account, call, within: self.within.clone(), result });
     }
 }
