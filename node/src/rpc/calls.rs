@@ -1,8 +1,8 @@
 //! The service `taonet.v1.Calls`: what an account has sent, and what became of it.
 //!
 //! Rules:
-//! 1. Calls in blocks come from the stored blocks and events ([`crate::calls::index`]). The others come from the
-//!    mempool, and from what this node has refused and dropped ([`crate::refusals`]).
+//! 1. Calls in blocks come from the stored blocks and events ([`crate::operations::calls::index`]). The others come
+//!    from the mempool, and from what this node has refused and dropped ([`crate::refusals`]).
 //! 2. A transaction that is in a block is listed only there, even if this node has dropped it.
 //! 3. An answer has the newest calls, within [`MAX_CALLS`] and [`MAX_BYTES`].
 
@@ -13,15 +13,16 @@ use super::{
 };
 use crate::{
     api_error::ApiError,
-    calls::{
-        index::{Commit, Fate},
-        inner::{self, Leaf, concerns},
+    operations::{
+        calls::{
+            index::{Commit, Fate},
+            inner::{self, Leaf, concerns},
+        },
+        refusals::Refusal,
     },
-    connections::locked,
-    driver::Request,
     proto::{self, AccountCall, CallOutcome, calls_server::Calls},
-    refusals::Refusal,
     store::View,
+    system::connections::locked,
 };
 use serde_json::json;
 use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc};
@@ -30,6 +31,7 @@ use taonet_chain::{
     beacon::{LocalBeacon, Opened},
     ledger::epochs::Mechanism,
 };
+use taonet_consensus::mempool::MAX_PER_ACCOUNT;
 use taonet_subnets::yuma::submission::WeightsPayload;
 
 /// The maximum number of calls in an answer.
@@ -48,7 +50,11 @@ grpc_service! {
             return Err(ApiError::invalid(format!("the limit must be from 1 to {MAX_CALLS}"), remedy));
         }
         // The mempool is read first, so that no transaction is missed on its way into a block.
-        let waiting = service.context.ask(|reply| Request::WaitingFor { account, reply }).await?;
+        let waiting = service.context.read_replica(move |replica| {
+            let own = replica.mempool().transactions().filter(|one| concerns(&one.body, &account));
+            Vec::from_iter(own.take(MAX_PER_ACCOUNT).cloned())
+        });
+        let waiting = waiting.await?;
         let (refusals_from, refusals) = service.context.refusals.list(|body| concerns(body, &account));
         let query = Query { account, blocks: request.since..=request.until.unwrap_or(u64::MAX), limit };
         let context = Arc::clone(&service.context);

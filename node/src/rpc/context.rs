@@ -7,19 +7,21 @@
 //! 2. Each IP address has at most one slow read in the queue. So a read waits behind at most one read per address.
 //! 3. If a read takes at least [`LONG_READ`], the next slow read from the same address is delayed by the duration of
 //!    that read. This gives other clients their turn.
-//! 4. Loopback addresses are exempt from the limits per address, as in [`crate::connections`].
+//! 4. Loopback addresses are exempt from the limits per address, as in [`crate::system::connections`].
 
 use super::{history::History, server};
 use crate::{
     api_error::ApiError,
-    calls::index::Index,
-    connections::{CLIENT, ConnectionLimiter, locked},
     driver,
-    neuron_links::NeuronLinks,
-    refusals::Refusals,
-    store::{Checkpoints, Reader, Revert, View},
-    team::Roster,
-    telemetry::{Metrics, Progress, contained},
+    operations::{
+        calls::index::Index,
+        neuron_links::NeuronLinks,
+        refusals::Refusals,
+        team::Roster,
+        telemetry::{Metrics, Progress, contained},
+    },
+    store::{Checkpoints, Reader, Revert, RocksStore, View},
+    system::connections::{CLIENT, ConnectionLimiter, locked},
 };
 use std::{
     collections::BTreeMap,
@@ -30,7 +32,7 @@ use std::{
 use taonet_chain::{
     AccountId, Call, Code, Genesis, Hash, Network, Transaction, calls::can_have_many_entries,
 };
-use taonet_consensus::NodeId;
+use taonet_consensus::{NodeId, Replica};
 use taonet_p2p::FaultControl;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, mpsc, oneshot, watch},
@@ -117,6 +119,26 @@ impl Context {
         let (reply, answer) = oneshot::channel();
         self.requests.send(request(reply)).await.map_err(|_| ApiError::stopping())?;
         answer.await.map_err(|_| ApiError::stopping())
+    }
+
+    /// Lets the driver run `read` between two steps. Consensus waits meanwhile, so it must be quick.
+    pub(crate) async fn read_replica<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&Replica<RocksStore>) -> T + Send + 'static,
+    ) -> Result<T, ApiError> {
+        // The client may have disconnected.
+        self.ask(|reply| driver::Request::Read(Box::new(|replica| drop(reply.send(read(replica)))))).await
+    }
+
+    /// The nonce of an account's next transaction, after those in the mempool.
+    pub(crate) async fn next_nonce(&self, account: AccountId) -> Result<u64, ApiError> {
+        self.read_replica(move |replica| replica.mempool().next_nonce(replica.store(), &account)).await
+    }
+
+    /// The first `limit` transactions in the mempool.
+    pub(crate) async fn waiting(&self, limit: usize) -> Result<Vec<Transaction>, ApiError> {
+        self.read_replica(move |replica| replica.mempool().transactions().take(limit).cloned().collect())
+            .await
     }
 
     /// Resolves when the driver has ended.
@@ -417,7 +439,7 @@ pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateRea
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ethereum::Endpoint;
+    use crate::endpoints::ethereum::Endpoint;
     use futures::FutureExt;
     use tokio::task::unconstrained;
 

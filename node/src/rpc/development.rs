@@ -15,7 +15,7 @@ use super::{
 use crate::{
     api_error::{ApiError, quoted},
     driver::{ControlStatus, Request},
-    links::{from_proto, to_proto},
+    operations::links::{from_proto, to_proto},
     proto::{
         self, development_server::Development, links_server::Links, mine_request::Until,
         neuron_links_server::NeuronLinks,
@@ -78,7 +78,7 @@ grpc_service! {
         let mut others = checkpoints.list();
         others.retain(|other| !replace || other.name != name);
         check_new(&others, &name)?;
-        let transactions = service.context.ask(|reply| Request::Mempool { limit: usize::MAX, reply }).await?;
+        let transactions = service.context.waiting(usize::MAX).await?;
         let info = CheckpointInfo { name, head: status.head, clock_ms: status.clock_ms, transactions };
         let answer = checkpoint(&info);
         service.reader.read(move |view| Ok(checkpoints.make(view, &info)?)).await?;

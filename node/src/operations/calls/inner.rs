@@ -1,0 +1,212 @@
+//! The calls inside a transaction, each with its result.
+//!
+//! A batch or a proxy succeeds even if a call inside it fails, and says so only in events. Those events end the call
+//! that they are about, so they are read from the last one back. Each call then finds its own event on top, and
+//! below it those of the calls inside. For a proxy that makes a batch of A, B and C, of which B fails:
+//!
+//! | event, the last one first | who takes it | what follows |
+//! |---|---|---|
+//! | `ProxyExecuted` | the proxy | the batch has succeeded |
+//! | `BatchInterrupted`, at index 1 | the batch | C was not tried, and B has failed |
+//! | `ItemCompleted` | the batch | A has succeeded |
+//!
+//! A call that has failed, or was not tried, has left no events. The calls inside it share its result.
+
+use std::borrow::Cow;
+use taonet_chain::{
+    AccountId, BatchMode, Body, Call, CallError, Event, Inner,
+    call::{ActFor, InnerCalls},
+};
+
+/// The result of a call; `None` if it was not tried.
+type Tried = Option<Result<(), CallError>>;
+
+/// A call that makes no other calls.
+pub(crate) struct Leaf<'a> {
+    /// In whose name it is made.
+    pub(crate) account: AccountId,
+    pub(crate) call: Cow<'a, Call>,
+    /// The names of the calls around it, outermost first.
+    pub(crate) within: Vec<&'static str>,
+    pub(crate) result: Tried,
+}
+
+/// Whether `account` has signed a transaction, or a call in it is made in its name.
+pub(crate) fn concerns(body: &Body, account: &AccountId) -> bool {
+    accounts(body).contains(account)
+}
+
+/// The signer of a transaction, and the accounts for which it acts.
+pub(crate) fn accounts(body: &Body) -> Vec<AccountId> {
+    let (mut all, mut calls) = (vec![body.signer], vec![&body.call]);
+    while let Some(call) = calls.pop() {
+        let Some(inner) = made_by(call) else { continue };
+        if let ActFor::Account(account) = inner.act_for {
+            all.push(*account);
+        }
+        calls.extend(inner.calls.iter().map(Inner::call));
+    }
+    all
+}
+
+/// The calls of a transaction in their order. `result` and `events` are those of its receipt, if it has one.
+pub(crate) fn leaves<'a>(body: &'a Body, result: Tried, events: &[Event]) -> Vec<Leaf<'a>> {
+    let mut walk = Walk {
+        ends: events.iter().filter(|event| is_end(event)).collect(),
+        within: Vec::new(),
+        leaves: Vec::new(),
+    };
+    walk.visit(body.signer, &body.call, result);
+    walk.leaves.reverse();
+    walk.leaves
+}
+
+fn made_by(call: &Call) -> Option<InnerCalls<'_>> {
+    call.inner_calls().filter(|inner| inner.run_now && !inner.calls.is_empty())
+}
+
+const fn is_end(event: &Event) -> bool {
+    use Event::*;
+    matches!(
+        event,
+        BatchInterrupted { .. }
+            | ItemFailed { .. }
+            | ItemCompleted
+            | BatchCompleted
+            | BatchCompletedWithErrors
+            | Sudid { .. }
+            | ProxyExecuted { .. }
+            | BatchWeightItemFailed { .. }
+            | BatchWeightsCompleted { .. }
+    )
+}
+
+/// Whether `event` is the one with which a batch like `call` ends, if it has not been interrupted.
+const fn completes(event: &Event, call: &Call) -> bool {
+    match call {
+        Call::Batch { .. } => matches!(event, Event::BatchCompleted | Event::BatchCompletedWithErrors),
+        Call::BatchSetWeights { .. } | Call::BatchCommitWeights { .. } => {
+            matches!(event, Event::BatchWeightsCompleted { .. })
+        }
+        _ => false,
+    }
+}
+
+/// The calls for single subnets that a batch of weights makes, each with its netuid. Other calls have none.
+fn of_subnets(call: &Call) -> Vec<(u16, Call)> {
+    match call {
+        Call::BatchSetWeights { netuids, weights, version_keys } => {
+            let all = netuids.iter().zip(weights).zip(version_keys);
+            Vec::from_iter(all.map(|((&netuid, row), &version_key)| {
+                let (uids, values) = row.iter().copied().unzip();
+                (netuid, Call::SetWeights { netuid, uids, values, version_key })
+            }))
+        }
+        Call::BatchCommitWeights { netuids, commit_hashes } => {
+            let all = netuids.iter().zip(commit_hashes);
+            all.map(|(&netuid, &hash)| (netuid, Call::CommitWeights { netuid, mechanism: 0, hash })).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Visits the calls of a transaction from the last to the first.
+struct Walk<'a, 'e> {
+    /// The events that end a call, and have not been read.
+    ends: Vec<&'e Event>,
+    within: Vec<&'static str>,
+    leaves: Vec<Leaf<'a>>,
+}
+
+impl<'a> Walk<'a, '_> {
+    /// Reads the last event if the call at hand has succeeded so far, and if `pick` wants the event.
+    fn take<T>(&mut self, so_far: Tried, pick: impl Fn(&Event) -> Option<T>) -> Option<T> {
+        so_far?.ok()?;
+        let picked = pick(self.ends.last()?)?;
+        self.ends.pop();
+        Some(picked)
+    }
+
+    /// `result` is what the call around this one, or the receipt, says about it.
+    fn visit(&mut self, account: AccountId, call: &'a Call, result: Tried) {
+        let result = self.take_sudo(result);
+        self.take(result, |event| completes(event, call).then_some(()));
+        let (inner, of_subnets) = (made_by(call), of_subnets(call));
+        if inner.is_none() && of_subnets.is_empty() {
+            return self.push(account, Cow::Borrowed(call), result);
+        }
+        self.within.push(call.name());
+        match (call, inner) {
+            (Call::Batch { calls, mode }, _) => self.visit_batch(account, calls, *mode, result),
+            (_, Some(InnerCalls { calls: [one], act_for: ActFor::Account(real), .. })) => {
+                // An impersonation fails with the call inside it, and has no event of its own.
+                let result = if call.is_development() { result } else { self.take_proxy(result) };
+                self.visit(*real, one.call(), result);
+            }
+            _ => self.visit_subnets(account, of_subnets, result),
+        }
+        self.within.pop();
+    }
+
+    /// The result of a call that may be wrapped in `Sudo.sudo`, even several times.
+    fn take_sudo(&mut self, mut result: Tried) -> Tried {
+        let of_sudo = |event: &Event| if let Event::Sudid { error } = *event { Some(error) } else { None };
+        while let Some(error) = self.take(result, of_sudo) {
+            result = Some(error.map_or(Ok(()), Err));
+        }
+        result
+    }
+
+    /// The result of the call inside a proxy.
+    fn take_proxy(&mut self, result: Tried) -> Tried {
+        let inside = self.take(result, |event| match *event {
+            Event::ProxyExecuted { error, .. } => Some(error.map_or(Ok(()), Err)),
+            _ => None,
+        });
+        inside.or(result)
+    }
+
+    fn visit_batch(&mut self, account: AccountId, calls: &'a [Inner], mode: BatchMode, result: Tried) {
+        let stop = self.take(result, |event| match *event {
+            Event::BatchInterrupted { index, error } if mode == BatchMode::Stop => {
+                Some((index as usize, error))
+            }
+            _ => None,
+        });
+        for (own, call) in calls.iter().enumerate().rev() {
+            let result = match stop {
+                Some((last, _)) if own > last => None,
+                Some((last, error)) if own == last => Some(Err(error)),
+                _ => self.take_item(own, mode, result),
+            };
+            self.visit(account, call.call(), result);
+        }
+    }
+
+    /// The result of the call with the index `own` in a batch that has gone past it.
+    fn take_item(&mut self, own: usize, mode: BatchMode, result: Tried) -> Tried {
+        let of_item = self.take(result, |event| match *event {
+            Event::ItemFailed { index, error } if mode == BatchMode::Force && index as usize == own => {
+                Some(Err(error))
+            }
+            Event::ItemCompleted => Some(Ok(())),
+            _ => None,
+        });
+        of_item.or(result)
+    }
+
+    /// In a batch of weights, only the subnets that have failed have an event.
+    fn visit_subnets(&mut self, account: AccountId, calls: Vec<(u16, Call)>, result: Tried) {
+        for (own, call) in calls.into_iter().rev() {
+            let failure = self.take(result, |event| match *event {
+                Event::BatchWeightItemFailed { netuid, error } if netuid == own => Some(Err(error)),
+                _ => None,
+            });
+            self.push(account, Cow::Owned(call), failure.or(result));
+        }
+    }
+
+    fn push(&mut self, account: AccountId, call: Cow<'a, Call>, result: Tried) {
+        self.leaves.push(Leaf { account, call, within: self.within.clone(), result });
+    }
+}
