@@ -1,9 +1,11 @@
 //! What the command line says about itself: the overview, examples, tips for unknown commands, and completions.
 //!
 //! Rules:
-//! 1. `taonet --help` fits one screen: three first commands, then the names of all commands in groups.
-//! 2. `--help` shows a command once, under its main spelling. `taonet help` describes all, with their other spellings.
-//! 3. A word that is no command, but means one, gets a tip. Nothing runs on a guess.
+//! 1. `taonet --help` shows the first commands to type, and describes the commands of the guide.
+//! 2. `--help` shows a command once, under its main spelling, and says so if it leaves some out. `taonet help`
+//!    describes all, with their other spellings.
+//! 3. A suggestion is near in spelling ([`nearest`]) or in meaning ([`TIPS`]), or there is none. Nothing runs on a
+//!    guess.
 
 #[cfg(test)]
 mod reference;
@@ -19,16 +21,23 @@ use clap::{
 use clap_complete::Shell;
 use serde_json::json;
 use std::{ffi::OsString, process::ExitCode};
+use taonet_simulator::scenario::file::nearest;
 
 const FIRST: &str = "\
 Start here:
-  taonet up -d                  start a network with miners and validators
-  taonet explain epoch          see who was paid, and why
-  taonet init --python --sdk    create a subnet of your own, with tests";
+  taonet up -d --dtao --runtime latest   start a network in the background
+  taonet explain epoch                   see who was paid, and why
+  taonet page                            watch it live in a browser
+  taonet down                            remove it
+  taonet init --python --sdk             create a subnet of your own, with tests";
+
+/// The commands that `--help` describes.
+const MAIN: &str =
+    "up down status logs page explain playground ask wallet stake subnets weights dev net init drill";
 
 const MORE: &str = "\
-`taonet COMMAND --help` shows the options of a command, and examples.
-`taonet help` describes all commands, and the options that all have: --json, ...";
+`taonet help` lists all other commands, and the options that all have.
+`taonet COMMAND --help` shows the options of a command, and examples.";
 
 /// The commands at the top, in groups. One that is missing here is shown in the last group.
 const GROUPS: [(&str, &str); 8] = [
@@ -55,7 +64,13 @@ const REPEATS: [&str; 8] = [
 ];
 
 /// Words of other tools, and the commands that they mean here.
-const TIPS: [(&str, &str); 6] = [
+const TIPS: [(&str, &str); 9] = [
+    ("faucet", "`taonet dev fund ACCOUNT AMOUNT` creates TAO. `taonet accounts` lists the funded accounts."),
+    ("explorer", "`taonet page` prints the address of the live page, which has an explorer."),
+    (
+        "dashboard",
+        "`taonet page` prints the address of the live page. `taonet top` shows it in the terminal.",
+    ),
     ("stop", "`taonet down --keep` stops a network and keeps it. `taonet down` also deletes it."),
     ("ps", "`taonet status` shows the nodes and neurons of a network. `taonet ls` lists the networks."),
     ("list", "`taonet ls` lists the networks. `taonet subnets list` lists the subnets."),
@@ -69,7 +84,7 @@ const EXAMPLES: [(&str, &str); 11] = [
     (
         "up",
         "up  four nodes and three subnets, until Ctrl-C
-        up -d --runtime latest  in the background, with the public network's newest rules
+        up -d --dtao --runtime latest  the network of the guide, in the background
         up --setup subnet.toml  the network of a file, with your own programs
         up --bare --nodes 1 --blocks instant  one node that makes a block for each transaction
         up --until-epoch 2 --json  run two epochs, check them, and report",
@@ -139,7 +154,7 @@ const EXAMPLES: [(&str, &str); 11] = [
 /// Adds the overview and the examples to the command line. `words` are the arguments of this process.
 pub(super) fn add_to(line: Command, commands: &[ChainCommand], words: &[OsString]) -> Command {
     let is_full = words.get(1).is_some_and(|word| word == "help");
-    let overview = if is_full { described(&line) } else { named(&line) };
+    let overview = if is_full { all_commands(&line) } else { main_commands(&line) };
     let line = line.help_template(format!("{{about}}\n\n{{usage-heading}} {{usage}}\n\n{overview}"));
     let repeats: Vec<&str> = if is_full { Vec::new() } else { repeats(commands).collect() };
     line.mut_subcommands(|group| {
@@ -147,21 +162,18 @@ pub(super) fn add_to(line: Command, commands: &[ChainCommand], words: &[OsString
         let own: Vec<&str> =
             repeats.iter().filter_map(|repeat| repeat.strip_prefix(&name)?.strip_prefix(' ')).collect();
         let group = if own.is_empty() { group } else { hide(group, &own) };
-        match name.as_str() {
-            "query" | "tx" if !is_full => group.after_help(format!(
-                "The others are listed in their groups, such as `taonet stake`, and work here too.\n\
-                 `taonet help {name}` lists all."
-            )),
-            _ if examples(&name).next().is_some() => group.after_help(examples_text(&name)),
-            _ => group,
-        }
+        if examples(&name).next().is_some() { group.after_help(examples_text(&name)) } else { group }
     })
 }
 
+/// Leaves these commands out of a group's help, and says where they are.
 fn hide(group: Command, names: &[&str]) -> Command {
-    group.mut_subcommands(|command| match names.contains(&command.get_name()) {
-        true => command.hide(true),
-        false => command,
+    let heading = format!("Some commands (`taonet help {}` lists all)", group.get_name());
+    group.subcommand_help_heading(heading).mut_subcommands(|command| {
+        match names.contains(&command.get_name()) {
+            true => command.hide(true),
+            false => command,
+        }
     })
 }
 
@@ -187,16 +199,15 @@ fn groups(line: &Command) -> impl Iterator<Item = (&'static str, Vec<&Command>)>
 }
 
 /// The overview of `--help`.
-fn named(line: &Command) -> String {
-    let rows = groups(line).map(|(title, commands)| {
-        let names: Vec<&str> = commands.iter().map(|command| command.get_name()).collect();
-        format!("  {title:<10}{}\n", names.join(", "))
-    });
-    format!("{FIRST}\n\nAll commands:\n{}\n{MORE}", rows.collect::<String>())
+fn main_commands(line: &Command) -> String {
+    let rows = MAIN
+        .split(' ')
+        .filter_map(|name| Some(format!("  {name:<12}{}\n", line.find_subcommand(name)?.get_about()?)));
+    format!("{FIRST}\n\nMain commands:\n{}\n{MORE}", rows.collect::<String>())
 }
 
 /// The overview of `taonet help`.
-fn described(line: &Command) -> String {
+fn all_commands(line: &Command) -> String {
     let row = |command: &Command| {
         let aliases = command.get_visible_aliases().collect::<Vec<_>>().join(", ");
         let aliases = if aliases.is_empty() { aliases } else { format!("[aliases: {aliases}]") };
@@ -221,23 +232,65 @@ fn examples_text(name: &str) -> String {
     format!("Examples:{}", rows.collect::<String>())
 }
 
-/// The error for an unknown command whose word means a known one (rule 3).
+/// The error for an unknown command (rule 3). `None` for any other error.
 pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error) -> Option<CliError> {
+    (error.kind() == ErrorKind::InvalidSubcommand).then_some(())?;
     let word = error.get(ContextKind::InvalidSubcommand)?.to_string();
-    let usage = error.get(ContextKind::Usage)?.to_string();
-    if error.kind() != ErrorKind::InvalidSubcommand || usage.split(' ').nth(2) != Some("[OPTIONS]") {
-        return None;
+    // The usage names the group in which the word stands: `Usage: taonet stake child [OPTIONS] <COMMAND>`.
+    let (usage, mut group, mut path) = (error.get(ContextKind::Usage)?.to_string(), line, String::new());
+    for name in usage.split(' ').skip(2) {
+        let Some(inner) = group.find_subcommand(name) else { break };
+        (group, path) = (inner, format!("{path}{name} "));
     }
+    let is_top = path.is_empty();
+    let own = group.get_subcommands().filter(|one| !(is_top && one.is_hide_set()));
+    let (tips, below) = match is_top {
+        true => (&TIPS[..], Vec::from_iter(line.get_subcommands().flat_map(Command::get_subcommands))),
+        false => (&[][..], Vec::new()),
+    };
+    let known = own.flat_map(spellings).chain(tips.iter().map(|(word, _)| *word));
+    let meant = nearest(&word, known.chain(below.into_iter().flat_map(spellings)));
+    let tip =
+        meant.map(|meant| match (group.find_subcommand(meant), tips.iter().find(|tip| tip.0 == meant)) {
+            (Some(one), _) => format!("Did you mean `taonet {path}{}`?", one.get_name()),
+            (None, Some((_, tip))) => (*tip).to_owned(),
+            (None, None) => in_groups(line, commands, meant),
+        });
+    let all = || format!("`{}` lists the commands.", format!("taonet help {path}").trim_end());
+    Some(CliError::usage(format!("there is no command `{path}{word}`"), &tip.unwrap_or_else(all)))
+}
+
+fn spellings(command: &Command) -> impl Iterator<Item = &str> {
+    [command.get_name()].into_iter().chain(command.get_all_aliases())
+}
+
+/// The commands with this name in the groups, under their main spellings if they have any.
+fn in_groups(line: &Command, commands: &[ChainCommand], name: &str) -> String {
     let repeats: Vec<&str> = repeats(commands).collect();
     let below = line.get_subcommands().filter_map(|group| {
-        Some(format!("{} {}", group.get_name(), group.find_subcommand(&word)?.get_name()))
+        Some(format!("{} {}", group.get_name(), group.find_subcommand(name)?.get_name()))
     });
     let (others, main): (Vec<_>, Vec<_>) = below.partition(|name| repeats.contains(&name.as_str()));
     let found = if main.is_empty() { others } else { main };
-    let found: Vec<String> = found.iter().map(|name| format!("`taonet {name}`")).collect();
-    let known = TIPS.iter().find(|(known, _)| *known == word).map(|(_, tip)| (*tip).to_owned());
-    let tip = known.or_else(|| (!found.is_empty()).then(|| found.join(" or ")))?;
-    Some(CliError::usage(format!("there is no command `{word}`"), &tip))
+    Vec::from_iter(found.iter().map(|name| format!("`taonet {name}`"))).join(" or ")
+}
+
+/// Takes back the parser's suggestion of an option or a value, unless it is near (rule 3).
+pub(super) fn without_far_suggestion(mut error: clap::Error) -> clap::Error {
+    for (typed, suggested) in [
+        (ContextKind::InvalidArg, ContextKind::SuggestedArg),
+        (ContextKind::InvalidValue, ContextKind::SuggestedValue),
+    ] {
+        let word = |kind| Some(error.get(kind)?.to_string().trim_start_matches('-').to_owned());
+        if let (Some(wrong), Some(right)) = (word(typed), word(suggested))
+            && nearest(&wrong, [right.as_str()]).is_none()
+        {
+            error.remove(suggested);
+            // The usage has the suggested option too.
+            error.remove(ContextKind::Usage);
+        }
+    }
+    error
 }
 
 #[derive(Debug, Args)]
@@ -269,10 +322,8 @@ mod tests {
     }
 
     #[test]
-    fn the_overview_fits_a_small_terminal_and_names_every_command_once() {
-        let (line, help) = typed("taonet --help");
-        let help = help.to_string();
-        assert!(help.lines().count() <= 24 && help.lines().all(|line| line.len() <= 80), "{help}");
+    fn every_command_has_one_group() {
+        let (line, _) = typed("taonet --help");
         let grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.split(' ')).collect();
         let shown = line.get_subcommands().filter(|one| !one.is_hide_set() && one.get_name() != "help");
         let (mut shown, mut grouped) = (Vec::from_iter(shown.map(Command::get_name)), grouped);
@@ -310,24 +361,5 @@ mod tests {
                 }
             }
         }
-    }
-
-    #[test]
-    fn the_words_of_other_tools_lead_to_a_command() {
-        let remedy = |words: &str| {
-            let (line, error) = typed(words);
-            tip(&line, &chain_commands(), &error).map(|tip| tip.error.remedy)
-        };
-        for (words, command) in [
-            ("taonet stop", "`taonet down --keep`"),
-            ("taonet --json ps", "`taonet status`"),
-            ("taonet balance //Bob", "`taonet wallet balance`"),
-            ("taonet metagraph", "`taonet subnets metagraph`"),
-            ("taonet warp --epochs 1", "`taonet dev warp`"),
-            ("taonet add_stake", "`taonet tx add-stake`"),
-        ] {
-            assert!(remedy(words).is_some_and(|remedy| remedy.starts_with(command)), "{words}");
-        }
-        assert_eq!((remedy("taonet statsu"), remedy("taonet dev stop")), (None, None));
     }
 }

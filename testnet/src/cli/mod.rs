@@ -65,7 +65,7 @@ enum Command {
     Page(page::Page),
     /// Show a network live in the terminal
     Top(page::Top),
-    /// Add and remove nodes and neurons; inject faults: dead nodes, partitions, slow links
+    /// Add and remove nodes and neurons; inject faults such as partitions
     #[command(subcommand)]
     Net(net::Net),
     #[command(flatten)]
@@ -76,17 +76,17 @@ enum Command {
     Logs(logs::Logs),
     /// Show the funded development accounts
     Accounts(status::Accounts),
-    /// Control a development network: mine, warp, revert; mint, set parameters, impersonate
+    /// Control a development network: skip time, revert, create TAO
     #[command(subcommand)]
     Dev(dev::Dev),
-    /// Explain a miner's pay, a stake, an epoch, a price, an error, or any word such as vtrust
+    /// Explain a miner's pay, a stake, an epoch, a price, or any word
     #[command(visible_alias = "x")]
     Explain(explain::Explain),
-    /// Create your own subnet in Python or Rust, with a miner, a validator and tests
+    /// Create your own subnet, with a miner, a validator and tests
     Init(init::Init),
-    /// Try the public network's faults on your validator, and judge whether its weights count again
+    /// Test whether your validator survives the public network's faults
     Drill(drill::DrillCommand),
-    /// Play with Yuma consensus, dynamic TAO and the supply in a browser; no network needs to run
+    /// Play with the rules of pay in a browser, without a network
     Playground(playground::Playground),
     /// Run experiments with the incentive mechanism
     #[command(subcommand)]
@@ -161,7 +161,9 @@ pub fn run() -> ExitCode {
         }
         let mut line = grammar(&commands, &words, names);
         line.try_get_matches_from_mut(&words).unwrap_or_else(|error| {
-            let Some(tip) = help::tip(&line, &commands, &error) else { stdout::exit_with(&error) };
+            let Some(tip) = help::tip(&line, &commands, &error) else {
+                stdout::exit_with(&help::without_far_suggestion(error))
+            };
             Output { json: words.iter().any(|word| word == "--json"), quiet: false }.error(&tip);
             std::process::exit(tip.exit_code.into())
         })

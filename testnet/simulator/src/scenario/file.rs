@@ -445,12 +445,15 @@ pub(super) fn known<'n>(
     Err(format!("there is no {what} `{name}`; {}", hint.unwrap_or_else(all)))
 }
 
-/// The minimum Jaro-Winkler similarity at which a name counts as a misspelling of another name.
-const SIMILAR: f64 = 0.6;
-
-/// The most similar name, if any is similar enough.
+/// The first of the names that `wrong` most likely means, in any case. A name is near if `wrong` is its beginning, of
+/// three letters or more, or if at most a third of the letters of `wrong` must be added, dropped, changed or swapped.
 pub fn nearest<'a>(wrong: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let similarity = |name: &&str| strsim::jaro_winkler(wrong, name);
-    let best = names.into_iter().max_by(|a, b| similarity(a).total_cmp(&similarity(b)))?;
-    (similarity(&best) >= SIMILAR).then_some(best)
+    let (wrong, letters) = (wrong.to_lowercase(), wrong.chars().count());
+    // A beginning ranks between the same spelling and one edit.
+    let distance = |name: &str| match strsim::osa_distance(&wrong, name) {
+        1.. if letters >= 3 && name.starts_with(&wrong) => Some(1),
+        edits => (3 * edits <= letters).then_some(2 * edits),
+    };
+    let near = names.into_iter().filter_map(|name| Some((distance(&name.to_lowercase())?, name)));
+    near.min_by_key(|(distance, _)| *distance).map(|(_, name)| name)
 }

@@ -159,10 +159,18 @@ impl Ask {
         block_on(async {
             let (client, market, payer) = self.buyer.connect(names).await?;
             let (output, subnets) = (Output::from(global), market.subnets(&self.subnets).await?);
+            let has_no_gap =
+                subnets[0].1 == "text" && self.input.as_ref().is_some_and(|one| !one.contains(GAP));
+            if has_no_gap && has_only_word_counters(&client, subnets[0].0, names).await? {
+                let remedy =
+                    format!("Write {GAP} for the missing word: taonet ask text \"off with her {GAP}\"");
+                return Err(
+                    ApiError::invalid("these miners only fill gaps, so nothing was bought", &remedy).into()
+                );
+            }
             let start = client.status().await?.height;
             let mut report = stalled::needing_blocks(global, &client, self.buy(&market, &subnets)).await?;
-            let has_no_gap = self.input.as_ref().is_some_and(|input| !input.contains(GAP));
-            if has_no_gap && subnets[0].1 == "text" && report.beliefs == [Belief::default()] {
+            if has_no_gap && report.beliefs == [Belief::default()] {
                 output.note(format!("the built-in miners only fill gaps: write {GAP} for the missing word"));
             }
             if self.wait {
@@ -227,6 +235,19 @@ impl Ask {
         }
         Ok(report)
     }
+}
+
+/// Whether all miners that serve are known to fill gaps by counting words. A miner names its method only in a paid
+/// answer, so this is known only for the neurons of this computer's network.
+async fn has_only_word_counters(client: &Client, netuid: u16, names: &Names) -> Result<bool, ApiError> {
+    let Some(record) = lookup::record(names.global()) else { return Ok(false) };
+    let counts_words = |hotkey: &str| {
+        let known = record.neurons.iter().find(|one| one.hotkey == hotkey && one.netuid == netuid);
+        known.is_some_and(|one| matches!(one.method.as_deref(), Some("frequency" | "left" | "sides")))
+    };
+    let mut serving = client.metagraph(netuid).await?.neurons;
+    serving.retain(|one| one.axon.is_some());
+    Ok(!serving.is_empty() && serving.iter().all(|one| counts_words(&one.hotkey)))
 }
 
 fn random(end: usize) -> Result<usize, ApiError> {

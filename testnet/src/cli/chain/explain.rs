@@ -3,6 +3,7 @@
 //! The data comes from a node's public API; [`taonet_simulator::explain`] computes the explanation.
 
 mod causes;
+mod first_epoch;
 mod market;
 mod past;
 pub(crate) mod terms;
@@ -47,7 +48,7 @@ use taonet_simulator::{
 pub(crate) struct Explain {
     #[command(subcommand)]
     what: Option<Topic>,
-    /// Instead of a command: a word such as vtrust, a parameter such as kappa, or the name of an error
+    /// Instead of a command: a word such as vtrust, or the name of a parameter, error, neuron, account or subnet
     term: Vec<String>,
     /// Explain as of this block, which must be among the last 1,000 [default: the last block]
     #[arg(long, global = true, value_name = "HEIGHT")]
@@ -124,7 +125,7 @@ enum Topic {
     },
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 struct OneEpoch {
     /// The subnet [default: the neuron's subnet, or the forked or the first subnet]
     #[arg(long, short = 'u')]
@@ -161,19 +162,24 @@ impl Explain {
     pub(crate) fn run(self, names: &Names) -> Outcome {
         let global = names.global();
         let node = || Node::connect(names, self.block);
-        let Some(what) = self.what else {
-            return terms::explain(&self.term.join(" "), global.into());
-        };
+        let paid = |netuid, neuron: Option<&str>| node()?.after_first_epoch(netuid, neuron);
+        let (term, mut what) = (self.term.join(" "), self.what);
+        if what.is_none() {
+            what = terms::topic_of_name(&term, names)?;
+        }
+        let Some(what) = what else { return terms::explain(&term, global.into()) };
         match what {
             Topic::Stakers { hotkey } => node()?.stakers(&hotkey)?,
             Topic::Error { word } => error(&word, global.into())?,
-            Topic::Neuron { neuron, epoch } => node()?.epoch(&epoch, Some(&neuron))?,
-            Topic::Epoch { uid, epoch } => node()?.epoch(&epoch, uid.as_deref())?,
-            Topic::Weight(pair) => node()?.pair(&pair, screen::weight)?,
-            Topic::Bond(pair) => node()?.pair(&pair, screen::bond)?,
-            Topic::Payment { kind, netuid } => {
-                node()?.payment(&kind, names.netuid(netuid))?;
+            Topic::Neuron { neuron, epoch } => {
+                paid(epoch.netuid, Some(&neuron))?.epoch(&epoch, Some(&neuron))?;
             }
+            Topic::Epoch { uid, epoch } => {
+                paid(epoch.netuid, uid.as_deref())?.epoch(&epoch, uid.as_deref())?;
+            }
+            Topic::Weight(pair) => paid(pair.epoch.netuid, Some(&pair.miner))?.pair(&pair, screen::weight)?,
+            Topic::Bond(pair) => paid(pair.epoch.netuid, Some(&pair.miner))?.pair(&pair, screen::bond)?,
+            Topic::Payment { kind, netuid } => paid(netuid, None)?.payment(&kind, names.netuid(netuid))?,
             Topic::Scores(of) => node()?.scores(&of)?,
             Topic::Stake { account } => node()?.stake(account)?,
             Topic::Removal(of) => node()?.removal(&of)?,

@@ -29,10 +29,10 @@ const VARIABLES: &str = "\
 | `TAONET_LOG` | the filter of the logs, such as `debug` or `info,libp2p=warn` |
 | `TAONET_SETUP` | the network file of a network on [several hosts](many-machines.md) |
 | `TAONET_SCORES_FILE` | set for a validator's program: where it may report its scores |
-| `TAONET_SDK_URL` | set for a program of the official SDK: the network for which it makes [timelocks](timelocks.md) |
-| `TAONET_SDK_PORTS` | set for a neuron's program: the common port for the SDK, and [its own](faults.md#did-it-hit) |
+| `TAONET_SDK_URL` | set for a program of the official SDK: the network for which it makes timelocks |
+| `TAONET_SDK_PORTS` | set for a neuron's program: the common port for the SDK, and its own |
 | `TAONET_NEURON_TIMEOUT` | how long a command [waits for a program](own-programs.md), such as `5min` |
-| `TAONET_MAX_SLEEP` | the [longest sleep](own-programs.md#long-sleeps) of Python programs, such as `1s` |
+| `TAONET_MAX_SLEEP` | the [longest sleep](own-programs.md) of Python programs, such as `1s` |
 | `TAONET_MAY_CRASH` | the neurons whose end is no failure, with commas between them |
 | `TAONET_MODEL_FIELDS` | a JSON object with [fields for each request](market.md) of a miner that asks a model |
 | `OPENAI_BASE_URL`, `OPENAI_API_KEY` | the server and the key of a miner that asks a model |
@@ -167,7 +167,7 @@ fn section(line: &Command, name: &str, others: &[&str]) -> String {
     text += &format!("\n{}", items(own.into_iter()));
     match (name, command.get_after_help()) {
         ("node", _) => format!("{text}\nThe directory holds [`node.toml`](node-file.md).\n"),
-        ("query" | "tx", _) | (_, None) => text,
+        (_, None) => text,
         (_, Some(examples)) => format!("{text}\n```text\n{}\n```\n", examples.to_string().trim_end()),
     }
 }

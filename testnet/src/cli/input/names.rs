@@ -31,7 +31,7 @@ use super::{
     lookup::{self, record},
 };
 use crate::{
-    cli::output::{CliError, remark},
+    cli::output::{CliError, remark, without_control_codes},
     network::stored::{accounts::Named, names},
 };
 use clap::{Arg, Command};
@@ -56,7 +56,7 @@ use taonet_chain::{
 use taonet_node::{
     ApiError, Client, cli::Global, client::BlockingClient, config, proto::Status, roles::RoleArgs,
 };
-use taonet_simulator::explain;
+use taonet_simulator::{explain, scenario::file::nearest};
 
 /// The names that one command knows. Its parsers and threads share them through clones.
 #[derive(Clone)]
@@ -261,14 +261,25 @@ impl Names {
             return Ok(text.to_owned());
         }
         let named = self.find(text).and_then(|named| named.uri).filter(|uri| names::is_development(uri));
-        let place = named.or_else(|| development_uri(text).map(str::to_owned)).ok_or_else(|| {
-            let hint =
-                "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
-            ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {}", quoted(text)), hint)
-        })?;
+        let place = named.or_else(|| development_uri(text).map(str::to_owned));
+        let place = place.ok_or_else(|| self.unknown_key(text))?;
         let reason = format!("`{text}` is a development key, whose secret is public");
         self.distrust(&reason, "Use an address, or one of your own keys in `taonet wallet list`.");
         Ok(place)
+    }
+
+    fn unknown_key(&self, text: &str) -> ApiError {
+        let shown = quoted(text);
+        let tip = match self.known().nearest(text) {
+            Some(right) => format!("Did you mean `{right}`? "),
+            None if keys::is_name(text) && shown.contains(text) => {
+                format!("For a test key, whose secret is public, write `//{text}`. ")
+            }
+            None => String::new(),
+        };
+        let hint =
+            "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
+        ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {shown}"), &(tip + hint))
     }
 
     /// The account that `text` names.
@@ -334,10 +345,20 @@ impl Names {
         }
         let hotkey = self.account(text)?;
         let subnets = client.hotkey(&hotkey, Some(netuid)).await?.subnets;
-        subnets
-            .first()
-            .and_then(|one| u16::try_from(one.uid?).ok())
-            .ok_or_else(|| no_uid(&self.show(&hotkey), netuid))
+        let uid = subnets.first().and_then(|one| u16::try_from(one.uid?).ok());
+        uid.ok_or_else(|| self.no_uid(&self.show(&hotkey), netuid))
+    }
+
+    fn no_uid(&self, name: &str, netuid: u16) -> ApiError {
+        let sentence = format!("{name} has no UID on subnet {netuid}");
+        let cause = match known::is_only_of_tour(self.global(), name) {
+            true => {
+                format!("{name} is a miner of `taonet up --subnets tour`, and does not run on this network")
+            }
+            false => format!("Register it, or check whether it was removed: `taonet explain removal {name}`"),
+        };
+        let remedy = format!("{cause}. `taonet subnets show -u {netuid}` lists the subnet's neurons.");
+        ApiError { sentence, remedy, ..CallError::HotKeyNotRegisteredInSubNet.into() }
     }
 
     /// Resolves a UID or the name of a neuron to a netuid and a hotkey. If `netuid` is `None`, a UID refers to the
@@ -437,7 +458,12 @@ impl Names {
         let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();
         match found.as_slice() {
             [one] => u16::try_from(one.netuid).map_err(|error| error.to_string()),
-            [] => Err("no subnet has this name; `taonet subnets list` shows all subnets".into()),
+            [] => {
+                let right = nearest(text, all.iter().map(|subnet| subnet.name.as_str()));
+                let tip = right.map(|right| format!("did you mean `{}`? ", without_control_codes(right)));
+                let tip = tip.unwrap_or_default();
+                Err(format!("no subnet has this name; {tip}`taonet subnets list` shows all subnets"))
+            }
             // Subnet names are not unique, because an owner can choose any name.
             _ => Err("several subnets have this name; use the number from `taonet subnets list`".into()),
         }
@@ -475,12 +501,6 @@ pub(crate) fn quoted(text: &str) -> String {
     let has_words = text.split_whitespace().nth(3).is_some();
     // In a secret URI, a password follows three slashes.
     if digits >= 48 || has_words || text.contains("///") { "(not shown)".into() } else { format!("`{text}`") }
-}
-
-fn no_uid(name: &str, netuid: u16) -> ApiError {
-    let sentence = format!("{name} has no UID on subnet {netuid}");
-    let remedy = format!("Register it, or check whether it was removed: taonet explain removal {name}");
-    ApiError { sentence, remedy, ..CallError::HotKeyNotRegisteredInSubNet.into() }
 }
 
 /// What to do about the unknown name of a parameter.

@@ -175,7 +175,7 @@ pub(crate) struct Accounts {
 }
 
 /// The heading for the list of a network's accounts.
-pub(crate) fn accounts_heading(record: &Record) -> &'static str {
+fn accounts_heading(record: &Record) -> &'static str {
     if record.preset == Preset::Localnet.name() {
         return "Accounts (sr25519, as in btcli and the SDK; development only, never reuse)\n  \
                 In commands of taonet, write them as sdk://Alice, sdk://Bob and so on.";
@@ -193,7 +193,8 @@ impl Accounts {
         };
         Output::from(global).result(&record.accounts, || {
             let lines: Vec<String> = record.accounts.iter().map(line).collect();
-            format!("{}\n{}", accounts_heading(&record), lines.join("\n"))
+            let ethereum = super::up::introduction::ethereum_lines(&record);
+            format!("{}\n{}{ethereum}", accounts_heading(&record), lines.join("\n"))
         });
         Ok(ExitCode::SUCCESS)
     }
@@ -205,7 +206,7 @@ fn account_line(account: &AccountRecord) -> String {
 }
 
 /// Formats an account as one line, with its balance.
-pub(crate) fn balance_line(account: &AccountRecord) -> String {
+fn balance_line(account: &AccountRecord) -> String {
     let tao = grouped(account.balance_rao / 1_000_000_000);
     format!("  {:<9} {} {tao:>11} τ", account.uri, account.address)
 }

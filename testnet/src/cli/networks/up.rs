@@ -6,14 +6,12 @@
 //! the command ends with a report on the economy. A network with a name is kept, and `existing.rs` resumes it.
 
 mod existing;
+pub(super) mod introduction;
 mod listen;
 mod others;
 mod report;
 
-use super::{
-    status::{accounts_heading, balance_line, substrate},
-    watch,
-};
+use super::watch;
 use crate::{
     cli::{
         input::{limits, lookup::Source, old_forms},
@@ -25,7 +23,7 @@ use crate::{
         neurons::TOUR,
         plan,
         programs::{crashes, failure},
-        record::{Home, Record},
+        record::Home,
         state::StateFile,
         time::TimeControl,
     },
@@ -40,12 +38,7 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
-use taonet_chain::{
-    ConsensusMode,
-    ethereum::{DEV_CHAIN_ID, DEV_KEYS},
-    genesis::{DEV_NETUID, LOCALNET_CHAIN_ID, LOCALNET_KEYS},
-    params::runtimes::Runtime,
-};
+use taonet_chain::{ConsensusMode, genesis::DEV_NETUID, params::runtimes::Runtime};
 use taonet_node::{ApiError, proto::Production, store::Syncs};
 use taonet_simulator::harness::spec::{SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
@@ -69,8 +62,8 @@ pub(crate) struct Up {
     /// file or the fork, otherwise 425]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
-    /// The built-in subnets to start [default: text,hear,see]. If --bare is set, or --run lists only neurons of `tour`,
-    /// the default is `tour`, except with --dtao
+    /// The built-in subnets to start [default: text,hear,see]. Without --dtao, two options start only `tour` instead:
+    /// --bare, and --run for its neurons, such as m1
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
     subnets: Vec<String>,
@@ -318,15 +311,15 @@ impl Up {
     ) -> Outcome {
         let (page, detach) = (super::page::address(&network.record)?, self.detach || !network.is_owned());
         self.is_up.set(true);
+        screen.line(format!("\n See it live: {}\n", screen.bold(&page)));
         self.introduce(&network.record, start, detach, screen);
         listen::introduce(&network.record, screen);
         others::introduce(&network.record, screen)?;
-        screen.line(format!(" See it live: {}\n", screen.bold(&page)));
         let (height, hash) = (network.agreement.height, &network.agreement.hash);
         let value = json!({ "ready_s": start.ready_s, "height": height, "hash": hash, "page": page,
             "resumed": start.resumed, "listen": network.record.visitors_addresses().first(),
             "runtime": network.record.runtime().map(|runtime| runtime.number),
-            "ethereum": self.ethereum(&network.record), "network": old_forms::with_binary(json!(network.record)) });
+            "ethereum": introduction::ethereum(&network.record), "network": old_forms::with_binary(json!(network.record)) });
         if output.json || detach {
             output.line(&value, || network.record.id.clone());
         }
@@ -446,76 +439,6 @@ impl Up {
             true => vec![TOUR.to_owned()],
             false => ["text", "hear", "see"].map(str::to_owned).into(),
         }
-    }
-
-    /// The endpoint, chain id and funded keys for Ethereum tools. Returns `None` if the genesis does not fund these
-    /// keys.
-    fn ethereum(&self, record: &Record) -> Option<serde_json::Value> {
-        let first = record.nodes.first()?;
-        let (url, chain_id, keys) = match record.preset.as_str() {
-            "dev" => (first.rpc.clone(), DEV_CHAIN_ID, DEV_KEYS),
-            "localnet" => {
-                (first.substrate.as_ref()?.replacen("ws", "http", 1), LOCALNET_CHAIN_ID, LOCALNET_KEYS)
-            }
-            _ => return None,
-        };
-        let accounts = keys.map(|(address, key)| json!({ "address": address, "key": key }));
-        Some(json!({ "url": url, "chain_id": chain_id, "accounts": accounts }))
-    }
-
-    /// Prints the accounts and endpoints of the new network, and some commands to try.
-    fn introduce(&self, record: &Record, start: &Start<'_>, detach: bool, screen: &mut Screen) {
-        let Start { netuid, subnets, .. } = *start;
-        let Some(first) = record.nodes.first() else { return };
-        let program = program();
-        let blocks = match start.production {
-            Some(Production::Instant) => "with every transaction".to_owned(),
-            Some(Production::Manual) => format!("manually: {program} dev mine 1"),
-            _ => format!("every {} ms", record.slot_ms),
-        };
-        screen.line(format!("\n{}", screen.bold(accounts_heading(record))));
-        record.accounts.iter().take(5).for_each(|account| screen.line(balance_line(account)));
-        screen.line(format!("  … all, with roles and seeds: {program} accounts --seeds"));
-        screen.line(format!("\n RPC      {}      Metrics  {}", first.rpc, first.metrics));
-        if let Some(url) = substrate(record) {
-            screen.line(format!(" SDK      {url}         (for bittensor and btcli)"));
-        }
-        if let Some(evm) = self.ethereum(record) {
-            let text = |value: &serde_json::Value| value.as_str().unwrap_or_default().to_owned();
-            let (url, id) = (text(&evm["url"]), &evm["chain_id"]);
-            screen.line(format!(" EVM      {url}      chain id {id}, and two funded keys:"));
-            (0..2)
-                .for_each(|index| screen.line(format!("          {}", text(&evm["accounts"][index]["key"]))));
-        }
-        screen.line(format!(" Folder   {}\n Blocks   {blocks}", record.dir.display()));
-        let subnet = match record.neurons.is_empty() && self.fork.is_none() {
-            true => "subnets list".to_owned(),
-            false => format!("subnets show -u {netuid}"),
-        };
-        let sells = |name: &&String| BuiltIn::named(name).is_some() && !self.bare;
-        let ask = subnets
-            .iter()
-            .filter(sells)
-            .max_by_key(|name| *name == "see")
-            .map(|name| format!("ask {name}\n       {program} "));
-        screen.line(format!("\n Try:  {program} {}{subnet}", ask.unwrap_or_default()));
-        // The SDK and `taonet` derive different accounts from //Alice, and a localnet funds only the SDK's account. So
-        // for a localnet, show the address instead of the URI.
-        let alice = record.accounts.first().map_or("", |alice| match record.preset.as_str() {
-            "localnet" => alice.address.as_str(),
-            _ => alice.uri.as_str(),
-        });
-        for words in ["status", &format!("wallet balance {alice}"), "logs -f"] {
-            screen.line(format!("       {program} {words}"));
-        }
-        screen.line(match (self.name.is_some(), detach) {
-            (true, true) => {
-                format!(" Stop: {program} down --keep {}\n       Without --keep, it is removed.\n", record.id)
-            }
-            (true, false) => " Stop: Ctrl-C, which keeps the network\n".to_owned(),
-            (false, true) => format!(" Stop: {program} down, which also removes the network\n"),
-            (false, false) => " Stop: Ctrl-C, which also removes the network\n".to_owned(),
-        });
     }
 }
 

@@ -1,4 +1,5 @@
 //! `taonet explain TERM`: what a word of the glossary, a parameter, a fact of scenarios or an error means.
+//! Any other name of the network leads to the topic that explains it.
 //!
 //! Some terms begin with the name of a topic, as `validator` and `stake weight` do. They count as terms in three cases:
 //! 1. The words are no whole command of that topic: `explain validator`, `explain emission gate`.
@@ -6,9 +7,12 @@
 //! 3. They are a topic alone, such as `explain epoch`, and no network runs or is named. With `--json` this stays an
 //!    error, because a program expects the topic's document.
 
-use super::Topic;
+use super::{Node, OneEpoch, Topic};
 use crate::{
-    cli::output::{CliError, Outcome, Output, wrap},
+    cli::{
+        input::names::Names,
+        output::{CliError, Outcome, Output, wrap},
+    },
     network::record::{Home, Record},
 };
 use clap::{Arg, Args, Command, FromArgMatches, Subcommand};
@@ -106,6 +110,22 @@ pub(crate) fn instead_of_topic(arguments: &[OsString]) -> Option<ExitCode> {
     Some(explain(&term, output).unwrap_or_else(|error| output.error(&error)))
 }
 
+/// The topic for the name of a neuron, an account or a subnet. A term with the same spelling comes first.
+pub(super) fn topic_of_name(name: &str, names: &Names) -> Result<Option<Topic>, CliError> {
+    if !meanings(name).is_empty() || !name.contains(char::is_alphabetic) {
+        return Ok(None);
+    }
+    if names.find_account(name).is_some() {
+        let (name, epoch) = (name.to_owned(), OneEpoch::default());
+        return Ok(Some(match Node::connect(names, None)?.find(None, Some(&name))? {
+            (Some(_), _) => Topic::Neuron { neuron: name, epoch },
+            (None, _) => Topic::Stake { account: Some(name) },
+        }));
+    }
+    let epoch = |netuid| OneEpoch { netuid: Some(netuid), ..OneEpoch::default() };
+    Ok(names.subnet(name).ok().map(|netuid| Topic::Epoch { uid: None, epoch: epoch(netuid) }))
+}
+
 /// Prints all meanings of a term.
 pub(super) fn explain(term: &str, output: Output) -> Outcome {
     let found = meanings(term);
@@ -113,15 +133,12 @@ pub(super) fn explain(term: &str, output: Output) -> Outcome {
         let topics = topics();
         let topics = topics.get_subcommands().map(Command::get_name);
         let terms = words().flat_map(|row| row.0).chain(Param::all().map(|param| param.name));
-        let similar = nearest(&term.to_lowercase(), topics.chain(terms.map(|term| -> &str { term })));
+        let similar = nearest(term, topics.chain(terms.map(|term| -> &str { term })));
         let similar =
             similar.map(|name| format!("Did you mean `taonet explain {name}`? ")).unwrap_or_default();
         let hint =
-            format!("{similar}For a neuron: `taonet explain neuron NAME`. See `taonet explain --help`.");
-        return Err(CliError::usage(
-            format!("`{term}` is no topic, word, parameter or error of taonet"),
-            &hint,
-        ));
+            format!("{similar}`taonet explain --help` lists the topics, and `taonet status` the neurons.");
+        return Err(CliError::usage(format!("`{term}` is no topic, word or name that taonet knows"), &hint));
     }
     let text = |one: &Meaning| {
         let kind = if one.kind == "word" { String::new() } else { format!(" ({})", one.kind) };

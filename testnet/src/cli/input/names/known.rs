@@ -21,7 +21,7 @@ use taonet_chain::{
     ledger::governance::{DEPOSITS, HOLDERS},
 };
 use taonet_node::{cli::Global, config};
-use taonet_simulator::explain;
+use taonet_simulator::{explain, scenario::file::nearest};
 
 /// A [`Named`] that owns its texts.
 #[derive(Clone, PartialEq)]
@@ -50,6 +50,12 @@ impl Known {
     pub(super) fn find(&self, is_wanted: impl Fn(&Name) -> bool) -> Option<Name> {
         let counts = |one: &Name| self.all.iter().find(|first| first.name == one.name) == Some(one);
         self.all.iter().find(|one| is_wanted(one) && counts(one)).cloned()
+    }
+
+    /// Another name that `wrong` may be a misspelling of. A known URI needs no slashes.
+    pub(super) fn nearest(&self, wrong: &str) -> Option<String> {
+        let names = self.all.iter().map(|one| one.name.trim_start_matches('/'));
+        nearest(wrong, names.filter(|name| *name != wrong)).map(str::to_owned)
     }
 
     pub(super) fn add(&mut self, lines: &str) -> &[Name] {
@@ -112,6 +118,15 @@ impl Lines {
         last.extend([Named::line(HOLDERS, "holders", ""), Named::line(DEPOSITS, "deposits", "")]);
         Lines { first, network, last, is_localnet }
     }
+}
+
+/// Whether this is a miner of the subnet `tour`, whose name every network knows, on a network of other neurons.
+pub(super) fn is_only_of_tour(global: &Global, name: &str) -> bool {
+    let is_of_tour = |name: &str| DEV_MINERS.iter().any(|one| one.0.trim_start_matches('/') == name);
+    let has_others = |record: Record| {
+        !record.neurons.is_empty() && !record.neurons.iter().any(|one| is_of_tour(&one.name))
+    };
+    is_of_tour(name) && record(global).is_some_and(has_others)
 }
 
 /// All names, as the table that explanations use.
