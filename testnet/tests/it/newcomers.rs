@@ -155,8 +155,8 @@ fn an_explanation_waits_only_for_a_first_epoch_that_is_near_and_comes_by_itself(
 #[test]
 fn up_names_the_page_first_and_leaves_the_keys_to_accounts() {
     let home = Home::new();
-    let up = typed(&home, "up -d --bare --nodes 1 --blocks manual --json");
-    let report: serde_json::Value = serde_json::from_slice(&up.stdout).expect("JSON");
+    let up = typed(&home, "up -d --bare --nodes 1 --blocks manual --name lab");
+    let report = home.json(&["up", "-d", "--name", "lab", "--json"]);
     let (screen, key) =
         (String::from_utf8_lossy(&up.stderr), text(&report["ethereum"]["accounts"][1], "key"));
     let rest = Vec::from_iter(screen.lines().skip(1).filter(|line| !line.is_empty() && !line.contains('✔')));

@@ -445,14 +445,15 @@ pub(super) fn known<'n>(
     Err(format!("there is no {what} `{name}`; {}", hint.unwrap_or_else(all)))
 }
 
-/// The first of the names that `wrong` most likely means, in any case. A name is near if `wrong` is its beginning, of
-/// three letters or more, or if at most a third of the letters of `wrong` must be added, dropped, changed or swapped.
+/// The first of the names that `wrong` most likely means, in any case. From three letters on, `wrong` may be the
+/// beginning of a name, or have a letter added, dropped, changed or swapped. From eight on, one in four may be.
 pub fn nearest<'a>(wrong: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let (wrong, letters) = (wrong.to_lowercase(), wrong.chars().count());
+    let most_edits = if letters < 3 { 0 } else { (letters / 4).max(1) };
     // A beginning ranks between the same spelling and one edit.
     let distance = |name: &str| match strsim::osa_distance(&wrong, name) {
-        1.. if letters >= 3 && name.starts_with(&wrong) => Some(1),
-        edits => (3 * edits <= letters).then_some(2 * edits),
+        1.. if most_edits > 0 && name.starts_with(&wrong) => Some(1),
+        edits => (edits <= most_edits).then_some(2 * edits),
     };
     let near = names.into_iter().filter_map(|name| Some((distance(&name.to_lowercase())?, name)));
     near.min_by_key(|(distance, _)| *distance).map(|(_, name)| name)

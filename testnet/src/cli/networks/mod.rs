@@ -2,6 +2,7 @@
 
 pub(crate) mod dev;
 pub(crate) mod drill;
+mod evm_keys;
 pub(crate) mod load;
 pub(crate) mod localnet;
 pub(crate) mod logs;

@@ -193,7 +193,7 @@ impl Accounts {
         };
         Output::from(global).result(&record.accounts, || {
             let lines: Vec<String> = record.accounts.iter().map(line).collect();
-            let ethereum = super::up::introduction::ethereum_lines(&record);
+            let ethereum = super::evm_keys::lines(&record);
             format!("{}\n{}{ethereum}", accounts_heading(&record), lines.join("\n"))
         });
         Ok(ExitCode::SUCCESS)

@@ -6,12 +6,12 @@
 //! the command ends with a report on the economy. A network with a name is kept, and `existing.rs` resumes it.
 
 mod existing;
-pub(super) mod introduction;
+mod introduction;
 mod listen;
 mod others;
 mod report;
 
-use super::watch;
+use super::{evm_keys, watch};
 use crate::{
     cli::{
         input::{limits, lookup::Source, old_forms},
@@ -319,7 +319,8 @@ impl Up {
         let value = json!({ "ready_s": start.ready_s, "height": height, "hash": hash, "page": page,
             "resumed": start.resumed, "listen": network.record.visitors_addresses().first(),
             "runtime": network.record.runtime().map(|runtime| runtime.number),
-            "ethereum": introduction::ethereum(&network.record), "network": old_forms::with_binary(json!(network.record)) });
+            "ethereum": evm_keys::access(&network.record),
+            "network": old_forms::with_binary(json!(network.record)) });
         if output.json || detach {
             output.line(&value, || network.record.id.clone());
         }

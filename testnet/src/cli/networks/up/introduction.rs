@@ -6,11 +6,6 @@ use crate::{
     network::record::Record,
     screen::{Screen, program},
 };
-use serde_json::{Value, json};
-use taonet_chain::{
-    ethereum::{DEV_CHAIN_ID, DEV_KEYS},
-    genesis::{LOCALNET_CHAIN_ID, LOCALNET_KEYS},
-};
 use taonet_node::proto::Production;
 use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
 
@@ -52,25 +47,4 @@ impl Up {
         };
         screen.line(format!(" Stop     {stop}\n"));
     }
-}
-
-/// The endpoint, chain id and funded keys for Ethereum tools. `None` if the genesis does not fund these keys.
-pub(super) fn ethereum(record: &Record) -> Option<Value> {
-    let first = record.nodes.first()?;
-    let (url, chain_id, keys) = match record.preset.as_str() {
-        "dev" => (first.rpc.clone(), DEV_CHAIN_ID, DEV_KEYS),
-        "localnet" => (first.substrate.as_ref()?.replacen("ws", "http", 1), LOCALNET_CHAIN_ID, LOCALNET_KEYS),
-        _ => return None,
-    };
-    let accounts = keys.map(|(address, key)| json!({ "address": address, "key": key }));
-    Some(json!({ "url": url, "chain_id": chain_id, "accounts": accounts }))
-}
-
-/// [`ethereum`] as the last lines of `taonet accounts`.
-pub(crate) fn ethereum_lines(record: &Record) -> String {
-    let Some(evm) = ethereum(record) else { return String::new() };
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let [first, second] = [0, 1].map(|index| text(&evm["accounts"][index]["key"]));
-    let (url, id) = (text(&evm["url"]), &evm["chain_id"]);
-    format!("\n\nEVM {url}   chain id {id}, and two funded keys:\n  {first}\n  {second}")
 }
