@@ -1,0 +1,50 @@
+//! What `taonet up` tells a newcomer about a network that is up. The accounts and keys are left to `taonet accounts`.
+
+use super::{Start, Up};
+use crate::{
+    cli::networks::status::substrate,
+    network::record::Record,
+    screen::{Screen, program},
+};
+use taonet_node::proto::Production;
+use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
+
+impl Up {
+    /// Prints the endpoints, some commands to try, and how to stop the network.
+    pub(super) fn introduce(&self, record: &Record, start: &Start<'_>, detach: bool, screen: &mut Screen) {
+        let Some(first) = record.nodes.first() else { return };
+        let program = program();
+        if let Some(url) = substrate(record) {
+            screen.line(format!(" SDK      {url:<26}for bittensor and btcli"));
+        }
+        screen.line(format!(" RPC      {:<26}with metrics at /metrics", first.rpc));
+        screen.line(match start.production {
+            Some(Production::Instant) => " Blocks   with every transaction\n".to_owned(),
+            Some(Production::Manual) => format!(" Blocks   manually: {program} dev mine 1\n"),
+            _ => format!(" Blocks   every {} ms\n", record.slot_ms),
+        });
+        let subnet = match record.neurons.is_empty() && self.fork.is_none() {
+            true => "subnets list".to_owned(),
+            false => format!("subnets show -u {}", start.netuid),
+        };
+        let seller = start.subnets.iter().find(|name| BuiltIn::named(name).is_some() && !self.bare);
+        let commands = [
+            Some((subnet, "prices, neurons and their pay")),
+            seller.map(|name| (format!("ask {name}"), "buy an answer from the miners")),
+            Some(("accounts".to_owned(), "funded accounts, and keys for contracts")),
+            Some(("status".to_owned(), "all nodes and neurons")),
+        ];
+        for (at, (words, effect)) in commands.into_iter().flatten().enumerate() {
+            screen.line(format!(" {:<9}{program} {words:<18} {effect}", if at == 0 { "Try" } else { "" }));
+        }
+        let stop = match (self.name.is_some(), detach) {
+            (true, true) => {
+                format!("{program} down --keep {}\n          Without --keep, it is removed.", record.id)
+            }
+            (true, false) => "Ctrl-C, which keeps the network".to_owned(),
+            (false, true) => format!("{program} down, which also removes the network"),
+            (false, false) => "Ctrl-C, which also removes the network".to_owned(),
+        };
+        screen.line(format!(" Stop     {stop}\n"));
+    }
+}
