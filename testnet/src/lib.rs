@@ -2,6 +2,7 @@
 //!
 //! - [`cli`] declares the commands and prints their results; [`screen`] shows their progress.
 //! - [`network`] starts, changes and stops a network of processes.
+//! - `drill` tries one fault after another on a validator's program.
 //! - [`load`] sends transactions to real nodes and measures the results.
 //! - [`init`] creates the files of a new subnet.
 //!
@@ -9,6 +10,8 @@
 
 #[cfg(feature = "processes")]
 pub mod cli;
+#[cfg(feature = "processes")]
+mod drill;
 #[cfg(feature = "processes")]
 pub mod init;
 #[cfg(feature = "processes")]

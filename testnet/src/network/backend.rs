@@ -18,21 +18,15 @@
 use super::{
     Options, Running,
     blocks::{
-        health::Health,
         pace::{self, Pace},
-        rounds,
         time::TimeControl,
-        waiting,
     },
-    links::{Change, Faults},
+    faults::links::{Change, Faults},
+    health::Health,
     node,
-    programs::{
-        failure::with_kept_logs,
-        sdk,
-        waits::{self, Goal, Pending},
-        wallet,
-    },
+    programs::{failure::with_kept_logs, sdk, wallet},
     stored::record::{Home, NodeRecord},
+    waits::{self, Goal, Pending, rounds, waiting},
 };
 use std::{collections::VecDeque, fs, path::Path, time::Duration};
 use taonet_chain::{

@@ -15,11 +15,9 @@ pub use neurons::{AddedNeuron, NewNeuron};
 
 use super::{
     Running,
-    blocks::{
-        health::{Health, with_quorum},
-        time::TimeControl,
-    },
-    neuron_links::ports,
+    blocks::time::TimeControl,
+    faults::neuron_links::ports,
+    health::{Health, with_quorum},
     node::{self, NodeState, failure, system_failure},
     plan::Preset,
     process::{Process, Writers},

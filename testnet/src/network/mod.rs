@@ -47,19 +47,15 @@
 //! # }
 //! ```
 
-pub(crate) mod asking;
 pub mod backend;
 pub(crate) mod blocks;
 pub(crate) mod calls;
-pub(crate) mod drill;
+pub(crate) mod faults;
+pub(crate) mod health;
 mod key;
-pub mod links;
-pub(crate) mod lost;
 pub mod members;
-pub(crate) mod neuron_links;
 pub mod neurons;
 pub mod node;
-pub(crate) mod outlook;
 pub mod plan;
 mod ports;
 pub mod process;
@@ -68,21 +64,25 @@ pub(crate) mod remote;
 pub(crate) mod stored;
 #[cfg(test)]
 mod tests;
+pub(crate) mod waits;
 
-pub use blocks::{epochs, time};
+pub use blocks::time;
+pub use faults::links;
+pub use health::epochs;
 pub use plan::{Fork, Options};
 pub use programs::wrapper::wrap;
 pub use remote::{hosts, kubernetes};
 pub use stored::{record, state};
 
 use crate::screen::Screen;
-use blocks::{awaited, forbidden, pace, time::TimeControl};
+use blocks::{pace, time::TimeControl};
+use faults::neuron_links;
 use links::Faults;
 use node::{Node, failure, system_failure};
 use plan::Preset;
 use ports::Ports;
 use process::{OwnerLock, Process};
-use programs::{failure, serving, sleeps, start_order, wallet};
+use programs::{failure, sleeps, wallet};
 use record::{Home, NeuronRecord, NodeRecord, Record};
 use remote::visitors::Opening;
 use std::{
@@ -101,6 +101,7 @@ use taonet_node::{
     proto::{Block, Production},
     store::Syncs,
 };
+use waits::{awaited, forbidden, serving, start_order};
 
 /// The maximum number of attempts to start a network. The start is tried again only if another program has taken one of
 /// the planned ports.
@@ -137,7 +138,7 @@ pub(crate) struct NewNetwork<'a> {
 }
 
 impl<'a> NewNetwork<'a> {
-    fn new(home: &'a Home, options: &'a Options) -> NewNetwork<'a> {
+    pub(crate) fn new(home: &'a Home, options: &'a Options) -> NewNetwork<'a> {
         NewNetwork {
             home,
             options,
@@ -204,7 +205,7 @@ impl Running {
     }
 
     /// Like [`Running::start_showing`]. `until_ready` waits for the neurons.
-    async fn start_with(
+    pub(crate) async fn start_with(
         new: NewNetwork<'_>,
         screen: &mut Screen,
         mut nodes_agree: impl FnMut(&Screen),

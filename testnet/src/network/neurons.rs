@@ -18,16 +18,17 @@
 //! 3. The hotkey of the neuron `NAME` has the URI `//NAME`. Its coldkey is a development account.
 
 use super::{
+    faults::neuron_links::ports::{self, OwnLink},
     key,
-    neuron_links::ports::{self, OwnLink},
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     ports::Ports,
     process::{Process, stop_all, wait_until},
-    programs::{on_chain, proxy, sdk, shim, version_key, wallet, wrapper},
+    programs::{proxy, sdk, shim, wallet, wrapper},
     stored::{
         record::{FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet},
         syncs,
     },
+    waits::{on_chain, version_key},
 };
 use rustix::process::Signal;
 use std::{

@@ -57,7 +57,7 @@ const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 const LOG_LINES: usize = 20;
 
 /// Builds the error for a failed check. `name` is the node, neuron or computer that was checked.
-pub(super) fn failure(name: &str, check: impl fmt::Display) -> ApiError {
+pub(crate) fn failure(name: &str, check: impl fmt::Display) -> ApiError {
     let remedy =
         "Run the command again. While a network exists, `taonet status` and `taonet logs` show more.";
     let sentence = format!("{name}: {check}");
@@ -77,7 +77,7 @@ pub(super) fn failure_with_log(name: &str, check: impl fmt::Display, log: &Path)
 }
 
 /// A [`failure`] of the operating system.
-pub(super) fn system_failure(what: &str, error: &io::Error) -> ApiError {
+pub(crate) fn system_failure(what: &str, error: &io::Error) -> ApiError {
     failure("this computer", format!("{what}: {error}"))
 }
 

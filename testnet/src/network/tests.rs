@@ -2,7 +2,7 @@
 
 use super::{
     blocks::time::{self, Absent, Productions, TimeControl, list, remedies},
-    links::{Change, Faults, Quorum},
+    faults::links::{Change, Faults, Quorum},
     neurons::{self, of_setup},
     node::{NodeState, connect, restart},
     plan::{Options, Preset, make},

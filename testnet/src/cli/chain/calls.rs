@@ -10,7 +10,7 @@ use crate::{
     },
     network::{
         calls::{Calls, MAX_CALLS, Row, Wanted},
-        neuron_links::{Traffic, traffic},
+        faults::neuron_links::{Traffic, traffic},
     },
 };
 use clap::Args;

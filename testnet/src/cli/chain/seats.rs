@@ -6,7 +6,7 @@ use crate::{
         input::{lookup, names::Names},
         output::wrap,
     },
-    network::{links::Quorum, stored::seats::dependence},
+    network::{faults::links::Quorum, stored::seats::dependence},
 };
 use taonet_chain::{
     AccountId, AuthoritySet, BlockContext, Call, ConsensusMode, Hash, dispatch,

@@ -23,15 +23,18 @@ use crate::{
         output::{CliError, Outcome, Output, block_on},
     },
     network::{
-        blocks::{awaited::Awaited, time::next_epoch},
+        blocks::time::next_epoch,
         programs::{
             crashes,
             failure::{keep_logs, of_program},
-            on_chain::open_axon,
-            state::{Facts, OnChain},
-            waits::is_lost,
         },
         record::{NeuronRecord, Record},
+        waits::{
+            awaited::Awaited,
+            is_lost,
+            on_chain::open_axon,
+            state::{Facts, OnChain},
+        },
     },
     screen::Screen,
 };

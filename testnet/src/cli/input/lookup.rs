@@ -4,8 +4,9 @@ use super::{last_started, questions};
 use crate::{
     cli::output::{CliError, EXIT_USAGE, remark},
     network::{
-        Options, hosts,
-        neuron_links::ports::OwnLink,
+        Options,
+        faults::neuron_links::ports::OwnLink,
+        hosts,
         node::NodeState,
         record::{Home, NodeRecord, Record},
     },

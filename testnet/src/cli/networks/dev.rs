@@ -19,8 +19,10 @@ use crate::{
         },
     },
     network::{
-        blocks::health::Health,
-        outlook::{will_depend, will_stop},
+        health::{
+            Health,
+            outlook::{will_depend, will_stop},
+        },
         record::{Home, NodeRecord, Record},
         stored::turn::Turn,
         time::{TimeControl, mode_name, next_epoch},

@@ -5,11 +5,8 @@ use crate::{
         input::lookup::Source,
         output::{CliError, EXIT_INTERRUPTED, EXIT_NOT_TRIED, Outcome, Output, Signals, block_on, wrap},
     },
-    network::{
-        drill::{Drill, Finding, Progress, Row, Subject, Verdict},
-        neurons::VALIDATOR,
-        plan::Options,
-    },
+    drill::{Drill, Finding, Progress, Row, Subject, Verdict},
+    network::{neurons::VALIDATOR, plan::Options},
     screen::{Screen, program},
 };
 use clap::{Args, ValueEnum};

@@ -4,9 +4,11 @@ use super::{stalled::naming_paused_nodes, status::why_no_blocks};
 use crate::{
     cli::output::{CliError, Output, exact},
     network::{
-        blocks::health::Health,
+        health::{
+            Health,
+            outlook::{will_depend, will_stop},
+        },
         members::{AddedNeuron, NewNeuron},
-        outlook::{will_depend, will_stop},
         record::Record,
         time::Productions,
     },

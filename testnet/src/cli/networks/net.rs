@@ -20,11 +20,12 @@ use crate::{
         output::{CliError, Outcome, Output, block_on, prefix, system, table::Table},
     },
     network::{
-        blocks::health::{Health, NO_QUORUM},
-        links::{Change, Faults, Quorum, describe, status_name},
-        neuron_links::{self, ports},
+        faults::{
+            links::{Change, Faults, Quorum, describe, status_name},
+            neuron_links::{self, ports},
+        },
+        health::{Health, NO_QUORUM, outlook::will_stop},
         node::{self, Node, NodeState},
-        outlook::will_stop,
         record::{NodeRecord, Record},
         time::{Productions, mode_name},
     },

@@ -6,7 +6,7 @@ use crate::{
         output::{CliError, Outcome, Output, block_on, system},
     },
     network::{
-        neuron_links::ports,
+        faults::neuron_links::ports,
         plan::Preset,
         programs::{proxy, sdk, shim},
         record::Record,

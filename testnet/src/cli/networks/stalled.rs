@@ -6,7 +6,7 @@ use crate::{
         output::Output,
     },
     network::{
-        blocks::health::{self, Health},
+        health::{self, Health},
         node::NodeState,
         record::{NodeRecord, Record},
     },

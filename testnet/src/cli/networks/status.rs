@@ -12,8 +12,8 @@ use crate::{
         output::{self, CliError, Outcome, Output, block_on, grouped, prefix, table::Table},
     },
     network::{
-        blocks::health::Health,
-        links::Quorum,
+        faults::links::Quorum,
+        health::Health,
         node::NodeState,
         plan::Preset,
         process::stop_all,

@@ -6,7 +6,7 @@ use crate::{
         chain::ask::collections,
         output::{CliError, exact, without_control_codes},
     },
-    network::{Running, blocks::health::Health, node::NodeState, programs::crashes, record::Record},
+    network::{Running, health::Health, node::NodeState, programs::crashes, record::Record},
     screen::{Screen, program, wrapping::list},
 };
 use std::{

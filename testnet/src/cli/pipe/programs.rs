@@ -4,9 +4,10 @@ use super::Answer;
 use crate::{
     cli::output::block_on,
     network::{
-        blocks::{awaited::Awaited, follow::Follower},
-        programs::{crashes, failure::keep_logs, waits::IF_IT_SLEEPS},
+        blocks::follow::Follower,
+        programs::{crashes, failure::keep_logs},
         record::Record,
+        waits::{IF_IT_SLEEPS, awaited::Awaited},
     },
 };
 use serde::Deserialize;

@@ -63,7 +63,7 @@ impl Held {
     }
 
     /// Whether another command is at work, and will set the mode.
-    pub(super) fn by_another(dir: &Path) -> bool {
+    pub(crate) fn by_another(dir: &Path) -> bool {
         Held::read(dir).is_some_and(|held| !held.is_abandoned() && held.by != Some(Process::this()))
     }
 

@@ -9,14 +9,13 @@
 //!    network's folder remembers that, also if the mining command or the mining node is killed.
 
 use super::{
-    health::closed_links,
     held::{Held, mode_name},
     time::{Absent, TimeControl, list, remedies},
 };
 use crate::network::{
-    links::{Faults, Quorum},
+    faults::links::{Faults, Quorum},
+    health::{closed_links, outlook::Outlook},
     node::NodeState,
-    outlook::Outlook,
     stored::{folders::unwritable, furthest::furthest, record::Record},
 };
 use std::{fs, io::ErrorKind};

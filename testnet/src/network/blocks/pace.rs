@@ -18,19 +18,21 @@
 //!    to reveal is due too. A block comes after [`LONGEST_PAUSE`] at the latest. It takes that long while a validator
 //!    computes whose weights are due, so that a transaction does not expire while it is being signed.
 
-use super::{forbidden::RATE_LIMIT, time::TimeControl, waiting::before_block};
+use super::time::TimeControl;
 use crate::{
     network::{
-        neuron_links,
+        faults::neuron_links,
         neurons::VALIDATOR,
         node::{NodeState, request_failure},
-        programs::{
-            crashes::warning,
+        programs::crashes::warning,
+        stored::record::{NeuronRecord, Record},
+        waits::{
+            forbidden::RATE_LIMIT,
             look::{Look, has_submitted},
             on_chain::parameter,
             state::{Lack, OnChain},
+            waiting::before_block,
         },
-        stored::record::{NeuronRecord, Record},
     },
     screen::Screen,
 };

@@ -17,16 +17,17 @@
 
 pub use super::held::mode_name;
 
-use super::{
-    health::{Health, with_quorum},
-    held::{Held, Holding},
-};
+use super::held::{Held, Holding};
 use crate::network::{
-    asking::{SILENT, in_order, in_time},
+    health::{
+        Health,
+        asking::{SILENT, in_order, in_time},
+        with_quorum,
+    },
     neurons::VALIDATOR,
     node::{Node, NodeState, disagreement, reach},
-    programs::state::{Facts, State},
     stored::{record::Record, turn::Turn},
+    waits::state::{Facts, State},
 };
 use std::{
     fmt,

@@ -13,12 +13,13 @@ use crate::network::{
     plan::limits::MAX_NEURON_PROCESSES,
     ports::Ports,
     process::stop_all,
-    programs::{assignment, failure::Diagnosis, sdk, serving},
+    programs::{assignment, failure::Diagnosis, sdk},
     stored::{
         folders::{remove_folder, unwritable},
         names,
         record::{NOT_AWAITED, NeuronRecord, OPENED, Record},
     },
+    waits::serving,
 };
 use serde::Serialize;
 use std::{fs, path::PathBuf};

@@ -12,8 +12,8 @@
 
 use super::{Chain, signing_key};
 use crate::network::{
-    blocks::health::Health,
-    links::Faults,
+    faults::links::Faults,
+    health::Health,
     neurons,
     node::{self, NodeState, failure, stuck},
     plan::{limits::MAX_NODES, nodes as folders},

@@ -8,7 +8,7 @@
 
 use super::{Chain, signing_key};
 use crate::network::{
-    neuron_links::position,
+    faults::neuron_links::position,
     stored::{
         folders::unwritable,
         record::{NeuronRecord, Record},

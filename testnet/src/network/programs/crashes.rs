@@ -2,11 +2,13 @@
 
 use super::{
     failure::{Diagnosis, of_program},
-    state::{Facts, State},
     trouble::{self, Kind},
     wallet,
 };
-use crate::network::stored::record::{NeuronRecord, OPENED, Record};
+use crate::network::{
+    stored::record::{NeuronRecord, OPENED, Record},
+    waits::state::{Facts, State},
+};
 use std::time::Duration;
 use taonet_node::ApiError;
 use tokio::time::sleep;
@@ -30,7 +32,7 @@ pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -
 }
 
 /// The failure of [`none_ended`].
-pub(super) fn first_crash(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Option<Diagnosis> {
+pub(crate) fn first_crash(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Option<Diagnosis> {
     // Check the process first, and `is_restarting` second. A restart sets that flag before the old process ends, and
     // clears the flag once the new process runs. If the two checks were swapped, a restart that begins between them
     // would look like a crash.

@@ -18,8 +18,8 @@
 
 use super::{imports, wallet};
 use crate::network::{
+    faults::neuron_links::ports::OwnLink,
     key::{self, account},
-    neuron_links::ports::OwnLink,
     stored::record::{NeuronRecord, Record},
 };
 use std::{collections::BTreeMap, ffi::OsString, path::Path};

@@ -10,15 +10,13 @@
 //!    [`Kind::Waits`] if the shim says that it is alive, and is [`Kind::Silent`] if not.
 //! 3. What the program does afterwards overrules all that ([`Kind::holds`]).
 
-use super::{
-    on_chain::{metagraph, open_axon},
-    traceback,
-};
+use super::traceback;
 use crate::network::{
-    neuron_links,
+    faults::neuron_links,
     node::tail,
     process::Process,
     stored::record::{NeuronRecord, Record},
+    waits::on_chain::{metagraph, open_axon},
 };
 use rustix::process::{Pid, test_kill_process};
 use serde::{Deserialize, Serialize};
@@ -106,7 +104,7 @@ pub(crate) fn of(neuron: &NeuronRecord) -> Option<Trouble> {
 }
 
 impl Trouble {
-    pub(super) fn sleeps_beyond(&self, wait: Duration) -> bool {
+    pub(crate) fn sleeps_beyond(&self, wait: Duration) -> bool {
         self.sleep_left() > Some(wait.as_secs_f64())
     }
 

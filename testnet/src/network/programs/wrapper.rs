@@ -39,7 +39,7 @@ use tokio::{
 pub(crate) const DIR_VARIABLE: &str = "TAONET_NEURON_DIR";
 
 /// A file in a neuron's folder. The program does not start while somebody has a lock on it (`start_order.rs`).
-pub(super) const HELD_BACK: &str = "waits-for-miners";
+pub(crate) const HELD_BACK: &str = "waits-for-miners";
 
 /// How often the wrapper looks at that lock.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);

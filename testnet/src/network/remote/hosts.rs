@@ -18,7 +18,7 @@
 use super::{P2P_PORT, RPC_PORT, settings};
 use crate::{
     network::{
-        links::Quorum,
+        faults::links::Quorum,
         neurons,
         plan::{self, Options, invalid},
         ports::Ports,

@@ -16,17 +16,16 @@ use super::{
 use crate::{
     network::{
         NewNetwork, Options, Running,
-        blocks::{health::Health, held::Held, time::TimeControl},
-        links::Faults,
+        blocks::{held::Held, time::TimeControl},
+        faults::links::Faults,
+        health::Health,
         neurons,
         node::{self, Node, NodeState},
         plan,
         ports::Ports,
         process::{OwnerLock, Process},
-        programs::{
-            assignment::{self, Programs},
-            serving, start_order,
-        },
+        programs::assignment::{self, Programs},
+        waits::{serving, start_order},
     },
     screen::Screen,
 };
@@ -312,7 +311,7 @@ impl Running {
         // While hundreds of programs start, this thread answers no ping, so the old connection may have closed.
         let client = first.record.connect().await?;
         let works = serving::again(&client, &self.record, &started, held_back);
-        let works = crate::network::blocks::awaited::saying(&self.record, screen, works).await;
+        let works = crate::network::waits::awaited::saying(&self.record, screen, works).await;
         works.map_err(|failure| failure.error)?;
         screen.done("neurons", format!("{} started", started.len()));
         Ok(())

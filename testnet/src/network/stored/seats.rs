@@ -2,7 +2,7 @@
 //! a time before `taonet net remove`.
 
 use super::record::{NodeRecord, Record};
-use crate::network::links::Quorum;
+use crate::network::faults::links::Quorum;
 use std::io::{self, Write};
 use taonet_chain::{AuthoritySet, DevOptions, Keypair};
 use taonet_node::files;

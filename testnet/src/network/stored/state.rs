@@ -17,12 +17,10 @@ use super::{
 use crate::{
     network::{
         self, Options, Running,
-        blocks::{
-            health::{Health, no_quorum},
-            held::Held,
-        },
+        blocks::held::Held,
+        faults::links::Quorum,
+        health::{Health, no_quorum},
         key,
-        links::Quorum,
         neurons::{self, MINER, VALIDATOR},
         plan::{
             self,

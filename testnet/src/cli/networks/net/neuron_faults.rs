@@ -3,12 +3,14 @@
 use crate::{
     cli::output::{CliError, Output, table::Table},
     network::{
-        links::Change,
+        faults::{
+            links::Change,
+            neuron_links::{self, NeuronChange, Traffic, ports},
+        },
         members::replaced::Replaced,
-        neuron_links::{self, NeuronChange, Traffic, ports},
         neurons,
-        programs::serving,
         record::Record,
+        waits::serving,
     },
 };
 use clap::Args;

@@ -10,13 +10,13 @@ use super::{named, select_of, split};
 use crate::{
     cli::output::CliError,
     network::{
-        lost::wait_for_chain,
-        neuron_links, neurons,
+        faults::{lost::wait_for_chain, neuron_links},
+        health::outlook::will_stop,
+        neurons,
         node::{self, NodeState},
-        outlook::will_stop,
         process::Process,
-        programs::serving,
         record::{NodeRecord, Record},
+        waits::serving,
     },
     screen::Screen,
 };
@@ -109,7 +109,7 @@ impl Action {
                     .await
                     .map_err(|failure| failure.error)
             };
-            if let Err(failure) = crate::network::blocks::awaited::saying(record, screen, works).await {
+            if let Err(failure) = crate::network::waits::awaited::saying(record, screen, works).await {
                 done.retain(|one| *one != record.nodes.len() + index);
                 failed = failed.or(Some(failure));
             }

@@ -16,7 +16,7 @@ use crate::{
         output::{block_on, system},
     },
     network::{
-        blocks::health::Health,
+        health::Health,
         record::{NeuronRecord, NodeRecord, Record},
         time::mode_name,
     },

@@ -3,7 +3,7 @@
 use super::verdict;
 use crate::{
     cli::output::{CliError, Outcome, Output, block_on, failure_if, table::Table},
-    network::asking::{SILENT, in_order, in_time},
+    network::health::asking::{SILENT, in_order, in_time},
 };
 use serde_json::json;
 use taonet_node::{

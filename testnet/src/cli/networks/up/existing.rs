@@ -14,7 +14,7 @@ use crate::{
     },
     network::{
         Running,
-        blocks::health::Health,
+        health::Health,
         plan,
         record::{Home, Record},
         state::StateFile,

@@ -9,8 +9,8 @@ use super::{
     trial::{Stop, Trial},
 };
 use crate::network::{
-    calls::Row as Sent, members::NewNeuron, neuron_links::position, neurons, node::failure, plan::Options,
-    stored::names::hotkey_uri,
+    calls::Row as Sent, faults::neuron_links::position, members::NewNeuron, neurons, node::failure,
+    plan::Options, stored::names::hotkey_uri,
 };
 use std::net::Ipv4Addr;
 use taonet_chain::{AxonInfo, Call, params::ParamId};

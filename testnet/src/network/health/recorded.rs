@@ -1,18 +1,16 @@
 //! What only the folder and the processes of a network tell about its health.
 
+use super::asking::in_time;
 use crate::network::{
-    asking::in_time,
     blocks::held::Held,
-    links::Faults,
+    faults::links::Faults,
     node::NodeState,
-    programs::{
-        state::{self, State},
-        trouble,
-    },
+    programs::trouble,
     stored::{
         record::{NeuronRecord, NodeRecord, Record},
         seats::{BEFORE_SEATS, Vacancy},
     },
+    waits::state::{self, State},
 };
 use std::{collections::BTreeSet, fs};
 use taonet_chain::{AccountId, text::quoted};

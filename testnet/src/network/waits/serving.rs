@@ -1,15 +1,12 @@
 //! Waits until neurons work, after their start or their restart.
 
-use super::{
-    failure::Diagnosis,
-    start_order::HeldBack,
-    waits::{self, Goal, Pending},
-    wallet,
-};
+use super::{Goal, Pending, start_order::HeldBack};
 use crate::network::{
     neurons::VALIDATOR,
     node::Node,
+    programs::{failure::Diagnosis, wallet},
     stored::record::{NeuronRecord, Record},
+    waits,
 };
 use taonet_node::{ApiError, Client, proto::Production};
 use taonet_subnets::neurons::MinerPolicy;

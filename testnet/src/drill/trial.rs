@@ -17,18 +17,17 @@ use crate::{
             time::TimeControl,
         },
         calls::{MAX_CALLS, Outcome, Row as Sent, Wanted},
-        neuron_links::{self, NeuronChange, Traffic},
+        faults::neuron_links::{self, NeuronChange, Traffic},
         node::system_failure,
         plan::Options,
-        programs::{
-            failure::Diagnosis,
+        programs::{failure::Diagnosis, user_home},
+        stored::record::{Home, NeuronRecord, Record},
+        waits::{
+            MAX_STRETCH, TIMEOUT_VARIABLE,
             on_chain::parameter,
             serving,
             state::{Facts, State},
-            user_home,
-            waits::{MAX_STRETCH, TIMEOUT_VARIABLE},
         },
-        stored::record::{Home, NeuronRecord, Record},
     },
     screen::Screen,
 };

@@ -4,7 +4,7 @@
 
 use super::ports::{OwnLink, sdk_node};
 use crate::network::{
-    links::describe,
+    faults::links::describe,
     stored::record::{NeuronRecord, Record},
 };
 use serde::Serialize;

@@ -13,8 +13,8 @@ mod traffic;
 
 pub(crate) use traffic::{Traffic, requests, traffic};
 
-use super::{
-    links::Change,
+use super::links::Change;
+use crate::network::{
     node::{NodeState, request_failure},
     stored::record::{NeuronRecord, Record},
 };

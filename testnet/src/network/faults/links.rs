@@ -9,7 +9,7 @@
 //! 3. A new partition replaces the cuts of the previous partition; latency, jitter and loss do not change.
 //! 4. A block needs connected authorities with more than two thirds of the voting power.
 
-use super::{
+use crate::network::{
     node::{NodeState, system_failure},
     stored::record::Record,
 };
@@ -158,7 +158,7 @@ impl Faults {
     }
 
     /// The settings of one node.
-    pub(super) fn of(&self, node: usize, accounts: &[AccountId]) -> NodeFaults {
+    pub(crate) fn of(&self, node: usize, accounts: &[AccountId]) -> NodeFaults {
         let own = self.links.range((node, 0)..=(node, usize::MAX));
         let links = own.filter_map(|(&(_, to), &link)| Some((*accounts.get(to)?, link)));
         NodeFaults { seed: self.seed, links: links.collect() }

@@ -22,10 +22,11 @@ mod written;
 pub(crate) use rows::Row;
 pub(crate) use trial::Subject;
 
-use super::{
+use crate::network::{
     neurons::VALIDATOR,
     node::system_failure,
-    programs::{crashes, failure, state::State},
+    programs::{crashes, failure},
+    waits::state::State,
 };
 use rows::Reach;
 use serde::Serialize;

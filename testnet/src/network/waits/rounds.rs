@@ -4,9 +4,9 @@
 //! A validator is ready when it has seen the last block, has the answers of its round, and has submitted the weights
 //! that are due. A paid round can need a block, for its deposit into a payment channel.
 
+use super::look::{has_pending, has_submitted};
 use crate::network::{
     node::NodeState,
-    programs::look::{has_pending, has_submitted},
     stored::record::{NeuronRecord, Record},
 };
 use std::time::Duration;

@@ -1,12 +1,12 @@
 //! Collects the facts about a neuron, from which `state.rs` tells its state.
 
 use super::{
+    forbidden,
     on_chain::{metagraph, open_axon},
     state::{Facts, Life, OnChain},
-    trouble,
 };
 use crate::network::{
-    blocks::forbidden, calls::Wanted, neuron_links, neurons::VALIDATOR, node::NodeState,
+    calls::Wanted, faults::neuron_links, neurons::VALIDATOR, node::NodeState, programs::trouble,
     stored::record::NeuronRecord,
 };
 use std::{

@@ -8,7 +8,7 @@
 //! 3. A traceback counts only while the program has done nothing since (`trouble.rs`).
 //! 4. A program that may crash, and has, is treated like one that the user has paused.
 
-use super::trouble::Kind;
+use crate::network::programs::trouble::Kind;
 
 /// A miner must publish its axon within this number of blocks.
 pub(crate) const BLOCKS_TO_SERVE: u64 = 4;

@@ -7,15 +7,17 @@
 //! 2. A wait fails if such a cause is found [`LOOKS`] times in a row, and no block comes meanwhile.
 //! 3. The judging is done by [`taonet_node::health`]. This module adds what the record knows (`recorded.rs`).
 
+pub(crate) mod asking;
+pub mod epochs;
+pub(crate) mod outlook;
 mod recorded;
 
 pub(crate) use recorded::closed_links;
 pub(crate) use taonet_node::health::NO_QUORUM;
 
-use super::held::{Held, mode_name};
-use crate::network::{
-    asking::in_time,
-    links::Quorum,
+use super::{
+    blocks::held::{Held, mode_name},
+    faults::links::Quorum,
     node::NodeState,
     programs::crashes,
     stored::{
@@ -23,6 +25,7 @@ use crate::network::{
         seats::Vacancy,
     },
 };
+use asking::in_time;
 use std::{path::Path, time::Duration};
 use taonet_chain::{AccountId, Code};
 use taonet_node::{

@@ -4,7 +4,7 @@ use super::{
     trial::{Stop, Trial},
     written::Earlier,
 };
-use crate::network::{calls::Row as Sent, neuron_links::NeuronChange, neurons};
+use crate::network::{calls::Row as Sent, faults::neuron_links::NeuronChange, neurons};
 use std::time::Duration;
 use taonet_chain::{CallError, params::ParamId};
 use taonet_node::ApiError;

@@ -1,20 +1,20 @@
 //! Says what a network lacks for its next step, during a long wait and after a timeout.
 
-use super::forbidden;
-use crate::network::{
-    asking::ANSWER_TIMEOUT,
-    neurons::VALIDATOR,
-    node::NodeState,
-    programs::{
-        failure::of_program,
-        look::{Look, has_submitted},
-        state::{Lack, OnChain},
-        trouble,
-        waits::lack,
-    },
-    stored::record::{NeuronRecord, Record},
+use super::{
+    forbidden, lack,
+    look::{Look, has_submitted},
+    state::{Lack, OnChain},
 };
-use crate::screen::Screen;
+use crate::{
+    network::{
+        health::asking::ANSWER_TIMEOUT,
+        neurons::VALIDATOR,
+        node::NodeState,
+        programs::{failure::of_program, trouble},
+        stored::record::{NeuronRecord, Record},
+    },
+    screen::Screen,
+};
 use std::time::Duration;
 use taonet_node::ApiError;
 use tokio::time::{sleep, timeout};

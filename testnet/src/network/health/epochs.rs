@@ -12,10 +12,12 @@
 //!    - At least two miners earn different amounts. If the network comes from a network file, it is enough that one
 //!      miner earns something.
 
-pub use crate::network::programs::{
-    crashes::{ended, has_ended, none_ended, until_one_ends},
-    on_chain::open_axon,
-    serving::{serving, serving_again},
+pub use crate::network::{
+    programs::crashes::{ended, has_ended, none_ended, until_one_ends},
+    waits::{
+        on_chain::open_axon,
+        serving::{serving, serving_again},
+    },
 };
 
 use crate::{
@@ -23,8 +25,8 @@ use crate::{
         neurons::VALIDATOR,
         node::{self, Node},
         plan,
-        programs::{on_chain::parameter, waits::EPOCHS_TO_WEIGHTS},
         stored::record::{AccountRecord, NeuronRecord, Record},
+        waits::{EPOCHS_TO_WEIGHTS, on_chain::parameter},
     },
     screen::Screen,
 };

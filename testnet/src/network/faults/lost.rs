@@ -1,12 +1,14 @@
 //! Restarts of a node that has lost its database. The node finds its way back by itself; the command only waits, so
 //! that the next command does not meet a node at block 0, and says so if there is no way back.
 
-use super::{
-    blocks::health::Health,
-    node::NodeState,
-    stored::record::{NodeRecord, Record},
+use crate::{
+    network::{
+        health::Health,
+        node::NodeState,
+        stored::record::{NodeRecord, Record},
+    },
+    screen::Screen,
 };
-use crate::screen::Screen;
 use std::{fs, io, time::Duration};
 use taonet_node::{
     ApiError,
@@ -26,7 +28,7 @@ impl NodeRecord {
     }
 
     /// Tells a node that has lost its database that it has run before, in case it has lost its own note too.
-    pub(super) fn note_lost_database(&self) -> io::Result<()> {
+    pub(crate) fn note_lost_database(&self) -> io::Result<()> {
         let note = self.dir.join(HAS_BLOCKS);
         if self.has_lost_database() && !note.exists() { fs::write(note, "") } else { Ok(()) }
     }

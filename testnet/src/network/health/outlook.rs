@@ -1,8 +1,8 @@
 //! Foresees whether the network can still make blocks after a command, so that the command can say so first.
 
-use super::{
-    blocks::health::{Health, closed_links},
-    links::{Faults, Quorum},
+use super::{Health, closed_links};
+use crate::network::{
+    faults::links::{Faults, Quorum},
     stored::record::Record,
 };
 use taonet_chain::AuthoritySet;

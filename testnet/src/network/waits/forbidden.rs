@@ -5,14 +5,14 @@
 //! 2. The official SDK sends only when *more* blocks than the rate limit have passed. So the rate limit counts for two
 //!    blocks longer here than on the chain.
 //! 3. The chain takes a commit without a permit, but would refuse its weights.
-//! 4. Only the program knows its version key, so that is judged by what it has sent (`programs/version_key.rs`).
+//! 4. Only the program knows its version key, so that is judged by what it has sent (`version_key.rs`).
 
+use super::{
+    on_chain::{metagraph, parameter},
+    version_key::is_outdated,
+};
 use crate::network::{
     neurons::VALIDATOR,
-    programs::{
-        on_chain::{metagraph, parameter},
-        version_key::is_outdated,
-    },
     stored::{
         names::spelled,
         record::{NeuronRecord, Record},

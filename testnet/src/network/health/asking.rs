@@ -1,7 +1,7 @@
 //! Asks the nodes of a network. Every command that must go on without a node's answer asks in this way, so all agree on
 //! which node is silent.
 
-use super::{
+use crate::network::{
     node::NodeState,
     stored::record::{NodeRecord, Record},
 };

@@ -2,11 +2,11 @@
 
 use super::trial::{Stop, Trial};
 use crate::network::{
-    links::Change,
-    neuron_links::NeuronChange,
+    faults::{links::Change, neuron_links::NeuronChange},
     neurons,
-    programs::{sleeps, state::State},
+    programs::sleeps,
     stored::folders::unwritable,
+    waits::state::State,
 };
 use std::{env, time::Duration};
 use taonet_consensus::LinkStatus;

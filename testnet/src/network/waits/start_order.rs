@@ -9,8 +9,9 @@
 //! 2. A miner may itself wait for a validator. So the start holds validators back only for as long as a miner may take,
 //!    and then gives the miners that time again.
 
-use super::wrapper::HELD_BACK;
-use crate::network::{neurons::VALIDATOR, node::system_failure, stored::record::NeuronRecord};
+use crate::network::{
+    neurons::VALIDATOR, node::system_failure, programs::wrapper::HELD_BACK, stored::record::NeuronRecord,
+};
 use std::{fs::File, io};
 use taonet_node::ApiError;
 

@@ -7,20 +7,30 @@
 //! 3. It goes on without a neuron that is hindered. A start first gives a permit or a rate limit one epoch to pass.
 //! 4. The time in which a starting program had to wait for a processor does not count, up to [`MAX_STRETCH`].
 
+pub(crate) mod awaited;
+pub(crate) mod forbidden;
+pub(crate) mod look;
+pub(crate) mod on_chain;
+pub(crate) mod rounds;
+pub(crate) mod serving;
+pub(crate) mod start_order;
+pub(crate) mod state;
+pub(crate) mod version_key;
+pub(crate) mod waiting;
+
 use super::{
-    crashes::first_crash,
-    failure::{Diagnosis, of_program},
-    look::{Hindrance, Look, has_submitted},
-    state::{BLOCKS_TO_SERVE, Facts, Lack, Life, State},
-    trouble::{self, Kind},
-};
-use crate::network::{
-    blocks::forbidden,
-    neuron_links,
+    faults::neuron_links,
     neurons::VALIDATOR,
     node::request_failure,
+    programs::{
+        crashes::first_crash,
+        failure::{Diagnosis, of_program},
+        trouble::{self, Kind},
+    },
     stored::record::{NeuronRecord, Record},
 };
+use look::{Hindrance, Look, has_submitted};
+use state::{BLOCKS_TO_SERVE, Facts, Lack, Life, State};
 use std::{env, time::Duration};
 use taonet_node::{ApiError, Client};
 use taonet_subnets::values;

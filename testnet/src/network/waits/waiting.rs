@@ -1,17 +1,14 @@
 //! In scenarios and with `--with-neurons`, each block waits for the neurons, so that the neurons take part in every
-//! epoch. `programs/state.rs` says what a block waits for, and `programs/waits.rs` for how long.
+//! epoch. `state.rs` says what a block waits for, and `waits.rs` for how long.
 
+use super::{Goal, Pending, look::Look};
 use crate::network::{
     calls::{MAX_CALLS, Outcome, Wanted},
     neurons::VALIDATOR,
     node::request_failure,
-    programs::{
-        failure::with_kept_logs,
-        look::Look,
-        waits::{self, Goal, Pending},
-        wallet,
-    },
+    programs::{failure::with_kept_logs, wallet},
     stored::record::{NeuronRecord, Record},
+    waits,
 };
 use std::time::Duration;
 use taonet_node::{ApiError, client::Client};
