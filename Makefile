@@ -59,7 +59,7 @@ lint-scripts:
 	@sh scripts/lint.sh
 
 lint-workflows:
-	@actionlint .github/workflows/*.yml testnet/skeleton/ci.yml testnet/python/skeleton/ci.yml
+	@actionlint .github/workflows/*.yml testnet/templates/rust/ci.yml testnet/templates/python/ci.yml
 
 lint-apple:
 	@sh scripts/check-apple.sh

@@ -2,8 +2,8 @@
 //! tests and a CI workflow.
 //!
 //! Rules:
-//! 1. The files are copies of `testnet/skeleton`, `testnet/python/skeleton` and `testnet/python/sdk-skeleton`. The only
-//!    changes are the subnet's name and the location of taonet.
+//! 1. The files are copies of a skeleton in `testnet/templates`. The only changes are the subnet's name and the
+//!    location of taonet.
 //! 2. The new crate gets taonet either from a checkout on this computer or from a git repository.
 //! 3. The crate gets a copy of taonet's `Cargo.lock`, so it builds with the dependency versions that taonet was tested
 //!    with. Cargo removes the lock entries that the crate does not use.
@@ -19,50 +19,50 @@ use toml::Value;
 
 /// The files of a subnet in Rust. [`skeleton`] fills in `{{…}}` and replaces the name `my-subnet`.
 const FILES: [(&str, &str); 15] = [
-    ("Cargo.toml", include_str!("../skeleton/Cargo.txt")),
+    ("Cargo.toml", include_str!("../templates/rust/Cargo.txt")),
     ("Cargo.lock", include_str!("../../Cargo.lock")),
-    ("README.md", include_str!("../skeleton/README.txt")),
-    (".gitignore", include_str!("../skeleton/gitignore")),
-    (".github/workflows/ci.yml", include_str!("../skeleton/ci.yml")),
-    ("src/lib.rs", include_str!("../skeleton/src/lib.rs")),
-    ("src/task.rs", include_str!("../skeleton/src/task.rs")),
-    ("src/miner.rs", include_str!("../skeleton/src/miner.rs")),
-    ("src/validator.rs", include_str!("../skeleton/src/validator.rs")),
-    ("tests/subnet.rs", include_str!("../skeleton/tests/subnet.rs")),
-    ("scenarios/falls-asleep.toml", include_str!("../skeleton/scenarios/falls-asleep.toml")),
-    ("subnet.toml", include_str!("../skeleton/subnet.toml")),
-    ("neuron/Cargo.toml", include_str!("../skeleton/neuron/Cargo.txt")),
+    ("README.md", include_str!("../templates/rust/README.txt")),
+    (".gitignore", include_str!("../templates/rust/gitignore")),
+    (".github/workflows/ci.yml", include_str!("../templates/rust/ci.yml")),
+    ("src/lib.rs", include_str!("../templates/rust/src/lib.rs")),
+    ("src/task.rs", include_str!("../templates/rust/src/task.rs")),
+    ("src/miner.rs", include_str!("../templates/rust/src/miner.rs")),
+    ("src/validator.rs", include_str!("../templates/rust/src/validator.rs")),
+    ("tests/subnet.rs", include_str!("../templates/rust/tests/subnet.rs")),
+    ("scenarios/falls-asleep.toml", include_str!("../templates/rust/scenarios/falls-asleep.toml")),
+    ("subnet.toml", include_str!("../templates/rust/subnet.toml")),
+    ("neuron/Cargo.toml", include_str!("../templates/rust/neuron/Cargo.txt")),
     ("neuron/Cargo.lock", include_str!("../../Cargo.lock")),
-    ("neuron/main.rs", include_str!("../skeleton/neuron/main.rs")),
+    ("neuron/main.rs", include_str!("../templates/rust/neuron/main.rs")),
 ];
 
 /// The files of a subnet in Python.
 const PYTHON_FILES: [(&str, &str); 10] = [
-    ("README.md", include_str!("../python/skeleton/README.md")),
+    ("README.md", include_str!("../templates/python/README.md")),
     (".gitignore", "__pycache__/\n.venv/\nscenario-failures/\n"),
-    (".github/workflows/ci.yml", include_str!("../python/skeleton/ci.yml")),
+    (".github/workflows/ci.yml", include_str!("../templates/python/ci.yml")),
     ("requirements.txt", concat!("pytest\ntaonet==", env!("CARGO_PKG_VERSION"), "\n")),
-    ("miner.py", include_str!("../python/skeleton/miner.py")),
-    ("validator.py", include_str!("../python/skeleton/validator.py")),
+    ("miner.py", include_str!("../templates/python/miner.py")),
+    ("validator.py", include_str!("../templates/python/validator.py")),
     ("btauth.py", include_str!("../../examples/btauth.py")),
-    ("subnet.toml", include_str!("../python/skeleton/subnet.toml")),
-    ("test_subnet.py", include_str!("../python/skeleton/test_subnet.py")),
-    ("scenarios/quality-pays.toml", include_str!("../python/skeleton/quality-pays.toml")),
+    ("subnet.toml", include_str!("../templates/python/subnet.toml")),
+    ("test_subnet.py", include_str!("../templates/python/test_subnet.py")),
+    ("scenarios/quality-pays.toml", include_str!("../templates/python/quality-pays.toml")),
 ];
 
 /// The files of a subnet for the official SDK.
 const SDK_FILES: [(&str, &str); 11] = [
-    ("README.md", include_str!("../python/sdk-skeleton/README.md")),
+    ("README.md", include_str!("../templates/sdk/README.md")),
     (".gitignore", "__pycache__/\n.venv/\naudit.html\n"),
-    (".github/workflows/ci.yml", include_str!("../python/sdk-skeleton/ci.yml")),
-    ("requirements.txt", include_str!("../python/sdk-skeleton/requirements.txt")),
-    ("scoring.py", include_str!("../python/sdk-skeleton/scoring.py")),
-    ("miner.py", include_str!("../python/sdk-skeleton/miner.py")),
-    ("validator.py", include_str!("../python/sdk-skeleton/validator.py")),
-    ("chain.py", include_str!("../python/sdk-skeleton/chain.py")),
-    ("subnet.toml", include_str!("../python/sdk-skeleton/subnet.toml")),
-    ("test_scoring.py", include_str!("../python/sdk-skeleton/test_scoring.py")),
-    ("test_programs.py", include_str!("../python/sdk-skeleton/test_programs.py")),
+    (".github/workflows/ci.yml", include_str!("../templates/sdk/ci.yml")),
+    ("requirements.txt", include_str!("../templates/sdk/requirements.txt")),
+    ("scoring.py", include_str!("../templates/sdk/scoring.py")),
+    ("miner.py", include_str!("../templates/sdk/miner.py")),
+    ("validator.py", include_str!("../templates/sdk/validator.py")),
+    ("chain.py", include_str!("../templates/sdk/chain.py")),
+    ("subnet.toml", include_str!("../templates/sdk/subnet.toml")),
+    ("test_scoring.py", include_str!("../templates/sdk/test_scoring.py")),
+    ("test_programs.py", include_str!("../templates/sdk/test_programs.py")),
 ];
 
 /// Names that the new crate cannot have: the keywords of Rust, and the names of crates that the skeleton uses.
@@ -267,13 +267,13 @@ mod tests {
     fn a_new_project_names_the_newest_runtime() {
         let latest = taonet_chain::params::runtimes::Runtime::LATEST.number;
         let files = [
-            include_str!("../skeleton/subnet.toml"),
-            include_str!("../skeleton/scenarios/falls-asleep.toml"),
-            include_str!("../python/skeleton/subnet.toml"),
-            include_str!("../python/sdk-skeleton/subnet.toml"),
+            include_str!("../templates/rust/subnet.toml"),
+            include_str!("../templates/rust/scenarios/falls-asleep.toml"),
+            include_str!("../templates/python/subnet.toml"),
+            include_str!("../templates/sdk/subnet.toml"),
         ];
         assert!(files.iter().all(|text| text.contains(&format!("\nruntime = {latest}"))));
-        assert!(include_str!("../skeleton/tests/subnet.rs").contains(&format!(".runtime({latest})")));
+        assert!(include_str!("../templates/rust/tests/subnet.rs").contains(&format!(".runtime({latest})")));
     }
 
     #[test]

@@ -72,7 +72,8 @@ fn fuzzed_assertions_are_read_or_refused_within_the_text() {
 
 #[test]
 fn fuzzed_setups_are_read_or_refused_and_so_is_what_they_describe() {
-    let good = [include_str!("../../skeleton/subnet.toml"), include_str!("../../../examples/search.toml")];
+    let good =
+        [include_str!("../../templates/rust/subnet.toml"), include_str!("../../../examples/search.toml")];
     let good = good.map(str::to_owned);
     fuzz(400, |random| {
         let text = damaged_text(random, &good, &WORDS);

@@ -422,8 +422,8 @@ fn a_new_rust_subnet_earns_on_real_nodes() {
         "neuron.sh",
         &format!("NEURON_WORDS=\"neuron $*\" exec '{}' a_new_rust_subnet", this.display()),
     );
-    let file =
-        include_str!("../../skeleton/subnet.toml").replace("neuron/target/debug/neuron", "sh neuron.sh");
+    let file = include_str!("../../templates/rust/subnet.toml")
+        .replace("neuron/target/debug/neuron", "sh neuron.sh");
     let file = write(&home, "subnet.toml", &file.replace("tempo = 20", "tempo = 6"));
     let report = json(&home, &format!("up --blocks manual --until-epoch 3 --setup {file}"));
     assert!(

@@ -56,8 +56,8 @@ mod whole_network;
 extern crate self as my_subnet;
 use skeleton::{registry, task};
 #[rustfmt::skip]
-#[path = "../../skeleton/src/lib.rs"]
+#[path = "../../templates/rust/src/lib.rs"]
 pub mod skeleton;
 #[expect(dead_code, reason = "the template's `main` is compiled but never called")]
-#[path = "../../skeleton/neuron/main.rs"]
+#[path = "../../templates/rust/neuron/main.rs"]
 mod neuron;

@@ -1,5 +1,5 @@
 //! Gives Python programs the *shim*, which lets the official SDK use timelocks on this network and work without
-//! internet. Its source is in `testnet/shim`, and is part of this program.
+//! internet. Its source is in `testnet/python/shim`, and is part of this program.
 
 use crate::network::stored::record::Record;
 use std::{
@@ -12,12 +12,12 @@ use taonet_node::files;
 
 /// The files of the shim. Python runs the last one, and each imports those before it.
 const FILES: [(&str, &str); 6] = [
-    ("taonet_stacks.py", include_str!("../../../shim/taonet_stacks.py")),
-    ("taonet_shim.py", include_str!("../../../shim/taonet_shim.py")),
-    ("taonet_failures.py", include_str!("../../../shim/taonet_failures.py")),
-    ("taonet_sleeps.py", include_str!("../../../shim/taonet_sleeps.py")),
-    ("taonet_address.py", include_str!("../../../shim/taonet_address.py")),
-    ("sitecustomize.py", include_str!("../../../shim/sitecustomize.py")),
+    ("taonet_stacks.py", include_str!("../../../python/shim/taonet_stacks.py")),
+    ("taonet_shim.py", include_str!("../../../python/shim/taonet_shim.py")),
+    ("taonet_failures.py", include_str!("../../../python/shim/taonet_failures.py")),
+    ("taonet_sleeps.py", include_str!("../../../python/shim/taonet_sleeps.py")),
+    ("taonet_address.py", include_str!("../../../python/shim/taonet_address.py")),
+    ("sitecustomize.py", include_str!("../../../python/shim/sitecustomize.py")),
 ];
 
 /// The variable that names the network's endpoint for the SDK.
