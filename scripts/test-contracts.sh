@@ -14,7 +14,7 @@ install() (
 
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/contracts"
 web3="web3==8.0.0"
-packages="$web3 $(cat examples/contracts/package-lock.json testnet/tests/metamask/package-lock.json | cksum)"
+packages="$web3 $(cat examples/contracts/package-lock.json testnet/tests/contracts/metamask/package-lock.json | cksum)"
 release=$(cd "${CARGO_TARGET_DIR:-target}/release" 2>/dev/null && pwd) && [ -x "$release/taonet" ] ||
     die "the program taonet is not built" "run make test SUITE=contracts, or make build first"
 
@@ -23,11 +23,11 @@ if [ "$(cat "$cache/packages" 2>/dev/null)" != "$packages" ]; then
     command -v npm >/dev/null && python3 -m venv --clear "$cache/python" >/dev/null 2>&1 ||
         die "Node.js or Python's venv is missing" "install them (Debian: apt-get install npm python3-venv)"
     # MetaMask's peer dependencies are the parts of the wallet that never talk to a node.
-    install examples/contracts "$cache" && install testnet/tests/metamask "$cache/metamask" --legacy-peer-deps &&
+    install examples/contracts "$cache" && install testnet/tests/contracts/metamask "$cache/metamask" --legacy-peer-deps &&
         "$cache/python/bin/pip" install --quiet --disable-pip-version-check --retries 3 --timeout 60 "$web3" ||
         die "npm or PyPI did not deliver the packages" "check the network and run this again"
     printf '%s' "$packages" > "$cache/packages"
 fi
 
 NODE_PATH="$cache/node_modules" PATH="$release:$cache/python/bin:$PATH" \
-    node --require ./scripts/current_test.js --test-reporter=spec "$@" testnet/tests/contracts.js
+    node --require ./scripts/current_test.js --test-reporter=spec "$@" testnet/tests/contracts/contracts.js

@@ -10,5 +10,5 @@ pip install --quiet --force-reinstall "${CARGO_TARGET_DIR:-target}"/dist/taonet-
 pip install --quiet -r testnet/templates/sdk/requirements.txt bittensor-core==0.1.5 pytest==8.3.5 mypy==1.15.0
 export NEWEST_SDK="$env/sdk-11.3.11"
 [ -d "$NEWEST_SDK" ] || pip install --quiet --no-deps --no-compile --target "$NEWEST_SDK" bittensor==11.3.11
-cd testnet/python/launch
+cd testnet/tests/launch
 pytest -q -p no:cacheprovider --tb=short "$@"

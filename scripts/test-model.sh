@@ -8,4 +8,4 @@ env="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/model"
 export PATH="$env/bin:$PATH" PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
 pip install --quiet --force-reinstall "${CARGO_TARGET_DIR:-target}"/dist/taonet-*.whl
 pip install --quiet bittensor-core==0.1.5 pytest==8.3.5
-pytest -q -p no:cacheprovider --tb=short testnet/python/model
+pytest -q -p no:cacheprovider --tb=short testnet/tests/model

@@ -33,7 +33,7 @@ if [ "${1:-}" = install ]; then
     printf '%s' "$packages" > "$cache/packages"
 else
     CHROMIUM=$(browser)
-    for script in ${PAGE_SCRIPT:-testnet/tests/browser.js testnet/tests/explorer.js testnet/tests/playground.js}; do
+    for script in ${PAGE_SCRIPT:-testnet/tests/page/browser.js testnet/tests/page/explorer.js testnet/tests/page/playground.js}; do
         CHROMIUM=$CHROMIUM NODE_PATH="$cache/node_modules" TAONET="${CARGO_TARGET_DIR:-target}/release/taonet" \
             node --require ./scripts/current_test.js --test-reporter=spec "$@" "$script"
     done

@@ -29,5 +29,5 @@ fi
 pip install --quiet pytest==8.3.5 mypy==1.15.0 base58==2.1.1 blake3==1.0.4 pynacl==1.5.0 grpcio-tools==1.71.0 \
     kubernetes-validate==1.37.0 pandas==2.2.3 matplotlib==3.9.4
 mypy --strict --cache-dir "$env/mypy" testnet/python/taonet
-cd testnet/python/tests
+cd testnet/tests/python
 pytest -q -p no:cacheprovider --tb=short "$@"

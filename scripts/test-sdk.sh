@@ -4,7 +4,7 @@
 #
 # Each is installed from PyPI into a Python environment of its own, once for this user. The program comes from
 # `make build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
-# With `compare`, no test runs: testnet/sdk/compare.py gets the other arguments.
+# With `compare`, no test runs: testnet/tests/sdk/compare.py gets the other arguments.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -49,7 +49,7 @@ run() {
     name=$1
     shift
     printf '\n== %s\n' "tests with $name: $*" >&2
-    (cd testnet/sdk && HOME=$home PATH="$release:$PATH" PYTHONDONTWRITEBYTECODE=1 \
+    (cd testnet/tests/sdk && HOME=$home PATH="$release:$PATH" PYTHONDONTWRITEBYTECODE=1 \
         "$cache/$name/bin/python" -m pytest -q -p no:cacheprovider -W ignore::DeprecationWarning --tb=short "$@")
 }
 
@@ -60,7 +60,7 @@ trap 'exit 130' INT TERM
 if [ "$only" = compare ]; then
     shift
     install_newest
-    HOME=$home PATH="$release:$PATH" "$cache/sdk-11/bin/python" -B testnet/sdk/compare.py "$@"
+    HOME=$home PATH="$release:$PATH" "$cache/sdk-11/bin/python" -B testnet/tests/sdk/compare.py "$@"
     exit
 fi
 
@@ -107,11 +107,11 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
     javascript)
         install pytest pytest==8.3.5
         export NODE_PACKAGES="$cache/javascript"
-        if ! cmp -s testnet/sdk/javascript/package-lock.json "$NODE_PACKAGES/installed"; then
+        if ! cmp -s testnet/tests/sdk/javascript/package-lock.json "$NODE_PACKAGES/installed"; then
             say "installing the JavaScript clients into $NODE_PACKAGES, once"
             command -v npm >/dev/null || die "Node.js is missing" "install it (Debian: apt-get install npm)"
             mkdir -p "$NODE_PACKAGES"
-            cp testnet/sdk/javascript/package*.json "$NODE_PACKAGES"
+            cp testnet/tests/sdk/javascript/package*.json "$NODE_PACKAGES"
             npm ci --silent --ignore-scripts --no-audit --no-fund --prefix "$NODE_PACKAGES" ||
                 die "npm did not deliver the packages" "check the network and run this again"
             cp "$NODE_PACKAGES/package-lock.json" "$NODE_PACKAGES/installed"

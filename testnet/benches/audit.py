@@ -17,7 +17,7 @@ from typing import Any
 
 from taonet import Audit, Taonet
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "python/tests"))
+sys.path.insert(0, str(Path(__file__).parents[1] / "tests/python"))
 gamed, planted, sound = map(import_module, ["gamed", "planted", "sound"])
 
 # Flaws that luck can hide, each with the row that must not rule it out.

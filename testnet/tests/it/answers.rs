@@ -448,7 +448,7 @@ async fn a_public_network_needs_netuids_own_keys_and_limits() {
     }
     // The sr25519 key of a neuron in a network file is public too.
     let setup = net.0.0.path().join("subnet.toml");
-    let text = include_str!("../../sdk/neurons/subnet.toml").replace("command =", "sdk = true, command =");
+    let text = include_str!("../sdk/neurons/subnet.toml").replace("command =", "sdk = true, command =");
     fs::write(&setup, text).expect("a file");
     let mut pay = Command::new(TAONET);
     pay.args(format!("wallet transfer --to judge --amount 1 -k //Dave -y {rpc}").split(' '));

@@ -1,5 +1,5 @@
 //! Tests that instant blocks wait for no slot, that a receipt outlives a crash, and that a revert restarts nothing.
-//! `testnet/sdk/test_port.py` does the same with extrinsics and subscriptions.
+//! `testnet/tests/sdk/test_port.py` does the same with extrinsics and subscriptions.
 
 use crate::{
     home::{Home, nodes, number, text, until},

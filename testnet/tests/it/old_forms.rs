@@ -42,7 +42,12 @@ fn cargo(folder: &Path, words: &[&str]) -> String {
 fn interfaces_hold(parts: &[&str]) {
     require_python();
     let mut check = Command::new("python3");
-    check.args(["-B", concat!(env!("CARGO_MANIFEST_DIR"), "/interfaces/check.py"), "--program", TAONET]);
+    check.args([
+        "-B",
+        concat!(env!("CARGO_MANIFEST_DIR"), "/tests/interfaces/check.py"),
+        "--program",
+        TAONET,
+    ]);
     succeeded(&check.args(parts).output().expect("Python runs"));
 }
 

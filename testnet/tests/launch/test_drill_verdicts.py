@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from taonet import Taonet
 
-PROGRAMS = Path(__file__).parents[1] / "tests/drilled"
+PROGRAMS = Path(__file__).parents[1] / "python/drilled"
 # For each habit of `base.py`: a row, its result, and words of its sentence.
 CASES = {
     "saves-by-clock": ("restart", "passed", "still knew the score"),

@@ -21,7 +21,7 @@ import pytest
 from websockets.sync.client import connect
 from websockets.sync.server import serve
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "python"))
+sys.path.insert(0, str(Path(__file__).parents[2] / "python"))
 Taonet = import_module("taonet").Taonet
 
 CLIENT = "turbobt" if find_spec("turbobt") else int(version("bittensor").split(".")[0])

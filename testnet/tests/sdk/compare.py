@@ -29,7 +29,7 @@ from websockets.sync.client import connect
 
 TABLES = {"call": "calls", "storage": "storage", "constant": "constants", "method": "runtime_apis"}
 KINDS = {"call": "calls", "storage": "storage items", "constant": "constants", "method": "methods", "event": "events"}
-PAGE = Path(__file__).parents[2] / "docs/book/not-modelled.md"
+PAGE = Path(__file__).parents[3] / "docs/book/not-modelled.md"
 START, END = "<!-- compared -->\n", "<!-- end of compared -->\n"
 GROUPS = configparser.ConfigParser(interpolation=None)
 GROUPS.read(Path(__file__).with_name("not-modelled.ini"), encoding="utf-8")

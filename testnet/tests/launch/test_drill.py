@@ -12,7 +12,7 @@ import pytest
 from conftest import code, until
 from taonet import Taonet, TaonetError
 
-PROGRAMS = Path(__file__).parents[1] / "tests/drilled"
+PROGRAMS = Path(__file__).parents[1] / "python/drilled"
 # The weakness of each row, and what the row says about it.
 WEAK = {
     "request-limit": "more than the allowed 60 in its second",

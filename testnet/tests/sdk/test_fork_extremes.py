@@ -12,7 +12,7 @@ from stand_in import ESCROW, TAO, StandIn, account
 from websockets.sync.client import connect
 
 HEIGHT, U64 = 9_000_000, 2**64 - 1
-TABLE = (Path(__file__).parents[2] / "chain/src/params/table.rs").read_text()
+TABLE = (Path(__file__).parents[3] / "chain/src/params/table.rs").read_text()
 ROWS = re.findall(r'^    ([\d_]+) (\w+) \w+ = ([^"]*) as "([\w.]+)"', TABLE, re.MULTILINE)
 OF_SUBNET = {name: item for number, name, row, item in ROWS if int(number) < 1_000 and "Constant" not in row}
 OF_NETWORK = {name: item for number, name, _, item in ROWS if int(number) > 1_000}

@@ -21,7 +21,7 @@ class AfterARelease(unittest.TestCase):
     def setUp(self):
         root = tempfile.TemporaryDirectory()
         self.addCleanup(root.cleanup)
-        self.folder = Path(root.name, "testnet/interfaces")
+        self.folder = Path(root.name, "testnet/tests/interfaces")
         shutil.copytree(Path(__file__).parent, self.folder, ignore=shutil.ignore_patterns("released"))
         self.check(RELEASE + HIDDEN, 0, "recorded", "--record", "1.0.0")
 

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import bittensor as bt
 import pytest
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "python"))
+sys.path.insert(0, str(Path(__file__).parents[2] / "python"))
 Taonet = import_module("taonet").Taonet
 
 IS_11 = version("bittensor").startswith("11.")

@@ -111,7 +111,7 @@ def test_an_ethereum_transaction_is_in_its_block(client, localnet, kind):
 
 
 def test_the_blocks_of_a_stored_network_can_be_read_and_continued(start, tmp_path):
-    stored, saved = Path(__file__).parents[1] / "tests/releases/0.2.0/stored.tar.xz", tmp_path / "saved.taonet"
+    stored, saved = Path(__file__).parents[1] / "releases/0.2.0/stored.tar.xz", tmp_path / "saved.taonet"
     subprocess.run(["tar", "--no-same-owner", "-xf", stored], cwd=tmp_path, check=True)
     subprocess.run(["taonet", "save", saved], env=os.environ | {"TAONET_HOME": str(tmp_path / "home")}, check=True)
     network = start("--state", str(saved), "--blocks", "instant")

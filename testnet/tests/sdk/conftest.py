@@ -16,7 +16,7 @@ from pathlib import Path
 
 import pytest
 
-BOOK = Path(__file__).parents[2] / "docs/book"
+BOOK = Path(__file__).parents[3] / "docs/book"
 # The programs of the virtual environment come first, as if it were activated.
 PATH = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
 

@@ -65,7 +65,7 @@ def test_the_miners_answer_under_the_newest_sdk_and_publish_another_port(taonet)
     newest = f"python3 {HERE / 'newest_sdk.py'}"
     miners = [
         {"name": "smart", "command": f"{newest} miner.py --external-port 4242", "sdk": True},
-        {"name": "example", "command": f"{newest} {HERE.parents[1] / 'sdk/neurons/miner_11.py'}", "sdk": True},
+        {"name": "example", "command": f"{newest} {HERE.parent / 'sdk/neurons/miner_11.py'}", "sdk": True},
     ]
     net = taonet.up("subnet.toml", overrides={"subnet.0.validators.judge.command": False, "subnet.0.miners": miners})
     assert net["smart"].axon == "127.0.0.1:4242"

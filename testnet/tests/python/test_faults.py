@@ -1,4 +1,4 @@
-"""Faults for one neuron whose program uses gRPC. `testnet/sdk/test_faults.py` has those of the SDK."""
+"""Faults for one neuron whose program uses gRPC. `testnet/tests/sdk/test_faults.py` has those of the SDK."""
 
 import pytest
 from taonet import TaonetError

@@ -20,7 +20,7 @@ import rust_api
 from facts import Fact
 
 RELEASED = Path(__file__).resolve().with_name("released")
-ROOT = RELEASED.parents[2]
+ROOT = RELEASED.parents[3]
 ADDITIONS = RELEASED.with_name("additions.txt")
 READERS = {"protobuf": protobuf.facts, "python": python_api.facts, "routes": routes.facts}
 PARTS = [*READERS, "commands", "outputs", "rust"]

@@ -23,7 +23,7 @@ from facts import Fact
 TIMEOUT = 300
 SDK_PORT = 9944
 # The session finds this network file as `market.toml`.
-MARKET = Path(__file__).resolve().parents[1] / "tests/releases/0.3.0/network.toml"
+MARKET = Path(__file__).resolve().parents[1] / "releases/0.3.0/network.toml"
 TYPES = {bool: "bool", int: "number", float: "number", str: "text", list: "list", dict: "object"}
 # The fields that differ from run to run, even in commands whose values are recorded. Prices change with every block,
 # and the number of blocks that a network makes while it starts is not fixed.

@@ -7,7 +7,7 @@ const fs = require('node:fs');
 const { after, before, describe, it } = require('node:test');
 const ethers = require('ethers');
 
-const root = `${__dirname}/../..`;
+const root = `${__dirname}/../../..`;
 const folder = fs.mkdtempSync(`${require('node:os').tmpdir()}/taonet-contracts-`);
 const project = `${folder}/examples/contracts`;
 const [TAO, RAO] = [10n ** 18n, 10n ** 9n];
