@@ -30,10 +30,10 @@ bench: bench-$(or $(WHAT),main)
 lint: lint-$(or $(WHAT),rust)
 
 test-%:
-	@sh scripts/test.sh $* $(ARGS)
+	@sh scripts/test/suite.sh $* $(ARGS)
 
 bench-%:
-	@sh scripts/bench.sh $* $(ARGS)
+	@sh scripts/test/bench.sh $* $(ARGS)
 
 # What each suite and each benchmark needs.
 test-main test-alone: setup-tests
@@ -56,22 +56,22 @@ lint-rust: setup
 	@RUSTDOCFLAGS='-D warnings' $(CARGO) doc --release --locked --workspace --lib --no-deps --document-private-items
 
 lint-scripts:
-	@sh scripts/lint.sh
+	@sh scripts/lint/lint.sh
 
 lint-workflows:
 	@actionlint .github/workflows/*.yml testnet/templates/rust/ci.yml testnet/templates/python/ci.yml
 
 lint-apple:
-	@sh scripts/check-apple.sh
+	@sh scripts/lint/apple.sh
 
 fmt:
 	@$(CARGO) fmt --all
 
 setup:
-	@sh scripts/setup.sh
+	@sh scripts/build/setup.sh
 
 setup-tests:
-	@sh scripts/setup.sh test
+	@sh scripts/build/setup.sh test
 
 build: setup
 	@echo "build: compiling taonet (6 to 8 minutes the first time on two cores, seconds afterwards)" >&2
@@ -82,7 +82,7 @@ optimized: setup
 	@$(CARGO) build --profile optimized --locked --workspace
 
 wheel: setup
-	@sh scripts/wheel.sh
+	@sh scripts/build/wheel.sh
 
 # An image has the program and the tools of this computer, so this must be Linux. It is checked before anything compiles.
 ifneq ($(filter image test-image localnet-files test-localnet,$(MAKECMDGOALS) test-$(SUITE)),)
@@ -92,17 +92,17 @@ endif
 endif
 
 image: localnet-files
-	@podman build -f scripts/Containerfile -t taonet:$$($(TARGET)/dist/image/bin/taonet --version | cut -d' ' -f2) $(TARGET)/dist/image
-	@podman build --format docker -f scripts/localnet.Containerfile -t taonet-localnet $(TARGET)/dist/image
+	@podman build -f scripts/build/Containerfile -t taonet:$$($(TARGET)/dist/image/bin/taonet --version | cut -d' ' -f2) $(TARGET)/dist/image
+	@podman build --format docker -f scripts/build/localnet.Containerfile -t taonet-localnet $(TARGET)/dist/image
 
 localnet-files: wheel
-	@sh scripts/localnet/pack.sh $(TARGET)/dist/image/localnet.tar
+	@sh scripts/build/localnet/pack.sh $(TARGET)/dist/image/localnet.tar
 
 book:
-	@python3 -B scripts/book.py
+	@python3 -B scripts/docs/book.py
 
 figures: build
-	@PATH="$(abspath $(TARGET))/release:$$PATH" python3 -B scripts/figures.py
+	@PATH="$(abspath $(TARGET))/release:$$PATH" python3 -B scripts/docs/figures.py
 
 help:
 	@sed -n '/^$$/q; s/^# //p' Makefile

@@ -39,7 +39,7 @@ jobs:
           path: |
             ~/.cargo/registry
             ~/.cache/taonet
-          key: ci-${{ hashFiles('Cargo.lock', 'scripts/*.sh') }}
+          key: ci-${{ hashFiles('Cargo.lock', 'scripts/**/*.sh') }}
           restore-keys: ci-
       - name: Allow the network namespaces of the tests on several hosts
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0

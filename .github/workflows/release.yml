@@ -34,7 +34,7 @@ jobs:
       - run: make test SUITE=python
       - name: Pack the tools of the localnet image
         if: runner.os == 'Linux'
-        run: sh scripts/localnet/pack.sh "target/dist/taonet-${GITHUB_REF_NAME#v}-linux-$(uname -m).localnet.tar"
+        run: sh scripts/build/localnet/pack.sh "target/dist/taonet-${GITHUB_REF_NAME#v}-linux-$(uname -m).localnet.tar"
       - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.runner }}
@@ -61,10 +61,10 @@ jobs:
             mkdir -p "$arch/data"
             tar -xzf "$archive" -C "$arch"
             mv "${archive%.tar.gz}.localnet.tar" "$arch/localnet.tar"
-            podman build --platform "linux/$arch" --manifest taonet --file scripts/Containerfile "$arch"
+            podman build --platform "linux/$arch" --manifest taonet --file scripts/build/Containerfile "$arch"
             # Only Docker's format has a health check.
             podman build --format docker --platform "linux/$arch" --manifest localnet \
-              --file scripts/localnet.Containerfile "$arch"
+              --file scripts/build/localnet.Containerfile "$arch"
           done
       - name: Publish
         run: |

@@ -1,4 +1,4 @@
-// Ethereum's own tools, unchanged, against a running network; scripts/test-contracts.sh installs them.
+// Ethereum's own tools, unchanged, against a running network; scripts/test/contracts.sh installs them.
 
 const assert = require('node:assert/strict');
 const { execFile } = require('node:child_process');

@@ -21,7 +21,7 @@ pub(crate) struct Home(pub(crate) TempDir);
 
 /// Occupies the SDK's default port, so that every test network picks a port of its own. Tests run in parallel. Without
 /// this listener, one network could take the default port while a node of another network restarts. That node would
-/// then fail to start. Where each test has a process of its own, `scripts/rust_tests.py` holds the port.
+/// then fail to start. Where each test has a process of its own, `scripts/test/rust_tests.py` holds the port.
 static SDK_PORT: LazyLock<io::Result<TcpListener>> = LazyLock::new(|| TcpListener::bind("127.0.0.1:9944"));
 
 impl Home {

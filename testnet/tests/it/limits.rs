@@ -1,11 +1,11 @@
-//! Tests `scripts/limit.py`, which keeps the time limit of every test.
+//! Tests `scripts/test/limit.py`, which keeps the time limit of every test.
 
 use crate::home::{TAONET, require_python, runs, until};
 use std::process::{Command, Output};
 
 fn limited(script: &str) -> Output {
     require_python();
-    let limit = concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/limit.py");
+    let limit = concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/test/limit.py");
     Command::new("python3").args(["-B", limit, "600", "sh", "-c", script, TAONET]).output().expect("it runs")
 }
 

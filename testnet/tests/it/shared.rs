@@ -1,4 +1,4 @@
-//! Shared networks, on loopback addresses. `scripts/test-hosts.sh` runs the manual's commands across namespaces.
+//! Shared networks, on loopback addresses. `scripts/test/hosts.sh` runs the manual's commands across namespaces.
 
 use crate::home::{Home, TAONET, nodes, number, text, until};
 use serde_json::Value;

@@ -12,7 +12,7 @@ ROOT = Path(__file__).parents[3]
 
 
 def pytest_runtest_logstart(nodeid):
-    """Begins the time limit of scripts/limit.py."""
+    """Begins the time limit of scripts/test/limit.py."""
     Path(os.environ.get("CURRENT_TEST_FILE", os.devnull)).write_text(nodeid, "utf-8")
 
 

@@ -1,6 +1,6 @@
 """Runs a program with the `http_auth.py` of SDK 11.3.11, whose other files need a library that is not published.
 
-`scripts/test-launch.sh` downloads that release into the folder that `NEWEST_SDK` names.
+`scripts/test/launch.sh` downloads that release into the folder that `NEWEST_SDK` names.
 """
 
 import os

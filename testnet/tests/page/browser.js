@@ -1,4 +1,4 @@
-// The live page and the reports in a real browser, on real networks. `scripts/test-page.sh` runs this file.
+// The live page and the reports in a real browser, on real networks. `scripts/test/page.sh` runs this file.
 //
 // The tests share one network, whose blocks are made manually, so their order matters.
 // Each test waits for conditions, never for a time.

@@ -1,4 +1,4 @@
-// The explorer and `up --dtao` in a real browser, on real networks. `scripts/test-page.sh` runs this file.
+// The explorer and `up --dtao` in a real browser, on real networks. `scripts/test/page.sh` runs this file.
 //
 // The tests of the explorer share one network, whose blocks come with its transactions. Each test waits for conditions,
 // never for a time.

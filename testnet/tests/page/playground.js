@@ -1,6 +1,6 @@
 // The playground in a real browser. What it shows is compared with real nodes, which know nothing of it.
 //
-// `scripts/test-page.sh` runs this file. With PICTURE=FILE, it also writes the picture for the README.
+// `scripts/test/page.sh` runs this file. With PICTURE=FILE, it also writes the picture for the README.
 
 /* global document, innerWidth */
 

@@ -22,8 +22,8 @@ def vectors(name):
 
 
 def test_the_reference_is_current():
-    generated = subprocess.check_output([sys.executable, "-X", "utf8", ROOT / "testnet/python/reference.py"])
-    remedy = "run: python3 testnet/python/reference.py > docs/book/python-reference.md"
+    generated = subprocess.check_output([sys.executable, "-X", "utf8", ROOT / "scripts/docs/python_reference.py"])
+    remedy = "run: python3 scripts/docs/python_reference.py > docs/book/python-reference.md"
     assert generated == (ROOT / "docs/book/python-reference.md").read_bytes(), remedy
 
 

@@ -1,4 +1,4 @@
-"""Makes the fixtures of a release with the released program. Run it through scripts/make-fixtures.sh.
+"""Makes the fixtures of a release with the released program. Run it through scripts/test/make-fixtures.sh.
 
 The result is `stored.tar.xz` in the release's folder:
 

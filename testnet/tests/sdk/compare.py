@@ -64,7 +64,7 @@ def metadata_of_new_network() -> Metadata:
 
 
 def public_metadata(unwraps: bool = True) -> Metadata:
-    """scripts/test-sdk.sh puts this file of the SDK's source package into the environment."""
+    """scripts/test/sdk.sh puts this file of the SDK's source package into the environment."""
     recorded = json.loads((Path(sys.prefix) / "golden.json").read_text())
     return Metadata(bytes.fromhex(recorded["metadata"]["v15_hex"][2:]), unwraps)
 

@@ -67,7 +67,7 @@ NETWORKS = []
 
 
 def pytest_runtest_logstart(nodeid):
-    """Begins the time limit of scripts/limit.py."""
+    """Begins the time limit of scripts/test/limit.py."""
     Path(os.environ.get("CURRENT_TEST_FILE", os.devnull)).write_text(nodeid, "utf-8")
 
 

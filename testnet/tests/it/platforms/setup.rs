@@ -1,4 +1,4 @@
-//! Tests `scripts/setup.sh`, and the build script that it asks for RocksDB, on a system like Ubuntu 22.04.
+//! Tests `scripts/build/setup.sh`, and the build script that it asks for RocksDB, on a system like Ubuntu 22.04.
 //!
 //! Stand-ins on the search path give that system a RocksDB that is too old, no C++ compiler, and an `apt-get` that only
 //! notes what it should install.
@@ -52,7 +52,9 @@ impl System {
     fn set_up(&self) -> (bool, String, String) {
         let search = format!("{}:{}", self.path("bin").display(), env::var("PATH").expect("a search path"));
         let mut setup = Command::new("sh");
-        setup.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/setup.sh")).env("PATH", search);
+        setup
+            .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/build/setup.sh"))
+            .env("PATH", search);
         setup.env("XDG_CACHE_HOME", self.path("cache")).env("HOMEBREW_PREFIX", self.path("brew"));
         for name in ["ROCKSDB_LIB_DIR", "ROCKSDB_STATIC", "ROCKSDB_FROM_SOURCE"] {
             setup.env_remove(name);

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs the benchmark $1 of `make bench WHAT=…`, with the other arguments. docs/book/speed.md has their results.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 what=$1
 shift
@@ -12,24 +12,24 @@ epoch() { bench -p taonet-subnets --features oracle --bench epoch "$@"; }
 
 case $what in
 main)
-    sh scripts/bench.sh instant
+    sh scripts/test/bench.sh instant
     epoch
     bench --workspace --bench scale --bench network --bench nodes
-    sh scripts/test-python.sh bench
-    sh scripts/test-python.sh bench-audit ;;
+    sh scripts/test/python.sh bench
+    sh scripts/test/python.sh bench-audit ;;
 instant)
     env="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/bench"
     [ -x "$env/bin/pip" ] || python3 -m venv "$env"
     "$env/bin/pip" install --quiet --disable-pip-version-check eth-account==0.14.0 >&2
     printf '| what | in comparison | here |\n|---|---|---|\n'
     "$env/bin/python" -B testnet/benches/instant.py "$target/dist/image/bin/taonet" ;;
-python) sh scripts/test-python.sh bench "$@" ;;
-audit) sh scripts/test-python.sh bench-audit "$@" ;;
+python) sh scripts/test/python.sh bench "$@" ;;
+audit) sh scripts/test/python.sh bench-audit "$@" ;;
 contracts) bench --workspace --bench network -- contracts "$@" ;;
 page)
-    sh scripts/test-page.sh install
+    sh scripts/test/page.sh install
     PAGE_SCRIPT="testnet/benches/page.js testnet/benches/explorer.js" \
-        python3 -B scripts/limit.py 3600 sh scripts/test-page.sh ;;
+        python3 -B scripts/test/limit.py 3600 sh scripts/test/page.sh ;;
 instructions)
     mkdir -p "$target"
     TAONET_CALLGRIND=$(cd "$target" && pwd)/callgrind

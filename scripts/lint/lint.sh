@@ -4,7 +4,7 @@
 # The files of version 0.1.0 are exempt: scripts/lint/exempt.txt lists them. The tools are installed from PyPI and npm,
 # once for this user.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 say() { printf 'lint: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }

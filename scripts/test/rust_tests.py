@@ -22,7 +22,7 @@ from typing import NamedTuple
 
 import limit
 
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 TIMES = ROOT / os.environ.get("CARGO_TARGET_DIR", "target") / "test-times.json"
 CARGO = [os.environ.get("CARGO", "cargo"), "test", "--release", "--locked", "--workspace"]
 # The seconds that a test may take. The slowest ones compile a crate, on a computer that is busy with other tests.

@@ -19,7 +19,7 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-BOOK = Path(__file__).resolve().parents[1] / "docs/book"
+BOOK = Path(__file__).resolve().parents[2] / "docs/book"
 WIDTH = 400
 UNIT = 10**9
 BLOCKS_A_YEAR = 365.25 * 24 * 3600 / 12

@@ -1,4 +1,4 @@
-"""Puts the program into the wheel. It compiles the program, unless scripts/wheel.sh has put one into `bin`."""
+"""Puts the program into the wheel. It compiles the program, unless scripts/build/wheel.sh has put one into `bin`."""
 
 from __future__ import annotations
 

@@ -2,7 +2,7 @@
 # Builds the pure crates for Linux on Arm, and checks under qemu-user that the vectors and the pinned runs give the
 # results that they give on x86-64. No node runs. The arguments go to cargo.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 say() { printf 'test-arm: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }

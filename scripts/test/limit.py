@@ -1,4 +1,4 @@
-"""Runs tests with a time limit: `python3 scripts/limit.py SECONDS COMMAND...`.
+"""Runs tests with a time limit: `python3 scripts/test/limit.py SECONDS COMMAND...`.
 
 Rules:
 1. The command gets a temporary folder of its own, as TMPDIR. Its networks are in that folder.
@@ -93,5 +93,5 @@ def stop_on_signals() -> None:
 if __name__ == "__main__":
     stop_on_signals()
     if len(sys.argv) < 3 or not sys.argv[1].isdigit():
-        sys.exit("usage: python3 scripts/limit.py SECONDS COMMAND...")
+        sys.exit("usage: python3 scripts/test/limit.py SECONDS COMMAND...")
     sys.exit(run(sys.argv[2:], int(sys.argv[1]), " ".join(sys.argv[2:])))

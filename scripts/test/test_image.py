@@ -38,7 +38,7 @@ def child_of(pid):
 def build(root):
     """Fills the folder as the Containerfile says, and returns the image's settings."""
     settings = {}
-    for line in (Path(__file__).parents[1] / "localnet.Containerfile").read_text().splitlines():
+    for line in (Path(__file__).parents[1] / "build/localnet.Containerfile").read_text().splitlines():
         instruction, *words = line.split()
         if instruction == "ADD":
             run("tar", "-xf", CONTEXT / words[0], "-C", f"{root}{words[1]}")

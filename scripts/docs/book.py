@@ -18,7 +18,7 @@ from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
 VERSION = "0.5.2"
-ROOT = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[2]
 SUMMARY = ROOT / "docs/book/SUMMARY.md"
 TARGET = ROOT / os.environ.get("CARGO_TARGET_DIR", "target")
 STAGE, SITE = TARGET / "book-source", TARGET / "book"

@@ -37,7 +37,7 @@ awaits() {
 # The page's block of code with the number $1.
 code() { awk -v n="$1" '/^```/ { fences++; next } fences == 2 * n - 1' "$repository/docs/book/many-machines.md"; }
 
-repository=$(cd "$(dirname "$0")/.." && pwd)
+repository=$(cd "$(dirname "$0")/../.." && pwd)
 PATH="$(cd "${CARGO_TARGET_DIR:-target}/release" && pwd):$PATH:/usr/sbin"
 export TAONET_HOME="$1/home" PYTHONPATH="$repository/testnet/python" PYTHONDONTWRITEBYTECODE=1
 cd "$(taonet --quiet init --python "$1/mood")"

@@ -2,7 +2,7 @@
 # Checks on Linux that the workspace, its tests and its benchmarks compile for macOS on Apple silicon, without warnings.
 # Nothing is linked or run, and the C code of dependencies is not compiled. The arguments go to cargo.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 say() { printf 'check-apple: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }

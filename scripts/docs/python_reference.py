@@ -1,4 +1,4 @@
-"""Prints the book's reference of the package: `python3 testnet/python/reference.py > docs/book/python-reference.md`.
+"""Prints the book's reference of the Python package.
 
 The page has each exported class with its docstring, its public methods, and the attributes that have a `#:` comment.
 """
@@ -10,13 +10,13 @@ import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 
-PACKAGE = Path(__file__).with_name("taonet")
+PACKAGE = Path(__file__).resolve().parents[2] / "testnet/python/taonet"
 FIRST = ["Taonet", "AnyNetwork", "Network", "Sim", "Miner", "Chain", "TaonetError"]
 # Of the methods with underscores, these are shown as they are used.
 OPERATORS = {"__getitem__": "self[{}]", "__contains__": "({}) in self"}
 HEAD = """# Python reference
 
-This page is generated from the package: `python3 testnet/python/reference.py > docs/book/python-reference.md`.
+This page is generated from the package: `python3 scripts/docs/python_reference.py > docs/book/python-reference.md`.
 [The Python package](python-api.md) explains how its parts work together.
 """
 

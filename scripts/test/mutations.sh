@@ -1,13 +1,13 @@
 #!/bin/sh
 # Breaks one line of the consensus code at a time, in a copy of this tree, and expects a test to fail each time.
 #
-#   scripts/mutations.sh            all of them
-#   scripts/mutations.sh lock       those whose name contains "lock"
+#   scripts/test/mutations.sh            all of them
+#   scripts/test/mutations.sh lock       those whose name contains "lock"
 #
 # Each mutation is: name % file % the line, as a basic regular expression % what it becomes.
 # A mutation that no longer finds its line is an error, not a success. Exit code 0 only if every mutation was caught.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 here=$PWD
 copy=${TMPDIR:-/tmp}/taonet-mutations
 only=${1:-}

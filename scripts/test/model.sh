@@ -1,7 +1,7 @@
 #!/bin/sh
 # Follows docs/book/real-model.md with the wheel of `make wheel` and the real model, which comes from Hugging Face.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 env="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/model"
 [ -x "$env/bin/pip" ] || python3 -m venv "$env"

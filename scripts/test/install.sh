@@ -5,7 +5,7 @@
 # The builds share one target folder, which starts as a copy of the dependencies in CARGO_TARGET_DIR.
 # Where .cargo/config.toml sets flags, cargo compiles everything: `cargo install --git` does not read that file.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 say() { printf 'test-install: %s\n' "$*" >&2; }
 die() { say "$1"; exit 1; }
@@ -66,7 +66,7 @@ with_cargo >&2
 runs "$work/cargo"
 
 say "the wheel"
-sh "$work/$name/scripts/wheel.sh" >&2
+sh "$work/$name/scripts/build/wheel.sh" >&2
 "$work/pip/bin/pip" uninstall --quiet --yes taonet
 "$work/pip/bin/pip" install --quiet --no-index "$work"/target/dist/taonet-*.whl
 imports "$work/pip"

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Goes a subnet author's way with the wheel of `make wheel` and the official SDK: from `taonet init` to the launch.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 env="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/launch"
 [ -x "$env/bin/pip" ] || python3 -m venv "$env"

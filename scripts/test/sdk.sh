@@ -6,7 +6,7 @@
 # `make build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
 # With `compare`, no test runs: testnet/tests/sdk/compare.py gets the other arguments.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 say() { printf 'test-sdk: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }

@@ -7,7 +7,7 @@
 #
 # With `test`, it also provides what the tests run: Python 3.9 or newer, ps, and xz for the data that releases stored.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 say() { printf 'setup: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }

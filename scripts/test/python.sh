@@ -4,7 +4,7 @@
 # With `bench-audit`, measures the audit; more arguments go to testnet/benches/audit.py.
 # With `lessons`, follows the book's lessons with the installed program, and checks their figures.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 env="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/python"
 # The benchmarks need the SDK, and the tests must pass without it.
@@ -22,7 +22,7 @@ if [ "${1:-}" = bench-audit ]; then
     exec python3 testnet/benches/audit.py "$@"
 fi
 if [ "${1:-}" = lessons ]; then
-    python3 scripts/figures.py --check
+    python3 scripts/docs/figures.py --check
     export TAONET_INSTALLED="$env/bin/taonet"
     exec cargo test --release --locked --workspace --test it printed::the_lesson
 fi

@@ -1,10 +1,10 @@
 #!/bin/sh
 # Records what a released program stores, for the tests in testnet/tests/it/releases.rs.
 #
-#   sh scripts/make-fixtures.sh target/release/taonet 0.5.0
+#   sh scripts/test/make-fixtures.sh target/release/taonet 0.5.0
 set -eu
-[ $# = 2 ] || { echo "usage: sh scripts/make-fixtures.sh PROGRAM VERSION" >&2; exit 2; }
-releases="$(dirname "$0")/../testnet/tests/releases"
+[ $# = 2 ] || { echo "usage: sh scripts/test/make-fixtures.sh PROGRAM VERSION" >&2; exit 2; }
+releases="$(dirname "$0")/../../testnet/tests/releases"
 
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/fixtures"
 packages="async-substrate-interface==2.2.1 bittensor-drand==2.0.0 bittensor-wallet==4.1.1 cyscale==0.5.0"

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs the suite $1 of `make test SUITE=…`, with the other arguments. CONTRIBUTING.md says what each suite checks.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 suite=$1
 shift
@@ -12,28 +12,28 @@ cargo=${CARGO:-cargo}
 within() {
     seconds=$(($1 * 60))
     shift
-    python3 -B scripts/limit.py $seconds "$@"
+    python3 -B scripts/test/limit.py $seconds "$@"
 }
 cargo_test() { within 720 "$cargo" test --release --locked --workspace "$@"; }
 
 case $suite in
 main)
     echo "test: compiling the tests (some minutes the first time)" >&2
-    python3 -B scripts/rust_tests.py "$@"
+    python3 -B scripts/test/rust_tests.py "$@"
     echo "passed${1:+ those named $*}. Skipped: the page in a browser, the tests that run alone, and the other suites \
 of \`make help\`; .ci/run runs them." ;;
-alone) python3 -B scripts/rust_tests.py --alone "$@" ;;
+alone) python3 -B scripts/test/rust_tests.py --alone "$@" ;;
 page)
-    sh scripts/test-page.sh install
-    within 10 sh scripts/test-page.sh "$@" ;;
-python | launch | sdk | contracts) within 15 sh "scripts/test-$suite.sh" "$@" ;;
-lessons) within 15 sh scripts/test-python.sh lessons ;;
-hosts | model | image | cluster) within 20 sh "scripts/test-$suite.sh" "$@" ;;
-install | arm) within 120 sh "scripts/test-$suite.sh" "$@" ;;
+    sh scripts/test/page.sh install
+    within 10 sh scripts/test/page.sh "$@" ;;
+python | launch | sdk | contracts) within 15 sh "scripts/test/$suite.sh" "$@" ;;
+lessons) within 15 sh scripts/test/python.sh lessons ;;
+hosts | model | image | cluster) within 20 sh "scripts/test/$suite.sh" "$@" ;;
+install | arm) within 120 sh "scripts/test/$suite.sh" "$@" ;;
 localnet)
     # shellcheck disable=SC2046 # root needs no word
-    within 15 $([ "$(id -u)" = 0 ] || echo sudo) timeout 600 python3 -B scripts/localnet/test_image.py "$target/dist/image" ;;
-compare-sdk) within 15 sh scripts/test-sdk.sh compare "$@" ;;
+    within 15 $([ "$(id -u)" = 0 ] || echo sudo) timeout 600 python3 -B scripts/test/test_image.py "$target/dist/image" ;;
+compare-sdk) within 15 sh scripts/test/sdk.sh compare "$@" ;;
 ethereum) cargo_test --test ethereum -- "$(cd "${FIXTURES:?name the folder GeneralStateTests}" && pwd)" ;;
 neuron)
     work=$(mktemp -d)
@@ -52,11 +52,11 @@ storm)
     within 720 "$target/optimized/taonet" sim storm --nodes 4..10 --seeds 0..100 --hours 1 --consensus stake "$@"
     export TAONET_LOSSES=20
     cargo_test --test it any_nodes
-    sh scripts/test.sh storm-operators ;;
+    sh scripts/test/suite.sh storm-operators ;;
 storm-operators)
     export TAONET_OPERATOR_SEEDS="${SEEDS:-0..200}"
     cargo_test --test it storm_of_operators -- --nocapture ;;
-mutations) within 720 sh scripts/mutations.sh "$@" ;;
+mutations) within 720 sh scripts/test/mutations.sh "$@" ;;
 fuzz)
     export TAONET_FUZZ_TIMES="${TIMES:-100}" TAONET_FUZZ_SEED="${SEED:-$(date +%s)000}"
     echo "fuzz: seeds from $TAONET_FUZZ_SEED on; a seed that fails is printed with the command that runs it again" >&2

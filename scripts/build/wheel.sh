@@ -4,7 +4,7 @@
 # The program has the profile `optimized`, or that of WHEEL_PROFILE. On Linux it is linked statically, with the
 # distribution's librocksdb.a. On macOS, `ROCKSDB_FROM_SOURCE=1 make wheel` links everything but the system's libraries.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 say() { printf 'wheel: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }
@@ -34,7 +34,7 @@ link_statically() {
     mkdir -p "$target/static"
     echo "GROUP($archives)" > "$target/static/librocksdb.so"
     echo "GROUP($(cc -print-file-name=libstdc++.a))" > "$target/static/libstdc++.so"
-    cc -c -fPIE -Wall -Werror scripts/name_services.c -o "$target/static/name_services.o"
+    cc -c -fPIE -Wall -Werror scripts/build/name_services.c -o "$target/static/name_services.o"
     "${CARGO:-cargo}" rustc --profile "$profile" --locked -p taonet-testnet --bin taonet -- \
         -C target-feature=+crt-static -L "native=$target/static" \
         -C "link-arg=$target/static/name_services.o" -C link-arg=-l:libc.a ||
@@ -65,7 +65,7 @@ tools="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/wheel"
 "$tools/bin/pip" install --quiet --disable-pip-version-check hatchling==1.27.0 wheel==0.45.1 >&2
 
 say "packing taonet $version for $system on $machine"
-tar -cf - Cargo.toml pyproject.toml scripts/wheel_hook.py testnet/python/taonet node/proto/taonet |
+tar -cf - Cargo.toml pyproject.toml scripts/build/wheel_hook.py testnet/python/taonet node/proto/taonet |
     tar -xf - -C "$stage"
 (
     cd "$stage"

@@ -4,7 +4,7 @@
 # With `install`, it only installs what is missing: Chromium and Node.js with apt-get, and some packages of npm once for
 # this user. Otherwise it runs the tests. The program comes from `make build`.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 say() { printf 'test-page: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }
@@ -35,6 +35,6 @@ else
     CHROMIUM=$(browser)
     for script in ${PAGE_SCRIPT:-testnet/tests/page/browser.js testnet/tests/page/explorer.js testnet/tests/page/playground.js}; do
         CHROMIUM=$CHROMIUM NODE_PATH="$cache/node_modules" TAONET="${CARGO_TARGET_DIR:-target}/release/taonet" \
-            node --require ./scripts/current_test.js --test-reporter=spec "$@" "$script"
+            node --require ./scripts/test/current_test.js --test-reporter=spec "$@" "$script"
     done
 fi

@@ -3,7 +3,7 @@
 #
 # They are installed from npm and PyPI, once for this user. The program comes from `make build`.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 say() { printf 'test-contracts: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }
@@ -30,4 +30,4 @@ if [ "$(cat "$cache/packages" 2>/dev/null)" != "$packages" ]; then
 fi
 
 NODE_PATH="$cache/node_modules" PATH="$release:$cache/python/bin:$PATH" \
-    node --require ./scripts/current_test.js --test-reporter=spec "$@" testnet/tests/contracts/contracts.js
+    node --require ./scripts/test/current_test.js --test-reporter=spec "$@" testnet/tests/contracts/contracts.js
