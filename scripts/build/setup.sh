@@ -8,9 +8,7 @@
 # With `test`, it also provides what the tests run: Python 3.9 or newer, ps, and xz for the data that releases stored.
 set -eu
 cd "$(dirname "$0")/../.."
-
-say() { printf 'setup: %s\n' "$*" >&2; }
-die() { say "$1"; say "what to do: $2"; exit 1; }
+. scripts/common.sh
 
 has_compiler() { echo 'int main(void) { return 0; }' | cc -x c - -o "$scratch/program" 2>/dev/null; }
 # Asks the build script, so that this script and every build agree. Its reasons are left in $scratch/why.
@@ -97,7 +95,7 @@ if [ "${1:-}" = test ]; then
 fi
 
 version=$(awk -F'"' '/^version/ { print $2; exit }' node/librocksdb-sys/Cargo.toml)
-cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/rocksdb-$version"
+cache="$caches/rocksdb-$version"
 rustc --edition 2024 node/librocksdb-sys/build.rs -o "$scratch/find-rocksdb"
 if ! has_rocksdb; then
     [ -z "${ROCKSDB_LIB_DIR:-}${ROCKSDB_STATIC:-}" ] ||

@@ -5,9 +5,7 @@
 # distribution's librocksdb.a. On macOS, `ROCKSDB_FROM_SOURCE=1 make wheel` links everything but the system's libraries.
 set -eu
 cd "$(dirname "$0")/../.."
-
-say() { printf 'wheel: %s\n' "$*" >&2; }
-die() { say "$1"; say "what to do: $2"; exit 1; }
+. scripts/common.sh
 
 mkdir -p "${CARGO_TARGET_DIR:-target}"
 target=$(cd "${CARGO_TARGET_DIR:-target}" && pwd)
@@ -59,10 +57,8 @@ else
 fi
 cp "$target/$profile/taonet" "$stage/bin"
 
-tools="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/wheel"
-[ -x "$tools/bin/pip" ] || python3 -m venv "$tools" ||
-    die "Python 3 with its module venv is missing" "install it (Debian: apt-get install python3-venv) and run this again"
-"$tools/bin/pip" install --quiet --disable-pip-version-check hatchling==1.27.0 wheel==0.45.1 >&2
+tools=$caches/wheel
+pip_install "$tools" hatchling==1.27.0 wheel==0.45.1
 
 say "packing taonet $version for $system on $machine"
 tar -cf - Cargo.toml pyproject.toml scripts/build/wheel_hook.py testnet/python/taonet node/proto/taonet |

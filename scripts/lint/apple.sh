@@ -3,16 +3,13 @@
 # Nothing is linked or run, and the C code of dependencies is not compiled. The arguments go to cargo.
 set -eu
 cd "$(dirname "$0")/../.."
-
-say() { printf 'check-apple: %s\n' "$*" >&2; }
-die() { say "$1"; say "what to do: $2"; exit 1; }
+. scripts/common.sh
 
 target=aarch64-apple-darwin
 rust=1.96.0
-cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/apple"
+cache="$caches/apple"
 mkdir -p "$cache"
 
-. scripts/rust-target.sh
 rust_for $target $rust "$cache"
 
 # Stands in for Apple's C compiler and archiver, which only build scripts call: it writes an empty result.

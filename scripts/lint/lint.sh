@@ -5,24 +5,18 @@
 # once for this user.
 set -eu
 cd "$(dirname "$0")/../.."
+. scripts/common.sh
 
-say() { printf 'lint: %s\n' "$*" >&2; }
-die() { say "$1"; say "what to do: $2"; exit 1; }
-
-cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/lint"
+cache="$caches/lint"
 from_pypi="ruff==0.17.8 mypy==1.15.0"
 from_npm="eslint@9.39.1 @eslint/js@9.39.1 globals@16.5.0"
 
-if [ "$(cat "$cache/packages" 2>/dev/null)" != "$from_pypi $from_npm" ]; then
-    say "installing the tools into $cache, once"
-    command -v npm >/dev/null && python3 -m venv --clear "$cache" >/dev/null 2>&1 ||
-        die "Node.js or Python's venv is missing" "install them (Debian: apt-get install npm python3-venv)"
-    # shellcheck disable=SC2086 # lists of packages
-    "$cache/bin/pip" install --quiet --disable-pip-version-check --retries 3 --timeout 60 $from_pypi &&
-        npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$cache" $from_npm ||
-        die "npm or PyPI did not deliver the packages" "check the network and run this again"
-    printf '%s' "$from_pypi $from_npm" > "$cache/packages"
-fi
+# shellcheck disable=SC2086 # lists of packages
+install_tools() {
+    pip_install "$cache" $from_pypi
+    npm_in "$cache" install $from_npm
+}
+once "$cache" "$from_pypi $from_npm" install_tools
 
 # The files that match the patterns $1… and are not exempt, including those that are not committed yet.
 files() {

@@ -3,21 +3,18 @@
 # results that they give on x86-64. No node runs. The arguments go to cargo.
 set -eu
 cd "$(dirname "$0")/../.."
-
-say() { printf 'test-arm: %s\n' "$*" >&2; }
-die() { say "$1"; say "what to do: $2"; exit 1; }
+. scripts/common.sh
 
 target=aarch64-unknown-linux-gnu
 # conda-forge has no newer standard library for this target. The pure crates compile with it.
 rust=1.94.0
-cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/arm"
+cache="$caches/arm"
 mkdir -p "$cache"
 
 for tool in aarch64-linux-gnu-gcc qemu-aarch64; do
     command -v $tool >/dev/null 2>&1 ||
         die "$tool is missing" "install it (Debian: apt-get install gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user)"
 done
-. scripts/rust-target.sh
 rust_for $target $rust "$cache"
 set -- --ignore-rust-version "$@"
 

@@ -2,6 +2,7 @@
 # Runs the benchmark $1 of `make bench WHAT=…`, with the other arguments. docs/book/speed.md has their results.
 set -eu
 cd "$(dirname "$0")/../.."
+. scripts/common.sh
 
 what=$1
 shift
@@ -18,9 +19,8 @@ main)
     sh scripts/test/python.sh bench
     sh scripts/test/python.sh bench-audit ;;
 instant)
-    env="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/bench"
-    [ -x "$env/bin/pip" ] || python3 -m venv "$env"
-    "$env/bin/pip" install --quiet --disable-pip-version-check eth-account==0.14.0 >&2
+    env="$caches/bench"
+    pip_install "$env" eth-account==0.14.0
     printf '| what | in comparison | here |\n|---|---|---|\n'
     "$env/bin/python" -B testnet/benches/instant.py "$target/dist/image/bin/taonet" ;;
 python) sh scripts/test/python.sh bench "$@" ;;

@@ -2,12 +2,12 @@
 # Runs exported manifests on a Kubernetes cluster, in a new namespace that enforces the restricted security standard.
 # $1 is a context of kubectl. Further arguments go to the export, such as --image REGISTRY/taonet.
 set -eu
-
-say() { printf 'test-cluster: %s\n' "$*" >&2; }
+cd "$(dirname "$0")/../.."
+. scripts/common.sh
 
 context=${1:?name a context of kubectl: make test SUITE=cluster ARGS=CONTEXT}
 shift
-PATH="$(cd "${CARGO_TARGET_DIR:-target}/release" && pwd):$PATH"
+PATH="$(release_folder):$PATH"
 namespace=taonet-test-$$
 kubectl() { command kubectl --context "$context" --namespace $namespace "$@"; }
 # Runs a command of taonet in the validator's pod, through the Service $1.

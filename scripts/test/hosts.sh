@@ -11,7 +11,9 @@ set -eu
     exit
 }
 
-say() { printf 'test-hosts: %s\n' "$*" >&2; }
+cd "$(dirname "$0")/../.."
+. scripts/common.sh
+
 # Starts a command in the background on the host $1.
 on() {
     host=$1
@@ -37,8 +39,8 @@ awaits() {
 # The page's block of code with the number $1.
 code() { awk -v n="$1" '/^```/ { fences++; next } fences == 2 * n - 1' "$repository/docs/book/many-machines.md"; }
 
-repository=$(cd "$(dirname "$0")/../.." && pwd)
-PATH="$(cd "${CARGO_TARGET_DIR:-target}/release" && pwd):$PATH:/usr/sbin"
+repository=$PWD
+PATH="$(release_folder):$PATH:/usr/sbin"
 export TAONET_HOME="$1/home" PYTHONPATH="$repository/testnet/python" PYTHONDONTWRITEBYTECODE=1
 cd "$(taonet --quiet init --python "$1/mood")"
 sed -i 's/^authorities = 1/authorities = 4/' subnet.toml

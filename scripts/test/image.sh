@@ -3,8 +3,8 @@
 # nodes have the same state root. Arguments replace `--setup FILE` of the export; its network needs four nodes and a
 # validator named judge.
 set -eu
-
-say() { printf 'test-image: %s\n' "$*" >&2; }
+cd "$(dirname "$0")/../.."
+. scripts/common.sh
 
 PATH="$(cd "${CARGO_TARGET_DIR:-target}/dist/image/bin" && pwd):$PATH"
 name=taonet-test-$$

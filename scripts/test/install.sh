@@ -6,9 +6,7 @@
 # Where .cargo/config.toml sets flags, cargo compiles everything: `cargo install --git` does not read that file.
 set -eu
 cd "$(dirname "$0")/../.."
-
-say() { printf 'test-install: %s\n' "$*" >&2; }
-die() { say "$1"; exit 1; }
+. scripts/common.sh
 
 work=$(mktemp -d)
 name=taonet-install-$$

@@ -5,16 +5,13 @@
 # this user. Otherwise it runs the tests. The program comes from `make build`.
 set -eu
 cd "$(dirname "$0")/../.."
+. scripts/common.sh
 
-say() { printf 'test-page: %s\n' "$*" >&2; }
-die() { say "$1"; say "what to do: $2"; exit 1; }
-
-cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/page"
+cache="$caches/page"
 # They drive the browser, check accessibility, simulate colour blindness, and sign for a contract.
 packages="playwright-core@1.48.2 axe-core@4.10.3 culori@4.0.2 ethers@6.17.0"
 
 browser() { command -v "${CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome; }
-has_packages() { [ "$(cat "$cache/packages" 2>/dev/null)" = "$packages" ]; }
 
 install() {
     say "installing with apt-get: $*"
@@ -28,12 +25,10 @@ if [ "${1:-}" = install ]; then
     browser >/dev/null || install chromium fonts-dejavu-core
     command -v npm >/dev/null || install nodejs npm
     # shellcheck disable=SC2086 # a list of packages
-    has_packages || npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$cache" $packages ||
-        die "npm did not deliver the packages" "check the network and run this again"
-    printf '%s' "$packages" > "$cache/packages"
+    once "$cache" "$packages" npm_in "$cache" install $packages
 else
     CHROMIUM=$(browser)
-    for script in ${PAGE_SCRIPT:-testnet/tests/page/browser.js testnet/tests/page/explorer.js testnet/tests/page/playground.js}; do
+    for script in ${PAGE_SCRIPT:-testnet/tests/page/*.js}; do
         CHROMIUM=$CHROMIUM NODE_PATH="$cache/node_modules" TAONET="${CARGO_TARGET_DIR:-target}/release/taonet" \
             node --require ./scripts/test/current_test.js --test-reporter=spec "$@" "$script"
     done

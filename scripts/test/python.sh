@@ -5,16 +5,15 @@
 # With `lessons`, follows the book's lessons with the installed program, and checks their figures.
 set -eu
 cd "$(dirname "$0")/../.."
+. scripts/common.sh
 
-env="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/python"
+env="$caches/python"
 # The benchmarks need the SDK, and the tests must pass without it.
 [ "${1:-}" != bench ] || env="$env-bench"
-[ -x "$env/bin/pip" ] || python3 -m venv "$env"
-export PATH="$env/bin:$PATH" PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
-pip install --quiet --force-reinstall "${CARGO_TARGET_DIR:-target}"/dist/taonet-*.whl
+use_wheel "$env"
 if [ "${1:-}" = bench ]; then
     shift
-    pip install --quiet bittensor==11.3.0 bittensor-core==0.1.5 websockets==16.1.1
+    pip_install "$env" bittensor==11.3.0 bittensor-core==0.1.5 websockets==16.1.1
     exec python3 testnet/benches/python.py "$@"
 fi
 if [ "${1:-}" = bench-audit ]; then
@@ -26,7 +25,7 @@ if [ "${1:-}" = lessons ]; then
     export TAONET_INSTALLED="$env/bin/taonet"
     exec cargo test --release --locked --workspace --test it printed::the_lesson
 fi
-pip install --quiet pytest==8.3.5 mypy==1.15.0 base58==2.1.1 blake3==1.0.4 pynacl==1.5.0 grpcio-tools==1.71.0 \
+pip_install "$env" pytest==8.3.5 mypy==1.15.0 base58==2.1.1 blake3==1.0.4 pynacl==1.5.0 grpcio-tools==1.71.0 \
     kubernetes-validate==1.37.0 pandas==2.2.3 matplotlib==3.9.4
 mypy --strict --cache-dir "$env/mypy" testnet/python/taonet
 cd testnet/tests/python

@@ -7,28 +7,17 @@
 # With `compare`, no test runs: testnet/tests/sdk/compare.py gets the other arguments.
 set -eu
 cd "$(dirname "$0")/../.."
+. scripts/common.sh
 
-say() { printf 'test-sdk: %s\n' "$*" >&2; }
-die() { say "$1"; say "what to do: $2"; exit 1; }
-
-cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/sdk"
+cache="$caches/sdk"
 only="${1:-}"
-release=$(cd "${CARGO_TARGET_DIR:-target}/release" 2>/dev/null && pwd) && [ -x "$release/taonet" ] ||
-    die "the program taonet is not built" "run make test SUITE=sdk, or make build first"
+release=$(release_folder)
 
 # Installs the packages $2… as environment $1, unless it has them.
 install() {
     name=$1
     shift
-    [ "$(cat "$cache/$name/packages" 2>/dev/null)" != "$*" ] || return 0
-    say "installing $1 into $cache/$name, once"
-    rm -rf "${cache:?}/$name"
-    mkdir -p "$cache"
-    python3 -m venv "$cache/$name" >/dev/null 2>&1 ||
-        die "Python 3 with its module venv is missing" "install it (Debian: apt-get install python3-venv) and run this again"
-    "$cache/$name/bin/pip" install --quiet --disable-pip-version-check --retries 3 --timeout 60 "$@" >&2 ||
-        die "PyPI did not deliver the packages" "check the network and run this again"
-    printf '%s' "$*" > "$cache/$name/packages"
+    once "$cache/$name" "$*" pip_install "$cache/$name" "$@"
 }
 
 # Installs the newest SDK whose dependencies are on PyPI, and the public network's metadata from its source package.
@@ -107,15 +96,8 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
     javascript)
         install pytest pytest==8.3.5
         export NODE_PACKAGES="$cache/javascript"
-        if ! cmp -s testnet/tests/sdk/javascript/package-lock.json "$NODE_PACKAGES/installed"; then
-            say "installing the JavaScript clients into $NODE_PACKAGES, once"
-            command -v npm >/dev/null || die "Node.js is missing" "install it (Debian: apt-get install npm)"
-            mkdir -p "$NODE_PACKAGES"
-            cp testnet/tests/sdk/javascript/package*.json "$NODE_PACKAGES"
-            npm ci --silent --ignore-scripts --no-audit --no-fund --prefix "$NODE_PACKAGES" ||
-                die "npm did not deliver the packages" "check the network and run this again"
-            cp "$NODE_PACKAGES/package-lock.json" "$NODE_PACKAGES/installed"
-        fi
+        clients=testnet/tests/sdk/javascript
+        once "$NODE_PACKAGES" "$(cksum < $clients/package-lock.json)" npm_locked "$NODE_PACKAGES" $clients
         run pytest test_javascript.py ;;
     esac
 done

@@ -1,0 +1,79 @@
+# shellcheck shell=sh
+# What the scripts share. Each sources this file from the root of the repository.
+
+# Tools are installed here, once for this user.
+# shellcheck disable=SC2034 # the scripts read it
+caches="${XDG_CACHE_HOME:-$HOME/.cache}/taonet"
+
+say() { printf '%s: %s\n' "$(basename "$0" .sh)" "$*" >&2; }
+# Ends the script with the cause $1 and the remedy $2, if there is one.
+die() { say "$1"; [ $# = 1 ] || say "what to do: $2"; exit 1; }
+
+# Fills the folder $1 anew with the command $3…, unless that has been done for the packages $2.
+once() {
+    once_in=$1 once_for=$2
+    shift 2
+    [ "$(cat "$once_in/packages" 2>/dev/null)" != "$once_for" ] || return 0
+    say "installing into $once_in, once"
+    rm -rf "$once_in"
+    mkdir -p "$once_in"
+    "$@"
+    printf '%s' "$once_for" > "$once_in/packages"
+}
+
+# Runs `pip install $2…` in the Python environment $1, which is made if it is missing.
+pip_install() {
+    [ -x "$1/bin/pip" ] || python3 -m venv "$1" >&2 ||
+        die "Python 3 with its module venv is missing" "install it (Debian: apt-get install python3-venv) and run this again"
+    pip=$1/bin/pip
+    shift
+    "$pip" install --quiet --disable-pip-version-check --retries 3 --timeout 60 "$@" >&2 ||
+        die "pip could not install: $*" "read its last lines above; check the network and run this again"
+}
+
+# Installs into the folder $1 with `npm $2…`.
+npm_in() {
+    command -v npm >/dev/null || die "Node.js is missing" "install it (Debian: apt-get install npm) and run this again"
+    prefix=$1
+    shift
+    npm "$@" --silent --ignore-scripts --no-audit --no-fund --prefix "$prefix" ||
+        die "npm did not deliver the packages" "check the network and run this again"
+}
+
+# Installs into the folder $1 what the lock file in the folder $2 lists. The other arguments go to npm.
+npm_locked() {
+    prefix=$1
+    mkdir -p "$prefix"
+    cp "$2/package.json" "$2/package-lock.json" "$prefix"
+    shift 2
+    npm_in "$prefix" ci "$@"
+}
+
+# Installs the wheel of `make wheel` into the Python environment $1, which then comes first on the PATH.
+use_wheel() {
+    pip_install "$1" --force-reinstall "${CARGO_TARGET_DIR:-target}"/dist/taonet-*.whl
+    export PATH="$1/bin:$PATH" PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
+}
+
+# Prints the folder of the program of `make build`.
+release_folder() {
+    [ -x "${CARGO_TARGET_DIR:-target}/release/taonet" ] || die "the program taonet is not built" "run make build"
+    (cd "${CARGO_TARGET_DIR:-target}/release" && pwd)
+}
+
+# Makes sure that Rust has its standard library for the target $1. If not, Rust $2 is installed with it below the folder
+# $3, and comes first on the PATH.
+rust_for() {
+    [ ! -d "$(rustc --print target-libdir --target "$1")" ] || return 0
+    tools=$3/rust-$2
+    if [ ! -f "$tools/installed" ]; then
+        command -v micromamba >/dev/null 2>&1 || die "Rust's standard library for $1 is missing" \
+            "run \`rustup target add $1\`, or install micromamba, with which this script installs it"
+        say "installing Rust $2 with its standard library for $1 into $tools"
+        rm -rf "$tools"
+        micromamba create -y -q -p "$tools" -c conda-forge --no-deps libgcc libzlib \
+            "rust=$2" "rust-std-$1=$2" "rust-std-$(uname -m)-unknown-linux-gnu=$2" >&2
+        : > "$tools/installed"
+    fi
+    export PATH="$tools/bin:$PATH"
+}
