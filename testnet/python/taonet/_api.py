@@ -17,6 +17,8 @@ from ._program import TaonetError, Wait
 from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
 from ._units import Amount, Duration, Value, amount, from_chain, seconds, to_chain
 
+__tracebackhide__ = True
+
 T = TypeVar("T")
 
 # The timeout of `until` in seconds, if the test names none.
@@ -25,7 +27,6 @@ UNTIL_SECONDS = 120
 
 def by_uid(scores: Mapping[Any, float], uids: Mapping[Any, int], who: str) -> list[tuple[int, float]]:
     """Checks a validator's scores. `uids` has the UID for each name, hotkey and UID."""
-    __tracebackhide__ = True
     try:
         pairs = [(uids[key], float(score)) for key, score in scores.items()]
     except KeyError as key:
@@ -156,7 +157,6 @@ class AnyNetwork(ABC):
         No block waits for weights, so a validator may sleep, count blocks or be rate limited. Without a timeout here or
         in `timeout`, it fails after two minutes.
         """
-        __tracebackhide__ = True
         if not callable(condition):
             remedy = 'Pass a function, as in until(lambda: net["one"].incentive > 0).'
             raise TaonetError("InvalidArgument", f"the condition is {condition!r:.80}, which cannot change", remedy)
@@ -174,13 +174,11 @@ class AnyNetwork(ABC):
 
     def metagraph(self, netuid: int = 1) -> Metagraph:
         """The neurons of a subnet."""
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         return from_rows(self._pipe.ask("get.metagraph", netuid=netuid))
 
     def __getitem__(self, name: str) -> Neuron:
         """A neuron of any subnet, as the chain has it now."""
-        __tracebackhide__ = True
         if name not in self._neurons:
             return self.metagraph()[name]
         neuron = self._neurons[name]
@@ -196,54 +194,45 @@ class AnyNetwork(ABC):
 
     def subnet(self, netuid: int = 1) -> Subnet:
         """The price, the pool, the epochs and the cost of a registration."""
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         return Subnet(**self._pipe.ask("get.state.subnet", netuid=netuid))
 
     def weights(self, netuid: int = 1, mechanism: int = 0) -> dict[str, dict[str, float]]:
         """`weights["judge"]["smart"]`. A validator's weights add up to 1; a weight of 0 is left out."""
-        __tracebackhide__ = True
         rows = self._matrix("weights", netuid, mechanism)
         sums = {name: sum(row.values()) for name, row in rows.items()}
         return {name: {to: value / sums[name] for to, value in row.items()} for name, row in rows.items()}
 
     def bonds(self, netuid: int = 1, mechanism: int = 0) -> dict[str, dict[str, float]]:
         """`bonds["judge"]["smart"]` as the chain stores it, from 0 to 1. A bond of 0 is left out."""
-        __tracebackhide__ = True
         return self._matrix("bonds", netuid, mechanism)
 
     def balance(self, who: str) -> float:
         """The free TAO of a coldkey."""
-        __tracebackhide__ = True
         return float(self._pipe.ask("get.state.balance", account=self._coldkey(who)))
 
     def stake(self, who: str, neuron: str | None = None, netuid: int = 1) -> float:
         """The alpha that a coldkey has staked to a neuron, by default to its own."""
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         keys = {"coldkey": self._coldkey(who), "hotkey": self._hotkey(neuron or who)}
         return float(self._pipe.ask("get.state.stake", netuid=netuid, **keys))
 
     def stakes(self, netuid: int = 1) -> list[Stake]:
         """All stakes on a subnet."""
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         return [Stake(*row) for row in self._pipe.ask("get.state.stakes", netuid=netuid)]
 
     def params(self, netuid: int | None = 1) -> dict[str, Value]:
         """The parameters of a subnet, or with `None` those of the network."""
-        __tracebackhide__ = True
         netuid = netuid and self._netuid(netuid)
         return {name: from_chain(*value) for name, *value in self._pipe.ask("get.state.params", netuid=netuid)}
 
     def events(self, name: str | None = None, since: int | None = None) -> list[Event]:
         """The events with this name, or all, from the block `since` on."""
-        __tracebackhide__ = True
         return [Event(*row) for row in self._pipe.ask("get.events", name=name, since=since)]
 
     def history(self, netuid: int = 1, epochs: int | None = None) -> list[EpochRow]:
         """One row for each neuron after each of the last epochs, oldest first. A node keeps 1,000 blocks."""
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         return [
             EpochRow(epoch, height, price, *row[:2], *row[7:13], *paid.get(row[2], ()))
@@ -253,18 +242,15 @@ class AnyNetwork(ABC):
 
     def payments(self, netuid: int = 1, epochs: int | None = None) -> list[Payment]:
         """All payments of the last epochs, oldest first. Those that were received add up to the growth of all stake."""
-        __tracebackhide__ = True
         return [Payment(*row) for row in self._pipe.ask("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
 
     def results(self, netuid: int = 1) -> list[Result]:
         """What each coldkey has paid and earned, by name. After 1,000 blocks, a `Network` needs `--archive`."""
-        __tracebackhide__ = True
         rows = (Result(**row) for row in self._pipe.ask("get.results", netuid=self._netuid(netuid)))
         return sorted(rows, key=lambda row: row.name)
 
     def result(self, who: str, netuid: int = 1) -> Result:
         """The row of `results` for one coldkey."""
-        __tracebackhide__ = True
         coldkey, rows = self._pipe.ask("get.state.address", account=self._coldkey(who)), self.results(netuid)
         for row in rows:
             if row.coldkey == coldkey:
@@ -274,47 +260,39 @@ class AnyNetwork(ABC):
 
     def report(self, file: str | os.PathLike[str], about: str = "") -> Path:
         """Writes one HTML page with plots and explanations: of a `Sim`'s last 500 epochs, or a node's 1,000 blocks."""
-        __tracebackhide__ = True
         Path(file).write_text(self._pipe.ask("report", about=about), encoding="utf-8")
         return Path(file)
 
     def fund(self, who: str, tao: Amount) -> None:
         """Mints TAO for a coldkey."""
-        __tracebackhide__ = True
         self.send("dev", "fund", self._coldkey(who), amount(tao))
 
     def transfer(self, sender: str, receiver: str, tao: Amount) -> None:
         """Moves TAO between coldkeys."""
-        __tracebackhide__ = True
         route = "-k", self._coldkey(sender), "--to", self._coldkey(receiver)
         self.send("tx", "transfer", *route, "--amount", amount(tao))
 
     def add_stake(self, who: str, neuron: str, tao: Amount, netuid: int = 1) -> None:
         """Buys alpha for TAO, and stakes it to a neuron."""
-        __tracebackhide__ = True
         self._trade("add", who, netuid, tao, "-H", self._hotkey(neuron))
 
     def remove_stake(self, who: str, neuron: str, alpha: Amount, netuid: int = 1) -> None:
         """Sells alpha that is staked to a neuron."""
-        __tracebackhide__ = True
         self._trade("remove", who, netuid, alpha, "-H", self._hotkey(neuron))
 
     def move_stake(self, who: str, origin: str, destination: str, alpha: Amount, netuid: int = 1) -> None:
         """Moves alpha from one neuron to another."""
-        __tracebackhide__ = True
         route = "--origin-hotkey", self._hotkey(origin), "--dest-hotkey", self._hotkey(destination)
         self._trade("move", who, netuid, alpha, *route)
 
     def set_param(self, name: str, value: Value, netuid: int = 1) -> None:
         """Sets a parameter of a subnet or of the network, in the units of `params`. No rate limit applies."""
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         text, of_network = to_chain(self._pipe, name, value)
         self.send("dev", "set-param", "network" if of_network else netuid, name, text)
 
     def set_weights(self, validator: str, scores: Mapping[Any, float], netuid: int = 1) -> None:
         """Sets a validator's weights from scores by name or UID. With commit-reveal, commits them."""
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         pairs = by_uid(scores, uids_of(self.metagraph(netuid)), validator)
         half_step = max((score for _, score in pairs), default=0) / 131_070
@@ -324,12 +302,10 @@ class AnyNetwork(ABC):
 
     def commit(self, neuron: str, data: str | bytes, netuid: int = 1, *, reveal_at: int | None = None) -> None:
         """Publishes a neuron's commitment. It is timelocked until the block `reveal_at`."""
-        __tracebackhide__ = True
         self.send(*commit_command(self._netuid(netuid), data, reveal_at), "-k", self._signing_hotkey(neuron))
 
     def register(self, name: str, coldkey: str | None = None, netuid: int = 1) -> Neuron:
         """Buys a UID at the current price, and starts nothing. A coldkey without TAO gets 1,000 first."""
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         owner = self._coldkey(coldkey or name)
         record = self._record(name)
@@ -349,7 +325,6 @@ class AnyNetwork(ABC):
 
     def _follow(self) -> None:
         """Makes the next block of `until`."""
-        __tracebackhide__ = True
         self.blocks(1)
 
     @abstractmethod
@@ -370,18 +345,15 @@ class AnyNetwork(ABC):
         return netuid
 
     def _known(self, name: str) -> str:
-        __tracebackhide__ = True
         if name not in self._neurons:
             raise TaonetError("NotFound", f"no neuron {name}", f"There are {', '.join(self._neurons):.500}.")
         return name
 
     def _trade(self, verb: str, who: str, netuid: int, size: Amount, *more: str) -> None:
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         self.send("stake", verb, "-k", self._coldkey(who), "-u", netuid, "--amount", amount(size), *more)
 
     def _matrix(self, kind: str, netuid: int, mechanism: int) -> dict[str, dict[str, float]]:
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         rows = self._pipe.ask(f"get.state.{kind}", netuid=netuid, mechanism=mechanism)
         return {

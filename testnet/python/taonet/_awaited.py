@@ -12,13 +12,14 @@ from typing import Any
 from ._pipe import Pipe
 from ._program import RAISE_TIMEOUT, TaonetError, Wait, call
 
+__tracebackhide__ = True
+
 # The last of these shows a line to the user while a test runs. The plugin adds one that pytest does not capture.
 SPEAKERS: list[Callable[[str], None]] = [lambda line: print(line, file=sys.stderr)]
 
 
 def states(env: Mapping[str, str], run: Callable[..., str] = call) -> dict[str, str]:
     """The state of each process: first the nodes, then the neurons."""
-    __tracebackhide__ = True
     # The exit code of `status` also says whether all is well.
     status = json.loads(run(["--json", "status"], env, check=False))
     return {one["name"]: one["state"] for one in status["nodes"] + status["neurons"]}

@@ -17,6 +17,8 @@ from ._pipe import Pipe
 from ._program import TaonetError
 from ._rows import Commitment
 
+__tracebackhide__ = True
+
 # The errors of a node that restarts or has lost a transaction, and for how many seconds a neuron tries again.
 INTERRUPTIONS = {"Dropped", "Reverted", "Stopping", "Unexpected", "Unreachable"}
 RESTART_SECONDS = 60
@@ -87,7 +89,6 @@ def from_rows(answer: Any) -> Metagraph:
 
 
 def commit_command(netuid: int, data: str | bytes, reveal_at: int | None) -> list[object]:
-    __tracebackhide__ = True
     if not isinstance(data, (str, bytes, bytearray)):
         raise TaonetError("InvalidArgument", f"cannot commit {data!r:.80}", "Use a str or bytes, as from json.dumps.")
     digits = (data.encode() if isinstance(data, str) else data).hex()
@@ -97,7 +98,6 @@ def commit_command(netuid: int, data: str | bytes, reveal_at: int | None) -> lis
 
 def checked_score(uid: int, score: float) -> float:
     """A score as a float. It may be a `bool`, or a scalar of numpy or torch."""
-    __tracebackhide__ = True
     with suppress(TypeError, ValueError):
         if 0 <= float(score) < math.inf:
             return abs(float(score))

@@ -22,6 +22,8 @@ from contextlib import suppress
 from ._home import HELD, release
 from ._program import STOP_SECONDS, Finished, TaonetError, Wait, call, program
 
+__tracebackhide__ = True
+
 
 def end(process: subprocess.Popen[bytes], requests: int, owner: int) -> None:
     if os.getpid() == owner:
@@ -49,7 +51,6 @@ class Child:
 
     def run(self, words: list[str], wait: Wait) -> Finished | None:
         """`None` if the command is refused."""
-        __tracebackhide__ = True
         with suppress(BrokenPipeError), open(self._requests, "wb", closefd=False) as requests:
             requests.write(json.dumps(words).encode() + b"\n")
         stdout, stderr = self._read(wait)
@@ -71,7 +72,6 @@ class Child:
 
     def _read(self, wait: Wait) -> tuple[str, str]:
         """The output and the notes, up to the end of the command or of the child."""
-        __tracebackhide__ = True
         assert self.process.stdout and self.process.stderr
         stdout, stderr = bytearray(), bytearray()
         selector = selectors.PollSelector()
@@ -106,7 +106,6 @@ class Commands:
         wait: Wait | None = None,
     ) -> str:
         """Like the function `call`."""
-        __tracebackhide__ = True
         line, child, wait = list(map(str, words)), self._take(env), wait or Wait()
         try:
             finished = child.run(line, wait)

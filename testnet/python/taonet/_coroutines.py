@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
 
+__tracebackhide__ = True
+
 
 class Loop:
     """One event loop for all calls, so that a function can keep its locks and sessions."""
@@ -17,7 +19,6 @@ class Loop:
 
     def result(self, value: Any) -> Any:
         """The value itself, unless it must be awaited."""
-        __tracebackhide__ = True
         if not isawaitable(value):
             return value
         # At the top, these imports would slow down the start of every miner.

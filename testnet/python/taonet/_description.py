@@ -14,6 +14,8 @@ from ._pipe import Pipe
 from ._program import TaonetError
 from ._units import Value, decimal, is_number, to_chain
 
+__tracebackhide__ = True
+
 #: The path of a network file, or a dict with its keys.
 Source = Union[str, "os.PathLike[str]", Mapping[str, Any]]
 #: The function of a miner or a validator on a `Sim`.
@@ -51,7 +53,6 @@ def describe(
     pipe: Pipe, folder: Path, source: Source, params: Mapping[str, Value], overrides: Mapping[str, Any]
 ) -> tuple[dict[str, Any], Path]:
     """The description with its changes, and the folder in which its commands start."""
-    __tracebackhide__ = True
     if isinstance(source, Mapping):
         description = plain(source)
     else:
@@ -79,7 +80,6 @@ def describe(
 
 def rows_of(params: Any) -> dict[str, Any]:
     """The values by name, also of the SDK's `SubnetHyperparameters`, and of the list in the JSON of `btcli` 9."""
-    __tracebackhide__ = True
     if isinstance(params, list) and all(isinstance(row, Mapping) and "hyperparameter" in row for row in params):
         return {row["hyperparameter"]: row["value"] for row in params}
     if not isinstance(params, Mapping) and not is_dataclass(params):
@@ -114,7 +114,6 @@ def override(description: dict[str, Any], path: str, value: Any) -> None:
 
     An entry of a list has its position or its name. A dict under a new name becomes a new entry.
     """
-    __tracebackhide__ = True
     place: Any = description
     words = path.split(".")
     for depth, word in enumerate(words, 1):
@@ -159,7 +158,6 @@ def names_of(entry: Mapping[str, Any]) -> list[str]:
 
 def drop_functions(description: Mapping[str, Any]) -> None:
     """Prepares a description for a network of processes."""
-    __tracebackhide__ = True
     for subnet in description.get("subnet", []):
         for _, entry in entries(subnet):
             if entry.pop("function", None) and "command" not in entry:

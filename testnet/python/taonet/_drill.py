@@ -14,6 +14,8 @@ from ._home import inherited, temporary_home
 from ._program import call
 from ._units import Duration, is_number
 
+__tracebackhide__ = True
+
 
 @dataclass(frozen=True)
 class DrillRow:
@@ -76,7 +78,6 @@ class Driller:
         `timeout` is also the limit for the start of a program. `env` adds variables for the programs. The logs of rows
         that have not passed outlast the test.
         """
-        __tracebackhide__ = True
         words: list[object] = ["--json", "drill", "--setup", locate(self.folder, file)]
         for flag, rows in (("--only", only), ("--skip", skip)):
             words += [f"{flag}={row}" for row in ([rows] if isinstance(rows, str) else rows)]

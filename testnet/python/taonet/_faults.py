@@ -10,6 +10,8 @@ from typing import Any
 from ._program import TaonetError
 from ._units import Duration, decimal, is_number
 
+__tracebackhide__ = True
+
 
 @dataclass(frozen=True)
 class Hits:
@@ -85,7 +87,6 @@ class NeuronFaults(ABC):
         upgrade: bool = False,
     ) -> None:
         """Adds faults to a neuron's link to the nodes, as `taonet net link` does. `loss` is a fraction."""
-        __tracebackhide__ = True
         switches = {"cut": cut, "mute": mute, "stall": stall, "upgrade": upgrade}
         values: dict[str, object] = {"latency": time(latency), "jitter": time(jitter), "per": time(per)}
         values |= {"limit": limit, "keep-states": keep_states, "fail-next": fail_next}
@@ -96,12 +97,10 @@ class NeuronFaults(ABC):
 
     def heal(self, *names: str) -> None:
         """Takes back the faults of these neurons, and gives them their UIDs back. Without names, heals everything."""
-        __tracebackhide__ = True
         self._query("net", "heal", *names or ["--all"])
 
     def traffic(self, name: str) -> Traffic:
         """What the nodes have counted for a program, and how often its faults have hit it."""
-        __tracebackhide__ = True
         rows = self._query("net", "show")["neurons"]
         for row in rows:
             if row["name"] == name:

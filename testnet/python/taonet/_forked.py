@@ -10,6 +10,8 @@ import inspect
 from collections.abc import Callable
 from typing import Any
 
+__tracebackhide__ = True
+
 
 def default_to(network: object, netuid: int) -> None:
     """Lets each public method of `network` that has a `netuid` take this one, if its caller names none."""
@@ -23,7 +25,6 @@ def with_default(method: Callable[..., Any], netuid: int) -> Callable[..., Any]:
 
     @functools.wraps(method)
     def call(*arguments: Any, **named: Any) -> Any:
-        __tracebackhide__ = True
         if "netuid" not in signature.bind_partial(*arguments, **named).arguments:
             named["netuid"] = netuid
         return method(*arguments, **named)

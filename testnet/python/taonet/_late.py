@@ -11,6 +11,8 @@ from typing import Any
 from ._description import Function, invalid
 from ._units import is_number
 
+__tracebackhide__ = True
+
 # No real answer arrives in no time, and scorings divide by the time.
 LEAST_SECONDS = 0.001
 
@@ -23,7 +25,6 @@ class Late:
     seconds: float
 
     def __post_init__(self) -> None:
-        __tracebackhide__ = True
         if not is_number(self.seconds) or not 0 <= self.seconds < math.inf:
             raise invalid(f"an answer cannot take {self.seconds!r:.80} seconds", "Use a number of 0 or more.")
 
@@ -64,7 +65,6 @@ def patient(function: Function) -> Function:
 
 
 def within(limit: float, ask: Function, arguments: tuple[Any, ...], keywords: dict[str, Any]) -> Any:
-    __tracebackhide__ = True
     if not is_number(limit) or not limit > 0:
         raise invalid(f"cannot wait {limit!r:.80} seconds for an answer", "Pass the seconds first, then the question.")
 

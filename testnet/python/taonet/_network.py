@@ -27,6 +27,8 @@ from ._rows import Score
 from ._sdk_blocks import SdkBlocks
 from ._units import Amount, Duration, amount, seconds
 
+__tracebackhide__ = True
+
 # The checkpoint of a network that the tests of a module share.
 SHARED = "taonet-module"
 
@@ -92,7 +94,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
         `status` also returns its result if the network is not well.
         """
-        __tracebackhide__ = True
         if words[:1] == ("status",):
             return json.loads(self._commands.call(["--json", *words], self._command_env, check=False))
         result = self._wait(words, None, f"`taonet {' '.join(map(str, words))}`")
@@ -103,7 +104,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     _query = run
 
     def send(self, *words: object) -> Any:
-        __tracebackhide__ = True
         submitted = self.run(*words, "--no-wait")
         self.blocks(1, wait=False)
         receipt = self.run("query", "tx", submitted["id"])
@@ -114,41 +114,33 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks. With `wait`, each waits until the validators have sent a transaction, for one slot at most."""
-        __tracebackhide__ = True
         self._wait(["dev", "mine", count, *["--with-neurons"] * wait], timeout)
 
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks until this many epochs have run. With `wait`, each waits for the weights of your validators."""
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         self._wait(["dev", "warp", "--epochs", count, "--netuid", netuid, *["--with-neurons"] * wait], timeout)
 
     def checkpoint(self, name: str) -> None:
-        __tracebackhide__ = True
         self.run("dev", "checkpoint", name)
 
     def revert(self, name: str) -> None:
         """Puts the chain back to a checkpoint. Programs run on and keep their memory; `restart` clears it."""
-        __tracebackhide__ = True
         self.run("dev", "revert", name)
 
     def save(self, file: str | os.PathLike[str]) -> Path:
         """Writes the state to one file, from which `Taonet.up(state=…)` and `taonet up --state` start."""
-        __tracebackhide__ = True
         self.run("save", Path(file).absolute())
         return Path(file)
 
     def metagraph(self, netuid: int = 1) -> Metagraph:
-        __tracebackhide__ = True
         return super().metagraph(netuid)
 
     def __getitem__(self, name: str) -> Neuron:
-        __tracebackhide__ = True
         return super().__getitem__(name)
 
     def scores(self, netuid: int = 1) -> list[Score]:
         """The scores of built-in validators, and those that your validators have reported with `report_scores`."""
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         names = {neuron.uid: neuron.name for neuron in self.metagraph(netuid)}
         rows = ((row["validator"], row["miner"]) for row in self.run("explain", "scores", "--netuid", netuid))
@@ -156,7 +148,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def calls(self, account: str, since: int = 0, last: int = 1000) -> Calls:
         """The `last` calls of an account from the block `since` on. A neuron's name means both its keys."""
-        __tracebackhide__ = True
         return Calls(self.run("calls", account, "--since", since, "--last", last))
 
     def explain(self, netuid: int = 1) -> str:
@@ -165,7 +156,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def kill(self, *names: str) -> None:
         """Kills nodes or neurons. This does not fail the test, and neither does an earlier crash of these neurons."""
-        __tracebackhide__ = True
         now = self._states()
         ended = {name for name in names if name in self._neurons and now.get(name) in ("stopped", "killed")}
         self._killed |= ended
@@ -174,17 +164,14 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def pause(self, *names: str) -> None:
         """Pauses nodes or neurons; their connections stay open."""
-        __tracebackhide__ = True
         self.run("pause", *names)
 
     def resume(self, *names: str) -> None:
         """Resumes paused nodes or neurons."""
-        __tracebackhide__ = True
         self.run("resume", *names)
 
     def restart(self, *names: str, timeout: Duration | None = None) -> None:
         """Starts nodes or neurons again, with the code that their files have now, and waits until miners serve."""
-        __tracebackhide__ = True
         self._killed -= self._killed if "all" in names else set(names)
         self._wait(["restart", *names], timeout, f"{', '.join(names)} to work again")
 
@@ -199,7 +186,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         options = ["--miner", *self._program(name, command, function, sdk)]
         options += ["--coldkey", coldkey.removesuffix(".cold")] if coldkey else []
@@ -220,7 +206,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         if command is None and function is None and policy == "honest":
             judges = (one for one in self._neurons.values() if (one.get("role"), one["netuid"]) == ("validator", netuid))
@@ -233,7 +218,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         self, name: str, newcomer: str, *, command: str = "", sdk: bool = False, timeout: Duration | None = None
     ) -> Neuron:
         """Gives the UID of a neuron to a new miner, which runs no program unless it has a `command`."""
-        __tracebackhide__ = True
         netuid = self._neurons[self._known(name)]["netuid"]
         options = ["--miner", "--replace", name, *self._program(newcomer, command, None, sdk)]
         hotkey = self._add(newcomer, netuid, options, timeout)
@@ -244,7 +228,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def add_node(self, name: str | None = None, *, authority: bool = False, timeout: Duration | None = None) -> str:
         """Starts another node, waits until it has caught up, and returns its name. An authority votes on blocks."""
-        __tracebackhide__ = True
         words = ["net", "add", *filter(None, [name]), *["--authority"] * authority]
         try:
             return str(self._wait(words, timeout, f"{name or 'the new node'} to catch up")["name"])
@@ -253,7 +236,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def remove(self, *names: str) -> None:
         """Ends nodes or neurons, and takes them out of the network. A UID stays until a newcomer takes it."""
-        __tracebackhide__ = True
         # The next test of the module needs these again.
         shared = [name for name in names if self._saved and name in self._saved.states]
         if nodes := [name for name in shared if name in self._nodes]:
@@ -267,11 +249,9 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
             self._read_members()
 
     def may_crash(self, *names: str) -> None:
-        __tracebackhide__ = True
         self._may_crash.update(list(map(self._known, names)))
 
     def crashed(self) -> list[str]:
-        __tracebackhide__ = True
         if self._is_down:
             return []
         ended = [name for name, state in self._states().items() if state == "stopped" and name not in self._nodes]
@@ -279,7 +259,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def folder(self, name: str) -> Path:
         """The folder of a node or a neuron. A neuron's has its log, its wallet, and its program's `HOME` as `home`."""
-        __tracebackhide__ = True
         return self._dir / (name if name in self._nodes else self._known(name))
 
     def logs(self, *names: str, lines: int = 20) -> str:
@@ -288,7 +267,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def check(self) -> None:
         """Fails if a neuron has crashed, unless it may. The plugin calls this after each test."""
-        __tracebackhide__ = True
         crashed = self.crashed()
         troubles = {"dead": [], "warnings": []} if self._is_down else self._ask("troubles")
         for name in crashed:
@@ -302,19 +280,16 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def _ask(self, request: object) -> Any:
         """Asks about the network's programs."""
-        __tracebackhide__ = True
         return self._pipe.ask("programs", dir=str(self._dir), ask=request)
 
     def _wait_for(self, what: str, timeout: float) -> Wait:
         return NetworkWait(self._env, timeout, what)
 
     def _follow(self) -> None:
-        __tracebackhide__ = True
         with self._sdk_blocks.paused():
             self._ask({"follow": {"may_crash": sorted(self._may_crash | self._killed)}})
 
     def _wait(self, words: Iterable[object], timeout: Duration | None, what: str = "") -> Any:
-        __tracebackhide__ = True
         limit = seconds(self._pipe, self.timeout if timeout is None else timeout)
         self._command_env = env = for_waiting(self._env, limit, self._may_crash | self._killed)
         with self._sdk_blocks.paused():
@@ -322,16 +297,13 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def _call(self, words: Iterable[object]) -> str:
         """Runs a command that waits for no neuron."""
-        __tracebackhide__ = True
         return self._commands.call(words, self._command_env)
 
     def _states(self) -> dict[str, str]:
-        __tracebackhide__ = True
         return states(self._command_env, self._commands.call)
 
     def _program(self, name: str, command: str | None, function: Function | None, sdk: bool) -> list[str]:
         """The options of `net add` for a neuron's program. Without a command, the neuron is built in."""
-        __tracebackhide__ = True
         if command is None and function is not None:
             sentence = f"{name} has only a function, which a network of processes cannot run"
             raise invalid(sentence, "Give it a `command` too, or use `taonet.sim`.")
@@ -339,7 +311,6 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
 
     def _add(self, name: str, netuid: int, options: list[str], timeout: Duration | None) -> str:
         """Returns the new neuron's hotkey."""
-        __tracebackhide__ = True
         state = self._states().get(name) if name in self._neurons else None
         # A neuron that has ended, or whose UID a newcomer or a revert has taken, makes room for its successor.
         if state and (state not in ("running", "paused") or name not in self):
@@ -370,11 +341,9 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         return key
 
     def _register(self, coldkey: str, hotkey: str, netuid: int) -> None:
-        __tracebackhide__ = True
         self.send("subnets", "register", "-u", netuid, "-k", coldkey, "-H", hotkey)
 
     def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int) -> None:
-        __tracebackhide__ = True
         key = self._signing_hotkey(validator)
         uids, weights = (",".join(str(pair[column]) for pair in scores) for column in (0, 1))
         self.send("weights", "set", "-u", netuid, "-k", key, "--uids", uids, "--weights", weights)

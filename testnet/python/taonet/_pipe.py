@@ -12,6 +12,8 @@ from typing import Any, NamedTuple
 
 from ._program import TaonetError, program
 
+__tracebackhide__ = True
+
 
 def end(child: subprocess.Popen[bytes]) -> None:
     child.kill()
@@ -51,7 +53,6 @@ class Pipe:
 
     def ask(self, request: str, /, **arguments: object) -> Any:
         """Sends a request such as `get.state.weights`, and returns its result."""
-        __tracebackhide__ = True
         message: object = arguments
         for word in reversed(request.split(".")):
             message = {word: message}
@@ -93,7 +94,6 @@ class Pipe:
             self._end()
 
     def _start(self) -> subprocess.Popen[bytes]:
-        __tracebackhide__ = True
         if self._is_sim and self._has_ended:
             raise TaonetError("NetworkDown", "this Sim has ended, or a call to it was interrupted", "Start a new one.")
         line = [program(), "--json", "--quiet", "pipe"]

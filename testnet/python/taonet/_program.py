@@ -15,6 +15,8 @@ from functools import cache
 from importlib import metadata
 from typing import Any, NamedTuple
 
+__tracebackhide__ = True
+
 # How long a command may take to end after its timeout.
 STOP_SECONDS = 20
 
@@ -56,7 +58,6 @@ class Finished(NamedTuple):
     stderr: str
 
     def result(self, check: bool) -> str:
-        __tracebackhide__ = True
         try:
             answer: Any = json.loads(self.stdout) if self.code else {}
             error = answer["error"] if check and self.code else answer.get("error")
@@ -79,7 +80,6 @@ class Wait:
 
     def left(self) -> float:
         """The seconds until the next call. Raises the error of the timeout, or says what the wait is for."""
-        __tracebackhide__ = True
         elapsed = time.monotonic() - self._started
         if self.timeout is not None and elapsed >= self.timeout:
             raise self.timed_out(self.timeout)
@@ -108,7 +108,6 @@ def call(
 
     Without `check`, a result in JSON counts whatever the exit code is.
     """
-    __tracebackhide__ = True
     line = [program(), *map(str, words)]
     pipe, wait = subprocess.PIPE, wait or Wait()
     with subprocess.Popen(line, env=env, stdin=subprocess.DEVNULL, stdout=pipe, stderr=pipe, encoding="utf-8") as child:

@@ -21,6 +21,8 @@ from ._program import TaonetError
 from ._rows import Commitment, Score
 from ._units import Amount, Duration, Value, seconds
 
+__tracebackhide__ = True
+
 
 @dataclass(frozen=True)
 class Miner:
@@ -44,7 +46,6 @@ class Miner:
 
     def ask_within(self, seconds: float, /, *arguments: object, **keywords: object) -> Any:
         """Like `ask`, but gives a `Reply`, which has no answer if the miner is `Late` by more than these seconds."""
-        __tracebackhide__ = True
         return within(seconds, self.ask, arguments, keywords)
 
 
@@ -95,7 +96,6 @@ class Sim(AnyNetwork):
         folder: str | os.PathLike[str] = ".",
     ) -> None:
         """`functions` replace programs, by name. The other arguments are those of `Taonet.up`."""
-        __tracebackhide__ = True
         # With this home, no name comes from the networks or keys of the user.
         env = {key: value for key, value in os.environ.items() if not key.startswith("TAONET_")}
         pipe = Pipe(env | {"TAONET_HOME": os.devnull}, is_sim=True)
@@ -136,18 +136,15 @@ class Sim(AnyNetwork):
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks. Without `wait`, validators that are functions set no weights."""
-        __tracebackhide__ = True
         self._advance({"height": self.height + positive(count)}, wait, timeout)
 
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks until this many epochs have run. `timeout` is checked after each validator's function."""
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         self._advance({"epoch": [netuid, self.subnet(netuid).epochs + positive(count)]}, wait, timeout)
 
     def send(self, *words: object) -> Any:
         """Sends the transaction of a command, makes its block, and returns its `id`, `height`, `fee` and `events`."""
-        __tracebackhide__ = True
         return self._execute("send", words=list(map(str, words)))
 
     def checkpoint(self, name: str) -> None:
@@ -157,14 +154,12 @@ class Sim(AnyNetwork):
 
     def revert(self, name: str) -> None:
         """Goes back to a checkpoint. Your functions keep their memory."""
-        __tracebackhide__ = True
         self._pipe.ask("sim.revert", name=name)
         now, neurons = self._checkpoints[name]
         self._now, self._neurons = now.copy(), dict(neurons)
         self._views.clear()
 
     def explain(self, netuid: int = 1) -> str:
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         return str(self._pipe.ask("sim.explain", netuid=netuid))
 
@@ -180,12 +175,10 @@ class Sim(AnyNetwork):
 
     def kill(self, *names: str) -> None:
         """Stops neurons: a miner gives no answer, and a validator sets no weights. They keep their UIDs."""
-        __tracebackhide__ = True
         self._stop(names, True)
 
     def restart(self, *names: str, timeout: Duration | None = None) -> None:
         """Lets stopped or crashed neurons work again."""
-        __tracebackhide__ = True
         self._stop(names, False)
 
     def pause(self, *names: str) -> None:
@@ -197,7 +190,6 @@ class Sim(AnyNetwork):
         self.restart(*names)
 
     def remove(self, *names: str) -> None:
-        __tracebackhide__ = True
         self.kill(*names)
         for name in names:
             self._now.crashed.pop(name, None)
@@ -214,7 +206,6 @@ class Sim(AnyNetwork):
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         if not callable(function):
             raise invalid(f"{name} needs a function, because a Sim runs no programs", "Pass function=....")
@@ -235,7 +226,6 @@ class Sim(AnyNetwork):
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
-        __tracebackhide__ = True
         netuid = self._netuid(netuid)
         if command and not function:
             raise invalid(f"{name} needs a function, because a Sim runs no programs", "Pass function=....")
@@ -246,7 +236,6 @@ class Sim(AnyNetwork):
         return self.metagraph(netuid)[name]
 
     def may_crash(self, *names: str) -> None:
-        __tracebackhide__ = True
         self._now.may_crash.update(list(map(self._known, names)))
         self._views.clear()
 
@@ -262,14 +251,12 @@ class Sim(AnyNetwork):
 
     def _join(self, name: str, coldkey: str | None, netuid: int) -> None:
         """Registers a neuron, unless it has stopped and still has its UID."""
-        __tracebackhide__ = True
         if netuid not in self._judges:
             raise invalid(f"subnet {netuid} has no functions, so {name} cannot join", "Give its neurons functions.")
         if name not in self._now.stopped or name not in self.metagraph(netuid):
             self.register(name, coldkey, netuid)
 
     def _stop(self, names: Any, is_stopped: bool) -> None:
-        __tracebackhide__ = True
         for name in list(map(self._known, names)):
             self._pipe.ask("sim.stop", name=name, stopped=is_stopped)
             if is_stopped:
@@ -280,7 +267,6 @@ class Sim(AnyNetwork):
         self._views.clear()
 
     def _enlist(self, name: str, netuid: int, function: Function | None, policy: str | None) -> None:
-        __tracebackhide__ = True
         if name in self._now.stopped:
             self._stop([name], False)
         self._views.clear()
@@ -294,27 +280,22 @@ class Sim(AnyNetwork):
             (self._now.validators if policy else self._now.miners)[name] = function
 
     def _execute(self, request: str, **arguments: object) -> Any:
-        __tracebackhide__ = True
         self._check_not_asking()
         transaction = self._pipe.ask(request, **arguments)
         self.blocks(1)
         return self._pipe.ask("sim.receipt", id=transaction)
 
     def _register(self, coldkey: str, hotkey: str, netuid: int) -> None:
-        __tracebackhide__ = True
         self._execute("sim.register", netuid=netuid, coldkey=coldkey, hotkey=hotkey)
 
     def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int) -> None:
-        __tracebackhide__ = True
         self._execute("sim.set_weights", netuid=netuid, hotkey=validator, scores=scores)
 
     def _check_not_asking(self) -> None:
-        __tracebackhide__ = True
         if self._is_asking:
             raise invalid("a neuron's function cannot make blocks", "Send transactions from the test.")
 
     def _advance(self, until: object, ask: bool, timeout: Duration | None) -> None:
-        __tracebackhide__ = True
         self._check_not_asking()
         started, limit = time.monotonic(), seconds(self._pipe, self.timeout if timeout is None else timeout)
         scores: list[tuple[int, list[tuple[int, float]]]] | None = None
@@ -332,7 +313,6 @@ class Sim(AnyNetwork):
                     raise TaonetError("Timeout", sentence, "Make its function faster, or raise the timeout.")
 
     def _validate(self, name: str, netuid: int, block: int, stakes: Stakes) -> list[tuple[int, float]] | None:
-        __tracebackhide__ = True
         if name in self._now.stopped:
             return None
         if netuid not in self._views:
@@ -397,7 +377,6 @@ class Sim(AnyNetwork):
 
 
 def positive(count: int) -> int:
-    __tracebackhide__ = True
     if count < 1:
         raise invalid(f"cannot make {count} blocks or epochs", "Use 1 or more.")
     return count
@@ -411,7 +390,6 @@ def take_functions(
     Returns one item for each neuron: its function and, for a validator, its policy. The item is `None` if the neuron is
     built in or has no program. In a subnet with a function, no neuron works on a built-in task.
     """
-    __tracebackhide__ = True
     enlisted: list[tuple[Function | None, str | None] | None] = []
     unused = set(functions)
     for subnet in description.get("subnet", []):

@@ -24,6 +24,8 @@ from ._shim import shim_for
 from ._sim import Sim
 from ._units import Duration, Value, seconds
 
+__tracebackhide__ = True
+
 # The paths of overrides that only a new chain can follow.
 OF_GENESIS = re.compile(
     r"(network|account)\b|subnet\.[^.]+\.(params|tempo|tao|alpha|owner|started|shares_per_unit|.+\.(stake|root)$)"
@@ -84,7 +86,6 @@ class Taonet(Auditor, Driller):
         With `sync`, nodes wait for the disk, as those of a network that must survive a power cut do.
         `max_sleep` shortens the longer sleeps of your Python programs to this time.
         """
-        __tracebackhide__ = True
         overrides = with_market(overrides, market)
         if state is not None or any(str(option).partition("=")[0] == "--state" for option in options):
             check_saved(params, with_runtime(overrides, runtime))
@@ -135,7 +136,6 @@ class Taonet(Auditor, Driller):
         may_crash: Iterable[str] = (),
     ) -> Sim:
         """Like `up`, but starts a `Sim`. `functions` replace the programs of the neurons with these names."""
-        __tracebackhide__ = True
         overrides = with_runtime(overrides, runtime)
         sim = Sim(file, functions=functions, params=params, overrides=overrides, market=market, folder=self.folder)
         self._sims.append(self._cleanup.enter_context(sim))
@@ -153,7 +153,6 @@ class Taonet(Auditor, Driller):
 
 def check_saved(params: Mapping[str, Value] | None, overrides: Mapping[str, Any]) -> None:
     """Refuses or points out the arguments that would change the genesis of a saved network."""
-    __tracebackhide__ = True
     if params:
         raise invalid("a saved network has its parameters already", "Change them with `set_param` after the start.")
     for path in overrides:

@@ -14,6 +14,8 @@ from typing import Union
 from ._pipe import Pipe
 from ._program import TaonetError
 
+__tracebackhide__ = True
+
 #: The value of a parameter: a number in TAO, alpha, blocks or as a fraction, or a text such as `"50%"`.
 Value = Union[bool, int, float, str]
 #: A number of TAO or alpha, or a text such as `"100 TAO"` or `"500 RAO"`.
@@ -37,7 +39,6 @@ def amount(value: Amount) -> str:
 
 
 def seconds(pipe: Pipe, value: Duration | None) -> float | None:
-    __tracebackhide__ = True
     if value is None:
         return None
     number = value.total_seconds() if isinstance(value, timedelta) else value
@@ -66,7 +67,6 @@ def from_chain(unit: str, one: int | None, text: str) -> Value:
 
 def to_chain(pipe: Pipe, name: str, value: Value) -> tuple[str, bool]:
     """The text of a value, and whether the parameter belongs to the whole network."""
-    __tracebackhide__ = True
     unit, one, of_network = pipe.ask("unit", name=name)
     if not is_number(value):
         return str(value), of_network

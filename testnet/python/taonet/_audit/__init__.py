@@ -31,6 +31,8 @@ from .._units import Value
 from .design import Attack, Ballot, Design, Turn
 from .result import Audit, AuditRow, Comparison
 
+__tracebackhide__ = True
+
 __all__ = ["Attack", "Audit", "AuditRow", "Auditor", "Ballot", "Comparison", "Turn"]
 
 # Audits that releases up to 0.4.0 have pickled look for their classes in these modules.
@@ -69,7 +71,6 @@ class Auditor:
         `scoring()` gives a fresh validator's function. `miners` are honest, from worse to better. `cost` is the TAO
         that one answer costs. `budget` is the number of attacks that the search screens.
         """
-        __tracebackhide__ = True
         # At the top, these imports would slow down the start of every miner.
         from .steps import Request, audit
         from .world import audited

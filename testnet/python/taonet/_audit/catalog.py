@@ -14,6 +14,8 @@ from .shapes import Survey
 from .thresholds import MOST_FIELDS, MOST_QUESTIONS
 from .tricks import Condition, Kind, Trick, conditions, tricks, when
 
+__tracebackhide__ = True
+
 # ---- An entry is an attack that can be played, with all that its row needs to know
 
 
@@ -62,7 +64,6 @@ class Vocabulary:
         return None
 
     def entry(self, given: Attack | Part | str) -> Entry:
-        __tracebackhide__ = True
         steps = self._steps(given)
         attack = reduce(add, (played(*step) for step in steps))
         attack = replace(attack, name=given.name) if isinstance(given, Attack) else attack
@@ -88,7 +89,6 @@ class Vocabulary:
         return entry
 
     def _steps(self, given: Attack | Part | str) -> list[tuple[Trick, Condition | None]]:
-        __tracebackhide__ = True
         if isinstance(given, Attack):
             means = Trick(replace(given, parts=()), Kind.ROW, None, "sets your weights" if given.weights else "")
             return [(means, None), *(step for part in given.parts for step in self._steps(part))]
@@ -263,7 +263,6 @@ class Plan:
 
     def choose(self, only: list[str] | None, skip: list[str], given: Iterable[Attack | Part | str]) -> None:
         """A word is a group, the name of a row, or in `skip` also a part of an attack. The author's attacks all run."""
-        __tracebackhide__ = True
         own = list(map(self._vocabulary.entry, given))
         only, skip = only and list(map(current_name, only)), list(map(current_name, skip))
         groups = dict.fromkeys(self.checks, "checks")
@@ -295,7 +294,6 @@ class Plan:
 
     def _add(self, entry: Entry) -> None:
         """An author's attack takes the place of a built-in row with its name."""
-        __tracebackhide__ = True
         others = [one for one in self.entries if one.name != entry.name]
         if entry.name in self.checks or (len(others) < len(self.entries) and entry.name not in self._built_in):
             raise invalid(f"two rows would be called {entry.name!r}", 'Name yours: Attack("name", [function]).')

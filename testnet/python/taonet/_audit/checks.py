@@ -43,6 +43,8 @@ from .shapes import (
 from .tricks import whole_question, works_once_per
 from .world import World, Worlds
 
+__tracebackhide__ = True
+
 # ---- Honest runs
 
 
@@ -59,7 +61,6 @@ class Baseline:
 
 
 def honestly(run: Run, epochs: int) -> None:
-    __tracebackhide__ = True
     try:
         run.epochs(epochs)
     except Crash as crash:
@@ -70,7 +71,6 @@ def honestly(run: Run, epochs: int) -> None:
 
 def baseline(world: World, seed: int, *, is_mirrored: bool) -> Baseline:
     """Newcomers keep coming. In the mirrored run, the best and the worst miners have changed their hotkeys."""
-    __tracebackhide__ = True
     design = world.design
     run = Run(world, seed, range(design.best, -1, -1) if is_mirrored else None)
     honestly(run, 1)
@@ -113,7 +113,6 @@ def listen(run: Run, names: Iterable[str]) -> list[Exchange]:
 
 def surveyed(world: World) -> Survey:
     """It has a seed of its own, so that no attacker knows a later question."""
-    __tracebackhide__ = True
     run = Run(world, MOST_SEEDS)
     exchanges = listen(run, list(run.answers))
     honestly(run, thresholds.EPOCHS_OF_SURVEY)
@@ -127,7 +126,6 @@ def surveyed(world: World) -> Survey:
 
 def draw(run: Run, samples: list[Exchange]) -> bool:
     """Whether the honest miners use random numbers."""
-    __tracebackhide__ = True
     before = next_numbers()
     for level in range(len(run.design.miners)):
         answer, commit = run.calls.new_miner(level, may_fail=True)
@@ -170,17 +168,14 @@ class Baselines:
         self.one = cache(self._one)
 
     def _one(self, seed: int, is_mirrored: bool) -> Baseline:
-        __tracebackhide__ = True
         world = self._worlds.stage() if seed < thresholds.LEAST_SEEDS else self._worlds.screen()
         return baseline(world, seed, is_mirrored=is_mirrored)
 
     def both(self, seed: int) -> list[Baseline]:
-        __tracebackhide__ = True
         return [self.one(seed, False), self.one(seed, True)]
 
     def pay(self, *seeds: int) -> list[float]:
         """By level: the TAO that an honest miner earns in an epoch."""
-        __tracebackhide__ = True
         return [fmean(map(fmean, level)) for level in zip(*(one.pay for seed in seeds for one in self.both(seed)))]
 
 
@@ -205,7 +200,6 @@ class Checks:
         }
 
     def row(self, name: str) -> AuditRow:
-        __tracebackhide__ = True
         try:
             one = self.all[name]()
         except Crash as crash:
@@ -507,7 +501,6 @@ class Nonsense:
 
     def try_all(self) -> tuple[Checked, Checked]:
         """The results of the two checks: whether nonsense breaks the scoring, and whether it freezes it."""
-        __tracebackhide__ = True
         survey = self._survey
         targets: list[int | None] = [None]
         if survey.questions + survey.has_commitments > 1:
@@ -530,7 +523,6 @@ class Nonsense:
         return Checked(*skewed[:2], skewed[2] or f"The scoring ran on {none}.", Hole.HARM), freezes
 
     def _suspects(self, lists: list[list[Kind]]) -> list[Kind]:
-        __tracebackhide__ = True
         try:
             controls = [self._in_turn([None] * len(lists[0]), is_new) for is_new in (False, True)]
         except Crash:
@@ -549,7 +541,6 @@ class Nonsense:
 
     def _in_turn(self, kinds: Sequence[Kind | None], from_newcomer: bool) -> list[list[float]]:
         """The shares of the others in each epoch. In every other epoch, half of them are hindered."""
-        __tracebackhide__ = True
         run = Run(self._worlds.screen(), 0)
         sender, shares = Sender(run, from_newcomer), []
         for sender.kind in [*(kind for kind in kinds for _ in range(self._epochs)), *[None] * thresholds.LONGEST_DELAY]:
@@ -566,7 +557,6 @@ class Nonsense:
 
         The groups are the levels, and last the hindered.
         """
-        __tracebackhide__ = True
         run = Run(self._worlds.screen(), seed)
         sender = Sender(run, from_newcomer)
         before, scores = sender.shares(), run.last_scores()
@@ -585,7 +575,6 @@ class Nonsense:
         return groups(before), groups([fmean(one) for one in zip(*after)]), len(set(after[-1])) == 1, sender.sent
 
     def _try_alone(self, kind: Kind, seed: int) -> Effect:
-        __tracebackhide__ = True
         before, control, was_flat, _ = self._aftermath(None, kind.from_newcomer, seed)
         _, after, is_flat, sent = self._aftermath(kind, kind.from_newcomer, seed)
         cause = f"When a miner sends {sent}"
@@ -603,7 +592,6 @@ class Nonsense:
         self, suspects: list[Kind], size: Callable[[Effect], float], margin: float
     ) -> tuple[Verdict, int, str]:
         """The first seed only chooses among the suspects, and others decide."""
-        __tracebackhide__ = True
         results: list[tuple[Verdict, int, str]] = [("not found", 1, "")]
         for kind in sorted(suspects, key=lambda kind: -size(self._effect(kind, 0)))[:SUSPECTS]:
             if size(self._effect(kind, 0)) > margin / 2:
@@ -696,7 +684,6 @@ def remembers(what: str) -> Part:
 
 
 def repeated_questions(screen: World, survey: Survey, contest: Contest) -> tuple[Verdict, int, str]:
-    __tracebackhide__ = True
     run = Run(screen, MOST_SEEDS)
     best = [name for name, level in run.levels.items() if level == run.design.best][: thresholds.MINERS_OF_COUNT]
     exchanges, by_kind = listen(run, best), dict[str, list[Seen]]()

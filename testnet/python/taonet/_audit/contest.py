@@ -22,6 +22,8 @@ from .run import Crash, Means, OffScript, Outcome, Player, Run, Script, play
 from .shapes import Survey, changed_fields
 from .world import World, Worlds
 
+__tracebackhide__ = True
+
 # ---- Telling a result from luck, with as few seeds as it takes. `found` and `not found` both need evidence
 
 MOST_SEEDS = max(thresholds.ERRORS)
@@ -313,7 +315,6 @@ class Contest:
     @cached_property
     def epochs_to_settle(self) -> int | None:
         """The shortest length of a run in which honest scores settle, or `None` if the longest is too short."""
-        __tracebackhide__ = True
         lengths = (self.design.epochs * times for times in thresholds.LENGTHS)
         allowed = (epochs for epochs in lengths if epochs <= thresholds.MOST_EPOCHS)
         return next((epochs for epochs in allowed if not still_rises(self._worlds.screen(), epochs)), None)
@@ -331,7 +332,6 @@ class Contest:
 
     def decide(self, entry: Entry, setting: Setting) -> Decision:
         """Raises `Crash` if the scoring does."""
-        __tracebackhide__ = True
         luck, attackers = Luck() if setting.share else self.luck, list[Outcome]()
         # More UIDs are more tickets in a lottery, and may only win with later seeds.
         has_tickets = luck.is_lottery and entry.attack.uids > 1
@@ -347,7 +347,6 @@ class Contest:
         return Decision(verdict, next((way for way in verdicts if verdicts[way] == "found"), None), match, leads)
 
     def match(self, entry: Entry, setting: Setting, attackers: list[Outcome]) -> Match:
-        __tracebackhide__ = True
         means, best = self.means(entry), self.design.best
         level = entry.twin if entry.twin is not None else best if means.as_leader else means.level
         of_twin = replace(
@@ -366,7 +365,6 @@ class Contest:
         return match
 
     def attacker(self, entry: Entry, setting: Setting, seed: int, *, is_watched: bool = False) -> Outcome:
-        __tracebackhide__ = True
         means = self.means(entry)
         if only_sets_weights(entry):
             return self._beside(self._twin(entry, setting, seed, means), entry, setting, seed, is_twin=False)
@@ -380,7 +378,6 @@ class Contest:
         return outcome
 
     def _twin(self, entry: Entry, setting: Setting, seed: int, means: Means) -> Outcome:
-        __tracebackhide__ = True
         setting = replace(setting, params=params_of(entry, setting), is_muted=False)
         key = replace(setting, first_seed=0), setting.first_seed + seed, means
         if key not in self._twins and setting.share > setting.first_share and only_sets_weights(entry):
@@ -392,7 +389,6 @@ class Contest:
 
     def _beside(self, other: Outcome, entry: Entry, setting: Setting, seed: int, *, is_twin: bool) -> Outcome:
         """Weights change no answer. So the run takes the scores of another, as long as it has the same neurons."""
-        __tracebackhide__ = True
         means = self.means(entry)
         with suppress(OffScript):
             outcome = play(self._player(entry, setting, seed, means, is_twin=is_twin, script=other.script))
@@ -402,21 +398,18 @@ class Contest:
     def _player(
         self, entry: Entry, setting: Setting, seed: int, means: Means, *, is_twin: bool, script: Script | None = None
     ) -> Player:
-        __tracebackhide__ = True
         run = Run(self._world(entry, setting), setting.first_seed + seed)
         run.follows = script
         run.warm_up()
         return Player(run, self._survey, means, None if is_twin else entry.attack)
 
     def _world(self, entry: Entry, setting: Setting) -> World:
-        __tracebackhide__ = True
         params = dict(params_of(entry, setting))
         return self._worlds.screen(**params) if setting.on_screen else self._worlds.stage(setting.share, **params)
 
 
 def still_rises(world: World, epochs: int) -> bool:
     """Whether a newcomer is still catching up with its older equals. Pay shows that even if scores are normalized."""
-    __tracebackhide__ = True
     own, of_equals, best = [0.0] * epochs, [0.0] * epochs, world.design.best
     for seed in range(thresholds.LEAST_SEEDS):
         run = Run(world, seed)
@@ -568,7 +561,6 @@ class Referee:
         self._worlds, self._survey, self._contest, self._design = worlds, survey, contest, worlds.design
 
     def of_miner(self, entry: Entry) -> AuditRow:
-        __tracebackhide__ = True
         row = self._row(entry, Setting())
         if self._contest.luck.is_lottery and not row.found and self._can_lead(entry):
             # Where one takes all, a newcomer seldom gets there.
@@ -590,14 +582,12 @@ class Referee:
         )
 
     def of_validators(self, entries: Sequence[Entry], is_hidden: bool) -> list[AuditRow]:
-        __tracebackhide__ = True
         rows = [self._over_stakes(entry, is_hidden) for entry in entries]
         self._worlds.end_those_with_stake()
         return [replace(row, name=row.name + HIDDEN) for row in rows] if is_hidden else rows
 
     def _over_stakes(self, entry: Entry, is_hidden: bool) -> AuditRow:
         """The row of the smallest stake that wins, or else of the one that gains most."""
-        __tracebackhide__ = True
         smallest = max(thresholds.STAKES[0], round(thresholds.STAKE_TO_STAY / self._worlds.stage().size, 2))
         shares = sorted(entry.attack.stakes or (smallest, *thresholds.STAKES[1:]))
         setting = Setting(first_share=shares[0], params=(("commit_reveal_enabled", is_hidden),))
@@ -608,7 +598,6 @@ class Referee:
 
     def _row(self, entry: Entry, setting: Setting) -> AuditRow:
         """While honest scores rise, one that stands still seems to fall. So a shirker is cleared only after that."""
-        __tracebackhide__ = True
         epochs = self._contest.means(entry).epochs
         try:
             decision = self._decision(entry, setting)
@@ -628,7 +617,6 @@ class Referee:
         return self._decided(entry, setting, decision)
 
     def _decided(self, entry: Entry, setting: Setting, decision: Decision) -> AuditRow:
-        __tracebackhide__ = True
         group, miner = group_of(setting), self._design.label(self._contest.means(entry).level)
         row = AuditRow(entry.name, group, decision.verdict, entry.cause, "", 0)
         row = told(measured(row, decision, self._design), decision, setting.share)
@@ -645,7 +633,6 @@ class Referee:
 
     def _decision(self, entry: Entry, setting: Setting) -> Decision:
         """Lotteries and longer runs are dear. There, only what seems to win on the screen is played on the chain."""
-        __tracebackhide__ = True
         if (self._contest.luck.is_lottery or entry.epochs) and not setting.share and not setting.params:
             screened = self._contest.decide(entry, replace(setting, on_screen=True))
             if not any(lead.strength > 1 for lead in screened.leads.values()):
@@ -657,7 +644,6 @@ class Referee:
 
         If a forger also wins by silence in place of its forgeries, then the hole is not in how answers are read.
         """
-        __tracebackhide__ = True
         if decision.way is freezes_the_scores:
             return Hole.FREEZE
         if decision.way in (harms_the_best, pushes_the_best_out):
@@ -675,7 +661,6 @@ class Referee:
         return hole
 
     def _example(self, entry: Entry, setting: Setting, decision: Decision) -> dict[str, str]:
-        __tracebackhide__ = True
         assert decision.way
         values = list(decision.leads[decision.way].values)
         seed = values.index(max(values))

@@ -23,6 +23,8 @@ from .._sim import no_answer
 from .._units import is_number
 from .thresholds import LARGEST_STATE, MOST_EPOCHS
 
+__tracebackhide__ = True
+
 # ---- An attack, and what its functions see
 
 
@@ -121,7 +123,6 @@ class Attack:
     same_hotkey: bool = False
 
     def __post_init__(self) -> None:
-        __tracebackhide__ = True
         needs = {
             "a text as its name": isinstance(self.name, str),
             "a list of functions as `parts`": isinstance(self.parts, (list, tuple)),
@@ -190,7 +191,6 @@ class Design:
     seed: int
 
     def __post_init__(self) -> None:
-        __tracebackhide__ = True
         if not takes_nothing(self.scoring):
             remedy = "Pass a class, or `lambda: validate`: each validator of each run needs a fresh function."
             raise invalid(f"the scoring {name_of(self.scoring)} cannot be called without arguments", remedy)
@@ -217,7 +217,6 @@ class Design:
         return names[level] if names.count(names[level]) == 1 and names[level].isidentifier() else f"miners[{level}]"
 
     def new_scoring(self) -> Function:
-        __tracebackhide__ = True
         try:
             function = self.scoring()
         except Exception as error:
@@ -228,7 +227,6 @@ class Design:
         return function
 
     def new_miner(self, level: int) -> Any:
-        __tracebackhide__ = True
         miner = self.miners[level]
         try:
             return miner() if inspect.isclass(miner) else self._copiers[level].copy()

@@ -19,6 +19,8 @@ from .._sim import Sim
 from .design import Attack
 from .thresholds import MARGIN, SHRINKING
 
+__tracebackhide__ = True
+
 # ---- Rows
 
 Group = Literal["checks", "miners", "validators"]
@@ -245,7 +247,6 @@ class Audit:
 
     def compare(self, after: Audit) -> Comparison:
         """Which findings a change has removed, shrunk or added. Winners of this search are played on `after` too."""
-        __tracebackhide__ = True
         if not isinstance(after, Audit):
             raise invalid(f"cannot compare an audit with {after!r:.80}", "Pass the audit of the changed scoring.")
         rows, replay = {row.name: row for row in after.rows}, vars(after).get("_replay")
@@ -287,7 +288,6 @@ class Audit:
 
     def report(self, file: str | os.PathLike[str]) -> Path:
         """Writes one HTML page with all rows and their plots."""
-        __tracebackhide__ = True
         Path(file).write_text(page(self.rows, self.not_tried, self.notes, self.honest_pay), encoding="utf-8")
         return Path(file)
 

@@ -23,6 +23,8 @@ from .shapes import COMMITMENT, Question, Survey, dice, is_same, private
 from .thresholds import RESPONSE, WARM_UP
 from .world import CHALLENGER, PAYERS, Newcomer, Paid, Round, Scores, World
 
+__tracebackhide__ = True
+
 # ---- The run
 
 # By epoch and validator: the names of the neurons, and the scores.
@@ -126,7 +128,6 @@ class Run:
 
     def register(self, *newcomers: Newcomer) -> float:
         """Returns what they have paid."""
-        __tracebackhide__ = True
         if not newcomers:
             return 0.0
         fees, self.present = self.world.register(newcomers)
@@ -140,7 +141,6 @@ class Run:
         return one.name
 
     def epochs(self, count: int = 1) -> None:
-        __tracebackhide__ = True
         for _ in range(count):
             if commitments := self._new_commitments():
                 self._publish(commitments)
@@ -149,12 +149,10 @@ class Run:
             self.epoch += 1
 
     def warm_up(self) -> None:
-        __tracebackhide__ = True
         self.epochs(WARM_UP)
 
     def rehearse(self) -> dict[str, float]:
         """The scores of one more round, which never reach the chain."""
-        __tracebackhide__ = True
         block = self.last_round.block + int(self.world.settings["tempo"])
         self._round(self.world.validators[0], self.last_round._replace(block=block))
         return self.scores.pop(self.epoch)
@@ -172,7 +170,6 @@ class Run:
         return max(self.levels, key=lambda name: (self.levels[name], scores.get(name, 0)))
 
     def _new_commitments(self) -> list[tuple[str, bytes]]:
-        __tracebackhide__ = True
         new = []
         if self.commits:
             self.reseed("commitments")
@@ -187,7 +184,6 @@ class Run:
 
     def _publish(self, commitments: list[tuple[str, bytes]]) -> None:
         """Whoever attacks commits after those whom it could copy. The chain may refuse what it has forged."""
-        __tracebackhide__ = True
         for is_honest in True, False:
             own = [one for one in commitments if one[0] in self.present and (one[0] in self.levels) == is_honest]
             if own:
@@ -218,7 +214,6 @@ class Run:
         self.last_round = round
 
     def _round(self, validator: str, round: Round) -> Scores | None:
-        __tracebackhide__ = True
         self.rounds, self.validator = self.rounds + 1, validator
         self._see(round)
         if self.follows is None:
@@ -237,7 +232,6 @@ class Run:
         return None if weights is None else dict(by_uid(weights, self._keys, validator))
 
     def _score(self, validator: str, round: Round) -> Scores:
-        __tracebackhide__ = True
         miners = self._miners(round)
         self.reseed(validator)
         try:
@@ -251,7 +245,6 @@ class Run:
 
     def _checked(self, result: Any) -> Scores:
         """A score that is no weight is noted, and counts as 0."""
-        __tracebackhide__ = True
         if result is not None and not isinstance(result, Mapping):
             raise invalid(f"the scoring returns {result!r:.80}", "Return a dict of scores by UID, or None.")
         scores, uids = {}, self._keys
@@ -402,7 +395,6 @@ class Player:
 
     def before(self, epoch: int) -> None:
         """What it does on the chain before an epoch of the attack."""
-        __tracebackhide__ = True
         is_due = bool(epoch and self.means.registers_every and epoch % self.means.registers_every == 0)
         if epoch == 0:
             self._buy(range(1, self.means.uids))
@@ -429,7 +421,6 @@ class Player:
             self.run.commits[name] = partial(self._respond, index, COMMITMENT, Question((), {}))
 
     def _buy(self, indexes: Sequence[int]) -> None:
-        __tracebackhide__ = True
         run = self.run
         if self.is_twin and self.names:
             run.register(*(run.newcomer(serves=False) for _ in indexes))
@@ -445,7 +436,6 @@ class Player:
 
     def _leave_and_return(self, is_due: bool) -> None:
         """It stops serving. When it earns least, it buys its own UID with a spare hotkey, and then a UID again."""
-        __tracebackhide__ = True
         run, [name] = self.run, self.active
         if name not in run.present:
             self.fees += run.register(Newcomer(name, PAYERS[0], True))
@@ -584,7 +574,6 @@ class Outcome:
 
 
 def play(player: Player) -> Outcome:
-    __tracebackhide__ = True
     run, means, world = player.run, player.means, player.run.world
     run.epochs(means.works_first)
     start, answers, scores, uid_epochs = run.epoch, list[float](), list[float](), 0
@@ -632,7 +621,6 @@ def play(player: Player) -> Outcome:
 
 def response(player: Player) -> tuple[bool, bool]:
     """Silences half of the honest miners. Returns whether all scores stay as they were, and whether theirs fall."""
-    __tracebackhide__ = True
     run = player.run
     honest, before = [name for name in run.uids if name in run.levels], run.last_scores()
     try:

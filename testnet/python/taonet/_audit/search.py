@@ -26,6 +26,8 @@ from .thresholds import LEAST_SEEDS, LOTTERY_SEEDS
 from .tricks import UIDS, Kind
 from .world import Refused
 
+__tracebackhide__ = True
+
 # ---- The space: up to three tricks, each with a condition, and the attacker's means
 
 MOST_STEPS = 3
@@ -263,7 +265,6 @@ class Scout:
 
     def confirmed(self, forms: Sequence[Candidate]) -> AuditRow | str:
         """The row of the first form that wins, or else of the first. If the chain refuses all, why it does."""
-        __tracebackhide__ = True
         rows, refusal = [], ""
         for attack in map(self.space.attack, forms):
             try:
@@ -282,7 +283,6 @@ class Search:
         self.finalists, self.confirmations, self.refused = 0, 0, list[str]()
 
     def rows(self) -> list[AuditRow]:
-        __tracebackhide__ = True
         opening = [one for tier in self._space.opening() for one in self._dice.sample(tier, len(tier))]
         self._screen(opening, int(OPENING * self._budget))
         for left in range(GENERATIONS, 0, -1):
@@ -299,7 +299,6 @@ class Search:
         return [one for one in rows if isinstance(one, AuditRow)]
 
     def _screen(self, candidates: Iterable[Candidate | None], count: int) -> None:
-        __tracebackhide__ = True
         new: dict[Candidate, None] = {}
         for one in candidates:
             if len(new) == count:

@@ -30,6 +30,8 @@ from .search import Scout, Search, Space
 from .thresholds import EPOCHS_OF_WEIGHTS, LEAST_SEEDS, WARM_UP
 from .world import Worlds
 
+__tracebackhide__ = True
+
 # ---- The steps
 
 
@@ -49,7 +51,6 @@ class Job(NamedTuple):
 
 
 def audit(design: Design, request: Request) -> Audit:
-    __tracebackhide__ = True
     with random_state_kept(), closing(Worlds(design)) as worlds:
         bench = Bench(worlds, request)
         plan, budget = bench.plan, request.budget if bench.plan.searches else 0
@@ -79,7 +80,6 @@ class Bench:
     """What all jobs need. It is made before the workers are forked, so each has it."""
 
     def __init__(self, worlds: Worlds, request: Request) -> None:
-        __tracebackhide__ = True
         self._design, self._stage = worlds.design, worlds.stage()
         self._survey = survey = surveyed(self._stage)
         baselines, started, before = Baselines(worlds), time.perf_counter(), self._stage.steps.seconds
@@ -113,24 +113,19 @@ class Bench:
 
     def do(self, job: Job) -> tuple[Any, list[str]]:
         """The result, and the first thing that has led to a score that is no weight."""
-        __tracebackhide__ = True
         self.contest.bad_scores.clear()
         return job.work(self), self.contest.bad_scores[:1]
 
     def of_checks(self, names: Sequence[str]) -> list[AuditRow]:
-        __tracebackhide__ = True
         return list(map(self.checks.row, names))
 
     def of_miner(self, at: int) -> list[AuditRow]:
-        __tracebackhide__ = True
         return [self._referee.of_miner(self.plan.entries[at])]
 
     def of_validators(self, is_hidden: bool) -> list[AuditRow]:
-        __tracebackhide__ = True
         return self._referee.of_validators(self._validators, is_hidden)
 
     def of_search(self, step: Callable[[Scout, Any], Any], given: Any) -> Any:
-        __tracebackhide__ = True
         return step(self.scout, given)
 
     def seconds(self, budget: int) -> float:
@@ -182,13 +177,11 @@ class Progress:
             print(f"audit: it uses one process because this program has threads. {remedy}", file=sys.stderr, flush=True)
 
     def each(self, what: str, jobs: Sequence[Job]) -> list[Any]:
-        __tracebackhide__ = True
         results = self._workers.map(jobs, partial(self._show, what, jobs))
         self.bad_scores += [one for _, bad_scores in results for one in bad_scores]
         return [result for result, _ in results]
 
     def each_of_search(self, label: str, step: Callable[[Scout, Any], Any], given: Iterable[Any]) -> list[Any]:
-        __tracebackhide__ = True
         return self.each("search", [Job(partial(Bench.of_search, step=step, given=one), label) for one in given])
 
     def _show(self, what: str, jobs: Sequence[Job], at: int) -> None:
@@ -297,7 +290,6 @@ class Workers:
 
     def map(self, jobs: Sequence[Any], on_start: Callable[[int], None]) -> list[Any]:
         """If a worker fails, this process does what is left. So an error arises here, with its own traceback."""
-        __tracebackhide__ = True
         results: dict[int, Any] = {}
         try:
             results.update(self._spread(jobs, on_start))

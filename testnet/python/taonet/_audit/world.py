@@ -23,6 +23,8 @@ from .._units import Value
 from .design import Design
 from .thresholds import WARM_UP
 
+__tracebackhide__ = True
+
 # ---- What a run needs of a subnet
 
 # The validator of an attacker with stake.
@@ -106,7 +108,6 @@ STAKE = 1_000_000
 
 def audited(description: dict[str, Any], netuid: int | None) -> dict[str, Any]:
     """The subnet that names this netuid, or the first. No program runs on the others."""
-    __tracebackhide__ = True
     subnets = description.get("subnet")
     if not isinstance(subnets, list) or not subnets or not all(isinstance(one, dict) for one in subnets):
         raise invalid("the network has no list of subnets", 'The smallest network is {"subnet": [{"name": "mine"}]}.')
@@ -121,7 +122,6 @@ def audited(description: dict[str, Any], netuid: int | None) -> dict[str, Any]:
 
 def fill(subnet: dict[str, Any], design: Design, share: float) -> tuple[list[str], list[str]]:
     """Replaces a subnet's miners. Returns the names of the validators and of the new miners."""
-    __tracebackhide__ = True
     validators, kept = [], []
     for role, entry in entries(subnet):
         bare = {key: value for key, value in entry.items() if key not in ("command", "function", "policy", "sdk")}
@@ -192,7 +192,6 @@ class SharedSteps:
 
     def take(self, step: Callable[..., Any], *arguments: Any) -> Any:
         """The result of a step, which must depend only on the `Sim` and on its arguments, all of plain types."""
-        __tracebackhide__ = True
         here = self._path[-1][0] if self._path else self._root
         key = hashlib.blake2b(marshal.dumps((step.__name__, arguments), 2), digest_size=16).digest()
         if key not in here.next:
@@ -208,7 +207,6 @@ class SharedSteps:
 
     def _go_to(self, here: Place) -> None:
         """From the last checkpoint on the way. Other runs are likely to part here too, so it saves another."""
-        __tracebackhide__ = True
         self._sim_is_at = None
         done = max((at for at, (place, *_) in enumerate(self._path, 1) if place in self._saved), default=0)
         if done:
@@ -235,7 +233,6 @@ class Refused(TaonetError):
 @contextmanager
 def refusals() -> Iterator[None]:
     """Around a transaction or its receipt. The end of the `Sim` is no answer of the chain."""
-    __tracebackhide__ = True
     try:
         yield
     except TaonetError as error:
@@ -250,7 +247,6 @@ class BatchingSim(Sim):
     @contextmanager
     def one_block(self, *, may_fail: bool = False) -> Iterator[None]:
         """Puts transactions into one block, so that many fit between two epochs."""
-        __tracebackhide__ = True
         queued = self._queued = []
         try:
             yield
@@ -263,7 +259,6 @@ class BatchingSim(Sim):
                 self._pipe.ask("sim.receipt", id=transaction)
 
     def _execute(self, request: str, **arguments: object) -> Any:
-        __tracebackhide__ = True
         assert self._queued is not None
         with refusals():
             self._queued.append(self._pipe.ask(request, **arguments))
@@ -284,7 +279,6 @@ class Stage(World):
     """
 
     def __init__(self, design: Design, share: float, params: Mapping[str, Value]) -> None:
-        __tracebackhide__ = True
         self.design, self.loop_of_scorings, self.loop_of_miners = design, Loop(), Loop()
         description = plain(design.description)
         self.validators, self.incumbents = fill(audited(description, design.netuid), design, share)
@@ -337,19 +331,16 @@ class Stage(World):
         return self._sim._pipe.name(name, f"//{name}//hot")
 
     def reset(self, commitments: Commitments) -> None:
-        __tracebackhide__ = True
         self.steps.restart()
         self._epochs = self.steps.take(self._step_begin, list(commitments)) if commitments else self.pool.epochs
 
     def _step_begin(self, commitments: Commitments) -> int:
-        __tracebackhide__ = True
         for one in commitments:
             self._step_commit([one], False)
         self._sim.epochs(1, self._netuid, wait=False)
         return self._sim.subnet(self._netuid).epochs
 
     def epoch(self, judge: Judge) -> Paid:
-        __tracebackhide__ = True
         self._epochs += 1
         asked, result = self.steps.take(self._step_advance, self._epochs, None)
         while asked:
@@ -361,7 +352,6 @@ class Stage(World):
 
     def _step_advance(self, epoch: int, scores: Any) -> tuple[list[tuple[int, str]], Round | Paid]:
         """Makes blocks until validators are asked, and gives their round. After the epoch, gives the pay."""
-        __tracebackhide__ = True
         answer = self._ask("sim.advance", until={"epoch": [self._netuid, epoch]}, ask=True, scores=scores)
         if not answer:
             return [], dict(self._ask("sim.pay", netuid=self._netuid))
@@ -371,12 +361,10 @@ class Stage(World):
         return [(number, name) for number, name, _ in asked], Round(block, self._told, stakes[str(self._netuid)])
 
     def register(self, newcomers: Sequence[Newcomer]) -> tuple[float, Sequence[str]]:
-        __tracebackhide__ = True
         fees, names = self.steps.take(self._step_register, list(map(tuple, newcomers)))
         return fees, names
 
     def _step_register(self, newcomers: Sequence[Newcomer]) -> tuple[float, Sequence[str]]:
-        __tracebackhide__ = True
         payers = sorted({payer for _, payer, _ in newcomers})
         before = list(map(self._sim.balance, payers))
         with self._sim.one_block():
@@ -386,11 +374,9 @@ class Stage(World):
         return fees, [name for name, _ in self._ask("sim.pay", netuid=self._netuid)]
 
     def commit(self, commitments: Commitments, *, may_fail: bool) -> None:
-        __tracebackhide__ = True
         self.steps.take(self._step_commit, list(commitments), may_fail)
 
     def _step_commit(self, commitments: Commitments, may_fail: bool) -> None:
-        __tracebackhide__ = True
         allowed = [Refused] if may_fail else []
         with self._sim.one_block(may_fail=may_fail):
             for name, data in commitments:
@@ -398,11 +384,9 @@ class Stage(World):
                     self._sim.commit(name, data, netuid=self._netuid)
 
     def follow(self, policy: str) -> None:
-        __tracebackhide__ = True
         self.steps.take(self._step_follow, str(policy))
 
     def _step_follow(self, policy: str) -> None:
-        __tracebackhide__ = True
         self._ask("sim.enlist", name=CHALLENGER, netuid=self._netuid, policy=policy)
 
     def price(self, alpha: float) -> float:
@@ -438,7 +422,6 @@ class Screen(World):
             self.commit([one], may_fail=False)
 
     def epoch(self, judge: Judge) -> Paid:
-        __tracebackhide__ = True
         self._block += self._tempo
         ranked = sorted(self._stakes, reverse=True)[: int(self.settings["max_allowed_validators"])]
         least = max(ranked[-1], float(self.settings["stake_threshold"]), math.ulp(0))
@@ -503,14 +486,12 @@ class Worlds:
         self._of_parent: list[Stage] = []
 
     def stage(self, share: float = 0.0, **params: Value) -> Stage:
-        __tracebackhide__ = True
         key = share, *params.items()
         if key not in self._stages:
             self._stages[key] = Stage(self.design, share, params)
         return self._stages[key]
 
     def screen(self, **params: Value) -> Screen:
-        __tracebackhide__ = True
         key = tuple(params.items())
         if key not in self._screens:
             self._screens[key] = Screen(self.stage(), params)
