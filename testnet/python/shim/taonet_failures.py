@@ -125,18 +125,24 @@ class Program:
         """Rule 3."""
         return worker.has_talked and not (worker.is_alive() or worker.is_watched or self.jobs.get(worker.job, 0) > 1)
 
+    def was_the_loop(self, worker: Worker) -> bool:
+        """Whether that is sure, by rule 3."""
+        return worker is self.sender or len(self.jobs) <= 1
+
     def note(self) -> dict[str, Any] | None:
-        failures = list(self.failures.items())
-        has_others = len(self.jobs) > 1
-        ended = [(has_others and one is not self.sender, one, text) for one, text in failures if self.has_ended(one)]
-        for is_unsure, worker, traceback in sorted(ended, key=lambda one: one[0])[:1]:
-            lines = "".join(traceback.format()).splitlines()
-            return {"ended": worker.name, "is_unsure": is_unsure, "traceback": lines}
-        for worker, _ in failures[-1:]:
-            talker = self.talker or worker
-            if worker.is_alive() or (not worker.has_talked and talker.is_alive()):
-                return {"wakes_at": talker.wakes_at}
-        return None
+        """What the wrapper is told, by rules 3 to 5."""
+        # The program's threads go on meanwhile.
+        failures = self.failures.copy()
+        if ended := [worker for worker in failures if self.has_ended(worker)]:
+            worker = next(filter(self.was_the_loop, ended), ended[0])
+            lines = "".join(failures[worker].format()).splitlines()
+            return {"ended": worker.name, "is_unsure": not self.was_the_loop(worker), "traceback": lines}
+        if not failures:
+            return None
+        last = list(failures)[-1]
+        talker = self.talker or last
+        is_alive = last.is_alive() or (not last.has_talked and talker.is_alive())
+        return {"wakes_at": talker.wakes_at} if is_alive else None
 
     def follow(self) -> None:
         """Keeps the note in the file up to date."""
