@@ -6,8 +6,6 @@
 //!    alpha, not in rao.
 //! 2. Memory use is bounded. When a series is full, it drops every second point and halves its sampling rate.
 
-mod sim;
-
 use super::file::{Action, AlphaAction};
 use crate::{
     explain::{
@@ -16,11 +14,16 @@ use crate::{
         story::{Story, story},
         whole,
     },
-    harness::NetworkSpec,
+    harness::{NetworkSpec, Sim},
 };
 use serde::{Serialize, Serializer};
 use std::collections::BTreeMap;
-use taonet_chain::{AccountId, Event, ledger::governance::HOLDERS, params::Param, query::SubnetInfo};
+use taonet_chain::{
+    AccountId, Event,
+    ledger::governance::HOLDERS,
+    params::Param,
+    query::{self, SubnetInfo},
+};
 
 /// The maximum number of points in a series. This is enough, because plots are only a few hundred pixels wide.
 pub const MAX_POINTS: usize = 2_000;
@@ -280,6 +283,23 @@ impl Recording {
         let node = self.nodes.entry(name.to_owned()).or_default();
         node.height.push(seconds, height as f64);
         node.behind.push(seconds, behind as f64);
+    }
+
+    /// Records the last block of a `Sim`, and what its caller did after that block, in a few words for each action.
+    pub fn after_block(&mut self, sim: &Sim, actions: Vec<String>) {
+        let (view, block) = (sim.view(), sim.height());
+        for subnet in query::subnets(sim.state()).iter().filter(|subnet| subnet.netuid != 0) {
+            self.subnet(block, subnet);
+            if block > 0 && subnet.epochs.last_block == block {
+                match sim.epoch(&subnet.name) {
+                    Ok(epoch) => self.epoch(&epoch),
+                    Err(error) => self.note(block, format!("an epoch is not recorded: {error}")),
+                }
+            }
+        }
+        self.add_marks(marks(block, sim.last_events(), &|account| view.name_of(account)));
+        self.policies(block, sim.setup());
+        actions.into_iter().for_each(|text| self.note(block, text));
     }
 }
 
