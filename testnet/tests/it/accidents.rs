@@ -1,8 +1,8 @@
 //! Commands that are killed halfway, networks without a quorum, and full disks.
 
 use crate::{
-    home::{Home, TAONET, interrupt, nodes, number, text, until},
-    kept::{column, refused, run, status},
+    home::{Home, TAONET, interrupt, nodes, number, refused, run, text, until},
+    kept::{column, status},
     time::go_back_alone,
 };
 use serde_json::json;

@@ -1,6 +1,6 @@
 //! The record of an account's calls, on real nodes. `testnet/tests/sdk/test_calls.py` has the calls of the official SDK.
 
-use crate::home::{Home, nodes, number, text, until};
+use crate::home::{Home, nodes, number, run, text, until};
 use serde_json::{Value, json};
 use std::fs;
 use taonet_chain::{AccountId, BatchMode, Body, Call, Inner, Keypair, ProxyType, Transaction};
@@ -18,10 +18,6 @@ fn up(home: &Home, authorities: usize, params: &str) -> Vec<Value> {
     fs::write(&file, setup).expect("written");
     let network = home.up(&["--setup", &file.to_string_lossy(), "--blocks", "manual"]);
     nodes(&network)
-}
-
-fn run(home: &Home, line: &str) -> Value {
-    home.json(&Vec::from_iter(line.split(' ').chain(["--json"])))
 }
 
 /// Each call of an answer as `call result error`.

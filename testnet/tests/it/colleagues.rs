@@ -2,8 +2,8 @@
 
 use crate::{
     clock::Library,
-    home::{Home, TAONET, nodes, number, ps, text, until},
-    kept::{column, refused, run, status},
+    home::{Home, TAONET, nodes, number, ps, refused, run, text, until},
+    kept::{column, status},
     shared::{Background, free_address, level, with_client},
 };
 use rustix::process::{Pid, Signal, kill_process};

@@ -7,7 +7,7 @@
 //!
 //! The last tests buy answers from the built-in subnets, with `taonet ask` and through the gateway.
 
-use crate::home::{Home, TAONET, interrupt, nodes, number, text};
+use crate::home::{Home, TAONET, interrupt, nodes, number, run, text};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -307,10 +307,6 @@ fn a_localnet_prints_its_endpoint_and_the_line_that_the_tests_of_the_sdk_wait_fo
     let talk = String::from_utf8_lossy(&up.stderr);
     assert!(up.stdout.starts_with(b"Imported #1\n"), "{up:?}");
     assert!(talk.contains(" SDK      ws://127.0.0.1:"), "{talk}");
-}
-
-fn run(home: &Home, line: &str) -> Value {
-    home.json(&line.split(' ').chain(["--json"]).collect::<Vec<_>>())
 }
 
 /// The incentives of a subnet's three miners.

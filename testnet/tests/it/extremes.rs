@@ -4,7 +4,7 @@
 mod readers;
 mod values;
 
-use crate::home::{Home, nodes, text};
+use crate::home::{Home, nodes, run, text};
 use readers::Readers;
 use serde_json::{Value, json};
 use std::{
@@ -37,10 +37,6 @@ const BATCH_COST: u64 = 60_000;
 
 /// How many blocks the cases of one call get.
 const MAX_BLOCKS: usize = 10;
-
-fn run(home: &Home, line: &str) -> Value {
-    home.json(&Vec::from_iter(line.split(' ').chain(["--json"])))
-}
 
 /// A network in which //Alice governs, owns the subnet, and is a neuron with stake. So most calls can succeed.
 struct Lab {

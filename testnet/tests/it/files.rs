@@ -1,9 +1,9 @@
 //! Users' files as people save them, names that mean something else, limits, failed writes, and text that stays text.
 
-use crate::home::{Home, TAONET, text, until};
+use crate::home::{Home, TAONET, said, text, until};
 use std::{
     fs::{self, File},
-    process::{Command, Output, Stdio},
+    process::{Command, Stdio},
 };
 
 const SCENARIO: &str = "schema = 1\nname = \"s\"\ntime.until.blocks = 1\n";
@@ -19,12 +19,6 @@ fn command(home: &Home, words: &str) -> Command {
 
 fn write(home: &Home, name: &str, bytes: impl AsRef<[u8]>) {
     fs::write(home.0.path().join(name), bytes).expect("written");
-}
-
-/// What a command has printed, without the line breaks of wrapping.
-fn said(output: &Output) -> String {
-    let all = [&output.stderr[..], &output.stdout].concat();
-    String::from_utf8_lossy(&all).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[track_caller]

@@ -1,8 +1,8 @@
 //! Real nodes that have lost their database, missed a revert, or were away while the others went on.
 
 use crate::{
-    home::{Home, nodes, number, text, until},
-    kept::{refused, run, status},
+    home::{Home, nodes, number, refused, run, text, until},
+    kept::status,
     time::go_back_alone,
 };
 use serde_json::Value;

@@ -84,6 +84,28 @@ impl Drop for Home {
     }
 }
 
+/// Like [`Home::json`], for words that spaces separate.
+pub(crate) fn run(home: &Home, line: &str) -> Value {
+    home.json(&Vec::from_iter(["--json"].into_iter().chain(line.split(' '))))
+}
+
+/// Runs a command that must fail, and checks its message.
+#[track_caller]
+pub(crate) fn refused(home: &Home, line: &str, says: &str) {
+    let output = home.taonet(&Vec::from_iter(line.split(' ')));
+    let talk = on_one_line(&output.stderr);
+    assert!(!output.status.success() && talk.contains(says), "taonet {line}: {talk}");
+}
+
+/// Everything that a command has printed, without the line breaks of wrapping.
+pub(crate) fn said(output: &Output) -> String {
+    on_one_line(&[&output.stdout[..], &output.stderr].concat())
+}
+
+fn on_one_line(printed: &[u8]) -> String {
+    Vec::from_iter(String::from_utf8_lossy(printed).split_whitespace()).join(" ")
+}
+
 /// Polls until `is_reached`. Fails the test after a time that no working program needs.
 ///
 /// A look often starts a process. So the pause is a quarter of the time so far, and at least 10 ms: a long wait costs

@@ -1,10 +1,7 @@
 //! Tests that instant blocks wait for no slot, that a receipt outlives a crash, and that a revert restarts nothing.
 //! `testnet/tests/sdk/test_port.py` does the same with extrinsics and subscriptions.
 
-use crate::{
-    home::{Home, nodes, number, text, until},
-    kept::run,
-};
+use crate::home::{Home, nodes, number, run, text, until};
 use serde_json::{Value, json};
 use std::{
     fs,

@@ -1,6 +1,6 @@
 //! Networks that are named, resumed, saved to a file, and given other nodes and neurons.
 
-use crate::home::{Home, TAONET, interrupt, nodes, number, text};
+use crate::home::{Home, TAONET, interrupt, nodes, number, refused, run, text};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -22,18 +22,6 @@ const PROGRAM: &str =
 
 fn words(line: &str) -> Vec<&str> {
     ["--json"].into_iter().chain(line.split(' ')).collect()
-}
-
-pub(crate) fn run(home: &Home, line: &str) -> Value {
-    home.json(&words(line))
-}
-
-/// Runs a command that must fail, and checks its message.
-#[track_caller]
-pub(crate) fn refused(home: &Home, line: &str, says: &str) {
-    let output = home.taonet(&line.split(' ').collect::<Vec<_>>());
-    let talk = String::from_utf8_lossy(&output.stderr).split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(!output.status.success() && talk.contains(says), "taonet {line}: {talk}");
 }
 
 /// The status, also of a network that is not well.

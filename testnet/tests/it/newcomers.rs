@@ -1,6 +1,6 @@
 //! What a newcomer meets first: the words of the glossary, the screen of `up`, and a network that was forgotten.
 
-use crate::home::{Home, TAONET, interrupt, text};
+use crate::home::{Home, TAONET, interrupt, said, text};
 use std::{
     io::{BufRead, BufReader},
     path::Path,
@@ -12,12 +12,6 @@ fn glossary() -> Vec<(&'static str, &'static str)> {
     let rows = include_str!("../../../docs/book/glossary.md").lines().filter(|line| line.starts_with("| "));
     let cells = rows.skip(1).map(|row| Vec::from_iter(row.split('|').map(str::trim)));
     cells.flat_map(|cells| Vec::from_iter(cells[1].split(", ").map(|word| (word, cells[2])))).collect()
-}
-
-/// Everything that a command printed, on one line.
-fn said(output: &Output) -> String {
-    let both = [&output.stdout[..], &output.stderr].concat();
-    Vec::from_iter(String::from_utf8_lossy(&both).split_whitespace()).join(" ")
 }
 
 fn explain(home: &Home, words: &str) -> Output {

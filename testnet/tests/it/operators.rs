@@ -5,8 +5,8 @@ mod storm;
 
 use crate::{
     accidents::{ends, kill, mining, spawn},
-    home::{Home, interrupt, number, text, until},
-    kept::{column, refused, run, status},
+    home::{Home, interrupt, number, refused, run, text, until},
+    kept::{column, status},
 };
 use serde_json::Value;
 use std::{

@@ -3,8 +3,8 @@
 
 use crate::{
     accidents::{kill, mining},
-    home::{Home, TAONET, nodes, number, text, until},
-    kept::{column, refused, run, status},
+    home::{Home, TAONET, nodes, number, refused, run, text, until},
+    kept::{column, status},
     time::go_back_alone,
 };
 use serde_json::{Value, json};
