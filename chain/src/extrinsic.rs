@@ -53,7 +53,8 @@ pub const SPEC_VERSION: u32 = 9;
 const PUBLIC_VERSIONS: std::ops::Range<u32> = 100..200;
 
 /// The digest (Polkadot's RFC 78) of each version of the metadata, for the token TAO with 9 decimals. The row of a
-/// release never changes, because stored signatures cover it. `testnet/sdk/test_extrinsics_11.py` computes a new one.
+/// release never changes, because stored signatures cover it. `testnet/tests/sdk/test_extrinsics_11.py` computes a
+/// new one.
 const METADATA_HASHES: &[(u32, &str)] = &[
     (107, "a043df89e4817bf1dbb2e1d2cabc7510d947db9b272e79afee6879ddd794ba18"),
     (108, "31b483d8320a123982757c3f6fb9c5d516e00cc4ae1c65a0a9c94fa69f914694"),

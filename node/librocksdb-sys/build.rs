@@ -1,9 +1,9 @@
-//! Finds a RocksDB that works, and links it. `scripts/setup.sh` runs this program too, and installs what is missing.
+//! Finds a RocksDB that works, and links it. `scripts/build/setup.sh` runs this too, and installs what is missing.
 //!
 //! Rules:
 //! 1. `ROCKSDB_LIB_DIR` names the library's folder, and `ROCKSDB_STATIC` asks for a static library.
-//! 2. Without them, these are tried in order: the system's library, Homebrew's, and the one that `scripts/setup.sh` has
-//!    compiled for this user. With `ROCKSDB_FROM_SOURCE`, only the last is tried.
+//! 2. Without them, these are tried in order: the system's library, Homebrew's, and the one that `scripts/build/setup.sh`
+//!    has compiled for this user. With `ROCKSDB_FROM_SOURCE`, only the last is tried.
 //! 3. A library works if `probe.rs` links with it and runs. Linking is not enough: a RocksDB may lack Snappy, or
 //!    bring jemalloc along. A build for another platform cannot run the probe, and takes the first library.
 

@@ -1,5 +1,5 @@
-//! The Ethereum endpoint over real HTTP: its arguments, its refusals and its limits. `testnet/sdk/ethers.js` shows what
-//! a real client sees.
+//! The Ethereum endpoint over real HTTP: its arguments, its refusals and its limits.
+//! `testnet/tests/sdk/javascript/ethers.mjs` shows what a real client sees.
 
 use crate::{Fixture, fuzzing::fuzz, key};
 use serde_json::{Value, json};

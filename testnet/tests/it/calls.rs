@@ -1,4 +1,4 @@
-//! The record of an account's calls, on real nodes. `testnet/tests/sdk/test_calls.py` has the calls of the official SDK.
+//! The record of an account's calls, on real nodes. `testnet/tests/sdk/test_calls.py` has those of the SDK.
 
 use crate::home::{Home, nodes, number, run, text, until};
 use serde_json::{Value, json};

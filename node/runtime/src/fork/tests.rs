@@ -1,4 +1,5 @@
-//! Forks chains in memory. The tests with real nodes are in `testnet/tests/it/forks.rs` and `testnet/sdk/test_fork.py`.
+//! Forks chains in memory. The tests with real nodes are in `testnet/tests/it/forks.rs` and
+//! `testnet/tests/sdk/test_fork.py`.
 
 use super::{convert, source::Source};
 use crate::{ApiError, BlockState, metadata::metadata, storage};

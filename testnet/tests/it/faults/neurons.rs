@@ -1,4 +1,4 @@
-//! Faults for one neuron, with programs that use gRPC. `testnet/tests/sdk/test_faults.py` has those of the SDK's endpoint.
+//! Faults for one neuron, with programs that use gRPC. `testnet/tests/sdk/test_faults.py` has those of the SDK.
 
 use crate::home::{Home, number, text, until};
 use serde_json::Value;
