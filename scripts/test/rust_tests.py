@@ -38,7 +38,7 @@ class Test(NamedTuple):
 
 def compiled() -> Iterator[Test]:
     command = [*CARGO, "--no-run", "--message-format=json-render-diagnostics"]
-    env = {"RUSTC_WRAPPER": str(ROOT / "scripts/unit_tests_rustc.sh"), **os.environ}
+    env = {"RUSTC_WRAPPER": str(ROOT / "scripts/test/unit_tests_rustc.sh"), **os.environ}
     done = subprocess.run(command, cwd=ROOT, env=env, stdout=subprocess.PIPE, text=True, check=False)
     if done.returncode != 0:
         sys.exit(done.returncode)
