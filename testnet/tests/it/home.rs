@@ -21,7 +21,7 @@ pub(crate) struct Home(pub(crate) TempDir);
 
 /// Occupies the SDK's default port, so that every test network picks a port of its own. Tests run in parallel. Without
 /// this listener, one network could take the default port while a node of another network restarts. That node would
-/// then fail to start. Where each test has a process of its own, `scripts/rust_tests.py` holds the port.
+/// then fail to start. Where each test has a process of its own, `scripts/test/rust_tests.py` holds the port.
 static SDK_PORT: LazyLock<io::Result<TcpListener>> = LazyLock::new(|| TcpListener::bind("127.0.0.1:9944"));
 
 impl Home {
@@ -82,6 +82,28 @@ impl Drop for Home {
             self.taonet(&["down", id]);
         }
     }
+}
+
+/// Like [`Home::json`], for words that spaces separate.
+pub(crate) fn run(home: &Home, line: &str) -> Value {
+    home.json(&Vec::from_iter(["--json"].into_iter().chain(line.split(' '))))
+}
+
+/// Runs a command that must fail, and checks its message.
+#[track_caller]
+pub(crate) fn refused(home: &Home, line: &str, says: &str) {
+    let output = home.taonet(&Vec::from_iter(line.split(' ')));
+    let talk = on_one_line(&output.stderr);
+    assert!(!output.status.success() && talk.contains(says), "taonet {line}: {talk}");
+}
+
+/// Everything that a command has printed, without the line breaks of wrapping.
+pub(crate) fn said(output: &Output) -> String {
+    on_one_line(&[&output.stdout[..], &output.stderr].concat())
+}
+
+fn on_one_line(printed: &[u8]) -> String {
+    Vec::from_iter(String::from_utf8_lossy(printed).split_whitespace()).join(" ")
 }
 
 /// Polls until `is_reached`. Fails the test after a time that no working program needs.

@@ -1,6 +1,6 @@
 //! What a newcomer meets first: the help, suggestions, the glossary, the screen of `up`, and a forgotten network.
 
-use crate::home::{Home, TAONET, interrupt, text};
+use crate::home::{Home, TAONET, interrupt, said, text};
 use std::{
     io::{BufRead, BufReader},
     path::Path,
@@ -17,12 +17,6 @@ fn glossary() -> Vec<(&'static str, &'static str)> {
         tables.into_iter().flat_map(|table| table.lines().filter(|line| line.starts_with("| ")).skip(1));
     let cells = rows.map(|row| Vec::from_iter(row.split('|').map(str::trim)));
     cells.flat_map(|cells| Vec::from_iter(cells[1].split(", ").map(|word| (word, cells[2])))).collect()
-}
-
-/// Everything that a command printed, on one line.
-fn said(output: &Output) -> String {
-    let both = [&output.stdout[..], &output.stderr].concat();
-    Vec::from_iter(String::from_utf8_lossy(&both).split_whitespace()).join(" ")
 }
 
 fn typed(home: &Home, words: &str) -> Output {

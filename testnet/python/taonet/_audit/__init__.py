@@ -31,6 +31,8 @@ from .._units import Value
 from .design import Attack, Ballot, Design, Turn
 from .result import Audit, AuditRow, Comparison
 
+__tracebackhide__ = True
+
 __all__ = ["Attack", "Audit", "AuditRow", "Auditor", "Ballot", "Comparison", "Turn"]
 
 # Audits that releases up to 0.4.0 have pickled look for their classes in these modules.
@@ -77,7 +79,6 @@ class Auditor:
         the number of processes: one for each core, up to 8, but only one outside Linux or if your program has threads.
         Pass 1 for a debugger or for logs.
         """
-        __tracebackhide__ = True
         # At the top, these imports would slow down the start of every miner.
         from .steps import Request, audit
         from .world import audited

@@ -1,0 +1,108 @@
+#!/bin/sh
+# Makes sure that the build has what it needs: Rust, a C compiler, and RocksDB 7.8 or newer.
+#
+# Each is tried the way the build uses it. What is missing is installed with apt-get or Homebrew. Where that is not
+# possible, or that RocksDB does not work, RocksDB is compiled once for this user (about 16 minutes on two cores), and
+# every build finds it. For a program that runs on machines without RocksDB: ROCKSDB_FROM_SOURCE=1 make build
+#
+# With `test`, it also provides what the tests run: Python 3.9 or newer, ps, and xz for the data that releases stored.
+set -eu
+cd "$(dirname "$0")/../.."
+. scripts/common.sh
+
+has_compiler() { echo 'int main(void) { return 0; }' | cc -x c - -o "$scratch/program" 2>/dev/null; }
+# Asks the build script, so that this script and every build agree. Its reasons are left in $scratch/why.
+has_rocksdb() { OUT_DIR=$scratch CARGO_PKG_VERSION=$version "$scratch/find-rocksdb" >/dev/null 2>"$scratch/why"; }
+has_test_tools() {
+    python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))' 2>/dev/null && command -v ps >/dev/null &&
+        tar -tf testnet/tests/releases/0.1.0/stored.tar.xz >/dev/null 2>&1
+}
+
+install_packages() {
+    command -v apt-get >/dev/null 2>&1 || { say "there is no apt-get here to install: $*"; return 0; }
+    root=""
+    if [ "$(id -u)" != 0 ]; then
+        command -v sudo >/dev/null 2>&1 || { say "installing needs root, and there is no sudo: $*"; return 0; }
+        root="sudo"
+    fi
+    say "installing with apt-get: $*"
+    # An installation that was interrupted has to be finished first.
+    $root dpkg --configure -a >&2 || return 0
+    $root apt-get update -qq >&2 || true
+    $root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >&2 || true
+}
+
+install_rocksdb() {
+    if [ "$(uname)" = Darwin ] && command -v brew >/dev/null 2>&1; then
+        say "installing with Homebrew: rocksdb"
+        brew install rocksdb >&2 || true
+    else
+        install_packages librocksdb-dev
+    fi
+}
+
+# Compiles the RocksDB sources in the public package librocksdb-sys. After an interruption, the next run continues.
+compile_rocksdb() {
+    sed '1d; /^Install it/,$d; s/^ */setup: RocksDB, /' "$scratch/why" >&2
+    c++ --version >/dev/null 2>&1 || install_packages g++
+    c++ --version >/dev/null 2>&1 || die "RocksDB has to be compiled, and a C++ compiler is missing" \
+        "install one (Debian and Ubuntu: g++, Fedora: gcc-c++, macOS: xcode-select --install) and run this again"
+    say "compiling RocksDB $version into $cache (about 16 minutes on two cores, once for this user)"
+    mkdir -p "$cache/package/src" "$cache/objects"
+    printf '[package]\nname = "sources"\nversion = "0.0.0"\n[dependencies]\nlibrocksdb-sys = "=%s"\n[workspace]\n' \
+        "$version" > "$cache/package/Cargo.toml"
+    : > "$cache/package/src/lib.rs"
+    (cd "$cache/package" && cargo vendor --quiet vendor >/dev/null) ||
+        die "the sources of RocksDB could not be downloaded" "check the network and run this again"
+    flags="-std=c++20 -O2 -fPIC -DNDEBUG -DSNAPPY -DHAVE_UINT128_EXTENSION -DROCKSDB_PLATFORM_POSIX -DROCKSDB_LIB_IO_POSIX"
+    case "$(uname)" in Darwin) flags="$flags -DOS_MACOSX" ;; *) flags="$flags -DOS_LINUX" ;; esac
+    export cache flags
+    # shellcheck disable=SC2016 # the inner shell reads its own arguments
+    (
+        cd "$cache/package/vendor/librocksdb-sys"
+        { sed 's|^|rocksdb/|' rocksdb_lib_sources.txt | grep -v util/build_version.cc
+          printf '%s\n' build_version.cc snappy/snappy.cc snappy/snappy-sinksource.cc snappy/snappy-c.cc; } |
+        awk 'NF { print ++n, $1 }' |
+        xargs -n 2 -P "$(getconf _NPROCESSORS_ONLN)" sh -c '
+            object="$cache/objects/$(printf %s "$2" | tr / _).o"
+            [ $(($1 % 20)) != 0 ] || printf "setup: compiling RocksDB: file %s of about 345\n" "$1" >&2
+            [ -f "$object" ] && exit 0
+            c++ $flags -include cstdint -I. -Isnappy -Irocksdb/include -Irocksdb -w -c "$2" -o "$object.new" &&
+                mv "$object.new" "$object" || exit 255' compile
+    ) || die "RocksDB did not compile" "read the compiler's last lines above; it needs a C++20 compiler (gcc 11 or newer)"
+    rm -f "$cache/new.a"
+    ar crs "$cache/new.a" "$cache"/objects/*.o && mv "$cache/new.a" "$cache/librocksdb.a"
+    rm -rf "$cache/package" "$cache/objects"
+}
+
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+trap 'exit 130' INT TERM
+
+command -v cargo >/dev/null 2>&1 || die "cargo is missing" "install Rust from https://rustup.rs"
+needed=$(awk -F'"' '/^rust-version/ { print $2 }' Cargo.toml)
+found=$(rustc --version | awk '{ print $2 }')
+[ -n "$found" ] || die "rustc does not run" "install Rust from https://rustup.rs, or run: rustup default stable"
+echo "$needed.$found" | awk -F. '{ exit !($3 > $1 || $3 == $1 && $4 >= $2) }' ||
+    die "taonet needs Rust $needed or newer, and this is Rust $found" \
+        "run \`rustup update stable\`, or install Rust from https://rustup.rs"
+has_compiler || install_packages gcc libc6-dev
+has_compiler || die "a C compiler is missing" \
+    "install one (Debian and Ubuntu: gcc libc6-dev, Fedora: gcc, macOS: xcode-select --install) and run this again"
+if [ "${1:-}" = test ]; then
+    has_test_tools || install_packages python3 procps xz-utils
+    has_test_tools || die "the tests need Python 3.9 or newer as python3, ps and xz" "install them, then run this again"
+fi
+
+version=$(awk -F'"' '/^version/ { print $2; exit }' node/librocksdb-sys/Cargo.toml)
+cache="$caches/rocksdb-$version"
+rustc --edition 2024 node/librocksdb-sys/build.rs -o "$scratch/find-rocksdb"
+if ! has_rocksdb; then
+    [ -z "${ROCKSDB_LIB_DIR:-}${ROCKSDB_STATIC:-}" ] ||
+        die "$(sed '/^Install it/,$d' "$scratch/why")" "correct or unset ROCKSDB_LIB_DIR and ROCKSDB_STATIC"
+    [ -n "${ROCKSDB_FROM_SOURCE:-}" ] || install_rocksdb
+    has_rocksdb || [ -f "$cache/librocksdb.a" ] || compile_rocksdb
+    has_rocksdb || die "$(sed '/^Install it/,$d' "$scratch/why")" "remove $cache, and run this again"
+fi
+
+cargo fetch --locked --quiet || die "packages could not be downloaded" "check the network and run this again"

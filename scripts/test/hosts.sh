@@ -1,0 +1,107 @@
+#!/bin/sh
+# Runs the commands of docs/book/many-machines.md: a shared network, and plain hosts on a new Python subnet. Each host is
+# a network namespace with a home of its own. It needs `ip`, and root or user namespaces.
+set -eu
+# All hosts and their processes end with this script.
+[ $$ = 1 ] || {
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    trap 'exit 130' INT TERM
+    unshare --map-root-user --net --pid --mount-proc --kill-child sh "$0" "$work"
+    exit
+}
+
+cd "$(dirname "$0")/../.."
+. scripts/common.sh
+
+# Starts a command in the background on the host $1.
+on() {
+    host=$1
+    shift
+    TAONET_HOME=$host ip netns exec "$host" "$@" >> "$host.log" 2>&1 &
+    echo $! > "$host.pid"
+}
+# Runs taonet on the host $1, and waits for its end.
+at() {
+    host=$1
+    shift
+    TAONET_HOME=$host ip netns exec "$host" taonet "$@"
+}
+# Waits until the status of the node at port 9850 of the host $1 matches $2.
+awaits() {
+    for _ in $(seq 900); do
+        at "$1" --json --rpc 127.0.0.1:9850 query status 2>&1 | grep -q "$2" && return
+        sleep 0.2
+    done
+    say "$1 never showed $2"
+    return 1
+}
+# The page's block of code with the number $1.
+code() { awk -v n="$1" '/^```/ { fences++; next } fences == 2 * n - 1' "$repository/docs/book/many-machines.md"; }
+
+repository=$PWD
+PATH="$(release_folder):$PATH:/usr/sbin"
+export TAONET_HOME="$1/home" PYTHONPATH="$repository/testnet/python" PYTHONDONTWRITEBYTECODE=1
+cd "$(taonet --quiet init --python "$1/mood")"
+sed -i 's/^authorities = 1/authorities = 4/' subnet.toml
+trap 'tail ./*.log >&2' EXIT
+trap 'exit 130' INT TERM
+
+mount -t tmpfs tmpfs /run
+ip link add switch up type bridge
+ip address add 10.0.0.100/24 dev switch
+for number in 1 2 3 4 5 6; do
+    host=10.0.0.$number
+    ip netns add $host
+    ip link add host$number up master switch type veth peer name eth0 netns $host
+    printf 'address add %s/24 dev eth0\nlink set eth0 up\nlink set lo up\n' $host | ip -netns $host -batch -
+done
+
+say "two colleagues join a shared network"
+eval "at 10.0.0.1 $(code 1 | cut -d' ' -f2-) --bare"
+for host in 10.0.0.2 10.0.0.3; do eval "on $host $(code 2)"; done
+awaits 10.0.0.2 '"peers": 5'
+for port in 9850 9944; do
+    curl -fsS --noproxy '*' 10.0.0.1:$port -H content-type:application/json -d '{"id":1,"method":"eth_chainId"}' >/dev/null
+done
+at 10.0.0.1 dev checkpoint early
+account=$(awk '$1 == "Account" { print $2 }' 10.0.0.2.log)
+eval "at 10.0.0.1 --yes $(code 3 | cut -d' ' -f2- | sed "s/ACCOUNT/$account/")"
+at 10.0.0.1 dev mine 100
+awaits 10.0.0.2 "\"account\": \"$account"
+say "without n0, blocks need the colleague's votes"
+at 10.0.0.1 net kill n0
+at 10.0.0.3 --rpc 127.0.0.1:9850 --yes wallet transfer -k //Alice --to //Zed --amount 1
+at 10.0.0.1 net restart n0
+at 10.0.0.1 dev blocks manual
+at 10.0.0.1 dev revert early
+awaits 10.0.0.2 "$(at 10.0.0.1 --json dev mine 1 | grep '"hash"')"
+at 10.0.0.1 status >/dev/null
+kill "$(cat 10.0.0.2.pid)" "$(cat 10.0.0.3.pid)"
+at 10.0.0.1 down
+wait
+
+page=$(code 5 | sed 's/\(.*\)# on \([0-9.]*\)$/on \2 \1/')
+eval "$page"
+
+# A node that starts late observes some blocks before it votes. Until then the others cannot do without n3.
+taonet wait epoch
+say "killing n3"
+kill -KILL "$(cat 10.0.0.4.pid)"
+taonet wait epoch
+taonet wait weights judge
+taonet wait epoch
+taonet --json query metagraph 1 | python3 -c 'import json, sys
+assert {one["name"]: one for one in json.load(sys.stdin)["neurons"]}["smart"]["incentive"] > 0'
+
+say "starting it again with the same command"
+eval "$(echo "$page" | grep 'start n3')"
+height=$(($(taonet wait block | tr -dc 0-9) + 5))
+for number in 1 2 3 4; do
+    export TAONET_RPC=http://10.0.0.$number:9850
+    taonet wait block $height >/dev/null
+    taonet --json query block $height | grep '"state_root"' >> roots
+done
+[ "$(sort -u roots | wc -l)" = 1 ]
+trap - EXIT
+say "passed: smart earns, and four nodes have the same state root at block $height"

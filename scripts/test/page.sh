@@ -1,0 +1,35 @@
+#!/bin/sh
+# Tests the live page, the reports and the playground in a headless Chromium; CHROMIUM may name its file.
+#
+# With `install`, it only installs what is missing: Chromium and Node.js with apt-get, and some packages of npm once for
+# this user. Otherwise it runs the tests. The program comes from `make build`.
+set -eu
+cd "$(dirname "$0")/../.."
+. scripts/common.sh
+
+cache="$caches/page"
+# They drive the browser, check accessibility, simulate colour blindness, and sign for a contract.
+packages="playwright-core@1.48.2 axe-core@4.10.3 culori@4.0.2 ethers@6.17.0"
+
+browser() { command -v "${CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome; }
+
+install() {
+    say "installing with apt-get: $*"
+    root=$([ "$(id -u)" = 0 ] || echo sudo)
+    $root apt-get update -qq >&2 || true
+    $root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >&2 ||
+        die "apt-get could not install: $*" "install them in another way and run this again"
+}
+
+if [ "${1:-}" = install ]; then
+    browser >/dev/null || install chromium fonts-dejavu-core
+    command -v npm >/dev/null || install nodejs npm
+    # shellcheck disable=SC2086 # a list of packages
+    once "$cache" "$packages" npm_in "$cache" install $packages
+else
+    CHROMIUM=$(browser)
+    for script in ${PAGE_SCRIPT:-testnet/tests/page/*.js}; do
+        CHROMIUM=$CHROMIUM NODE_PATH="$cache/node_modules" TAONET="${CARGO_TARGET_DIR:-target}/release/taonet" \
+            node --require ./scripts/test/current_test.js --test-reporter=spec "$@" "$script"
+    done
+fi

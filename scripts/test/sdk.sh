@@ -1,0 +1,103 @@
+#!/bin/sh
+# Tests with the official tools: the SDK (bittensor) in its releases 9, 10 and 11, and btcli. And with other clients of
+# the public network: turbobt, substrate-interface, agcli, and from npm @polkadot/api and polkadot-api.
+#
+# Each is installed from PyPI into a Python environment of its own, once for this user. The program comes from
+# `make build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
+# With `compare`, no test runs: testnet/tests/sdk/compare.py gets the other arguments.
+set -eu
+cd "$(dirname "$0")/../.."
+. scripts/common.sh
+
+cache="$caches/sdk"
+only="${1:-}"
+release=$(release_folder)
+
+# Installs the packages $2… as environment $1, unless it has them.
+install() {
+    name=$1
+    shift
+    once "$cache/$name" "$*" pip_install "$cache/$name" "$@"
+}
+
+# Installs the newest SDK whose dependencies are on PyPI, and the public network's metadata from its source package.
+install_newest() {
+    newest=11.3.0
+    install sdk-11 bittensor==$newest bittensor-core==0.1.5 websockets==16.1.1 pytest==8.3.5
+    [ ! -s "$cache/sdk-11/golden.json" ] || return 0
+    "$cache/sdk-11/bin/pip" download --quiet --disable-pip-version-check --retries 3 --timeout 60 --no-deps \
+        --no-binary bittensor --dest "$home" bittensor==$newest >&2 &&
+        tar -xzOf "$home/bittensor-$newest.tar.gz" "bittensor-$newest/tests/fixtures/golden.json" \
+            > "$home/golden.json" ||
+        die "PyPI did not deliver the SDK's source package with its metadata" "check the network and run this again"
+    mv "$home/golden.json" "$cache/sdk-11"
+}
+
+# Runs test files, $2…, in environment $1. The tools find an empty home there.
+run() {
+    name=$1
+    shift
+    printf '\n== %s\n' "tests with $name: $*" >&2
+    (cd testnet/tests/sdk && HOME=$home PATH="$release:$PATH" PYTHONDONTWRITEBYTECODE=1 \
+        "$cache/$name/bin/python" -m pytest -q -p no:cacheprovider -W ignore::DeprecationWarning --tb=short "$@")
+}
+
+home=$(mktemp -d)
+trap 'rm -rf "$home"' EXIT
+trap 'exit 130' INT TERM
+
+if [ "$only" = compare ]; then
+    shift
+    install_newest
+    HOME=$home PATH="$release:$PATH" "$cache/sdk-11/bin/python" -B testnet/tests/sdk/compare.py "$@"
+    exit
+fi
+
+for tool in 9 10 11 btcli turbobt older subxt javascript; do
+    [ "${only:-$tool}" = "$tool" ] || continue
+    case $tool in
+    9)
+        install sdk-9 bittensor==9.12.2 async-substrate-interface==1.6.4 bittensor-wallet==4.1.1 bt-decode==0.8.0 \
+            scalecodec==1.2.12 websockets==17.4 pytest==8.3.5
+        run sdk-9 test_sdk_9_10.py test_proxies.py test_in_a_test.py test_calls.py test_dumps.py
+        run sdk-9 test_faults.py -k "knows or old_states or next_call or runtime"
+        run sdk-9 test_timelocks.py -k "_open or without or leaves" ;;
+    10)
+        install sdk-10 bittensor==10.5.0 async-substrate-interface==2.2.1 bittensor-wallet==4.1.1 cyscale==0.5.0 \
+            websockets==17.4 pytest==8.3.5
+        run sdk-10 test_sdk_9_10.py test_wire.py test_port.py test_origins.py test_reads_10.py test_events.py \
+            test_subnet.py test_faults.py
+        run sdk-10 test_timelocks.py
+        run sdk-10 test_proxies.py test_localnet_10.py test_in_a_test.py test_calls.py test_dumps.py ;;
+    11)
+        install_newest
+        run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
+            test_fork.py test_fork_extremes.py test_subnet.py test_miners.py test_baskets_11.py test_faults.py
+        run sdk-11 test_timelocks.py
+        run sdk-11 test_proxies_11.py test_split.py test_checks_11.py test_extrinsics_11.py test_in_a_test.py \
+            test_calls.py test_fork_check.py test_dumps.py ;;
+    btcli)
+        install btcli bittensor-cli==9.23.2 async-substrate-interface==2.2.1 bittensor-wallet==4.1.0 cyscale==0.5.0 \
+            websockets==17.4 pytest==8.3.5
+        run btcli test_btcli.py test_btcli_reads.py test_proxies_btcli.py test_dumps.py ;;
+    turbobt)
+        install turbobt turbobt==1.3.2 bittensor==11.3.0 bittensor-core==0.1.5 bittensor-drand==1.0.1 \
+            scalecodec==1.2.12 websockets==14.2 pytest==8.3.5
+        run turbobt test_turbobt.py
+        run turbobt test_timelocks.py -k "_open or without or leaves" ;;
+    older)
+        install older turbobt==0.3.1 substrate-interface==1.8.1 bittensor==9.7.0 async-substrate-interface==1.2.0 \
+            bittensor-wallet==4.0.1 bittensor-drand==1.0.1 bt-decode==0.6.0 scalecodec==1.2.11 websockets==14.2 \
+            pytest==8.3.5
+        run older test_turbobt.py test_older_clients.py ;;
+    subxt)
+        install subxt agcli-bittensor==0.1.0 pytest==8.3.5
+        run subxt test_subxt.py ;;
+    javascript)
+        install pytest pytest==8.3.5
+        export NODE_PACKAGES="$cache/javascript"
+        clients=testnet/tests/sdk/javascript
+        once "$NODE_PACKAGES" "$(cksum < $clients/package-lock.json)" npm_locked "$NODE_PACKAGES" $clients
+        run pytest test_javascript.py ;;
+    esac
+done

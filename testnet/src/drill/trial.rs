@@ -1,0 +1,422 @@
+//! The network of one row, and the waits for its validator.
+//!
+//! Rules:
+//! 1. Blocks go on during every wait. They hurry (`pace.rs`) until the wait has had its blocks.
+//! 2. A wait fails at once if the program has ended. Otherwise it fails only when both its time and its blocks have run
+//!    out. Both grow with what the validator has needed between two weights before the fault.
+//! 3. The time in which the program had to wait for a processor does not count. If that is most of the time, there is
+//!    no verdict.
+
+use super::folder::Folder;
+use crate::{
+    network::{
+        NewNetwork, Running,
+        blocks::{
+            pace::{BATCH, HURRIED, Pace},
+            sales,
+            time::TimeControl,
+        },
+        calls::{MAX_CALLS, Outcome, Row as Sent, Wanted},
+        faults::neuron_links::{self, NeuronChange, Traffic},
+        node::system_failure,
+        plan::Options,
+        programs::{failure::Diagnosis, user_home},
+        stored::record::{Home, NeuronRecord, Record},
+        waits::{
+            MAX_STRETCH, TIMEOUT_VARIABLE,
+            on_chain::parameter,
+            serving,
+            state::{Facts, State},
+        },
+    },
+    screen::Screen,
+};
+use std::{
+    fs,
+    sync::OnceLock,
+    time::{Duration, SystemTime},
+};
+use taonet_chain::{Call, SigningKey, keys::DEV_ACCOUNTS, params::ParamId};
+use taonet_node::{
+    ApiError, Client,
+    config::parse_secret,
+    proto::{Production, mine_request::Until},
+    store::Syncs,
+};
+use tokio::time::{Instant, sleep_until};
+
+/// How often a wait looks at the validator. That is also the time of a block while blocks need not hurry.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// A validator gets so many of its usual intervals between two weights, and so many epochs.
+const SPARE: u32 = 3;
+
+/// The validator that is drilled, and its network.
+pub(crate) struct Subject {
+    pub(crate) options: Options,
+    pub(crate) name: String,
+    pub(crate) netuid: u16,
+    /// The time that each wait has beyond the validator's usual intervals.
+    pub(crate) timeout: Duration,
+    /// How many miners of its subnet have an axon, once a network has shown that.
+    pub(crate) axons: OnceLock<usize>,
+}
+
+/// Why a row ends without passing.
+pub(super) enum Stop {
+    Failed(String),
+    NotTried(ApiError),
+}
+
+impl From<ApiError> for Stop {
+    fn from(error: ApiError) -> Stop {
+        Stop::NotTried(error)
+    }
+}
+
+/// What lies between two weights of the validator while nothing is wrong.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Habits {
+    pub(super) blocks: u64,
+    pub(super) time: Duration,
+    pub(super) requests: u64,
+}
+
+pub(super) struct Trial<'d> {
+    pub(super) subject: &'d Subject,
+    pub(super) network: Running,
+    pub(super) folder: Folder,
+    /// When the folder was copied.
+    pub(super) created: SystemTime,
+    pub(super) index: usize,
+    pub(super) height: u64,
+    pub(super) habits: Habits,
+    /// The last weights that have counted before the fault.
+    pub(super) usual_weights: Option<Sent>,
+    /// The limits of a wait (rule 2).
+    pub(super) time_limit: Duration,
+    pub(super) block_limit: u64,
+    /// The shortest time of a block.
+    pub(super) gap: Duration,
+    /// The height at which the fault began.
+    pub(super) fault_began: Option<u64>,
+    /// How the fault has reached the program, if the nodes cannot count that.
+    pub(super) hit: Option<String>,
+    /// The traceback of the run that met the fault, if the drill has restarted the program since.
+    pub(super) earlier_traceback: Vec<String>,
+    pub(super) blocks_to_recover: Option<u64>,
+    blocks: Blocks,
+    /// Is told what the row waits for.
+    show: &'d dyn Fn(&str),
+}
+
+/// Makes the blocks of a row.
+struct Blocks {
+    control: TimeControl,
+    pace: Pace,
+}
+
+impl Blocks {
+    async fn of(record: &Record) -> Result<Blocks, ApiError> {
+        // Repeated weights would look like the validator's own.
+        let control = TimeControl { validators: Vec::new(), ..TimeControl::of(record).await? };
+        control.switch_to(Production::Manual).await?;
+        Ok(Blocks { control, pace: Pace::drilling() })
+    }
+
+    /// Makes the next blocks, each of which takes at least `gap`. Returns the height.
+    async fn next(&mut self, record: &Record, gap: Duration) -> Result<u64, ApiError> {
+        let (began, most) = (Instant::now(), if gap < POLL_INTERVAL { BATCH } else { 1 });
+        sales::before_block(record).await?;
+        let blocks = self.pace.wait(self.control.client(), record).await.map_err(overloaded)?.clamp(1, most);
+        let height = self.pace.mine(&self.control, blocks).await.map_err(overloaded)?;
+        sleep_until(began + gap * blocks as u32).await;
+        Ok(height)
+    }
+
+    /// Runs `work` while blocks come.
+    async fn during<T>(
+        &mut self,
+        record: &Record,
+        work: impl Future<Output = Result<T, Diagnosis>>,
+    ) -> Result<T, ApiError> {
+        let blocks = async {
+            loop {
+                self.next(record, Duration::ZERO).await?;
+            }
+        };
+        tokio::select! { done = work => done.map_err(for_a_drill), failed = blocks => failed }
+    }
+}
+
+/// The error of a block on a network that ends with that error, so that nobody can mend its node.
+fn overloaded(error: ApiError) -> ApiError {
+    ApiError { remedy: "The computer may be overloaded. Try again while less runs on it.".into(), ..error }
+}
+
+/// The error of a start, with a remedy that needs no running network.
+fn for_a_drill(Diagnosis { error, blames_program }: Diagnosis) -> ApiError {
+    let remedy = format!(
+        "`taonet up --setup FILE` tries the start alone. If the program only needs longer, set \
+         {TIMEOUT_VARIABLE}=5min. If it is a miner that sends nothing to the chain, write `wait = false` beside its \
+         command."
+    );
+    if blames_program { ApiError { remedy, ..error } } else { error }
+}
+
+impl Drop for Trial<'_> {
+    fn drop(&mut self) {
+        self.network.record.stop();
+        // What is left would be saved for the user.
+        self.record().homes().for_each(|home| drop(fs::remove_dir_all(home)));
+    }
+}
+
+impl<'d> Trial<'d> {
+    /// Starts a network, and waits until the validator has sent its first weights.
+    pub(super) async fn start(
+        subject: &'d Subject,
+        prepare: impl FnOnce(&mut Options),
+        show: &'d dyn Fn(&str),
+    ) -> Result<Trial<'d>, ApiError> {
+        show("its start");
+        let (home, mut options) = (Home::find(), subject.options.clone());
+        let unwritable = |error| system_failure("a program's home cannot be written", &error);
+        let neurons = options.neurons().map_err(|why| ApiError::invalid(why, "Correct the network file."))?;
+        let commands = Vec::from_iter(neurons.into_iter().filter_map(|one| one.program));
+        let (folder, created) = (Folder::copy(&options.folder, &commands, home.path())?, SystemTime::now());
+        options.folder = folder.path();
+        prepare(&mut options);
+        let new = NewNetwork { syncs: Syncs::Off, ..NewNetwork::new(&home, &options) };
+        let until_ready = async |network: &Running, held_back, _: &mut Screen| {
+            let (record, node) = (&network.record, &network.nodes[0]);
+            Blocks::of(record).await?.during(record, serving::start(node, record, held_back)).await
+        };
+        let network = Running::start_with(new, &mut Screen::new(true), |_| {}, until_ready).await;
+        let network =
+            network.map_err(|error| ApiError { sentence: folder.as_original(&error.sentence), ..error })?;
+        network.record.homes().try_for_each(|home| user_home::keep_private(&home)).map_err(unwritable)?;
+        let blocks = Blocks::of(&network.record).await?;
+        Ok(Trial {
+            subject,
+            index: neuron_links::position(&network.record, &subject.name)?,
+            height: blocks.control.hold().await?,
+            network,
+            folder,
+            created,
+            habits: Habits::default(),
+            usual_weights: None,
+            time_limit: subject.timeout,
+            block_limit: 0,
+            gap: Duration::ZERO,
+            fault_began: None,
+            hit: None,
+            earlier_traceback: Vec::new(),
+            blocks_to_recover: None,
+            blocks,
+            show,
+        })
+    }
+
+    /// Waits until its next weights have counted, and sets the limits of later waits.
+    pub(super) async fn learn_its_habits(&mut self) -> Result<(), Stop> {
+        let epochs = u64::from(SPARE) + self.parameter("reveal_period").await?;
+        let of_chain =
+            epochs * self.parameter("tempo").await? + self.parameter("weights_set_rate_limit").await?;
+        self.block_limit = of_chain + HURRIED;
+        let (first, began, requests) = (self.height, Instant::now(), self.traffic().await?.requests);
+        let blocks = self.sent_after(first).await?.block - first;
+        let requests = self.traffic().await?.requests.saturating_sub(requests);
+        self.habits = Habits { blocks, time: began.elapsed(), requests };
+        self.time_limit += self.habits.time * SPARE;
+        self.block_limit = of_chain + blocks * u64::from(SPARE);
+        self.usual_weights = Some(self.counted_after(first).await?);
+        self.fault_began = Some(self.height);
+        Ok(())
+    }
+
+    pub(super) fn record(&self) -> &Record {
+        &self.network.record
+    }
+
+    pub(super) fn validator(&self) -> &NeuronRecord {
+        &self.record().neurons[self.index]
+    }
+
+    pub(super) fn state(&self) -> State {
+        Facts { may_crash: false, ..Facts::of(self.validator()) }.state()
+    }
+
+    /// For how long the running program has waited for a processor.
+    pub(super) fn starved(&self) -> Duration {
+        self.validator().process.map(|process| process.time_without_processor()).unwrap_or_default()
+    }
+
+    pub(super) fn client(&self) -> &Client {
+        &self.network.nodes[0].client
+    }
+
+    pub(super) async fn parameter(&self, name: &str) -> Result<u64, ApiError> {
+        parameter(self.client(), self.validator().netuid, name).await
+    }
+
+    pub(super) async fn set_parameter(&mut self, param: ParamId, value: u64) -> Result<(), ApiError> {
+        let key = parse_secret(DEV_ACCOUNTS[0]).map_err(|error| ApiError::invalid(error, "Report this."))?;
+        let netuid = Some(self.validator().netuid);
+        self.send(key, Call::DevSetParam { netuid, param, value: value.into() }).await
+    }
+
+    pub(super) async fn traffic(&self) -> Result<Traffic, ApiError> {
+        let all = neuron_links::traffic(self.record()).await;
+        all.into_iter().find(|one| one.name == self.validator().name).ok_or_else(|| {
+            ApiError::not_found("no node has counted the validator's requests", "Run this row again.")
+        })
+    }
+
+    pub(super) async fn inject(&self, fault: NeuronChange) -> Result<(), ApiError> {
+        neuron_links::change(self.record(), &self.validator().name, &fault).await
+    }
+
+    pub(super) async fn heal(&self) -> Result<(), ApiError> {
+        neuron_links::heal(self.record(), &self.validator().name).await
+    }
+
+    /// The validator's calls about the weights of its subnet, after the block at `height`.
+    pub(super) async fn weight_calls(&self, height: u64) -> Result<Vec<Sent>, ApiError> {
+        let (validator, since) = (self.validator(), height + 1);
+        let wanted = Wanted { accounts: vec![validator.account()?], since, until: None, last: MAX_CALLS };
+        let mut all = wanted.at_node(self.client()).await?.calls;
+        let is_here = |call: &Sent| {
+            call.arguments["netuid"].as_u64().is_none_or(|one| one == u64::from(validator.netuid))
+        };
+        all.retain(|call| call.is_about_weights() && is_here(call) && call.last_block >= since);
+        Ok(all)
+    }
+
+    /// Those of its weights after `height` that the chain has stored, oldest first.
+    pub(super) async fn counted(&self, height: u64) -> Result<Vec<Sent>, ApiError> {
+        Ok(self.weight_calls(height).await?.into_iter().filter(|call| call.counted_in.is_some()).collect())
+    }
+
+    /// Mines blocks at once. Afterwards no transaction waits that was sent before.
+    pub(super) async fn mine(&mut self, blocks: u64) -> Result<u64, ApiError> {
+        self.height = self.blocks.control.mine(Until::Blocks(blocks), |_| {}).await?.height;
+        Ok(self.height)
+    }
+
+    /// Executes a call of the drill's own.
+    pub(super) async fn send(&mut self, key: SigningKey, call: Call) -> Result<(), ApiError> {
+        let sent = self.client().signer(key).submit(call).await?;
+        self.mine(1).await?;
+        self.client().wait_for_transaction(&sent.id, sent.wait_until).await?.into_result()?;
+        Ok(())
+    }
+
+    /// Waits until restarted miners serve. Each is an index with its nonce.
+    pub(super) async fn until_serving(&mut self, started: &[(usize, u64)]) -> Result<(), ApiError> {
+        (self.show)("its miners");
+        let Running { record, nodes, .. } = &self.network;
+        self.blocks.during(record, serving::again(&nodes[0].client, record, started, Vec::new())).await?;
+        self.mine(1).await.map(drop)
+    }
+
+    async fn next_blocks(&mut self, gap: Duration) -> Result<(), Stop> {
+        if matches!(self.state(), State::Ended | State::Finished) {
+            return Err(Stop::Failed("its program has ended".into()));
+        }
+        self.height = self.blocks.next(&self.network.record, self.gap.max(gap)).await?;
+        Ok(())
+    }
+
+    /// Lets blocks come for some time.
+    pub(super) async fn let_pass(&mut self, what: &str, time: Duration) -> Result<(), Stop> {
+        (self.show)(what);
+        let end = Instant::now() + time;
+        while Instant::now() < end {
+            self.next_blocks(POLL_INTERVAL).await?;
+        }
+        Ok(())
+    }
+
+    /// Waits until `look` finds something. Returns `None` if the limits run out first.
+    pub(super) async fn wait<T>(
+        &mut self,
+        what: &str,
+        look: impl AsyncFn(&Trial) -> Result<Option<T>, ApiError>,
+    ) -> Result<Option<T>, Stop> {
+        (self.show)(what);
+        let (first, began, starved) = (self.height, Instant::now(), self.starved());
+        loop {
+            if let Some(found) = look(self).await? {
+                return Ok(Some(found));
+            }
+            // Another thread may still start the loop again.
+            if began.elapsed() > self.subject.timeout / 4 && self.state() == State::Dead {
+                return Err(Stop::Failed("its loop has ended, although its process still runs".into()));
+            }
+            let has_had_blocks = self.height - first > self.block_limit;
+            if has_had_blocks && began.elapsed() > self.time_limit {
+                if began.elapsed() > self.time_limit + self.starved().saturating_sub(starved) {
+                    return Ok(None);
+                } else if began.elapsed() > self.time_limit * MAX_STRETCH {
+                    let why =
+                        format!("while the row waited for {what}, the program mostly waited for a processor");
+                    return Err(overloaded(ApiError::invalid(why, "")).into());
+                }
+            }
+            let looked = Instant::now();
+            while looked.elapsed() < POLL_INTERVAL {
+                self.next_blocks(if has_had_blocks { POLL_INTERVAL } else { Duration::ZERO }).await?;
+            }
+        }
+    }
+
+    /// Like [`Trial::wait`], but the row fails if nothing is found. `lack` says what the validator has not done.
+    pub(super) async fn expect<T>(
+        &mut self,
+        what: &str,
+        lack: &str,
+        look: impl AsyncFn(&Trial) -> Result<Option<T>, ApiError>,
+    ) -> Result<T, Stop> {
+        let (first, began) = (self.height, Instant::now());
+        let found = self.wait(what, look).await?;
+        let (blocks, seconds) = (self.height - first, began.elapsed().as_secs());
+        found
+            .ok_or_else(|| Stop::Failed(format!("{lack} in {blocks} blocks and {seconds} s (see --timeout)")))
+    }
+
+    /// Waits until the counters of the validator's connection show something.
+    pub(super) async fn expect_traffic(
+        &mut self,
+        lack: &str,
+        is_seen: impl Fn(&Traffic) -> bool,
+    ) -> Result<(), Stop> {
+        self.expect("a request", lack, async |trial| Ok(is_seen(&trial.traffic().await?).then_some(()))).await
+    }
+
+    /// The first weights after `height` that a block has taken, even if they are not revealed yet.
+    pub(super) async fn first_sent(&self, height: u64) -> Result<Option<Sent>, ApiError> {
+        let is_taken =
+            |call: &Sent| [Outcome::Executed, Outcome::Committed, Outcome::Revealed].contains(&call.result);
+        Ok(self.weight_calls(height).await?.into_iter().find(is_taken))
+    }
+
+    pub(super) async fn sent_after(&mut self, height: u64) -> Result<Sent, Stop> {
+        self.expect("weights", "it has set no weights", async |trial| trial.first_sent(height).await).await
+    }
+
+    /// Waits until the chain has stored weights that were sent after `height`.
+    pub(super) async fn counted_after(&mut self, height: u64) -> Result<Sent, Stop> {
+        let first = async |trial: &Trial| Ok(trial.counted(height).await?.into_iter().next());
+        self.expect("weights that count", "none of its weights have counted", first).await
+    }
+
+    /// Waits until weights have counted that were sent after `height`, and until it has sent the next ones. The first
+    /// may have been on their way when the program stopped working.
+    pub(super) async fn recovery(&mut self, height: u64) -> Result<Sent, Stop> {
+        let counted = self.counted_after(height).await?;
+        self.sent_after(counted.block).await?;
+        self.blocks_to_recover = counted.counted_in.map(|block| block - height);
+        Ok(counted)
+    }
+}

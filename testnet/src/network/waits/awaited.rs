@@ -1,0 +1,141 @@
+//! Says what a network lacks for its next step, during a long wait and after a timeout.
+
+use super::{
+    forbidden, lack,
+    look::{Look, has_submitted},
+    state::{Lack, OnChain},
+};
+use crate::{
+    network::{
+        health::asking::ANSWER_TIMEOUT,
+        neurons::VALIDATOR,
+        node::NodeState,
+        programs::{failure::of_program, trouble},
+        stored::record::{NeuronRecord, Record},
+    },
+    screen::Screen,
+};
+use std::time::Duration;
+use taonet_node::ApiError;
+use tokio::time::{sleep, timeout};
+
+/// How many of the missing things are named, and for how many programs the logs are quoted.
+const SHOWN: usize = 5;
+const DIAGNOSED: usize = 3;
+
+/// How often a long wait says what it waits for.
+const NOTICE_INTERVAL: Duration = Duration::from_secs(10);
+
+/// What a network waits for.
+#[derive(Default)]
+pub(crate) struct Awaited {
+    /// Such as `the weights of judge`; empty if it only needs its next block.
+    missing: Vec<String>,
+    /// The neurons that may explain a timeout, the likeliest first, each with what is known about it.
+    suspects: Vec<(NeuronRecord, String)>,
+}
+
+impl Awaited {
+    pub(crate) async fn of(record: &Record) -> Awaited {
+        let mut awaited = Awaited::default();
+        let asked = timeout(ANSWER_TIMEOUT, awaited.ask_chain(record)).await;
+        if awaited.missing.is_empty() {
+            let states = record.nodes.iter().map(|node| (&node.name, NodeState::of(node.process)));
+            let absent = states.filter(|(_, state)| *state != NodeState::Running);
+            awaited
+                .missing
+                .extend(absent.map(|(name, state)| format!("the node {name}, which is {}", state.name())));
+        }
+        if awaited.missing.is_empty() {
+            awaited.missing.extend(match asked {
+                Ok(Ok(())) => None,
+                Ok(Err(error)) => Some(format!("an answer of its first node: {}", error.sentence)),
+                Err(_) => Some("an answer of its first node".to_owned()),
+            });
+        }
+        for neuron in record.neurons.iter().filter(|one| trouble::of(one).is_some()) {
+            if awaited.suspects.iter().all(|(one, _)| one.name != neuron.name) {
+                awaited.suspects.push((neuron.clone(), "its process runs".to_owned()));
+            }
+        }
+        awaited.suspects.sort_by_key(|(neuron, _)| trouble::of(neuron).is_none());
+        awaited
+    }
+
+    async fn ask_chain(&mut self, record: &Record) -> Result<(), ApiError> {
+        let runs = |process| NodeState::of(process) == NodeState::Running;
+        let Some(node) = record.nodes.iter().find(|node| runs(node.process)) else { return Ok(()) };
+        let (client, mut others) = (node.connect().await?, Vec::new());
+        let mut all =
+            Vec::from_iter(record.neurons.iter().filter(|one| one.is_awaited() && runs(one.process)));
+        // Axons come first, because validators need them.
+        all.sort_by_key(|one| (one.netuid, one.role == VALIDATOR));
+        let mut look = Look::new(&client);
+        for neuron in all {
+            let facts = look.at(neuron, None).await?;
+            if !facts.is_validator {
+                if facts.lack() == Some(Lack::FirstWork) && !has_submitted(&client, neuron).await? {
+                    self.add("axon", neuron, format!("it has {}", lack(neuron)));
+                }
+            } else if facts.is_custom {
+                let last = match facts.chain.filter(OnChain::has_set_weights) {
+                    Some(chain) => format!("its last weights are of block {}", chain.last_update),
+                    None => "it has set no weights".to_owned(),
+                };
+                match forbidden::why(&client, neuron).await? {
+                    Some(why) => {
+                        others.push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))));
+                    }
+                    None if facts.lack().is_some() => self.add("weights", neuron, last),
+                    None => others.push((neuron.clone(), last)),
+                }
+            }
+        }
+        self.suspects.extend(others);
+        Ok(())
+    }
+
+    fn add(&mut self, what: &str, neuron: &NeuronRecord, known: String) {
+        let trouble = trouble::of(neuron).map(|one| format!(" ({})", one.sentence())).unwrap_or_default();
+        self.missing.push(format!("the {what} of {}{trouble}", neuron.name));
+        self.suspects.push((neuron.clone(), known));
+    }
+
+    /// The missing things in one line; `None` if the network only needs its next block.
+    pub(crate) fn summary(&self) -> Option<String> {
+        let named = self.missing[..self.missing.len().min(SHOWN)].join(", ");
+        match self.missing.len().saturating_sub(SHOWN) {
+            0 => Some(named).filter(|named| !named.is_empty()),
+            more => Some(format!("{named} and {more} more")),
+        }
+    }
+
+    /// Whether the likeliest cause is a validator.
+    pub(crate) fn has_validator(&self) -> bool {
+        self.suspects.first().is_some_and(|(neuron, _)| neuron.role == VALIDATOR)
+    }
+
+    /// For each program that may be the cause: its refused transactions, and its traceback or its last lines. The
+    /// remedy is set if one is known that is better than to correct the program.
+    pub(crate) fn diagnosis(&self) -> (String, Option<String>) {
+        let all = Vec::from_iter(
+            self.suspects.iter().take(DIAGNOSED).map(|(neuron, known)| of_program(neuron, known)),
+        );
+        let text = Vec::from_iter(all.iter().map(|one| one.error.sentence.as_str())).join("\n");
+        let is_special =
+            |index: &usize| !all[*index].blames_program && self.suspects[*index].0.program.is_some();
+        (text, (0..all.len()).find(is_special).map(|index| all[index].error.remedy.clone()))
+    }
+}
+
+/// Runs `work`, and shows every [`NOTICE_INTERVAL`] what the network waits for.
+pub(crate) async fn saying<T>(record: &Record, screen: &mut Screen, work: impl Future<Output = T>) -> T {
+    let say = async {
+        loop {
+            sleep(NOTICE_INTERVAL).await;
+            let summary = Awaited::of(record).await.summary().unwrap_or_else(|| "its next block".into());
+            screen.progress(&format!(" waiting for {summary} · {:.0} s", screen.seconds()));
+        }
+    };
+    tokio::select! { done = work => done, never = say => never }
+}
