@@ -42,6 +42,9 @@ type TaoBalance = u64;
 type U64F64 = FixedU128;
 type MechId = u8;
 
+/// The path of the pallets' types. It is part of the metadata, whose hash wallets sign.
+const MODULE: &str = "taonet_chain::extrinsic::calls";
+
 /// The number of the pallet `Sudo`.
 pub(super) const SUDO: u8 = 12;
 
@@ -96,7 +99,7 @@ macro_rules! pallets {
 
                 #[inline]
                 fn type_info() -> Type {
-                    not_modelled::add_to($index, enum_type(module_path!(), stringify!($pallet), &[$((
+                    not_modelled::add_to($index, enum_type(MODULE, stringify!($pallet), &[$((
                         $number,
                         stringify!($call),
                         &[$((Some(stringify!($field)), meta_type::<$type>, Some(stringify!($type)))),*],

@@ -24,6 +24,9 @@ use scale_info::{
 };
 use std::collections::BTreeSet;
 
+/// The path of the types that have none on the public network. It is part of the metadata, whose hash wallets sign.
+const MODULE: &str = "taonet_chain::extrinsic::types";
+
 /// Implements `Encode`, `Decode` and `TypeInfo` for a struct that wraps 32 bytes.
 macro_rules! thirty_two_bytes {
     ($($type:ident = $module:literal :: $name:literal;)*) => {$(
@@ -174,7 +177,7 @@ macro_rules! structs {
 
             #[inline]
             fn type_info() -> Type {
-                struct_type(module_path!(), stringify!($name), &[
+                struct_type(MODULE, stringify!($name), &[
                     $((Some(stringify!($field)), meta_type::<$type>, Some(stringify!($type)))),*
                 ])
             }
@@ -218,7 +221,7 @@ impl TypeInfo for RootClaimTypeEnum {
     fn type_info() -> Type {
         let subnets: &[FieldInfo] = &[(Some("subnets"), meta_type::<BTreeSet<u16>>, Some("BTreeSet<u16>"))];
         let variants = [(0, "Swap", &[][..]), (1, "Keep", &[]), (2, "KeepSubnets", subnets)];
-        enum_type(module_path!(), "RootClaimTypeEnum", &variants)
+        enum_type(MODULE, "RootClaimTypeEnum", &variants)
     }
 }
 
