@@ -26,7 +26,7 @@
 //! Deviation: the refund in rule 3 is limited to the TAO that is left in the subnet's account after rule 2. In a
 //! genesis subnet the lock cost is the initial TAO of the pool, and rule 2 gives that TAO to the stakers.
 
-use super::{CostMeter, prelude::*};
+use super::prelude::*;
 use crate::{
     ledger::{
         accounts::subnet_account,
@@ -35,7 +35,7 @@ use crate::{
         collateral, emission, null,
         stakes::STAKE_SHARES_PREFIX,
         subnets::{Dissolution, Remains},
-        tables,
+        swaps, tables,
     },
     params::SubnetParams,
 };

@@ -11,7 +11,6 @@
 //!    stops as soon as the cost is too high. The signer then pays one unit of cost for each entry that was counted.
 
 use super::{
-    CostMeter, FEW_HOTKEYS,
     create::{self, Number},
     dissolve,
     extensions::{
@@ -21,7 +20,12 @@ use super::{
     locking::MAX_CLAIMED_SUBNETS,
     prelude::*,
 };
-use crate::{call::stake_flow::Kind, ledger::governance::HOLDERS, params::ParamId, transaction::Body};
+use crate::{
+    call::stake_flow::Kind,
+    ledger::{governance::HOLDERS, swaps},
+    params::ParamId,
+    transaction::Body,
+};
 use std::collections::BTreeSet;
 
 /// The cost of reading the signer's stake with one hotkey.

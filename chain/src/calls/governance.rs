@@ -30,9 +30,6 @@ use crate::{
     params::{Param, ParamId, Rate, Scope, Setting, SubnetParams, WhoMaySet, Window},
 };
 
-/// The upper limit on a subnet's `max_allowed_uids * mechanism_count` under Yuma. It bounds the work of an epoch.
-pub const MAX_UIDS: u16 = 256;
-
 /// The account that sets a parameter.
 #[derive(Clone, Copy)]
 pub(super) enum Setter<'a> {

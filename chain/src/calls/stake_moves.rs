@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{
     call::stake_flow::{Kind, Limit, MoveKind, StakeFlow},
-    ledger::collateral,
+    ledger::{collateral, swaps},
 };
 use taonet_subnets::pool::{Mechanism, max_move};
 

@@ -21,6 +21,7 @@ pub mod fork;
 pub mod history;
 mod localnet;
 mod neurons;
+pub(crate) mod param_text;
 mod presets;
 pub mod runtime;
 pub mod spellings;
@@ -34,12 +35,13 @@ use crate::{
     params::revisions::Revision,
 };
 use borsh::BorshSerialize;
-use serde::{Deserialize, Deserializer, Serialize};
-use std::{collections::BTreeMap, fmt, io};
+use serde::{Deserialize, Serialize};
+use std::io;
 use taonet_subnets::amount::{Alpha, Tao};
 
 pub use history::{Continued, NeuronHistory, SubnetHistory};
 pub use localnet::{LOCALNET_CHAIN_ID, LOCALNET_KEYS};
+pub use param_text::{ParamText, ParamTexts};
 pub use presets::{DEV_MINERS, DEV_NETUID, DEV_NOMINATOR, DEV_VALIDATORS, DevOptions, MainnetOptions};
 
 /// The initial configuration and state of a network. An amount in quotes, such as `"1.5"`, is in TAO or alpha. An
@@ -186,39 +188,6 @@ pub struct GenesisAccount {
     pub account: AccountId,
     #[serde(serialize_with = "decimal")]
     pub balance: Tao,
-}
-
-/// Parameters by name.
-pub type ParamTexts = BTreeMap<String, ParamText>;
-
-/// The value of a parameter as text. In the TOML file, the value can also be an integer or a boolean.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, Serialize)]
-#[serde(transparent)]
-pub struct ParamText(pub String);
-
-impl<T: fmt::Display> From<T> for ParamText {
-    fn from(value: T) -> ParamText {
-        ParamText(value.to_string())
-    }
-}
-
-impl<'de> Deserialize<'de> for ParamText {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ParamText, D::Error> {
-        #[derive(Deserialize)]
-        #[serde(untagged, expecting = "expected a number, true, false, or text")]
-        enum Value {
-            Flag(bool),
-            Number(i64),
-            Large(u64),
-            Text(String),
-        }
-        Ok(match Value::deserialize(deserializer)? {
-            Value::Flag(flag) => flag.into(),
-            Value::Number(number) => number.into(),
-            Value::Large(number) => number.into(),
-            Value::Text(text) => ParamText(text),
-        })
-    }
 }
 
 /// The root network. TAO that is staked with a validator on root counts on all subnets.

@@ -10,7 +10,7 @@
 
 use crate::{
     call::stake_flow::{Kind, StakeFlow},
-    calls::{CostMeter, FEW_HOTKEYS, prelude::*, stake::min_stake},
+    calls::{prelude::*, stake::min_stake},
     ledger::{
         added_params::runtime,
         baskets::{self, ESCROW},

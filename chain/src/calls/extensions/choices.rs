@@ -7,7 +7,7 @@
 
 use super::null;
 use crate::{
-    calls::{MAX_UIDS, prelude::*},
+    calls::prelude::*,
     ledger::{null::is_null, work},
     params::{AddedSubnetParams, Param, ParamId, Rate, SubnetParams, WhoMaySet, Window},
 };

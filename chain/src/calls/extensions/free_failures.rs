@@ -13,7 +13,7 @@
 use super::{for_contracts, proxies, weight_prechecks};
 use crate::{
     calls::{is_free, keys, prelude::*},
-    ledger::params::Limits,
+    ledger::{params::Limits, swaps},
     transaction::Transaction,
 };
 

@@ -11,7 +11,7 @@
 //! 5. A larger trim takes several calls with the same target. Only the first one is rate-limited.
 
 use crate::{
-    calls::{CostMeter, MAX_UIDS, owner, prelude::*},
+    calls::{owner, prelude::*},
     ledger::{
         null::{self, is_null},
         params::{TRIM, is_frozen},

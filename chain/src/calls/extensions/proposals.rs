@@ -27,13 +27,14 @@
 //! 7. A veto ends a proposal. There is one exception: if the proposal only replaces the guardian, a veto merely raises
 //!    its quorum.
 
-use crate::calls::{count_entries, dispatch, prelude::*};
 use crate::{
     call::Inner,
+    calls::{count_entries, dispatch, prelude::*},
     event::ProposalStatus,
     ledger::{
         governance::{DEPOSITS, Governance, HOLDERS, governance, put_governance, safe_mode},
         proposals::{self, MAX_OPEN_PROPOSALS, Proposal},
+        swaps,
     },
 };
 

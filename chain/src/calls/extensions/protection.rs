@@ -27,7 +27,7 @@ use crate::{
     ledger::{
         governance::{SafeMode, governance, put_safe_mode, safe_mode, tips},
         guards::{self, GuardTerms},
-        swaps::Announcement,
+        swaps::{self, Announcement},
     },
     transaction::Body,
 };

@@ -15,7 +15,10 @@
 use crate::{
     call::{Filter, ProxyType},
     calls::{dispatch::dispatch_as, prelude::*},
-    ledger::proxies::{self, AnnouncedCall, Deposit, Grant, MAX_PENDING, MAX_PROXIES, Pure},
+    ledger::{
+        proxies::{self, AnnouncedCall, Deposit, Grant, MAX_PENDING, MAX_PROXIES, Pure},
+        swaps,
+    },
     transaction::Body,
 };
 

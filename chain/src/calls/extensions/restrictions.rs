@@ -7,7 +7,7 @@
 use super::{free_failures, protection, proxies};
 use crate::{
     calls::prelude::*,
-    ledger::{governance, guards, params::Limits},
+    ledger::{governance, guards, params::Limits, swaps},
     transaction::Body,
 };
 

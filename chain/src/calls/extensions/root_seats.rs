@@ -9,7 +9,7 @@
 //! 4. A member that is replaced stops lending wherever it lends everything to one child.
 
 use crate::{
-    calls::{CostMeter, prelude::*},
+    calls::prelude::*,
     ledger::{
         baskets,
         children::Link,

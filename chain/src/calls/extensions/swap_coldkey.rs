@@ -27,9 +27,14 @@
 //!    A coldkey that has announced a swap can still receive stake.
 
 use super::swap_hotkey::pay;
-use crate::calls::{CostMeter, prelude::*};
-use crate::ledger::{
-    governance::HOLDERS, guards, proposals, records, stakes::MAX_HOTKEYS, swaps::Announcement,
+use crate::{
+    calls::prelude::*,
+    ledger::{
+        governance::HOLDERS,
+        guards, proposals, records,
+        stakes::MAX_HOTKEYS,
+        swaps::{self, Announcement},
+    },
 };
 use std::collections::BTreeSet;
 

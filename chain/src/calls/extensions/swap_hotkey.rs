@@ -20,10 +20,11 @@
 //!    subnets, the new hotkey replaces the old hotkey in that list. A swap on one subnet adds the new hotkey to the
 //!    list. If a staker's list is already at least half full, that staker's stake stays with the old hotkey instead.
 
-use crate::call::HOTKEY_SWAP_COST;
-use crate::calls::{CostMeter, FEW_HOTKEYS, prelude::*};
-use crate::ledger::baskets;
-use crate::ledger::{collateral, records};
+use crate::{
+    call::HOTKEY_SWAP_COST,
+    calls::prelude::*,
+    ledger::{baskets, collateral, records, swaps},
+};
 use std::collections::BTreeSet;
 
 /// The cost of moving one stake. The move updates the staker's share, the index of all shares, and the staker's list of

@@ -1,0 +1,38 @@
+//! Parameters as a file has them.
+
+use borsh::BorshSerialize;
+use serde::{Deserialize, Deserializer, Serialize};
+use std::{collections::BTreeMap, fmt};
+
+/// Parameters by name.
+pub type ParamTexts = BTreeMap<String, ParamText>;
+
+/// The value of a parameter as text. In the TOML file, the value can also be an integer or a boolean.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, Serialize)]
+#[serde(transparent)]
+pub struct ParamText(pub String);
+
+impl<T: fmt::Display> From<T> for ParamText {
+    fn from(value: T) -> ParamText {
+        ParamText(value.to_string())
+    }
+}
+
+impl<'de> Deserialize<'de> for ParamText {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ParamText, D::Error> {
+        #[derive(Deserialize)]
+        #[serde(untagged, expecting = "expected a number, true, false, or text")]
+        enum Value {
+            Flag(bool),
+            Number(i64),
+            Large(u64),
+            Text(String),
+        }
+        Ok(match Value::deserialize(deserializer)? {
+            Value::Flag(flag) => flag.into(),
+            Value::Number(number) => number.into(),
+            Value::Large(number) => number.into(),
+            Value::Text(text) => ParamText(text),
+        })
+    }
+}
