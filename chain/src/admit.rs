@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. Only this module checks a transaction's size, network, range of valid heights, nonce, signature and fee. The
-//!    extensions add their checks in [`hooks`] and in `calls/extensions/restrictions.rs`.
+//!    extensions add their checks in [`hooks`] and in `extensions/restrictions.rs`.
 //! 2. The mempool accepts a nonce that is up to [`MAX_NONCE_AHEAD`] above the signer's next nonce. A block executes
 //!    only the transaction with the next nonce.
 //! 3. A call without a fee is admitted only if it would succeed. Otherwise anybody could fill blocks with failing calls
@@ -13,10 +13,10 @@
 
 use crate::{
     block::BlockContext,
-    calls::{self, restrictions},
+    calls,
     error::{CallError, Code, errors},
+    extensions::{hooks, restrictions},
     fees::{cost_of_entries, due, fee_in_tao, stake_that_can_pay, with_entries},
-    hooks,
     ledger::{accounts, params},
     state::StateRead,
     transaction::{Body, MAX_TRANSACTION_BYTES, Transaction},

@@ -17,7 +17,7 @@
 
 use crate::{
     crypto::{Domain, Hash},
-    drand::Ciphertext,
+    extensions::drand::Ciphertext,
 };
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit, aead::Aead};
 use x25519_dalek::{X25519_BASEPOINT_BYTES, x25519};

@@ -13,7 +13,7 @@ use crate::{
     crypto::{AccountId, Domain, Hash},
     error::CallError,
     event::Event,
-    extrinsic::header::marked,
+    extensions::substrate::extrinsic::header::marked,
     transaction::Transaction,
     vote::{BlockId, Certificate, Evidence},
 };

@@ -19,8 +19,10 @@ pub use nesting::{ActFor, Inner, InnerCalls, MAX_CALL_DEPTH};
 use crate::{
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Hash, Signature},
-    drand,
-    ethereum::{Address, GAS_PER_COST, Message},
+    extensions::{
+        drand,
+        evm::ethereum::{Address, GAS_PER_COST, Message},
+    },
     params::{ParamId, ROOT},
 };
 use borsh::{BorshDeserialize, BorshSerialize};

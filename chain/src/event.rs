@@ -10,9 +10,11 @@ use crate::{
     authority::ConsensusMode,
     call::{ProxyType, RootClaimType},
     crypto::{AccountId, Hash},
-    drand::RevealFailure,
     error::CallError,
-    ethereum::{Address, as_hex},
+    extensions::{
+        drand::RevealFailure,
+        evm::ethereum::{Address, as_hex},
+    },
     params::Setting,
 };
 use borsh::{BorshDeserialize, BorshSerialize};

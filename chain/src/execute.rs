@@ -26,7 +26,7 @@ use crate::{
     block::{Block, BlockContext, Head, Header, Receipt, evidence_root, list_root, transactions_root},
     crypto::Hash,
     event::Event,
-    hooks,
+    extensions::hooks,
     ledger::{
         epochs::{self, EpochFunction},
         params::{Settings, settings},

@@ -12,14 +12,14 @@
 //! 4. Some calls cost extra for the state entries that they touch. This cost is added to the fee. The call fails if
 //!    neither the signer's balance nor a stake can pay the extra cost.
 //! 5. Extensions can price their own calls, let another account pay, limit the fees of an account, and count what it
-//!    has paid (`calls/extensions/restrictions.rs`).
+//!    has paid (`extensions/restrictions.rs`).
 
 use crate::{
     block::BlockContext,
-    calls::{self, restrictions},
+    calls,
     error::CallError,
     event::Event,
-    hooks,
+    extensions::{hooks, restrictions},
     ledger::{
         accounts, added_params, authorities, locks,
         params::{self, Limits, Settings},
@@ -66,7 +66,7 @@ pub(crate) fn surely_pays_in_tao(state: &dyn StateRead, settings: &Settings, bod
     let balance = accounts::balance(state, &body.signer);
     balance >= fee_per_cost.saturating_mul(block_cost).saturating_add(body.tip)
         || balance >= fee(settings, body)
-            && !stakes::has_more_hotkeys(state, &body.signer, calls::FEW_HOTKEYS)
+            && !stakes::has_more_hotkeys(state, &body.signer, calls::prelude::FEW_HOTKEYS)
 }
 
 /// The additional cost of the entries that a call moves or reads.

@@ -32,17 +32,13 @@ pub mod block;
 pub mod call;
 pub mod calls;
 pub mod conformance;
-pub mod contracts;
 pub mod crypto;
-pub mod drand;
 pub mod error;
-pub mod ethereum;
 pub mod event;
 pub mod execute;
-pub mod extrinsic;
+mod extensions;
 pub mod fees;
 pub mod genesis;
-pub mod hooks;
 pub mod keys;
 pub mod ledger;
 pub mod light;
@@ -68,7 +64,12 @@ pub use crypto::{AccountId, Domain, Hash, Keypair, Signature, Sr25519Keypair, Ve
 pub use error::{CallError, Code};
 pub use event::Event;
 pub use execute::{Draft, Outcome, Replay, build, execute, execute_with, next_head, replay};
-pub use extrinsic::Extrinsic;
+pub use extensions::{
+    drand,
+    evm::{contracts, ethereum},
+    hooks,
+    substrate::extrinsic::{self, Extrinsic},
+};
 pub use genesis::{DevOptions, Genesis, MainnetOptions, Timing};
 pub use ledger::invariants::violations;
 pub use light::{AuthoritySetChange, CertifiedHeader, LightChain};

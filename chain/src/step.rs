@@ -36,7 +36,7 @@ use crate::{
     calls::continue_dissolution,
     crypto::{AccountId, Hash},
     event::Event,
-    hooks,
+    extensions::hooks,
     ledger::{
         added_params, blocks, children, claims, emission,
         epochs::{self as ledger_epochs, EpochFunction},

@@ -17,8 +17,10 @@ use crate::{
     Error,
     call::Call,
     crypto::{AccountId, Domain, Hash, Keypair, Signature, Verifier, WalletKey},
-    ethereum::{self, Message},
-    extrinsic::Extrinsic,
+    extensions::{
+        evm::ethereum::{self, Message},
+        substrate::extrinsic::Extrinsic,
+    },
     ledger::accounts::{BURN_ACCOUNT, is_keyless},
 };
 use borsh::{BorshDeserialize, BorshSerialize};

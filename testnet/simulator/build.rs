@@ -1,8 +1,9 @@
 //! Reads the chain's source code to find which errors each family of calls can return, for `taonet explain error`.
 //!
-//! Each file below `calls` and `ledger` is one family, and its first doc line is the family's title. An error belongs
-//! to a family if the file mentions it, either in code (`CallError::Name`) or in backticks in a doc comment. Doc
-//! comments are scanned because an error that a function only propagates with `?` does not appear in its code.
+//! Each file below `calls`, `ledger` and `extensions` is one family, and its first doc line is the family's title. An
+//! error belongs to a family if the file mentions it, either in code (`CallError::Name`) or in backticks in a doc
+//! comment. Doc comments are scanned because an error that a function only propagates with `?` does not appear in its
+//! code. All files of contracts are one family.
 
 use std::{
     collections::BTreeSet,
@@ -15,18 +16,18 @@ use std::{
 fn main() -> io::Result<()> {
     let chain = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default()).join("../../chain/src");
     let mut families = String::from("&[\n");
-    for folder in ["calls", "ledger"].map(|name| chain.join(name)) {
+    let mut contracts = String::new();
+    for folder in ["calls", "ledger", "extensions"].map(|name| chain.join(name)) {
         println!("cargo:rerun-if-changed={}", folder.display());
         for file in sources(&folder)? {
-            let text = fs::read_to_string(file)?;
+            let text = fs::read_to_string(&file)?;
+            if file.starts_with(chain.join("extensions/evm")) {
+                contracts += &text;
+                continue;
+            }
             // Writing into a string cannot fail.
             let _ = writeln!(families, "    ({:?}, &{:?}),", title(&text), errors(&text));
         }
-    }
-    let mut contracts = String::new();
-    for file in sources(&chain.join("contracts"))?.into_iter().chain([chain.join("contracts.rs")]) {
-        println!("cargo:rerun-if-changed={}", file.display());
-        contracts += &fs::read_to_string(file)?;
     }
     let _ = writeln!(families, "    (\"Contracts and precompiles\", &{:?}),", errors(&contracts));
     families.push(']');

@@ -2,12 +2,6 @@
 
 use super::{
     count_entries, create, dissolve,
-    extensions::{
-        baskets, channels, collateral, for_contracts, null, proposals, protection, proxies, restrictions,
-        storage, swap_coldkey,
-        swap_hotkey::{self, Swap},
-        weight_batches, weight_prechecks, work,
-    },
     governance::{self, Setter},
     keys, locking, owner,
     prelude::*,
@@ -16,6 +10,15 @@ use super::{
 };
 use crate::{
     call::{BatchMode, Inner},
+    extensions::{
+        baskets, channels, collateral, for_contracts, null, proposals, protection, proxies, restrictions,
+        substrate::storage,
+        swaps::{
+            coldkey as swap_coldkey,
+            hotkey::{self as swap_hotkey, Swap},
+        },
+        weight_batches, weight_prechecks, work,
+    },
     ledger::{
         channels::Channel,
         epochs::Mechanism,
@@ -41,7 +44,7 @@ pub fn dispatch(
 }
 
 /// Like [`dispatch`], for an origin that may use only some of its account's rights.
-pub(super) fn dispatch_as(
+pub(crate) fn dispatch_as(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     caller: Origin<'_>,
@@ -426,7 +429,7 @@ fn set_balance(state: &mut Overlay<'_>, caller: Origin<'_>, who: &AccountId, amo
 
 /// Makes one call of a batch. Some calls cost extra when they touch many state entries (see `entries.rs`). The fee of a
 /// batch does not include that extra cost, so such a call fails inside a batch.
-pub(super) fn batch_item(
+pub(crate) fn batch_item(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     caller: Origin<'_>,
@@ -451,7 +454,7 @@ fn batch(
 
 /// Takes the results of a batch's calls until `mode` ends the batch. `results` must make each call only on
 /// demand. Returns all events, and whether a call has failed.
-pub(super) fn run_batch(
+pub(crate) fn run_batch(
     results: impl Iterator<Item = CallResult>,
     mode: BatchMode,
 ) -> Result<(Vec<Event>, bool), CallError> {

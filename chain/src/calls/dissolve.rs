@@ -91,7 +91,7 @@ pub(super) fn count(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
     let mut at_once = CostMeter::new(meter.most.min(most_at_once(state)));
     count_entries(state, netuid, &mut at_once);
     meter.include(&at_once);
-    super::extensions::baskets::count_sales(state, netuid, meter);
+    crate::extensions::baskets::count_sales(state, netuid, meter);
 }
 
 /// The maximum cost of a dissolution that happens in a single block: two fifths of the block's cost limit.

@@ -13,15 +13,18 @@
 use super::{
     create::{self, Number},
     dissolve,
-    extensions::{
-        baskets, null, root_seats, swap_coldkey,
-        swap_hotkey::{self, Swap},
-    },
     locking::MAX_CLAIMED_SUBNETS,
     prelude::*,
 };
 use crate::{
     call::stake_flow::Kind,
+    extensions::{
+        baskets, null, root_seats,
+        swaps::{
+            coldkey as swap_coldkey,
+            hotkey::{self as swap_hotkey, Swap},
+        },
+    },
     ledger::{governance::HOLDERS, swaps},
     params::ParamId,
     transaction::Body,

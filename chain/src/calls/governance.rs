@@ -16,11 +16,10 @@
 //!    hotkey or its coldkey signs these calls. Changes to the authorities take effect in the next era. There is one
 //!    exception: in authority mode, a newly appointed list takes effect at the next height.
 
-use super::{
-    bounds::Change, extensions::choices, owner::authorize_change, prelude::*, stake::clear_all_small,
-};
+use super::{bounds::Change, owner::authorize_change, prelude::*, stake::clear_all_small};
 use crate::{
     authority::{Authority, AuthoritySet, ConsensusMode},
+    extensions::choices,
     ledger::{
         added_params::Place,
         emission::{self, SPLIT_PARAMS},
@@ -32,7 +31,7 @@ use crate::{
 
 /// The account that sets a parameter.
 #[derive(Clone, Copy)]
-pub(super) enum Setter<'a> {
+pub(crate) enum Setter<'a> {
     /// An ordinary account, whose rights are checked.
     Account(Origin<'a>),
     /// A developer, who needs no rights and has no rate limits (rule 3).
@@ -70,7 +69,7 @@ impl Setter<'_> {
 }
 
 /// Sets a parameter of a subnet, or of the network if `netuid` is `None`.
-pub(super) fn set_param(
+pub(crate) fn set_param(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     setter: Setter<'_>,

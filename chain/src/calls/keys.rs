@@ -16,9 +16,10 @@
 //!
 //! Deviation: the take of a child key can only be set on a subnet that exists.
 
-use super::{extensions::root_seats, prelude::*};
+use super::prelude::*;
 use crate::{
     call::stake_flow::{Kind, MoveKind, StakeFlow},
+    extensions::root_seats,
     ledger::{baskets, children::Link, identities::Identity, params::has_waited, stakes::MAX_HOTKEYS},
 };
 use std::{cmp::Ordering, collections::BTreeSet};
@@ -63,7 +64,7 @@ pub(super) fn added_hotkey(
 }
 
 /// If the call adds a hotkey to a coldkey's list of hotkeys, checks that the list has room for it.
-pub(super) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call) -> Result<(), CallError> {
+pub(crate) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call) -> Result<(), CallError> {
     let Some((ref coldkey, ref hotkey, most)) = added_hotkey(state, origin, call) else { return Ok(()) };
     if let Some(StakeFlow { to: Some((_, ROOT)), recipient: Some(_), .. }) = call.stake_flow() {
         let has_stake = |hotkey: &AccountId| !stakes::root_stake_of(state, hotkey, coldkey).is_zero();
@@ -181,7 +182,7 @@ fn check_take(
 }
 
 /// Checks that a take is in its range, and that `coldkey` owns the hotkey.
-pub(super) fn check_range_and_owner(
+pub(crate) fn check_range_and_owner(
     state: &dyn StateRead,
     coldkey: &AccountId,
     hotkey: &AccountId,

@@ -6,22 +6,24 @@
 
 mod bounds;
 mod create;
-mod dispatch;
+pub(crate) mod dispatch;
 mod dissolve;
-mod entries;
-mod extensions;
-mod governance;
-mod keys;
+pub(crate) mod entries;
+pub(crate) mod governance;
+pub(crate) mod keys;
 mod locking;
-mod owner;
+pub(crate) mod owner;
 pub(crate) mod prelude;
-mod register;
+pub(crate) mod register;
 mod serve;
 mod split;
-mod stake;
+pub(crate) mod stake;
 mod stake_moves;
-mod weights;
+pub(crate) mod weights;
 
+pub use crate::extensions::restrictions::{max_fee, payer};
+#[doc(hidden)]
+pub use crate::extensions::{choices::terms, restrictions::is_free};
 #[doc(hidden)]
 pub use bounds::errors_of_bounds;
 pub use create::lock_cost;
@@ -32,19 +34,10 @@ pub(crate) use dissolve::continue_dissolution;
 pub use dissolve::{is_dissolution_pending, subnet_slots};
 pub(crate) use entries::cost_of_fee_check;
 pub use entries::{can_have_entries, can_have_many_entries, count_entries};
-pub use extensions::restrictions::{max_fee, payer};
-pub(crate) use extensions::{
-    channels::collection_fee,
-    free_failures, origins,
-    proposals::{enact, end_phases},
-    restrictions, work,
-};
-#[doc(hidden)]
-pub use extensions::{choices::terms, restrictions::is_free};
 pub use prelude::MAX_UIDS;
 pub use stake::{least_stake, max_unstaked};
 pub use weights::{COMMIT_REVEAL_VERSION, MAX_SEALED_BYTES, check_revealed};
 pub(crate) use weights::{Submission, check_and_store_weights};
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -148,7 +148,7 @@ pub(super) fn set_owner_hotkey(
 
 /// Checks that `origin` may change a setting of a subnet in block `now`. If `origin` is the owner, this also checks and
 /// restarts the rate limit of the parameter `clock`.
-pub(super) fn authorize_change(
+pub(crate) fn authorize_change(
     state: &mut Overlay<'_>,
     now: u64,
     origin: Origin<'_>,
@@ -192,7 +192,7 @@ pub(super) fn trim(
 }
 
 /// The UIDs that stay after a trim, ascending.
-pub(super) fn survivors(
+pub(crate) fn survivors(
     state: &dyn StateRead,
     netuid: u16,
     now: u64,

@@ -90,7 +90,7 @@ pub(crate) const FEW_HOTKEYS: usize = 16;
 /// Adds up the extra cost of the state entries that a call touches (see `entries.rs`). The meter stops counting once
 /// the sum exceeds its bound, `most`.
 pub(crate) struct CostMeter {
-    sum: u64,
+    pub(crate) sum: u64,
     pub(crate) most: u64,
     pub(crate) entries: u64,
 }

@@ -10,16 +10,16 @@
 //! 3. Root accepts any hotkey while it has free slots. Once root is full, a new hotkey replaces the member with the
 //!    least root stake, and must have more root stake than that member. Root members normally lend their stake weight
 //!    to the owner hotkeys of new subnets. If a member was registered by a third party, its lending is off until the
-//!    member's owner turns it on. Under runtime 495 a slot on root costs TAO instead (`extensions/root_seats.rs`).
+//!    member's owner turns it on. Under runtime 495 a slot on root costs TAO instead (`extensions/root_seats`).
 //! 4. Proof of work requires the network parameter `pow_registration`. The subnet must also use the `interval` rule,
 //!    because only that rule adjusts the difficulty. The hotkey signs the call, and the call names the coldkey that
 //!    will own the hotkey. The call has no fee, because the hotkey might not have any TAO.
 //! 5. Under runtime 495, a subnet can lock a part of the price as collateral, and can accept another proof of work.
 //!    Both are extensions.
 
-use super::extensions::root_seats;
-use super::{extensions::collateral, prelude::*};
+use super::prelude::*;
 use crate::{
+    extensions::{collateral, root_seats},
     ledger::registration::{SlotChoice, burn_rule, check_counts, choose_slot, take_slot},
     params::SubnetParams,
 };
@@ -27,13 +27,13 @@ use taonet_subnets::registration::historic;
 
 /// A proof of work.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Work {
+pub(crate) struct Work {
     /// The work is based on the hash of the block with this number.
-    pub(super) number: u64,
+    pub(crate) number: u64,
     /// The nonce that was found.
-    pub(super) nonce: u64,
+    pub(crate) nonce: u64,
     /// The hash that is computed from the block's hash, the nonce and the hotkey. It must meet the subnet's difficulty.
-    pub(super) seal: Hash,
+    pub(crate) seal: Hash,
 }
 
 /// Registers a hotkey of `origin` on a subnet, unless the price is above `limit`. Only a development call names

@@ -13,7 +13,7 @@
 use super::prelude::*;
 use crate::{
     call::{AxonInfo, PrometheusInfo},
-    drand::Ciphertext,
+    extensions::drand::Ciphertext,
     ledger::{
         identities::{Commitment, Field, MAX_FIELD_BYTES, MAX_FIELDS, MIN_COUNTED_BYTES, Space},
         neurons::{Axon, Certificate, Prometheus},

@@ -21,7 +21,7 @@ use taonet_subnets::pool::{MAX_INPUT_RATIO, Mechanism, swap_fee};
 const MAX_UNSTAKED: usize = 16;
 
 /// The pool of a subnet and its fee rate. If the subnet does not exist, returns an empty pool with a price of 1.
-pub(super) fn market(state: &dyn StateRead, netuid: u16) -> (Pool, u16) {
+pub(crate) fn market(state: &dyn StateRead, netuid: u16) -> (Pool, u16) {
     let pool =
         subnets::state_of(state, netuid).map_or(Pool::stable(Tao::ZERO, Alpha::ZERO), |subnet| subnet.pool);
     (pool, params::subnet(state, netuid).fee_rate)
@@ -32,7 +32,7 @@ fn is_too_large(pool: &Pool, amount: u64, reserve: u64) -> bool {
     pool.mechanism == Mechanism::Dynamic && amount > reserve.saturating_mul(MAX_INPUT_RATIO)
 }
 
-pub(super) fn min_stake(state: &dyn StateRead) -> Tao {
+pub(crate) fn min_stake(state: &dyn StateRead) -> Tao {
     Tao::new(params::network(state).min_stake)
 }
 
@@ -58,7 +58,7 @@ pub(super) fn add_stake(
     buy_stake(state, block, position, amount, limit).map(|(_, event)| vec![event])
 }
 
-pub(super) fn buy_stake(
+pub(crate) fn buy_stake(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     position: Position,

@@ -1,42 +1,31 @@
 //! Tests of calls: their effects, and their errors. The errors must occur in the same order as on the public network.
 //!
 //! This file tests the table of errors, and the calls that `dispatch.rs` executes itself: transfers, batches and
-//! development calls. The submodules test the other calls, one family each.
+//! development calls. The submodules test the other calls of the minimal chain, one family each.
 //!
 //! The rows passed to `check_errors` follow the order of the call's checks. So each row gets further through the checks
 //! than the rows before it.
 
-mod baskets;
-mod channels;
 mod checks;
 mod dissolve;
-mod draw;
+pub(crate) mod draw;
 mod entries;
-mod free_failures;
 mod governance;
 mod keys;
 mod locking;
-mod miners;
 mod nesting;
-mod neuron;
-mod origins;
+pub(crate) mod neuron;
 mod owner;
 mod pinned;
-mod properties;
-mod proposals;
-mod protection;
-mod proxies;
+pub(crate) mod properties;
 mod revised;
 mod runtime_495;
-mod shown;
-mod single_calls;
+pub(crate) mod single_calls;
 mod stake;
 mod stake_moves;
-mod storage;
-mod swap;
 mod weights;
 
-use crate::{
+pub(crate) use crate::{
     AccountId, BatchMode, BlockContext, Body, Call, CallError, Code, DevOptions, Event, Genesis, Hash, Inner,
     InvalidTransaction, Receipt, Reveal, RootClaimType, Transaction,
     admit::admit,
@@ -57,25 +46,25 @@ use crate::{
     },
     violations,
 };
-use std::collections::{BTreeMap, BTreeSet};
-use taonet_subnets::amount::{Alpha, MAX_SUPPLY, Tao};
+pub(crate) use std::collections::{BTreeMap, BTreeSet};
+pub(crate) use taonet_subnets::amount::{Alpha, MAX_SUPPLY, Tao};
 
 /// Changes the parameters of subnet 1 directly.
-fn with_params(state: &mut Overlay<'_>, change: impl FnOnce(&mut SubnetParams)) {
+pub(crate) fn with_params(state: &mut Overlay<'_>, change: impl FnOnce(&mut SubnetParams)) {
     let mut values = params::subnet(state, 1);
     change(&mut values);
     params::put_subnet(state, 1, &values);
 }
 
 /// Changes the parameters of the network directly.
-fn with_network(state: &mut Overlay<'_>, change: impl FnOnce(&mut NetworkParams)) {
+pub(crate) fn with_network(state: &mut Overlay<'_>, change: impl FnOnce(&mut NetworkParams)) {
     let mut values = params::network(state);
     change(&mut values);
     params::put_network(state, &values);
 }
 
 /// The `PricePaid` event for an amount given in TAO.
-fn price_paid(uri: &str, amount: &str) -> Event {
+pub(crate) fn price_paid(uri: &str, amount: &str) -> Event {
     Event::PricePaid { who: account(uri), amount: amount.parse().expect("an amount") }
 }
 
@@ -86,7 +75,7 @@ fn every_call_has_a_different_name() {
     assert!(names.len() == all.len() && names.contains("set_childkey_take"), "{names:?}");
 }
 
-fn pay(to: &str, amount: u64) -> Call {
+pub(crate) fn pay(to: &str, amount: u64) -> Call {
     Call::Transfer { to: account(to), amount: Tao::new(amount) }
 }
 
@@ -120,7 +109,7 @@ fn amounts_at_the_edge() {
     assert_eq!(issued.saturating_sub(issuance::issuance(&state).total), Tao::new(499));
 }
 
-fn pay_eve(amount: Tao) -> Call {
+pub(crate) fn pay_eve(amount: Tao) -> Call {
     Call::Transfer { to: account("//Eve"), amount }
 }
 
@@ -209,7 +198,7 @@ fn development_calls_are_known_by_their_numbers() {
 /// Somebody without money or rights.
 const NOBODY: &str = "//nobody";
 
-fn fund(uri: &str, amount: u64) -> Call {
+pub(crate) fn fund(uri: &str, amount: u64) -> Call {
     Call::DevFund { account: account(uri), amount: Tao::new(amount) }
 }
 

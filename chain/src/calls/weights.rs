@@ -15,17 +15,17 @@
 //! 6. This module stores timelocked commits but does not reveal them. The per-block logic in `step` does that later.
 //!    A commit that is encrypted for the public drand beacon is refused, because it could never be revealed.
 //!
-//! Null consensus changes who may submit weights, how many, and how they are stored (`extensions/null.rs`). Some
-//! checks come before all that are here (`extensions/weight_prechecks.rs`).
+//! Null consensus changes who may submit weights, how many, and how they are stored (`extensions/null`). Some
+//! checks come before all that are here (`extensions/weight_prechecks`).
 //!
 //! Deviation: if `set_weights` names root or a subnet that does not exist, the error reports the invalid subnet instead
 //! of "commit-reveal is enabled". Commits on root are rejected. Root has no epochs, so a commit there would never be
 //! revealed or removed.
 
-use super::{extensions::null, prelude::*};
+use super::prelude::*;
 use crate::{
     call::Reveal,
-    drand::Ciphertext,
+    extensions::{drand::Ciphertext, null},
     ledger::{
         commits::{HashCommit, MAX_OPEN_COMMITS},
         epochs::Mechanism,
@@ -148,7 +148,7 @@ fn check(
 }
 
 /// Whether a neuron has waited long enough since its last update in a mechanism.
-pub(super) fn has_waited(state: &dyn StateRead, mechanism: Mechanism, uid: u16, now: u64) -> bool {
+pub(crate) fn has_waited(state: &dyn StateRead, mechanism: Mechanism, uid: u16, now: u64) -> bool {
     let last = mechanism.index().map(|index| epochs::last_update(state, index)).unwrap_or_default();
     let last = last.get(usize::from(uid)).copied().unwrap_or(0);
     params::has_waited(last, now, params::subnet(state, mechanism.netuid).weights_set_rate_limit)
@@ -296,7 +296,7 @@ pub(super) fn batch_reveal(
     Ok(events)
 }
 
-pub(super) fn hash(hotkey: &AccountId, storage_index: u16, reveal: &Reveal) -> Hash {
+pub(crate) fn hash(hotkey: &AccountId, storage_index: u16, reveal: &Reveal) -> Hash {
     let Reveal { uids, values, salt, version_key } = reveal;
     let commitment =
         Commitment { hotkey: &hotkey.0, storage_index, uids, values, salt, version_key: *version_key };

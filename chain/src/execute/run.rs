@@ -17,20 +17,22 @@
 
 use super::{MAX_EVIDENCE, Outcome, Replay, Waiting};
 use crate::{
-    Error, admit,
-    admit::InvalidTransaction,
+    Error,
+    admit::{self, InvalidTransaction},
     block::{BlockContext, Receipt},
-    calls::{self, restrictions},
+    calls,
     crypto::Hash,
     error::CallError,
     event::Event,
+    extensions::{
+        hooks::{self, Budget, FreeFailures},
+        restrictions,
+    },
     fees,
-    hooks::{self, Budget, FreeFailures},
     ledger::{
         accounts, authorities,
         epochs::EpochFunction,
-        params,
-        params::{Limits, Settings},
+        params::{self, Limits, Settings},
     },
     state::{Overlay, StateRead, movements::Movement, tree::Tree},
     step::{self, StepObserver},

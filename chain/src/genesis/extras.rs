@@ -6,7 +6,7 @@
 use super::{ParamText, ParamTexts};
 use crate::{
     Error,
-    extrinsic::header,
+    extensions::substrate::extrinsic::header,
     ledger::added_params::Place,
     params::{ROOT, revisions::Revision},
 };
@@ -46,7 +46,7 @@ pub const ALPHA_RESERVOIR: Extra<u64> = Extra::new("alpha_reservoir", INTEGER);
 /// All alpha that a subnet has set aside for its owner.
 pub const OWNER_CUT: Extra<u64> = Extra::new("owner_cut_accrued", INTEGER);
 
-pub(super) const OF_SUBNET: [&str; 3] = [TAO_RESERVOIR.key, ALPHA_RESERVOIR.key, OWNER_CUT.key];
+pub(crate) const OF_SUBNET: [&str; 3] = [TAO_RESERVOIR.key, ALPHA_RESERVOIR.key, OWNER_CUT.key];
 
 /// Whether `key` names one of these entries at `place`.
 pub(super) fn is_extra(place: Place, key: &str) -> bool {

@@ -14,13 +14,15 @@ use super::{
     extras::{FORK, FORKED_NETUID},
     history::{is_default, text},
     runtime,
-    spellings::{self, located},
 };
 use crate::{
     Error,
     call::Field,
     crypto::AccountId,
-    extrinsic::{codec::DecodeAll, types::Data},
+    extensions::{
+        spellings::{self, located},
+        substrate::extrinsic::{codec::DecodeAll, types::Data},
+    },
     ledger::{
         accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},
         identities::MAX_FIELDS,

@@ -11,12 +11,13 @@
 
 use super::{
     DevOptions, Genesis, GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisSubnet, ParamText,
-    ParamTexts, dumps, presets,
+    ParamTexts, presets,
 };
 use crate::{
     Error,
     call::SubnetIdentity,
     crypto::AccountId,
+    extensions::dumps,
     keys::DEV_ACCOUNTS,
     ledger::{
         accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},

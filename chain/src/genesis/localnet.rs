@@ -11,7 +11,7 @@ use super::{
     presets::{DevOptions, dev_account, sr25519_account, texts},
 };
 use crate::{
-    ethereum::{Address, GAS_PER_COST},
+    extensions::evm::ethereum::{Address, GAS_PER_COST},
     ledger::{accounts::BURN_ACCOUNT, params::Limits},
 };
 use taonet_subnets::amount::{Alpha, Tao};

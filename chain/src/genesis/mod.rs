@@ -14,8 +14,6 @@
 
 mod build;
 #[doc(hidden)]
-pub mod dumps;
-#[doc(hidden)]
 pub mod extras;
 pub mod fork;
 pub mod history;
@@ -24,13 +22,12 @@ mod neurons;
 pub(crate) mod param_text;
 mod presets;
 pub mod runtime;
-pub mod spellings;
 
 use crate::{
     Error,
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Domain, Hash},
-    extrinsic::header::SubstrateHeader,
+    extensions::substrate::extrinsic::header::SubstrateHeader,
     ledger::params::{Limits, decimal},
     params::revisions::Revision,
 };
@@ -39,6 +36,9 @@ use serde::{Deserialize, Serialize};
 use std::io;
 use taonet_subnets::amount::{Alpha, Tao};
 
+#[doc(hidden)]
+pub use crate::extensions::dumps;
+pub use crate::extensions::spellings;
 pub use history::{Continued, NeuronHistory, SubnetHistory};
 pub use localnet::{LOCALNET_CHAIN_ID, LOCALNET_KEYS};
 pub use param_text::{ParamText, ParamTexts};

@@ -30,16 +30,13 @@
 
 use super::{
     accounts::{self, EXISTENTIAL_DEPOSIT},
-    authorities, baskets, burned,
-    channels::CHANNELS,
+    authorities, baskets, burned, channels,
     children::{CHILDREN, Link, PARENTS},
     claims::{self, CLAIMANT_INDICES, CLAIMANTS},
-    epochs,
-    governance::{HOLDERS, governance},
-    issuance,
+    epochs, issuance,
     locks::{self, LOCKERS},
     neurons::{self, UIDS},
-    proposals::{self, PROPOSALS, VOTERS, Voter},
+    proposals,
     stakes::{self, AUTO_STAKE, OWNED, OWNERS, SHARE_ORDER, STAKE_POOLS, STAKE_SHARES},
     subnets::{self, CREATIONS, REMAINS, ROOT, SubnetState},
     tables,
@@ -47,7 +44,7 @@ use super::{
 use crate::{Error, crypto::AccountId, state::StateRead};
 use std::collections::BTreeSet;
 use taonet_subnets::{
-    amount::{Alpha, MAX_SUPPLY, Tao},
+    amount::{Alpha, MAX_SUPPLY},
     share_pool::{EXCESS_TOLERANCE, SharePool},
 };
 
@@ -71,7 +68,7 @@ pub fn violations(state: &dyn StateRead) -> Vec<Error> {
     found.extend(claimant_violation(state));
     found.extend(baskets::violations(state));
     found.extend(authority_violations(state));
-    found.extend(governance_violations(state));
+    found.extend(proposals::violations(state));
     found.extend(leftovers(state));
     found
 }
@@ -138,29 +135,6 @@ fn authority_violations(state: &dyn StateRead) -> Vec<Error> {
     let jailed = set.iter().filter(|id| authorities::jail_term(state, id).is_some());
     let wrong: BTreeSet<AccountId> = set.symmetric_difference(&serving).chain(jailed).copied().collect();
     wrong.into_iter().map(|authority| Error::Authority { authority }).collect()
-}
-
-fn governance_violations(state: &dyn StateRead) -> Vec<Error> {
-    let (agenda, governance) = (proposals::agenda(state), governance(state));
-    let stored = PROPOSALS.iter(state).map(|(number, _)| number);
-    let numbers: BTreeSet<u32> = agenda.open.keys().chain(&agenda.ended).copied().chain(stored).collect();
-    let votes = |number: &u32, side: Option<bool>| {
-        VOTERS.iter(state).fold(Tao::ZERO, |sum, (_, voters)| match voters.get(number) {
-            Some(Voter::Voted { aye, voice, .. }) if *aye == side => sum.saturating_add(*voice),
-            _ => sum,
-        })
-    };
-    let agrees = |number: &u32| match proposals::proposal(state, *number) {
-        Some(open) if open.status.is_open() => {
-            agenda.open.get(number) == Some(&open.ends_at)
-                && open.direct == [Some(false), Some(true), None].map(|side| votes(number, side))
-        }
-        ended => ended.is_some() && agenda.ended.contains(number) && !agenda.open.contains_key(number),
-    };
-    let is_wrong = governance.successor == Some(governance.account)
-        || agenda.next_count.is_some() != (governance.successor == Some(HOLDERS));
-    let wrong = numbers.into_iter().filter(|number| !agrees(number)).map(|number| Error::Proposal { number });
-    wrong.chain(is_wrong.then_some(Error::Handover)).collect()
 }
 
 fn owner_violations(state: &dyn StateRead) -> Vec<Error> {
@@ -263,7 +237,7 @@ fn leftovers(state: &dyn StateRead) -> Vec<Error> {
 /// Whether the table with this prefix may keep entries of a dissolved subnet. Two kinds of entries may stay: entries
 /// that the next subnet with this netuid inherits, and shares in empty pools.
 fn outlives(state: &dyn StateRead, prefix: u8, netuid: u16) -> bool {
-    let inherited = [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix(), CHANNELS.prefix()];
+    let inherited = [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix(), channels::CHANNELS_PREFIX];
     let shares = [STAKE_POOLS.prefix(), STAKE_SHARES.prefix(), SHARE_ORDER.prefix()];
     let is_empty = || stakes::share_pools(state, netuid).iter().all(|(_, pool)| pool.value.is_zero());
     inherited.contains(&prefix) || shares.contains(&prefix) && is_empty()

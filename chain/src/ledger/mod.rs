@@ -22,7 +22,6 @@ pub mod claims;
 pub mod commits;
 pub mod emission;
 pub mod epochs;
-mod extensions;
 pub mod governance;
 pub mod identities;
 pub mod invariants;
@@ -36,13 +35,24 @@ pub mod stakes;
 pub mod subnets;
 pub mod timelocks;
 
-pub use crate::state::table::Keys;
+pub use crate::extensions::baskets::tables as baskets;
+pub use crate::extensions::channels::tables as channels;
+pub use crate::extensions::collateral::tables as collateral;
+pub use crate::extensions::evm::tables as contracts;
+pub use crate::extensions::null::tables as null;
+pub use crate::extensions::proposals::tables as proposals;
+pub use crate::extensions::protection::tables as guards;
+pub use crate::extensions::proxies::tables as proxies;
 #[doc(hidden)]
-pub use extensions::records;
-pub use extensions::{
-    baskets, burned, channels, collateral, contracts, evm_keys, guards, liquid, null, proposals, proxies,
-    suspension, swaps, voting_power, work,
+pub use crate::extensions::records;
+pub use crate::extensions::swaps::tables as swaps;
+pub use crate::extensions::work::tables as work;
+pub use crate::extensions::{
+    burned,
+    for_contracts::{evm_keys, voting_power},
+    liquid, suspension,
 };
+pub use crate::state::table::Keys;
 
 use crate::state::table::TableInfo;
 

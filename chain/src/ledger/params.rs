@@ -1,10 +1,13 @@
 //! The genesis settings, the values of all parameters, and the rate limits on changes by subnet owners.
 
-use super::{governance::HOLDERS, subnets, subnets::ROOT};
+use super::{
+    governance::HOLDERS,
+    subnets::{self, ROOT},
+};
 use crate::{
     crypto::{AccountId, Hash},
     error::{CallError, ensure},
-    ethereum::GAS_PER_COST,
+    extensions::evm::ethereum::GAS_PER_COST,
     params::{
         NetworkParams, ParamId, Rate, SubnetParams,
         revisions::{Correction, Revision},

@@ -263,7 +263,7 @@ fn set_owner(state: &mut Overlay<'_>, hotkey: &AccountId, coldkey: &AccountId) {
 }
 
 /// Adds a hotkey to a coldkey's list of hotkeys, unless the hotkey is already listed.
-pub(super) fn note_staking(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId) {
+pub(crate) fn note_staking(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId) {
     let key = (*coldkey, *hotkey);
     if !STAKING.contains(state, &key) {
         // All coldkeys share one counter. This avoids searching the coldkey's list for its highest number.

@@ -14,8 +14,8 @@ use super::{
 };
 use crate::{
     crypto::AccountId,
-    drand::{Ciphertext, Due},
     error::{CallError, ensure},
+    extensions::drand::{Ciphertext, Due},
     old_rules,
     state::{Overlay, StateRead, table::tables},
 };

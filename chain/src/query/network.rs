@@ -4,10 +4,11 @@ use crate::{
     authority::ConsensusMode,
     block::BlockContext,
     call::Inner,
-    calls::{enact, lock_cost, terms},
+    calls::{lock_cost, terms},
     crypto::{AccountId, Hash},
     error::CallError,
     event::Event,
+    extensions::proposals::enact,
     ledger::{
         accounts::{self, BALANCES_PREFIX},
         added_params,

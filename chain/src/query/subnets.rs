@@ -4,6 +4,7 @@ use super::keys::{LockInfo, lock};
 use crate::{
     call::{AxonInfo, SubnetIdentity},
     crypto::{AccountId, Hash},
+    extensions::hooks,
     ledger::{
         children,
         commits::{self, HashCommit, Timelocked},
@@ -154,7 +155,7 @@ pub fn subnet(state: &dyn StateRead, netuid: u16) -> Option<SubnetInfo> {
     let subnet = subnets::subnet(state, netuid)?;
     let current = subnets::state_of(state, netuid)?;
     let values = params::subnet(state, netuid);
-    let can_emit = values.subtoken_enabled && crate::hooks::can_be_joined(state, netuid, &values);
+    let can_emit = values.subtoken_enabled && hooks::can_be_joined(state, netuid, &values);
     Some(SubnetInfo {
         netuid,
         name: identities::subnet_name(state, netuid),

@@ -16,8 +16,8 @@
 use super::Subnet;
 use crate::{
     call::{Call, Voucher},
-    calls::collection_fee,
     crypto::{AccountId, Domain, Hash, Keypair},
+    extensions::channels::collection_fee,
     ledger::{accounts, channels::Channel, params},
     params::SubnetParams,
     state::StateRead,

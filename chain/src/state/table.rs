@@ -9,7 +9,7 @@
 use super::{Overlay, StateRead};
 use crate::{
     crypto::{AccountId, Hash},
-    ethereum::Address,
+    extensions::evm::ethereum::Address,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::marker::PhantomData;
@@ -296,12 +296,12 @@ macro_rules! tables {
     ($($name:ident: Table<$key:ty, $value:ty> = $prefix:literal, $doc:literal $(, $counted:ident)?;)*) => {
         use $crate::state::table::{Keys, Table, TableInfo};
 
-        $(#[doc = $doc] pub(in crate::ledger) const $name: Table<$key, $value> = Table::new($prefix);)*
+        $(#[doc = $doc] pub(super) const $name: Table<$key, $value> = Table::new($prefix);)*
 
-        pub(in crate::ledger) const TABLES: &[TableInfo] =
+        pub(crate) const TABLES: &[TableInfo] =
             &[$($name.info(stringify!($name), tables!(@is $($counted)?))),*];
 
-        pub(in crate::ledger) mod keys {
+        pub(crate) mod keys {
             use super::*;
             $(#[doc = $doc] pub const $name: Keys<$key> = super::$name.keys();)*
         }

@@ -32,7 +32,7 @@
 
 use super::{LoadedSubnet, StepEvent, StepObserver, root_tao};
 use crate::{
-    hooks,
+    extensions::hooks,
     ledger::{accounts, added_params, emission, issuance, pools, subnets::signed},
     old_rules,
     params::{

@@ -15,7 +15,7 @@
 use super::LoadedSubnet;
 use crate::{
     event::Event,
-    hooks,
+    extensions::hooks,
     ledger::{
         added_params, children, locks, neurons, null,
         registration::register_neuron,

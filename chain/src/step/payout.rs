@@ -26,7 +26,7 @@ use super::{Payment, StepEvent, StepObserver};
 use crate::{
     crypto::AccountId,
     event::Event,
-    hooks,
+    extensions::hooks,
     ledger::{
         added_params::runtime,
         children::{self, Link},

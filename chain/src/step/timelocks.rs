@@ -22,9 +22,9 @@ use crate::{
     call::Field,
     calls::{Submission, check_and_store_weights},
     crypto::AccountId,
-    drand::{Ciphertext, Due, RevealFailure},
     error::{CallError, ensure},
     event::Event,
+    extensions::drand::{Ciphertext, Due, RevealFailure},
     ledger::{
         commits::{self, Timelocked},
         epochs::Mechanism,

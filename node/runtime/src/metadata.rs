@@ -275,7 +275,7 @@ mod tests {
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION and add to METADATA_HASHES in \
-                    chain/src/extrinsic.rs, and pin the new hash here";
+                    chain/src/extensions/substrate/extrinsic.rs, and pin the new hash here";
         assert_eq!(hash.join(" "), "f4f8062b5a24af34 2d8214cd7445019e", "{help}");
         assert_eq!(metadata(16, 250), None);
     }

@@ -79,7 +79,7 @@ mod tests {
 
     const PLACES: [Place; 5] = [
         Place {
-            path: "../../chain/src/extrinsic/calls.rs",
+            path: "../../chain/src/extensions/substrate/extrinsic/calls.rs",
             after: "",
             is_only_for_owners: false,
             except: "all_precompiles",
@@ -104,7 +104,7 @@ mod tests {
             except: "liquid_alpha_consensus_mode pow_registration_allowed",
         },
         Place {
-            path: "../../chain/src/contracts/precompiles",
+            path: "../../chain/src/extensions/evm/contracts/precompiles",
             after: "",
             is_only_for_owners: true,
             except: "",

@@ -194,7 +194,7 @@ fn a_subnet_inherits_from_the_previous_one_with_its_netuid() {
     assert_eq!(subnets::remains(&state, 1), None);
 }
 
-pub(super) fn stranger(number: usize) -> AccountId {
+pub(crate) fn stranger(number: usize) -> AccountId {
     let bytes = number.to_be_bytes();
     AccountId(std::array::from_fn(|at| bytes[at % 8] ^ 0x55))
 }

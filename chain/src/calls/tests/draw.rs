@@ -10,35 +10,35 @@ use crate::{
 };
 
 /// The signers: governance, authorities, coldkeys with stake, hotkeys, and an empty account.
-pub(super) const SIGNERS: [&str; 10] =
+pub(crate) const SIGNERS: [&str; 10] =
     ["//Alice", "//Bob", "//Ferdie", "//One", "//Two", "//Dave", "//val-a", "//val-b", "//m1", "//nobody"];
 
 const HOTKEYS: [&str; 8] = ["//val-a", "//val-b", "//val-c", "//m1", "//m4", "//new", "//newer", "//nobody"];
 
 /// A seeded random number generator (SplitMix64).
-pub(super) struct Rng {
+pub(crate) struct Rng {
     state: u64,
     /// The most recently drawn parameter. The next parameter value is drawn to fit its range.
     param: Option<&'static Param>,
 }
 
 impl Rng {
-    pub(super) fn new(seed: u64) -> Rng {
+    pub(crate) fn new(seed: u64) -> Rng {
         Rng { state: seed, param: None }
     }
 
-    pub(super) fn next(&mut self) -> u64 {
+    pub(crate) fn next(&mut self) -> u64 {
         self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.state ^ (self.state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         mixed ^ (mixed >> 31)
     }
 
-    pub(super) fn below(&mut self, end: u64) -> u64 {
+    pub(crate) fn below(&mut self, end: u64) -> u64 {
         self.next() % end
     }
 
-    pub(super) fn pick<T: Copy>(&mut self, from: &[T]) -> T {
+    pub(crate) fn pick<T: Copy>(&mut self, from: &[T]) -> T {
         from[self.below(from.len() as u64) as usize]
     }
 
@@ -332,12 +332,12 @@ type DrawCall = fn(&mut Rng) -> Call;
 macro_rules! calls {
     ($($call:ident { $($field:ident),* })*) => {
         /// Every call: its name, and how it is drawn.
-        pub(super) const CALLS: &[(&str, DrawCall)] = &[$(
+        pub(crate) const CALLS: &[(&str, DrawCall)] = &[$(
             (stringify!($call), |_dice| Call::$call { $($field: Draw::draw(_dice, stringify!($field))),* })
         ),*];
 
         /// The name of a call in `CALLS`.
-        pub(super) const fn name(call: &Call) -> &'static str {
+        pub(crate) const fn name(call: &Call) -> &'static str {
             match call { $(Call::$call { .. } => stringify!($call)),* }
         }
     };
@@ -346,7 +346,7 @@ macro_rules! calls {
 with_all_calls!(calls);
 
 /// A random call, determined by `seed`.
-pub(super) fn draw_call(seed: u64) -> Call {
+pub(crate) fn draw_call(seed: u64) -> Call {
     let mut rng = Rng::new(seed);
     let (_, draw) = rng.pick(CALLS);
     draw(&mut rng)

@@ -1,15 +1,12 @@
 //! Tests of calls that read many state entries, which may have been created by other accounts. Either the signer must
 //! pay for these reads, or the number of reads must be bounded.
 
-use super::{
-    dissolve::stranger,
-    swap::{announce, hotkey, swap_to},
-    *,
-};
+use super::{dissolve::stranger, *};
 use crate::{
     call::Field,
     calls::{continue_dissolution, count_entries, is_dissolution_pending},
     execute::build,
+    extensions::swaps::tests::{announce, hotkey, swap_to},
     genesis::GenesisSubnet,
     ledger::{stakes::MAX_HOTKEYS, subnets::Dissolution},
     testing::change,

@@ -423,7 +423,7 @@ fn info(ip_type: u8, ip: u128, port: u16) -> AxonInfo {
     AxonInfo { version: 1, ip, port, ip_type, protocol: 4 }
 }
 
-pub(super) fn axon(ip_type: u8, ip: u128, port: u16) -> Call {
+pub(crate) fn axon(ip_type: u8, ip: u128, port: u16) -> Call {
     Call::ServeAxon { netuid: 1, axon: info(ip_type, ip, port) }
 }
 

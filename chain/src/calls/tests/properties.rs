@@ -36,7 +36,7 @@ const NETWORK: [(&str, u64); 14] = [
     ("owner_hotkey_rate_limit", 1),
 ];
 
-pub(super) fn fast_chain() -> MemoryChain {
+pub(crate) fn fast_chain() -> MemoryChain {
     fast_chain_under(Runtime::FIRST, Revision::LATEST)
 }
 
@@ -66,13 +66,13 @@ fn fast_chain_under(runtime: &Runtime, revision: Revision) -> MemoryChain {
 
 /// A simplified chain without transactions. It runs the per-block logic and the calls directly on the state.
 #[derive(Clone)]
-pub(super) struct Bare {
-    pub(super) state: MemoryState,
-    pub(super) block: BlockContext,
+pub(crate) struct Bare {
+    pub(crate) state: MemoryState,
+    pub(crate) block: BlockContext,
 }
 
 impl Bare {
-    pub(super) fn new() -> Bare {
+    pub(crate) fn new() -> Bare {
         Bare::under(Runtime::FIRST, Revision::LATEST)
     }
 
@@ -81,7 +81,7 @@ impl Bare {
         Bare { state: fast_chain_under(runtime, revision).state, block }
     }
 
-    pub(super) fn next_block(&mut self) -> Vec<Event> {
+    pub(crate) fn next_block(&mut self) -> Vec<Event> {
         self.block.number += 1;
         self.block.parent_hash = Hash([self.block.number as u8; 32]);
         let mut overlay = Overlay::new(&self.state);
@@ -92,7 +92,7 @@ impl Bare {
     }
 
     /// Executes a call. If the call fails, checks that it changed nothing.
-    pub(super) fn call(&mut self, signer: &str, call: &Call) -> Result<Vec<Event>, CallError> {
+    pub(crate) fn call(&mut self, signer: &str, call: &Call) -> Result<Vec<Event>, CallError> {
         let mut overlay = Overlay::new(&self.state);
         let result = dispatch(&mut overlay, &self.block, &account(signer), call);
         let changes = overlay.into_changes();

@@ -8,8 +8,11 @@ mod staking;
 mod swaps;
 mod weights;
 
-use super::{baskets::genesis_495, properties::Bare, *};
-use crate::params::{revisions::Revision, runtimes::Runtime};
+use super::{properties::Bare, *};
+use crate::{
+    extensions::baskets::tests::genesis_495,
+    params::{revisions::Revision, runtimes::Runtime},
+};
 use CallError::*;
 use std::fmt::Debug;
 

@@ -1,8 +1,9 @@
 //! Tests of the smaller rules of runtime 495. Where it helps, a test also shows what runtime 425 does.
 
-use super::{baskets::genesis_495, properties::Bare, *};
+use super::{properties::Bare, *};
 use crate::{
     call::Field,
+    extensions::baskets::tests::genesis_495,
     genesis::ParamText,
     ledger::{baskets, burned, epochs::Earnings, subnets::Pending, suspension},
     step::step_observed,

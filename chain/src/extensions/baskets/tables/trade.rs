@@ -1,0 +1,249 @@
+//! Claiming from a basket, and buying its shares (baskets.md sections 4 and 5).
+//!
+//! Rules:
+//! 1. A claim first sells the holdings that are worth less than the threshold for cash.
+//! 2. A claim gives up all of the coldkey's shares, and sells their fraction of every holding. The coldkey gets that
+//!    fraction of the holding's value as root stake. A part of a holding sells at a better price than the whole, and
+//!    the difference stays in the basket as cash. The last holder gets everything.
+//! 3. A claim skips *dust*: a holding that is tiny, or of which the coldkey's part is tiny. That part stays in the
+//!    basket for the other holders.
+//! 4. A claim that would pay less than the threshold does nothing more than rule 1.
+//! 5. Alpha that a pool does not buy is burned.
+//! 6. TAO that buys shares is divided among the holdings by their value, and buys more of each. In an empty basket it
+//!    becomes cash. It gets shares for the value that it has added, but no larger a fraction of the shares than it has
+//!    added to any holding. So buying and claiming at once never gains anything.
+//!
+//! Deviation: subtensor values dust at the lower of its value and a two-hour average price. Here only the value counts.
+
+use super::{
+    BASKETS, Basket, ESCROW, Holding, follow_stake, holding, holdings, owed, raise_watermark, scaled,
+    sell_to, settle, threshold, value,
+};
+use crate::{
+    crypto::AccountId,
+    error::{CallError, ensure},
+    event::Event,
+    extensions::burned,
+    ledger::{
+        accounts::{self, subnet_account},
+        issuance, params, pools, stakes,
+        subnets::{self, ROOT},
+    },
+    state::{Overlay, StateRead},
+};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    pool::DEFAULT_BUY_LIMIT,
+};
+
+/// A holding is dust if it is worth less than this, and less than a thousandth of its basket.
+const DUST_HOLDING: Tao = Tao::whole(1);
+
+/// A holding is dust for a coldkey whose part of it is worth less than this.
+const DUST_PART: Tao = Tao::new(100_000);
+
+/// A coldkey's part of a holding is never dust if it is worth more than this.
+const NEVER_DUST: Tao = Tao::new(10_000_000);
+
+/// What a claim is about to do.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Plan {
+    /// The shares that it gives up.
+    pub shares: u64,
+    /// The holdings of which it sells a part.
+    pub sold: Vec<Holding>,
+    /// The holdings that it skips (rule 3).
+    pub dust: Vec<Holding>,
+    /// The TAO that it expects from the sales. Below the threshold, nothing is sold.
+    pub payout: Tao,
+    /// The value of the coldkey's part of the dust.
+    pub forfeited: Tao,
+    /// How many holdings it has sold for cash (rule 1).
+    pub cashed: usize,
+}
+
+/// What a claim would do now; `None` if the coldkey has no shares.
+pub fn preview(state: &dyn StateRead, hotkey: &AccountId, coldkey: &AccountId) -> Option<Plan> {
+    prepare(&mut Overlay::new(state), hotkey, coldkey, &mut Vec::new())
+}
+
+/// Settles the waiting dividends, applies rule 1, and divides the holdings by rule 3.
+fn prepare(
+    state: &mut Overlay<'_>,
+    hotkey: &AccountId,
+    coldkey: &AccountId,
+    events: &mut Vec<Event>,
+) -> Option<Plan> {
+    events.extend(settle(state, hotkey));
+    let basket = BASKETS.read(state, hotkey);
+    let shares = Some(owed(state, hotkey, coldkey).min(basket.shares)).filter(|shares| *shares > 0)?;
+    let (mut all, least) = (holdings(state, hotkey), threshold(state));
+    let small = Vec::from_iter(all.iter().filter(|one| one.netuid != ROOT && one.value < least).copied());
+    if !small.is_empty() {
+        small.iter().for_each(|one| events.extend(cash_in(state, hotkey, one.netuid)));
+        all = holdings(state, hotkey);
+    }
+    let tiny = DUST_HOLDING.min(Tao::new(value(&all).units() / 1_000));
+    let (dust, sold): (Vec<Holding>, Vec<Holding>) = all.into_iter().partition(|one| {
+        let part = basket.part(one.value, shares);
+        let may_skip = shares < basket.shares && one.netuid != ROOT && part <= NEVER_DUST;
+        may_skip && (one.value < tiny || part < DUST_PART)
+    });
+    let parts = dust.iter().map(|one| basket.part(one.value, shares));
+    let forfeited = parts.fold(Tao::ZERO, Tao::saturating_add);
+    Some(Plan {
+        shares,
+        payout: basket.part(value(&sold), shares),
+        forfeited,
+        sold,
+        dust,
+        cashed: small.len(),
+    })
+}
+
+/// Claims the shares of a coldkey. Returns the TAO that became its root stake, and the events.
+pub(crate) fn claim(
+    state: &mut Overlay<'_>,
+    hotkey: &AccountId,
+    coldkey: &AccountId,
+) -> Result<(Tao, Vec<Event>), CallError> {
+    let mut events = Vec::new();
+    let plan = prepare(state, hotkey, coldkey, &mut events);
+    let (basket, least) = (BASKETS.read(state, hotkey), threshold(state));
+    let pays = |plan: &Plan| plan.sold.iter().any(|one| !basket.part(one.value, plan.shares).is_zero());
+    let Some(plan) = plan.filter(|plan| plan.payout >= least && pays(plan)) else {
+        return Ok((Tao::ZERO, events));
+    };
+    let mut tao = Tao::ZERO;
+    for Holding { netuid, alpha, value, .. } in plan.sold {
+        let due = basket.part(value, plan.shares);
+        // Where alpha is very expensive, a part of less than one unit can be worth something.
+        let part = scaled(alpha.units(), plan.shares, basket.shares).max(due.units().min(1));
+        let proceeds = match netuid {
+            ROOT => due,
+            _ => sell(state, hotkey, netuid, Alpha::new(part), &mut events)?,
+        };
+        tao = tao.saturating_add(if plan.shares == basket.shares { proceeds } else { proceeds.min(due) });
+    }
+    let tao = tao.min(stakes::root_stake_of(state, hotkey, &ESCROW));
+    stakes::decrease(state, ROOT, hotkey, &ESCROW, Alpha::new(tao.units()));
+    stakes::increase(state, ROOT, hotkey, coldkey, Alpha::new(tao.units()));
+    follow_stake(state, hotkey, coldkey, tao.units().into());
+    raise_watermark(state, hotkey, coldkey, plan.shares.into());
+    let (shares, redeemed) = (basket.shares.saturating_sub(plan.shares), basket.redeemed.saturating_add(tao));
+    BASKETS.put(state, hotkey, &Basket { shares, redeemed, ..basket });
+    let (hotkey, coldkey) = (*hotkey, *coldkey);
+    if let holdings @ 1.. = u32::try_from(plan.dust.len()).unwrap_or(u32::MAX) {
+        events.push(Event::BasketClaimDustSkipped { hotkey, coldkey, holdings, tao: plan.forfeited });
+    }
+    events.push(Event::BasketClaimed { hotkey, coldkey, tao });
+    Ok((tao, events))
+}
+
+/// Sells a whole holding for cash. If the TAO cannot be paid, the holding stays.
+pub(super) fn cash_in(state: &mut Overlay<'_>, hotkey: &AccountId, netuid: u16) -> Vec<Event> {
+    let (alpha, mut events) = (stakes::stake(state, netuid, hotkey, &ESCROW), Vec::new());
+    match state.attempt(|state| sell(state, hotkey, netuid, alpha, &mut events)) {
+        Ok(Tao::ZERO) | Err(_) => {}
+        Ok(tao) => events.push(Event::BasketHoldingConverted { hotkey: *hotkey, netuid, tao }),
+    }
+    events
+}
+
+/// Sells a part of a holding, adds the proceeds to the cash, and returns them.
+fn sell(
+    state: &mut Overlay<'_>,
+    hotkey: &AccountId,
+    netuid: u16,
+    amount: Alpha,
+    events: &mut Vec<Event>,
+) -> Result<Tao, CallError> {
+    if amount.is_zero() {
+        return Ok(Tao::ZERO);
+    }
+    stakes::decrease(state, netuid, hotkey, &ESCROW, amount);
+    let (mut sold, mut tao) = (Alpha::ZERO, Tao::ZERO);
+    subnets::update(state, netuid, |subnet| {
+        (sold, tao) = sell_to(&mut subnet.pool, amount);
+        subnet.alpha_out = subnet.alpha_out.saturating_sub(sold);
+        subnet.volume = subnet.volume.saturating_add(tao.units().into());
+        subnet.protocol_flow = subnet.protocol_flow.saturating_sub(subnets::signed(tao));
+        subnet.last.root_sold = subnet.last.root_sold.saturating_add(tao);
+    });
+    issuance::unstake(state, tao);
+    accounts::transfer(state, &subnet_account(netuid), &subnet_account(ROOT), tao)?;
+    pools::add_root_stake(state, hotkey, &ESCROW, tao);
+    if let Some(alpha) = amount.checked_sub(sold).filter(|unsold| !unsold.is_zero()) {
+        burned::count(state, netuid, alpha);
+        events.push(Event::BasketAlphaWrittenOff { hotkey: *hotkey, netuid, alpha });
+    }
+    Ok(tao)
+}
+
+/// Buys shares with the TAO of a coldkey (rule 6).
+pub(crate) fn buy_shares(
+    state: &mut Overlay<'_>,
+    hotkey: &AccountId,
+    coldkey: &AccountId,
+    tao: Tao,
+) -> Result<Event, CallError> {
+    let mut before = holdings(state, hotkey);
+    before.retain(|one| !one.value.is_zero());
+    let (mut basket, worth) = (BASKETS.read(state, hotkey), value(&before));
+    let (mut left, mut after, mut most) = (tao, Tao::ZERO, u64::MAX);
+    for (later, one) in (0..before.len()).rev().zip(&before) {
+        let part =
+            if later == 0 { left } else { Tao::new(scaled(tao.units(), one.value.units(), worth.units())) };
+        left = left.saturating_sub(part);
+        buy(state, (hotkey, coldkey), one.netuid, part)?;
+        let now = holding(state, hotkey, one.netuid);
+        after = after.saturating_add(now.value);
+        if basket.shares > 0 {
+            most = most.min(scaled(
+                now.alpha.saturating_sub(one.alpha).units(),
+                basket.shares,
+                one.alpha.units(),
+            ));
+        }
+    }
+    if before.is_empty() {
+        buy(state, (hotkey, coldkey), ROOT, tao)?;
+        after = tao;
+    }
+    let added = after.saturating_sub(worth);
+    let shares = basket.shares_for(added, worth).min(most);
+    basket.shares =
+        basket.shares.checked_add(shares).filter(|_| shares > 0).ok_or(CallError::AmountTooLow)?;
+    basket.deposited = basket.deposited.saturating_add(added);
+    BASKETS.put(state, hotkey, &basket);
+    raise_watermark(state, hotkey, coldkey, i128::from(shares).saturating_neg());
+    stakes::note_staking(state, coldkey, hotkey);
+    Ok(Event::BasketStakedIn { hotkey: *hotkey, coldkey: *coldkey, tao, value: added, shares })
+}
+
+/// Adds to a holding with the TAO of a coldkey. The pool's fee stays in the subnet's account (matches subtensor).
+fn buy(
+    state: &mut Overlay<'_>,
+    (hotkey, coldkey): (&AccountId, &AccountId),
+    netuid: u16,
+    tao: Tao,
+) -> Result<(), CallError> {
+    ensure(!tao.is_zero(), CallError::AmountTooLow)?;
+    accounts::transfer(state, coldkey, &subnet_account(netuid), tao)?;
+    if netuid == ROOT {
+        pools::add_root_stake(state, hotkey, &ESCROW, tao);
+        return Ok(());
+    }
+    let trade = pools::buy(state, netuid, tao, DEFAULT_BUY_LIMIT, params::subnet(state, netuid).fee_rate)?;
+    let is_filled =
+        tao.saturating_sub(trade.paid_in).saturating_sub(trade.fee) < accounts::EXISTENTIAL_DEPOSIT;
+    let has_alpha = subnets::state_of(state, netuid).is_some_and(|subnet| !subnet.pool.alpha.is_zero());
+    let fits = stakes::share_pool(state, netuid, hotkey).accepts(trade.paid_out);
+    ensure(is_filled && has_alpha && fits, CallError::InsufficientLiquidity)?;
+    stakes::increase(state, netuid, hotkey, &ESCROW, trade.paid_out);
+    subnets::update(state, netuid, |subnet| {
+        subnet.protocol_flow = subnet.protocol_flow.saturating_add(subnets::signed(tao));
+    });
+    Ok(())
+}

@@ -1,0 +1,156 @@
+//! Paying for a registration with collateral, and the calls of miners about it (miners.md section 2).
+//!
+//! Rules:
+//! 1. Under runtime 495, one trade buys alpha with the whole charge of a registration, and the block's author gets its
+//!    fee. The top-up's share of the alpha is staked and locked. The rest is destroyed.
+//! 2. A trade that buys collateral must fill within 5 % of the pool's price.
+//! 3. A registration gives the entry the subnet's present drain ratio. The other calls keep the entry's ratio.
+//! 4. `add_collateral` locks free stake first. It buys the rest for its value at the moving price. So it locks less
+//!    than was asked for if the pool's price is higher. If the pool's price is lower, the surplus stays free.
+
+pub mod tables;
+#[cfg(test)]
+mod tests;
+
+use crate::{
+    call::stake_flow::Limit,
+    calls::{prelude::*, stake},
+    ledger::collateral::{self, Collateral},
+};
+use taonet_subnets::collateral::{Charge, limit_price, worth};
+
+/// What a registration at `price` costs the coldkey of `position`; `None` if the runtime has no collateral.
+pub(crate) fn charge(state: &dyn StateRead, position: &Position, price: Tao) -> Option<Charge> {
+    added_params::runtime(state).collateral.then(|| {
+        let share = added_params::subnet(state, position.netuid).collateral_lock_share;
+        Charge::new(price, share, entry(state, position).locked, moving_price(state, position.netuid))
+    })
+}
+
+/// Pays for a registration (rules 1 to 3).
+pub(crate) fn pay(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    position: Position,
+    charge: Charge,
+) -> CallResult {
+    let Position { coldkey, hotkey, netuid } = position;
+    ensure(accounts::spendable(state, &coldkey) >= charge.total(), CallError::NotEnoughBalanceToStake)?;
+    let (bought, fee) = buy(state, block, position, charge)?;
+    let locked = charge.locked_part(bought);
+    subnets::update(state, netuid, |subnet| subnet.recycle(bought.saturating_sub(locked)));
+    let mut events = vec![Event::PricePaid { who: coldkey, amount: charge.burned }];
+    if !locked.is_zero() {
+        ensure(stakes::share_pool(state, netuid, &hotkey).accepts(locked), CallError::InsufficientLiquidity)?;
+        stakes::increase(state, netuid, &hotkey, &coldkey, locked);
+        locks::roll(state, netuid, &coldkey, block.number);
+        events.push(Event::StakeAdded {
+            coldkey,
+            hotkey,
+            tao_in: charge.top_up,
+            alpha_out: locked,
+            netuid,
+            fee,
+        });
+        events.push(lock(state, position, locked)?);
+    }
+    if let Some(entry) = collateral::of(state, &position) {
+        collateral::put(state, position, &Collateral { drain_ratio: drain_ratio(state, netuid), ..entry });
+    }
+    Ok(events)
+}
+
+/// Returns the alpha that the charge buys, and the pool's fee.
+fn buy(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    Position { coldkey, netuid, .. }: Position,
+    charge: Charge,
+) -> Result<(Alpha, Tao), CallError> {
+    let (total, (pool, fee_rate)) = (charge.total(), stake::market(state, netuid));
+    if total.is_zero() {
+        return Ok((Alpha::ZERO, Tao::ZERO));
+    }
+    let mut limit = DEFAULT_BUY_LIMIT;
+    if !charge.top_up.is_zero() {
+        limit = limit_price(pool.price());
+        ensure(limit > 0, CallError::InsufficientLiquidity)?;
+        ensure(total <= pool.max_buy(limit, fee_rate)?, CallError::SlippageTooHigh)?;
+    }
+    accounts::transfer(state, &coldkey, &accounts::subnet_account(netuid), total)?;
+    let trade = pools::buy(state, netuid, total, limit, fee_rate)?;
+    ensure(trade.paid_in.saturating_add(trade.fee) == total, CallError::SlippageTooHigh)?;
+    pools::pay_author(state, block, netuid, trade.fee)?;
+    subnets::add_user_flow(state, netuid, trade.paid_in);
+    Ok((trade.paid_out, trade.fee))
+}
+
+/// Locks up to `alpha` more (rule 4). A purchase must fill within the price `limit`.
+pub(crate) fn add(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    position: Position,
+    (alpha, limit): (Alpha, u64),
+) -> CallResult {
+    check_subnet(state, position.netuid)?;
+    ensure(params::subnet(state, position.netuid).subtoken_enabled, CallError::SubtokenDisabled)?;
+    check_owner(state, &position)?;
+    let (mut locked, mut events) = (alpha.min(collateral::free(state, &position)), Vec::new());
+    let (missing, price) = (alpha.saturating_sub(locked), moving_price(state, position.netuid));
+    ensure(missing.is_zero() || price > U64F64::ZERO, CallError::InsufficientLiquidity)?;
+    let tao = worth(missing, price);
+    if !tao.is_zero() {
+        let (bought, added) = stake::buy_stake(state, block, position, tao, Some(Limit::whole(limit)))?;
+        // A purchase stops at the existential deposit instead of failing.
+        let is_whole = matches!(added, Event::StakeAdded { tao_in, .. } if tao_in == tao);
+        ensure(is_whole, CallError::NotEnoughBalanceToStake)?;
+        locked = locked.saturating_add(bought.min(missing));
+        events.push(added);
+    }
+    ensure(!locked.is_zero(), CallError::AmountTooLow)?;
+    events.push(lock(state, position, locked)?);
+    Ok(events)
+}
+
+/// Sets the floor of the collateral; 0 removes it.
+pub(crate) fn set_floor(state: &mut Overlay<'_>, position: Position, min_locked: Alpha) -> CallResult {
+    let Position { hotkey, netuid, .. } = position;
+    check_subnet(state, netuid)?;
+    check_owner(state, &position)?;
+    collateral::put_if_room(state, position, &Collateral { min_locked, ..entry(state, &position) })?;
+    Ok(vec![Event::MinCollateralSet { netuid, hotkey, min_locked }])
+}
+
+fn check_subnet(state: &dyn StateRead, netuid: u16) -> Result<(), CallError> {
+    ensure(added_params::runtime(state).collateral, CallError::NeedsNewerRuntime)?;
+    ensure(netuid != ROOT, CallError::RegistrationNotPermittedOnRootSubnet)?;
+    ensure(
+        subnets::exists(state, netuid) && !subnets::is_dissolving(state, netuid),
+        CallError::SubnetNotExists,
+    )
+}
+
+fn check_owner(state: &dyn StateRead, position: &Position) -> Result<(), CallError> {
+    let owner = stakes::owner(state, &position.hotkey).ok_or(CallError::HotKeyAccountNotExists)?;
+    ensure(owner == position.coldkey, CallError::NonAssociatedColdKey)
+}
+
+fn lock(state: &mut Overlay<'_>, position: Position, locked: Alpha) -> Result<Event, CallError> {
+    let before = entry(state, &position);
+    let total_locked = before.locked.saturating_add(locked);
+    collateral::put_if_room(state, position, &Collateral { locked: total_locked, ..before })?;
+    Ok(Event::CollateralLocked { netuid: position.netuid, hotkey: position.hotkey, locked, total_locked })
+}
+
+/// The stored entry, or a new one.
+fn entry(state: &dyn StateRead, position: &Position) -> Collateral {
+    collateral::of(state, position).unwrap_or_else(|| Collateral::new(drain_ratio(state, position.netuid)))
+}
+
+fn drain_ratio(state: &dyn StateRead, netuid: u16) -> U64F64 {
+    U64F64::from_bits(added_params::subnet(state, netuid).collateral_drain_ratio)
+}
+
+fn moving_price(state: &dyn StateRead, netuid: u16) -> U64F64 {
+    subnets::state_of(state, netuid).unwrap_or_default().moving_price.convert()
+}

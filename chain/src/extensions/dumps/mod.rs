@@ -1,0 +1,149 @@
+//! Reads what the official SDK and `btcli` print of a subnet's hyperparameters.
+//!
+//! Rules:
+//! 1. A file may have a dump as these tools print it. [`as_toml`] makes TOML of it.
+//! 2. An entry that says what holds anyway is left out: a constant with its own value, `user_liquidity_enabled` with
+//!    `false`, and a second name of a parameter with the same value.
+//! 3. A table of parameters is a *dump* if it has `user_liquidity_enabled` or `max_weight_limit`, which nobody can set.
+//!    A dump may list parameters of a newer runtime, if they have their defaults. Its `activity_cutoff` is the one
+//!    that follows from `activity_cutoff_factor`, so it may be outside the range of that parameter.
+//! 4. SDK 9 and 10 print the integer of `alpha_sigmoid_steepness` with a point. So in a table that has
+//!    `user_liquidity_enabled`, `1000.0` is that integer. SDK 9 prints `0.0` for every value, so that gets a note.
+//! 5. A dump may be older or newer than taonet. So a network file sets aside, with a note, the entries of a dump that
+//!    this chain cannot follow (`usable`). They never reach a genesis, where a later release could give them a
+//!    meaning.
+
+mod pasted;
+
+pub use pasted::as_toml;
+#[doc(hidden)]
+pub use pasted::unreadable;
+
+use crate::{
+    genesis::{
+        extras,
+        param_text::{ParamText, ParamTexts},
+    },
+    params::{Param, ParamId, SubnetParams, WhoMaySet, names, runtimes::Runtime},
+};
+use taonet_subnets::values;
+
+/// The flag for liquidity of users, which the public network shows but has switched off.
+const USER_LIQUIDITY: &str = "user_liquidity_enabled";
+
+const STEEPNESS: &str = "alpha_sigmoid_steepness";
+
+/// Whether these parameters are a dump (rule 3).
+pub fn is_dump(params: &ParamTexts) -> bool {
+    params.keys().any(|name| is_only_in_dumps(name))
+}
+
+fn is_only_in_dumps(name: &str) -> bool {
+    name == USER_LIQUIDITY || names::own(name) == "max_weight_limit"
+}
+
+/// Why an entry that [`settings`] has kept is no parameter, if a dump can have its name.
+pub fn refusal(name: &str) -> Option<String> {
+    (name == USER_LIQUIDITY).then(|| format!("`{name}` is always false, because users cannot add liquidity"))
+}
+
+/// The parameter and the value of an entry.
+fn read(name: &str, text: &str) -> Option<(&'static Param, i128)> {
+    let (own, text) = names::own_setting(name, text);
+    let param = Param::by_name(own)?;
+    Some((param, param.parse(text)?))
+}
+
+/// The entries that set something under `runtime` (rules 2 to 4).
+pub fn settings(params: &ParamTexts, runtime: &Runtime) -> ParamTexts {
+    let is_dump = is_dump(params);
+    let is_idle = |name: &str, text: &str| {
+        let Some((param, value)) = read(name, text) else {
+            return name == USER_LIQUIDITY && values::boolean(text) == Ok(false);
+        };
+        let is_repeated = |own: &ParamText| name != param.name && param.parse(&own.0) == Some(value);
+        let is_fixed = param.who == WhoMaySet::Constant || is_dump && !runtime.has(param.id);
+        let is_derived = is_dump && param.id == ParamId::activity_cutoff && !param.allows(value);
+        is_fixed && value == param.default || is_derived || params.get(param.name).is_some_and(is_repeated)
+    };
+    let mut kept = params.clone();
+    kept.retain(|name, text| !is_idle(name, &text.0));
+    if let Some(ParamText(text)) = kept.get_mut(STEEPNESS)
+        && params.contains_key(USER_LIQUIDITY)
+        && let Some(integer) = text.strip_suffix(".0")
+    {
+        *text = integer.to_owned();
+    }
+    kept
+}
+
+/// The parameters of a network file, as its genesis gets them (rule 5).
+#[doc(hidden)]
+pub fn usable(mut params: ParamTexts) -> ParamTexts {
+    if is_dump(&params) {
+        params.retain(|name, _| !is_unknown(name));
+        for (name, text) in &mut params {
+            fixed_value(name, &text.0).into_iter().for_each(|value| text.0 = value);
+        }
+    }
+    params
+}
+
+/// Whether a name may be a parameter of another release. One that is nearly a known name is misspelled instead.
+fn is_unknown(name: &str) -> bool {
+    let is_snake_case = name.contains('_') && !name.contains(pasted::ends_a_name);
+    let is_near = |known: &str| known.len().abs_diff(name.len()) <= 1;
+    let is_known = name == USER_LIQUIDITY || extras::OF_SUBNET.contains(&name) || name == "yuma_version";
+    is_snake_case && !is_known && !names::similar(name).is_some_and(is_near)
+}
+
+/// The value of something that nobody can set any more, if the entry has another one.
+fn fixed_value(name: &str, text: &str) -> Option<String> {
+    if name == USER_LIQUIDITY {
+        return (values::boolean(text) == Ok(true)).then(|| false.to_string());
+    }
+    let (param, value) = read(name, text)?;
+    (param.who == WhoMaySet::Constant && value != param.default).then(|| param.show(param.default))
+}
+
+/// The notes on a table of parameters, each with the name that it is about. `tempo` is the subnet's, if its parameters
+/// do not decide it.
+pub(crate) fn remarks(params: &ParamTexts, tempo: Option<i128>, is_genesis: bool) -> Vec<(&str, String)> {
+    let is_dump = is_dump(params);
+    let remark = |name: &str, text: &str| match name {
+        STEEPNESS if is_dump && text == "0.0" => Some(format!(
+            "{name} = 0.0 is read as 0, but the tool has probably lost this value: SDK 9 and btcli 9 can print 0.0 \
+             for any steepness. Write the subnet's real value, or remove the entry to get the usual 1000"
+        )),
+        _ if is_genesis => None,
+        "activity_cutoff" => remark_on_cutoff(params, tempo),
+        _ if !is_dump => None,
+        _ if is_unknown(name) => {
+            Some(format!("`{name}` of this dump is ignored: taonet has no such parameter"))
+        }
+        _ => fixed_value(name, text)
+            .map(|value| format!("{name} = {text} of this dump is ignored: today it is always {value}")),
+    };
+    params.iter().filter_map(|(name, text)| Some((name.as_str(), remark(name, &text.0)?))).collect()
+}
+
+/// The note on an `activity_cutoff` that is not the cutoff which the subnet gets.
+fn remark_on_cutoff(params: &ParamTexts, tempo: Option<i128>) -> Option<String> {
+    let value = |name: &str| Some(read(name, &params.get(name)?.0)?.1);
+    let (cutoff, tempo) = (value("activity_cutoff")?, tempo.or(value("tempo")).filter(|tempo| *tempo > 0));
+    let factor =
+        value("activity_cutoff_factor").unwrap_or(SubnetParams::DEFAULT.activity_cutoff_factor.into());
+    if tempo.is_some_and(|tempo| (factor.saturating_mul(tempo) / 1_000).max(1) == cutoff) {
+        return None;
+    }
+    let needed = |tempo: i128| {
+        let factor = cutoff.checked_mul(1_000)?.checked_add(tempo - 1)? / tempo;
+        let is_allowed = is_dump(params) || Param::by_id(ParamId::activity_cutoff_factor)?.allows(factor);
+        is_allowed.then(|| format!("; for this cutoff, write `activity_cutoff_factor = {factor}`"))
+    };
+    Some(format!(
+        "activity_cutoff = {cutoff} has no effect. The SDK and btcli show the cutoff that activity_cutoff_factor \
+         sets, in thousandths of a tempo{}",
+        tempo.and_then(needed).unwrap_or_default()
+    ))
+}

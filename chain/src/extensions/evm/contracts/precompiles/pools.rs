@@ -1,0 +1,105 @@
+//! The precompile for pools. Prices are in wei per whole alpha.
+
+use super::{Metered, QUOTE_GAS, set};
+use crate::{
+    CallError,
+    extensions::evm::contracts::wei,
+    ledger::{
+        emission, params, records,
+        subnets::{self, ROOT, SubnetState},
+    },
+    old_rules,
+    params::ParamId,
+    query::Price,
+};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    fixed::U64F64,
+    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool, Reservoir},
+};
+
+functions! { state, value, caller;
+    0x808 {
+        read "getAlphaPrice(uint16)" (netuid) => in_wei(subnet(state, netuid).pool.price());
+        read "getMovingAlphaPrice(uint16)" (netuid) => in_wei(moving_price(state, netuid));
+        read "getSumAlphaPrice()" () => in_wei(sum_of_prices(state));
+        read "getTaoInPool(uint16)" (netuid) => subnet(state, netuid).pool.tao;
+        read "getAlphaInPool(uint16)" (netuid) => subnet(state, netuid).pool.alpha;
+        read "getAlphaOutPool(uint16)" (netuid) => subnet(state, netuid).alpha_out;
+        read "getAlphaIssuance(uint16)" (netuid)
+            => subnet(state, netuid).alpha_issuance().saturating_add(reservoir(state, netuid).alpha);
+        read "getSubnetVolume(uint16)" (netuid) => subnet(state, netuid).volume;
+        read "getTaoInEmission(uint16)" (netuid) => subnet(state, netuid).last.tao_in;
+        read "getAlphaInEmission(uint16)" (netuid) => subnet(state, netuid).last.alpha_in;
+        read "getAlphaOutEmission(uint16)" (netuid) => subnet(state, netuid).last.alpha_out;
+        read "getSubnetMechanism(uint16)" (netuid) => netuid != ROOT && subnets::exists(state, netuid);
+        read "getEMAPriceHalvingBlocks(uint16)" (netuid) => params::subnet(state, netuid).ema_price_halving;
+        read "getRootNetuid()" () => ROOT;
+        read "getTaoWeight()" () => params::network(state).tao_weight;
+        read "getCKBurn()" () => params::network(state).ck_burn;
+        read "simSwapTaoForAlpha(uint16,uint64)" (netuid, tao) => buy(state, netuid, tao)?;
+        read "simSwapAlphaForTao(uint16,uint64)" (netuid, alpha) => sell(state, netuid, alpha)?.0;
+        read "getSubnetEconomicState(uint16)" (netuid) => {
+            let (of, emits) = (subnet(state, netuid), params::subnet(state, netuid).emission_enabled);
+            (emits, of.root_proportion.to_bits(), of.last.excess, of.last.root_sold, of.protocol_alpha)
+        };
+        // Without a record of the last update of the averages, the current block stands in its place.
+        read "getSubnetFlowState(uint16)" (netuid) => {
+            let of = subnet(state, netuid);
+            let block = records::flow_update(state, netuid).unwrap_or(state.environment.block.number);
+            let has_averages = netuid != ROOT && subnets::exists(state, netuid);
+            [(of.user_flow, of.flow_averages.user), (of.protocol_flow, of.flow_averages.protocol)]
+                .map(|(flow, average)| (i128::from(flow), has_averages.then_some((block, average.to_bits()))))
+        };
+        read "getSwapState(uint16)" (netuid) => {
+            let (pool, Reservoir { tao, alpha }) = (subnet(state, netuid).pool, reservoir(state, netuid));
+            (params::subnet(state, netuid).fee_rate, pool.initialised, pool.quote_weight.quote(), tao, alpha)
+        };
+        write "setRecycleOrBurn(uint16,uint8)" (netuid, recycles: bool)
+            => set(netuid, ParamId::recycle_withheld, recycles);
+        write "setBurnHalfLife(uint16,uint16)" (netuid, new: u16) => set(netuid, ParamId::burn_half_life, new);
+        write "setBurnIncreaseMultiplier(uint16,uint128)" (netuid, new: u128)
+            => set(netuid, ParamId::burn_increase_mult, i128::try_from(new).unwrap_or(i128::MAX));
+    }
+}
+
+fn subnet(state: &Metered<'_>, netuid: u16) -> SubnetState {
+    subnets::state_of(state, netuid).unwrap_or_default()
+}
+
+fn reservoir(state: &Metered<'_>, netuid: u16) -> Reservoir {
+    old_rules::precompiles::reservoir(state).unwrap_or_else(|| emission::reservoir(state, netuid))
+}
+
+fn in_wei(price: U64F64) -> u128 {
+    wei(Tao::new(Price::from(price).rao))
+}
+
+fn moving_price(state: &Metered<'_>, netuid: u16) -> U64F64 {
+    if netuid == ROOT { U64F64::ONE } else { subnet(state, netuid).moving_price.convert() }
+}
+
+/// The sum of the alpha prices below 1. Prices of 1 or more are left out, as on the public network.
+fn sum_of_prices(state: &Metered<'_>) -> U64F64 {
+    let prices = subnets::states(state).into_iter().map(|(_, subnet)| subnet.pool.price());
+    prices.filter(|price| *price < U64F64::ONE).fold(U64F64::ZERO, U64F64::add)
+}
+
+/// Charges the gas of a quote, and returns the pool with its fee rate.
+fn market(state: &Metered<'_>, netuid: u16) -> Result<(Pool, u16), CallError> {
+    state.pay(QUOTE_GAS)?;
+    let subnet = subnets::state_of(state, netuid).ok_or(CallError::SubnetNotExists)?;
+    Ok((subnet.pool, params::subnet(state, netuid).fee_rate))
+}
+
+fn buy(state: &Metered<'_>, netuid: u16, tao: Tao) -> Result<Alpha, CallError> {
+    let (pool, fee_rate) = market(state, netuid)?;
+    Ok(pool.quote_buy(tao, DEFAULT_BUY_LIMIT, fee_rate)?.paid_out)
+}
+
+/// Quotes a sale of `alpha`. Returns the proceeds, and the value of the pool's fee in TAO.
+pub(super) fn sell(state: &Metered<'_>, netuid: u16, alpha: Alpha) -> Result<(Tao, Tao), CallError> {
+    let (pool, fee_rate) = market(state, netuid)?;
+    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, fee_rate)?;
+    Ok((sale.paid_out, pool.worth(sale.fee)))
+}

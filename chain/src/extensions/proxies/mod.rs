@@ -1,0 +1,256 @@
+//! Proxies: making calls in the name of another account (proxies.md).
+//!
+//! Rules:
+//! 1. A call through a proxy uses the first grant of the real account to the delegate, or the first of the type that
+//!    the call names. If that grant has a delay, the call must have been announced.
+//! 2. The inner call is made by the real account, so that account's guard and announced swap restrict it. It must also
+//!    pass the filter of this proxy, and of every proxy around it.
+//! 3. The outer call succeeds even if the inner call fails. The event `ProxyExecuted` has the inner call's result.
+//! 4. Only a proxy of the type `Any` gets the rights that the real account has as governance.
+//! 5. The delegate pays the fee, unless the real account has agreed to pay it. The real account never pays a tip, and
+//!    pays nothing while it is frozen or has announced a swap. Under runtime 495, only a proxy of the type `Any` can
+//!    agree for it.
+//! 6. A call without a fee has none through a proxy either. It counts as failed if the inner call fails.
+
+pub mod tables;
+#[cfg(test)]
+mod tests;
+
+use crate::{
+    call::{Filter, ProxyType},
+    calls::{dispatch::dispatch_as, prelude::*},
+    ledger::{
+        proxies::{self, AnnouncedCall, Deposit, Grant, MAX_PENDING, MAX_PROXIES, Pure},
+        swaps,
+    },
+    transaction::Body,
+};
+
+/// Executes a native `Proxy` or `ProxyAnnounced`.
+pub(crate) fn dispatch(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    caller: Origin<'_>,
+    (outer, inner): (&Call, &Call),
+) -> CallResult {
+    act(state, block.number, caller, (outer, &|| proxies::call_hash(inner)), |state, real| {
+        dispatch_as(state, block, Origin { may_govern: real.filter == Filter::OPEN, ..real }, inner)
+    })
+}
+
+/// Checks the grant and the announcement of the call `outer`. Then lets `make` make the inner call, whose hash is
+/// `call_hash`, with the real account as its origin.
+pub(super) fn act(
+    state: &mut Overlay<'_>,
+    now: u64,
+    caller: Origin<'_>,
+    (outer, call_hash): (&Call, &dyn Fn() -> Hash),
+    make: impl FnOnce(&mut Overlay<'_>, Origin<'_>) -> CallResult,
+) -> CallResult {
+    let (real, grant) = match outer {
+        Call::Proxy { real, force_proxy_type, .. } => {
+            let grant = find(state, real, caller.account, *force_proxy_type)?;
+            ensure(grant.delay == 0, CallError::Unannounced)?;
+            (real, grant)
+        }
+        Call::ProxyAnnounced { delegate, real, force_proxy_type, .. } => {
+            let grant = find(state, real, delegate, *force_proxy_type)?;
+            let latest = now.checked_sub(grant.delay.into()).ok_or(CallError::Unannounced)?;
+            take_announcements(state, delegate, (real, call_hash()), latest)
+                .map_err(|_| CallError::Unannounced)?;
+            (real, grant)
+        }
+        _ => return Err(CallError::BadOrigin),
+    };
+    let filter = caller.filter.and(grant.proxy_type);
+    let result = make(state, Origin { account: real, may_govern: false, filter, ..caller });
+    let executed = Event::ProxyExecuted { real: *real, error: result.as_ref().err().copied() };
+    Ok(result.into_iter().flatten().chain([executed]).collect())
+}
+
+/// Checks that all proxies through which a call has come allow it (rule 2).
+pub(super) fn check_filter(state: &dyn StateRead, filter: Filter, call: &Call) -> Result<(), CallError> {
+    let is_batch = matches!(call, Call::Batch { .. });
+    let is_allowed = filter.all(|one| one.allows(call) && (!is_batch || proxies::may_batch(state, one)));
+    let needs_any = matches!(call, Call::SetRealPaysFee { pays_fee: true, .. }) && is_strict(state);
+    ensure(is_allowed && (!needs_any || filter == Filter::OPEN), CallError::ProxyFiltered)
+}
+
+/// Checks that `delegate` may make `call` for `real` without an announcement.
+pub(super) fn check_grant(
+    state: &dyn StateRead,
+    (real, delegate): (&AccountId, &AccountId),
+    forced: Option<ProxyType>,
+    call: &Call,
+) -> Result<(), CallError> {
+    let grant = find(state, real, delegate, forced)?;
+    ensure(grant.delay == 0, CallError::Unannounced)?;
+    check_filter(state, Filter::OPEN.and(grant.proxy_type), call)
+}
+
+/// Whether proxies have the checks that runtime 495 has added.
+pub(super) fn is_strict(state: &dyn StateRead) -> bool {
+    has_rule(state, RuntimeRule::StrictProxies)
+}
+
+/// The grant that a call uses (rule 1).
+fn find(
+    state: &dyn StateRead,
+    real: &AccountId,
+    delegate: &AccountId,
+    forced: Option<ProxyType>,
+) -> Result<Grant, CallError> {
+    let fits =
+        |grant: &Grant| grant.delegate == *delegate && forced.is_none_or(|one| one == grant.proxy_type);
+    proxies::grants(state, real).into_iter().find(fits).ok_or(CallError::NotProxy)
+}
+
+/// Adds a grant. The network's own accounts cannot have proxies, because only their rules may move what they hold.
+pub(crate) fn add(state: &mut Overlay<'_>, real: &AccountId, grant: Grant) -> CallResult {
+    ensure(!accounts::is_keyless(real), CallError::CannotUseSystemAccount)?;
+    ensure(grant.delegate != *real, CallError::NoSelfProxy)?;
+    let mut grants = proxies::grants(state, real);
+    let place = grants.binary_search(&grant).err().ok_or(CallError::Duplicate)?;
+    ensure(grants.len() < MAX_PROXIES, CallError::TooMany)?;
+    adjust(state, real, Deposit::GRANTS, grants.len(), grants.len() + 1)?;
+    grants.insert(place, grant);
+    proxies::put_grants(state, real, &grants);
+    let Grant { delegate: delegatee, proxy_type, delay } = grant;
+    Ok(vec![Event::ProxyAdded { delegator: *real, delegatee, proxy_type, delay }])
+}
+
+/// Removes a grant. The real account then pays no more fees of this delegate.
+pub(crate) fn remove(state: &mut Overlay<'_>, real: &AccountId, grant: Grant) -> CallResult {
+    let mut grants = proxies::grants(state, real);
+    grants.remove(grants.binary_search(&grant).map_err(|_| CallError::NotFound)?);
+    adjust(state, real, Deposit::GRANTS, grants.len() + 1, grants.len())?;
+    proxies::put_grants(state, real, &grants);
+    proxies::set_real_pays_fee(state, real, &grant.delegate, false);
+    let Grant { delegate: delegatee, proxy_type, delay } = grant;
+    Ok(vec![Event::ProxyRemoved { delegator: *real, delegatee, proxy_type, delay }])
+}
+
+/// Removes all grants.
+pub(crate) fn remove_all(state: &mut Overlay<'_>, real: &AccountId) -> CallResult {
+    let removed = proxies::forget(state, real);
+    adjust(state, real, Deposit::GRANTS, removed, 0).map(|()| Vec::new())
+}
+
+/// Creates a pure account with one grant to the caller, who pays the deposit.
+pub(crate) fn create_pure(
+    state: &mut Overlay<'_>,
+    now: u64,
+    caller: Origin<'_>,
+    (proxy_type, delay, index): (ProxyType, u32, u16),
+) -> CallResult {
+    let (who, height, ext_index) = (*caller.account, u32::try_from(now).unwrap_or(u32::MAX), caller.position);
+    let pure = Pure { spawner: who, height, ext_index, proxy_type, index }.account();
+    ensure(proxies::grants(state, &pure).is_empty(), CallError::Duplicate)?;
+    adjust(state, &who, Deposit::GRANTS, 0, 1)?;
+    proxies::put_grants(state, &pure, &vec![Grant { delegate: who, proxy_type, delay }]);
+    let created =
+        Event::PureCreated { pure, who, proxy_type, disambiguation_index: index, height, ext_index };
+    Ok(vec![created])
+}
+
+/// Removes all grants of a pure account, and frees their deposit at the spawner. What the account holds is lost.
+pub(crate) fn kill_pure(state: &mut Overlay<'_>, origin: &AccountId, pure: Pure) -> CallResult {
+    ensure(pure.account() == *origin, CallError::NoPermission)?;
+    let Pure { spawner, proxy_type, index, .. } = pure;
+    let removed = proxies::forget(state, origin);
+    adjust(state, &spawner, Deposit::GRANTS, removed, 0)?;
+    let killed = Event::PureKilled { pure: *origin, spawner, proxy_type, disambiguation_index: index };
+    Ok(vec![killed])
+}
+
+/// Announces a call that `delegate` will make for `real`.
+pub(crate) fn announce(
+    state: &mut Overlay<'_>,
+    now: u64,
+    delegate: &AccountId,
+    (real, call_hash): (&AccountId, Hash),
+) -> CallResult {
+    find(state, real, delegate, None)?;
+    let mut pending = proxies::announcements(state, delegate);
+    ensure(pending.len() < MAX_PENDING, CallError::TooMany)?;
+    adjust(state, delegate, Deposit::ANNOUNCEMENTS, pending.len(), pending.len() + 1)?;
+    pending.push(AnnouncedCall { real: *real, call_hash, height: now });
+    proxies::put_announcements(state, delegate, &pending);
+    Ok(vec![Event::Announced { real: *real, proxy: *delegate, call_hash }])
+}
+
+/// Removes the announcements of a call that `delegate` made up to block `latest`. There must be one.
+pub(crate) fn take_announcements(
+    state: &mut Overlay<'_>,
+    delegate: &AccountId,
+    (real, call_hash): (&AccountId, Hash),
+    latest: u64,
+) -> CallResult {
+    let mut pending = proxies::announcements(state, delegate);
+    let before = pending.len();
+    pending.retain(|one| one.real != *real || one.call_hash != call_hash || one.height > latest);
+    ensure(pending.len() < before, CallError::NotFound)?;
+    proxies::put_announcements(state, delegate, &pending);
+    adjust(state, delegate, Deposit::ANNOUNCEMENTS, before, pending.len()).map(|()| Vec::new())
+}
+
+/// Chooses whether `real` pays the fees of `delegate`.
+pub(crate) fn set_real_pays_fee(
+    state: &mut Overlay<'_>,
+    real: &AccountId,
+    delegate: &AccountId,
+    pays_fee: bool,
+) -> CallResult {
+    find(state, real, delegate, None)?;
+    proxies::set_real_pays_fee(state, real, delegate, pays_fee);
+    Ok(vec![Event::RealPaysFeeSet { real: *real, delegate: *delegate, pays_fee }])
+}
+
+/// Reserves or frees the difference between the deposits for a list of `before` and of `after` entries.
+fn adjust(
+    state: &mut Overlay<'_>,
+    who: &AccountId,
+    deposit: Deposit,
+    before: usize,
+    after: usize,
+) -> Result<(), CallError> {
+    let (old, new) = (deposit.of(before), deposit.of(after));
+    match new.checked_sub(old) {
+        Some(more) => accounts::reserve(state, who, more),
+        None => accounts::unreserve(state, who, old.saturating_sub(new)),
+    }
+}
+
+/// The account that pays the fee of a transaction (rule 5).
+pub(super) fn payer<'a>(state: &dyn StateRead, body: &'a Body) -> &'a AccountId {
+    let (mut payer, mut call) = (&body.signer, &body.call);
+    let pays = |real: &AccountId, delegate: &AccountId| {
+        body.tip.is_zero()
+            && proxies::real_pays_fee(state, real, delegate)
+            && swaps::announcement(state, real).is_none()
+    };
+    while let Call::Proxy { real, call: inner, .. } = call
+        && pays(real, payer)
+    {
+        (payer, call) = (real, inner.call());
+    }
+    // Behind a proxy, a batch passes the fee on if all its calls are for one real account.
+    if let Call::Batch { calls, .. } = call
+        && *payer != body.signer
+        && let Some(Call::Proxy { real, .. }) = calls.first().map(crate::call::Inner::call)
+        && calls.iter().all(|one| matches!(one.call(), Call::Proxy { real: other, .. } if other == real))
+        && pays(real, payer)
+    {
+        return real;
+    }
+    payer
+}
+
+/// The error of the inner call. `events` are those of a proxy's call without a fee (rule 6).
+pub(super) fn inner_error(events: &[Event]) -> Option<CallError> {
+    let failure = |event: &Event| match *event {
+        Event::ProxyExecuted { error, .. } | Event::Sudid { error } => error,
+        _ => None,
+    };
+    events.iter().find_map(failure)
+}

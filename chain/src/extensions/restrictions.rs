@@ -1,0 +1,135 @@
+//! What the extensions forbid a signer, and what they count.
+//!
+//! Admission, fees, execution and `dispatch` ask their questions here. Each function asks the extensions in a fixed
+//! order. A new restriction on a signer is one more line in one of these functions. On a chain whose extensions nobody
+//! has used, every check passes and nothing is counted.
+
+use super::{protection, proxies};
+use crate::{
+    calls::prelude::*,
+    extensions::substrate::free_failures,
+    ledger::{governance, guards, params::Limits, swaps},
+    transaction::Body,
+};
+
+/// The error for a fee above [`max_fee`].
+pub(crate) const FEE_NOT_ALLOWED: CallError = CallError::GuardLimitExceeded;
+
+/// Checks that `origin` may make this call now. A proxy's type, an announced coldkey swap and safe mode each restrict
+/// the calls.
+pub(crate) fn check_call(
+    state: &dyn StateRead,
+    now: u64,
+    origin: Origin<'_>,
+    call: &Call,
+) -> Result<(), CallError> {
+    proxies::check_filter(state, origin.filter, call)?;
+    if !shields_due_swap(state, now, origin.account, call) {
+        swaps::check_not_announced(state, origin.account, call)?;
+    }
+    protection::check_safe_mode(state, now, origin, call)
+}
+
+/// Whether the call is the MEV shield of a coldkey whose announced swap is due. The shield arrives as a remark with its
+/// ciphertext. It is refused while the owner must wait, because a thief could drain the coldkey through its fees.
+fn shields_due_swap(state: &dyn StateRead, now: u64, signer: &AccountId, call: &Call) -> bool {
+    // A ciphertext begins with a hash of 16 bytes, and the length of an encapsulated key of ML-KEM-768.
+    matches!(call, Call::Remark { bytes } if bytes.get(16..18) == Some(&1_088u16.to_le_bytes()[..]))
+        && !old_rules::extrinsics::refuses_shielded_swaps(state)
+        && swaps::announcement(state, signer).is_some_and(|swap| !swap.disputed && now >= swap.executable_at)
+}
+
+/// Checks the call, the tip and the fee of a transaction. `fee` includes the tip.
+pub(crate) fn check_transaction(
+    state: &dyn StateRead,
+    now: u64,
+    body: &Body,
+    fee: Tao,
+) -> Result<(), CallError> {
+    check_call(state, now, Origin::key(&body.signer), &body.call)?;
+    if protection::is_urgent(state, body) {
+        return Ok(());
+    }
+    swaps::check_tip(state, &body.signer, fee.saturating_sub(body.tip), body.tip)?;
+    protection::check_tip(state, now, body)?;
+    ensure(fee.is_zero() || fee <= max_fee(state, now, body), FEE_NOT_ALLOWED)
+}
+
+/// Executes a call atomically. Fails if the call moves more than the guard of `origin` allows.
+pub(crate) fn within_limits(
+    state: &mut Overlay<'_>,
+    now: u64,
+    (origin, call): (Origin<'_>, &Call),
+    execute: impl FnOnce(&mut Overlay<'_>) -> CallResult,
+) -> CallResult {
+    protection::within_guard(state, now, (origin, call), execute)
+}
+
+/// Fails if a call without a fee has succeeded, but must be treated as failed: the calls inside it have all failed.
+pub(crate) fn check_outcome(state: &dyn StateRead, call: &Call, events: &[Event]) -> Result<(), CallError> {
+    let has_calls =
+        matches!(call, Call::Proxy { .. } | Call::BatchSetWeights { .. } | Call::BatchCommitWeights { .. });
+    if has_calls && is_free(state, call) {
+        free_failures::hidden_error(events).map_or(Ok(()), Err)
+    } else {
+        Ok(())
+    }
+}
+
+/// Whether a call has no fee on this network.
+pub fn is_free(state: &dyn StateRead, call: &Call) -> bool {
+    match call {
+        Call::Proxy { call, .. } | Call::DevImpersonate { call, .. } => is_free(state, call.call()),
+        Call::ServeAxonTls { .. } => {
+            call.is_free() || !old_rules::extrinsics::charges_long_certificates(state)
+        }
+        _ => call.is_free(),
+    }
+}
+
+/// The account that pays the fee: the signer, or a real account that pays for its proxy.
+pub fn payer<'a>(state: &dyn StateRead, body: &'a Body) -> &'a AccountId {
+    proxies::payer(state, body)
+}
+
+/// The highest fee that the [`payer`] may pay, tip included. Only a guard, a daily spending limit, lowers it.
+pub fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
+    protection::max_fee(state, now, payer(state, body), body)
+}
+
+/// The fee of a call that an extension prices itself. An Ethereum transaction pays for all of its gas in advance.
+pub(crate) fn own_fee(limits: &Limits, call: &Call) -> Option<Tao> {
+    let Call::Ethereum { message } = call else { return None };
+    Some(message.gas_price(limits).saturating_mul(message.gas_limit))
+}
+
+/// Whether the call runs even if its signer cannot pay for all of its entries. The fee is then the signer's balance.
+///
+/// This is true of an announced coldkey swap. The signer has already paid for the announcement. And the mempool must
+/// predict whether the swap will succeed, but does not count its entries, so their cost must not make the swap fail.
+pub(crate) const fn may_underpay(call: &Call) -> bool {
+    matches!(call, Call::SwapColdkeyAnnounced { .. })
+}
+
+/// What a fee of `alpha` counts for against [`max_fee`], tip included.
+pub(crate) fn worth_of_fee(state: &dyn StateRead, body: &Body, netuid: u16, alpha: Alpha) -> Tao {
+    guards::worth(state, &body.signer, [(netuid, alpha)]).saturating_add(body.tip)
+}
+
+/// Counts a paid fee against the payer's guard, and its tip against the limit of safe mode. `worth` includes the tip.
+pub(crate) fn count_fee(state: &mut Overlay<'_>, now: u64, body: &Body, worth: Tao) {
+    guards::spend(state, payer(state, body), worth, now);
+    governance::count_tip(state, &body.signer, body.tip, now);
+}
+
+/// Whether the calls of `signer` enter a block only if they succeed. This is true of a coldkey that has announced a
+/// swap. Such a key may be stolen, and the thief could otherwise drain its balance through the fees of failing calls.
+pub(crate) fn must_succeed(state: &dyn StateRead, signer: &AccountId) -> bool {
+    swaps::announcement(state, signer).is_some()
+}
+
+/// Notes that a call which had to succeed has failed, and entered the block all the same. The delay of the signer's
+/// announced swap restarts, so that a thief cannot keep repeating the call.
+pub(crate) fn count_failure(state: &mut Overlay<'_>, now: u64, signer: &AccountId) {
+    swaps::restart_delay(state, signer, now);
+}

@@ -1,0 +1,64 @@
+//! Arguments that can be well-formed and still ask for something that this network does not model. Each has the type
+//! of the public network in the metadata, and is decoded far enough to name what is refused.
+
+use super::RuntimeCall;
+use crate::{
+    Error::{self, Unavailable},
+    crypto::AccountId,
+    extensions::substrate::extrinsic::types,
+};
+use parity_scale_codec::{self as codec, Compact, Decode, Input};
+use scale_info::{Type, TypeInfo};
+
+/// An account, unless it is given in another form of address.
+pub(super) struct MultiAddress(pub(super) Result<AccountId, Error>);
+
+impl Decode for MultiAddress {
+    fn decode<I: Input>(input: &mut I) -> Result<MultiAddress, codec::Error> {
+        match input.read_byte()? {
+            0 => return Ok(MultiAddress(Ok(Decode::decode(input)?))),
+            1 => {}
+            2 => drop(Vec::<u8>::decode(input)?),
+            3 => input.read(&mut [0; 32])?,
+            4 => input.read(&mut [0; 20])?,
+            _ => return Err("an address of an unknown form".into()),
+        }
+        Ok(MultiAddress(Err(Unavailable("a call with a MultiAddress other than Id"))))
+    }
+}
+
+/// The calls of a batch, up to the first that is refused. Where that call ends is not known.
+pub(super) struct Calls(pub(super) Vec<RuntimeCall>);
+
+impl Decode for Calls {
+    fn decode<I: Input>(input: &mut I) -> Result<Calls, codec::Error> {
+        let mut calls: Vec<RuntimeCall> = Vec::new();
+        input.descend_ref()?;
+        for _ in 0..Compact::<u32>::decode(input)?.0 {
+            if calls.last().is_some_and(|last| last.0.is_err()) {
+                break;
+            }
+            calls.push(RuntimeCall::decode(input)?);
+        }
+        input.ascend_ref();
+        Ok(Calls(calls))
+    }
+}
+
+macro_rules! described_as {
+    ($($name:ident = $public:ty;)*) => {$(
+        impl TypeInfo for $name {
+            type Identity = <$public as TypeInfo>::Identity;
+
+            #[inline]
+            fn type_info() -> Type {
+                <$public>::type_info()
+            }
+        }
+    )*};
+}
+
+described_as! {
+    MultiAddress = types::MultiAddress;
+    Calls = Vec<RuntimeCall>;
+}

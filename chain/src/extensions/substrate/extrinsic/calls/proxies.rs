@@ -1,0 +1,42 @@
+//! The types of proxies in the metadata, and the calls of the public network that each type allows.
+
+use super::{SUDO, first_call};
+use crate::{
+    Error,
+    call::{Call, Inner, ProxyType},
+    extensions::substrate::extrinsic::types::{FieldInfo, enum_type},
+};
+use scale_info::{Type, TypeInfo};
+
+impl TypeInfo for ProxyType {
+    type Identity = Self;
+
+    fn type_info() -> Type {
+        let variant = |one: &ProxyType| (*one as u8, one.name(), &[] as &[FieldInfo]);
+        enum_type(
+            "subtensor_runtime_common::proxy",
+            "ProxyType",
+            &Vec::from_iter(Self::ALL.iter().map(variant)),
+        )
+    }
+}
+
+/// The call that a proxy makes.
+pub(super) fn proxied(call: Result<Call, Error>) -> Result<Inner, Error> {
+    Inner::nested(call?).ok_or(Error::NestedBatch)
+}
+
+impl ProxyType {
+    /// Whether this type allows the public network's call with these numbers of pallet and call, if all its arguments
+    /// are zero. A call that this network does not model is not allowed.
+    pub fn allows_numbers(self, numbers: [u8; 2]) -> bool {
+        let call = match first_call(&mut [&numbers[..], &[0; 256]].concat().as_slice()) {
+            Ok(Call::AddProxy { delegate, delay, .. } | Call::RemoveProxy { delegate, delay, .. }) => {
+                Call::AddProxy { delegate, proxy_type: self, delay }
+            }
+            Ok(call) => call,
+            Err(_) => return false,
+        };
+        self == ProxyType::Any || numbers[0] != SUDO && self.allows(&call)
+    }
+}

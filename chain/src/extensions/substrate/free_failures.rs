@@ -1,0 +1,201 @@
+//! Extrinsics without a fee that fail in their block, as they do on the public network.
+//!
+//! Rules:
+//! 1. The pool makes the checks of subtensor's pool ([`check_pool`]). An extrinsic that passes them enters a block
+//!    even if its call fails, and uses its nonce. A native transaction does not: its sender is told the cause at once.
+//! 2. Nobody pays for such a failure. So a block has at most [`MAX_PER_BLOCK`] of them, and [`MAX_PER_SIGNER`] of one
+//!    signer. Together they use at most an eighth of the block's bytes and cost. The others wait for a later block.
+//! 3. Outside development networks, only a registered hotkey may fail for free.
+//! 4. A proxy whose inner call fails, and a batch of weights in which every item fails, succeed with events that name
+//!    the errors. They count as failures too.
+//! 5. Under runtime 495, the pool refuses a transaction that must fail after one that waits already ([`Tag`]).
+
+use crate::{
+    calls::{keys, prelude::*},
+    extensions::{for_contracts, proxies, restrictions::is_free, weight_prechecks},
+    ledger::{params::Limits, swaps},
+    transaction::Transaction,
+};
+
+/// The maximum number of free failures in a block (rule 2).
+pub(crate) const MAX_PER_BLOCK: usize = 64;
+
+/// The maximum number of free failures of one signer in a block (rule 2).
+pub(crate) const MAX_PER_SIGNER: usize = 4;
+
+/// Free failures use at most one of this many parts of a block (rule 2).
+const PARTS_OF_BLOCK: u64 = 8;
+
+/// The errors with which no call enters a block. The public network cannot decode a call with one of the first three,
+/// and it has no reason for the last.
+const ALWAYS_REFUSED: [CallError; 4] = [
+    CallError::CommitTooLong,
+    CallError::TimelockedFieldTooLong,
+    CallError::TooManyFieldsInCommitmentInfo,
+    CallError::TimelockNeedsShim,
+];
+
+/// The free failures of a block so far.
+#[derive(Debug, Default)]
+pub(crate) struct FreeFailures {
+    signers: Vec<AccountId>,
+    bytes: u64,
+    cost: u64,
+}
+
+impl FreeFailures {
+    /// Whether the transaction's call has failed and may enter block `now` all the same. If so, it is counted.
+    pub(crate) fn take(
+        &mut self,
+        state: &dyn StateRead,
+        now: u64,
+        transaction: &Transaction,
+        result: &CallResult,
+    ) -> bool {
+        let body = &transaction.body;
+        let error = match result {
+            Err(error) => Some(*error),
+            Ok(events) if is_free(state, &body.call) => hidden_error(events),
+            Ok(_) => None,
+        };
+        let is_taken = error.is_some_and(|error| may_fail(state, now, transaction, error))
+            && self.has_room(&params::settings(state).limits, transaction);
+        if is_taken {
+            self.signers.push(body.signer);
+            self.bytes = self.bytes.saturating_add(transaction.size() as u64);
+            self.cost = self.cost.saturating_add(body.cost());
+        }
+        is_taken
+    }
+
+    fn has_room(&self, limits: &Limits, transaction: &Transaction) -> bool {
+        let body = &transaction.body;
+        self.signers.len() < MAX_PER_BLOCK
+            && self.signers.iter().filter(|signer| **signer == body.signer).count() < MAX_PER_SIGNER
+            && self.bytes.saturating_add(transaction.size() as u64) <= limits.block_bytes / PARTS_OF_BLOCK
+            && self.cost.saturating_add(body.cost()) <= limits.block_cost / PARTS_OF_BLOCK
+    }
+}
+
+/// The error of a free call that has succeeded without an effect (rule 4).
+pub(crate) fn hidden_error(events: &[Event]) -> Option<CallError> {
+    match *events.first()? {
+        // The events of the items that succeed come first.
+        Event::BatchWeightItemFailed { error, .. } => Some(error),
+        Event::BatchWeightsCompleted { .. } => Some(CallError::InvalidBatchLength),
+        _ => proxies::inner_error(events),
+    }
+}
+
+/// Whether the transaction may enter block `now`, or a later one, although its call fails with `error`.
+pub(crate) fn may_fail(state: &dyn StateRead, now: u64, transaction: &Transaction, error: CallError) -> bool {
+    let (body, settings) = (&transaction.body, params::settings(state));
+    transaction.extrinsic().is_some()
+        && is_free(state, &body.call)
+        && !old_rules::extrinsics::refuses_free_failures(state)
+        && !ALWAYS_REFUSED.contains(&error)
+        && !is_checked_whole(state, &body.call)
+        && (settings.dev || !neurons::registrations(state, &body.signer).is_empty())
+        && FreeFailures::default().has_room(&settings.limits, transaction)
+        && check_call(state, now, &body.signer, &body.call).is_ok()
+}
+
+/// Makes the checks of subtensor's pool that are not those of the whole call. They hold whatever the nonce is.
+pub(crate) fn check_pool(
+    state: &dyn StateRead,
+    now: u64,
+    transaction: &Transaction,
+) -> Result<(), CallError> {
+    if transaction.extrinsic().is_none() || old_rules::extrinsics::refuses_free_failures(state) {
+        return Ok(());
+    }
+    check_call(state, now, &transaction.body.signer, &transaction.body.call)
+}
+
+/// Whether subtensor's pool makes all checks of a call.
+fn is_checked_whole(state: &dyn StateRead, call: &Call) -> bool {
+    match call {
+        Call::ServeAxon { .. }
+        | Call::ServeAxonTls { .. }
+        | Call::ServePrometheus { .. }
+        | Call::PowRegister { .. } => true,
+        Call::Proxy { call, .. } => is_revised(state) && is_checked_whole(state, call.call()),
+        _ => false,
+    }
+}
+
+fn check_call(state: &dyn StateRead, now: u64, signer: &AccountId, call: &Call) -> Result<(), CallError> {
+    match *call {
+        Call::IncreaseTake { hotkey, take } | Call::DecreaseTake { hotkey, take } => {
+            keys::check_range_and_owner(state, signer, &hotkey, take)
+        }
+        Call::AssociateEvmKey { netuid, .. } => for_contracts::check_association(state, now, netuid, signer),
+        Call::SetCommitment { .. } => check_commitment(state, signer, call),
+        Call::Proxy { real, force_proxy_type, call: ref inner }
+            if is_revised(state) && is_free(state, call) =>
+        {
+            proxies::check_grant(state, (&real, signer), force_proxy_type, inner.call())?;
+            swaps::check_not_announced(state, &real, inner.call())?;
+            check_call(state, now, &real, inner.call())
+        }
+        _ => weight_prechecks::check_for_pool(state, now, signer, call),
+    }
+}
+
+/// Something that only one waiting transaction can use (rule 5). Subtensor says that it *provides* this tag.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Tag {
+    /// A hotkey's next commit of weights for a mechanism, on a subnet with a rate limit.
+    Commit {
+        /// The validator.
+        hotkey: AccountId,
+        /// The subnet.
+        netuid: u16,
+        /// The number of the mechanism.
+        mechanism: u8,
+    },
+    /// A hotkey's proof of work on a block.
+    Work {
+        /// The hotkey that registers.
+        hotkey: AccountId,
+        /// The block that the work is for.
+        work_block: u64,
+    },
+}
+
+/// The tag of a call of `signer`, if it has one.
+pub(crate) fn tag(state: &dyn StateRead, signer: &AccountId, call: &Call) -> Option<Tag> {
+    let found = match *call {
+        Call::CommitWeights { netuid, mechanism, .. }
+        | Call::CommitTimelockedWeights { netuid, mechanism, .. }
+            if params::subnet(state, netuid).weights_set_rate_limit > 0 =>
+        {
+            Tag::Commit { hotkey: *signer, netuid, mechanism }
+        }
+        Call::PowRegister { hotkey, work_block, .. } => Tag::Work { hotkey, work_block },
+        Call::Proxy { real, ref call, .. } => tag(state, &real, call.call())?,
+        _ => return None,
+    };
+    is_revised(state).then_some(found)
+}
+
+/// Under runtime 495, checks that the signer of a commitment is a neuron. Other calls pass.
+pub(crate) fn check_commitment(
+    state: &dyn StateRead,
+    signer: &AccountId,
+    call: &Call,
+) -> Result<(), CallError> {
+    match *call {
+        Call::SetCommitment { netuid, .. } if is_revised(state) => {
+            ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
+            ensure(neurons::uid(state, netuid, signer).is_some(), CallError::HotKeyNotRegisteredInSubNet)
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Whether the pool is that of runtime 495, which also checks commitments, and looks into proxies.
+fn is_revised(state: &dyn StateRead) -> bool {
+    has_rule(state, RuntimeRule::RevisedPoolChecks)
+}

@@ -1,0 +1,214 @@
+//! Batches, proxies and `Sudo.sudo` in extrinsics.
+//!
+//! In a native transaction, the sudo key has the rights of governance and those of an account at once. In an extrinsic,
+//! as on the public network, rights follow the *origin*, which is either an account or root.
+//!
+//! Rules:
+//! 1. An extrinsic's origin is the account that signed it. The sudo key is then an account like any other: as the owner
+//!    of a subnet, it has the owner's ranges, rate limits and freeze windows.
+//! 2. Inside `Sudo.sudo` the origin is root. Root is no account: it cannot pay, stake, register or own.
+//! 3. Only the sudo key and root can call `Sudo.sudo`. If anybody else signs it, the extrinsic enters no block. Inside
+//!    a batch, it is a call that fails.
+//! 4. `Sudo.sudo` succeeds even if its inner call fails. The event `Sudid` has the inner call's result.
+//! 5. A batch passes its origin on, and reports each call and its own end. Only root can put a batch directly into a
+//!    batch. Under runtime 495, a `batch_all` cannot reach another through a proxy either.
+//! 6. Behind a proxy the origin is the real account. Only a proxy of the type `Any` can call `Sudo.sudo`, and root has
+//!    no proxies.
+
+use super::extrinsic::{
+    Extrinsic,
+    request::{Accepts, Request},
+};
+use crate::{
+    call::{BatchMode, Filter},
+    calls::{
+        dispatch::{batch_item, dispatch_as, run_batch},
+        prelude::*,
+    },
+    extensions::{proxies, restrictions},
+    ledger::{
+        accounts,
+        governance::{governance, safe_mode},
+    },
+    params::ParamId,
+    state::movements::Movement,
+    transaction::{Body, Transaction},
+};
+
+/// The parameters whose `InvalidValue` is that of the pallet `SubtensorModule`, and not that of `AdminUtils`.
+const CHECKED_BY_SUBTENSOR: [ParamId; 4] = [
+    ParamId::epoch_consensus,
+    ParamId::immune_owner_uids_limit,
+    ParamId::max_mechanism_count,
+    ParamId::mechanism_count,
+];
+
+/// The circumstances in which a request runs.
+#[derive(Clone, Copy)]
+struct Context<'a> {
+    block: &'a BlockContext,
+    /// The account that is the origin; `None` for root.
+    signer: Option<&'a AccountId>,
+    filter: Filter,
+    /// The position of the extrinsic in its block.
+    position: u32,
+    is_in_batch: bool,
+    is_in_batch_all: bool,
+}
+
+impl<'a> Context<'a> {
+    /// The origin of a call of `account`, without the rights of governance.
+    const fn origin(&self, account: &'a AccountId) -> Origin<'a> {
+        Origin {
+            account,
+            may_govern: false,
+            filter: self.filter,
+            position: self.position,
+            is_extrinsic: true,
+        }
+    }
+}
+
+/// Checks that `signer` can call `Sudo.sudo` (rule 3).
+pub(crate) fn check_sudo_key(state: &dyn StateRead, signer: &AccountId) -> Result<(), CallError> {
+    ensure(governance(state).account == *signer, CallError::RequireSudo)
+}
+
+/// Executes the call of a transaction that has paid its fee. `earlier` transactions precede it in its block.
+pub(crate) fn dispatch_transaction(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    transaction: &Transaction,
+    earlier: usize,
+) -> CallResult {
+    let Body { signer, call, .. } = &transaction.body;
+    // Tools see the time of the block as extrinsic 0.
+    let position = u32::try_from(earlier.saturating_add(1)).unwrap_or(u32::MAX);
+    match transaction.extrinsic().and_then(Extrinsic::request) {
+        Some(request) => dispatch(state, block, signer, position, &request),
+        None => dispatch_as(state, block, Origin { position, ..Origin::key(signer) }, call),
+    }
+}
+
+/// Executes the request of an extrinsic. A request that fails changes nothing.
+pub(crate) fn dispatch(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    signer: &AccountId,
+    position: u32,
+    request: &Request,
+) -> CallResult {
+    let (signer, filter) = (Some(signer), Filter::OPEN);
+    run(
+        state,
+        Context { block, signer, filter, position, is_in_batch: false, is_in_batch_all: false },
+        request,
+    )
+}
+
+fn run(state: &mut Overlay<'_>, context: Context<'_>, request: &Request) -> CallResult {
+    match request {
+        Request::Retired(inner, _) if added_params::runtime(state).retired_owner_calls => {
+            proxies::check_filter(state, context.filter, inner).map(|()| Vec::new())
+        }
+        Request::Call(inner, accepts) | Request::Retired(inner, accepts) => {
+            call(state, context, inner, *accepts)
+        }
+        Request::Batch(requests, mode) => state.attempt(|state| batch(state, context, requests, *mode)),
+        Request::Proxy(outer, hash, inner) => {
+            let (now, caller) =
+                (context.block.number, context.origin(context.signer.ok_or(CallError::BadOrigin)?));
+            restrictions::check_call(state, now, caller, outer)?;
+            proxies::act(state, now, caller, (outer, &|| *hash), |state, real| {
+                run(state, Context { signer: Some(real.account), filter: real.filter, ..context }, inner)
+            })
+        }
+        Request::Sudo(inner) => {
+            ensure(context.filter == Filter::OPEN, CallError::ProxyFiltered)?;
+            context.signer.map_or(Ok(()), |signer| check_sudo_key(state, signer))?;
+            let result = run(state, Context { signer: None, ..context }, inner);
+            let sudid = Event::Sudid { error: result.as_ref().err().copied() };
+            Ok(result.into_iter().flatten().chain([sudid]).collect())
+        }
+    }
+}
+
+fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Accepts) -> CallResult {
+    proxies::check_filter(state, context.filter, call)?;
+    // The governing account stands in for root, in the calls that accept root.
+    let root = governance(state).account;
+    // Under runtime 495, an owner hears that a tempo is out of bounds.
+    let is_tempo = matches!(call, Call::SetParam { param: ParamId::tempo, .. });
+    let accepts = if is_tempo && has_revised_checks(state) { Accepts::Both } else { accepts };
+    let origin = match (context.signer, accepts) {
+        (Some(account), Accepts::Account | Accepts::Both) => context.origin(account),
+        (None, Accepts::Root | Accepts::Both) => Origin::key(&root),
+        (Some(_), Accepts::Root) | (None, Accepts::Account) => return Err(CallError::BadOrigin),
+    };
+    if !old_rules::extrinsics::skips_substrate_checks(state)
+        && let Err(error) = check_as_substrate(state, context, call)
+    {
+        return restrictions::check_call(state, context.block.number, origin, call).and(Err(error));
+    }
+    let make = if context.is_in_batch { batch_item } else { dispatch_as };
+    make(state, context.block, origin, call).map_err(|error| match (error, call) {
+        // The public network has no guardian. There only root enters safe mode.
+        (CallError::NotGuardian, _) => CallError::BadOrigin,
+        (CallError::InvalidValue, Call::SetParam { param, .. })
+            if !CHECKED_BY_SUBTENSOR.contains(param) && !old_rules::setters::has_plain_errors(state) =>
+        {
+            CallError::InvalidAdminValue
+        }
+        (
+            CallError::InsufficientBalance,
+            Call::Transfer { amount, .. } | Call::TransferKeepAlive { amount, .. },
+        ) => {
+            let is_covered = accounts::balance(state, origin.account) >= *amount;
+            if is_covered { CallError::NotExpendable } else { CallError::FundsUnavailable }
+        }
+        _ => error,
+    })
+}
+
+/// The checks of Substrate's pallets that native calls lack, or report with another error.
+fn check_as_substrate(state: &dyn StateRead, context: Context<'_>, call: &Call) -> Result<(), CallError> {
+    let is_paused = || safe_mode(state).is_on(context.block.number);
+    let may_have = |who: &AccountId, balance: Tao| {
+        balance >= accounts::EXISTENTIAL_DEPOSIT
+            || accounts::reserved(state, who).is_zero()
+            || accounts::balance(state, who).is_zero()
+    };
+    match (context.signer, call) {
+        (Some(from), Call::Transfer { amount, .. } | Call::TransferKeepAlive { amount, .. }) => {
+            let left = accounts::balance(state, from).checked_sub(*amount);
+            ensure(left.is_none_or(|left| may_have(from, left)), CallError::Frozen)
+        }
+        (None, Call::ForceSetBalance { who, amount }) => {
+            ensure(may_have(who, *amount), CallError::ConsumerRemaining)
+        }
+        (None, Call::EnterSafeMode) => ensure(!is_paused(), CallError::SafeModeIsOn),
+        (None, Call::LeaveSafeMode) => ensure(is_paused(), CallError::SafeModeIsOff),
+        _ => Ok(()),
+    }
+}
+
+fn batch(state: &mut Overlay<'_>, context: Context<'_>, requests: &[Request], mode: BatchMode) -> CallResult {
+    proxies::check_filter(state, context.filter, &Call::Batch { calls: Vec::new(), mode })?;
+    let is_nested = requests.iter().any(|request| matches!(request, Request::Batch(..)));
+    let is_all = mode == BatchMode::All;
+    let is_all_in_all = is_all && context.is_in_batch_all && proxies::is_strict(state);
+    ensure(!(is_nested || is_all_in_all) || context.signer.is_none(), CallError::CallFiltered)?;
+    let inside = Context { is_in_batch: true, is_in_batch_all: context.is_in_batch_all || is_all, ..context };
+    let results = requests.iter().map(|request| {
+        let events = run(state, inside, request)?;
+        state.record([Movement::EndOfItem]);
+        Ok(events.into_iter().chain([Event::ItemCompleted]).collect())
+    });
+    let (mut events, has_failed) = run_batch(results, mode)?;
+    if !has_failed {
+        events.push(Event::BatchCompleted);
+    } else if mode == BatchMode::Force {
+        events.push(Event::BatchCompletedWithErrors);
+    }
+    Ok(events)
+}

@@ -1,0 +1,359 @@
+//! Swapping a hotkey (peripherals.md section 3).
+//!
+//! Rules:
+//! 1. The new hotkey takes over the old hotkey's slot (UID). It also gets the published addresses, the weight commits,
+//!    the child and parent links, the takes, the locks and the stake. If the old hotkey was a subnet's owner hotkey or
+//!    a miner's auto-stake hotkey, the new hotkey takes over that role.
+//! 2. On root, the new hotkey also gets the unclaimed root dividends. The swap fails if the new hotkey already has root
+//!    dividends. If root stake moves, the old hotkey stops being a candidate for authority. The candidacy does not
+//!    move, because the candidate's node still signs with the old key. If the old hotkey is jailed, the new hotkey is
+//!    jailed too. The swap fails if it would move stake that can still be slashed.
+//! 3. In a swap on all subnets, the new hotkey also inherits the old hotkey's delegate take and owner.
+//! 4. With `keep_stake`, stake and dividends stay with the old hotkey. The old hotkey then keeps its owner, because
+//!    nobody can unstake from a hotkey without an owner. Collateral cannot stay, so it forbids `keep_stake`.
+//! 5. A swap never raises the take that the stakers pay.
+//! 6. Strangers must not be able to block a swap. They can register any hotkey on root, stake to it, and lock stake for
+//!    it. So a swap succeeds even if a stranger has registered the new hotkey on root. Also, a swap with `keep_stake`
+//!    always fits into a block. If there are too many locks or links, such a swap moves only those on the lowest
+//!    netuids. The rest stay with the old hotkey.
+//! 7. Each staker has a bounded list of the hotkeys that it stakes to. Swaps must not fill that list. In a swap on all
+//!    subnets, the new hotkey replaces the old hotkey in that list. A swap on one subnet adds the new hotkey to the
+//!    list. If a staker's list is already at least half full, that staker's stake stays with the old hotkey instead.
+
+use crate::{
+    call::HOTKEY_SWAP_COST,
+    calls::prelude::*,
+    ledger::{baskets, collateral, records, swaps},
+};
+use std::collections::BTreeSet;
+
+/// The cost of moving one stake. The move updates the staker's share, the index of all shares, and the staker's list of
+/// hotkeys.
+const PER_STAKE: u64 = 30;
+
+/// The cost of moving or raising one *watermark*. A watermark is the part of a subnet's root dividends that a staker
+/// cannot claim, for example because it is already paid.
+const PER_WATERMARK: u64 = 11;
+
+/// The cost of moving a lock and updating the index of locks by hotkey.
+const PER_LOCK: u64 = 20;
+
+/// The cost of moving a lock on root. Locks on root give voting power. Governance proposals that are open still count
+/// the old lock, so a copy of that lock must be saved first.
+const PER_ROOT_LOCK: u64 = 50;
+
+/// The cost of checking, for one neuron, whether its auto-stake hotkey is the swapped hotkey.
+const PER_NEURON: u64 = 3;
+
+/// The cost of reading a pending `set_children` request. A swap reads all requests of a subnet.
+const PER_REQUEST: u64 = 2;
+
+/// The additional cost of changing such a request.
+const PER_CHANGED_REQUEST: u64 = 3;
+
+/// The cost of updating one parent's list of children.
+const PER_PARENT: u64 = 10;
+
+/// The maximum number of locks, over all subnets, that move in a swap with `keep_stake`.
+const MAX_LOCKS_WITHOUT_STAKE: usize = 1_000;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Swap<'a> {
+    pub(crate) old: &'a AccountId,
+    pub(crate) new: &'a AccountId,
+    /// The subnet to swap on. `None` means all subnets, including root.
+    pub(crate) netuid: Option<u16>,
+    /// Whether stake and dividends stay with the old hotkey.
+    pub(crate) keep_stake: bool,
+}
+
+impl Swap<'_> {
+    fn netuids(&self, state: &dyn StateRead) -> Vec<u16> {
+        self.netuid.map_or_else(|| subnets::netuids(state), |netuid| vec![netuid])
+    }
+}
+
+/// What stays with the old hotkey (rule 6). Locks stay on all subnets whose netuid is at least `locks`. Links to
+/// parents and children stay on all subnets whose netuid is at least `links`. `None` means that nothing stays.
+#[derive(Clone, Copy, Default)]
+struct Staying {
+    locks: Option<u16>,
+    links: Option<u16>,
+}
+
+/// Charges `meter` for the state entries that a swap moves. Charges nothing if the swap would fail.
+pub(crate) fn count(
+    state: &dyn StateRead,
+    now: u64,
+    origin: &AccountId,
+    swap: &Swap<'_>,
+    meter: &mut CostMeter,
+) {
+    if check(state, now, origin, swap).is_err() {
+        return;
+    }
+    count_without_stake(state, swap, meter);
+    if !swap.keep_stake {
+        let rates = claims::rates(state, swap.old).len() + baskets::basket(state, swap.old).iter().len();
+        let rates = PER_WATERMARK.saturating_mul(rates as u64);
+        for netuid in swap.netuids(state) {
+            count_stakers(state, netuid, swap, if netuid == ROOT { rates } else { 0 }, meter);
+        }
+    }
+}
+
+/// Charges `meter` for the neurons that a swap reads, and for the locks and links that the swap moves. `meter` must be
+/// empty. Returns which locks and links stay with the old hotkey.
+fn count_without_stake(state: &dyn StateRead, swap: &Swap<'_>, meter: &mut CostMeter) -> Staying {
+    let netuids = swap.netuids(state);
+    let mut all = netuids.iter().flat_map(|netuid| locks::lockers(state, *netuid, swap.old).map(|_| *netuid));
+    let locks = if swap.keep_stake { all.nth(MAX_LOCKS_WITHOUT_STAKE) } else { None };
+    for &netuid in &netuids {
+        if neurons::uid(state, netuid, swap.old).is_some() {
+            meter.add(PER_NEURON, 0..neurons::count(state, netuid));
+        }
+        if locks.is_none_or(|first| netuid < first) {
+            let cost = if netuid == ROOT { PER_ROOT_LOCK } else { PER_LOCK };
+            meter.add(cost, locks::lockers(state, netuid, swap.old));
+        }
+    }
+    let room = params::settings(state).limits.block_cost.saturating_sub(HOTKEY_SWAP_COST);
+    for &netuid in &netuids {
+        if meter.is_over() {
+            break;
+        }
+        let mut links = CostMeter::new(u64::MAX);
+        let parents = |hotkey| children::parents(state, netuid, hotkey);
+        links.add(PER_PARENT, [swap.old, swap.new].into_iter().flat_map(parents));
+        for (_, request) in children::requests(state, netuid) {
+            links.add(PER_REQUEST + if request.names(swap.old) { PER_CHANGED_REQUEST } else { 0 }, [()]);
+        }
+        if swap.keep_stake && meter.sum.saturating_add(links.sum) > room {
+            return Staying { locks, links: Some(netuid) };
+        }
+        meter.include(&links);
+    }
+    Staying { locks, links: None }
+}
+
+/// Charges `meter` for the stakers on one subnet. `watermarks` is the cost of moving all watermarks of one staker.
+fn count_stakers(
+    state: &dyn StateRead,
+    netuid: u16,
+    swap: &Swap<'_>,
+    watermarks: u64,
+    meter: &mut CostMeter,
+) {
+    let mut former = BTreeSet::new();
+    if netuid == ROOT {
+        meter.add(1, claims::former_stakers(state, swap.old).map(|coldkey| former.extend(coldkey)));
+    }
+    let stakers = || stakes::holders(state, netuid, swap.old).chain(former.iter().copied());
+    meter.add(PER_STAKE.saturating_add(watermarks), stakers());
+    meter.add(watermarks, stakes::holders(state, netuid, swap.new));
+    if swap.netuid.is_some() {
+        let more_hotkeys = |coldkey| stakes::staking_hotkeys(state, &coldkey).into_iter().skip(FEW_HOTKEYS);
+        meter.add(1, stakers().flat_map(more_hotkeys));
+    }
+}
+
+/// Swaps a hotkey of `origin`.
+pub(crate) fn swap_hotkey(
+    state: &mut Overlay<'_>,
+    now: u64,
+    origin: &AccountId,
+    swap: &Swap<'_>,
+) -> CallResult {
+    check(state, now, origin, swap)?;
+    let network = params::network(state);
+    let (coldkey, old_hotkey, new_hotkey) = (*origin, *swap.old, *swap.new);
+    let cost = if swap.netuid.is_some() { network.key_swap_on_subnet_cost } else { network.key_swap_cost };
+    let limited = check_intervals(state, now, origin, swap)?;
+    let paid = pay(state, origin, Tao::new(cost), CallError::NotEnoughBalanceToPaySwapHotKey)?;
+    swaps::set_clock(state, origin, now);
+    let staying = match swap.keep_stake {
+        true => count_without_stake(state, swap, &mut CostMeter::new(u64::MAX)),
+        false => Staying::default(),
+    };
+    if let Some(netuid) = swap.netuid {
+        stakes::own(state, swap.new, origin);
+        swap_on(state, netuid, swap, staying, now)?;
+        swaps::set_subnet_clock(state, netuid, origin, now);
+        records::swap_hotkey(state, netuid, swap.old, swap.new);
+        return Ok(vec![paid, Event::HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid }]);
+    }
+    for netuid in subnets::netuids(state) {
+        // The lineage is recorded where the old hotkey takes part, or has collateral left.
+        if limited.contains(&netuid) || collateral::collateral(state, netuid, swap.old, origin).is_some() {
+            records::swap_hotkey(state, netuid, swap.old, swap.new);
+        }
+        swap_on(state, netuid, swap, staying, now)?;
+    }
+    for netuid in limited {
+        swaps::set_subnet_clock(state, netuid, origin, now);
+    }
+    if swap.keep_stake {
+        stakes::own(state, swap.new, origin);
+    } else {
+        stakes::rename(state, origin, swap.old, swap.new);
+    }
+    Ok(vec![paid, Event::HotkeySwapped { coldkey, old_hotkey, new_hotkey }])
+}
+
+/// Checks that `hotkey_swap_interval` has passed on the subnet that the swap names, or else on those on which the old
+/// hotkey has a UID or children. Returns these subnets.
+fn check_intervals(
+    state: &dyn StateRead,
+    now: u64,
+    origin: &AccountId,
+    swap: &Swap<'_>,
+) -> Result<Vec<u16>, CallError> {
+    if let Some(old) = old_rules::hotkey_swaps::check_intervals(state, now, origin, swap.netuid) {
+        return old;
+    }
+    let takes_part = |netuid| {
+        neurons::uid(state, netuid, swap.old).is_some()
+            || !children::children(state, netuid, swap.old).is_empty()
+    };
+    let mut netuids = swap.netuids(state);
+    netuids.retain(|netuid| swap.netuid.is_some() || takes_part(*netuid));
+    let interval = params::network(state).hotkey_swap_interval;
+    let has_passed = |netuid: &u16| has_waited(swaps::subnet_clock(state, *netuid, origin), now, interval);
+    ensure(netuids.iter().all(has_passed), CallError::HotKeySwapOnSubnetIntervalNotPassed)?;
+    Ok(netuids)
+}
+
+/// Withdraws `cost` from the coldkey and destroys the TAO. Fails with `error` if the balance is too low.
+pub(crate) fn pay(
+    state: &mut Overlay<'_>,
+    coldkey: &AccountId,
+    cost: Tao,
+    error: CallError,
+) -> Result<Event, CallError> {
+    let can_pay = accounts::spendable(state, coldkey) >= cost;
+    ensure(can_pay || old_rules::hotkey_swaps::may_spend_deposit(state), error)?;
+    accounts::withdraw(state, coldkey, cost).map_err(|_| error)?;
+    issuance::destroy(state, cost);
+    Ok(Event::PricePaid { who: *coldkey, amount: cost })
+}
+
+/// Whether more than `interval` blocks have passed since the last swap. For most other rate limits, exactly `interval`
+/// blocks are enough.
+fn has_waited(last: Option<u64>, now: u64, interval: u64) -> bool {
+    last.is_none_or(|last| now.saturating_sub(last) > interval)
+}
+
+fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -> Result<(), CallError> {
+    let Swap { old, new, netuid, keep_stake } = *swap;
+    if let Some(result) = old_rules::hotkey_swaps::check(state, now, origin, (old, new), netuid, keep_stake) {
+        return result;
+    }
+    let is_per_subnet = has_rule(state, RuntimeRule::HotkeySwapsPerSubnet);
+    let subnet =
+        ensure(netuid.is_none_or(|netuid| subnets::exists(state, netuid)), CallError::SubnetNotExists);
+    let keys = check_keys(state, origin, swap);
+    // Runtime 495 reports the subnet first, and 425 the keys.
+    match is_per_subnet {
+        true => subnet.and(keys)?,
+        false => keys.and(subnet)?,
+    }
+    let limit = params::network(state).tx_rate_limit;
+    let has_waited = is_per_subnet || limit == 0 || has_waited(swaps::clock(state, origin), now, limit);
+    ensure(has_waited, CallError::HotKeySetTxRateLimitExceeded)?;
+    let is_swapped_on = |on| netuid.is_none_or(|netuid| netuid == on);
+    let counts = |on| on != ROOT || children::lends_to_new_subnets(state, new);
+    let mut slots = neurons::registrations(state, new).into_iter().map(|(on, _)| on);
+    let has_slot = slots.any(|on| is_swapped_on(on) && counts(on));
+    ensure(!has_slot, CallError::HotKeyAlreadyRegisteredInSubNet)?;
+    if !is_swapped_on(ROOT) {
+        return Ok(());
+    }
+    let is_clean = stakes::stake(state, ROOT, new, origin).is_zero() && claims::rates(state, new).is_empty();
+    let has_room_for_basket = keep_stake || baskets::basket(state, new).is_none();
+    ensure(is_clean && has_room_for_basket, CallError::NewHotKeyNotCleanForRootSwap)?;
+    let is_bound = !keep_stake && authorities::is_slashable(state, old, origin, now);
+    ensure(!is_bound, CallError::StakeUnavailable)
+}
+
+/// Checks that `origin` can give up the old hotkey, and use the new one.
+fn check_keys(state: &dyn StateRead, origin: &AccountId, swap: &Swap<'_>) -> Result<(), CallError> {
+    let Swap { old, new, keep_stake, .. } = *swap;
+    let is_own = stakes::owner(state, old) == Some(*origin) && stakes::is_new_or_owned(state, new, origin);
+    ensure(is_own, CallError::NonAssociatedColdKey)?;
+    ensure(old != new, CallError::NewHotKeyIsSameWithOld)?;
+    let has_collateral = |netuid| collateral::collateral(state, netuid, old, origin).is_some();
+    let is_blocked = keep_stake
+        && added_params::runtime(state).collateral
+        && swap.netuids(state).into_iter().any(has_collateral);
+    ensure(!is_blocked, CallError::KeepStakeBlockedByCollateral)?;
+    check_hotkey(new)
+}
+
+/// Moves everything on one subnet.
+fn swap_on(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    swap: &Swap<'_>,
+    staying: Staying,
+    now: u64,
+) -> Result<(), CallError> {
+    let Swap { old, new, keep_stake, .. } = *swap;
+    if neurons::uid(state, netuid, old).is_some() {
+        stakes::redirect_auto_stake(state, netuid, old, new);
+    }
+    if neurons::uid(state, netuid, new).is_none() {
+        neurons::rename(state, netuid, old, new);
+    } else {
+        // Both hotkeys have a slot on root, and each keeps its slot. When a stranger registers a hotkey on root, that
+        // hotkey does not lend its stake weight to new subnets. `check` accepts a registered new hotkey only if this
+        // lending is off. The owner now uses the hotkey, so lending is turned on.
+        children::set_lends_to_new_subnets(state, new, true);
+    }
+    identities::rename(state, netuid, old, new);
+    for index in epochs::indices(state, netuid) {
+        commits::rename(state, index, old, new);
+    }
+    if staying.links.is_none_or(|first| netuid < first) {
+        children::rename(state, netuid, old, new)?;
+    }
+    let owned = subnets::subnet(state, netuid).filter(|subnet| subnet.owner_hotkey == Some(*old));
+    if staying.locks.is_none_or(|first| netuid < first) {
+        locks::swap_hotkey(state, netuid, old, new, now);
+    } else if owned.is_some() {
+        locks::swap_roles(state, netuid, old, new, now);
+    }
+    if let Some(subnet) = owned {
+        subnets::put_subnet(state, netuid, &Subnet { owner_hotkey: Some(*new), ..subnet });
+    }
+    if !keep_stake {
+        if netuid == ROOT {
+            move_claims(state, old, new, swap.netuid.is_none());
+            authorities::swap_hotkey(state, old, new);
+        }
+        stakes::keep_take(state, old, new);
+        stakes::move_stakes(state, netuid, old, new, swap.netuid.is_none());
+        collateral::swap_hotkey(state, netuid, old, new);
+        records::move_dividends(state, netuid, old, new);
+    }
+    Ok(())
+}
+
+/// Moves the unclaimed root dividends of the old hotkey's stakers. Coldkeys that already stake to the new hotkey get
+/// none of these dividends.
+fn move_claims(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId, replaces: bool) {
+    let others = stakes::stakers(state, ROOT, new);
+    let former = claims::former_stakers(state, old).flatten();
+    for coldkey in stakes::holders(state, ROOT, old).chain(former).collect::<BTreeSet<_>>() {
+        if !stakes::follow_swap(state, &coldkey, old, new, replaces) {
+            // This stake stays with the old hotkey, but its dividends move to the new hotkey. So the watermarks are
+            // adjusted as if the stake had been removed.
+            let stake = stakes::root_stake_of(state, old, &coldkey);
+            claims::root_stake_removed(state, old, &coldkey, stake);
+        }
+        claims::move_watermarks(state, (old, &coldkey), (new, &coldkey));
+    }
+    claims::move_rates(state, old, new);
+    for (coldkey, stake) in others {
+        claims::root_stake_added(state, new, &coldkey, Tao::new(stake.units()));
+    }
+}

@@ -1,0 +1,62 @@
+//! Weights and commits for several subnets in one call (yuma.md section 10).
+//!
+//! Each subnet is tried by itself, and its failure is only an event.
+//!
+//! Deviation: if no subnet succeeds, a native call fails with the first error. It has no fee, so it must not enter a
+//! block without an effect.
+
+use crate::calls::prelude::*;
+use taonet_subnets::yuma::Row;
+
+/// Makes the call for one subnet.
+type Make<'a> = &'a dyn Fn(&mut Overlay<'_>, &Call) -> CallResult;
+
+/// Sets weights openly on each subnet. A weight is a UID with a value.
+pub(crate) fn set(
+    state: &mut Overlay<'_>,
+    make: Make<'_>,
+    caller: Origin<'_>,
+    (netuids, weights, version_keys): (&[u16], &[Row], &[u64]),
+) -> CallResult {
+    ensure([weights.len(), version_keys.len()] == [netuids.len(); 2], CallError::InputLengthsUnequal)?;
+    let calls = netuids.iter().zip(weights).zip(version_keys).map(|((&netuid, row), &version_key)| {
+        let (uids, values) = row.iter().copied().unzip();
+        Call::SetWeights { netuid, uids, values, version_key }
+    });
+    each(state, make, caller, netuids, calls)
+}
+
+/// Commits to weights on each subnet.
+pub(crate) fn commit(
+    state: &mut Overlay<'_>,
+    make: Make<'_>,
+    caller: Origin<'_>,
+    (netuids, hashes): (&[u16], &[Hash]),
+) -> CallResult {
+    ensure(hashes.len() == netuids.len(), CallError::InputLengthsUnequal)?;
+    let call = |(&netuid, &hash): (&u16, &Hash)| Call::CommitWeights { netuid, mechanism: 0, hash };
+    each(state, make, caller, netuids, netuids.iter().zip(hashes).map(call))
+}
+
+fn each(
+    state: &mut Overlay<'_>,
+    make: Make<'_>,
+    caller: Origin<'_>,
+    netuids: &[u16],
+    calls: impl Iterator<Item = Call>,
+) -> CallResult {
+    let (mut events, mut failures) = (Vec::new(), Vec::new());
+    for (&netuid, call) in netuids.iter().zip(calls) {
+        match make(state, &call) {
+            Ok(more) => events.extend(more),
+            Err(error) => failures.push((netuid, error)),
+        }
+    }
+    let may_do_nothing = caller.is_extrinsic && !old_rules::extrinsics::refuses_free_failures(state);
+    if failures.len() == netuids.len() && !may_do_nothing {
+        return Err(failures.first().map_or(CallError::InvalidBatchLength, |(_, error)| *error));
+    }
+    events.extend(failures.into_iter().map(|(netuid, error)| Event::BatchWeightItemFailed { netuid, error }));
+    events.push(Event::BatchWeightsCompleted { netuids: netuids.to_vec(), hotkey: *caller.account });
+    Ok(events)
+}
