@@ -28,14 +28,14 @@
 
 use super::prelude::*;
 use crate::{
+    extensions::lifecycle,
     ledger::{
         accounts::subnet_account,
-        baskets, burned,
         claims::ROOT_RATES_PREFIX,
-        collateral, emission, null,
+        emission,
         stakes::STAKE_SHARES_PREFIX,
         subnets::{Dissolution, Remains},
-        swaps, tables,
+        tables,
     },
     params::SubnetParams,
 };
@@ -91,7 +91,6 @@ pub(super) fn count(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
     let mut at_once = CostMeter::new(meter.most.min(most_at_once(state)));
     count_entries(state, netuid, &mut at_once);
     meter.include(&at_once);
-    crate::extensions::baskets::count_sales(state, netuid, meter);
 }
 
 /// The maximum cost of a dissolution that happens in a single block: two fifths of the block's cost limit.
@@ -120,7 +119,7 @@ fn count_entries(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
 pub(super) fn dissolve(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     emission::empty_reservoir(state, netuid);
     let is_too_large = is_too_large(state, netuid);
-    let mut events = baskets::leave_subnet(state, netuid);
+    let mut events = lifecycle::leave_subnet(state, netuid);
     if is_too_large {
         start_dissolution(state, netuid);
     } else {
@@ -190,8 +189,7 @@ pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
         | locks::forget_some(state, netuid, PER_BLOCK)
         | children::forget_some(state, netuid, PER_BLOCK)
         | identities::forget_some(state, netuid, PER_BLOCK)
-        | collateral::forget_some(state, netuid, PER_BLOCK)
-        | swaps::forget_some(state, netuid, PER_BLOCK);
+        | lifecycle::forget_some(state, netuid, PER_BLOCK);
     if is_full { Vec::new() } else { dissolve_now(state, netuid) }
 }
 
@@ -217,10 +215,7 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     emission::forget_subnet(state, netuid);
     params::forget_subnet(state, netuid);
     added_params::forget_subnet(state, netuid);
-    burned::forget_subnet(state, netuid);
-    collateral::forget_some(state, netuid, usize::MAX);
-    null::forget_subnet(state, netuid);
-    swaps::forget_subnet(state, netuid);
+    lifecycle::forget_subnet(state, netuid);
     let had_identity = identities::forget_subnet(state, netuid);
     subnets::remove(state, netuid, &remains);
     let identity_removed = had_identity.then_some(Event::SubnetIdentityRemoved { netuid });

@@ -17,16 +17,7 @@ use super::{
     prelude::*,
 };
 use crate::{
-    call::stake_flow::Kind,
-    extensions::{
-        baskets, null, root_seats,
-        swaps::{
-            coldkey as swap_coldkey,
-            hotkey::{self as swap_hotkey, Swap},
-        },
-    },
-    ledger::{governance::HOLDERS, swaps},
-    params::ParamId,
+    call::stake_flow::Kind, extensions::restrictions, ledger::governance::HOLDERS, params::ParamId,
     transaction::Body,
 };
 use std::collections::BTreeSet;
@@ -103,39 +94,17 @@ pub fn count_entries(
     }
     let now = block.number;
     let mut meter = CostMeter::new(most);
-    baskets::count(state, origin, call, &mut meter);
-    null::count_neurons(state, call, &mut meter);
+    restrictions::count_entries(state, now, origin, call, &mut meter);
     match call {
-        Call::SwapHotkey { hotkey: old, new_hotkey: new, netuid } => {
-            let swap = Swap { old, new, netuid: *netuid, keep_stake: false };
-            swap_hotkey::count(state, now, origin, &swap, &mut meter);
-        }
-        Call::SwapHotkeyV2 { hotkey: old, new_hotkey: new, netuid, keep_stake } => {
-            let swap = Swap { old, new, netuid: *netuid, keep_stake: *keep_stake };
-            swap_hotkey::count(state, now, origin, &swap, &mut meter);
-        }
-        // The first announcement checks that the swap will fit into a block. That check reads the root dividends of the
-        // signer's hotkeys.
-        Call::AnnounceColdkeySwap { .. } if swaps::announcement(state, origin).is_none() => {
-            count_dividends(state, stakes::staking_hotkeys(state, origin), &mut meter);
-        }
-        Call::SwapColdkeyAnnounced { new_coldkey }
-            if swap_coldkey::check_announced(state, now, origin, new_coldkey).is_ok() =>
-        {
-            swap_coldkey::count(state, origin, &mut meter);
-        }
-        Call::SwapColdkey { old_coldkey, .. } if ensure_sudo(state, Origin::key(origin)).is_ok() => {
-            swap_coldkey::count(state, old_coldkey, &mut meter);
-        }
         Call::RegisterNetwork { hotkey } | Call::RegisterNetworkWithIdentity { hotkey, .. } => {
             if create::check_creator(state, now, origin, hotkey).is_ok()
                 && let Ok((_, Number::Of(netuid))) = create::check_creation(state, now, origin)
             {
-                dissolve::count(state, netuid, &mut meter);
+                count_dissolution(state, netuid, &mut meter);
             }
         }
         Call::DissolveNetwork { netuid } if ensure_sudo(state, Origin::key(origin)).is_ok() => {
-            dissolve::count(state, *netuid, &mut meter);
+            count_dissolution(state, *netuid, &mut meter);
         }
         // Raising the minimum nomination sells every nomination below it, so any stake may be affected. If the change
         // comes from a governance proposal (origin `HOLDERS`), these sales run outside any transaction. Counting them
@@ -146,7 +115,6 @@ pub fn count_entries(
             meter.add(PER_SALE, state.scan(&[stakes::STAKE_SHARES_PREFIX]));
         }
         Call::ClaimRoot { subnets } => count_claim(state, origin, subnets, &mut meter),
-        Call::RootRegister { .. } => root_seats::count(state, &mut meter),
         // With this call, a hotkey can remove its own owner. That is forbidden if the hotkey is a neuron or an owner
         // hotkey on any subnet, so the call reads all subnets.
         Call::TryAssociateHotkey { hotkey } if hotkey == origin => meter.add(1, subnets::netuids(state)),
@@ -157,6 +125,11 @@ pub fn count_entries(
         _ => {}
     }
     meter.total().ok_or(meter.entries)
+}
+
+fn count_dissolution(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
+    dissolve::count(state, netuid, meter);
+    restrictions::count_dissolution(state, netuid, meter);
 }
 
 /// Counts a coldkey's hotkeys, except the first `FEW_HOTKEYS`. A call that removes stake may read all hotkeys of the
@@ -186,7 +159,7 @@ pub(crate) fn cost_of_fee_check(state: &dyn StateRead, body: &Body) -> u64 {
 }
 
 /// Counts the root dividends of `hotkeys`, for a call that reads them and does not change them.
-fn count_dividends(state: &dyn StateRead, hotkeys: Vec<AccountId>, meter: &mut CostMeter) {
+pub(crate) fn count_dividends(state: &dyn StateRead, hotkeys: Vec<AccountId>, meter: &mut CostMeter) {
     let dividends = hotkeys.into_iter().flat_map(|hotkey| claims::rates(state, &hotkey));
     meter.add(2, dividends.skip(FEW_DIVIDENDS));
 }

@@ -3,9 +3,11 @@
 //! Each subject has a folder. Its `mod.rs` has the calls, `tables.rs` the tables, and `tests.rs` the tests. A subject
 //! without calls has its tables in `mod.rs`. `calls/dispatch.rs` routes the calls, and `ledger/mod.rs` lists the tables.
 //!
-//! The files beside this one ask all extensions on behalf of the minimal chain.
+//! The minimal chain asks all extensions through three files: `hooks.rs` has what they add to admission and to a block,
+//! `restrictions.rs` what they forbid and what they cost, and `lifecycle.rs` what they forget, rename and check.
 
 pub mod hooks;
+pub(crate) mod lifecycle;
 pub(crate) mod restrictions;
 
 pub(crate) mod baskets;

@@ -6,8 +6,15 @@
 
 use super::{protection, proxies};
 use crate::{
-    calls::prelude::*,
-    extensions::substrate::free_failures,
+    calls::{entries::count_dividends, prelude::*},
+    extensions::{
+        baskets, null, root_seats,
+        substrate::free_failures,
+        swaps::{
+            coldkey,
+            hotkey::{self, Swap},
+        },
+    },
     ledger::{governance, guards, params::Limits, swaps},
     transaction::Body,
 };
@@ -109,6 +116,48 @@ pub(crate) fn own_fee(limits: &Limits, call: &Call) -> Option<Tao> {
 /// predict whether the swap will succeed, but does not count its entries, so their cost must not make the swap fail.
 pub(crate) const fn may_underpay(call: &Call) -> bool {
     matches!(call, Call::SwapColdkeyAnnounced { .. })
+}
+
+/// Adds the entries that the extensions read or move for a call of `origin` (`calls/entries.rs`).
+pub(crate) fn count_entries(
+    state: &dyn StateRead,
+    now: u64,
+    origin: &AccountId,
+    call: &Call,
+    meter: &mut CostMeter,
+) {
+    baskets::count(state, origin, call, meter);
+    null::count_neurons(state, call, meter);
+    match call {
+        Call::SwapHotkey { hotkey: old, new_hotkey: new, netuid } => {
+            let swap = Swap { old, new, netuid: *netuid, keep_stake: false };
+            hotkey::count(state, now, origin, &swap, meter);
+        }
+        Call::SwapHotkeyV2 { hotkey: old, new_hotkey: new, netuid, keep_stake } => {
+            let swap = Swap { old, new, netuid: *netuid, keep_stake: *keep_stake };
+            hotkey::count(state, now, origin, &swap, meter);
+        }
+        // The first announcement checks that the swap will fit into a block. That check reads the root dividends of the
+        // signer's hotkeys.
+        Call::AnnounceColdkeySwap { .. } if swaps::announcement(state, origin).is_none() => {
+            count_dividends(state, stakes::staking_hotkeys(state, origin), meter);
+        }
+        Call::SwapColdkeyAnnounced { new_coldkey }
+            if coldkey::check_announced(state, now, origin, new_coldkey).is_ok() =>
+        {
+            coldkey::count(state, origin, meter);
+        }
+        Call::SwapColdkey { old_coldkey, .. } if ensure_sudo(state, Origin::key(origin)).is_ok() => {
+            coldkey::count(state, old_coldkey, meter);
+        }
+        Call::RootRegister { .. } => root_seats::count(state, meter),
+        _ => {}
+    }
+}
+
+/// Adds the entries that the extensions move when a subnet is dissolved.
+pub(crate) fn count_dissolution(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
+    baskets::count_sales(state, netuid, meter);
 }
 
 /// What a fee of `alpha` counts for against [`max_fee`], tip included.

@@ -30,13 +30,12 @@
 
 use super::{
     accounts::{self, EXISTENTIAL_DEPOSIT},
-    authorities, baskets, burned, channels,
+    authorities,
     children::{CHILDREN, Link, PARENTS},
     claims::{self, CLAIMANT_INDICES, CLAIMANTS},
-    epochs, issuance,
+    epochs, issuance, lifecycle,
     locks::{self, LOCKERS},
     neurons::{self, UIDS},
-    proposals,
     stakes::{self, AUTO_STAKE, OWNED, OWNERS, SHARE_ORDER, STAKE_POOLS, STAKE_SHARES},
     subnets::{self, CREATIONS, REMAINS, ROOT, SubnetState},
     tables,
@@ -64,11 +63,9 @@ pub fn violations(state: &dyn StateRead) -> Vec<Error> {
     found.extend(slot_violations(state));
     found.extend(link_violations(state));
     found.extend(lock_violations(state));
-    found.extend(super::collateral::violations(state));
     found.extend(claimant_violation(state));
-    found.extend(baskets::violations(state));
     found.extend(authority_violations(state));
-    found.extend(proposals::violations(state));
+    found.extend(lifecycle::violations(state));
     found.extend(leftovers(state));
     found
 }
@@ -122,7 +119,7 @@ fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> 
         subnet.pending.owner,
         claims::unclaimed(state, netuid),
         subnet.protocol_alpha,
-        burned::relied_on(state, netuid),
+        lifecycle::owed_alpha(state, netuid),
     ];
     let owed = parts.into_iter().fold(Alpha::ZERO, Alpha::saturating_add);
     let alpha_out = subnet.alpha_out.saturating_add(subnet.totals.recycled_and_paid);
@@ -237,10 +234,12 @@ fn leftovers(state: &dyn StateRead) -> Vec<Error> {
 /// Whether the table with this prefix may keep entries of a dissolved subnet. Two kinds of entries may stay: entries
 /// that the next subnet with this netuid inherits, and shares in empty pools.
 fn outlives(state: &dyn StateRead, prefix: u8, netuid: u16) -> bool {
-    let inherited = [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix(), channels::CHANNELS_PREFIX];
+    let inherited = [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix()];
     let shares = [STAKE_POOLS.prefix(), STAKE_SHARES.prefix(), SHARE_ORDER.prefix()];
     let is_empty = || stakes::share_pools(state, netuid).iter().all(|(_, pool)| pool.value.is_zero());
-    inherited.contains(&prefix) || shares.contains(&prefix) && is_empty()
+    inherited.contains(&prefix)
+        || lifecycle::INHERITED_TABLES.contains(&prefix)
+        || shares.contains(&prefix) && is_empty()
 }
 
 #[cfg(test)]

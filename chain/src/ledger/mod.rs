@@ -54,7 +54,7 @@ pub use crate::extensions::{
 };
 pub use crate::state::table::Keys;
 
-use crate::state::table::TableInfo;
+use crate::{extensions::lifecycle, state::table::TableInfo};
 
 macro_rules! modules_with_tables {
     ($($module:ident),*) => {

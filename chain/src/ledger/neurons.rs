@@ -10,7 +10,7 @@
 use crate::{
     call::{AxonInfo, MAX_CERTIFICATE_BYTES, PrometheusInfo},
     crypto::AccountId,
-    ledger::{evm_keys, voting_power},
+    ledger::lifecycle,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -157,8 +157,7 @@ pub(crate) fn rename(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new:
     AXONS.rename(state, &(netuid, *old), &(netuid, *new));
     PROMETHEUS.rename(state, &(netuid, *old), &(netuid, *new));
     CERTIFICATES.rename(state, &(netuid, *old), &(netuid, *new));
-    evm_keys::rename(state, netuid, old, new);
-    voting_power::rename(state, netuid, old, new);
+    lifecycle::rename_neuron(state, netuid, old, new);
 }
 
 pub(crate) fn serve_axon(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, axon: &Axon) {
@@ -185,7 +184,7 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
         forget(state, netuid, &neuron.hotkey);
     }
     NEURONS.remove(state, &netuid);
-    voting_power::forget_subnet(state, netuid);
+    lifecycle::forget_slots(state, netuid);
 }
 
 /// Removes the UID, the addresses and the certificate of a hotkey that loses its slot. Under runtime 495, its
@@ -198,7 +197,7 @@ fn forget(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
     AXONS.remove(state, &(netuid, *hotkey));
     PROMETHEUS.remove(state, &(netuid, *hotkey));
     CERTIFICATES.remove(state, &(netuid, *hotkey));
-    evm_keys::take(state, netuid, hotkey);
+    lifecycle::forget_neuron(state, netuid, hotkey);
 }
 
 fn put(state: &mut Overlay<'_>, netuid: u16, all: &Vec<Neuron>, uid: u16, hotkey: &AccountId) {

@@ -1,0 +1,74 @@
+//! What the extensions forget, rename, count and check when the minimal chain changes or checks its own tables.
+//!
+//! An extension that stores something for a subnet or a neuron adds a line to these functions. They use only the
+//! extensions' tables, so the ledger can call them. The cost of a call's entries is counted in `restrictions.rs`.
+
+use super::{
+    baskets::tables as baskets,
+    burned,
+    channels::tables::CHANNELS_PREFIX,
+    collateral::tables as collateral,
+    for_contracts::{evm_keys, voting_power},
+    null::tables as null,
+    proposals::tables as proposals,
+    swaps::tables as swaps,
+};
+use crate::{
+    Error,
+    crypto::AccountId,
+    event::Event,
+    state::{Overlay, StateRead},
+};
+use taonet_subnets::amount::Alpha;
+
+/// The tables whose entries stay when a subnet is dissolved, by their first byte. The next subnet with its netuid
+/// inherits them.
+pub(crate) const INHERITED_TABLES: [u8; 1] = [CHANNELS_PREFIX];
+
+/// A hotkey loses its slot.
+pub(crate) fn forget_neuron(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
+    evm_keys::take(state, netuid, hotkey);
+}
+
+/// A new hotkey takes the place of an old one on a subnet.
+pub(crate) fn rename_neuron(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
+    evm_keys::rename(state, netuid, old, new);
+    voting_power::rename(state, netuid, old, new);
+}
+
+/// The dissolution of a subnet begins. Its pool still trades.
+pub(crate) fn leave_subnet(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
+    baskets::leave_subnet(state, netuid)
+}
+
+/// A dissolution takes several blocks. Removes up to `most` entries from each long table, and returns whether some may
+/// be left.
+pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
+    collateral::forget_some(state, netuid, most) | swaps::forget_some(state, netuid, most)
+}
+
+/// The dissolution of a subnet ends.
+pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
+    burned::forget_subnet(state, netuid);
+    collateral::forget_some(state, netuid, usize::MAX);
+    null::forget_subnet(state, netuid);
+    swaps::forget_subnet(state, netuid);
+}
+
+/// All slots of a subnet are removed.
+pub(crate) fn forget_slots(state: &mut Overlay<'_>, netuid: u16) {
+    voting_power::forget_subnet(state, netuid);
+}
+
+/// The alpha outside a subnet's pool that the extensions count on.
+pub(crate) fn owed_alpha(state: &dyn StateRead, netuid: u16) -> Alpha {
+    burned::relied_on(state, netuid)
+}
+
+/// The violated invariants of the extensions.
+pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
+    let mut found = Vec::from_iter(collateral::violations(state));
+    found.extend(baskets::violations(state));
+    found.extend(proposals::violations(state));
+    found
+}
