@@ -18,6 +18,7 @@
 //! them. [`execute_with`] lets the caller say which signatures have already been checked.
 
 mod run;
+mod space;
 
 use crate::{
     Error,

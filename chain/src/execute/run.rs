@@ -1,42 +1,34 @@
 //! A block while it is being executed.
 //!
-//! Limits:
-//! 1. A block has a limit on bytes and a limit on *cost*, a measure of work. The *base cost* of a transaction is
-//!    `max(cost of its call, cost of its bytes)`. Some calls also pay an *entry cost* for the state entries that they
-//!    touch ([`crate::fees::cost_of_entries`]).
-//! 2. Calls without a fee can use at most half of a block, so that transactions with a fee always have the other half.
-//! 3. Only the base cost decides whether a transaction fits into the block. Computing the entry cost takes time, and
-//!    nobody would pay for that time if the transaction were then left out. As a result, the entry cost of the last
-//!    transaction can take the block over its cost limit. The total always stays below twice the limit.
-//! 4. Some transactions pay their fee out of a stake. One trade can lower the alpha price so far that thousands of
-//!    these transactions can no longer pay. Checking and rejecting them takes time and earns no fee. So each check is
-//!    assigned a cost ([`calls::cost_of_fee_check`]), and the total is capped at `block_cost`. Once the cap is reached,
-//!    the proposer skips every transaction whose fee might have to come from a stake.
-//! 5. An extension that runs transactions itself can have a further limit, its [`Budget`].
-//! 6. Only a few calls without a fee may fail in a block ([`FreeFailures`]).
+//! The proposer *keeps* the evidence and the transactions that are valid and fit ([`BlockSpace`]). A voter demands that
+//! *all* of them do. Both execute a transaction with the same function, `transaction`, which has three outcomes:
+//! 1. The call succeeds. The signer pays the fee and uses up the nonce.
+//! 2. The call fails. The signer pays the fee and uses up the nonce, and nothing else changes.
+//! 3. The transaction is invalid. Nothing changes, and no block may contain it.
+//!
+//! A call without a fee must succeed, because nobody would pay for its failure. `require_success` has that rule.
 
-use super::{MAX_EVIDENCE, Outcome, Replay, Waiting};
+use super::{MAX_EVIDENCE, Outcome, Replay, Waiting, space::BlockSpace};
 use crate::{
     Error,
     admit::{self, InvalidTransaction},
     block::{BlockContext, Receipt},
-    calls,
+    calls::{self, prelude::CallResult},
     crypto::Hash,
-    error::CallError,
     event::Event,
     extensions::{
-        hooks::{self, Budget, FreeFailures},
+        hooks::{self, FreeFailures, Ran},
         restrictions,
     },
-    fees,
+    fees::{self, EntryCost},
     ledger::{
         accounts, authorities,
         epochs::EpochFunction,
-        params::{self, Limits, Settings},
+        params::{self, Settings},
     },
     state::{Overlay, StateRead, movements::Movement, tree::Tree},
     step::{self, StepObserver},
-    transaction::{Body, MAX_TRANSACTION_BYTES, Transaction},
+    transaction::{Body, Transaction},
     vote::{Evidence, Network},
 };
 use std::cell::Cell;
@@ -50,8 +42,8 @@ pub(super) struct Run<'a> {
     timestamp_ms: u64,
     events: Vec<Event>,
     receipts: Vec<Receipt>,
-    room: BlockSpace,
-    /// What the proposer has spent so far on checking whether stakes can pay fees (limit 4).
+    space: BlockSpace,
+    /// What the proposer has spent so far on checking whether stakes can pay fees.
     fee_checks: Cell<u64>,
     failures: FreeFailures,
 }
@@ -68,21 +60,15 @@ impl<'a> Run<'a> {
         // evidence can remove an authority from the stored set.
         let missed = authorities::note_proposer(&mut state, &network.genesis, &block);
         let settings = params::settings(&state);
-        let room = BlockSpace {
-            limits: settings.limits,
-            all: Used::default(),
-            free: Used::default(),
-            budget: Budget::new(&settings),
-        };
         Run {
             network,
             state,
+            space: BlockSpace::new(&settings),
             settings,
             block,
             timestamp_ms,
             events: missed.into_iter().collect(),
             receipts: Vec::new(),
-            room,
             fee_checks: Cell::new(0),
             failures: FreeFailures::default(),
         }
@@ -158,21 +144,24 @@ impl<'a> Run<'a> {
         let mut was_taken = true;
         // Once the block is nearly full, the loop stops at the first transaction that cannot be included.
         while let Some(transaction) = waiting.next(was_taken, &|next| {
-            (self.room.is_nearly_full() || self.room.after(&self.state, next).is_some())
+            (self.space.is_nearly_full() || self.space.fits(&self.state, next))
                 && self.may_check_fee(&next.body)
         }) {
             was_taken = self.try_transaction(&transaction);
             if was_taken {
                 kept.push(transaction);
-            } else if self.room.is_nearly_full() {
+            } else if self.space.is_nearly_full() {
                 break;
             }
         }
         kept
     }
 
-    /// Whether the proposer can afford to check the fee of a waiting transaction (limit 4). Always true if the fee is
-    /// certain to be paid in TAO.
+    /// Whether the proposer can afford to check the fee of a waiting transaction.
+    ///
+    /// Some transactions pay their fee out of a stake. One trade can lower the alpha price so far that thousands of
+    /// them can no longer pay, and rejecting them takes time and earns no fee. So each such check has a cost. Once the
+    /// total is above `block_cost`, the proposer takes only transactions that are certain to pay in TAO.
     fn may_check_fee(&self, body: &Body) -> bool {
         if fees::surely_pays_in_tao(&self.state, &self.settings, body) {
             return true;
@@ -186,9 +175,7 @@ impl<'a> Run<'a> {
 
     /// Executes a transaction if it is valid and fits into the block. Returns whether the transaction was executed.
     fn try_transaction(&mut self, transaction: &Transaction) -> bool {
-        self.room
-            .after(&self.state, transaction)
-            .is_some_and(|room| self.transaction(transaction, transaction.id(), room).is_ok())
+        self.space.fits(&self.state, transaction) && self.transaction(transaction, transaction.id()).is_ok()
     }
 
     /// Executes all transactions, given with their ids. `is_checked` returns whether the signature of a transaction is
@@ -203,75 +190,56 @@ impl<'a> Run<'a> {
             if !is_checked(id) && !transaction.verify() {
                 return Err(Error::Transaction(index, InvalidTransaction::BadSignature));
             }
-            let room = self.room.after(&self.state, transaction).ok_or(Error::BlockTooLarge)?;
-            self.transaction(transaction, *id, room).map_err(|error| Error::Transaction(index, error))?;
+            if !self.space.fits(&self.state, transaction) {
+                return Err(Error::BlockTooLarge);
+            }
+            self.transaction(transaction, *id).map_err(|error| Error::Transaction(index, error))?;
         }
         Ok(())
     }
 
-    /// Executes a transaction that fits and whose signature is valid. An invalid transaction changes nothing. If the
-    /// call fails, the transaction only pays its fee and uses up its nonce. `room` is the block's space after adding
-    /// the transaction's size and base cost.
-    fn transaction(
-        &mut self,
-        transaction: &Transaction,
-        id: Hash,
-        room: BlockSpace,
-    ) -> Result<(), InvalidTransaction> {
-        let body = &transaction.body;
+    /// Executes a transaction that fits and whose signature is valid. An invalid transaction changes nothing.
+    fn transaction(&mut self, transaction: &Transaction, id: Hash) -> Result<(), InvalidTransaction> {
         hooks::check_transaction(&self.state, self.block.number, transaction)?;
-        let fee = admit::check(&self.state, self.block.number, body, 0)?;
+        let fee = admit::check(&self.state, self.block.number, &transaction.body, 0)?;
+        let is_free = calls::is_free(&self.state, &transaction.body.call);
+        // An extension runs its own kind of transaction whole, with the nonce and the fee.
         let now = (self.block, self.timestamp_ms);
-        if let Some(ran) = hooks::run(&mut self.state, now, &mut self.room.budget, transaction, fee)? {
-            self.room.all = self.room.all.with(transaction.size() as u64, ran.cost);
-            self.record(id, ran.result, ran.fee, ran.events);
-            return Ok(());
-        }
-        let entries = fees::cost_of_entries(&self.state, &self.block, body);
+        let ran = match hooks::run(&mut self.state, now, &mut self.space.budget, transaction, fee)? {
+            Some(ran) => ran,
+            None => self.pay_and_dispatch(transaction, fee)?,
+        };
+        self.space.add(transaction, ran.cost, is_free);
+        self.record(id, ran);
+        Ok(())
+    }
+
+    /// Uses up the nonce, takes the fee, and makes the call. A failed call still pays its fee.
+    fn pay_and_dispatch(&mut self, transaction: &Transaction, fee: Tao) -> Result<Ran, InvalidTransaction> {
+        let (body, block, position) = (&transaction.body, self.block, self.receipts.len());
+        let entries = fees::cost_of_entries(&self.state, &block, body);
         let needed = fees::with_entries(&self.state, body, fee, entries);
-        let (block, must_succeed) = (self.block, admit::must_succeed(&self.state, body));
-        let (fee, of_fee, result) = self.state.attempt(|state| {
+        let must_succeed = admit::must_succeed(&self.state, body);
+        // An error of the attempt makes the transaction invalid, and undoes the nonce and the fee.
+        self.state.attempt(|state| {
             accounts::count_transaction(state, &body.signer);
-            let (paid, of_fee) = fees::pay(state, &block, body, needed)
+            let (fee, fee_event) = fees::pay(state, &block, body, needed)
                 .map_err(|balance| InvalidTransaction::CannotPayFee { needed, balance })?;
             state.record([Movement::EndOfFee]);
-            let result = match entries.error {
-                Some(error) => Err(error),
-                None => calls::check_price_signed(state, body)
-                    .and_then(|()| hooks::dispatch(state, &block, transaction, self.receipts.len())),
-            };
-            if must_succeed && self.failures.take(state, block.number, transaction, &result) {
-                return Ok((paid, of_fee, result));
+
+            let mut result = dispatch(state, &block, transaction, entries, position);
+            if must_succeed && !self.failures.take(state, block.number, transaction, &result) {
+                result = require_success(state, block.number, body, entries, result)?;
             }
-            let result = result
-                .and_then(|events| restrictions::check_outcome(state, &body.call, &events).map(|()| events));
-            match result {
-                Err(error) if must_succeed && entries.units == 0 => {
-                    return Err(InvalidTransaction::Call(error));
-                }
-                // Normally a failed `must_succeed` call is left out of the block. But here the node has already counted
-                // the call's state entries, so the call is included and the signer pays for that work.
-                Err(_) if must_succeed => restrictions::count_failure(state, block.number, &body.signer),
-                _ => {}
-            }
-            Ok((paid, of_fee, result))
-        })?;
-        let (result, events) = match result {
-            Ok(events) => (Ok(()), events),
-            Err(error) => (Err(error), Vec::new()),
-        };
-        self.room = BlockSpace { all: room.all.with(0, entries.units), ..room };
-        self.record(id, result, fee, of_fee.into_iter().chain(events));
-        Ok(())
+
+            let mut events = Vec::from_iter(fee_event);
+            let result = result.map(|of_call| events.extend(of_call));
+            Ok(Ran { result, events, fee, cost: body.cost().saturating_add(entries.units) })
+        })
     }
 
-    fn record(
-        &mut self,
-        transaction: Hash,
-        result: Result<(), CallError>,
-        fee: Tao,
-        events: impl IntoIterator<Item = Event>,
-    ) {
+    /// Writes the receipt of a transaction, and adds its events to those of the block.
+    fn record(&mut self, transaction: Hash, Ran { result, fee, events, .. }: Ran) {
         let first_event = u32::try_from(self.events.len()).unwrap_or(u32::MAX);
         self.events.extend(events);
         let end = u32::try_from(self.events.len()).unwrap_or(u32::MAX);
@@ -281,53 +249,39 @@ impl<'a> Run<'a> {
     }
 }
 
-/// Tracks how much of a block's capacity its transactions have used.
-#[derive(Clone, Copy, Debug)]
-struct BlockSpace {
-    limits: Limits,
-    all: Used,
-    free: Used,
-    budget: Budget,
+/// Makes the call of a transaction, unless its entries cost too much, or it would pay a price that was not signed.
+fn dispatch(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    transaction: &Transaction,
+    entries: EntryCost,
+    position: usize,
+) -> CallResult {
+    if let Some(error) = entries.error {
+        return Err(error);
+    }
+    calls::check_price_signed(state, &transaction.body)?;
+    hooks::dispatch(state, block, transaction, position)
 }
 
-#[derive(Clone, Copy, Debug, Default)]
-struct Used {
-    bytes: u64,
-    cost: u64,
-}
-
-impl Used {
-    fn with(self, bytes: u64, cost: u64) -> Used {
-        Used { bytes: self.bytes.saturating_add(bytes), cost: self.cost.saturating_add(cost) }
+/// The rule for a call that must succeed: if it has failed, its transaction is invalid. The few failures that a block
+/// takes for free ([`FreeFailures`]) do not come here.
+///
+/// There is one exception. If the node has counted the call's entries, the call enters the block, so that the signer
+/// pays for that work.
+fn require_success(
+    state: &mut Overlay<'_>,
+    now: u64,
+    body: &Body,
+    entries: EntryCost,
+    result: CallResult,
+) -> Result<CallResult, InvalidTransaction> {
+    let result =
+        result.and_then(|events| restrictions::check_outcome(state, &body.call, &events).map(|()| events));
+    match result {
+        Ok(_) => {}
+        Err(error) if entries.units == 0 => return Err(InvalidTransaction::Call(error)),
+        Err(_) => restrictions::count_failure(state, now, &body.signer),
     }
-
-    /// Whether bytes and cost are within the limits divided by `divisor`.
-    fn fits(self, limits: &Limits, divisor: u64) -> bool {
-        self.bytes <= limits.block_bytes / divisor && self.cost <= limits.block_cost / divisor
-    }
-}
-
-impl BlockSpace {
-    /// The block's space after adding a transaction, without the transaction's entry cost; `None` if the transaction
-    /// does not fit.
-    fn after(&self, state: &dyn StateRead, transaction: &Transaction) -> Option<BlockSpace> {
-        let (size, cost) = (transaction.size(), transaction.body.cost());
-        let all = self.all.with(size as u64, cost);
-        let free = match calls::is_free(state, &transaction.body.call) {
-            true => self.free.with(size as u64, cost),
-            false => self.free,
-        };
-        let fits = size <= MAX_TRANSACTION_BYTES
-            && self.budget.covers(transaction)
-            && all.fits(&self.limits, 1)
-            && free.fits(&self.limits, 2);
-        fits.then_some(BlockSpace { all, free, ..*self })
-    }
-
-    /// Whether the block has used more than 98% of its byte limit or of its cost limit. It is then not worth looking
-    /// for smaller transactions.
-    fn is_nearly_full(&self) -> bool {
-        let Limits { block_bytes, block_cost, .. } = self.limits;
-        !self.all.with(block_bytes / 50, block_cost / 50).fits(&self.limits, 1)
-    }
+    Ok(result)
 }

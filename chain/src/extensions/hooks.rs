@@ -208,7 +208,7 @@ impl Budget {
     }
 }
 
-/// The result of a transaction that an extension has run.
+/// The result of a transaction that has run.
 pub(crate) struct Ran {
     pub(crate) result: Result<(), CallError>,
     pub(crate) events: Vec<Event>,
