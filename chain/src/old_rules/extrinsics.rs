@@ -3,32 +3,17 @@
 use super::{Correction, lacks};
 use crate::state::StateRead;
 
-/// Extrinsics lack the signed extension `CheckMetadataHash`.
-pub(crate) fn are_short(state: &dyn StateRead) -> bool {
-    lacks(state, Correction::PublicExtrinsics)
-}
-
-/// The mempool checks an extrinsic like any other transaction.
-pub(crate) fn skips_pool_checks(state: &dyn StateRead) -> bool {
-    lacks(state, Correction::PoolChecks)
-}
-
-/// An extrinsic without a fee enters a block only if its call succeeds, and the mempool does not check a take.
-pub(crate) fn refuses_free_failures(state: &dyn StateRead) -> bool {
-    lacks(state, Correction::FreeFailures)
-}
-
-/// The calls of `Balances` and `SafeMode` have only the checks of native calls.
-pub(crate) fn skips_substrate_checks(state: &dyn StateRead) -> bool {
-    lacks(state, Correction::SubstrateChecks)
-}
-
-/// A coldkey that has announced a swap cannot use the MEV shield, even when the swap is due.
-pub(crate) fn refuses_shielded_swaps(state: &dyn StateRead) -> bool {
-    lacks(state, Correction::ShieldedSwaps)
-}
-
-/// `serve_axon_tls` pays a fee if its certificate is too long.
-pub(crate) fn charges_long_certificates(state: &dyn StateRead) -> bool {
-    lacks(state, Correction::FreeCertificates)
+flags! {
+    /// Extrinsics lack the signed extension `CheckMetadataHash`.
+    are_short until PublicExtrinsics;
+    /// The mempool checks an extrinsic like any other transaction.
+    skips_pool_checks until PoolChecks;
+    /// An extrinsic without a fee enters a block only if its call succeeds, and the mempool does not check a take.
+    refuses_free_failures until FreeFailures;
+    /// The calls of `Balances` and `SafeMode` have only the checks of native calls.
+    skips_substrate_checks until SubstrateChecks;
+    /// A coldkey that has announced a swap cannot use the MEV shield, even when the swap is due.
+    refuses_shielded_swaps until ShieldedSwaps;
+    /// `serve_axon_tls` pays a fee if its certificate is too long.
+    charges_long_certificates until FreeCertificates;
 }

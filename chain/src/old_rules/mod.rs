@@ -9,6 +9,17 @@
 //! 2. What a function does without its correction never changes, even if it is a copy of a rule that has moved on.
 //! 3. These files use the ledger, and nothing above it. Those that the ledger itself asks use only the revision.
 
+/// Declares the old rules that are a mere yes or no. A row `name until Correction` is a function of the state, which is
+/// true on a network that lacks the correction.
+macro_rules! flags {
+    ($($(#[$doc:meta])* $name:ident until $correction:ident;)*) => {$(
+        $(#[$doc])*
+        pub(crate) fn $name(state: &dyn StateRead) -> bool {
+            lacks(state, Correction::$correction)
+        }
+    )*};
+}
+
 pub(crate) mod block_step;
 pub(crate) mod coldkey_swaps;
 pub(crate) mod extrinsics;

@@ -9,6 +9,13 @@ use crate::{
     state::StateRead,
 };
 
+flags! {
+    /// No bound has an error of its own. [`check_consistent`] finds the conflicts afterwards.
+    checks_only_range until SetterChecks;
+    /// `SubnetDoesNotExist` and `InvalidValue` keep their names, whatever the call and its origin.
+    has_plain_errors until SetterChecks;
+}
+
 fn is_old(state: &dyn StateRead) -> bool {
     lacks(state, Correction::SetterChecks)
 }
@@ -49,11 +56,6 @@ pub(crate) fn terms(state: &dyn StateRead, netuid: u16, param: &Param) -> Option
     })
 }
 
-/// No bound has an error of its own. [`check_consistent`] finds the conflicts afterwards.
-pub(crate) fn checks_only_range(state: &dyn StateRead) -> bool {
-    is_old(state)
-}
-
 /// A new value that conflicts with the subnet's other `values` or its neurons is an `InvalidValue`. `shared_uids` is
 /// the most UIDs that all mechanisms can have together.
 pub(crate) fn check_consistent(
@@ -87,9 +89,4 @@ pub(crate) fn check_consistent(
 /// A new factor of the minimum nomination is compared with the old factor, and not with the old minimum in RAO.
 pub(crate) fn min_nomination(state: &dyn StateRead, before: &NetworkParams) -> Option<u64> {
     is_old(state).then_some(before.nominator_min_required_stake)
-}
-
-/// `SubnetDoesNotExist` and `InvalidValue` keep their names, whatever the call and its origin.
-pub(crate) fn has_plain_errors(state: &dyn StateRead) -> bool {
-    is_old(state)
 }

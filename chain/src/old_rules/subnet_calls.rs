@@ -12,6 +12,13 @@ use crate::{
 };
 use taonet_subnets::amount::Tao;
 
+flags! {
+    /// A registration with a price of 0 tries to pay it, and fails.
+    refuses_free_slots until SubnetChecks;
+    /// Governance can dissolve a subnet that is being dissolved.
+    may_dissolve_again until SubnetChecks;
+}
+
 fn is_old(state: &dyn StateRead) -> bool {
     lacks(state, Correction::SubnetChecks)
 }
@@ -23,11 +30,6 @@ pub(crate) fn check_limit_on_root(state: &dyn StateRead, netuid: u16, limit: Tao
         !(netuid == ROOT && is_old(state) && is_too_expensive()),
         CallError::RegistrationPriceLimitExceeded,
     )
-}
-
-/// A registration with a price of 0 tries to pay it, and fails.
-pub(crate) fn refuses_free_slots(state: &dyn StateRead) -> bool {
-    is_old(state)
 }
 
 /// The error for a coldkey that cannot pay for a slot on root.
@@ -50,9 +52,4 @@ pub(crate) fn check_slot_for_prometheus(
 /// `associate_evm_key` first checks that the hotkey has an owner.
 pub(crate) fn check_owner_for_evm_key(state: &dyn StateRead, hotkey: &AccountId) -> Result<(), CallError> {
     ensure(!is_old(state) || stakes::owner(state, hotkey).is_some(), CallError::NonAssociatedColdKey)
-}
-
-/// Governance can dissolve a subnet that is being dissolved.
-pub(crate) fn may_dissolve_again(state: &dyn StateRead) -> bool {
-    is_old(state)
 }
