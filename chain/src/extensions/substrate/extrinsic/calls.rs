@@ -10,7 +10,6 @@
 //! 4. The public network's other calls are in the table of `not_modelled`, and are refused by name.
 
 mod arguments;
-mod identity;
 pub(super) mod native;
 mod not_modelled;
 mod proxies;
@@ -22,7 +21,9 @@ use super::types::{
 };
 use crate::{
     Error::{self, NotText, Unavailable},
-    call::{AxonInfo, BatchMode, Call, Field, Identity, Inner, PrometheusInfo, ProxyType, Reveal},
+    call::{
+        AxonInfo, BatchMode, Call, Field, Identity, Inner, PrometheusInfo, ProxyType, Reveal, SubnetIdentity,
+    },
     crypto::{AccountId, Hash},
     extensions::evm::ethereum::Address,
     params::ParamId,
@@ -567,4 +568,21 @@ fn signed(value: FixedU128) -> i128 {
 fn batch(Calls(calls): Calls, mode: BatchMode) -> Result<Call, Error> {
     let inner = |RuntimeCall(call)| Inner::nested(call?).ok_or(Error::NestedBatch);
     Ok(Call::Batch { calls: calls.into_iter().map(inner).collect::<Result<_, _>>()?, mode })
+}
+
+impl TryFrom<SubnetIdentityV3> for SubnetIdentity {
+    type Error = Error;
+
+    fn try_from(identity: SubnetIdentityV3) -> Result<SubnetIdentity, Error> {
+        Ok(SubnetIdentity {
+            subnet_name: text(identity.subnet_name)?,
+            github_repo: text(identity.github_repo)?,
+            subnet_contact: text(identity.subnet_contact)?,
+            subnet_url: text(identity.subnet_url)?,
+            discord: text(identity.discord)?,
+            description: text(identity.description)?,
+            logo_url: text(identity.logo_url)?,
+            additional: text(identity.additional)?,
+        })
+    }
 }
