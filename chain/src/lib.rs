@@ -14,8 +14,8 @@
 //!
 //! The modules form layers. From the bottom up, these are: the basic types, [`state`], [`ledger`], [`calls`],
 //! [`contracts`], [`hooks`], [`step`] and [`fees`], [`admit()`], [`execute`](mod@execute). A module uses only layers
-//! below its own. [`contracts`], [`ethereum`], [`extrinsic`] and the two folders named `extensions` are optional
-//! features. A first reader can skip them, and also `old_rules`, which only networks of old revisions need.
+//! below its own. The folder `extensions` has the optional features, such as [`contracts`] and [`extrinsic`]. A first
+//! reader can skip it, and also `old_rules`, which only networks of old revisions need.
 //!
 //! There is no I/O and no clock: the same block on the same state gives the same root on every machine.
 

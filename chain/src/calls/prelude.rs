@@ -1,4 +1,6 @@
-//! What all calls share: their imports, their origin, and the meter of their cost.
+//! The origin of a call and its rights.
+//!
+//! This file has what all calls share: their imports, their origin, and the meter of their cost.
 
 use crate::call::Filter;
 pub(crate) use crate::{

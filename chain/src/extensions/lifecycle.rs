@@ -3,15 +3,15 @@
 //! An extension that stores something for a subnet or a neuron adds a line to these functions. They use only the
 //! extensions' tables, so the ledger can call them. The cost of a call's entries is counted in `restrictions.rs`.
 
+use super::baskets::tables as baskets;
+use super::collateral::tables as collateral;
+use super::null::tables as null;
+use super::proposals::tables as proposals;
+use super::swaps::tables as swaps;
 use super::{
-    baskets::tables as baskets,
     burned,
     channels::tables::CHANNELS_PREFIX,
-    collateral::tables as collateral,
     for_contracts::{evm_keys, voting_power},
-    null::tables as null,
-    proposals::tables as proposals,
-    swaps::tables as swaps,
 };
 use crate::{
     Error,
@@ -67,7 +67,7 @@ pub(crate) fn owed_alpha(state: &dyn StateRead, netuid: u16) -> Alpha {
 
 /// The violated invariants of the extensions.
 pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
-    let mut found = Vec::from_iter(collateral::violations(state));
+    let mut found = collateral::violations(state);
     found.extend(baskets::violations(state));
     found.extend(proposals::violations(state));
     found
