@@ -96,9 +96,7 @@ fn every_call_is_in_the_map() {
 #[test]
 fn the_map_names_existing_functions() {
     let map = read("docs/map.md");
-    // The list of the minimal chain links to whole files.
-    let (functions, _) = map.split_once("\n## The minimal chain\n").expect("the last section of the map");
-    let links: Vec<&str> = functions.split("](../").skip(1).collect();
+    let links: Vec<&str> = map.split("](../").skip(1).collect();
     assert!(links.len() > 200, "found only {} links to the code in the map", links.len());
     let mut wrong = Vec::new();
     for link in links {

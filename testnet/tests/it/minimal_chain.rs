@@ -1,44 +1,71 @@
-//! The files of the minimal chain, which docs/map.md lists, use no extension apart from [`EXCEPTIONS`].
+//! The minimal chain is all of `chain/src` outside `extensions`. It names only the extensions listed here.
 //! The reading path through them names functions that exist, and is as long as it says.
 //! No rule of the chain asks for a correction outside `old_rules`.
 
 use crate::tidy::{is_test, nothing, root, sources};
 use std::{collections::BTreeSet, fs};
 
-/// The extensions that each file uses. This list may only shrink.
-const EXCEPTIONS: &str = "
-    chain/src/block.rs: extrinsic
-    chain/src/calls/dissolve.rs: baskets burned collateral null swaps
-    chain/src/calls/entries.rs: baskets null root_seats swap_coldkey swap_hotkey swaps
-    chain/src/calls/governance.rs: choices null
-    chain/src/calls/keys.rs: baskets root_seats
-    chain/src/calls/register.rs: collateral root_seats
-    chain/src/calls/serve.rs: drand
-    chain/src/calls/stake.rs: baskets burned collateral
-    chain/src/calls/stake_moves.rs: collateral swaps
-    chain/src/calls/weights.rs: drand null
-    chain/src/ledger/children.rs: suspension
-    chain/src/ledger/claims.rs: baskets
-    chain/src/ledger/epochs.rs: liquid null
-    chain/src/ledger/invariants.rs: baskets burned channels collateral proposals
-    chain/src/ledger/locks.rs: collateral proposals
-    chain/src/ledger/neurons.rs: evm_keys voting_power
-    chain/src/ledger/params.rs: ethereum
-    chain/src/ledger/stakes.rs: baskets
-    chain/src/ledger/timelocks.rs: drand
-    chain/src/state/table.rs: ethereum
-    chain/src/step/epochs.rs: null
-    chain/src/step/payout.rs: collateral
-    chain/src/step/timelocks.rs: drand
-    chain/src/transaction.rs: ethereum extrinsic
+/// The files whose rules depend on extensions, and those extensions. This list and the next two may only shrink.
+const RULES: &str = "
+    calls/governance.rs: choices null
+    calls/keys.rs: baskets root_seats
+    calls/register.rs: collateral root_seats
+    calls/stake.rs: baskets burned collateral
+    calls/stake_moves.rs: collateral swaps
+    calls/weights.rs: drand null
+    ledger/children.rs: suspension
+    ledger/claims.rs: baskets
+    ledger/epochs.rs: liquid null
+    ledger/locks.rs: collateral proposals
+    ledger/stakes.rs: baskets
+    step/epochs.rs: null
+    step/payout.rs: collateral
 ";
 
-/// These files have a row for each call or event, also for those of a new extension.
-const TABLES: [&str; 3] = ["chain/src/call.rs", "chain/src/calls/dispatch.rs", "chain/src/event.rs"];
+/// The files that use a format of an extension: an Ethereum address, an extrinsic, a ciphertext of drand.
+const FORMATS: &str = "
+    beacon.rs: drand
+    block.rs: substrate
+    calls/serve.rs: drand
+    ledger/params.rs: evm
+    ledger/timelocks.rs: drand
+    state/table.rs: evm
+    step/timelocks.rs: drand
+    transaction.rs: evm substrate
+";
 
-/// What is no extension, although the list leaves it out: basic types, reads, and the two ways to the extensions.
-const SHARED: [&str; 9] =
-    ["authority", "beacon", "crypto", "error", "values", "query", "old_names", "hooks", "restrictions"];
+/// The files that fill the first state, read the state for clients and tests, or keep the rules of old revisions.
+const AROUND: &str = "
+    genesis/build.rs: baskets burned dumps evm null
+    genesis/extras.rs: substrate
+    genesis/fork.rs: spellings substrate
+    genesis/fork/restore.rs: baskets burned collateral liquid null suspension
+    genesis/history.rs: dumps
+    genesis/localnet.rs: evm
+    genesis/mod.rs: dumps spellings substrate
+    genesis/runtime.rs: dumps spellings
+    old_rules/hotkey_swaps.rs: baskets collateral swaps
+    old_rules/weights.rs: null
+    query/keys.rs: protection swaps
+    query/mined.rs: liquid null
+    query/network.rs: proposals
+    roles/payments.rs: channels
+    testing.rs: substrate
+";
+
+/// These files have a row for each call, event, table or public path, also for those of a new extension.
+const TABLES: [&str; 6] =
+    ["call.rs", "calls/dispatch.rs", "calls/mod.rs", "event.rs", "ledger/mod.rs", "lib.rs"];
+
+/// The public names of modules that are in an extension's folder, and the name of that folder.
+const PUBLIC_NAMES: [(&str, &str); 6] = [
+    ("contracts", "evm"),
+    ("ethereum", "evm"),
+    ("evm_keys", "for_contracts"),
+    ("extrinsic", "substrate"),
+    ("guards", "protection"),
+    ("voting_power", "for_contracts"),
+];
 
 /// The rows with a link in the tables of a section of a document.
 fn rows(document: &str, heading: &str) -> Vec<String> {
@@ -54,11 +81,6 @@ fn links(text: &str) -> impl Iterator<Item = &str> {
 
 fn quoted(text: &str) -> impl Iterator<Item = &str> {
     text.split('`').skip(1).step_by(2)
-}
-
-fn listed() -> Vec<String> {
-    let rows = rows("docs/map.md", "The minimal chain").concat();
-    links(&rows).map(|link| link.trim_start_matches("../").to_owned()).collect()
 }
 
 /// What a row of the reading path asks to read: all of a file but its tests, or its first comment and some functions.
@@ -114,40 +136,39 @@ fn used(text: &str) -> BTreeSet<&str> {
 
 #[test]
 fn the_minimal_chain_uses_no_further_extension() {
-    let (listed, sources, mut found) = (listed(), sources(), BTreeSet::new());
-    for (file, text) in sources.iter().filter(|(file, _)| listed.contains(file) && !TABLES.contains(&&**file))
-    {
-        let (used, top) = (used(text), if file.starts_with("subnets") { "subnets/src" } else { "chain/src" });
-        let is_listed =
-            |name| listed.iter().any(|one| one.starts_with(top) && one.ends_with(&format!("/{name}.rs")));
-        for (folder, name) in
-            sources.iter().filter_map(|(path, _)| path.strip_suffix(".rs")?.rsplit_once('/'))
-        {
-            // An extension is a module in a folder `extensions`, or one at the top of the crate that is not listed.
-            let is_extension = folder.starts_with(top) && folder.ends_with("/extensions")
-                || folder == top && !is_listed(name);
-            if is_extension && used.contains(name) && !SHARED.contains(&name) {
-                found.insert(format!("{file}: {name}"));
-            }
-        }
+    let sources = sources();
+    let files = sources.iter().filter(|(path, _)| !is_test(path));
+    let files = files.filter_map(|(path, text)| Some((path.strip_prefix("chain/src/")?, text)));
+    // Each folder is an extension. The files beside the folders are the ways to all of them, which anybody may use.
+    let folders = files.clone().filter_map(|(file, _)| file.strip_prefix("extensions/")?.split_once('/'));
+    let names = BTreeSet::from_iter(folders.map(|(folder, _)| (folder, folder)).chain(PUBLIC_NAMES));
+    let mut found = BTreeSet::new();
+    for (file, text) in files.filter(|(file, _)| !file.starts_with("extensions/") && !TABLES.contains(file)) {
+        let used = used(text);
+        let extensions = names.iter().filter(|(name, _)| used.contains(name));
+        found.extend(extensions.map(|(_, folder)| format!("{file}: {folder}")));
     }
-    let rows = EXCEPTIONS.lines().filter_map(|row| row.trim().split_once(": "));
-    let allowed: BTreeSet<String> =
-        rows.flat_map(|(file, names)| names.split(' ').map(move |name| format!("{file}: {name}"))).collect();
+    let rows = [RULES, FORMATS, AROUND].into_iter().flat_map(str::lines);
+    let allowed: BTreeSet<String> = rows
+        .filter_map(|row| row.trim().split_once(": "))
+        .flat_map(|(file, names)| names.split(' ').map(move |name| format!("{file}: {name}")))
+        .collect();
     nothing("move these rules into their extensions", &Vec::from_iter(&found - &allowed));
     nothing("remove these exceptions, which are no longer needed", &Vec::from_iter(&allowed - &found));
 }
 
 #[test]
-fn the_reading_order_has_every_call_and_table_outside_the_extensions() {
-    let is_minimal = |path: &String| {
-        let is_below =
-            ["calls/", "ledger/", "step/"].iter().any(|dir| path.starts_with(&format!("chain/src/{dir}")));
-        is_below && !is_test(path) && !path.contains("/extensions/") && !path.ends_with("/mod.rs")
-    };
-    let (listed, paths) = (listed(), sources().into_iter().map(|(path, _)| path).filter(is_minimal));
-    let missing: Vec<String> = paths.filter(|path| !listed.contains(path)).collect();
-    nothing("these files are missing from the minimal chain in docs/map.md", &missing);
+fn the_arithmetic_of_the_minimal_chain_uses_no_extension() {
+    let (extensions, lists) = (["collateral", "neurons", "null"], ["lib", "old_names"]);
+    let mut found = Vec::new();
+    for (path, text) in sources().into_iter().filter(|(path, _)| !is_test(path)) {
+        let Some(file) = path.strip_prefix("subnets/src/") else { continue };
+        let is_minimal = !extensions.iter().chain(&lists).any(|name| file.starts_with(name));
+        if is_minimal && extensions.iter().any(|name| used(&text).contains(name)) {
+            found.push(path);
+        }
+    }
+    nothing("move what these files do for an extension into that extension", &found);
 }
 
 #[test]
