@@ -107,7 +107,7 @@ pub struct Delegate {
 
 /// The lock or the vote of a coldkey for one proposal.
 #[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
-enum Voter {
+pub(super) enum Voter {
     WithoutLock,
     Locked {
         hotkey: AccountId,
