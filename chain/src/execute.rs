@@ -18,6 +18,7 @@
 //! them. [`execute_with`] lets the caller say which signatures have already been checked.
 
 mod run;
+mod space;
 
 use crate::{
     Error,
@@ -26,7 +27,7 @@ use crate::{
     block::{Block, BlockContext, Head, Header, Receipt, evidence_root, list_root, transactions_root},
     crypto::Hash,
     event::Event,
-    hooks,
+    extensions::hooks,
     ledger::{
         epochs::{self, EpochFunction},
         params::{Settings, settings},
