@@ -302,7 +302,7 @@ def supply() -> Figure:
                 label = f"{minted / UNIT:g} τ" + ("" if count else " a block")
                 plot.text(((start[0] + end[0]) / 2, (start[1] + end[1]) / 2), label, "blue", "start", (6, 11))
             run(f"dev fund //whale {(issued - halving['issuance']) // UNIT + 10}")
-    [(amount, date)] = PUBLIC_SUPPLY.findall((BOOK / "introduction.md").read_text(encoding="utf-8"))
+    [(amount, date)] = PUBLIC_SUPPLY.findall((BOOK / "differences.md").read_text(encoding="utf-8"))
     public = int(amount.replace(",", ""))
     # It has made blocks of 1 τ up to 10.5 million, and blocks of 0.5 τ since.
     today = ((10.5e6 + 2 * (public - 10.5e6)) / BLOCKS_A_YEAR, public / 1e6)

@@ -427,7 +427,7 @@ params! {
     1_082 runtime u16 = 425, 425..=495 Count Network Fixed, Open Free, ValueNotInBounds
         "The version of the public network's rules that this network follows.";
     1_083 all_precompiles bool = false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
-        "Whether contracts under runtime 425 can call the precompile functions that taonet 0.1.0 lacked.";
+        "Whether contracts under runtime 425 can call all precompile functions, and not only the first ones.";
     1_084 mechanisms_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "Blocks that an owner must wait between two changes of the number of mechanisms, or of their split.";
     1_085 loopback_axons bool = true, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds

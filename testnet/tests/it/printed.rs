@@ -1,4 +1,4 @@
-//! Runs every command in the README, the lessons and the tutorials, exactly as written and in the same order.
+//! Runs every command in the README and in the pages of the guide, exactly as written and in the same order.
 //!
 //! Rules:
 //! 1. Every line of an `sh` code block is a command, and so is any inline code that begins with `taonet `. New commands
@@ -10,7 +10,7 @@
 //! 3. Build commands ([`BUILDERS`]) are skipped, because they ran before this test.
 //! 4. A `text` block directly below an `sh` block is the expected output. The expected lines must appear in order, but
 //!    other lines may come between them. The comparison ignores numbers, hashes, column widths and the network's name,
-//!    because these differ from run to run. `…` matches any text. In a lesson, the numbers must match too.
+//!    because these differ from run to run. `…` matches any text. An *exact* page's numbers must match too.
 //! 5. `TAONET_INSTALLED` names a program to run instead of the one that was just built, such as that of the wheel.
 
 use crate::home::{Home, TAONET, interrupt, require_python};
@@ -325,7 +325,7 @@ fn the_lesson_of_five_minutes_has_its_numbers() {
     Reader::exact().reads("docs/book/introduction.md");
 }
 
-/// The network of lesson 2 still runs. Lesson 1 kills nodes and starts two networks, and lesson 3 names its subnets.
+/// The network of lesson 1 still runs. Lesson 6 kills nodes and starts two networks, and lesson 2 names its subnets.
 #[test]
 fn the_lessons_work_beside_a_forgotten_network() {
     let reader = Reader::exact();
@@ -365,8 +365,21 @@ fn the_lesson_on_gaming_has_its_numbers() {
 }
 
 #[test]
-fn the_first_comparison_has_its_numbers() {
-    Reader::exact().reads("docs/book/comparing.md");
+fn the_page_on_scenarios_has_its_numbers() {
+    Reader::exact().reads("docs/book/scenarios.md");
+}
+
+#[test]
+fn the_pages_on_explanations_and_forks_have_their_numbers() {
+    Reader::exact().reads("docs/book/explaining.md");
+    Reader::exact().reads("docs/book/forking.md");
+}
+
+#[test]
+fn the_pages_on_concepts_have_their_numbers() {
+    ["money", "epochs", "subnets"]
+        .iter()
+        .for_each(|page| Reader::exact().reads(&format!("docs/book/{page}.md")));
 }
 
 /// This also covers the pages whose commands no test runs.
@@ -388,19 +401,20 @@ fn a_page_whose_commands_need_a_clone_says_so() {
 }
 
 #[test]
-fn the_commands_of_the_network_tutorial_work() {
+fn the_commands_of_the_quick_start_work() {
     Reader::new().reads("docs/book/tutorial-run-a-network.md");
 }
 
 #[test]
-fn the_commands_of_the_miner_tutorial_work() {
-    Reader::new().reads("docs/book/tutorial-become-a-miner.md");
+fn the_commands_of_the_page_on_time_and_faults_work() {
+    Reader::new().reads("docs/book/time.md");
 }
 
 #[test]
-fn the_commands_of_the_explanations_work() {
-    Reader::new().reads("docs/book/calls.md");
-    Reader::new().reads("docs/book/explaining.md");
+fn the_commands_of_the_other_pages_on_networks_work() {
+    ["networks", "page", "light-client"]
+        .iter()
+        .for_each(|page| Reader::new().reads(&format!("docs/book/{page}.md")));
 }
 
 #[test]
@@ -416,19 +430,19 @@ fn the_commands_of_the_other_tutorials_work() {
     Reader::new().reads("docs/book/own-programs.md");
 }
 
-/// Each of the two tests reads half of the pages, so that they run side by side.
-fn reads_pages_on_rules(half: usize) {
+/// Each of the two tests reads half of the transcripts, so that they run side by side.
+fn reads_transcripts(half: usize) {
     crate::rules::pages().iter().skip(half).step_by(2).for_each(|page| Reader::new().reads(page));
 }
 
 #[test]
-fn the_commands_of_the_even_pages_on_rules_work() {
-    reads_pages_on_rules(0);
+fn the_commands_of_the_even_transcripts_work() {
+    reads_transcripts(0);
 }
 
 #[test]
-fn the_commands_of_the_odd_pages_on_rules_work() {
-    reads_pages_on_rules(1);
+fn the_commands_of_the_odd_transcripts_work() {
+    reads_transcripts(1);
 }
 
 #[test]

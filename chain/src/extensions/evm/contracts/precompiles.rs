@@ -12,7 +12,7 @@
 //! 4. Ethereum and the public network have precompiles that this chain does not implement. Calling such a precompile
 //!    reverts. Succeeding with empty output would be dangerous: a contract that calls a missing proof verifier could
 //!    conclude that the proof is valid.
-//! 5. The modules below list the functions. The book's page on contracts lists those that are left out.
+//! 5. The modules below list the functions. The book's page Precompiles lists those that are left out.
 
 /// Defines the table `FUNCTIONS`. A function has a kind of [`Body`], a signature, arguments and a result.
 macro_rules! functions {
