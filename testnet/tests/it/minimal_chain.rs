@@ -104,7 +104,7 @@ fn passage(file: &str, functions: &str) -> Vec<String> {
 #[test]
 fn the_reading_path_quotes_the_code_and_has_about_3000_lines() {
     let (path, mut length) = (rows("ARCHITECTURE.md", "A reading path"), 0);
-    assert_eq!(path.len(), 17);
+    assert_eq!(path.len(), 18);
     for row in path {
         let [_, link, functions, notice] = row.split(" | ").collect::<Vec<_>>()[..] else {
             panic!("this row needs four cells: {row}")
