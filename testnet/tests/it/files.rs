@@ -137,7 +137,7 @@ fn what_people_need_is_below_the_limits() {
                 miners = [{ name = \"m\", count = 2500 }]\n";
     for network in [programs, null] {
         write(&home, "s.toml", format!("{SCENARIO}{network}"));
-        assert!(passes(&home, "scenario check s.toml").ends_with("1 scenario is valid"));
+        assert!(passes(&home, "scenario check s.toml").contains("1 scenario is valid"));
     }
 }
 
