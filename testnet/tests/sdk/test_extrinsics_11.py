@@ -58,7 +58,8 @@ def test_the_hash_of_the_metadata_is_checked(client):
     wallet, transfer = HardwareWallet("TAO"), bt.calls.Balances.transfer_keep_alive(BOB.coldkey.ss58_address, 7)
     result = client.submit_call(transfer, wallet)
     row = f'({wallet.chain[1]}, "{wallet.digest.hex()}")'
-    assert result.success, f"{result.message}: METADATA_HASHES in chain/src/extensions/substrate/extrinsic.rs needs {row}"
+    remedy = f"METADATA_HASHES in chain/src/extensions/substrate/extrinsic.rs needs {row}"
+    assert result.success, f"{result.message}: {remedy}"
     assert "Enabled" in str(client.block_info().extrinsics[1]["mode"])
     assert client.submit_call(transfer, HardwareWallet("DOT")).error.name == "BadProof"
 
