@@ -59,7 +59,7 @@ pub use admit::{InvalidTransaction, admit, admit_verified, check_body, check_exe
 pub use authority::{Authority, AuthorityId, AuthoritySet, ConsensusMode};
 pub use block::{Block, BlockContext, CommittedBlock, Head, Header, Receipt};
 pub use call::{AxonInfo, BatchMode, Call, Inner, PrometheusInfo, ProxyType, Reveal, RootClaimType};
-pub use calls::dispatch;
+pub use calls::dispatch::dispatch;
 pub use crypto::{AccountId, Domain, Hash, Keypair, Signature, Sr25519Keypair, Verifier, WalletKey};
 pub use error::{CallError, Code};
 pub use event::Event;

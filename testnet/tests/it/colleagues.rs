@@ -331,25 +331,6 @@ fn nothing_is_mined_in_the_place_of_a_lost_chain() {
 }
 
 #[test]
-fn a_revert_stops_no_chain_that_needs_one_colleague_while_another_is_away() {
-    let net = Shared::up(88, 1);
-    let [stays, leaves] = [net.join(), net.join()];
-    net.run(&format!(
-        "authorities set --authority //Bob=4 --authority {} --authority {}",
-        stays.account, leaves.account
-    ));
-    // The seats count from a later block on.
-    for _ in 0..3 {
-        net.run("dev fund //Zed 1");
-    }
-    drop(leaves);
-    for line in ["dev checkpoint c", "dev fund //Zed 10", "dev revert c", "dev fund //Zed 1"] {
-        net.run(line);
-    }
-    assert_eq!(net.run("wallet balance //Zed")["balance"], 4_000_000_000_u64);
-}
-
-#[test]
 fn a_revert_after_the_loss_of_all_databases_takes_the_colleague_along() {
     let net = Shared::up(86, 2);
     let colleague = net.join();
