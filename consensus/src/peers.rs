@@ -337,13 +337,13 @@ impl Peers {
     }
 }
 
-/// Whether `response` answers `request`. Each request asks for later data than the previous one. A response that starts
-/// before the requested position therefore belongs to an older request. An empty response answers any request of its
-/// kind.
+/// Whether `response` answers `request`. Blocks and chunks must start at the requested position. Otherwise they belong
+/// to another request, perhaps one from before this node lost its database. Snapshots and changes of authorities exist
+/// only at some heights, so they may start later. An empty response answers any request of its kind.
 fn is_answer(request: &Message, response: &Message) -> bool {
     match (request, response) {
         (Message::Fetch(first), Message::Blocks(blocks)) => {
-            blocks.first().is_none_or(|next| next.block.header.height >= *first)
+            blocks.first().is_none_or(|next| next.block.header.height == *first)
         }
         (Message::Fetch(first), Message::Snapshot(manifest)) => manifest.height() >= *first,
         (Message::FetchAuthoritySetChanges(first), Message::AuthoritySetChanges(changes)) => {
@@ -352,7 +352,7 @@ fn is_answer(request: &Message, response: &Message) -> bool {
         (
             Message::FetchChunks { height, first, from },
             Message::Chunks { height: of, from: begin, chunks, .. },
-        ) => (height, from) == (of, begin) && chunks.first().is_none_or(|chunk| chunk.index >= *first),
+        ) => (height, from) == (of, begin) && chunks.first().is_none_or(|chunk| chunk.index == *first),
         _ => false,
     }
 }

@@ -131,8 +131,7 @@ impl Restore {
 
     /// Adds the requested chunks, or a piece of the first one. Returns `false` if they are not correct.
     fn add_chunks(&mut self, store: &mut impl Store, chunks: Vec<Chunk>, unfinished: bool) -> bool {
-        let first = self.missing.as_ref().and_then(BTreeSet::first);
-        if first.is_none() || chunks.first().map(|chunk| &chunk.index) != first {
+        if chunks.is_empty() {
             return false;
         }
         if !unfinished {

@@ -109,6 +109,14 @@ fn any_nodes_may_lose_their_disks_on_slow_links() {
     lose_every_set(Link::ROUGH);
 }
 
+/// The node asked for later blocks before it lost its disk. The answer arrives while it waits for the first block.
+#[test]
+fn an_answer_to_a_request_from_before_the_loss_is_no_misbehavior() -> Result<(), Violation> {
+    assert!(comes_back(calm(2).observers(1).link(Link::ROUGH), 41, &[0])?);
+    assert!(comes_back(calm(3).link(Link::ROUGH), 126, &[1, 2])?);
+    Ok(())
+}
+
 /// The lost nodes tell each other that they are at the first height, before any of them says that it is lost.
 #[test]
 fn a_lost_quorum_signs_at_no_height_that_a_survivor_has() -> Result<(), Violation> {

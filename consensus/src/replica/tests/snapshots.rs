@@ -267,14 +267,13 @@ fn wrong_changes_of_authorities_are_rejected() {
 #[test]
 fn wrong_chunks_are_rejected_and_correct_ones_are_kept() {
     type Corrupt = fn(&mut Vec<Chunk>);
-    let wrong: [(&str, Corrupt, usize); 7] = [
+    let wrong: [(&str, Corrupt, usize); 6] = [
         ("an empty response", Vec::clear, 0),
         ("another value", |chunks| chunks[3].entries[0].1.push(1), 3),
         ("a missing entry", |chunks| drop(chunks[3].entries.pop()), 3),
         ("an extra entry", |chunks| chunks[3].entries.push((vec![0], vec![0])), 3),
         ("a wrong chunk number", |chunks| chunks[3].index = chunks[4].index, 3),
         ("a repeated chunk", |chunks| chunks[3] = chunks[2].clone(), 3),
-        ("the first requested chunk is missing", |chunks| drop(chunks.remove(0)), 0),
     ];
     for (name, spoil, kept) in wrong {
         let mut joining = joining(None);
@@ -310,11 +309,12 @@ fn late_responses_are_ignored() {
     joining.turned(1);
     let half = joining.chunks(|chunks| chunks.truncate(chunks.len() / 2));
     let (manifest, set_changes) = (joining.manifest.clone(), joining.set_changes.clone());
+    let rest = joining.chunks(|chunks| drop(chunks.drain(..chunks.len() / 2)));
+    assert_eq!(joining.node.receive(1, rest.clone()), Acceptance::Ignore, "it answers another request");
     assert_eq!(joining.node.receive(1, half.clone()), Acceptance::Accept);
     for late in [Message::Snapshot(Box::new(manifest)), Message::AuthoritySetChanges(set_changes), half] {
         assert_eq!(joining.node.receive(1, late), Acceptance::Ignore);
     }
-    let rest = joining.chunks(|chunks| drop(chunks.drain(..chunks.len() / 2)));
     assert_eq!(joining.node.receive(1, rest), Acceptance::Accept);
     assert_eq!(restored(&joining.node.out), Some(joining.manifest.head()));
 }

@@ -296,25 +296,12 @@ fn certified_blocks_that_miss_the_trusted_block_halt_the_node() {
 }
 
 #[test]
-fn a_response_with_other_heights_is_misbehavior() {
-    let (_, blocks) = decided_chain(5);
-    for wrong in [1..5, 2..5, 4..5] {
-        let mut node = behind(6);
-        assert_eq!(
-            node.receive(1, Message::Blocks(blocks[wrong.clone()].to_vec())),
-            Acceptance::Reject(Misbehavior::Block),
-            "{wrong:?}"
-        );
-    }
-}
-
-#[test]
-fn a_late_response_is_ignored_and_replaces_no_other() {
+fn a_response_to_another_request_is_ignored_and_replaces_no_other() {
     let (_, blocks) = decided_chain(6);
     let mut node = behind(7);
     node.receive(1, Message::Blocks(blocks[..3].to_vec()));
     assert_eq!(asked(&work(&mut node)), Some((node.id(1), 4)));
-    for late in [0..2, 0..5, 2..6] {
+    for late in [0..2, 0..5, 2..6, 4..6, 5..6] {
         assert_eq!(
             node.receive(1, Message::Blocks(blocks[late.clone()].to_vec())),
             Acceptance::Ignore,
