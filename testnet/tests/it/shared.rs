@@ -85,10 +85,10 @@ pub(crate) fn status(home: &Home, rpc: &str) -> Value {
     serde_json::from_slice(&output.stdout).ok().filter(|_| output.status.success()).unwrap_or_default()
 }
 
-/// Waits until the node at `rpc` has the last block of the owner's network, which is idle.
+/// Waits until the node at `rpc` has the last block of the owner's network, which is idle or about to be.
 pub(crate) fn level(owner: &Home, rpc: &str) {
-    let hash = run(owner, "query status")["hash"].clone();
-    until("the colleague has the owner's block", || status(owner, rpc)["hash"] == hash);
+    let is_level = || status(owner, rpc)["hash"] == run(owner, "query status")["hash"];
+    until("the colleague has the owner's block", is_level);
 }
 
 pub(crate) fn with_client<T>(rpc: &str, work: impl AsyncFnOnce(Client) -> T) -> T {
@@ -266,9 +266,8 @@ fn the_owner_mines_and_reverts_while_a_colleague_has_a_seat() {
     for words in ["dev checkpoint seated", "dev fund //Zed 1", "dev revert seated", "dev blocks instant"] {
         run(&home, words);
     }
-    let before = number(&run(&home, "query status"), "height");
-    run(&theirs, &format!("--rpc {address} wallet transfer -k //Alice --to //Zed --amount 1 --no-wait"));
-    until("the transfer has a block", || number(&run(&home, "query status"), "height") > before);
+    run(&theirs, &format!("--rpc {address} wallet transfer -k //Alice --to //Zed --amount 2 --no-wait"));
+    until("the transfer has a block", || run(&home, "wallet balance //Zed")["balance"] == 2_000_000_000_u64);
     level(&home, &rpc);
 }
 
