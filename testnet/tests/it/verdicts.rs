@@ -237,8 +237,9 @@ fn a_silent_node_a_stopped_neuron_and_a_second_network_get_remedies_that_work() 
     // The node runs, and does not listen where its file says.
     net.run("net add");
     let added = text(&net.has(&[])["nodes"][1], "rpc")["http://".len()..].to_owned();
-    let free = std::net::TcpListener::bind("127.0.0.1:0").and_then(|port| port.local_addr()).expect("a port");
-    net.edit("n1/node.toml", &added, &free.to_string());
+    // No other test gets the port of a network that has ended. The kernel would give one of its own ports again.
+    let free = Net::up("--bare --blocks manual --nodes 1").rpc(0);
+    net.edit("n1/node.toml", &added, &free["http://".len()..]);
     net.mend(&["NodeSilent"]);
 
     net.run("up -d --name b --bare --nodes 1");

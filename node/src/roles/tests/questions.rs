@@ -42,9 +42,8 @@ async fn with_miners(
     let validator = key(100);
     let mut neurons = vec![neuron(0, &validator, true)];
     neurons.extend((1..=5).map(|uid| neuron(uid, &key(uid as u8), false)));
-    let nobody = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-    let axon = nobody.local_addr().ok();
-    drop(nobody);
+    // The kernel gives this port to no miner and to no other test.
+    let axon = Some(([127, 0, 0, 1], 1).into());
     neurons.push(Neuron { axon, ..neuron(6, &key(6), false) });
 
     let (world, mut called) = World::new(neurons);
