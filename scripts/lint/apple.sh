@@ -24,7 +24,7 @@ STUB
 chmod +x "$cache/no-compiler"
 export CC_aarch64_apple_darwin="$cache/no-compiler" AR_aarch64_apple_darwin="$cache/no-compiler"
 export SDKROOT="$cache" MACOSX_DEPLOYMENT_TARGET=11.0
-export CARGO_TARGET_DIR="$cache/target" CARGO_PROFILE_DEV_DEBUG=false CARGO_INCREMENTAL=0
+export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-target}/apple" CARGO_PROFILE_DEV_DEBUG=false CARGO_INCREMENTAL=0
 
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT

@@ -18,7 +18,7 @@ done
 rust_for $target $rust "$cache"
 set -- --ignore-rust-version "$@"
 
-export CARGO_TARGET_DIR="$cache/target" CC_aarch64_unknown_linux_gnu=aarch64-linux-gnu-gcc
+export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-target}/arm" CC_aarch64_unknown_linux_gnu=aarch64-linux-gnu-gcc
 export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc
 export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_RUNNER="qemu-aarch64 -L /usr/aarch64-linux-gnu"
 

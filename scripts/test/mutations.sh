@@ -47,7 +47,7 @@ LIST
 # Copies only the files that git tracks, without build artifacts.
 rm -rf "$copy/tree"
 mkdir -p "$copy/tree"
-git ls-files -z | xargs -0 tar cf - | tar xf - -C "$copy/tree"
+git ls-files -z | xargs -0 tar cf - | tar xmf - -C "$copy/tree"
 cd "$copy/tree"
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$copy/target}" CARGO_INCREMENTAL=1
 
