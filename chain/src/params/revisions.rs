@@ -174,7 +174,7 @@ mod tests {
 
     #[test]
     fn a_released_revision_keeps_its_number_of_corrections() {
-        for (released, count) in [(1, 0), (2, 27), (3, 7)] {
+        for (released, count) in [(1, 0), (2, 27), (3, 7), (4, 1)] {
             let rows = CORRECTIONS.iter().filter(|(revision, _)| *revision == Revision(released));
             assert_eq!(rows.count(), count, "revision {released} is released: add rows to a newer one");
         }

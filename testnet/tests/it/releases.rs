@@ -30,7 +30,7 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(names.len() >= 5, "{names:?}");
+    assert!(names.len() >= 6, "{names:?}");
     names
 }
 
@@ -45,6 +45,7 @@ fn revision(release: &str) -> u64 {
         FIRST | "0.1.0" | "0.2.0" => 1,
         "0.3.0" => 2,
         "0.4.0" => 3,
+        "0.5.0" => 4,
         _ => panic!("add the revision of {release}"),
     }
 }
@@ -238,6 +239,7 @@ kept_networks! {
     the_kept_network_of_0_2_0_has_its_values_and_goes_on "0.2.0";
     the_kept_network_of_0_3_0_has_its_values_and_goes_on "0.3.0";
     the_kept_network_of_0_4_0_has_its_values_and_goes_on "0.4.0";
+    the_kept_network_of_0_5_0_has_its_values_and_goes_on "0.5.0";
 }
 
 fn has_its_values_and_goes_on(release: &str) {
@@ -332,12 +334,21 @@ fn a_grown_network_resumes_with_its_file_and_starts_from_its_saved_state() {
     }
 }
 
-/// The network makes no block without the colleague, so both must have their keys, their votes and their chain.
 #[test]
 #[cfg(target_os = "linux")]
-fn a_shared_network_resumes_with_its_colleague() {
+fn a_shared_network_resumes_with_its_guest_node() {
+    for release in releases().iter().filter(|release| revision(release) >= 3) {
+        resumes_with_its_guest_node(release);
+    }
+}
+
+/// The network makes no block without the guest node, so both must have their keys, their votes and their chain.
+#[cfg(target_os = "linux")]
+fn resumes_with_its_guest_node(release: &str) {
     use crate::shared::{Background, free_address};
-    let (stored, address) = (Stored::named("0.4.0", "team"), free_address(69));
+
+    let stored = Stored::named(release, "team");
+    let address = free_address(69);
     let folders = fs::read_dir(stored.home.0.path().join("named")).expect("networks").flatten();
     let joined =
         folders.map(|entry| entry.file_name()).find(|name| name.to_string_lossy().starts_with("joined-"));
@@ -345,7 +356,13 @@ fn a_shared_network_resumes_with_its_colleague() {
     let dir = theirs.0.path().join(&joined);
     fs::rename(stored.home.0.path().join("named").join(&joined), &dir).expect("moved");
     let settings = dir.join("ann/node.toml").display().to_string();
-    let stored = stored.with_free_ports_in(&["network.json", "n0/node.toml", &settings]);
+    let mut stored = stored.with_free_ports_in(&["network.json", "n0/node.toml", &settings]);
+
+    // The nodes finish a block that they had begun when they were stopped, so these answers may come from a later one.
+    for answer in [0, 1] {
+        stored.reported["team"][answer][1].as_object_mut().expect("an object").remove("height");
+    }
+
     // The consent to share is for one folder, and the fixture has no paths.
     let file = stored.network.join("listen.json");
     let mut listen: Value = serde_json::from_slice(&fs::read(&file).expect("a file")).expect("JSON");
