@@ -53,7 +53,7 @@ use taonet_consensus::{
 };
 use taonet_p2p::{Command, Event, GossipId, Network};
 use tokio::{
-    runtime::Handle,
+    runtime,
     sync::{mpsc, oneshot, watch},
 };
 
@@ -112,10 +112,9 @@ pub(crate) struct Parts {
 
 /// Starts the driver's thread.
 pub(crate) fn spawn(parts: Parts) -> Result<Ended, Error> {
-    let runtime = Handle::current();
     let (ending, ended) = oneshot::channel();
     let body = move || {
-        let run = AssertUnwindSafe(|| runtime.block_on(run(parts)));
+        let run = AssertUnwindSafe(|| run_in_own_runtime(parts));
         let result = panic::catch_unwind(run).unwrap_or_else(|reason| Err(panic_error(reason)));
         if let Err(error) = &result {
             tracing::error!("{error}; what to try: {}", error.remedy());
@@ -126,6 +125,17 @@ pub(crate) fn spawn(parts: Parts) -> Result<Ended, Error> {
     let thread = thread::Builder::new().name("driver".into()).spawn(body);
     thread.map_err(|source| Error::System { doing: "start the driver's thread", source })?;
     Ok(ended)
+}
+
+/// The thread can outlive the runtime of the program that has started the node, and the timers of a runtime that is
+/// shutting down panic.
+fn run_in_own_runtime(parts: Parts) -> Result<(), Error> {
+    let runtime = runtime::Builder::new_current_thread()
+        .enable_time()
+        .build()
+        .map_err(|source| Error::System { doing: "start the driver's runtime", source })?;
+
+    runtime.block_on(run(parts))
 }
 
 /// Converts the payload of a panic into an error. The payload is a store error or a message.

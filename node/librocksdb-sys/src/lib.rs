@@ -9,19 +9,47 @@
 //!    changed in between: the wrapper compiles with it, and calling it panics.
 //! 2. After an update of the wrapper the compiler names what is missing here; the declarations stand in RocksDB's
 //!    `include/rocksdb/c.h`.
-#![allow(non_camel_case_types, non_upper_case_globals, clippy::missing_safety_doc, clippy::too_many_arguments)]
+//! 3. Every call goes through `exit.rs`, so that a process can exit while its threads use a database.
+#![allow(non_camel_case_types, non_snake_case, non_upper_case_globals)]
+#![allow(clippy::missing_safety_doc, clippy::too_many_arguments)]
 #![cfg_attr(rustfmt, rustfmt_skip)]
+
+mod exit;
+
+pub use exit::rocksdb_close;
 
 use core::ffi::{c_char, c_int, c_uchar, c_uint, c_void};
 
 macro_rules! opaque {
     ($($name:ident)*) => { $(#[repr(C)] pub struct $name { _private: [u8; 0] })* };
 }
+
+/// Defines each listed function as a call of the C function of that name, made through `$guard`.
 macro_rules! declared {
-    ($(fn $name:ident($($argument:ty),*) $(-> $result:ty)?;)*) => {
-        unsafe extern "C" { $(pub fn $name($(_: $argument),*) $(-> $result)?;)* }
+    (through $guard:path; $(fn $name:ident($($argument:ty),*) $(-> $result:ty)?;)*) => {
+        $(wrapper! { $guard, $name [] [$($argument,)*] $(-> $result)? })*
     };
 }
+
+/// Defines one function for `declared!`. The lists have only the types of the arguments, so each step of the first rule
+/// names one. These names differ from each other, because every expansion of a macro has identifiers of its own.
+macro_rules! wrapper {
+    ($guard:path, $name:ident [$($named:tt)*] [$next:ty, $($rest:ty,)*] $(-> $result:ty)?) => {
+        wrapper! { $guard, $name [$($named)* argument: $next,] [$($rest,)*] $(-> $result)? }
+    };
+    ($guard:path, $name:ident [$($argument:ident: $type:ty,)*] [] $(-> $result:ty)?) => {
+        #[inline]
+        pub unsafe fn $name($($argument: $type),*) $(-> $result)? {
+            unsafe extern "C" {
+                fn $name($(_: $type),*) $(-> $result)?;
+            }
+
+            // SAFETY: the caller keeps the contract of the C function.
+            $guard(|| unsafe { $name($($argument),*) })
+        }
+    };
+}
+
 macro_rules! newer {
     ($(fn $name:ident($($argument:ty),*) $(-> $result:ty)?;)*) => { $(
         pub unsafe fn $name($(_: $argument),*) $(-> $result)? {
@@ -70,12 +98,30 @@ pub const rocksdb_similar_size_compaction_stop_style: c_uint = 0;
 pub const rocksdb_total_size_compaction_stop_style: c_uint = 1;
 
 declared! {
+    through exit::open;
+
     fn rocksdb_open(*const rocksdb_options_t, *const c_char, *mut *mut c_char) -> *mut rocksdb_t;
     fn rocksdb_open_with_ttl(*const rocksdb_options_t, *const c_char, c_int, *mut *mut c_char) -> *mut rocksdb_t;
     fn rocksdb_open_for_read_only(*const rocksdb_options_t, *const c_char, c_uchar, *mut *mut c_char) -> *mut
         rocksdb_t;
     fn rocksdb_open_as_secondary(*const rocksdb_options_t, *const c_char, *const c_char, *mut *mut c_char) -> *mut
         rocksdb_t;
+    fn rocksdb_open_column_families(*const rocksdb_options_t, *const c_char, c_int, *const *const c_char, *const
+        *const rocksdb_options_t, *mut *mut rocksdb_column_family_handle_t, *mut *mut c_char) -> *mut rocksdb_t;
+    fn rocksdb_open_column_families_with_ttl(*const rocksdb_options_t, *const c_char, c_int, *const *const c_char,
+        *const *const rocksdb_options_t, *mut *mut rocksdb_column_family_handle_t, *const c_int, *mut *mut c_char)
+        -> *mut rocksdb_t;
+    fn rocksdb_open_for_read_only_column_families(*const rocksdb_options_t, *const c_char, c_int, *const *const
+        c_char, *const *const rocksdb_options_t, *mut *mut rocksdb_column_family_handle_t, c_uchar, *mut *mut
+        c_char) -> *mut rocksdb_t;
+    fn rocksdb_open_as_secondary_column_families(*const rocksdb_options_t, *const c_char, *const c_char, c_int,
+        *const *const c_char, *const *const rocksdb_options_t, *mut *mut rocksdb_column_family_handle_t, *mut *mut
+        c_char) -> *mut rocksdb_t;
+}
+
+declared! {
+    through exit::call;
+
     fn rocksdb_backup_engine_open_opts(*const rocksdb_backup_engine_options_t, *mut rocksdb_env_t, *mut *mut c_char)
         -> *mut rocksdb_backup_engine_t;
     fn rocksdb_backup_engine_create_new_backup_flush(*mut rocksdb_backup_engine_t, *mut rocksdb_t, c_uchar, *mut
@@ -134,17 +180,6 @@ declared! {
     fn rocksdb_checkpoint_object_create(*mut rocksdb_t, *mut *mut c_char) -> *mut rocksdb_checkpoint_t;
     fn rocksdb_checkpoint_create(*mut rocksdb_checkpoint_t, *const c_char, u64, *mut *mut c_char);
     fn rocksdb_checkpoint_object_destroy(*mut rocksdb_checkpoint_t);
-    fn rocksdb_open_column_families(*const rocksdb_options_t, *const c_char, c_int, *const *const c_char, *const
-        *const rocksdb_options_t, *mut *mut rocksdb_column_family_handle_t, *mut *mut c_char) -> *mut rocksdb_t;
-    fn rocksdb_open_column_families_with_ttl(*const rocksdb_options_t, *const c_char, c_int, *const *const c_char,
-        *const *const rocksdb_options_t, *mut *mut rocksdb_column_family_handle_t, *const c_int, *mut *mut c_char)
-        -> *mut rocksdb_t;
-    fn rocksdb_open_for_read_only_column_families(*const rocksdb_options_t, *const c_char, c_int, *const *const
-        c_char, *const *const rocksdb_options_t, *mut *mut rocksdb_column_family_handle_t, c_uchar, *mut *mut
-        c_char) -> *mut rocksdb_t;
-    fn rocksdb_open_as_secondary_column_families(*const rocksdb_options_t, *const c_char, *const c_char, c_int,
-        *const *const c_char, *const *const rocksdb_options_t, *mut *mut rocksdb_column_family_handle_t, *mut *mut
-        c_char) -> *mut rocksdb_t;
     fn rocksdb_list_column_families(*const rocksdb_options_t, *const c_char, *mut usize, *mut *mut c_char) -> *mut
         *mut c_char;
     fn rocksdb_list_column_families_destroy(*mut *mut c_char, usize);
@@ -152,7 +187,6 @@ declared! {
         *mut rocksdb_column_family_handle_t;
     fn rocksdb_drop_column_family(*mut rocksdb_t, *mut rocksdb_column_family_handle_t, *mut *mut c_char);
     fn rocksdb_column_family_handle_destroy(*mut rocksdb_column_family_handle_t);
-    fn rocksdb_close(*mut rocksdb_t);
     fn rocksdb_multi_get(*mut rocksdb_t, *const rocksdb_readoptions_t, usize, *const *const c_char, *const usize,
         *mut *mut c_char, *mut usize, *mut *mut c_char);
     fn rocksdb_multi_get_cf(*mut rocksdb_t, *const rocksdb_readoptions_t, *const *const

@@ -327,7 +327,12 @@ impl RocksStore {
         if !blocks.is_empty() {
             let mut pruned = self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner);
             pruned.add(blocks.clone());
-            batch.put_cf(self.database.column(Column::Meta)?, meta::PRUNED, encode(&*pruned));
+            let encoded = encode(&*pruned);
+
+            // Compactions need this lock. A call of RocksDB never returns once the process is exiting, and the exit
+            // waits for compactions, so the lock must be free before the call.
+            drop(pruned);
+            batch.put_cf(self.database.column(Column::Meta)?, meta::PRUNED, encoded);
         }
         for (column, old) in
             [(Column::Undo, too_old(kept)), (Column::Blocks, blocks.clone()), (Column::Results, blocks)]
