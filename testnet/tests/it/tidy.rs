@@ -2,11 +2,13 @@
 //!
 //! Rules:
 //! 1. Every source file starts with module docs.
-//! 2. Lines, functions and files are short.
+//! 2. Lines are short, and so is the code of each function and file (`sizes.rs`).
 //! 3. The crates in [`PURE`] use no I/O, clocks, threads, floats, hash maps or randomness.
 //! 4. No work is marked as unfinished.
 //! 5. Links in the documents are valid.
 //! 6. `docs/constants.md` lists each limit with the same value and doc comment as the code.
+
+mod sizes;
 
 use std::{
     fs,
@@ -14,14 +16,6 @@ use std::{
 };
 
 const LINE_COLUMNS: usize = 120;
-const FUNCTION_LINES: usize = 70;
-const TABLE: (&str, &str) = (
-    "chain/src/calls/dispatch.rs",
-    "fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, call: &Call) -> CallResult {",
-);
-const FILE_LINES: usize = 600;
-/// These files may be longer, because each is one list with a row for every call or every error.
-const LISTS: [&str; 2] = ["chain/src/call.rs", "chain/src/error.rs"];
 
 const CRATES: [&str; 6] = ["subnets", "chain", "consensus", "p2p", "node", "testnet"];
 const PURE: [&str; 3] = ["subnets/src", "chain/src", "consensus/src"];
@@ -107,43 +101,6 @@ fn every_file_opens_with_module_docs() {
 #[test]
 fn lines_fit_on_a_screen() {
     nothing("these lines are too long", &lines_where(|_, line| line.chars().count() > LINE_COLUMNS));
-}
-
-#[test]
-fn files_are_short() {
-    let is_exempt = |path: &str| is_test(path) || LISTS.contains(&path);
-    let long =
-        sources().into_iter().filter(|(path, text)| !is_exempt(path) && text.lines().count() > FILE_LINES);
-    nothing("these files are too long", &long.map(|(path, _)| path).collect::<Vec<_>>());
-}
-
-#[test]
-fn functions_are_short() {
-    let mut long = Vec::new();
-    for (path, text) in sources().into_iter().filter(|(path, _)| !is_test(path)) {
-        let lines: Vec<&str> = text.lines().collect();
-        for (number, line) in lines.iter().enumerate().filter(|(_, line)| opens_function(line)) {
-            let indent = line.len() - line.trim_start().len();
-            let end = format!("{}}}", " ".repeat(indent));
-            let end = lines[number..].iter().position(|line| **line == end);
-            let length = end.unwrap_or_else(|| panic!("{path}:{}: the function has no end", number + 1));
-            // The function in `TABLE` may be longer, because it is a single `match` with one arm for each call.
-            let is_table = (path.as_str(), *line) == TABLE;
-            if length > FUNCTION_LINES && !is_table {
-                long.push(format!("{path}:{}: {length} lines", number + 1));
-            }
-        }
-    }
-    nothing("these functions are too long", &long);
-}
-
-fn opens_function(line: &str) -> bool {
-    let start = line.trim_start();
-    let start =
-        start.strip_prefix("pub(in ").and_then(|rest| rest.split_once(") ")).map_or(start, |(_, rest)| rest);
-    let words =
-        ["fn ", "pub fn ", "pub(crate) fn ", "pub(super) fn ", "async fn ", "pub async fn ", "const fn "];
-    words.iter().any(|word| start.starts_with(word)) && !line.ends_with('}') && !line.ends_with(';')
 }
 
 #[test]
