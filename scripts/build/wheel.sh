@@ -25,9 +25,8 @@ link_statically() {
         archive=$(cc -print-file-name="lib$name.a")
         [ ! -f "$archive" ] || archives="$archives $archive"
     done
-    for package in librocksdb-dev libsnappy-dev liblz4-dev libzstd-dev libbz2-dev zlib1g-dev libgflags-dev libc6; do
-        [ ! -f "/usr/share/doc/$package/copyright" ] || cp "/usr/share/doc/$package/copyright" "$stage/licenses/$package"
-    done
+    # The compiler adds the last two by itself.
+    static_libraries="$archives $(cc -print-file-name=libc.a) $(cc -print-libgcc-file-name)"
     # The crates ask for shared libraries. The linker finds these scripts first, and takes the archives instead.
     mkdir -p "$target/static"
     echo "GROUP($archives)" > "$target/static/librocksdb.so"
@@ -44,6 +43,7 @@ link_statically() {
 
 say "compiling taonet with the profile $profile (about 12 minutes the first time on two cores)"
 machine=$(uname -m)
+static_libraries=""
 if [ "$(uname)" = Darwin ]; then
     "${CARGO:-cargo}" build --profile "$profile" --locked -p taonet-testnet --bin taonet
     ! otool -L "$target/$profile/taonet" | grep -q rocksdb ||
@@ -61,6 +61,8 @@ tools=$caches/wheel
 pip_install "$tools" hatchling==1.27.0 wheel==0.45.1
 
 say "packing taonet $version for $system on $machine"
+# shellcheck disable=SC2086 # a list of files
+"$tools/bin/python" scripts/build/notices.py "$stage/licenses" $static_libraries
 tar -cf - Cargo.toml pyproject.toml scripts/build/wheel_hook.py testnet/python/taonet node/proto/taonet |
     tar -xf - -C "$stage"
 (

@@ -1,10 +1,14 @@
-"""Puts the program into the wheel. It compiles the program, unless scripts/build/wheel.sh has put one into `bin`."""
+"""Puts the program and its licence notices into the wheel.
+
+scripts/build/wheel.sh provides both, in `bin` and `licenses`. For `pip install git+URL`, this hook makes them.
+"""
 
 from __future__ import annotations
 
 import json
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -30,6 +34,15 @@ def compiled(root: Path) -> str:
     return cargo_build(root, "--package", "taonet-testnet", "--bin", "taonet")[0]
 
 
+def write_notices(root: Path) -> list[str]:
+    """Fills the folder `licenses`, and returns its files as paths from the root."""
+    folder = root / "licenses"
+    written = subprocess.run([sys.executable, root / "scripts/build/notices.py", folder], check=False)
+    if written.returncode != 0:
+        raise SystemExit("the licence notices were not written: the lines above say why")
+    return [f"licenses/{file.name}" for file in folder.iterdir()]
+
+
 class Hook(BuildHookInterface):  # type: ignore[misc]
     """Hatchling calls this before it packs the wheel."""
 
@@ -38,4 +51,7 @@ class Hook(BuildHookInterface):  # type: ignore[misc]
         if not Path(program).is_file():
             program = compiled(Path(self.root))
             build_data.update(infer_tag=True, pure_python=False)
+            # Hatchling has already searched for the `license-files` of pyproject.toml.
+            listed = self.metadata.core.license_files
+            listed[:] = sorted({*listed, *write_notices(Path(self.root))})
         build_data["shared_scripts"][program] = "taonet"

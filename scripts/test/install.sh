@@ -41,11 +41,15 @@ refuses() {
 }
 # The program in the folder $1 must run an epoch.
 runs() { "$1/bin/taonet" up --until-epoch 1 >&2; }
-# The package in the environment $1 must find its program and its files.
+# The package in the environment $1 must find its program and its files, and have the licence notices.
 imports() {
     "$1/bin/python" -c 'import pathlib, sys, taonet._program as program
 assert pathlib.Path(program.program()).samefile(sys.argv[1]), program.program()
 assert (pathlib.Path(program.__file__).parent / "v1/node.proto").is_file()' "$1/bin/taonet"
+    for notices in rust-crates.txt rust-standard-library.html rocksdb.txt; do
+        grep -q Copyright "$1"/lib/*/site-packages/taonet-*.dist-info/licenses/licenses/$notices ||
+            die "the package lacks the notices in $notices"
+    done
 }
 
 echo 'int nothing;' | cc -shared -x c - -o "$work/old/librocksdb.so"

@@ -103,6 +103,11 @@ class Image(unittest.TestCase):
                 self.execute(*self.settings["HEALTHCHECK"], "9947")
             self.assertIn("class ShimError", self.execute("tar", "-c", "shim"))
 
+    def test_the_image_has_the_notices_of_the_program_and_of_the_tools(self):
+        build(self.volume)
+        files = {file.name for file in (self.volume / "licenses").iterdir()}
+        self.assertLessEqual({"rust-crates.txt", "system-libraries.txt", "bash", "curl"}, files)
+
     def test_a_volume_keeps_the_chain(self):
         for place in ["/tmp", "/data"]:
             first = self.first_block("", "--no-purge", volume_at=place)
