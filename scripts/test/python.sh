@@ -1,6 +1,8 @@
 #!/bin/sh
 # Installs the wheel of `make wheel` into a Python environment, checks its types, and runs its tests.
-# With the first argument `bench`, measures the package instead; more arguments go to testnet/benches/python.py.
+# Without arguments, it then repeats the tests that may depend on the platform, with macOS simulated.
+# With the first argument `macos`, runs only those; more arguments go to pytest.
+# With `bench`, measures the package instead; more arguments go to testnet/benches/python.py.
 # With `bench-audit`, measures the audit; more arguments go to testnet/benches/audit.py.
 # With `lessons`, follows the book's lessons with the installed program, and checks their figures.
 set -eu
@@ -26,7 +28,29 @@ if [ "${1:-}" = lessons ]; then
     exec cargo test --release --locked --workspace --test it printed::the_lesson
 fi
 pip_install "$env" pytest==8.3.5 mypy==1.15.0 base58==2.1.1 blake3==1.0.4 pynacl==1.5.0 grpcio-tools==1.71.0 \
-    kubernetes-validate==1.37.0 pandas==2.2.3 matplotlib==3.9.4
+    kubernetes-validate==1.37.0 pandas==2.2.3 matplotlib==3.9.4 twine==6.2.0
+TAONET_DIST=$(cd "${CARGO_TARGET_DIR:-target}/dist" && pwd)
+export TAONET_DIST
+
+run_tests() { (cd testnet/tests/python && pytest -q -p no:cacheprovider --tb=short "$@"); }
+
+run_tests_as_on_macos() {
+    say "the tests that may depend on the platform, with macOS simulated"
+    # Python runs a .pth file at each start, so the programs that a test starts see macOS too.
+    packages=$(python3 -c 'import sysconfig; print(sysconfig.get_path("purelib"))')
+    cp scripts/test/simulated_macos.py "$packages"
+    echo 'import os; "SIMULATE_MACOS" in os.environ and __import__("simulated_macos")' > "$packages/simulated_macos.pth"
+    # pytest warns of a plugin that is imported already.
+    (export SIMULATE_MACOS=1; run_tests -p simulated_macos -W ignore::pytest.PytestAssertRewriteWarning "$@")
+}
+
+if [ "${1:-}" = macos ]; then
+    shift
+    run_tests_as_on_macos "$@"
+    exit
+fi
 mypy --strict --cache-dir "$env/mypy" testnet/python/taonet
-cd testnet/tests/python
-pytest -q -p no:cacheprovider --tb=short "$@"
+run_tests "$@"
+if [ $# = 0 ] && [ "$(uname)" = Linux ]; then
+    run_tests_as_on_macos
+fi

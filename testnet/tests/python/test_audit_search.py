@@ -201,6 +201,7 @@ def test_what_a_card_offers_for_an_own_attack_plays_it_again(audit):
     assert "for a test: only='mine'" in str(result) and "does not understand your questions" in str(result)
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="elsewhere, an audit uses one process unless it is told otherwise")
 @pytest.mark.parametrize(
     ("threads", "words"),
     [
