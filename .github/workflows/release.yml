@@ -1,5 +1,5 @@
 # At a tag such as v0.1.0: wheels and archives as a release, and an image at ghcr.io.
-# If the tests fail on one platform, nothing is released.
+# If the tests fail on one platform, or a crate of Cargo.lock has a known vulnerability, nothing is released.
 # The wheels go to PyPI only if the repository variable PUBLISH_TO_PYPI is true, and PyPI trusts this workflow.
 name: release
 on:
@@ -9,6 +9,16 @@ permissions:
   contents: read
 
 jobs:
+  advisories:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup update stable && rustup default stable
+      - run: cargo install --locked cargo-audit
+      # A vulnerability fails the job. A crate that is unmaintained or yanked only gives a warning.
+      - run: cargo audit
+
   build:
     strategy:
       fail-fast: false
@@ -41,7 +51,7 @@ jobs:
           path: target/dist/taonet-*
 
   release:
-    needs: build
+    needs: [advisories, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
