@@ -6,7 +6,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 10
+    timeout-minutes: 30
     env:
       WHEELS: ${{ vars.TAONET_WHEELS || 'wheels' }}
     steps:
