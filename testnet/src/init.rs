@@ -169,8 +169,11 @@ impl Dependency {
     fn about(&self) -> String {
         match self {
             Dependency::Checkout(folder) => format!(
-                "From the checkout in `{}`. Other computers and CI must get taonet from a repository:\n\
-                 in both `Cargo.toml` files, replace each taonet path with `{{ git = \"…\", rev = \"…\" }}`.",
+                "From the checkout in `{}`.\n\
+                 Other computers do not have that folder, so the workflow in `.github` fails until taonet\n\
+                 comes from a repository. Create the crate with `taonet init --git URL`, or in both\n\
+                 `Cargo.toml` files replace each taonet path with `{{ git = \"…\", rev = \"…\" }}`.\n\
+                 Then run `cargo test`, and commit the new `Cargo.lock`.",
                 folder.display()
             ),
             Dependency::Git { url, .. } => format!("From <{url}>, as `Cargo.toml` says."),

@@ -1,9 +1,13 @@
+# This works only if Cargo.toml takes taonet from a repository, or from a folder in this one. See README.md.
 name: ci
 on: [push, pull_request]
+permissions:
+  contents: read
 
 jobs:
   test:
     runs-on: ubuntu-latest
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
       - uses: actions/cache@v5

@@ -36,6 +36,14 @@ def test_the_workflow_of_a_new_subnet_passes(subnet):
         subprocess.run(step, shell=True, check=True)
 
 
+@pytest.mark.parametrize(("flag", "source"), [("--path", ROOT), ("--git", "file:///taonet")])
+def test_init_warns_if_the_workflow_of_a_rust_subnet_cannot_reach_taonet(tmp_path, flag, source):
+    told = subprocess.run(["taonet", "init", tmp_path / "coins", flag, source], capture_output=True, text=True)
+    assert told.returncode == 0, told.stderr
+    assert ("workflow cannot reach" in told.stderr) == (flag == "--path")
+    assert ("taonet init --git URL" in (tmp_path / "coins/README.md").read_text("utf-8")) == (flag == "--path")
+
+
 @pytest.mark.parametrize("kappa", [0.3, 0.5])
 def test_many_miners(taonet, subnet, kappa):
     many = {"count": 2, "command": "python3 miner.py"}

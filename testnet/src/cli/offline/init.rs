@@ -66,6 +66,9 @@ impl Init {
         let mut screen = output.screen();
         screen.done("subnet", format!("{name}, a crate of {} files", files.len()));
         screen.done("taonet", from);
+        if matches!(origin, Dependency::Checkout(_)) && !self.offline {
+            output.note("the CI workflow cannot reach that folder: use --git URL, or see README.md");
+        }
         let value =
             json!({ "name": name.to_string(), "folder": self.folder, "taonet": value, "files": files });
         output.result(&value, || folder.to_string());
