@@ -11,7 +11,7 @@
 //! 5. The address of an account is its SS58 form (keys-and-axons.md section 1): `base58(42 ‖ account ‖ checksum)`. The
 //!    checksum is the first two bytes of `blake2b-512("SS58PRE" ‖ 42 ‖ account)`.
 
-use crate::Error;
+use crate::{Error, encoding::to_borsh};
 use blake2::{Blake2b512, Digest};
 use borsh::{BorshDeserialize, BorshSerialize};
 use curve25519_dalek::Scalar;
@@ -89,10 +89,12 @@ impl Hash {
     }
 
     /// The hash of the borsh encoding of `value` in `domain`.
+    ///
+    /// # Panics
+    /// If Borsh cannot encode the value, such as a float that is NaN.
     pub fn of_value(domain: Domain, value: &impl BorshSerialize) -> Hash {
-        // The value is encoded first, because blake3 hashes one long slice faster than many short slices. Writing into
-        // a vector cannot fail.
-        Hash::of(domain, &borsh::to_vec(value).unwrap_or_default())
+        // The value is encoded first, because blake3 hashes one long slice faster than many short slices.
+        Hash::of(domain, &to_borsh(value))
     }
 
     /// Parses 64 hex digits, with or without `0x`.

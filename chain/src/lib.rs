@@ -33,6 +33,8 @@ pub mod call;
 pub mod calls;
 pub mod conformance;
 pub mod crypto;
+#[doc(hidden)]
+pub mod encoding;
 pub mod error;
 pub mod event;
 pub mod execute;

@@ -17,6 +17,7 @@ use crate::{
     Error,
     call::Call,
     crypto::{AccountId, Domain, Hash, Keypair, Signature, Verifier, WalletKey},
+    encoding::to_borsh,
     extensions::{
         evm::ethereum::{self, Message},
         substrate::extrinsic::Extrinsic,
@@ -129,7 +130,7 @@ impl SigningKey {
         match self {
             SigningKey::Ed25519(key) => Transaction::sign(key, body),
             SigningKey::Sr25519(key) => Transaction {
-                proof: Proof::Signature(key.sign(Domain::TRANSACTION_BODY, &encode(&body))),
+                proof: Proof::Signature(key.sign(Domain::TRANSACTION_BODY, &to_borsh(&body))),
                 body,
             },
         }
@@ -145,7 +146,7 @@ impl From<Keypair> for SigningKey {
 impl Transaction {
     /// Signs `body`; `key` should be the signer's.
     pub fn sign(key: &Keypair, body: Body) -> Transaction {
-        let signature = key.sign(Domain::TRANSACTION_BODY, &encode(&body));
+        let signature = key.sign(Domain::TRANSACTION_BODY, &to_borsh(&body));
         Transaction { body, proof: Proof::Signature(signature) }
     }
 
@@ -190,7 +191,8 @@ impl Transaction {
             return self.body == Body::ethereum(genesis, nonce, tip, message.clone())
                 && ethereum::verify(nonce, message, signature);
         }
-        let (signer, hash) = (&self.body.signer, || Hash::of(Domain::TRANSACTION_BODY, &encode(&self.body)));
+        let (signer, hash) =
+            (&self.body.signer, || Hash::of(Domain::TRANSACTION_BODY, &to_borsh(&self.body)));
         match &self.proof {
             Proof::Signature(signature) if signature.is_sr25519() => {
                 !is_keyless(signer) && signer.verify_sr25519(&hash().0, signature)
@@ -228,11 +230,6 @@ impl BorshDeserialize for Transaction {
         let body = Body { signer, nonce, genesis, valid_from, valid_until, tip, call };
         Ok(Transaction { body, proof: Proof::Signature(Signature::deserialize_reader(reader)?) })
     }
-}
-
-fn encode(body: &Body) -> Vec<u8> {
-    // Writing into a vector cannot fail.
-    borsh::to_vec(body).unwrap_or_default()
 }
 
 #[cfg(test)]

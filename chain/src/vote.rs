@@ -14,6 +14,7 @@ use crate::{
     Error,
     authority::{AuthorityId, AuthoritySet},
     crypto::{Domain, Hash, Keypair, Signature},
+    encoding::to_borsh,
     keys::DevKey,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -84,7 +85,7 @@ impl Vote {
     }
 
     fn signed_bytes(&self, network: &Network) -> Vec<u8> {
-        encode(&(network, self.height, self.round, self.kind, self.value, self.voter))
+        to_borsh(&(network, self.height, self.round, self.kind, self.value, self.voter))
     }
 }
 
@@ -132,7 +133,7 @@ impl Proposal {
     }
 
     fn signed_bytes(&self, network: &Network) -> Vec<u8> {
-        encode(&(network, self.height, self.round, self.value, self.valid_round, self.proposer))
+        to_borsh(&(network, self.height, self.round, self.value, self.valid_round, self.proposer))
     }
 }
 
@@ -219,11 +220,6 @@ impl Evidence {
             }
         }
     }
-}
-
-fn encode(value: &impl BorshSerialize) -> Vec<u8> {
-    // Writing into a vector cannot fail.
-    borsh::to_vec(value).unwrap_or_default()
 }
 
 #[cfg(test)]

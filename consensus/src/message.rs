@@ -17,7 +17,7 @@ use crate::{
 use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_chain::{
     AccountId, AuthoritySetChange, Block, Certificate, CommittedBlock, Network, Proposal, Transaction, Vote,
-    authority::MAX_AUTHORITIES, execute::MAX_EVIDENCE, state::chunks::CHUNKS,
+    authority::MAX_AUTHORITIES, encoding::to_borsh, execute::MAX_EVIDENCE, state::chunks::CHUNKS,
 };
 
 /// A node on the network. Its ed25519 key is its transport identity. If the node is an authority, the key is also its
@@ -170,8 +170,7 @@ pub enum Lane {
 impl Message {
     /// The encoded message.
     pub fn encode(&self) -> Vec<u8> {
-        // Writing into a vector cannot fail.
-        borsh::to_vec(self).unwrap_or_default()
+        to_borsh(self)
     }
 
     /// Decodes a message and checks its limits.

@@ -40,7 +40,8 @@ use std::{
     time::Duration,
 };
 use taonet_chain::{
-    AccountId, Code, CommittedBlock, Event, Hash, Receipt, Transaction, ledger::channels::Channel,
+    AccountId, Code, CommittedBlock, Event, Hash, Receipt, Transaction, encoding::to_borsh,
+    ledger::channels::Channel,
 };
 use taonet_p2p::NodeFaults;
 use tokio_rustls::rustls::pki_types::{CertificateDer, pem::PemObject};
@@ -348,8 +349,7 @@ fn other_version(sentence: &str) -> ApiError {
 }
 
 fn encoded(transaction: &Transaction) -> proto::SubmitTransactionRequest {
-    // Writing into a vector cannot fail.
-    proto::SubmitTransactionRequest { transaction: borsh::to_vec(transaction).unwrap_or_default() }
+    proto::SubmitTransactionRequest { transaction: to_borsh(transaction) }
 }
 
 impl proto::ExecutedTransaction {

@@ -288,9 +288,22 @@ impl NodeFile {
     }
 
     /// The text of the file.
+    ///
+    /// # Panics
+    /// If one of its paths is not UTF-8, which TOML cannot express.
     pub fn to_toml(&self) -> String {
-        // TOML can express every field: text, numbers, lists and tables of them.
-        toml::to_string(self).unwrap_or_default()
+        self.try_to_toml().unwrap_or_else(|error| panic!("{FILE_NAME} cannot be written: {error}"))
+    }
+
+    /// The text of the file, or an error if one of its paths is not UTF-8.
+    #[doc(hidden)]
+    pub fn try_to_toml(&self) -> io::Result<String> {
+        let tls = self.rpc.tls.iter().flat_map(|tls| [&tls.certificate, &tls.key]);
+        for path in [&self.genesis, &self.key].into_iter().chain(&self.rpc.token).chain(tls) {
+            crate::system::files::utf8_path(path)?;
+        }
+
+        toml::to_string(self).map_err(io::Error::other)
     }
 }
 

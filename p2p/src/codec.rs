@@ -24,7 +24,7 @@ use libp2p::{
     request_response,
 };
 use std::io;
-use taonet_chain::{Domain, Hash};
+use taonet_chain::{Domain, Hash, encoding::to_borsh};
 use taonet_consensus::{Lane, MAX_MESSAGE_BYTES, Message, NodeId};
 
 /// The tag of a payload with a message.
@@ -93,8 +93,7 @@ impl Announcement {
 
     /// The gossip payload.
     pub(crate) fn payload(&self) -> Vec<u8> {
-        // Writing into a vector cannot fail.
-        borsh::to_vec(&(ANNOUNCED, self)).unwrap_or_default()
+        to_borsh(&(ANNOUNCED, self))
     }
 }
 
@@ -116,8 +115,7 @@ pub(crate) fn inline(message: &[u8]) -> Vec<u8> {
 pub(crate) fn batch(messages: &[Vec<u8>]) -> Vec<u8> {
     match messages {
         [message] => inline(message),
-        // Writing into a vector cannot fail.
-        _ => borsh::to_vec(&(BATCH, messages)).unwrap_or_default(),
+        _ => to_borsh(&(BATCH, messages)),
     }
 }
 

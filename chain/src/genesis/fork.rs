@@ -19,6 +19,7 @@ use crate::{
     Error,
     call::Field,
     crypto::AccountId,
+    encoding::{expect_serialized, to_borsh},
     extensions::{
         spellings::{self, located},
         substrate::extrinsic::{codec::DecodeAll, types::Data},
@@ -217,8 +218,7 @@ impl Genesis {
 
     /// Sets the table `[fork]`.
     pub fn set_fork(&mut self, record: &ForkRecord) {
-        // Writing into a vector cannot fail.
-        FORK.write(&mut self.params, hex::encode(borsh::to_vec(record).unwrap_or_default()));
+        FORK.write(&mut self.params, hex::encode(to_borsh(record)));
     }
 
     /// Adds an account to a fork, unless it is there. Its TAO comes out of the burn account while that has enough, so
@@ -243,7 +243,7 @@ impl Genesis {
         }
         let (fork, mut rest) = (self.fork()?, self.clone());
         FORK.remove(&mut rest.params);
-        let table = toml::to_string(&Table { fork }).ok()?;
+        let table = expect_serialized(toml::to_string(&Table { fork }));
         Some(format!("{FIRST_LINE}\n{}\n{table}\n{LAST_LINE}\n", rest.to_toml()))
     }
 

@@ -27,6 +27,7 @@ use crate::{
     Error,
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Domain, Hash},
+    encoding::expect_serialized,
     extensions::substrate::extrinsic::header::SubstrateHeader,
     ledger::params::{Limits, decimal},
     params::revisions::Revision,
@@ -303,8 +304,7 @@ impl Genesis {
 
     /// Serializes the genesis as TOML, which [`Genesis::from_toml`] can read back.
     pub fn to_toml(&self) -> String {
-        // This cannot fail: the genesis is plain data, and all its keys are text.
-        self.fork_to_toml().unwrap_or_else(|| toml::to_string(self).unwrap_or_default())
+        self.fork_to_toml().unwrap_or_else(|| expect_serialized(toml::to_string(self)))
     }
 
     /// The genesis hash, which identifies the network.

@@ -9,6 +9,7 @@
 use super::{Overlay, StateRead};
 use crate::{
     crypto::{AccountId, Hash},
+    encoding::expect_serialized,
     extensions::evm::ethereum::Address,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -160,8 +161,7 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
     /// Sets the value of a key.
     pub fn put(&self, state: &mut Overlay<'_>, key: &K, value: &V) {
         let mut bytes = Vec::with_capacity(size_of::<V>());
-        // Writing into a vector cannot fail.
-        let _ = value.serialize(&mut bytes);
+        expect_serialized(value.serialize(&mut bytes));
         state.put(self.raw_key(key), bytes);
     }
 

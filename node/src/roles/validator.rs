@@ -50,6 +50,7 @@ use std::{
 };
 use taonet_chain::{
     AccountId, Call, Code, Domain, Hash, Keypair,
+    encoding::expect_serialized,
     roles::{Ballot, payments::DEFAULT_MAX_PRICE},
 };
 use taonet_subnets::neurons::{
@@ -520,8 +521,7 @@ fn page(
         rounds: role.rounds(),
         miners: role.ratings().iter().map(row).collect(),
     };
-    // Serializing these fields cannot fail.
-    serde_json::to_string(&page).unwrap_or_default()
+    expect_serialized(serde_json::to_string(&page))
 }
 
 /// A score from 0 to 1 with four decimals.

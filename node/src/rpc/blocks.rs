@@ -34,9 +34,9 @@ pub(super) type Answers<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send
 to_proto! {
     Event => proto::Event: |event| {
         // An event serializes as `{"Name": {fields}}`, or as `"Name"` if it has no fields.
-        let (name, mut fields) = match serde_json::to_value(event) {
-            Ok(Value::Object(object)) => object.into_iter().next().unwrap_or_default(),
-            Ok(Value::String(name)) => (name, Value::Object(Default::default())),
+        let (name, mut fields) = match serde_json::json!(event) {
+            Value::Object(object) => object.into_iter().next().unwrap_or_default(),
+            Value::String(name) => (name, Value::Object(Default::default())),
             _ => Default::default(),
         };
         if let (Event::RootClaimed { .. }, Value::Object(fields)) = (event, &mut fields) {

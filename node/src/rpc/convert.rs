@@ -7,6 +7,7 @@ use taonet_chain::{
     AccountId, Authority, AxonInfo, Call, Code, ConsensusMode, Hash, Inner, InvalidTransaction,
     MAX_TRANSACTION_BYTES, PrometheusInfo, Transaction,
     call::{Identity, SubnetIdentity},
+    encoding::{expect_serialized, to_borsh},
     ledger::{epochs::Mechanism, identities::Commitment},
     params::{Param, ParamId},
 };
@@ -69,8 +70,7 @@ pub(super) fn transaction(bytes: &[u8]) -> Result<Transaction, ApiError> {
 
 /// The borsh encoding of a value.
 pub(super) fn encoded(value: &impl borsh::BorshSerialize) -> Vec<u8> {
-    // Writing into a vector cannot fail.
-    borsh::to_vec(value).unwrap_or_default()
+    to_borsh(value)
 }
 
 /// Converts a value of the chain to its protobuf representation.
@@ -132,7 +132,7 @@ to_proto! {
 }
 
 fn to_json(value: &impl serde::Serialize) -> String {
-    serde_json::to_string(value).unwrap_or_default()
+    expect_serialized(serde_json::to_string(value))
 }
 
 /// Generates [`arguments`] for all calls.

@@ -237,7 +237,7 @@ pub(super) fn parameters(
 
 fn parameter(info: ParamInfo) -> proto::Parameter {
     let (owner_min, owner_max) = info.owner_range.unzip();
-    let unit = serde_json::to_value(info.unit).ok().and_then(|unit| unit.as_str().map(str::to_owned));
+    let unit = serde_json::json!(info.unit).as_str().map(str::to_owned);
     message!(
         Parameter from info: name, value, min, max, who, frozen, rate_limited, doc;
         number = info.id.into(),

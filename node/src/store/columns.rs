@@ -34,7 +34,7 @@ use std::{
     path::{Path, PathBuf},
     sync::{Arc, Mutex},
 };
-use taonet_chain::{CommittedBlock, Event, Receipt};
+use taonet_chain::{CommittedBlock, Event, Receipt, encoding::to_borsh};
 
 /// The version of the layout above. A higher one needs a migration from this one. Every format must keep `format` and
 /// `writer` as they are, so that an older program can say why it refuses the database.
@@ -287,6 +287,5 @@ pub(super) fn classify(dir: &Path, error: &rocksdb::Error) -> Error {
 
 /// The stored form of a value.
 pub(super) fn encode(value: &impl BorshSerialize) -> Vec<u8> {
-    // Writing into a vector cannot fail.
-    borsh::to_vec(value).unwrap_or_default()
+    to_borsh(value)
 }

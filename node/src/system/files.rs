@@ -24,6 +24,18 @@ use std::{
     path::Path,
 };
 
+/// A path as text, for JSON and TOML, which have no form for other bytes.
+///
+/// # Errors
+/// `InvalidFilename` if the path is not UTF-8.
+#[doc(hidden)]
+pub fn utf8_path(path: &Path) -> io::Result<&str> {
+    path.to_str().ok_or_else(|| {
+        // The debug form shows which bytes are invalid.
+        io::Error::new(io::ErrorKind::InvalidFilename, format!("the path {path:?} is not valid UTF-8"))
+    })
+}
+
 /// Reads a text file that the current user owns.
 ///
 /// # Errors

@@ -135,10 +135,11 @@ impl<T: SerdeTask> Task for T {
     const NAME: &'static str = T::NAME;
 
     fn write_challenge(challenge: &T::Challenge) -> String {
-        serde_json::to_string(challenge).unwrap_or_default()
+        to_json_or_reason(challenge)
     }
 
     fn read_challenge(json: &str) -> Result<T::Challenge, Error> {
+        check_serialized(json)?;
         serde_json::from_str(json)
             .ok()
             .filter(T::is_valid)
@@ -146,12 +147,30 @@ impl<T: SerdeTask> Task for T {
     }
 
     fn write_answer(answer: &T::Answer) -> String {
-        serde_json::to_string(answer).unwrap_or_default()
+        to_json_or_reason(answer)
     }
 
     fn read_answer(json: &str) -> Result<T::Answer, Error> {
+        check_serialized(json)?;
         serde_json::from_str(json).map_err(|_| Error::expected("an answer of this task"))
     }
+}
+
+/// The beginning of the text that is written in place of a value that serde cannot convert. No JSON begins like this.
+const NOT_SERIALIZABLE: &str = "the task's type cannot be written as JSON";
+
+/// A subnet's own type can fail to serialize, for example if it has a map with tuples as keys. The `write_*` functions
+/// of [`Task`] cannot return an error, so they return the reason in place of the JSON.
+fn to_json_or_reason(value: &impl Serialize) -> String {
+    serde_json::to_string(value).unwrap_or_else(|error| format!("{NOT_SERIALIZABLE}: {error}"))
+}
+
+/// Turns the reason from [`to_json_or_reason`] back into an error, which verdicts and logs then show.
+fn check_serialized(json: &str) -> Result<(), Error> {
+    if json.starts_with(NOT_SERIALIZABLE) {
+        return Err(Error::Parse(json.to_owned()));
+    }
+    Ok(())
 }
 
 /// A miner's method of answering challenges.

@@ -127,7 +127,7 @@ pub(super) fn run(names: &Names) -> Outcome {
             Ok(result) => Value::Object([("result".to_owned(), result)].into_iter().collect()),
             Err(error) => json!({ "error": error.to_detail() }),
         };
-        let text = serde_json::to_string(&answer).unwrap_or_default() + "\n";
+        let text = format!("{answer}\n");
         if io::stdout().lock().write_all(text.as_bytes()).is_err() || !line.ends_with(b"\n") {
             return Ok(ExitCode::FAILURE);
         }

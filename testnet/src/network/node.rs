@@ -78,7 +78,11 @@ pub(super) fn failure_with_log(name: &str, check: impl fmt::Display, log: &Path)
 
 /// A [`failure`] of the operating system.
 pub(crate) fn system_failure(what: &str, error: &io::Error) -> ApiError {
-    failure("this computer", format!("{what}: {error}"))
+    let mut failure = failure("this computer", format!("{what}: {error}"));
+    if error.kind() == io::ErrorKind::InvalidFilename {
+        failure.remedy = "Rename that file or folder, and run the command again.".into();
+    }
+    failure
 }
 
 /// A [`failure`] of a request to the network. It keeps the remedy of the request's error.

@@ -36,6 +36,7 @@ use taonet_chain::{
 };
 use taonet_node::{
     config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings, StorageSettings, create_never_signed},
+    files,
     store::Syncs,
 };
 use taonet_p2p::Address;
@@ -337,6 +338,15 @@ fn write(
     options: &Options,
     ports: &mut Ports,
 ) -> io::Result<Record> {
+    // The record stores these paths as JSON, so refuse them before any process starts.
+    let workdirs = neurons.iter().map(|neuron| neuron.workdir.as_path());
+    for path in workdirs.chain([dir]) {
+        if let Err(error) = files::utf8_path(path) {
+            let sentence = format!("{error}; rename that folder, or use another");
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, sentence));
+        }
+    }
+
     fs::write(dir.join("genesis.toml"), genesis.to_toml())?;
     let mut nodes = Vec::new();
     for index in 0..options.node_count() {
@@ -491,7 +501,7 @@ impl PlannedNode {
             },
             ..Default::default()
         };
-        fs::write(dir.join(FILE_NAME), file.to_toml())?;
+        fs::write(dir.join(FILE_NAME), file.try_to_toml()?)?;
         Ok(NodeRecord {
             log: dir.join("log"),
             name: self.name.clone(),

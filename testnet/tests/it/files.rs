@@ -1,5 +1,9 @@
 //! Users' files as people save them, names that mean something else, limits, failed writes, and text that stays text.
 
+// Other systems do not allow such names.
+#[cfg(target_os = "linux")]
+mod not_utf8;
+
 use crate::home::{Home, TAONET, said, text, until};
 use std::{
     fs::{self, File},

@@ -11,6 +11,7 @@ use crate::ledger::{governance::safe_mode, params};
 use crate::{
     call::Voucher,
     crypto::{AccountId, Domain, Hash},
+    encoding::to_borsh,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::BorshSerialize;
@@ -65,8 +66,7 @@ impl Channel {
 
     /// The bytes that the payer signs for a voucher.
     pub(crate) fn signed_bytes(&self, genesis: Hash, branch: u32, total: Tao, question: Hash) -> Vec<u8> {
-        // Writing into a vector cannot fail.
-        borsh::to_vec(&(genesis, branch, self, total, question)).unwrap_or_default()
+        to_borsh(&(genesis, branch, self, total, question))
     }
 
     /// Whether the payer signed `voucher` for this channel on this network.

@@ -20,7 +20,7 @@ use axum::{
 };
 use futures::future::{BoxFuture, FutureExt, join_all};
 use std::{collections::BTreeMap, mem, sync::Arc, time::Duration};
-use taonet_chain::AccountId;
+use taonet_chain::{AccountId, encoding::to_borsh};
 use taonet_consensus::LinkStatus;
 use taonet_p2p::{FaultControl, Network, Reports};
 use tokio::{
@@ -91,7 +91,7 @@ impl Monitor {
         let (peers, links) = (network.peers.clone(), network.links.clone());
         let own = Own { name: name.to_owned(), observer: Observer::default(), peers, links };
         let offered = own.clone();
-        network.reports.offer(move || borsh::to_vec(&offered.facts()?).ok());
+        network.reports.offer(move || offered.facts().map(|facts| to_borsh(&facts)));
         let last = Mutex::new(Survey { began: Instant::now(), seen: Seen::default(), open: BTreeMap::new() });
         Arc::new(Monitor { own, reports: network.reports.clone(), metrics, last })
     }
@@ -217,8 +217,7 @@ impl Monitor {
             let (kind, page) = metrics.metrics(&headers).await;
             ([(CONTENT_TYPE, kind)], page)
         };
-        // Writing into a vector cannot fail.
-        let encoded = |seen: Seen| borsh::to_vec(&seen).unwrap_or_default();
+        let encoded = |seen: Seen| to_borsh(&seen);
         let own = move || async move {
             encoded(Seen { nodes: Vec::from_iter(own.own.facts()), ..Seen::default() })
         };

@@ -27,6 +27,7 @@ use super::{
     model::Endpoint,
 };
 use crate::{
+    api_error::escaped,
     btauth::{ErrorReply, Request, Verifier, header, now_ns},
     system::connections::locked,
 };
@@ -348,7 +349,10 @@ impl Server {
             answer.map_err(bad_question)
         };
         let answer = timeout(MAX_WORK_TIME, work).await.map_err(|_| busy("the answer took too long"))??;
-        Ok(Reply { method: method.to_owned(), answer: answer.parse::<Value>().map_err(broken)? })
+        let json = answer.parse::<Value>().map_err(|error| {
+            broken(format!("its answer is not JSON ({error}): {}", escaped(&answer, 400)))
+        })?;
+        Ok(Reply { method: method.to_owned(), answer: json })
     }
 }
 

@@ -37,6 +37,7 @@ use crate::{
 use places::{At, Invalid, Valid, invalid, located};
 use syntax::{parse, parse_with_runtime};
 use taonet_chain::{
+    encoding::expect_serialized,
     genesis::{ParamText, ParamTexts, dumps, extras, history::unbounded, runtime::KEY},
     params::{Param, Scope, WhoMaySet, names, runtimes::Runtime},
 };
@@ -190,7 +191,7 @@ fn changed(text: &str, change: &Change) -> Option<String> {
         }
         _ => return None,
     }
-    toml::to_string(&root).ok()
+    Some(expect_serialized(toml::to_string(&root)))
 }
 
 /// Checks the names in a scenario, and parses its assertions.

@@ -232,7 +232,7 @@ pub(crate) fn query<T: Args, V: Serialize + 'static>(
     text: fn(&V, &Names) -> String,
     fetch: impl AsyncFn(&Client, T, &Names) -> Result<V, ApiError> + Copy + 'static,
 ) -> ChainCommand {
-    let json = |value: &V, _: &Names| serde_json::to_value(value).unwrap_or_default();
+    let json = |value: &V, _: &Names| serde_json::json!(value);
     query_part(name, text, json, fetch)
 }
 

@@ -60,7 +60,9 @@ pub(crate) fn list(output: Output) -> Outcome {
     };
     let json = |record: &Record| {
         let rpc: Vec<&String> = record.nodes.iter().map(|node| &node.rpc).collect();
-        json!({ "id": record.id, "state": state(record), "preset": record.preset, "dir": record.dir, "rpc": rpc,
+        // A network that was moved to a path that is not UTF-8 must still be listed.
+        let dir = record.dir.to_string_lossy();
+        json!({ "id": record.id, "state": state(record), "preset": record.preset, "dir": dir, "rpc": rpc,
             "substrate": substrate(record), "neurons": record.neurons.len() })
     };
     output.result(&records.iter().map(json).collect::<Vec<_>>(), || match records.is_empty() {

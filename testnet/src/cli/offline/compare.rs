@@ -12,7 +12,7 @@ use crate::{
 };
 use clap::Args;
 use std::{fmt::Write, fs, path::PathBuf, process::ExitCode};
-use taonet_chain::params::runtimes::Runtime;
+use taonet_chain::{encoding::expect_serialized, params::runtimes::Runtime};
 use taonet_node::files;
 use taonet_simulator::{
     HarnessError,
@@ -159,7 +159,7 @@ impl Compare {
         write(
             folder,
             "comparison.json",
-            &(serde_json::to_string_pretty(comparison).unwrap_or_default() + "\n"),
+            &(expect_serialized(serde_json::to_string_pretty(comparison)) + "\n"),
         )?;
         write(folder, "index.html", &html(comparison, !runs.is_empty()))
     }

@@ -10,7 +10,11 @@ use crate::{
 };
 use clap::Args;
 use serde_json::json;
-use std::{env, path::PathBuf, process::ExitCode};
+use std::{
+    env,
+    path::{Path, PathBuf},
+    process::ExitCode,
+};
 use taonet_chain::text::quoted;
 use taonet_node::ApiError;
 
@@ -41,10 +45,17 @@ pub(crate) struct Init {
 impl Init {
     /// Writes the crate. Nothing is compiled.
     pub(crate) fn run(self, output: Output) -> Outcome {
+        check_utf8(&self.folder)?;
         if self.python {
             return self.python(output);
         }
         let (name, origin) = (self.name()?, self.origin()?);
+        if let Dependency::Checkout(checkout) = &origin
+            && !self.offline
+        {
+            check_utf8(checkout)?;
+        }
+
         let files = match &origin {
             Dependency::Checkout(from) if self.offline => old_forms::init_offline(&self.folder, &name, from)?,
             _ => init::write(&self.folder, init::skeleton(&name, &origin))?,
@@ -124,6 +135,16 @@ impl Init {
                 let near = [env::current_exe(), env::current_dir()];
                 Dependency::around(near.iter().flatten().map(PathBuf::as_path))
             }
+        }
+    }
+}
+
+/// Refuses a path that could not be written into `Cargo.toml` or into the JSON result.
+fn check_utf8(path: &Path) -> Result<(), ApiError> {
+    match taonet_node::files::utf8_path(path) {
+        Ok(_) => Ok(()),
+        Err(error) => {
+            Err(ApiError::invalid(error, "rename that folder, or use another; nothing was written"))
         }
     }
 }

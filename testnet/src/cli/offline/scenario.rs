@@ -25,6 +25,7 @@ use std::{
     time::Instant,
 };
 use taonet_chain::{
+    encoding::expect_serialized,
     params::runtimes::Runtime,
     text::{printable_json, quoted},
 };
@@ -438,7 +439,7 @@ fn cannot_write(path: &Path, error: &io::Error) -> String {
 }
 
 pub(crate) fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
-    let page = serde_json::to_string(&Page::new(&checked.scenario, report)).unwrap_or_default();
+    let page = expect_serialized(serde_json::to_string(&Page::new(&checked.scenario, report)));
     write(folder, "report.html", &html(&page))?;
     let (note, mut json) = (note(&report.recording), json!(report));
     json["note"] = note.into();

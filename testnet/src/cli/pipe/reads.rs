@@ -228,7 +228,7 @@ pub(super) fn participant(account: &AccountId, names: &Names) -> String {
 /// The public name of an event, and its fields.
 pub(super) fn named(event: &Event) -> (String, Map<String, Value>) {
     // An event serializes as `{"Name": {fields}}`, or as `"Name"` if it has no fields.
-    let (name, fields) = match serde_json::to_value(event).unwrap_or_default() {
+    let (name, fields) = match json!(event) {
         Value::Object(object) => object.into_iter().next().unwrap_or_default(),
         name => (name.as_str().unwrap_or_default().to_owned(), Value::Null),
     };

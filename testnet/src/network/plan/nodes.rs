@@ -72,7 +72,10 @@ impl NodeRecord {
         let old = self.settings()?;
         let mut new = old.clone();
         change(&mut new);
-        if new == old { Ok(()) } else { files::replace(&self.dir.join(FILE_NAME), new.to_toml().as_bytes()) }
+        if new == old {
+            return Ok(());
+        }
+        files::replace(&self.dir.join(FILE_NAME), new.try_to_toml()?.as_bytes())
     }
 }
 

@@ -155,7 +155,7 @@ fn write_once(dir: &Path, name: &str, ip: Ipv4Addr) -> io::Result<()> {
         rpc: RpcSettings { address, substrate: Some(substrate), ..RpcSettings::default() },
         ..NodeFile::default()
     };
-    files::write(&dir.join(FILE_NAME), file.to_toml().as_bytes())
+    files::write(&dir.join(FILE_NAME), file.try_to_toml()?.as_bytes())
 }
 
 /// The folder of the node `name` that has last joined through `url` (rule 3).

@@ -77,7 +77,7 @@ pub(super) fn write(
     let missing = Vec::from_iter(others.into_iter().filter(|peer| !file.p2p.peers.contains(peer)));
     file.p2p.peers.extend(missing);
     if stored.as_ref() != Some(&file) {
-        files::write(&node.dir.join(FILE_NAME), file.to_toml().as_bytes())?;
+        files::write(&node.dir.join(FILE_NAME), file.try_to_toml()?.as_bytes())?;
     }
     let members = record.nodes.iter().zip(hosts).map(|(one, host)| Member {
         account: one.authority.clone(),

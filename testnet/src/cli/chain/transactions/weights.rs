@@ -33,6 +33,7 @@ use taonet_chain::{
     AccountId, Call, CallError, Code, Hash, Reveal,
     beacon::{round_key, seal},
     calls::{COMMIT_REVEAL_VERSION, check_revealed},
+    encoding::expect_serialized,
     ledger::{epochs::Mechanism, subnets::ROOT},
 };
 use taonet_node::{ApiError, proto};
@@ -289,7 +290,7 @@ async fn commit(session: &Session, mut commit: Commit, signer: AccountId) -> Pla
     let salt: Vec<String> = secret.salt.iter().map(u16::to_string).collect();
     session.output.note(format!("salt {}", salt.join(",")));
     let call = Call::CommitWeights { netuid: secret.netuid, mechanism: secret.mechanism, hash: secret.hash };
-    let text = serde_json::to_string_pretty(&secret).unwrap_or_default();
+    let text = expect_serialized(serde_json::to_string_pretty(&secret));
     Ok(PlannedCall { secret: Some(SecretFile { path: file(&secret.hash), text }), ..call.into() })
 }
 
