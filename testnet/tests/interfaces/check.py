@@ -52,7 +52,7 @@ def compared(part: str, promised: set[Fact], options: argparse.Namespace) -> tup
     if part == "outputs":
         # Which fields a JSON has can depend on timing, so only the methods of JSON-RPC are held to the list.
         today = outputs.facts(options.program)
-        return promised - today, {fact for fact in today if fact[0] == "methods"}
+        return promised - today - outputs.EMPTY_LISTS, {fact for fact in today if fact[0] == "methods"}
     if part == "commands":
         # Trying what the help hides takes minutes, so only a release does that.
         today = set(commands.described(options.program))

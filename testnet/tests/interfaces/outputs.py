@@ -28,6 +28,8 @@ TYPES = {bool: "bool", int: "number", float: "number", str: "text", list: "list"
 # The fields that differ from run to run, even in commands whose values are recorded. Prices change with every block,
 # and the number of blocks that a network makes while it starts is not fixed.
 CHANGING = re.compile(r"\b(height|block|last_update|timestamp_ms|price|moving_price|worth|proceeds)\b")
+# What a release recorded about the items of a list that is now always empty. The list itself must still exist.
+EMPTY_LISTS: set[Fact] = {("explain error SubnetNotExists", "[].raised_by[]: text")}
 
 
 def fields(path: str, value: Any, with_values: bool) -> Iterator[str]:

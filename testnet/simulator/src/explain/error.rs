@@ -1,7 +1,6 @@
-//! Explains the error of a call: what caused the error, what to do about it, and which calls can raise it.
+//! Explains the error of a call: what caused the error, and what to do about it.
 //!
-//! Cause and remedy come from [`CallError`]. The build script scans the chain's source code to find the calls that
-//! raise each error.
+//! Cause and remedy come from [`CallError`].
 
 use super::{amount, grouped, threshold};
 use serde::Serialize;
@@ -20,13 +19,6 @@ use taonet_chain::{
     state::{Overlay, StateRead},
 };
 
-/// The *families* of calls. A family consists of the calls in one source file of the chain. Each entry holds the file's
-/// title and the names of the errors that the file mentions.
-const FAMILIES: &[(&str, &[&str])] = include!(concat!(env!("OUT_DIR"), "/families.rs"));
-
-/// The family of the errors that the registry of parameters names.
-const SETTING: &str = "Setting a parameter to a value outside its range";
-
 /// An explained error.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Explained {
@@ -40,7 +32,7 @@ pub struct Explained {
     pub sentence: &'static str,
     /// What to do about the error.
     pub remedy: &'static str,
-    /// The families of calls that can return the error.
+    /// Always empty. Releases up to 0.5.0 listed kinds of calls here, and programs may still read the field.
     pub raised_by: Vec<&'static str>,
 }
 
@@ -60,15 +52,13 @@ pub fn explain(word: &str) -> Vec<Explained> {
 }
 
 fn explained(error: CallError) -> Explained {
-    let raises = |(_, errors): &&(&str, &[&str])| errors.contains(&error.name());
-    let of_parameter = Param::all().any(|param| param.error == error).then_some(SETTING);
     Explained {
         number: error.number(),
         name: error.name(),
         code: error.code().to_string(),
         sentence: error.sentence(),
         remedy: error.remedy(),
-        raised_by: FAMILIES.iter().filter(raises).map(|(family, _)| *family).chain(of_parameter).collect(),
+        raised_by: Vec::new(),
     }
 }
 
@@ -381,11 +371,6 @@ mod tests {
         let by_number = explain("200");
         let [error] = by_number.as_slice() else { panic!("{by_number:?}") };
         assert_eq!((error.name, error.code.as_str()), ("NotEnoughBalanceToStake", "insufficient_balance"));
-        assert!(
-            error.raised_by.contains(&"Adding, removing, burning and recycling stake"),
-            "{:?}",
-            error.raised_by
-        );
         assert_eq!(explain("not_enough_balance_to_stake"), by_number);
         assert!(explain("rate_limited").len() > 1);
         assert!(explain("slippage").iter().any(|error| error.name == "SlippageTooHigh"));
@@ -400,20 +385,6 @@ mod tests {
             let waits = matches!(error.code(), Code::RateLimited | Code::TooEarly);
             let named = error.remedy().split(' ').find_map(parameter).filter(|_| waits);
             assert_eq!(waiting_time(*error), named.map(|param| param.id), "{error:?}");
-        }
-    }
-
-    #[test]
-    fn every_error_has_a_call_that_raises_it() {
-        let orphans = CallError::ALL.iter().map(|&error| explained(error));
-        let orphans: Vec<&str> = orphans.filter(|e| e.raised_by.is_empty()).map(|e| e.name).collect();
-        assert!(orphans.is_empty(), "the build script found no call for {orphans:?}");
-    }
-
-    #[test]
-    fn the_error_of_a_parameter_is_raised_by_setting_it() {
-        for param in Param::all() {
-            assert!(explained(param.error).raised_by.contains(&SETTING), "{param}");
         }
     }
 }

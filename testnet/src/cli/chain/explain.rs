@@ -118,7 +118,7 @@ enum Topic {
         #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("a hash has 64 hex digits"))]
         hash: Hash,
     },
-    /// An error: its meaning, what to do, and which calls raise it
+    /// An error: its meaning, and what to do
     Error {
         /// The error's number, its name or a part of its name, or a kind such as rate_limited
         word: String,

@@ -182,10 +182,6 @@ pub fn errors(errors: &[Explained]) -> String {
         page.line(&format!("{} ({}, {})", error.name, error.number, error.code));
         page.step(" means", error.sentence);
         page.step(" try", error.remedy);
-        if error.raised_by.is_empty() {
-            page.step(" raised in", "no call of this version");
-        }
-        page.lines(" raised in", &error.raised_by);
         page.line("");
     }
     page.finish().trim_end().to_owned()
