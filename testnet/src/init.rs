@@ -20,7 +20,7 @@ use toml::Value;
 /// The files of a subnet in Rust. [`skeleton`] fills in `{{…}}` and replaces the name `my-subnet`.
 const FILES: [(&str, &str); 15] = [
     ("Cargo.toml", include_str!("../templates/rust/Cargo.txt")),
-    ("Cargo.lock", include_str!("../../Cargo.lock")),
+    ("Cargo.lock", include_str!("../templates/rust/Cargo.lock.txt")),
     ("README.md", include_str!("../templates/rust/README.txt")),
     (".gitignore", include_str!("../templates/rust/gitignore")),
     (".github/workflows/ci.yml", include_str!("../templates/rust/ci.yml")),
@@ -32,7 +32,7 @@ const FILES: [(&str, &str); 15] = [
     ("scenarios/falls-asleep.toml", include_str!("../templates/rust/scenarios/falls-asleep.toml")),
     ("subnet.toml", include_str!("../templates/rust/subnet.toml")),
     ("neuron/Cargo.toml", include_str!("../templates/rust/neuron/Cargo.txt")),
-    ("neuron/Cargo.lock", include_str!("../../Cargo.lock")),
+    ("neuron/Cargo.lock", include_str!("../templates/rust/Cargo.lock.txt")),
     ("neuron/main.rs", include_str!("../templates/rust/neuron/main.rs")),
 ];
 
@@ -44,7 +44,7 @@ const PYTHON_FILES: [(&str, &str); 10] = [
     ("requirements.txt", concat!("pytest\ntaonet==", env!("CARGO_PKG_VERSION"), "\n")),
     ("miner.py", include_str!("../templates/python/miner.py")),
     ("validator.py", include_str!("../templates/python/validator.py")),
-    ("btauth.py", include_str!("../../examples/btauth.py")),
+    ("btauth.py", include_str!("../templates/python/btauth.py.txt")),
     ("subnet.toml", include_str!("../templates/python/subnet.toml")),
     ("test_subnet.py", include_str!("../templates/python/test_subnet.py")),
     ("scenarios/quality-pays.toml", include_str!("../templates/python/quality-pays.toml")),

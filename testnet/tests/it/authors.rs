@@ -5,6 +5,8 @@
 //! unchanged files are not rewritten, so only the first run needs a full build. Cargo downloads nothing, because taonet
 //! already uses all of the crate's dependencies.
 
+mod vendoring;
+
 use crate::home::{Home, TAONET, number, require_python, runs, text, until};
 use serde_json::Value;
 use std::{

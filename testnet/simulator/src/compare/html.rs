@@ -7,7 +7,7 @@ use crate::{
 };
 use std::fmt::Write;
 
-const STYLE: &str = include_str!("../../../page/compare.css");
+const STYLE: &str = include_str!("../../page/compare.css");
 
 /// The page. With `has_reports`, it links to `before/report.html` and `after/report.html`.
 pub fn html(comparison: &Comparison, has_reports: bool) -> String {

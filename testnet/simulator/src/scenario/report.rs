@@ -17,15 +17,15 @@ use std::{collections::BTreeMap, fmt::Write};
 use taonet_chain::text::{is_control, printable_lines};
 
 /// The markup of the page, for running networks and for reports.
-pub const HTML: &str = include_str!("../../../page/index.html");
+pub const HTML: &str = include_str!("../../page/index.html");
 /// The page's style sheet.
-pub const STYLE: &str = include_str!("../../../page/page.css");
+pub const STYLE: &str = include_str!("../../page/page.css");
 /// The page's script, without the part that loads the data.
 pub const SCRIPT: &str = concat!(
     "'use strict';\n",
-    include_str!("../../../page/plots.js"),
-    include_str!("../../../page/panels.js"),
-    include_str!("../../../page/story.js"),
+    include_str!("../../page/plots.js"),
+    include_str!("../../page/panels.js"),
+    include_str!("../../page/story.js"),
 );
 
 /// Escapes text for HTML, SVG and XML. XML does not allow control characters, so they become U+FFFD.
@@ -101,7 +101,7 @@ pub fn note(recording: &Recording) -> Option<&'static str> {
 pub fn html(json: &str) -> String {
     // In JSON, `<` occurs only in strings. Escaping it prevents a name such as `</script>` from closing the `script`
     // element.
-    let (json, report) = (for_page(json).replace('<', "\\u003c"), include_str!("../../../page/report.js"));
+    let (json, report) = (for_page(json).replace('<', "\\u003c"), include_str!("../../page/report.js"));
     let data = format!(r#"<script id="recording" type="application/json">{json}</script>"#);
     styled().replace(r#"<script src="page.js">"#, &format!("{data}\n<script>{SCRIPT}{report}"))
 }

@@ -24,9 +24,10 @@ pub(crate) const LINK: Keys = &[("passage", "status")];
 /// The report of `taonet up --until-epoch`.
 pub(crate) const EPOCHS: Keys = &[("complaints", "problems")];
 
-/// What `taonet init --offline` copies from a checkout.
+/// What `taonet init --offline` copies from a checkout. The last two are links, which [`copy`] follows only if they are
+/// named here.
 const SOURCES: &str = "Cargo.toml LICENSE-APACHE LICENSE-MIT subnets chain consensus p2p node \
-    testnet/simulator testnet/scenarios testnet/page";
+    testnet/simulator testnet/simulator/scenarios testnet/simulator/page";
 
 fn note(text: &str) {
     let _ = writeln!(io::stderr(), "note: {text}");

@@ -26,8 +26,7 @@ use taonet_simulator::{
 };
 
 /// Two tables: the book's glossary, and the rarer words.
-const GLOSSARY: &str =
-    concat!(include_str!("../../../../../docs/book/glossary.md"), include_str!("terms.txt"));
+const GLOSSARY: &str = concat!(include_str!("glossary.txt"), include_str!("terms.txt"));
 
 /// One meaning of a term.
 #[derive(Debug, Serialize)]
