@@ -5,7 +5,10 @@ use crate::{
     Event as NodeEvent, FaultControl,
     address::{keypair, peer_id},
     codec::{Announcement, Frames, Names, Request, Response, inline},
-    config::{CONTROL_FRAMES, FETCHES, FETCHES_PER_PEER, GOSSIP_BYTES, HANDSHAKES, TURN_BYTES, VIOLATIONS},
+    config::{
+        CONTROL_FRAMES, FETCHES, FETCHES_PER_PEER, GOSSIP_BYTES, GOSSIP_FRAME_BYTES, HANDSHAKES, TURN_BYTES,
+        VIOLATIONS,
+    },
     gossip::{self, Gossip, GossipEvent},
     swarm_loop::{Behaviour, BehaviourEvent, direct},
     transport::{self, Throttle},
@@ -499,10 +502,36 @@ async fn a_flood_of_identify_pushes_gets_its_sender_banned() {
 }
 
 #[tokio::test]
-async fn over_long_gossip_never_arrives_and_hurts_nobody() {
+async fn over_long_gossip_is_dropped_and_counts_as_a_violation() {
     let (mut victim, honest, mut hostile) = three_nodes().await;
-    hostile.publish(inline(&blocks(HOSTILE_FRAME / 2).encode()));
+
+    // A peer's gossip arrives in order, so the proposal would come before the vote.
+    hostile.publish(inline(&proposal(GOSSIP_BYTES + 1).encode()));
+    hostile.publish(inline(&vote(1).encode()));
     let running = tokio::spawn(async move { while hostile.swarm.next().await.is_some() {} });
+
+    let (_, first, _) = victim.message().await;
+    assert!(first == vote(1), "the over-long proposal has arrived");
+    assert_eq!(victim.count("taonet_p2p_offences_total{reason=\"BadBytes\"}"), 1);
+    still_hears(&mut victim, &honest).await;
+    running.abort();
+}
+
+#[tokio::test]
+async fn an_over_long_gossip_frame_is_not_read() {
+    let (mut victim, honest, mut hostile) = three_nodes().await;
+
+    // The victim closes the gossip stream, so no later gossip can show that the frame has had its chance. A direct
+    // message can: it shares the connection with the frame, and is several times as long.
+    let direct = proposal(3 * GOSSIP_FRAME_BYTES);
+    hostile.publish(inline(&proposal(GOSSIP_FRAME_BYTES).encode()));
+    hostile.request(&victim.id, Request::Message(direct.encode()));
+    let running = tokio::spawn(async move { while hostile.swarm.next().await.is_some() {} });
+
+    let (_, first, _) = victim.message().await;
+    assert!(first == direct, "the over-long proposal has arrived");
+    let violations = victim.count("taonet_p2p_offences_total{reason=\"BadBytes\"}");
+    assert_eq!(violations, 0, "the frame was read, and only then refused");
     still_hears(&mut victim, &honest).await;
     running.abort();
 }
