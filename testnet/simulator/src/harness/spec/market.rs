@@ -365,11 +365,15 @@ impl Prices {
 mod tests {
     use super::*;
     use crate::scenario::read_setup;
-    use taonet_chain::{ledger::emission, memory::MemoryChain};
-    use taonet_subnets::{
-        emission::{Candidate, price_shares},
-        fixed::U64F64,
+    use taonet_chain::{
+        BlockContext, Hash,
+        ledger::epochs,
+        memory::MemoryChain,
+        params::runtimes::Runtime,
+        state::Overlay,
+        step::{StepEvent, step_observed},
     };
+    use taonet_subnets::fixed::U96F32;
 
     /// The genesis of a market alone, and beside another subnet.
     fn both(head: &str, share: &str) -> [Genesis; 2] {
@@ -397,21 +401,32 @@ mod tests {
         }
     }
 
+    /// The percentage of the first block's TAO that the chain offers to the first subnet.
+    fn offered_percent(genesis: &Genesis) -> f64 {
+        let chain = MemoryChain::new(genesis).expect("a chain");
+        let block = BlockContext { number: 1, author: None, parent_hash: Hash::ZERO };
+        let mut events = Vec::<StepEvent>::new();
+        step_observed(&mut Overlay::new(&chain.state), &block, &epochs::run, &mut events);
+
+        let offer = events.iter().find_map(|event| match event {
+            StepEvent::Offered { netuid, input, .. } if *netuid == genesis.subnets[0].netuid => Some(input),
+            _ => None,
+        });
+        let offer = offer.expect("the subnet emits");
+        let rao = offer.emission.to_bits() as f64 / U96F32::ONE.to_bits() as f64;
+        100.0 * rao / offer.block_emission.units() as f64
+    }
+
+    /// [`Prices::share`] is a copy of the chain's formula. This fails if a runtime changes only the original.
     #[test]
-    fn the_chains_gate_gives_a_market_its_share() {
-        let real = |share: U64F64| share.to_bits() as f64 / U64F64::ONE.to_bits() as f64;
-        for percent in [0.001, 0.21, 2.0, 12.0, 50.0] {
-            for genesis in both("runtime = 495", &format!("{percent}%")) {
-                let candidate = |subnet: &GenesisSubnet| {
-                    let of_pool = I96F32::from_ratio(subnet.tao.units(), subnet.alpha.units());
-                    let moving_price = subnet.history.as_ref().map_or(of_pool, |one| one.moving_price);
-                    Candidate { moving_price, ..Candidate::default() }
-                };
-                let shares = price_shares(&Vec::from_iter(genesis.subnets.iter().map(candidate)));
-                let gate =
-                    emission::gate(&MemoryChain::new(&genesis).expect("a chain").state).expect("a gate");
-                let found = 100.0 * real(gate.pass(gate.bar(U64F64::ZERO, 0, &shares), &shares)[0]);
-                assert!((found / percent - 1.0).abs() < 1e-5, "{found} % instead of {percent} %");
+    fn every_runtime_gives_a_market_its_share() {
+        for runtime in Runtime::ALL.iter().map(|runtime| runtime.number) {
+            for percent in [0.001, 0.21, 2.0, 12.0, 50.0] {
+                for genesis in both(&format!("runtime = {runtime}"), &format!("{percent}%")) {
+                    let found = offered_percent(&genesis);
+                    let error = (found / percent - 1.0).abs();
+                    assert!(error < 1e-5, "runtime {runtime}: {found} % instead of {percent} %");
+                }
             }
         }
     }
