@@ -213,9 +213,8 @@ pub(crate) async fn start(
     });
     let reader = Arc::new(StateReader::new(store.reader()));
     let monitor = Monitor::new(&context.name, &peers, context.metrics.clone());
-    let driving =
-        drive(&config, &context, (store, peers, monitor.observer()), (received_requests, published), follow)
-            .await?;
+    let parts = (store, peers, monitor.observer());
+    let driving = drive(&config, &context, parts, (received_requests, published), follow, syncs).await?;
     tracing::info!("node {} serves clients on {address}", context.name);
     let shared = Shared { context, reader, history: Arc::default() };
     let ethereum = Arc::new(ethereum::Endpoint::new(shared.clone()));
@@ -239,8 +238,9 @@ async fn drive(
     (store, network, observer): (RocksStore, taonet_p2p::Network, Observer),
     (requests, progress): (mpsc::Receiver<driver::Request>, watch::Sender<Progress>),
     follow: mpsc::Sender<u32>,
+    syncs: Syncs,
 ) -> Result<Driving, Error> {
-    let is_new = take_never_signed(&config.dir).map_err(|error| {
+    let is_new = take_never_signed(&config.dir, syncs).map_err(|error| {
         let remedy = "make the node's directory writable for this user";
         Error::config(&config.dir.join(NEVER_SIGNED), error, remedy)
     })?;

@@ -10,7 +10,7 @@
 //!    it votes. This is slower, but safe.
 
 use super::{Config, FILE_NAME, NodeFile, TlsSettings, load_signing_key, read};
-use crate::Error;
+use crate::{Error, store::Syncs};
 use std::{
     fs::{self, File},
     io,
@@ -73,12 +73,14 @@ pub fn create_never_signed(dir: &Path) -> io::Result<()> {
 
 /// Removes the file `never-signed` from `dir`, and returns whether the file existed. `true` means that the node's key
 /// has signed nothing yet. After an error the node must not sign.
-pub(crate) fn take_never_signed(dir: &Path) -> io::Result<bool> {
+pub(crate) fn take_never_signed(dir: &Path, syncs: Syncs) -> io::Result<bool> {
     match fs::remove_file(dir.join(NEVER_SIGNED)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
         removed => removed?,
     }
-    File::open(dir)?.sync_all()?;
+    if syncs == Syncs::On {
+        File::open(dir)?.sync_all()?;
+    }
     Ok(true)
 }
 
@@ -166,16 +168,16 @@ mod tests {
     #[test]
     fn a_new_key_is_known_to_be_new_only_once() {
         let dir = tempfile::tempdir().expect("a folder");
-        assert!(!take_never_signed(dir.path()).expect("read"), "the file is missing");
+        assert!(!take_never_signed(dir.path(), Syncs::On).expect("read"), "the file is missing");
         create_never_signed(dir.path()).expect("written");
-        assert!(take_never_signed(dir.path()).expect("read"));
-        assert!(!take_never_signed(dir.path()).expect("read"), "the key may have signed by now");
+        assert!(take_never_signed(dir.path(), Syncs::On).expect("read"));
+        assert!(!take_never_signed(dir.path(), Syncs::On).expect("read"), "the key may have signed by now");
     }
 
     #[test]
     fn a_never_signed_file_that_cannot_be_removed_stops_the_node() {
         let dir = tempfile::tempdir().expect("a folder");
         fs::create_dir(dir.path().join(NEVER_SIGNED)).expect("a folder in its place");
-        assert!(take_never_signed(dir.path()).is_err());
+        assert!(take_never_signed(dir.path(), Syncs::On).is_err());
     }
 }

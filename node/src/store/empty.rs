@@ -18,6 +18,12 @@ pub(super) fn copy_to(dir: &Path) -> io::Result<()> {
         return Ok(());
     }
     fs::create_dir_all(dir)?;
+
+    // RocksDB would write this file itself, and sync twice for it. It replaces one that a power failure has emptied.
+    let mut identity = [0; 16];
+    getrandom::fill(&mut identity).map_err(io::Error::other)?;
+    fs::write(dir.join("IDENTITY"), hex::encode(identity))?;
+
     FILES.into_iter().try_for_each(|(name, bytes)| fs::write(dir.join(name), bytes))
 }
 

@@ -101,6 +101,21 @@ fn a_network_syncs_its_blocks_and_writes_its_options_once() {
 }
 
 #[test]
+fn a_start_without_syncs_has_only_those_that_rocksdb_cannot_do_without() {
+    let net = Watched::new();
+    let synced = net.run(&format!("{UP} -d --no-sync"));
+    assert!(synced.iter().all(|file| file.to_string_lossy().contains("/n0/db")), "{synced:?}");
+    // RocksDB makes the file `IDENTITY` under this name.
+    assert!(!synced.iter().any(|file| file.ends_with("000000.dbtmp")), "{synced:?}");
+
+    // So nothing syncs that file, and a power failure may empty it.
+    net.run("down --keep");
+    fs::write(net.home.0.path().join("a/n0/db/IDENTITY"), "").expect("written");
+    net.run("up -d --name a");
+    assert!(net.syncs_blocks());
+}
+
+#[test]
 fn what_is_saved_or_kept_is_synced_and_starts_a_network_that_syncs() {
     let net = Watched::new();
     net.run(&format!("{UP} -d --no-sync"));
