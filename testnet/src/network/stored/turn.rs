@@ -10,7 +10,8 @@
 use super::folders::unwritable;
 use crate::screen::Screen;
 use std::{
-    fs::{self, File, TryLockError},
+    fs::{File, TryLockError},
+    io::{self, Write},
     path::Path,
     process,
     time::{Duration, Instant},
@@ -52,7 +53,7 @@ impl Turn {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         // The text only informs others. On a full disk, commands that free some space must still get their turn.
-        let _ = fs::write(&path, format!("{work} (process {})", process::id()));
+        let _ = overwrite(&path, &format!("{work} (process {})", process::id()));
         Ok(Turn(file))
     }
 
@@ -61,6 +62,13 @@ impl Turn {
         File::open(dir.join(HOLDER))
             .is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
     }
+}
+
+/// Unlike `fs::write`, this does not empty the file first, which would make ext4 write it to the disk at once.
+fn overwrite(path: &Path, text: &str) -> io::Result<()> {
+    let mut file = File::options().write(true).open(path)?;
+    file.write_all(text.as_bytes())?;
+    file.set_len(text.len() as u64)
 }
 
 impl Drop for Turn {
