@@ -45,7 +45,7 @@ pub use operations::{health, neuron_links, team};
 pub use operations::{links, refusals, telemetry};
 pub use system::files;
 #[doc(hidden)]
-pub use system::ports;
+pub use system::{pid_note, ports};
 
 /// The messages of the API. `proto/generate` generates them from `proto/taonet/v1`.
 pub mod proto {

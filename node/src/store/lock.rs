@@ -1,7 +1,7 @@
 //! The lock that keeps a second process from opening a database.
 
 use super::open::with_suffix;
-use crate::Error;
+use crate::{Error, system::pid_note};
 use std::{
     fs::{File, TryLockError},
     io,
@@ -14,15 +14,19 @@ use std::{
 pub(super) struct Lock(File);
 
 impl Lock {
-    /// Locks the database in `dir`.
+    /// Locks the database in `dir`, and notes the id of this process in the lock file.
     pub(super) fn take(dir: &Path) -> Result<Arc<Lock>, Error> {
         let io = |error: io::Error| Error::storage(dir, format!("it cannot be locked: {error}"));
         // Use mode 0600, because any user with read access to the file could take the lock.
         let mut file = File::options();
-        file.write(true).create(true).truncate(true).mode(0o600);
+        file.write(true).create(true).truncate(false).mode(0o600);
         let file = file.open(with_suffix(dir, ".lock")).map_err(io)?;
         match file.try_lock() {
-            Ok(()) => Ok(Arc::new(Lock(file))),
+            Ok(()) => {
+                // A database must open on a full disk too. Then no note is better than that of an earlier process.
+                pid_note::write(&file, std::process::id()).or_else(|_| file.set_len(0)).map_err(io)?;
+                Ok(Arc::new(Lock(file)))
+            }
             Err(TryLockError::WouldBlock) => Err(Error::InUse { dir: dir.into() }),
             Err(TryLockError::Error(error)) => Err(io(error)),
         }

@@ -3,4 +3,6 @@
 pub(crate) mod connections;
 pub mod files;
 #[doc(hidden)]
+pub mod pid_note;
+#[doc(hidden)]
 pub mod ports;

@@ -20,7 +20,7 @@ use super::{
     health::{Health, with_quorum},
     node::{self, NodeState, failure, system_failure},
     plan::Preset,
-    process::{Process, Writers},
+    process::Process,
     stored::{folders::check_name, names::spelled, record::Record, turn::Turn},
 };
 use std::{
@@ -85,7 +85,7 @@ impl Record {
     fn adopt(&mut self, read: Record) {
         let old = std::mem::replace(self, read);
         self.binary = old.binary;
-        self.find_processes(&Writers::below(&self.dir));
+        self.find_processes(&self.writers());
         // A process that will detach the network holds the lock too, but nothing ends with it.
         if self.supervisor == Some(Process::this()) {
             self.supervisor = old.supervisor;

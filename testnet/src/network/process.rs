@@ -4,7 +4,8 @@
 //! 1. A process is identified by its PID and its start time, because PIDs are reused. Signals are sent through a pidfd,
 //!    which stays bound to one process even if the PID is reused. Where the system has or allows none, `kill` is used.
 //! 2. A PID in a file is not trusted. A process belongs to a network only if it has one of the network's files open for
-//!    writing ([`Writers`]). These files are the logs, the databases and the [`OwnerLock`].
+//!    writing ([`Writers`]). These files are the logs, the databases and the [`OwnerLock`]. Notes beside them say which
+//!    processes to ask (`notes.rs`), so that a command does not slow down with the other processes of the computer.
 //! 3. The supervisor is the process that started the network. Each of the other processes has its own process group, so
 //!    Ctrl-C reaches only the supervisor, which then stops the others in order.
 //! 4. If the supervisor runs in the foreground, the other processes end when the supervisor exits or is killed. The
@@ -16,10 +17,12 @@
 //! 6. Systems other than Linux have no `/proc`, so `ps.rs` asks `ps` and `lsof` there. Its answer serves for a second
 //!    (`recent.rs`), except while a command waits for a process to stop, pause or resume.
 
+pub(crate) mod notes;
 pub(crate) mod open_files;
 mod program;
 pub(crate) mod ps;
 pub(crate) mod recent;
+mod tree;
 mod writers;
 
 pub use writers::Writers;
@@ -38,7 +41,7 @@ use std::{
     time::{Duration, Instant},
 };
 use taonet_node::{
-    files,
+    files, pid_note,
     telemetry::{LOG_FILE_VARIABLE, log_file},
 };
 
@@ -51,7 +54,13 @@ pub const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 /// The file name of the owner lock.
 const OWNER_LOCK: &str = "supervisor.lock";
 
-/// How often a stopping process is checked.
+/// The file name of a process's log.
+const LOG: &str = "log";
+
+/// The file name of the lock of a node's database.
+const DATABASE_LOCK: &str = "db.lock";
+
+/// The longest pause between two checks of a stopping process.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The flag of Linux for a process that has not called `exec` since its `fork`.
@@ -72,11 +81,12 @@ impl Process {
     /// # Errors
     /// Fails if the log cannot be opened or the program cannot be started.
     pub fn start(command: &mut Command, log: &Path) -> io::Result<Process> {
-        log_file::end_line(log)?;
-        let file = files::append(log)?;
-        command.env(LOG_FILE_VARIABLE, log).stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
-        let child = command.process_group(0).spawn()?;
-        let pid = child.id();
+        let pid = notes::start_noted(log, || {
+            log_file::end_line(log)?;
+            let file = files::append(log)?;
+            command.env(LOG_FILE_VARIABLE, log).stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
+            Ok(command.process_group(0).spawn()?.id())
+        })?;
         Ok(Process::of(pid).unwrap_or(Process { pid, started: 0 }))
     }
 
@@ -150,7 +160,10 @@ impl Process {
     /// The processor time, in ticks of 10 ms, of the process group that this process has started. `None` if a process
     /// of that group is running or ready to run, or if the system does not tell.
     pub(super) fn ticks_of_sleeping_program(&self) -> Option<u64> {
-        let all = if cfg!(target_os = "linux") { all_stats() } else { return None };
+        if !cfg!(target_os = "linux") {
+            return None;
+        }
+        let all = tree::of(self.pid).unwrap_or_else(all_stats);
         let group = all.values().find(|one| one.parent == u64::from(self.pid))?.group;
         all.values().filter(|one| one.group == group).map(|one| (one.state != 'R').then_some(one.ticks)).sum()
     }
@@ -212,6 +225,8 @@ impl OwnerLock {
         // and the processes would keep running.
         let file = File::options().write(true).create_new(true).mode(0o600).open(OwnerLock::file(dir))?;
         file.lock()?;
+        // Without the note, other commands search for the holder of the lock.
+        let _ = pid_note::write(&file, std::process::id());
         Ok(OwnerLock { _locked: file })
     }
 
@@ -279,7 +294,8 @@ pub fn stop_all(processes: &[Process]) -> Vec<Process> {
         if started.elapsed() > STOP_TIMEOUT {
             left.iter().for_each(|process| process.signal(Signal::KILL));
         }
-        thread::sleep(POLL_INTERVAL);
+        // Most processes end within a few milliseconds, so the first pauses are short.
+        thread::sleep((started.elapsed() / 8).clamp(Duration::from_millis(1), POLL_INTERVAL));
     }
 }
 

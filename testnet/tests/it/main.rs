@@ -31,6 +31,8 @@ mod neurons;
 mod newcomers;
 mod old_forms;
 mod operators;
+#[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
+mod own_processes;
 mod page;
 mod pasted;
 mod platforms;

@@ -27,7 +27,7 @@ use crate::{
         output::{Outcome, Output, block_on, system},
     },
     network::{
-        process::Writers,
+        process::{Writers, notes},
         record::{Record, taonet},
     },
 };
@@ -91,16 +91,20 @@ pub(crate) fn address(record: &Record) -> Result<String, ApiError> {
         let lock = File::open(&folder)?;
         lock.lock()?;
         let (log, file) = (folder.join("log"), folder.join("url"));
-        if log.exists() && !Writers::below(&folder).others().is_empty() {
+        if log.exists() && Writers::any_in(&folder) {
             return files::read_own(&file);
         }
         // Bind the socket before the server starts, so that clients can connect immediately.
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let url = format!("http://{}/#{token}", listener.local_addr()?);
         files::replace(&file, url.as_bytes())?;
-        let (mut server, log) = (taonet(record)?, files::append(&log)?);
+        let mut server = taonet(record)?;
         commands::for_network(&mut server, record).args(["page", "--serve"]).process_group(0);
-        server.stdin(OwnedFd::from(listener)).stdout(log.try_clone()?).stderr(log).spawn()?;
+        notes::start_noted(&log, || {
+            let output = files::append(&log)?;
+            server.stdin(OwnedFd::from(listener)).stdout(output.try_clone()?).stderr(output);
+            Ok(server.spawn()?.id())
+        })?;
         Ok(url)
     };
     start().map_err(|error| system("cannot start the page's web server", &error))

@@ -139,7 +139,7 @@ pub(crate) fn start(record: &Record, setup: Option<&NetworkSpec>) -> Result<(), 
             .and_then(|()| Saved { sellers, counted: None, under_way: None }.write(&folder))
             .map_err(failed)?;
     }
-    if Writers::below(&folder).others().is_empty() {
+    if !Writers::any_in(&folder) {
         let mut command = taonet(record).map_err(failed)?;
         Process::start(command.arg("sell").arg(&record.dir), &folder.join("log")).map_err(failed)?;
     }

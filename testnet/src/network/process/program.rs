@@ -5,7 +5,7 @@
 //!    wrapper's descendants, and the orphans in their process groups. The wrapper itself does not count.
 //! 2. On Linux, memory that these processes share counts once. Other systems tell only the sum.
 
-use super::{Process, Stat, all_stats, recent};
+use super::{Process, Stat, all_stats, recent, tree};
 use rustix::process::Pid;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -16,7 +16,7 @@ use std::{
 impl Process {
     /// The process groups of all that this process has started, except its own group.
     pub(crate) fn groups_of_descendants(&self) -> Vec<Pid> {
-        let mut all = all_stats();
+        let mut all = tree::of(self.pid).unwrap_or_else(all_stats);
         let own = all.get(&self.pid).map(|stat| stat.group);
         all.retain(|_, stat| Some(stat.group) != own);
         let groups = BTreeSet::from_iter(started_by(self.pid, &all).into_iter().map(|(_, stat)| stat.group));
@@ -29,15 +29,21 @@ impl Process {
         let waited = |thread: fs::DirEntry| {
             fs::read_to_string(thread.path().join("schedstat")).ok()?.split(' ').nth(1)?.parse::<u64>().ok()
         };
+        let all = tree::of(self.pid).unwrap_or_else(all_stats);
         Duration::from_nanos(
-            started_by(self.pid, &all_stats()).into_iter().flat_map(threads).filter_map(waited).sum(),
+            started_by(self.pid, &all).into_iter().flat_map(threads).filter_map(waited).sum(),
         )
     }
 
     /// The resident memory of a neuron's program in bytes, or 0 if the neuron is not running.
     pub(crate) fn resident_bytes_of_program(&self) -> u64 {
-        let started =
-            if self.is_running() { recent::all(|all| started_by(self.pid, all)) } else { Vec::new() };
+        if !self.is_running() {
+            return 0;
+        }
+        let started = match tree::of(self.pid) {
+            Some(tree) => started_by(self.pid, &tree),
+            None => recent::all(|all| started_by(self.pid, all)),
+        };
         let sizes = || started.iter().map(|(pid, stat)| (*pid, resident_bytes(*pid, stat)));
         // A proportional size also divides the pages that other programs share, so the sum may be too small.
         let sum = sizes().map(|(pid, whole)| bytes_in(pid, "smaps_rollup", "Pss:").unwrap_or(whole)).sum();

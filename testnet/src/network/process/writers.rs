@@ -1,6 +1,6 @@
 //! Finds out which processes belong to a network ([`super`], rule 2).
 
-use super::{OWNER_LOCK, Process, ps, stat, stats};
+use super::{DATABASE_LOCK, LOG, OWNER_LOCK, Process, notes::Notes, ps, stat, stats};
 use rustix::fs::OFlags;
 use std::{
     ffi::OsStr,
@@ -10,25 +10,63 @@ use std::{
 };
 
 /// The names of the files that only a network's own processes write to.
-const OWN_FILES: [&str; 3] = ["log", "db.lock", OWNER_LOCK];
+const OWN_FILES: [&str; 3] = [LOG, DATABASE_LOCK, OWNER_LOCK];
 
 /// The processes that have a network's log, database or owner lock open for writing. The list comes from the kernel.
 #[derive(Clone, Debug, Default)]
 pub struct Writers(Vec<(PathBuf, Process)>);
 
+/// Which of the files of each process are wanted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Files {
+    First,
+    All,
+}
+
 impl Writers {
     /// Finds the writers of all network files under `folder`. `folder` is compared with paths from the kernel, so it
     /// must be absolute and free of symbolic links.
+    ///
+    /// This asks about every process of the computer.
     pub fn below(folder: &Path) -> Writers {
-        Writers::find(folder, None)
+        Writers::find(folder, None, Files::All)
     }
 
     /// Like [`Writers::below`], but asks only about these processes, and may stop at the first file of each.
     pub(crate) fn among(folder: &Path, pids: &[u32]) -> Writers {
-        if pids.is_empty() { Writers::default() } else { Writers::find(folder, Some(pids)) }
+        if pids.is_empty() { Writers::default() } else { Writers::find(folder, Some(pids), Files::First) }
     }
 
-    fn find(folder: &Path, pids: Option<&[u32]>) -> Writers {
+    /// Like [`Writers::below`], but asks only about the `recorded` processes and those that the notes in `dirs` name.
+    /// `dirs` are `folder` itself, or networks in it.
+    ///
+    /// If the notes are uncertain about a file and none of these processes writes to it, all processes are asked. So a
+    /// file that has writers is found with at least one, and further ones are found once that one has ended.
+    pub(crate) fn noted(folder: &Path, dirs: &[&Path], recorded: &[u32]) -> Writers {
+        // Elsewhere, a program can leave its wrapper unnoticed, and either way costs one start of `lsof`.
+        if !cfg!(target_os = "linux") {
+            return Writers::below(folder);
+        }
+
+        let mut notes = Notes::default();
+        for dir in dirs {
+            notes.read(dir);
+        }
+        notes.pids.extend(recorded);
+        notes.pids.sort_unstable();
+        notes.pids.dedup();
+
+        let found = Writers::find(folder, Some(&notes.pids), Files::All);
+        let has_writer = |file: &PathBuf| found.0.iter().any(|(written, _)| written == file);
+        if notes.uncertain.iter().all(has_writer) { found } else { Writers::below(folder) }
+    }
+
+    /// Whether another process writes to the log in `folder`.
+    pub(crate) fn any_in(folder: &Path) -> bool {
+        !Writers::noted(folder, &[folder], &[]).others().is_empty()
+    }
+
+    fn find(folder: &Path, pids: Option<&[u32]>, files: Files) -> Writers {
         let is_own = |file: &Path| {
             let known = file.file_name().is_some_and(|name| OWN_FILES.iter().any(|known| name == *known));
             known && folder.is_absolute() && file.starts_with(folder)
@@ -57,7 +95,7 @@ impl Writers {
                 };
                 if is_own(&file) && writes() && keeps() && process.is_running() {
                     all.push((file, process));
-                    if pids.is_some() {
+                    if files == Files::First {
                         break;
                     }
                 }

@@ -31,6 +31,8 @@ pub(super) struct Family {
     status: Option<ExitStatus>,
     has_failed: bool,
     has_lost_group: bool,
+    /// Whether this process adopts orphans (rule 1).
+    adopts: bool,
     child_ended: unix::Signal,
 }
 
@@ -39,10 +41,12 @@ impl Family {
     pub(super) fn start(shell: &mut Command) -> io::Result<Family> {
         // If the system refuses, it is like the others of rule 1.
         #[cfg(target_os = "linux")]
-        let _ = rustix::process::set_child_subreaper(Some(rustix::process::getpid()));
+        let adopts = rustix::process::set_child_subreaper(Some(rustix::process::getpid())).is_ok();
+        #[cfg(not(target_os = "linux"))]
+        let adopts = false;
         let child_ended = unix::signal(SignalKind::child())?;
         let shell = Pid::from_child(&shell.process_group(0).spawn()?);
-        Ok(Family { shell, status: None, has_failed: false, has_lost_group: false, child_ended })
+        Ok(Family { shell, status: None, has_failed: false, has_lost_group: false, adopts, child_ended })
     }
 
     /// Sends a signal to each process once.
@@ -88,7 +92,8 @@ impl Family {
     }
 
     /// Sends SIGTERM to what is left, and SIGKILL after `grace`. Names what outlasts that by another `grace`.
-    pub(super) async fn stop(mut self, grace: Duration) {
+    /// Returns whether it is certain that no process of the program is left.
+    pub(super) async fn stop(mut self, grace: Duration) -> bool {
         let started = Instant::now();
         if self.collect() {
             self.signal(Signal::TERM);
@@ -98,11 +103,13 @@ impl Family {
             if started.elapsed() > 2 * grace {
                 let groups = Process::this().groups_of_descendants();
                 let groups = Vec::from_iter(groups.iter().map(|group| group.as_raw_pid().to_string()));
-                return eprintln!("warning: SIGKILL has not ended the process groups {}", groups.join(" "));
+                eprintln!("warning: SIGKILL has not ended the process groups {}", groups.join(" "));
+                return false;
             } else if started.elapsed() > grace {
                 self.signal(Signal::KILL);
             }
             let _ = timeout(POLL_INTERVAL, self.child_ended.recv()).await;
         }
+        self.adopts
     }
 }

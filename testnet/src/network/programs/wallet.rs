@@ -13,6 +13,7 @@
 use crate::network::{
     key,
     node::failure,
+    process::notes,
     stored::record::{NeuronRecord, OPENED, Record, UNDECIDED},
 };
 use serde_json::json;
@@ -66,6 +67,8 @@ pub(crate) fn write(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> {
         file.write_all(value.to_string().as_bytes())
     };
     let hex = |bytes: &[u8]| json!(format!("0x{}", hex::encode(bytes)));
+    // A neuron with a wallet gets its log before its first start, which may never come.
+    notes::note_unused(&neuron.log)?;
     fs::create_dir(dir.join("hotkeys"))?;
     let keys = [(&neuron.coldkey_uri, neuron.sdk_coldkey), (&neuron.uri, neuron.sdk == Some(true))];
     for ([secret_file, public_file], (uri, of_sdk)) in FILES.into_iter().zip(keys) {

@@ -13,7 +13,7 @@
 
 use super::{family::Family, hangup, sleeps, trouble, user_home, wallet::Watch};
 use crate::network::{
-    process::{Process, open_files},
+    process::{Process, notes::OrphanMark, open_files},
     stored::record::FINISHED,
 };
 use rustix::process::Signal;
@@ -113,6 +113,10 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         .args(["-c", command])
         .current_dir(folder)
         .stdin(Stdio::null());
+    let orphan_mark = match env::var_os(telemetry::LOG_FILE_VARIABLE) {
+        Some(log) => OrphanMark::set(log.as_ref())?,
+        None => None,
+    };
     let mut program = Family::start(&mut shell)?;
     let ended = loop {
         tokio::select! {
@@ -132,7 +136,10 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         }
     };
     drop(troubles);
-    program.stop(STOP_TIMEOUT).await;
+    let all_have_ended = program.stop(STOP_TIMEOUT).await;
+    if all_have_ended && let Some(mark) = orphan_mark {
+        mark.remove();
+    }
     watch.into_iter().for_each(Watch::end);
     home.iter().for_each(|home| user_home::hand_over(home));
     Ok(ended)

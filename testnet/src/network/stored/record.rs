@@ -14,12 +14,11 @@
 
 use crate::network::{
     key,
-    process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, open_files, stop_all},
+    process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, notes::OrphanMark, open_files, stop_all},
     programs::user_home,
 };
 use serde::{Deserialize, Serialize};
 use std::{
-    cell::LazyCell,
     collections::BTreeSet,
     env,
     fs::{self, DirBuilder},
@@ -38,7 +37,7 @@ use taonet_node::{
     ApiError, Client,
     client::Access,
     config::{DATABASE_NAME, FILE_NAME, NodeFile, OF_SDK},
-    files,
+    files, pid_note,
 };
 
 /// The version of the file format.
@@ -360,7 +359,10 @@ impl Record {
         files::check_own_folder(dir)?;
         let text = files::read_own(&dir.join(FILE))?;
         let mut record: Record = serde_json::from_str(&text).map_err(invalid)?;
-        let pids = record.processes().iter().chain(&record.supervisor).map(|process| process.pid).collect();
+        let mut pids: Vec<u32> =
+            record.processes().iter().chain(&record.supervisor).map(|process| process.pid).collect();
+        // The record does not name a command that holds the lock only until it detaches the network.
+        pids.extend(pid_note::read(&OwnerLock::file(dir)));
         // Keep only the PIDs of ended processes. If a PID in the file is still in use, its process could be unrelated
         // to the network (rule 2). `find_processes` gets the network's running processes from the operating system
         // instead.
@@ -451,8 +453,15 @@ impl Record {
     /// Finds nodes and neurons that were restarted since the last call.
     pub fn find_restarted(&mut self) {
         if self.lacks_a_process() {
-            self.find_processes(&Writers::below(&self.dir));
+            self.find_processes(&self.writers());
         }
+    }
+
+    /// The processes that write to the network's files now.
+    pub(crate) fn writers(&self) -> Writers {
+        // If version 0.5.0 restarts a neuron, only the record has its new PID.
+        let recorded = Record::read_with_pids(&self.dir).map(|(_, pids)| pids).unwrap_or_default();
+        Writers::noted(&self.dir, &[&self.dir], &recorded)
     }
 
     fn lacks_a_process(&self) -> bool {
@@ -462,10 +471,17 @@ impl Record {
 
     /// Stops all processes of the network, and returns any processes that are still running afterwards.
     pub fn stop(&mut self) -> Vec<Process> {
-        self.find_processes(&Writers::below(&self.dir));
-        stop_all(&self.processes());
-        // Also stop any other process that writes to the logs. These are children of custom programs.
-        let left = stop_all(&Writers::below(&self.dir).others());
+        self.find_processes(&self.writers());
+        let stuck = stop_all(&self.processes());
+
+        // Also stop any other process that writes to the logs: the page, the market's sellers, and what is left of a
+        // custom program whose wrapper was killed. The notes lead to the latter only when the members have ended.
+        let others = if stuck.is_empty() { self.writers() } else { Writers::below(&self.dir) };
+        let left = stop_all(&others.others());
+        if left.is_empty() {
+            OrphanMark::remove_all(&self.dir);
+        }
+
         self.homes().for_each(|home| user_home::unlink(&home));
         left
     }
@@ -542,14 +558,27 @@ impl Home {
         let (mut records, pids): (Vec<Record>, Vec<Vec<u32>>) =
             self.folders().filter_map(|dir| Record::read_with_pids(&dir).ok()).unzip();
         let home = self.0.canonicalize().unwrap_or_default();
-        // Asking about all processes of a computer takes longer than most commands, so the recorded ones come first.
-        let (recorded, all) =
-            (Writers::among(&home, &pids.concat()), LazyCell::new(|| Writers::below(&home)));
+
+        // Usually the recorded processes are all that a network has.
+        let pids = pids.concat();
+        let recorded = Writers::among(&home, &pids);
+        let mut incomplete = Vec::new();
         for record in &mut records {
             record.find_processes(&recorded);
             if record.lacks_a_process() || record.supervisor.is_none() && OwnerLock::is_taken(&record.dir) {
-                record.find_processes(&all);
+                incomplete.push(record);
             }
+        }
+
+        if !incomplete.is_empty() {
+            let dirs: Vec<&Path> = incomplete.iter().map(|record| record.dir.as_path()).collect();
+            let writers = Writers::noted(&home, &dirs, &pids);
+            for record in incomplete {
+                record.find_processes(&writers);
+            }
+        }
+
+        for record in &records {
             // Killed processes leave their links, and so did version 0.2.0.
             if !record.is_running() && !OwnerLock::is_taken(&record.dir) {
                 record.homes().for_each(|home| user_home::unlink(&home));
