@@ -14,7 +14,8 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from http.client import HTTPConnection
 from statistics import median
@@ -27,6 +28,9 @@ from eth_account import Account
 KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
 ROUNDS, TRANSFERS, BLOCKS, COMMANDS = 5, 50, 1_000, 25
 PATIENCE_SECONDS = 60
+IDLE_PROCESSES = 1_000
+# Starting the idle processes takes much longer than the commands, so each round has several networks.
+REPEATS = 4
 
 START = "start, until it answers"
 SEND = f"{TRANSFERS} transactions, each waiting for its receipt"
@@ -137,6 +141,49 @@ def command(*words: str) -> float:
         return median(timed(run) for _ in range(COMMANDS))
 
 
+@contextmanager
+def idle_processes(count: int) -> Iterator[None]:
+    """Runs processes that do nothing, as on a busy desktop. They end with their input, and so with this program."""
+    read_end, write_end = os.pipe()
+    with ExitStack() as stack:
+        try:
+            for _ in range(count):
+                stack.enter_context(subprocess.Popen(["cat"], stdin=read_end))
+            yield
+        finally:
+            os.close(read_end)
+            os.close(write_end)
+
+
+def three_commands(program: str) -> Times:
+    """Times the start, the status and the end of a network with one node."""
+    up = "up -d --sdk-port 0 --bare --blocks instant --nodes 1"
+    commands = {"`up -d`": up, "`status`": "status", "`down`": "down"}
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("TAONET_")}
+    with tempfile.TemporaryDirectory() as home:
+        run = partial(subprocess.check_output, env=environment | {"TAONET_HOME": home})
+        try:
+            return {what: timed(partial(run, [program, "--quiet", *line.split()])) for what, line in commands.items()}
+        except BaseException:
+            run([program, "--quiet", "down"])
+            raise
+
+
+def busy_computer(program: str) -> None:
+    """Prints the times of three commands with and without idle processes, which take turns."""
+    quiet_rounds, busy_rounds = [], []
+    for _ in range(ROUNDS):
+        quiet_rounds += [three_commands(program) for _ in range(REPEATS)]
+        with idle_processes(IDLE_PROCESSES):
+            busy_rounds += [three_commands(program) for _ in range(REPEATS)]
+
+    quiet, busy = medians(quiet_rounds), medians(busy_rounds)
+    for what in quiet:
+        ratio = f"{busy[what] / quiet[what]:.2f} times the time without them"
+        print(f"| one node: {what} | | {shown(what, quiet[what])} |")
+        print(f"| one node, {IDLE_PROCESSES:,} idle processes: {what} | {ratio} | {shown(what, busy[what])} |")
+
+
 def medians(rounds: list[Times]) -> Times:
     return {what: median(one[what] for one in rounds) for what in rounds[0]} if rounds else {}
 
@@ -169,6 +216,7 @@ def main(program: str) -> None:
         ("the default network", ""),
     ]:
         rows(network, medians([taonet(program, options) for _ in range(ROUNDS)]), {})
+    busy_computer(program)
 
 
 if __name__ == "__main__":
