@@ -1,6 +1,6 @@
 //! The record of an account's calls, on real nodes. `testnet/tests/sdk/test_calls.py` has those of the SDK.
 
-use crate::home::{Home, nodes, number, run, text, until};
+use crate::home::{Home, nodes, number, run, said, text, until};
 use serde_json::{Value, json};
 use std::fs;
 use taonet_chain::{AccountId, BatchMode, Body, Call, Inner, Keypair, ProxyType, Transaction};
@@ -170,6 +170,12 @@ fn the_record_begins_with_the_oldest_block_that_is_kept() {
     run(&home, "dev mine 1");
     let answer = run(&home, "calls bob");
     assert_eq!((rows(&answer).len(), number(&answer, "first_block")), (1, 1));
+    run(&home, "dev mine 2");
+    let printed = said(&home.taonet(&["calls", "bob", "--since", "3"]));
+    assert!(
+        printed.contains("Blocks before 3 are left out") && !printed.contains("record begins"),
+        "{printed}"
+    );
     run(&home, "dev mine 12100");
     let answer = run(&home, "calls bob");
     assert_eq!(

@@ -51,7 +51,7 @@ pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), 
     value["connection"] = json!(connection);
     let about = |traffic: &Traffic| format!("\nThe program of {}: {traffic}", traffic.name);
     session.output.result(&value, || {
-        text(&calls, &accounts, names) + &connection.as_ref().map(about).unwrap_or_default()
+        text(&calls, &accounts, since, names) + &connection.as_ref().map(about).unwrap_or_default()
     });
     Ok(())
 }
@@ -94,7 +94,7 @@ pub(super) async fn first_refusal(
     Ok(Some((first.clone(), sentence)))
 }
 
-fn text(calls: &Calls, accounts: &[AccountId], names: &Names) -> String {
+fn text(calls: &Calls, accounts: &[AccountId], since: u64, names: &Names) -> String {
     let whose = Vec::from_iter(accounts.iter().map(|account| names.show(account))).join(" and ");
     let call = |row: &Row| {
         let by =
@@ -123,6 +123,9 @@ fn text(calls: &Calls, accounts: &[AccountId], names: &Names) -> String {
     }
     text += &match calls.calls.first().filter(|_| calls.is_cut) {
         Some(first) => format!("Older calls are left out: use --last, or --until {}.", first.block),
+        None if since > 1 && calls.first_block <= since => {
+            format!("Blocks before {since} are left out: use an earlier --since.")
+        }
         None => format!("The record begins at block {}.", calls.first_block),
     };
     text + &calls.gaps()
