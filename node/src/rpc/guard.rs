@@ -131,8 +131,8 @@ impl Guard {
         let is_foreign = is_foreign_page(request) || self.is_open && !is_addressed_locally(request);
         if is_foreign && !self.allows_all_origins {
             let mut error = foreign_page();
-            error.remedy += " To let all sites in, start again with `--rpc-cors all` after `taonet up`, `start` \
-                             or `node`, or with `taonet localnet --insecure`.";
+            error.remedy += " To let all sites in, start again with `--rpc-cors all` after `taonet up`, `start`, \
+                             `localnet` or `node`.";
             log_refusal(foreign_origin(request), &error);
             return Err(error);
         }

@@ -75,7 +75,8 @@ def test_slow_blocks_have_the_parameters_of_the_public_network(run, port):
         (["false", "False"], ["false", "False"], 250),
         (["False", "--base-path", "/data", "--insecure"], ["--base-path", "/data"], 12000),
         (["--no-purge", "--runtime", "495", "False", "--no-purge"], [], 12000),
-        (["--rpc-cors=all", "--port", "30334", "--no-purge"], ["--rpc-cors=all", "--port", "30334"], 250),
+        (["--rpc-cors=all", "--port", "30334", "--no-purge"], ["--port", "30334"], 250),
+        (["--rpc-cors", "https://apps.example"], ["--rpc-cors", "https://apps.example"], 250),
     ],
 )
 def test_words_without_a_meaning_get_a_note(run, port, tmp_path, words, ignored, slot_ms):
@@ -134,3 +135,10 @@ def test_an_axon_at_loopback_is_refused_until_taonet_starts_a_program(run, port,
         assert "now accepts axons at 127.0.0.1" in taonet("run -- true").stderr
         client.execute(serve, BOB).raise_for_failure()
         assert taonet("run -- true").stderr == ""
+
+
+def test_pages_of_other_sites_need_rpc_cors(run, port):
+    with run("--rpc-cors", "all"):
+        assert ask(port, "eth_chainId", origin="https://apps.example") == "0x2a"
+    with run(), pytest.raises(urllib.error.HTTPError, match="403"):
+        ask(port, "eth_chainId", origin="https://apps.example")

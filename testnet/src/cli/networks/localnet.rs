@@ -29,6 +29,9 @@ pub(crate) struct Localnet {
     /// Listen on all addresses, for all web pages. The keys are public, so whoever reaches a port controls the network
     #[arg(long)]
     insecure: bool,
+    /// Let pages of all sites, such as Polkadot.js Apps, use the ports
+    #[arg(long, value_name = "ORIGINS", value_parser = ["all"], overrides_with = "rpc_cors")]
+    rpc_cors: Option<String>,
     /// The first of the three ports
     #[arg(long, default_value_t = Options::default().sdk_port)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..65_535))]
@@ -52,15 +55,20 @@ pub(crate) fn mark_ignored(words: Vec<OsString>) -> Vec<OsString> {
 impl Localnet {
     /// Runs the network until a signal comes, or until its node ends.
     pub(crate) fn run(self, output: Output) -> Outcome {
-        let Localnet { fast, no_purge: continues, insecure: is_open, port, runtime, build_only, ignored } =
-            self;
-        for word in ignored {
+        for word in &self.ignored {
             output.warn(format!("note: the argument {word:?} is ignored, as it is by subtensor-localnet"));
         }
-        if build_only {
+        if self.build_only {
             return Ok(ExitCode::SUCCESS);
         }
-        let choices = Choices { has_fast_blocks: fast == "True", continues, is_open, port, runtime };
+        let choices = Choices {
+            has_fast_blocks: self.fast == "True",
+            continues: self.no_purge,
+            is_open: self.insecure,
+            allows_all_origins: self.insecure || self.rpc_cors.is_some(),
+            port: self.port,
+            runtime: self.runtime,
+        };
         block_on(async {
             let mut signals = Signals::listen()?;
             let run = async {

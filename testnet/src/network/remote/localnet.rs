@@ -32,8 +32,10 @@ pub(crate) struct Choices {
     pub(crate) has_fast_blocks: bool,
     /// Whether the chain of the last start continues.
     pub(crate) continues: bool,
-    /// Whether other computers and all web pages can use the ports.
+    /// Whether other computers can use the ports.
     pub(crate) is_open: bool,
+    /// Whether the pages of all sites can use the ports.
+    pub(crate) allows_all_origins: bool,
     /// The first of the three ports.
     pub(crate) port: u16,
     /// The runtime of a new chain; `None` for the first one.
@@ -106,7 +108,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
     };
     let record = &mut network.record;
     let (is_new, addresses) = (unfinished.is_some(), addresses(choices));
-    node::set_arguments(&record.nodes[0].dir, &arguments(&addresses, choices.is_open)).map_err(unwritable)?;
+    node::set_arguments(&record.nodes[0].dir, &arguments(&addresses, choices)).map_err(unwritable)?;
     record.nodes[0].substrate = Some(format!("ws://{}:{}", Ipv4Addr::LOCALHOST, choices.port));
     let started = node::start(record, &record.nodes[0]);
     record.nodes[0].process = Some(started.map_err(|error| system_failure("the node cannot start", &error))?);
@@ -125,9 +127,14 @@ fn addresses(Choices { is_open, port, .. }: Choices) -> Vec<SocketAddr> {
     [port, port + 1].into_iter().chain(third).map(|port| SocketAddr::from((host, port))).collect()
 }
 
-fn arguments(addresses: &[SocketAddr], is_open: bool) -> Vec<String> {
-    let ports = addresses.iter().map(|address| format!("--substrate={address}"));
-    // Behind a container engine, all clients have the same address.
-    let open = ["--insecure", node::ALL_ORIGINS, "--connections-per-address=512"];
-    if is_open { ports.chain(open.map(str::to_owned)).collect() } else { ports.collect() }
+fn arguments(addresses: &[SocketAddr], choices: Choices) -> Vec<String> {
+    let mut arguments = Vec::from_iter(addresses.iter().map(|address| format!("--substrate={address}")));
+    if choices.is_open {
+        // Behind a container engine, all clients have the same address.
+        arguments.extend(["--insecure", "--connections-per-address=512"].map(str::to_owned));
+    }
+    if choices.allows_all_origins {
+        arguments.push(node::ALL_ORIGINS.to_owned());
+    }
+    arguments
 }

@@ -3,9 +3,11 @@
 //! Rules:
 //! 1. The options of this command work in any place.
 //! 2. Of the other words, only the first counts, and only if it is `True` or `False`. The rest is ignored.
-//! 3. Set-ups pass the flags of a Substrate node, whose `--port` is for peers. So beside ignored words, a `--port` in
-//!    [`PEER_PORTS`] is ignored too.
+//! 3. Set-ups pass the flags of a Substrate node, whose `--port` is for peers. So beside ignored words or
+//!    `--rpc-cors`, a `--port` in [`PEER_PORTS`] is ignored too.
+//! 4. A Substrate node's `--rpc-cors` also takes a list of sites. Any value but `all` is ignored.
 
+use crate::network::node::ALL_ORIGINS;
 use clap::{Arg, Args, Command};
 use std::{ffi::OsString, ops::Range};
 use taonet_node::cli::Global;
@@ -25,6 +27,7 @@ pub(super) fn mark_ignored<Own: Args>(words: Vec<OsString>) -> Vec<OsString> {
     let (mut options, mut others, mut rest) = (Vec::<&[OsString]>::new(), Vec::new(), &words[1..]);
     while let Some(word) = rest.first() {
         let length = known.iter().find_map(|option| length_of(option, &word.to_string_lossy()));
+        let length = length.filter(|length| !lists_origins(&rest[..rest.len().min(*length)]));
         let (taken, after) = rest.split_at(length.unwrap_or(1).min(rest.len()));
         if length.is_none() {
             others.extend(taken.iter().filter(|word| *word != "--"));
@@ -38,7 +41,7 @@ pub(super) fn mark_ignored<Own: Args>(words: Vec<OsString>) -> Vec<OsString> {
     }
     let names_speed = others.get(1).is_some_and(|word| *word == "True" || *word == "False");
     let mut ignored = others.split_off(1 + usize::from(names_speed));
-    if !ignored.is_empty() {
+    if !ignored.is_empty() || options.iter().any(|option| as_one_word(option) == ALL_ORIGINS) {
         ignored.extend(options.iter().copied().filter(|option| is_for_peers(option)).flatten());
         options.retain(|option| !is_for_peers(option));
     }
@@ -60,9 +63,20 @@ fn length_of(option: &Arg, word: &str) -> Option<usize> {
     Some(1 + usize::from(takes_value && rest.is_empty()))
 }
 
+/// An option in the form `--name=value`.
+fn as_one_word(option: &[OsString]) -> String {
+    Vec::from_iter(option.iter().map(|word| word.to_string_lossy())).join("=")
+}
+
+/// Rule 4.
+fn lists_origins(option: &[OsString]) -> bool {
+    let word = as_one_word(option);
+    word.starts_with("--rpc-cors") && word != ALL_ORIGINS
+}
+
 fn is_for_peers(option: &[OsString]) -> bool {
-    let text = Vec::from_iter(option.iter().map(|word| word.to_string_lossy())).join("=");
-    text.strip_prefix("--port=")
+    as_one_word(option)
+        .strip_prefix("--port=")
         .and_then(|port| port.parse().ok())
         .is_some_and(|port| PEER_PORTS.contains(&port))
 }
