@@ -6,6 +6,7 @@
 //! A policy (`--policy`) can make the miner simulate an outage. The miner then publishes nothing, and answers every
 //! question at once with a "busy" error. As with a closed port, validators get the error without waiting for a timeout.
 
+mod address;
 mod model;
 mod server;
 mod thinking;
@@ -53,7 +54,8 @@ pub struct MinerArgs {
     /// method in the policy overrides --method.
     #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", default_value = "honest")]
     pub policy: MinerPolicy,
-    /// The address to listen on; port 0 takes a free port.
+    /// The address to listen on; port 0 takes a free port. With a node on another computer, the default is the address
+    /// from which that node is reached.
     #[arg(long, env = "TAONET_LISTEN", value_name = "ADDRESS", default_value = "127.0.0.1:0")]
     pub listen: SocketAddr,
     /// The address to publish, if validators cannot reach this miner at the address of --listen.
@@ -117,8 +119,12 @@ impl MinerArgs {
 pub(super) async fn run(args: MinerArgs, access: &Access, task: Option<AnyTask>) -> Result<(), Error> {
     let (key, chain) = open(&args.role, access)?;
     let (listener, address) = listen(args.listen).await?;
-    let (published, netuid) = (args.external.unwrap_or(address), args.role.netuid);
-    let (policy, source) = args.source(&subnet_name(&chain, netuid).await, task)?;
+    let netuid = args.role.netuid;
+    let subnet = subnet_name(&chain, netuid).await;
+
+    // A node has answered, so there is a route to it.
+    let published = args.external.unwrap_or_else(|| address::to_publish(address, &args.role.rpc));
+    let (policy, source) = args.source(&subnet, task)?;
     tracing::info!(
         "hotkey {} mines on subnet {netuid} with `{policy}`, and listens on {address}",
         name(&key.account())

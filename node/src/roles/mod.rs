@@ -47,6 +47,7 @@ use crate::{
     node::stop_signal,
     operations::telemetry::{DEFAULT_LOG, LogFormat, init_logging},
 };
+use clap::{CommandFactory, FromArgMatches};
 use std::process::ExitCode;
 use taonet_subnets::neurons::registry::AnyTask;
 
@@ -82,9 +83,16 @@ enum Role {
 /// The `main` function for a subnet that is written in Rust. It offers the commands `miner` and `validator`, which work
 /// like `taonet miner` and `taonet validator` but use the given `task`. Pass [`std::env::args`] as `args`.
 pub fn run_neuron(task: impl Into<AnyTask>, args: impl IntoIterator<Item = String>) -> ExitCode {
-    let CommandLine { role, access } = clap::Parser::parse_from(args);
+    let matches = CommandLine::command().get_matches_from(args);
+    let CommandLine { role, access } =
+        CommandLine::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     match role {
-        Role::Miner(miner) => run_miner(miner, &access, Some(task.into())),
+        Role::Miner(mut miner) => {
+            if let Some(arguments) = matches.subcommand_matches("miner") {
+                miner.listen_where_reachable(arguments);
+            }
+            run_miner(miner, &access, Some(task.into()))
+        }
         Role::Validator(validator) => run_validator(validator, &access, Some(task.into())),
     }
 }

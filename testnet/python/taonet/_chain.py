@@ -5,11 +5,13 @@ from __future__ import annotations
 import json
 import math
 import os
+import socket
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
+from urllib.parse import urlsplit
 
 from ._commands import Commands
 from ._governance import GovernanceQueries
@@ -104,6 +106,17 @@ def checked_score(uid: int, score: float) -> float:
     raise TaonetError("InvalidArgument", f"UID {uid} has the score {score}", "Use 0 or more.")
 
 
+def _own_ip() -> str:
+    """The address from which this computer reaches its node. Validators on other computers can reach it too."""
+    node = os.environ.get("TAONET_RPC", "").split(",")[0].strip()
+    with suppress(OSError, ValueError), socket.socket(type=socket.SOCK_DGRAM) as probe:
+        url = urlsplit(node if "://" in node else f"http://{node}")
+        # Connecting a UDP socket chooses a route, and sends nothing.
+        probe.connect((url.hostname or "127.0.0.1", url.port or 80))
+        return str(probe.getsockname()[0])
+    return "127.0.0.1"
+
+
 class Chain(GovernanceQueries):
     """The network that started this program. It signs as this neuron, and continues after a node has restarted.
 
@@ -123,7 +136,7 @@ class Chain(GovernanceQueries):
         self._last: Metagraph | None = None
         # For each hotkey: how often it was scored, and how often above 0.
         self._rounds: dict[str | None, tuple[int, int]] = {}
-        ip, _, port = os.environ.get("TAONET_LISTEN", "127.0.0.1:0").rpartition(":")
+        ip, _, port = (os.environ.get("TAONET_LISTEN") or f"{_own_ip()}:0").rpartition(":")
         #: Where a miner should listen. Port 0 is any free one.
         self.listen = (ip.strip("[]"), int(port))
 

@@ -254,7 +254,11 @@ fn run_network_command(matches: &ArgMatches, names: &Names) -> Outcome {
         Command::Scenario(scenario) => scenario.run(output),
         Command::Conformance(conformance) => conformance.run(output),
         Command::Miner(mut miner) => {
-            names.for_role(&mut miner.role).map(|()| run_miner(miner, &global.access, None))
+            names.for_role(&mut miner.role)?;
+            if let Some(arguments) = matches.subcommand_matches("miner") {
+                miner.listen_where_reachable(arguments);
+            }
+            Ok(run_miner(miner, &global.access, None))
         }
         Command::Validator(mut validator) => {
             names.for_role(&mut validator.role).map(|()| run_validator(validator, &global.access, None))
