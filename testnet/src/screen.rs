@@ -10,10 +10,11 @@ use std::{
     fmt::Display,
     io::{IsTerminal, Write, stderr, stdout},
     path::PathBuf,
-    time::Instant,
+    time::{Duration, Instant},
 };
 use taonet_chain::text::{printable, printable_lines, quoted};
 use taonet_node::telemetry::wants_color;
+use tokio::time::timeout;
 use wrapping::{NARROW, wrapped};
 
 /// The maximum width of a line, in columns.
@@ -21,6 +22,9 @@ pub const WIDTH: usize = 100;
 
 /// The columns of a step's name and text. The tick and the time take the others.
 const STEP: usize = NARROW - 11;
+
+/// How long a command may wait for something before it says so.
+const SILENT_WAIT: Duration = Duration::from_secs(5);
 
 /// Returns the command that the user types to run this program. That is `taonet` if the program is on `PATH`, and the
 /// program's path otherwise, quoted for the shell.
@@ -124,6 +128,17 @@ impl Screen {
             self.next_line = self.seconds() + 10.0;
             self.progress(text);
         }
+    }
+
+    /// Runs `work`. If that takes longer than [`SILENT_WAIT`], prints a line that says what it is waiting for.
+    pub(crate) async fn waiting_for<T>(&mut self, what: &str, work: impl Future<Output = T>) -> T {
+        let mut work = Box::pin(work);
+        if let Ok(done) = timeout(SILENT_WAIT, &mut work).await {
+            return done;
+        }
+
+        self.line(format!("waiting for {what}"));
+        work.await
     }
 
     /// Text in bold, if colors are on.

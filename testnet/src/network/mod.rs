@@ -296,19 +296,21 @@ impl Running {
         }
         self.record.write().map_err(system)?;
         for record in &self.record.nodes {
-            self.nodes.push(node::connect(record).await?);
+            let what = format!("{} to start", record.name);
+            self.nodes.push(screen.waiting_for(&what, node::connect(record)).await?);
         }
         let names: Vec<&str> = self.nodes.iter().map(|node| node.record.name.as_str()).collect();
         screen.done("nodes", format!("{} started", names.join(" ")));
         if options.held {
-            node::connected(&self.nodes).await?;
+            screen.waiting_for("the nodes to connect", node::connected(&self.nodes)).await?;
             return Ok(());
         }
         let time_limit = node::TIMEOUT + Duration::from_millis(2 * self.record.slot_ms);
         let genesis = options.fork.as_ref().map_or(0, |fork| fork.genesis.height);
         let mut first = genesis + 1;
         screen.status(&format!(" waiting for block {first} on every node"));
-        self.agreement = node::agree(&self.nodes, first, time_limit).await?;
+        let agreement = node::agree(&self.nodes, first, time_limit);
+        self.agreement = screen.waiting_for("the first block", agreement).await?;
         if self.skips_slots(options).await? {
             first = genesis + node::HEIGHT;
             let mode = if self.runs_neurons() { Production::Interval } else { new.production };

@@ -5,6 +5,7 @@ mod bounds;
 mod causes;
 mod market_note;
 mod notes;
+mod omitted;
 mod remarks;
 mod shortfalls;
 
@@ -471,10 +472,11 @@ async fn a_public_network_needs_netuids_own_keys_and_limits() {
         ("unstake-all-alpha", "--min-received"),
     ] {
         refuses(&format!("stake {trade}"), &format!("Set one with {option}"));
-        asks(&format!("stake {trade} {option} 1"));
+        let flag = if trade.starts_with("move") { "--origin-hotkey" } else { "-H" };
+        asks(&format!("stake {trade} {option} 1 {flag} //Nobody"));
     }
-    asks("stake add -u 0 --amount 1");
-    asks("stake move -u 1 --dest-hotkey //val-a --amount 1");
+    asks("stake add -u 0 -H //val-a --amount 1");
+    asks("stake move -u 1 --origin-hotkey //val-b --dest-hotkey //val-a --amount 1");
     net.says(&format!("stake add -u 1 -H //val-a --amount 1 --dry-run -k //Dave {rpc}"), &["bought"]);
     node.stop().await.expect("a clean stop");
 }

@@ -10,6 +10,7 @@
 
 use super::{
     effects::successor::Swap,
+    omitted,
     session::{Plan, PlannedCall, Session},
     signing::Signing,
 };
@@ -149,6 +150,27 @@ impl ChainCommand {
         }
     }
 
+    /// Runs a query, or signs and sends a transaction.
+    async fn run_at_node(&self, session: &Session, matches: &ArgMatches) -> Result<(), ApiError> {
+        if let Action::Query(run) = &self.action {
+            return run(session, matches).await;
+        }
+
+        let mut signing: Signing = read(matches)?;
+        signing.omitted_hotkey = omitted::hotkey_flag(&(self.arguments)(Command::new("")), matches);
+        if self.needs_ed25519 {
+            signing.key = signing.key.as_deref().map(|text| session.names.as_ed25519(text));
+        }
+
+        let signed = session.sign(signing, async |signer| self.plan(session, matches, signer).await);
+        match stalled::needing_blocks(session.names.global(), &session.client, signed).await {
+            Err(error) if session.submitted.get().is_some() => {
+                Err(stalled::with_fate(error, &session.client, session.submitted.get()).await)
+            }
+            done => done,
+        }
+    }
+
     /// Runs the command. After Ctrl-C, a query exits with code 0, and any other command exits with code 130.
     pub(crate) fn run(&self, matches: &ArgMatches, names: &Names, makes_blocks: bool) -> Outcome {
         let global = names.global();
@@ -165,23 +187,7 @@ impl ChainCommand {
                 client = client.at(height);
             }
             let session = Session::new(client, names, makes_blocks, Rc::clone(&submitted));
-            match &self.action {
-                Action::Query(run) => run(&session, matches).await,
-                _ => {
-                    let mut signing: Signing = read(matches)?;
-                    if self.needs_ed25519 {
-                        signing.key = signing.key.as_deref().map(|text| names.as_ed25519(text));
-                    }
-                    let signed =
-                        session.sign(signing, async |signer| self.plan(&session, matches, signer).await);
-                    match stalled::needing_blocks(global, &session.client, signed).await {
-                        Err(error) if submitted.get().is_some() => {
-                            Err(stalled::with_fate(error, &session.client, submitted.get()).await)
-                        }
-                        done => done,
-                    }
-                }
-            }
+            stalled::naming_silent_node(output, &session.client, self.run_at_node(&session, matches)).await
         };
         let interrupted = async {
             if let Action::Query(_) = self.action {

@@ -7,6 +7,7 @@ pub(crate) mod effects;
 pub(crate) mod explain;
 pub(crate) mod history;
 pub(crate) mod market_note;
+mod omitted;
 mod proof;
 pub(crate) mod proxied;
 pub(crate) mod queries;

@@ -10,7 +10,7 @@
 //!    networks.
 
 use super::{
-    effects, proxied, screens, seats,
+    effects, omitted, proxied, screens, seats,
     session::{Plan, PlannedCall, SecretFile, Session},
 };
 use crate::cli::{
@@ -29,7 +29,7 @@ use taonet_chain::{
 use taonet_node::{
     ApiError, Client, Signer,
     client::Submitted,
-    proto::{Event, ExecutedTransaction, Preparation, Production, Status, SubmitTransactionReply},
+    proto::{Event, ExecutedTransaction, Forecast, Preparation, Production, Status, SubmitTransactionReply},
 };
 use taonet_simulator::explain;
 use taonet_subnets::amount::Tao;
@@ -70,6 +70,9 @@ pub(crate) struct Signing {
     /// Wait until the transaction is executed (the default)
     #[arg(long, visible_alias = "wait-for-inclusion", alias = "wait-for-finalization", hide = true)]
     wait: bool,
+    /// The flag for a hotkey, if the command has one and the user has left it out.
+    #[arg(skip)]
+    pub(crate) omitted_hotkey: Option<&'static str>,
 }
 
 /// Returns the key that the user named, or else the default key.
@@ -151,10 +154,40 @@ impl Session {
         }
         let call = plan.call.clone();
         let signer = self.client.signer(key).with_tip(signing.tip.unwrap_or(Tao::ZERO));
-        match self.send(&signer, plan, &signing, &status).await {
+
+        // Skip the dry run for a registration by proof of work. The proof expires within three blocks, which can take
+        // less than a second. Such a registration has no price to show anyway.
+        let (actor, inner_call) = proxied::innermost(origin, &call);
+        let sent = if matches!(inner_call, Call::Register { .. }) && status.dev && !signing.dry_run {
+            self.submit(&signer, plan, &signing, &status).await
+        } else {
+            let forecast = self.forecast(&signer, &call).await;
+            if let Err(error) = &forecast
+                && let Some(refusal) =
+                    omitted::explain(self, actor, inner_call, signing.omitted_hotkey, error).await?
+            {
+                return Err(refusal);
+            }
+            self.send(&signer, plan, forecast, &signing, &status).await
+        };
+        match sent {
             Err(error) => Err(self.with_advice(error, origin, call).await),
             done => done,
         }
+    }
+
+    /// Makes a dry run. Fails if the call would fail, also behind a proxy.
+    async fn forecast(&self, signer: &Signer, call: &Call) -> Result<Forecast, ApiError> {
+        let transaction = signer.sign(call.clone()).await?;
+        let dry_run = self.client.dry_run(&transaction);
+        let mut forecast = stalled::waiting_for(self.output, "the node's dry run", dry_run).await?;
+
+        let error = forecast.error.clone().map(ApiError::from);
+        if let Some(error) = error.or_else(|| proxied::inner_error(&forecast.events)) {
+            return Err(error);
+        }
+        screens::add_hotkeys(&self.client, self.output, None, &mut forecast.events).await;
+        Ok(forecast)
     }
 
     /// Adds concrete numbers to the remedy of a call's error (rule 2). If the node no longer answers, the remedy stays
@@ -178,29 +211,13 @@ impl Session {
         &self,
         signer: &Signer,
         plan: PlannedCall,
+        forecast: Result<Forecast, ApiError>,
         signing: &Signing,
         status: &Status,
     ) -> Result<(), ApiError> {
         let (actor, call) = proxied::innermost(signer.account(), &plan.call);
-        // Skip the dry run for a registration by proof of work. The proof expires within three blocks, which can take
-        // less than a second. Such a registration has no price to show anyway.
-        if matches!(call, Call::Register { .. }) && status.dev && !signing.dry_run {
-            return self.submit(signer, plan, signing, status).await;
-        }
         self.warn_of_lost_dividends(&actor, call).await?;
         self.warn_of_unfair_payout(call).await?;
-        let forecast = self.client.dry_run(&signer.sign(plan.call.clone()).await?).await;
-        let mut forecast = forecast.and_then(|forecast| {
-            forecast
-                .error
-                .clone()
-                .map(Into::into)
-                .or_else(|| proxied::inner_error(&forecast.events))
-                .map_or(Ok(forecast), Err)
-        });
-        if let Ok(forecast) = &mut forecast {
-            screens::add_hotkeys(&self.client, self.output, None, &mut forecast.events).await;
-        }
         // A failed dry run does not stop the command, because pending transactions may change the state so that the
         // call succeeds.
         let events = forecast.as_ref().map(|forecast| forecast.events.as_slice());
@@ -250,7 +267,10 @@ impl Session {
         let account = signer.account();
         let before =
             if status.dev && !signing.no_wait { self.client.prepare(&account).await.ok() } else { None };
-        let submitted = signer.submit(call.clone()).await.inspect_err(|error| {
+        let submitting = signer.submit(call.clone());
+        let submitted =
+            stalled::waiting_for(self.output, "the node to accept the transaction", submitting).await;
+        let submitted = submitted.inspect_err(|error| {
             // Keep the secret if the connection was lost, because the node may already have accepted the call.
             if !matches!(error.code, Code::Unknown | Code::Internal) {
                 remove();
@@ -343,7 +363,9 @@ impl Session {
         sent: Option<(&AccountId, &Preparation, bool)>,
     ) -> Result<ExecutedTransaction, ApiError> {
         let _ = self.submitted.set(submitted.id);
-        let executed = self.client.wait_for_transaction(&submitted.id, submitted.wait_until);
+        let receipt = self.client.wait_for_transaction(&submitted.id, submitted.wait_until);
+        let what = "a block with the transaction; `taonet status` says if blocks come";
+        let executed = stalled::waiting_for(self.output, what, receipt);
         let Some(sent) = sent else { return executed.await };
         let control = self.client.control().await.ok();
         let no_block_comes =

@@ -1,4 +1,4 @@
-//! Ends a command's wait for a block that cannot come, on a network of this computer.
+//! Says what a command is waiting for. On a network of this computer, ends a wait for a block that cannot come.
 
 use crate::{
     cli::{
@@ -10,8 +10,9 @@ use crate::{
         node::NodeState,
         record::{NodeRecord, Record},
     },
+    screen::Screen,
 };
-use std::{pin::pin, time::Duration};
+use std::{future::pending, pin::pin, time::Duration};
 use taonet_chain::{AccountId, Code, Hash};
 use taonet_node::{ApiError, Client, cli::Global, proto::Preparation};
 use tokio::time::{sleep, timeout};
@@ -24,6 +25,41 @@ const SILENT_WAIT: Duration = Duration::from_secs(60);
 
 /// How often a pending transaction is checked.
 const PENDING_INTERVAL: Duration = Duration::from_millis(500);
+
+/// While a command runs, its node is asked this often whether it still answers, and has this long to do so.
+const PROBE_TIME: Duration = Duration::from_secs(2);
+
+/// Runs `work`, and says what the command is waiting for if that takes some seconds, even with `--json`.
+pub(crate) async fn waiting_for<T>(output: Output, what: &str, work: impl Future<Output = T>) -> T {
+    // The log of a neuron belongs to its program.
+    let is_quiet = output.quiet || keys::of_neuron().is_some();
+    Screen::new(is_quiet).waiting_for(what, work).await
+}
+
+/// Runs `work`, which sends requests to this node. Says so once if the node stops answering.
+pub(crate) async fn naming_silent_node<T>(
+    output: Output,
+    client: &Client,
+    work: impl Future<Output = T>,
+) -> T {
+    let watch = async {
+        loop {
+            sleep(PROBE_TIME).await;
+            // A request that fails is reported by `work`.
+            if timeout(PROBE_TIME, client.status()).await.is_err() {
+                break;
+            }
+        }
+        output.warn(format!("waiting for an answer from the node at {}", client.address()));
+        pending().await
+    };
+    tokio::select! {
+        biased;
+        done = work => done,
+        // The requests of a neuron are counted, and may be limited.
+        never = watch, if keys::of_neuron().is_none() => never,
+    }
+}
 
 /// Runs `work`, which needs blocks of this node.
 pub(crate) async fn needing_blocks<T>(

@@ -79,7 +79,10 @@ impl Action {
                 (Action::Kill, None) => node::kill(&record.nodes[index]),
                 (Action::Pause, None) => node::pause(&record.nodes[index]),
                 (Action::Resume, None) => node::resume(&record.nodes[index]).await.map(drop),
-                (Action::Restart, None) => node::restart(record, index).await.map(drop),
+                (Action::Restart, None) => {
+                    let what = format!("{} to restart", record.nodes[index].name);
+                    screen.waiting_for(&what, node::restart(record, index)).await.map(drop)
+                }
                 (Action::Kill, Some(neuron)) => neurons::kill(&record.neurons[neuron]),
                 (Action::Pause, Some(neuron)) => neurons::pause(&record.neurons[neuron]),
                 (Action::Resume, Some(neuron)) => {

@@ -1,0 +1,75 @@
+//! Keeps a command from paying for a transaction that fails only because an optional argument was left out.
+//!
+//! Any other failed dry run does not stop a command, because pending transactions may change the state.
+
+use super::session::Session;
+use clap::{ArgMatches, Command};
+use taonet_chain::{AccountId, Call, CallError};
+use taonet_node::ApiError;
+
+/// The ids of the arguments that name a hotkey and default to the signer, each with its flag.
+const HOTKEY_ARGUMENTS: [(&str, &str); 2] = [("hotkey", "-H"), ("origin_hotkey", "--origin-hotkey")];
+
+/// The errors of calls that need an existing hotkey, and get another account.
+const HOTKEY_ERRORS: [CallError; 6] = [
+    CallError::HotKeyAccountNotExists,
+    CallError::NonAssociatedColdKey,
+    CallError::HotKeyNotRegisteredInSubNet,
+    CallError::HotKeyNotRegisteredInNetwork,
+    CallError::NotCandidate,
+    // A sale is first reduced to the signer's stake, which is zero.
+    CallError::AmountTooLow,
+];
+
+/// The flag for a hotkey, if `command` has one and the user has left it out.
+pub(super) fn hotkey_flag(command: &Command, matches: &ArgMatches) -> Option<&'static str> {
+    let is_omitted =
+        |id: &str| command.get_arguments().any(|one| one.get_id() == id) && !matches.contains_id(id);
+    HOTKEY_ARGUMENTS.into_iter().find(|(id, _)| is_omitted(id)).map(|(_, flag)| flag)
+}
+
+/// The error to report instead of sending `call`, if its dry run has failed with `error` for lack of an argument.
+/// `actor` makes the call, and `hotkey_flag` is the result of [`hotkey_flag`].
+///
+/// The result keeps the name and the number of the chain's error, on which programs may rely.
+pub(super) async fn explain(
+    session: &Session,
+    actor: AccountId,
+    call: &Call,
+    hotkey_flag: Option<&str>,
+    error: &ApiError,
+) -> Result<Option<ApiError>, ApiError> {
+    let is_claim_without_subnets = matches!(call, Call::ClaimRoot { subnets } if subnets.is_empty());
+    if is_claim_without_subnets && error.name == CallError::InvalidSubnetNumber.name() {
+        return Ok(Some(ApiError {
+            sentence: "this network needs the subnets whose dividends to claim; nothing was sent".into(),
+            remedy:
+                "Name up to five with -u, as in `-u 1,2`. `taonet root claims ACCOUNT` lists the dividends."
+                    .into(),
+            ..error.clone()
+        }));
+    }
+
+    let Some(flag) = hotkey_flag else { return Ok(None) };
+    let is_about_hotkey = HOTKEY_ERRORS.iter().any(|known| error.name == known.name());
+    if !is_about_hotkey || may_be_hotkey(session, &actor).await? {
+        return Ok(None);
+    }
+
+    let name = session.names.show(&actor);
+    Ok(Some(ApiError {
+        sentence: format!("no hotkey was named, and {name} is not a hotkey; nothing was sent"),
+        remedy: format!(
+            "Name the hotkey with {flag}. `taonet subnets show SUBNET` lists a subnet's hotkeys."
+        ),
+        ..error.clone()
+    }))
+}
+
+/// Whether the account is a hotkey, or has a pending transaction that may register it as one.
+async fn may_be_hotkey(session: &Session, account: &AccountId) -> Result<bool, ApiError> {
+    // The order of the requests matters: a transaction that is executed between them is seen by a later one.
+    let next_nonce = session.client.prepare(account).await?.nonce;
+    let has_pending = session.client.account(account).await?.nonce < next_nonce;
+    Ok(has_pending || !session.client.hotkey(account, None).await?.owner.is_empty())
+}
