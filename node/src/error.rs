@@ -189,8 +189,8 @@ impl Error {
                 "check that the directory exists, is writable and is on a healthy disk, then start again"
             }
             Error::Listen { .. } => {
-                "stop the process that uses the address, or choose another address ([rpc] address in node.toml, \
-                 --listen or --scores); port 0 takes a free port"
+                "stop the process that uses the address, or choose another address (`address` or `substrate` under \
+                 [rpc] in node.toml, --listen or --scores); port 0 takes a free port"
             }
             Error::Peers(_) => {
                 "choose other [p2p] listen addresses in node.toml, or stop the process that uses them"

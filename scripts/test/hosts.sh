@@ -78,7 +78,29 @@ at 10.0.0.1 dev revert early
 awaits 10.0.0.2 "$(at 10.0.0.1 --json dev mine 1 | grep '"hash"')"
 at 10.0.0.1 status >/dev/null
 kill "$(cat 10.0.0.2.pid)" "$(cat 10.0.0.3.pid)"
-at 10.0.0.1 down
+
+say "a remote client's miners publish an address that others can reach"
+at 10.0.0.1 dev blocks instant
+on 10.0.0.5 taonet miner --rpc 10.0.0.1:9850 -u 1 -k //m1
+on 10.0.0.6 taonet miner --rpc 10.0.0.1:9850 -u 1 -k //m2 --listen 0.0.0.0:8091
+for miner in m1 m2; do at 10.0.0.1 wait axon $miner --timeout 120; done
+at 10.0.0.1 --json query metagraph 1 > metagraph.json
+grep -q '10\.0\.0\.5' metagraph.json
+grep -q '10\.0\.0\.6' metagraph.json
+kill "$(cat 10.0.0.5.pid)" "$(cat 10.0.0.6.pid)"
+TAONET_RPC=10.0.0.1:9850 TAONET_NETUID=1 ip netns exec 10.0.0.5 python3 -c 'import taonet
+assert taonet.Chain().listen == ("10.0.0.5", 0)'
+
+say "the owner's computer gets another address"
+printf 'address delete 10.0.0.1/24 dev eth0\naddress add 10.0.0.11/24 dev eth0\n' | ip -netns 10.0.0.1 -batch -
+at 10.0.0.1 status | grep -q 'no longer has the address 10.0.0.1'
+at 10.0.0.1 net restart n1 2>&1 | grep -q 'down --keep team'
+at 10.0.0.1 status | grep -q '^n1 *running'
+at 10.0.0.1 down --keep team
+at 10.0.0.1 up -d --name team --insecure --listen 10.0.0.11
+at 10.0.0.2 --rpc 10.0.0.11:9850 query status >/dev/null
+at 10.0.0.1 down team
+printf 'address delete 10.0.0.11/24 dev eth0\naddress add 10.0.0.1/24 dev eth0\n' | ip -netns 10.0.0.1 -batch -
 wait
 
 page=$(code 5 | sed 's/\(.*\)# on \([0-9.]*\)$/on \2 \1/')

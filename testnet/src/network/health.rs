@@ -2,8 +2,8 @@
 //!
 //! Rules:
 //! 1. For a wait, only what time cannot mend counts: a node that is stopped, paused, removed or on another branch, a
-//!    link that is cut or muted, and a command that was killed while it held the network. So a slow computer raises no
-//!    alarm, and a running node that does not answer is taken to work.
+//!    link that is cut or muted, and a command that was killed or suspended while it held the network. So a slow
+//!    computer raises no alarm, and a running node that does not answer is taken to work.
 //! 2. A wait fails if such a cause is found [`LOOKS`] times in a row, and no block comes meanwhile.
 //! 3. The judging is done by [`taonet_node::health`]. This module adds what the record knows (`recorded.rs`).
 
@@ -17,7 +17,7 @@ pub(crate) use taonet_node::health::NO_QUORUM;
 
 use super::{
     blocks::held::{Held, mode_name},
-    faults::links::Quorum,
+    faults::{links::Quorum, neuron_links},
     node::NodeState,
     programs::crashes,
     stored::{
@@ -49,6 +49,8 @@ pub(crate) struct Health {
     clients: Vec<Client>,
     /// The mode that a killed command would have set.
     abandoned: Option<Production>,
+    /// The problem if a command is suspended.
+    suspended: Option<Problem>,
     /// The error for nodes on different branches.
     pub(crate) missed_revert: Option<ApiError>,
 }
@@ -102,7 +104,8 @@ impl Health {
             let sentence = format!("{}; {}", problem.sentence, problem.remedy);
             ApiError::new(Code::Internal, problem.name, sentence, remedy)
         });
-        Health { record: record.clone(), seen, statuses, clients, abandoned, missed_revert }
+        let suspended = recorded::suspended_command(record);
+        Health { record: record.clone(), seen, statuses, clients, abandoned, suspended, missed_revert }
     }
 
     pub(crate) fn quorum(&self) -> Quorum {
@@ -164,10 +167,18 @@ impl Health {
             verdict.problems.retain(|problem| problem.name != "ModesDiffer");
             verdict.problems.push(left_held);
         }
+        // If it stops the blocks, `left_held` has reported it.
+        verdict.problems.extend(self.suspended.clone().filter(|problem| !problem.stops_blocks()));
+        if let Some(lost_address) = self.record.lost_address() {
+            // No node can restart until the network has an address again.
+            verdict.problems.retain(|problem| !problem.remedy.contains("net restart"));
+            verdict.problems.insert(0, lost_address);
+        }
         let neurons = self.record.neurons.iter();
         verdict.problems.extend(neurons.filter_map(|neuron| recorded::neuron_problem(neuron, &self.seen)));
         let is_well = |neuron: &&NeuronRecord| recorded::neuron_problem(neuron, &self.seen).is_none();
         verdict.notes.extend(self.record.neurons.iter().filter(is_well).filter_map(crashes::warning));
+        verdict.notes.extend(neuron_links::notes(&self.record));
         verdict
     }
 
@@ -219,7 +230,11 @@ impl Health {
         recorded::vacancies(&self.record, &self.seen).into_iter().map(|(_, vacancy)| vacancy).collect()
     }
 
+    /// The problem if a command has stopped the blocks, and does not go on.
     fn left_held(&self) -> Option<Problem> {
+        if let Some(suspended) = self.suspended.clone().filter(Problem::stops_blocks) {
+            return Some(suspended);
+        }
         let wanted = mode_name(self.abandoned?);
         let now =
             self.seen.nodes.iter().take(self.clients.len()).map(Facts::mode).find(|mode| *mode != wanted)?;

@@ -374,6 +374,7 @@ pub async fn resume(node: &NodeRecord) -> Result<Node, ApiError> {
 pub async fn restart(record: &mut Record, index: usize) -> Result<Node, ApiError> {
     let system = |error| system_failure("a node could not be started", &error);
     let node = record.nodes.get(index).ok_or_else(|| system(ErrorKind::NotFound.into()))?;
+    record.check_address()?;
     if !stop_all(node.process.as_slice()).is_empty() {
         return Err(stuck(&node.name, &node.log));
     }

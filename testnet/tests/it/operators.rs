@@ -2,6 +2,7 @@
 
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod storm;
+mod waiting;
 
 use crate::{
     accidents::{ends, kill, mining, spawn},

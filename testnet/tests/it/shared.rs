@@ -1,5 +1,8 @@
 //! Shared networks, on loopback addresses. `scripts/test/hosts.sh` runs the manual's commands across namespaces.
 
+mod addresses;
+mod restoring;
+
 use crate::home::{Home, TAONET, nodes, number, text, until};
 use serde_json::Value;
 use std::{

@@ -11,7 +11,7 @@ use super::{
 use taonet_consensus::Production;
 
 /// A note says that a block is late, or that a node is catching up, only beyond these.
-const NOTED_MS: u64 = 2_000;
+pub(super) const NOTED_MS: u64 = 2_000;
 pub(super) const NOTED_BLOCKS: u64 = 2;
 
 /// A transaction reaches every connected node in far less time than this.

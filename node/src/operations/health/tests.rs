@@ -145,9 +145,14 @@ fn whatever_is_wrong_with_a_guest_is_only_a_note() {
     let cases: [(&str, Change); 9] = [
         ("the last block is 5 minutes ahead of the clock of n4", |seen| seen.nodes[4].clock_ms -= 300_000),
         ("the peer n4 is on a fork, at block 100", |seen| seen.nodes[4].hash = Hash([9; 32])),
-        ("the peer n4 is on a fork, at block 500", |seen| {
-            (seen.nodes[4].height, seen.nodes[4].still_ms) = (500, 99_000);
-        }),
+        (
+            "the peer n4 is on another history, at block 500, and this network is at block 100. That happens when an \
+             older copy of a network is restored. To give up its blocks, stop n4 on its computer, move its folder db \
+             aside, and start it again",
+            |seen| {
+                (seen.nodes[4].height, seen.nodes[4].still_ms) = (500, 99_000);
+            },
+        ),
         ("the peer n4 is on another branch", |seen| {
             seen.nodes[..4].iter_mut().for_each(|node| node.branch = 1);
         }),

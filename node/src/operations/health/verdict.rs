@@ -10,7 +10,7 @@
 use super::{
     facts::Facts,
     problem::{Problem, Verdict},
-    progress::NOTED_BLOCKS,
+    progress::{NOTED_BLOCKS, NOTED_MS},
     seen::{Seen, power_of},
 };
 use std::collections::BTreeMap;
@@ -67,7 +67,14 @@ impl Seen {
         let (name, height, top) = (self.name(&guest.account), guest.height, best.height);
         if !guest.shares_chain(best) {
             Some(format!("the peer {name} is on another branch"))
-        } else if height == top && guest.hash != best.hash || self.stays_ahead(guest) {
+        } else if height > top && guest.still_ms > NOTED_MS {
+            // The network does not fetch blocks from a guest, so the guest would wait until it is overtaken.
+            Some(format!(
+                "the peer {name} is on another history, at block {height}, and this network is at block {top}. That \
+                 happens when an older copy of a network is restored. To give up its blocks, {}",
+                self.sync_again(&guest.account)
+            ))
+        } else if height == top && guest.hash != best.hash {
             Some(format!("the peer {name} is on a fork, at block {height}"))
         } else if top.saturating_sub(height) > NOTED_BLOCKS {
             Some(format!("the peer {name} has block {height} of {top}"))

@@ -1,6 +1,6 @@
 //! `taonet net add` and `taonet net remove`: change the nodes and neurons of a running network.
 
-use super::{stalled::naming_paused_nodes, status::why_no_blocks};
+use super::{stalled::naming_paused_nodes, status::why_no_blocks, up::listen};
 use crate::{
     cli::output::{CliError, Output, exact},
     network::{
@@ -16,7 +16,7 @@ use crate::{
 };
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::json;
-use std::{path::PathBuf, pin::pin, time::Duration};
+use std::{net::SocketAddrV4, path::PathBuf, pin::pin, time::Duration};
 use taonet_subnets::amount::Tao;
 use tokio::time::timeout;
 
@@ -123,7 +123,8 @@ impl Add {
         new.replaces = self.replace;
         let mut screen = output.screen();
         screen.status(&format!(" registering {}, and waiting until it works", new.name));
-        let added = record.add_neuron(&new).await;
+        let what = format!("{} to register and to work", new.name);
+        let added = screen.waiting_for(&what, record.add_neuron(&new)).await;
         screen.end_status();
         let added = added?;
         let mut value = json!(added);
@@ -178,12 +179,15 @@ async fn remove(record: &mut Record, names: &[String], output: Output) -> Result
         output.warn(warning);
         output.warn(record.keep_way_out().await);
     }
+    let shared_address = record.visitors_addresses().first().copied();
     let removed = telling(
         &mut screen,
         " removing; an elected authority leaves at the end of its era",
         record.remove(&names),
     )
     .await;
+    // The address may be closed even if a later step has failed.
+    warn_of_closed_address(record, shared_address, output);
     removed?;
     let health = Health::of(record).await;
     let height = health.statuses.iter().flatten().map(|status| status.height).max();
@@ -201,4 +205,16 @@ async fn remove(record: &mut Record, names: &[String], output: Output) -> Result
         )
     });
     Ok(())
+}
+
+/// Says so if `old`, the address that `taonet up --listen` has printed, belonged to a node that is gone.
+fn warn_of_closed_address(record: &Record, old: Option<SocketAddrV4>, output: Output) {
+    let open = record.visitors_addresses();
+    if let Some(old) = old.filter(|old| !open.contains(old))
+        && let Some(new) = open.first()
+    {
+        let (old, new) = (listen::for_others(old), listen::for_others(*new));
+        output.warn(format!("warning: the shared address {old} is closed now. Tell the others:"));
+        output.warn(format!("  RPC   http://{new}\n  Join  taonet start --join {new}"));
+    }
 }

@@ -7,7 +7,7 @@
 
 mod existing;
 mod introduction;
-mod listen;
+pub(super) mod listen;
 mod others;
 mod report;
 

@@ -58,6 +58,11 @@ impl Held {
         self.by.is_none_or(|by| !by.is_running())
     }
 
+    /// The process of the command, if it is suspended, as by Ctrl-Z.
+    pub(crate) fn suspended(&self) -> Option<Process> {
+        self.by.filter(Process::is_paused)
+    }
+
     fn line(&self) -> String {
         format!("{}\n", serde_json::json!([i32::from(self.mode), self.by]))
     }

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. The nodes tell neurons apart by the port at which a connection arrives ([`ports`]). They apply the faults.
-//! 2. A neuron's faults last until they are healed or the network stops. They outlast restarts.
+//! 2. A neuron's faults last until they are healed. They outlast restarts, also of the whole network.
 //! 3. The calls that are to fail are counted by one node: the one that the neuron uses most.
 //! 4. A fault is refused if the counts show that it cannot reach the neuron.
 //! 5. No block waits for a neuron that is cut off or has run into its limit, or that another fault has refused
@@ -183,6 +183,15 @@ async fn check_reach(
         return Err(cannot_apply(neuron, why, remedy));
     }
     Ok(())
+}
+
+/// A reminder for each neuron whose link has a fault.
+pub(crate) fn notes(record: &Record) -> impl Iterator<Item = String> {
+    let has_fault =
+        |neuron: &&NeuronRecord| OwnLink::of(neuron).is_some_and(|own| own.faults != NeuronFaults::default());
+    record.neurons.iter().filter(has_fault).map(|NeuronRecord { name, .. }| {
+        format!("the link of {name} has a fault; `taonet net heal {name}` ends it")
+    })
 }
 
 /// Whether the link of a neuron is cut, mute or stalled.

@@ -128,6 +128,14 @@ pub(super) fn vacancies(record: &Record, seen: &Seen) -> Vec<(AccountId, Vacancy
     seats.filter_map(|seat| vacancy(seat.id)).collect()
 }
 
+/// The problem if a command is suspended while other commands, or the blocks, wait for it.
+pub(super) fn suspended_command(record: &Record) -> Option<Problem> {
+    let pid = Held::read(&record.dir)?.suspended()?.pid;
+    let sentence = format!("a command was suspended while making blocks (process {pid}), so no block comes");
+    let remedy = format!("continue it with fg in its terminal, or with `kill -CONT {pid}`");
+    Some(Problem::lasting("StillHeld", sentence, remedy))
+}
+
 /// Why a neuron does not work.
 pub(super) fn neuron_problem(neuron: &NeuronRecord, seen: &Seen) -> Option<Problem> {
     let state = state::Facts { may_crash: false, ..state::Facts::of(neuron) }.state();

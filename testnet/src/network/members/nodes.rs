@@ -49,6 +49,7 @@ impl Record {
     pub async fn add_node(&mut self, name: Option<&str>) -> Result<NodeRecord, ApiError> {
         let turn = self.take_turn("adding a node").await?;
         let chain = Chain::in_turn(self, &turn).await?;
+        self.check_address()?;
         if self.nodes.len() >= MAX_NODES {
             let sentence = format!("at most {MAX_NODES} nodes run as processes");
             return Err(ApiError::invalid(sentence, "Remove a node, or simulate more with `taonet sim`."));
@@ -70,7 +71,8 @@ impl Record {
         started
     }
 
-    /// The number in a name such as `n7`, or else the next one whose key no node and no authority has.
+    /// The number in a name such as `n7`, or else the next one whose key no node and no authority has. On a shared
+    /// network, the number also decides the node's ports, so these must be free.
     fn free_number(&self, name: Option<&str>, chain: &Authorities) -> Result<u16, ApiError> {
         let has_node =
             |number: &u16| self.nodes.iter().any(|node| node.uri == DevOptions::authority_uri(*number));
@@ -79,15 +81,18 @@ impl Record {
             let is_chosen =
                 |one: &Standing| one.power > 0 && one.account.parse().ok() == account.clone().ok();
             let is_named = name.is_none() && self.member_names().any(|one| one == format!("n{number}"));
-            !has_node(number) && !is_named && !chain.accounts.iter().any(is_chosen)
+            !has_node(number)
+                && !is_named
+                && !chain.accounts.iter().any(is_chosen)
+                && self.has_ports_for(*number)
         };
         let named =
             name.and_then(|name| name.strip_prefix('n')?.parse::<u16>().ok()).filter(|number| *number < KEYS);
         let next = (0..KEYS).rev().find(has_node).map_or(0, |last| last + 1);
         let mut numbers = named.into_iter().chain(next..KEYS).chain(0..next);
-        numbers
-            .find(is_free)
-            .ok_or_else(|| failure("the network", "all development keys for nodes are in use"))
+        numbers.find(is_free).ok_or_else(|| {
+            failure("the network", "all development keys for nodes, or their ports, are in use")
+        })
     }
 
     async fn start_node(&mut self, name: &str, uri: &str) -> Result<NodeRecord, ApiError> {

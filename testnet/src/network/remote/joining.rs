@@ -4,6 +4,7 @@
 //! 1. The genesis comes from the node at the address, and must have the hash that this node names. Peers check that
 //!    hash again when they connect.
 //! 2. The folder is named after the genesis. The key and `node.toml` are written once, and belong to the user.
+//!    Only a port that another program has taken meanwhile is replaced.
 //! 3. If nobody answers at the address, the node of an earlier start goes on with the other nodes that it knows.
 //! 4. Only this computer can use the node's API. Its port for peers is open, so that joined nodes reach each other.
 
@@ -28,6 +29,7 @@ use taonet_node::{
     client::Access,
     config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings, create_never_signed, save_key},
     files,
+    ports::check_unanswered,
     proto::GetTeamRequest,
     team::{Joined, Member, TEAM_FILE, Team},
 };
@@ -64,6 +66,7 @@ pub(crate) async fn prepare(
             dir
         }
     };
+    move_to_free_ports(&dir, screen)?;
     let Config { settings, genesis, key, .. } = Config::load(&dir)?;
     screen.done("network", format!("{}, genesis {}", genesis.id().escape_debug(), genesis.hash().short()));
     screen.line(format!("\n Account  {}\n RPC      http://{}", key.account(), settings.rpc.address));
@@ -156,6 +159,38 @@ fn write_once(dir: &Path, name: &str, ip: Ipv4Addr) -> io::Result<()> {
         ..NodeFile::default()
     };
     files::write(&dir.join(FILE_NAME), file.try_to_toml()?.as_bytes())
+}
+
+/// Gives a stopped node new ports where other programs have taken its own (rule 2).
+fn move_to_free_ports(dir: &Path, screen: &mut Screen) -> Result<(), ApiError> {
+    let path = dir.join(FILE_NAME);
+    let NodeFile { rpc, p2p, .. } = NodeFile::load(&path)?;
+    let for_clients =
+        rpc.substrate.into_iter().chain([rpc.address]).map(|socket| (socket.to_string(), socket));
+    let for_peers = p2p.listen.into_iter().filter_map(|entry| {
+        let socket = entry.parse::<Address>().ok()?.socket();
+        Some((entry, socket))
+    });
+
+    for (entry, socket) in for_clients.chain(for_peers).filter(|(_, socket)| is_taken(*socket)) {
+        let old_port = socket.port().to_string();
+        let new_port = Ports::default().reserve(0).map_err(unwritable)?;
+        let Some(host) = entry.strip_suffix(&old_port) else { continue };
+
+        // Only the address is replaced in the text, so that the user's comments stay.
+        let old_text = files::read(&path).map_err(unwritable)?;
+        let new_text = old_text.replace(&format!("\"{entry}\""), &format!("\"{host}{new_port}\""));
+        if new_text != old_text {
+            files::replace(&path, new_text.as_bytes()).map_err(unwritable)?;
+            screen.line(format!(" another program has port {old_port}, so this node moves to {new_port}"));
+        }
+    }
+    Ok(())
+}
+
+fn is_taken(address: SocketAddr) -> bool {
+    let bound = check_unanswered(address).and_then(|()| TcpListener::bind(address));
+    bound.is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse)
 }
 
 /// The folder of the node `name` that has last joined through `url` (rule 3).

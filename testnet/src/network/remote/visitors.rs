@@ -15,7 +15,7 @@ use crate::network::stored::{
 use serde::{Deserialize, Serialize};
 use std::{
     fs, io,
-    net::{SocketAddrV4, TcpListener},
+    net::{SocketAddrV4, TcpListener, UdpSocket},
     path::{Path, PathBuf},
 };
 use taonet_chain::DevOptions;
@@ -23,6 +23,7 @@ use taonet_node::{
     ApiError,
     config::{DATABASE_NAME, HAS_BLOCKS, NEVER_SIGNED},
     files,
+    health::Problem,
     store::Saved,
     team::{Member, TEAM_FILE, Team},
 };
@@ -112,6 +113,42 @@ impl Record {
     /// The address of `--listen`, if the network is shared.
     pub(crate) fn listen(&self) -> Option<SocketAddrV4> {
         Listen::read(&self.dir).map(|listen| listen.address)
+    }
+
+    /// The problem if this computer no longer has the shared address, as after DHCP has given it another one. No node
+    /// can start until then.
+    pub(crate) fn lost_address(&self) -> Option<Problem> {
+        let ip = *self.listen()?.ip();
+        let is_lost =
+            UdpSocket::bind((ip, 0)).is_err_and(|error| error.kind() == io::ErrorKind::AddrNotAvailable);
+        if !is_lost {
+            return None;
+        }
+
+        let id = &self.id;
+        let sentence = format!("this computer no longer has the address {ip}, so others cannot reach {id}");
+        // The second command has no backticks, because it cannot be run as it is.
+        let remedy = format!(
+            "`taonet down --keep {id}`; then, with the computer's new address: \
+             taonet up -d --name {id} --insecure --listen ADDRESS"
+        );
+        Some(Problem::lasting("AddressGone", sentence, remedy))
+    }
+
+    /// Fails if this computer no longer has the shared address.
+    pub(crate) fn check_address(&self) -> Result<(), ApiError> {
+        self.lost_address().map_or(Ok(()), |problem| Err(problem.into()))
+    }
+
+    /// Whether a new node with this number could listen for visitors. That is always so if the network is not shared.
+    pub(crate) fn has_ports_for(&self, number: u16) -> bool {
+        let Some(first) = self.listen() else { return true };
+        let api_port = address_of(first, number).port();
+
+        // The SDK's port is shared too, and stays reserved while its node is stopped.
+        let sdk_urls = self.nodes.iter().filter_map(|node| node.substrate.as_deref());
+        let mut sdk_ports = sdk_urls.filter_map(|url| url.rsplit(':').next()?.parse::<u16>().ok());
+        !sdk_ports.any(|port| [api_port, api_port + 1].contains(&port)) && check_free(first, [number]).is_ok()
     }
 
     pub(crate) fn allows_all_origins(&self) -> bool {

@@ -17,7 +17,7 @@ use crate::{
     network::{
         NewNetwork, Options, Running,
         blocks::{held::Held, time::TimeControl},
-        faults::links::Faults,
+        faults::{links::Faults, neuron_links},
         health::Health,
         neurons,
         node::{self, Node, NodeState},
@@ -250,7 +250,8 @@ impl Running {
                 NodeState::Paused => {}
                 NodeState::Running => self.nodes.push(node::connect(&node).await?),
                 NodeState::Ended => {
-                    self.nodes.push(node::restart(&mut self.record, index).await?);
+                    let what = format!("{} to start", node.name);
+                    self.nodes.push(screen.waiting_for(&what, node::restart(&mut self.record, index)).await?);
                     started.push(node.name);
                 }
             }
@@ -280,8 +281,9 @@ impl Running {
             screen.line(" the network still has faults: see `taonet net show`");
         } else if height > 0 && !is_split {
             screen.status(&format!(" waiting for block {height} on every node"));
-            node::connected(&self.nodes).await?;
-            node::agree(&self.nodes, height, node::TIMEOUT).await?;
+            screen.waiting_for("the nodes to connect", node::connected(&self.nodes)).await?;
+            let agreement = node::agree(&self.nodes, height, node::TIMEOUT);
+            screen.waiting_for("the nodes to catch up", agreement).await?;
             let root = self.agreement.state_root.get(..4).unwrap_or_default();
             screen.done("consensus", format!("{all}/{all} nodes at block {height}, same state root {root}…"));
         }
@@ -301,6 +303,9 @@ impl Running {
             if !neuron.is_running() && !neuron.is_idle() && (finished_too || !neuron.is_finished()) {
                 started.push((index, neurons::restart(&mut self.record, index).await?.1));
             }
+        }
+        for note in neuron_links::notes(&self.record) {
+            screen.line(format!(" {note}"));
         }
         let Some(first) = self.nodes.first() else { return Ok(()) };
         // Without blocks a neuron may never work, and a network that fails to start could not be repaired.

@@ -1,6 +1,6 @@
 //! Faults for one neuron, with programs that use gRPC. `testnet/tests/sdk/test_faults.py` has those of the SDK.
 
-use crate::home::{Home, number, text, until};
+use crate::home::{Home, number, said, text, until};
 use serde_json::Value;
 use std::fs;
 
@@ -179,4 +179,20 @@ fn a_program_keeps_its_address_for_the_sdk_when_that_node_is_removed() {
     let address = log.split_whitespace().find_map(|word| word.strip_prefix("ws://")).expect("its address");
     network.run("net remove n0");
     std::net::TcpStream::connect(address).expect("another node listens there");
+}
+
+#[test]
+fn a_fault_that_outlasts_a_resume_is_mentioned() {
+    const NOTE: &str = "the link of val-a has a fault";
+    let network = Network(Home::new());
+    network.0.up_in_real_time(&["--name", "a"]);
+    network.run("net link val-a --cut");
+    network.run("down --keep a");
+
+    let resumed = said(&network.0.taonet(&["up", "-d", "--name", "a", "--no-sync"]));
+    assert!(resumed.contains(NOTE), "{resumed}");
+    let is_noted = || network.run("status")["notes"].to_string().contains(NOTE);
+    assert!(is_noted());
+    network.run("net heal val-a");
+    assert!(!is_noted());
 }

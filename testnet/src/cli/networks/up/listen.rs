@@ -77,6 +77,15 @@ fn check_free(first: SocketAddrV4, numbers: Vec<u16>, sdk_port: u16) -> Result<(
     Ok(visitors::check_free(first, numbers)?)
 }
 
+/// A shared address, as others must write it.
+pub(crate) fn for_others(address: SocketAddrV4) -> String {
+    format!("{}:{}", host_for_others(*address.ip()), address.port())
+}
+
+fn host_for_others(ip: Ipv4Addr) -> String {
+    if ip.is_unspecified() { "THIS-COMPUTER".to_owned() } else { ip.to_string() }
+}
+
 /// Says how others use a shared network, and what they can do.
 pub(super) fn introduce(record: &Record, screen: &mut Screen) {
     let all = record.visitors_addresses();
@@ -84,10 +93,7 @@ pub(super) fn introduce(record: &Record, screen: &mut Screen) {
     let (Some(first), Some(lowest), Some(highest)) = (all.first(), ports().min(), ports().max()) else {
         return;
     };
-    let host = match *first.ip() {
-        Ipv4Addr::UNSPECIFIED => "THIS-COMPUTER".to_owned(),
-        ip => ip.to_string(),
-    };
+    let host = host_for_others(*first.ip());
     let (port, genesis) = (first.port(), record.genesis.get(..8).unwrap_or_default());
     screen.line(format!(" Shared   on the ports {lowest} to {} of {host}; genesis {genesis}", highest + 1));
     screen.line(format!("          RPC   http://{host}:{port}"));
