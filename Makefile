@@ -4,6 +4,10 @@
 #                    in .ci/run  alone page python lessons launch model localnet sdk contracts hosts
 #                    others      install image cluster arm neuron ethereum compare-sdk
 #                    long ones   scenarios storm storm-operators fuzz soak mutations
+# make check       only check that the code compiles; ARGS=--all-targets includes the tests
+# make dev-build   like make build, but after an edit it compiles only what has changed
+# make dev-test    likewise for tests: ARGS=WORD runs the integration tests with that word in their name,
+#                  and CRATE=chain runs that crate's unit tests instead
 # make bench       the main figures of docs/book/speed.md, in about fifteen minutes
 #                  WHAT=NAME measures one thing: instant python audit contracts page load instructions
 # make lint        rustfmt, Clippy and rustdoc; WHAT=NAME checks other things: scripts workflows apple
@@ -18,9 +22,10 @@
 
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 CARGO := cargo
+INCREMENTAL := --config .cargo/incremental.toml --release --locked
 ARGS ?=
 
-.PHONY: up test bench lint fmt setup build optimized wheel image book figures help localnet-files
+.PHONY: up test check dev-build dev-test bench lint fmt setup build optimized wheel image book figures help localnet-files
 
 up: build
 	@$(TARGET)/release/taonet up $(ARGS)
@@ -59,7 +64,7 @@ lint-scripts:
 	@sh scripts/lint/lint.sh
 
 lint-workflows:
-	@actionlint .github/workflows/*.yml testnet/templates/rust/ci.yml testnet/templates/python/ci.yml
+	@actionlint .github/workflows/*.yml testnet/templates/*/ci.yml
 
 lint-apple:
 	@sh scripts/lint/apple.sh
@@ -74,8 +79,17 @@ setup-tests:
 	@sh scripts/build/setup.sh test
 
 build: setup
-	@echo "build: compiling taonet (6 to 8 minutes the first time on two cores, seconds afterwards)" >&2
+	@echo "build: compiling taonet (5 to 8 minutes the first time on two cores)" >&2
 	@$(CARGO) build --release --locked --workspace
+
+check: setup
+	@$(CARGO) check --locked --workspace $(ARGS)
+
+dev-build: setup
+	@$(CARGO) build $(INCREMENTAL) --workspace
+
+dev-test: setup-tests
+	@$(CARGO) test $(INCREMENTAL) $(if $(CRATE),--package taonet-$(CRATE) --lib,--workspace --test it) -- $(ARGS)
 
 optimized: setup
 	@echo "build: compiling taonet with all optimizations (about 12 minutes the first time on two cores)" >&2
