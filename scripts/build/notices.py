@@ -2,39 +2,22 @@
 
 Usage: notices.py FOLDER [STATIC_LIBRARY...]
 
-Cargo says which crates of Cargo.lock the program has on this platform, and their own licence files are copied word for
-word. That needs no tool besides Rust, so it runs in every build of a wheel, and no stored list can become outdated.
+The notices of the Rust crates come from cargo-about: see licenses/renew.sh. This script checks that they are up to
+date, and adds those that Cargo.lock does not know: the standard library, RocksDB, and the system's static libraries.
 """
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import shutil
 import subprocess
 import sys
-from collections import defaultdict
 from pathlib import Path
-from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 TEXTS = ROOT / "scripts/build/licenses"
 CARGO = os.environ.get("CARGO", "cargo")
-
-LICENCE_FILE = re.compile(r"(un)?licen[cs]e|copying|copyright|notice", re.IGNORECASE)
-COPYRIGHT_COMMENT = re.compile(r"^[/* ]+(Copyright .*)", re.MULTILINE)
-
-# Some crates are published without a licence file. They get the standard text of the first of these that they offer.
-STANDARD_TEXTS = {
-    "Apache-2.0": (ROOT / "LICENSE-APACHE").read_text(encoding="utf-8"),
-    "MIT": (TEXTS / "MIT.txt").read_text(encoding="utf-8"),
-    "BSD-3-Clause": (TEXTS / "BSD-3-Clause.txt").read_text(encoding="utf-8"),
-    "CC0-1.0": "Dedicated to the public domain: https://creativecommons.org/publicdomain/zero/1.0/",
-}
-
-# A package in the output of `cargo metadata`.
-Crate = dict[str, Any]
 
 
 def output_of(*command: str) -> str:
@@ -58,53 +41,27 @@ def warn_of_missing(what: str) -> None:
     print(f"notices: found no licence of {what}; add it before you pass this build on", file=sys.stderr)
 
 
-def linked_crates() -> list[Crate]:
-    """The program's dependencies from other authors, without those of tests and build scripts."""
+def linked_crates() -> set[str]:
+    """The name and version of each dependency from other authors, without those of tests and build scripts."""
     tree = output_of(CARGO, "tree", "--locked", "--package=taonet-testnet", "--edges=normal", "--prefix=none")
-    linked = {tuple(line.split()[:2]) for line in tree.splitlines()}
 
-    host = output_of("rustc", "--print", "host-tuple").strip()
-    metadata = output_of(CARGO, "metadata", "--locked", "--format-version=1", "--filter-platform", host)
-    foreign = [crate for crate in json.loads(metadata)["packages"] if crate["source"]]
-    return [crate for crate in foreign if (crate["name"], f"v{crate['version']}") in linked]
-
-
-def standard_notice(crate: Crate, folder: Path) -> str:
-    """For a crate without a licence file: the copyright lines of its sources, its authors, and the standard text."""
-    offered = re.split(" OR |/", crate["license"] or "")
-    licence = next((name for name in STANDARD_TEXTS if name in offered), None)
-    if licence is None:
-        raise SystemExit(
-            f"notices: the crate {crate['name']} has no licence file; "
-            f"add the text of its licence ({crate['license']}) to STANDARD_TEXTS in scripts/build/notices.py"
-        )
-
-    sources = [file for file in folder.rglob("*") if file.suffix in (".rs", ".c", ".h")]
-    holders = sorted({line.strip() for file in sources for line in COPYRIGHT_COMMENT.findall(read(file))})
-    authors = ", ".join(crate["authors"]) or f"the authors of {crate['name']}"
-    return "\n".join(holders or [f"Copyright (c) {authors}"]) + "\n\n" + STANDARD_TEXTS[licence]
+    crates = set()
+    for line in tree.splitlines():
+        name, version = line.split()[:2]
+        # Cargo prints a folder only for taonet's own crates.
+        if " (/" not in line:
+            crates.add(f"{name} {version.removeprefix('v')}")
+    return crates
 
 
-def notices_of(crate: Crate) -> list[str]:
-    """Subfolders count too, because a crate may bundle C code that has a licence of its own."""
-    folder = Path(crate["manifest_path"]).parent
-    files = [file for file in sorted(folder.rglob("*")) if file.is_file() and LICENCE_FILE.match(file.name)]
+def copy_crate_notices(folder: Path) -> None:
+    file = TEXTS / "rust-crates.txt"
+    named = set(re.findall(r"^(\S+ \S+) \(", read(file), re.MULTILINE))
 
-    notices = [read(file) for file in files]
-    if not any(file.parent == folder for file in files):
-        notices.append(standard_notice(crate, folder))
-    return notices
-
-
-def crate_notices() -> str:
-    """Each text appears once, below the names of all crates that have it."""
-    crates_by_text = defaultdict(list)
-    for crate in linked_crates():
-        for text in notices_of(crate):
-            crates_by_text[text.strip("\n")].append(f"{crate['name']} {crate['version']} ({crate['license']})")
-
-    heading = "The program taonet contains these Rust crates. Their sources are at https://crates.io.\n\n"
-    return heading + "".join(section("\n".join(crates), text) for text, crates in crates_by_text.items())
+    missing = sorted(linked_crates() - named)
+    if missing:
+        raise SystemExit(f"notices: no licence notice for {', '.join(missing)}; run sh scripts/build/licenses/renew.sh")
+    shutil.copyfile(file, folder / file.name)
 
 
 def debian_package(library: Path) -> str | None:
@@ -153,7 +110,7 @@ def main() -> None:
     folder, *libraries = map(Path, sys.argv[1:])
     folder.mkdir(exist_ok=True)
 
-    (folder / "rust-crates.txt").write_text(crate_notices(), encoding="utf-8")
+    copy_crate_notices(folder)
     copy_rust_notices(folder)
     # setup.sh may have compiled RocksDB and Snappy, as it does for macOS, and then no package has their notices.
     shutil.copyfile(TEXTS / "rocksdb.txt", folder / "rocksdb.txt")
