@@ -9,7 +9,7 @@ use crate::{
     home::{Home, interrupt, number, refused, run, text, until},
     kept::{column, status},
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::{
     fs,
     io::{BufRead, BufReader},
@@ -226,4 +226,19 @@ fn a_transaction_says_who_will_have_the_seats_and_whether_their_nodes_run() {
         let talk = talk(&home, line);
         assert!(talk.contains(part) && talk.contains(STOPS) == stops, "{line}: {talk}");
     }
+}
+
+#[test]
+fn a_removal_that_is_refused_for_one_node_removes_none() {
+    let home = network("--blocks instant --nodes 2");
+    run(&home, "net add");
+    let has_all_nodes = || column(&status(&home), "nodes", "authority") == json!([true, true, false]);
+
+    refused(&home, "net remove n0 n1", "n0 n1 are the last authorities");
+    assert!(has_all_nodes());
+
+    // The follower n2 could go at once, but n1 needs a block to leave its seat.
+    run(&home, "net kill n1");
+    refused(&home, "net remove n2 n1", "no quorum");
+    assert!(has_all_nodes());
 }

@@ -138,6 +138,29 @@ impl Record {
         Chain::in_turn(self, &turn).await?.set_authority(node, wanted).await
     }
 
+    /// Takes their seats from the nodes among `names`. This is the step of a removal that the chain may refuse, so a
+    /// caller of [`Record::remove`] does it first, for all nodes together. Does nothing if that will refuse the names.
+    pub(crate) async fn dismiss_nodes(&mut self, names: &[&str]) -> Result<(), ApiError> {
+        let turn = self.take_turn("removing nodes or neurons").await?;
+        let leaving = Vec::from_iter(self.nodes.iter().filter(|node| names.contains(&node.name.as_str())));
+        let are_known = names.iter().all(|name| self.member_names().any(|known| known == *name));
+        if !are_known || leaving.is_empty() || leaving.len() == self.nodes.len() {
+            return Ok(());
+        }
+        self.keep_chain_without(names).await?;
+        // Another node restarts to take over the SDK's endpoint.
+        if leaving.iter().any(|node| node.substrate.is_some()) {
+            self.check_address()?;
+        }
+
+        let chain = Chain::in_turn(self, &turn).await?;
+        chain.check_leaving(&leaving, &chain.client.authorities().await?).await?;
+        for node in leaving {
+            chain.set_authority(node, false).await?;
+        }
+        Ok(())
+    }
+
     pub(super) async fn remove_node(&mut self, index: usize, turn: &Arc<Turn>) -> Result<(), ApiError> {
         let chain = Chain::in_turn(self, turn).await?;
         chain.set_authority(&self.nodes[index], false).await?;
@@ -201,18 +224,14 @@ impl Chain {
     async fn set_authority(&self, node: &NodeRecord, wanted: bool) -> Result<(), ApiError> {
         let now = self.client.authorities().await?;
         let own = now.accounts.iter().find(|one| one.account == node.authority).cloned().unwrap_or_default();
-        let others = now.accounts.iter().filter(|one| one.power > 0 && one.account != node.authority).count();
-        if !wanted && others == 0 {
-            let sentence = format!("{} is the last authority", node.name);
-            return Err(ApiError::invalid(sentence, "Add another first: taonet net add --authority"));
+        if !wanted {
+            self.check_leaving(&[node], &now).await?;
         }
-        let (is_elected, is_appointed) = (
-            [&now.mode, &now.next_mode].contains(&&STAKE.to_owned()),
-            now.mode != STAKE || now.next_mode != STAKE,
-        );
-        if own.candidate_since.is_some() != wanted && (is_elected || !wanted) {
-            if is_elected {
-                self.check_seats(wanted, others).await?;
+        let is_appointed = now.mode != STAKE || now.next_mode != STAKE;
+        if own.candidate_since.is_some() != wanted && (is_elected(&now) || !wanted) {
+            if wanted {
+                let others = now.accounts.iter().filter(|one| one.power > 0 && one.account != node.authority);
+                self.check_seats(true, others.count()).await?;
             }
             self.set_candidate(node, wanted, &now, &own).await?;
         }
@@ -233,6 +252,27 @@ impl Chain {
             self.govern(Call::SetAuthorities { authorities: list.collect::<Result<_, ApiError>>()? }).await?;
         }
         self.wait_for_seat(node, wanted).await
+    }
+
+    /// Checks that enough authorities remain without these nodes.
+    async fn check_leaving(&self, nodes: &[&NodeRecord], now: &Authorities) -> Result<(), ApiError> {
+        let node_of = |one: &Standing| nodes.iter().find(|node| node.authority == one.account);
+        let seats = || now.accounts.iter().filter(|one| one.power > 0);
+        let remaining = seats().filter(|one| node_of(one).is_none()).count();
+        if remaining == 0 {
+            let mut names = Vec::from_iter(seats().filter_map(node_of).map(|node| node.name.as_str()));
+            names.sort_unstable();
+            let what = if names.len() == 1 { "is the last authority" } else { "are the last authorities" };
+            let sentence = format!("{} {what}", names.join(" "));
+            return Err(ApiError::invalid(sentence, "Add another first: taonet net add --authority"));
+        }
+
+        let withdraws =
+            now.accounts.iter().any(|one| one.candidate_since.is_some() && node_of(one).is_some());
+        if withdraws && is_elected(now) {
+            self.check_seats(false, remaining).await?;
+        }
+        Ok(())
     }
 
     /// Checks that an election can have one authority more than `others`, or only those.
@@ -317,6 +357,11 @@ impl Chain {
         }
         Ok(())
     }
+}
+
+/// Whether stake elects the authorities, now or from the next era on.
+fn is_elected(authorities: &Authorities) -> bool {
+    authorities.mode == STAKE || authorities.next_mode == STAKE
 }
 
 fn parse(account: &str) -> Result<AccountId, ApiError> {
