@@ -9,6 +9,7 @@ use crate::network::{
     stored::{
         record::{NeuronRecord, NodeRecord, Record},
         seats::{BEFORE_SEATS, Vacancy},
+        turn::Turn,
     },
     waits::state::{self, State},
 };
@@ -130,10 +131,19 @@ pub(super) fn vacancies(record: &Record, seen: &Seen) -> Vec<(AccountId, Vacancy
 
 /// The problem if a command is suspended while other commands, or the blocks, wait for it.
 pub(super) fn suspended_command(record: &Record) -> Option<Problem> {
-    let pid = Held::read(&record.dir)?.suspended()?.pid;
-    let sentence = format!("a command was suspended while making blocks (process {pid}), so no block comes");
-    let remedy = format!("continue it with fg in its terminal, or with `kill -CONT {pid}`");
-    Some(Problem::lasting("StillHeld", sentence, remedy))
+    let holding = Held::read(&record.dir).and_then(|held| held.suspended());
+    let without_turn =
+        || holding.map(|process| (format!("making blocks (process {})", process.pid), process));
+    let (work, process) = Turn::suspended(&record.dir).or_else(without_turn)?;
+
+    let (name, effect) = if holding.is_some() {
+        ("StillHeld", "no block comes")
+    } else {
+        ("CommandSuspended", "other commands wait")
+    };
+    let sentence = format!("a command was suspended while {work}, so {effect}");
+    let remedy = format!("continue it with fg in its terminal, or with `kill -CONT {}`", process.pid);
+    Some(Problem::lasting(name, sentence, remedy))
 }
 
 /// Why a neuron does not work.

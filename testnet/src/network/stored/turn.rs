@@ -8,17 +8,18 @@
 //! 4. `kill`, `pause` and `resume` stand for accidents, which wait for nobody. `save` and all queries change nothing.
 
 use super::folders::unwritable;
-use crate::screen::Screen;
+use crate::{network::process::Process, screen::Screen};
+use serde_json::json;
 use std::{
+    fmt,
     fs::{File, TryLockError},
     io::{self, Write},
     path::Path,
-    process,
     time::{Duration, Instant},
 };
 use taonet_node::{ApiError, files};
 
-/// The file that is locked. It says whose turn it is.
+/// The file that is locked. It says whose turn it is: a line for people, and the process as JSON.
 const HOLDER: &str = ".turn";
 
 /// Most turns are shorter than this, and a wait for them is not worth a line.
@@ -29,6 +30,35 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The turn lasts until this value is dropped.
 #[must_use]
 pub(crate) struct Turn(File);
+
+/// The command that has the turn, or that had it last.
+struct Holder {
+    /// What it does, and its PID.
+    description: String,
+    /// Earlier releases do not write this.
+    process: Option<Process>,
+}
+
+impl Holder {
+    fn read(dir: &Path) -> Option<Holder> {
+        let text = files::read_own(&dir.join(HOLDER)).ok()?;
+        let mut lines = text.lines();
+        let description = lines.next()?.to_owned();
+        let process = lines.next().and_then(|line| serde_json::from_str(line).ok());
+        Some(Holder { description, process })
+    }
+
+    fn is_suspended(&self) -> bool {
+        self.process.is_some_and(|process| process.is_paused())
+    }
+}
+
+impl fmt::Display for Holder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let state = if self.is_suspended() { ", but is suspended" } else { "" };
+        write!(f, "{}{state}", self.description)
+    }
+}
 
 impl Turn {
     /// Waits for the turn on the network in `dir`. `work` completes the sentence "another command is …".
@@ -43,8 +73,9 @@ impl Turn {
                 Err(TryLockError::Error(error)) => return Err(unwritable(error)),
                 Err(TryLockError::WouldBlock) if begun.elapsed() < SILENT_WAIT => {}
                 Err(TryLockError::WouldBlock) => {
-                    let holder = files::read_own(&path).unwrap_or_default();
-                    if holder != said && !holder.is_empty() {
+                    if let Some(holder) = Holder::read(dir).map(|holder| holder.to_string())
+                        && holder != said
+                    {
                         Screen::new(false).line(format!("waiting for its turn: another command is {holder}"));
                         said = holder;
                     }
@@ -53,8 +84,15 @@ impl Turn {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         // The text only informs others. On a full disk, commands that free some space must still get their turn.
-        let _ = overwrite(&path, &format!("{work} (process {})", process::id()));
+        let process = Process::this();
+        let _ = overwrite(&path, &format!("{work} (process {})\n{}", process.pid, json!(process)));
         Ok(Turn(file))
+    }
+
+    /// The command that has the turn, if it is suspended, as by Ctrl-Z: what it is doing, and its process.
+    pub(crate) fn suspended(dir: &Path) -> Option<(String, Process)> {
+        let holder = Holder::read(dir).filter(|holder| holder.is_suspended() && Turn::is_taken(dir))?;
+        Some((holder.description, holder.process?))
     }
 
     /// Whether a command is changing the network in `dir`.

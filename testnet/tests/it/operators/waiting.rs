@@ -39,13 +39,13 @@ fn a_suspended_command_is_named_by_status_and_by_the_commands_that_wait_for_it()
     assert_eq!(column(&verdict, "problems", "name"), json!(["StillHeld"]), "{verdict}");
     let problem = &verdict["problems"][0];
     assert!(
-        text(problem, "sentence").contains(&format!("suspended while making blocks (process {pid})")),
+        text(problem, "sentence").contains(&format!("suspended while mining (process {pid})")),
         "{problem}"
     );
     assert!(text(problem, "remedy").contains(&format!("`kill -CONT {pid}`")), "{problem}");
 
     let mut next = spawn(&home, "dev checkpoint c");
-    says(&mut next, "waiting for its turn");
+    says(&mut next, "but is suspended");
     interrupt(&command.0);
     kill_process(Pid::from_child(&command.0), Signal::CONT).expect("it is there");
     ends(next, 0, &[]);
