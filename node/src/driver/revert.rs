@@ -26,7 +26,8 @@ impl Driver {
         self.prepare(difference, revert.branch, revert.checkpoint.transactions, reply);
     }
 
-    /// Prepares to follow a revert of the peers: the node begins at block 0 of their branch.
+    /// Prepares to follow a revert of the peers: the node begins at block 0 of their branch. If it cannot keep a copy
+    /// of its chain, it stays where it is.
     pub(super) fn prepare_to_follow(
         &mut self,
         genesis: &Genesis,
@@ -34,7 +35,11 @@ impl Driver {
         reply: oneshot::Sender<Result<(), Error>>,
     ) {
         let log = self.replica.log_for_later_branch();
-        let difference = self.replica.store().difference_to_block_zero(genesis, branch, &log);
+        let store = self.replica.store();
+        let difference = store.difference_to_block_zero(genesis, branch, &log).and_then(|difference| {
+            store.keep_as_old_chain(genesis)?;
+            Ok(difference)
+        });
         self.prepare(difference, branch, Vec::new(), reply);
     }
 

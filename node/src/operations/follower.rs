@@ -3,10 +3,12 @@
 //! Rules:
 //! 1. The node asks the network's own nodes in turn. It tells each where it listens, and dials every node that it hears
 //!    of. It stores the list, so that it also starts while the node is down through which it has joined.
-//! 2. It has no checkpoints. So when one of those nodes has been reverted, it drops its chain and fetches it again.
+//! 2. It has no checkpoints. So when one of those nodes has been reverted and has a block, it drops its chain and
+//!    fetches it again.
 //! 3. A network that has been started anew from a state file has another history on the same branch. The node then
 //!    starts again with an empty database. It dials only after its first question, so that it mixes no histories.
-//!    So it does if the owner has begun a new chain. Its last database is kept, because it may be the only copy.
+//!    So it does if the owner has begun a new chain.
+//! 4. A dropped chain is kept ([`OldChains`]), because it may be the only copy.
 
 use crate::{
     api_error::ApiError,
@@ -16,6 +18,7 @@ use crate::{
     operations::team::{Joined, Member, TEAM_FILE, Team},
     proto,
     rpc::Context,
+    store::OldChains,
 };
 use std::{fs, io, path::PathBuf, sync::Arc, time::Duration};
 use taonet_p2p::{Address, Command};
@@ -31,16 +34,15 @@ const ANSWER_TIME: Duration = Duration::from_secs(5);
 
 /// Moves the database of a stopped node aside, and notes what the next one will hold (rule 3).
 pub(crate) fn start_afresh(config: &Config, team: &Team) -> Result<(), Error> {
-    let (database, old) = (config.database(), config.dir.join("db.outdated"));
-    let if_there = |removed: io::Result<()>| match removed {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        removed => removed,
-    };
-    if_there(fs::remove_dir_all(&old))
-        .and_then(|()| if_there(fs::remove_file(config.dir.join(HAS_BLOCKS))))
-        .and_then(|()| fs::rename(&database, &old))
-        .and_then(|()| team.save(&config.dir))
-        .map_err(|error| Error::storage(&database, error))
+    let database = config.database();
+    let failed = |error: io::Error| Error::storage(&database, error);
+
+    match fs::remove_file(config.dir.join(HAS_BLOCKS)) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(failed(error)),
+        _ => {}
+    }
+    OldChains::beside(&database).move_database(&config.genesis)?;
+    team.save(&config.dir).map_err(failed)
 }
 
 /// The parts of a joined node that keep it with its network.
@@ -104,7 +106,8 @@ impl Follower {
         }
     }
 
-    /// What a node knows of the team, and its branch; `None` if it has another genesis.
+    /// What a node knows of the team, and the branch to follow, which is 0 while that node has no block. `None` if it
+    /// has another genesis.
     async fn ask(&self, node: &Client, p2p_port: u16) -> Result<Option<(proto::Team, u32)>, ApiError> {
         let both = async {
             let account = self.context.node.to_string();
@@ -112,7 +115,13 @@ impl Follower {
             if team.genesis != self.context.genesis_hash.to_string() {
                 return Ok(None);
             }
-            Ok(Some((team, if self.context.genesis.is_dev() { node.control().await?.branch } else { 0 })))
+            if !self.context.genesis.is_dev() {
+                return Ok(Some((team, 0)));
+            }
+
+            let control = node.control().await?;
+            let has_blocks = control.height > self.context.genesis.height;
+            Ok(Some((team, if has_blocks { control.branch } else { 0 })))
         };
         let late = |_| ApiError::not_found(format!("no answer in {ANSWER_TIME:?}"), "Ask another node.");
         timeout(ANSWER_TIME, both).await.map_err(late)?

@@ -10,9 +10,10 @@
 //! 2. A checkpoint that is being replaced is first renamed to `NAME.old`. It counts until `NAME` exists again, so a
 //!    crash leaves either the old or the new checkpoint.
 //! 3. The database of a checkpoint is never written to. [`super::revert`] reads it.
+//! 4. A checkpoint survives a power cut once it is made, unless the node runs without syncs.
 
 use super::{
-    columns::{Column, Database, FORMAT, classify, encode, meta},
+    columns::{Column, Database, FORMAT, Syncs, classify, encode, meta},
     format2,
     lock::Lock,
     open::{open_to_read, remove, with_suffix},
@@ -23,7 +24,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use rocksdb::checkpoint::Checkpoint;
 use std::{
     collections::BTreeSet,
-    fs, io,
+    fs::{self, File},
+    io,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -107,20 +109,31 @@ impl Checkpoints {
         let io = |error: io::Error| Error::storage(&dir, error);
         remove(&unfinished)?;
         fs::create_dir_all(&unfinished).map_err(io)?;
+
         let database = view.database();
-        // RocksDB only distinguishes 0, which writes the log to tables, from other sizes.
-        let log_size = if log_bytes(&database.dir).map_err(io)? > COPIED_LOG_BYTES { 0 } else { u64::MAX };
-        Checkpoint::new(&database.db)
-            .and_then(|checkpoint| {
-                checkpoint.create_checkpoint_with_log_size(unfinished.join("db"), log_size)
-            })
-            .map_err(|error| classify(&unfinished, &error))?;
+        if log_bytes(&database.dir).map_err(io)? > COPIED_LOG_BYTES {
+            copy_without_log(database, &unfinished.join("db"))?;
+        } else {
+            copy_with_log(database, &unfinished.join("db"))?;
+        }
         fs::write(unfinished.join("about"), encode(info)).map_err(io)?;
+
+        // RocksDB has synced its own files.
+        let make_durable = |path: &Path| match database.syncs {
+            Syncs::On => sync(path).map_err(io),
+            Syncs::Off => Ok(()),
+        };
+        make_durable(&unfinished.join("about"))?;
+        make_durable(&unfinished)?;
+
         if dir.exists() {
             remove(&old)?;
             fs::rename(&dir, &old).map_err(io)?;
         }
         fs::rename(&unfinished, &dir).map_err(io)?;
+        make_durable(&self.0)?;
+        // The folder of the checkpoints may be new too.
+        make_durable(&self.0.join(".."))?;
         remove(&old)
     }
 
@@ -148,6 +161,28 @@ impl Checkpoints {
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
         Ok(Saved { database, head, transactions: info.transactions })
     }
+}
+
+/// Copies an open database with RocksDB's own log. Immutable files are hard-linked.
+pub(super) fn copy_with_log(database: &Database, to: &Path) -> Result<(), Error> {
+    copy(database, to, u64::MAX)
+}
+
+/// Like [`copy_with_log`], but first writes the log to tables.
+fn copy_without_log(database: &Database, to: &Path) -> Result<(), Error> {
+    copy(database, to, 0)
+}
+
+/// RocksDB only distinguishes a `log_size` of 0 from all others.
+fn copy(database: &Database, to: &Path, log_size: u64) -> Result<(), Error> {
+    Checkpoint::new(&database.db)
+        .and_then(|checkpoint| checkpoint.create_checkpoint_with_log_size(to, log_size))
+        .map_err(|error| classify(to, &error))
+}
+
+/// Waits until a file, or the list of a folder's entries, is on the disk.
+pub(super) fn sync(path: &Path) -> io::Result<()> {
+    File::open(path)?.sync_all()
 }
 
 /// The size of RocksDB's own log in the database `dir`.

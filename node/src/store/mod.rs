@@ -31,6 +31,7 @@ mod columns;
 mod empty;
 mod format2;
 mod lock;
+mod old_chains;
 mod open;
 mod reader;
 mod revert;
@@ -45,6 +46,7 @@ pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, is_val
 pub use columns::Syncs;
 pub use columns::{Location, Results};
 pub(crate) use format2::NOT_RECORDED;
+pub(crate) use old_chains::OldChains;
 pub(crate) use open::writer;
 pub use reader::{Entry, Reader, View};
 pub(crate) use revert::{Difference, Revert};

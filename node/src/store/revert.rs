@@ -6,7 +6,8 @@
 //! 2. The same batch begins a new *branch* of the chain. It drops the consensus log and the snapshot, because their
 //!    signatures belong to the old branch. Block production becomes manual, so the node waits for a command.
 //! 3. If the checkpoint's last block is in the database, the blocks that both have are not compared.
-//! 4. A node that follows a revert of its peers does not know the checkpoint. It goes back to block 0 instead.
+//! 4. A node that follows a revert of its peers does not know the checkpoint. It goes back to block 0 instead, and
+//!    keeps a copy of its chain ([`super::old_chains`]).
 
 use super::{
     RocksStore, TableCache,

@@ -1,5 +1,7 @@
 //! A colleague's node that has to fetch the chain again, and one from which the owner's node fetches it.
 
+mod old_chains;
+
 use crate::{
     home::{Home, nodes, number, text, until},
     shared::{Background, free_address, level, run, status},
