@@ -59,6 +59,9 @@ def inherited(added: Mapping[str, str] | None) -> dict[str, str]:
     # The network's own home is temporary.
     home = Path(os.environ.get("TAONET_HOME") or os.path.expanduser("~/.taonet"))
     own["TAONET_KEPT_LOGS"] = str(home.absolute() / "logs")
+    # The programs get a copy of the user's home, unless the test gives them a home itself.
+    if "HOME" not in (added or {}):
+        own["TAONET_PRIVATE_HOME"] = "1"
     # `python3` in a command is the Python of this test, also if its environment is not activated.
     own["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
     return own | dict(added or {})

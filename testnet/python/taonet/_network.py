@@ -23,6 +23,7 @@ from ._forked import default_to
 from ._governance import GovernanceQueries
 from ._pipe import Pipe
 from ._program import TaonetError, Wait
+from ._program_files import ProgramFiles
 from ._rows import Score
 from ._sdk_blocks import SdkBlocks
 from ._units import Amount, Duration, amount, seconds
@@ -52,6 +53,7 @@ class Saved:
     neurons: dict[str, Any]
     may_crash: set[str]
     timeout: Duration | None
+    files: ProgramFiles
 
 
 class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
@@ -102,6 +104,9 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         """
         if words[:1] == ("status",):
             return json.loads(self._commands.call(["--json", *words], self._command_env, check=False))
+        if words == ("down",):
+            # A network that is stopped and kept is deleted only by its name.
+            words = ("down", self.id)
         result = self._wait(words, None, f"`taonet {' '.join(map(str, words))}`")
         if "down" in map(str, words):
             self._is_down = record(self._env) is None
@@ -358,7 +363,8 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         """The first call saves the network. Later calls restore the chain, and the processes that ran then."""
         if self._saved is None:
             self.checkpoint(SHARED)
-            self._saved = Saved(self._states(), dict(self._neurons), self._may_crash | self._killed, self.timeout)
+            may_crash, files = self._may_crash | self._killed, ProgramFiles(self._dir, self._neurons)
+            self._saved = Saved(self._states(), dict(self._neurons), may_crash, self.timeout, files)
             return
         saved, now, self.timeout = self._saved, self._states(), self._saved.timeout
         lost = [name for name, state in now.items() if state != saved.states.get(name) == "running"]
@@ -376,6 +382,10 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         stale = [name for name in running if name in dead or saved.neurons[name].get("sdk")]
         if alive := [name for name in stale if now[name] in ("running", "paused")]:
             self.run("kill", *alive)
+        programs = {name for name, neuron in saved.neurons.items() if neuron["program"]}
+        continuing = {name for name in programs.difference(stale) if now.get(name) in ("running", "paused")}
+        # A program that goes on running may have files open in the home that all programs share.
+        saved.files.restore(programs - continuing, with_common_home=not continuing)
         self.revert(SHARED)
         if faulty := [row["name"] for row in self.run("net", "show")["neurons"] if row["faults"]]:
             self.heal(*faulty)

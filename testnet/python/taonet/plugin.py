@@ -60,7 +60,8 @@ def taonet_module(request: pytest.FixtureRequest) -> Iterator[Taonet]:
     """Starts networks for a module's fixtures. Each test finds them as the first test found them.
 
     The chain is reverted, faults are healed, and added nodes and neurons are removed. Programs that use the official
-    SDK are restarted. Other programs and functions keep their memory.
+    SDK are restarted, with the files that they had saved by then. Other programs and functions keep their memory and
+    their files.
     """
     with _starter(request) as starter:
         yield starter

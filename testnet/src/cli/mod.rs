@@ -18,7 +18,7 @@ use crate::network::{process::open_files, wrap};
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 use input::{globals, names::Names, old_forms};
-use networks::{dev, drill, load, localnet, logs, machines, net, page, run, save, shim, status, up};
+use networks::{dev, down, drill, load, localnet, logs, machines, net, page, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
 use output::{Outcome, Output, stdout};
 use std::{ffi::OsString, path::PathBuf, process::ExitCode, sync::atomic::Ordering};
@@ -53,8 +53,8 @@ enum Command {
     Fork(fork::ForkCommand),
     /// Run a scenario or a fork under two runtimes, or with a changed parameter, and show who gains and who loses
     Compare(compare::Compare),
-    /// Stop a network that runs in the background
-    Down(status::Down),
+    /// Stop a network and delete it; with --keep, only stop it
+    Down(down::Down),
     /// Save a network to one file, for `taonet up --state`
     Save(save::Save),
     /// List the networks on this computer
@@ -229,7 +229,7 @@ fn run_network_command(matches: &ArgMatches, names: &Names) -> Outcome {
         Command::Gateway(gateway) => gateway.run(names),
         Command::Fork(fork) => fork.run(output),
         Command::Compare(compare) => compare.run(output),
-        Command::Down(down) => down.run(global),
+        Command::Down(down) => down.run(matches, global),
         Command::Ls => status::list(output),
         Command::Status(status) => status.run(global),
         Command::Page(page) => page.run(global),

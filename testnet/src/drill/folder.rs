@@ -7,7 +7,7 @@
 //!    caches ([`is_installed`]), and what is neither a file nor a folder.
 //! 3. What exceeds the limits is refused before anything is copied.
 
-use crate::network::node::system_failure;
+use crate::network::{node::system_failure, programs::home_copy::is_installed};
 use std::{
     collections::{BTreeMap, BTreeSet},
     env,
@@ -113,12 +113,6 @@ fn tops(folder: &Path, commands: &[String]) -> Vec<PathBuf> {
         .iter()
         .flat_map(|line| line.split(|c: char| c.is_whitespace() || "\"'=:;&|<>()".contains(c)));
     words.filter_map(reached).chain([repository.unwrap_or(folder).into()]).collect()
-}
-
-/// Whether a folder is an environment of Python or Node.js, or declares itself a cache, as Cargo's `target` does.
-fn is_installed(folder: &Path) -> bool {
-    folder.ends_with("node_modules")
-        || ["pyvenv.cfg", "conda-meta", "CACHEDIR.TAG"].iter().any(|mark| folder.join(mark).exists())
 }
 
 /// What the copy of these paths has, each folder before its contents. `home` has the networks, and is left out.

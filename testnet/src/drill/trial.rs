@@ -18,9 +18,8 @@ use crate::{
         },
         calls::{MAX_CALLS, Outcome, Row as Sent, Wanted},
         faults::neuron_links::{self, NeuronChange, Traffic},
-        node::system_failure,
         plan::Options,
-        programs::{failure::Diagnosis, user_home},
+        programs::failure::Diagnosis,
         stored::record::{Home, NeuronRecord, Record},
         waits::{
             MAX_STRETCH, TIMEOUT_VARIABLE,
@@ -32,7 +31,6 @@ use crate::{
     screen::Screen,
 };
 use std::{
-    fs,
     sync::OnceLock,
     time::{Duration, SystemTime},
 };
@@ -167,8 +165,6 @@ fn for_a_drill(Diagnosis { error, blames_program }: Diagnosis) -> ApiError {
 impl Drop for Trial<'_> {
     fn drop(&mut self) {
         self.network.record.stop();
-        // What is left would be saved for the user.
-        self.record().homes().for_each(|home| drop(fs::remove_dir_all(home)));
     }
 }
 
@@ -181,13 +177,12 @@ impl<'d> Trial<'d> {
     ) -> Result<Trial<'d>, ApiError> {
         show("its start");
         let (home, mut options) = (Home::find(), subject.options.clone());
-        let unwritable = |error| system_failure("a program's home cannot be written", &error);
         let neurons = options.neurons().map_err(|why| ApiError::invalid(why, "Correct the network file."))?;
         let commands = Vec::from_iter(neurons.into_iter().filter_map(|one| one.program));
         let (folder, created) = (Folder::copy(&options.folder, &commands, home.path())?, SystemTime::now());
         options.folder = folder.path();
         prepare(&mut options);
-        let new = NewNetwork { syncs: Syncs::Off, ..NewNetwork::new(&home, &options) };
+        let new = NewNetwork { syncs: Syncs::Off, copies_home: true, ..NewNetwork::new(&home, &options) };
         let until_ready = async |network: &Running, held_back, _: &mut Screen| {
             let (record, node) = (&network.record, &network.nodes[0]);
             Blocks::of(record).await?.during(record, serving::start(node, record, held_back)).await
@@ -195,7 +190,6 @@ impl<'d> Trial<'d> {
         let network = Running::start_with(new, &mut Screen::new(true), |_| {}, until_ready).await;
         let network =
             network.map_err(|error| ApiError { sentence: folder.as_original(&error.sentence), ..error })?;
-        network.record.homes().try_for_each(|home| user_home::keep_private(&home)).map_err(unwritable)?;
         let blocks = Blocks::of(&network.record).await?;
         Ok(Trial {
             subject,

@@ -61,7 +61,7 @@ impl Record {
         }
         if self.nodes.iter().all(|node| names.contains(&node.name.as_str())) {
             let remedy =
-                "Add another first with `taonet net add --authority`, or stop everything with `taonet down`.";
+                "Add another first with `taonet net add --authority`, or delete all with `taonet down`.";
             return Err(ApiError::invalid("a network needs a node", remedy));
         }
         self.keep_chain_without(names).await?;

@@ -82,7 +82,7 @@ use node::{Node, failure, system_failure};
 use plan::Preset;
 use ports::Ports;
 use process::{OwnerLock, Process};
-use programs::{failure, sleeps, wallet};
+use programs::{failure, home_copy, sleeps, wallet};
 use record::{Home, NeuronRecord, NodeRecord, Record};
 use remote::visitors::Opening;
 use std::{
@@ -135,6 +135,8 @@ pub(crate) struct NewNetwork<'a> {
     /// How blocks will be made. The start sets this mode only if no neuron needs blocks to get ready.
     pub(crate) production: Production,
     pub(crate) opening: Opening,
+    /// Whether the programs get a copy of the user's home instead of the real one.
+    pub(crate) copies_home: bool,
 }
 
 impl<'a> NewNetwork<'a> {
@@ -148,6 +150,7 @@ impl<'a> NewNetwork<'a> {
             syncs: Syncs::On,
             production: Production::Interval,
             opening: Opening::default(),
+            copies_home: false,
         }
     }
 }
@@ -216,6 +219,9 @@ impl Running {
             let attempt = wallet::Attempt::begin();
             let (mut network, _claims) = Running::start_nodes(new, screen).await?;
             nodes_agree(screen);
+            if new.copies_home {
+                home_copy::request(&network.record.dir).map_err(unwritable)?;
+            }
             sleeps::store(&network.record, options.setup.as_ref())?;
             if !options.held {
                 blocks::sales::start(&network.record, options.setup.as_ref())?;
@@ -387,7 +393,7 @@ impl Running {
         self.keep_folder = true;
     }
 
-    /// Lets the network continue after this value is dropped; `taonet down` stops it.
+    /// Lets the network continue after this value is dropped; `taonet down` stops and removes it.
     pub fn detach(mut self) -> Record {
         self.lock = None;
         self.record.clone()

@@ -23,7 +23,7 @@ use super::{
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     ports::Ports,
     process::{Process, stop_all, wait_until},
-    programs::{proxy, sdk, shim, wallet, wrapper},
+    programs::{home_copy, proxy, sdk, shim, user_home, wallet, wrapper},
     stored::{
         record::{FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet},
         syncs,
@@ -141,10 +141,10 @@ fn work_of(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<String>), 
     Ok((method, (!is_plain).then(|| policy.to_string())))
 }
 
-/// Creates a neuron's folder with its keys.
+/// Writes a neuron's keys into its folder, which is new or has been cleared.
 pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> io::Result<NeuronRecord> {
     let dir = network.join(&neuron.name);
-    fs::create_dir(&dir)?;
+    fs::create_dir_all(&dir)?;
     if neuron.sdk != Some(true) {
         let key = Keypair::from_uri(&neuron.uri);
         let key = key.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
@@ -220,7 +220,11 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
             if let Some(path) = path_with(Path::new(command.get_program())) {
                 command.env("PATH", path);
             }
-            if neuron.sdk == Some(true) || neuron.is_marked(UNDECIDED) {
+            if let Some(copy) = home_copy::prepare(&network.dir)? {
+                command.envs(home_copy::environment(&copy));
+            }
+            // A home may also be left from an earlier program of this neuron.
+            if neuron.sdk == Some(true) || neuron.is_marked(UNDECIDED) || user_home::of(dir).is_dir() {
                 network.prepare_home(neuron)?;
             }
             command.env(wrapper::DIR_VARIABLE, dir).envs(shim::environment(network)?);

@@ -1,5 +1,7 @@
 //! Networks that are named, resumed, saved to a file, and given other nodes and neurons.
 
+mod deleting;
+
 use crate::home::{Home, TAONET, interrupt, nodes, number, refused, run, text};
 use serde_json::{Value, json};
 use std::{

@@ -228,7 +228,7 @@ fn a_stopped_network_has_no_link_and_no_file_of_a_program_is_lost() {
     assert!(!has_links());
 
     let saved = user.home.path().join(".taonet/saved.files/a-m-1/settings");
-    assert!(talk("down").contains(&*saved.to_string_lossy()) && !dir.exists());
+    assert!(talk("down a").contains(&*saved.to_string_lossy()) && !dir.exists());
     assert_eq!([own, saved].map(|file| fs::read_to_string(file).expect("it is there")), ["old", "new\n"]);
 }
 

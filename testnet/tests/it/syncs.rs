@@ -166,3 +166,16 @@ fn a_network_that_ends_with_its_command_syncs_nothing() {
     interrupt(&up);
     assert!(up.wait().expect("it ends").success() && !syncs_blocks);
 }
+
+#[test]
+fn a_checkpoint_is_synced_with_its_name_and_so_is_the_copy_of_an_added_node() {
+    let net = Watched::new();
+    net.run(&format!("{UP} -d"));
+    let mut synced = net.run("dev checkpoint c");
+    synced.extend(net.run("net add"));
+
+    let made = ["n0/checkpoints/.c/about", "n0/checkpoints/.c", "n0/checkpoints", "n0"];
+    for name in made.into_iter().chain(["n1/checkpoints/c/about", "n1/checkpoints/c", "n1/checkpoints"]) {
+        assert!(synced.iter().any(|file| file.ends_with(name)), "{name} is not in {synced:?}");
+    }
+}

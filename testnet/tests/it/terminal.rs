@@ -266,3 +266,23 @@ fn a_drill_changes_no_file_of_the_user() {
         Vec::from_iter(fs::read_dir(home.0.path()).expect("a folder").flatten().map(|one| one.file_name()));
     assert!(names.iter().all(|name| !name.to_string_lossy().starts_with("drill.")), "{names:?}");
 }
+
+#[test]
+fn a_drill_changes_no_file_in_the_users_home() {
+    let (home, user) = (Home::new(), tempfile::tempdir().expect("a folder"));
+    let state = user.path().join(".config/state");
+    fs::create_dir(user.path().join(".config")).and_then(|()| fs::write(&state, "mine")).expect("written");
+
+    let command = "echo row >> ~/.config/state; cat ~/.config/state; touch ~/new; exit 1";
+    let validators =
+        format!("validators = [{{ name = 'judge', stake = 10000, sdk = true, command = '{command}' }}]");
+    let miners = "miners = [{ name = 'one', command = false }]";
+    fs::create_dir(home.0.path().join("subnet")).expect("a folder");
+    write(&home, "subnet/subnet.toml", &format!("[[subnet]]\nname = 's'\n{validators}\n{miners}"));
+
+    let mut drill = taonet(&home, "drill --only slow-rpc --setup subnet/subnet.toml");
+    let output = drill.env("HOME", user.path()).output().expect("taonet runs");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("minerow"), "{output:?}");
+    assert_eq!(fs::read_to_string(state).expect("a file"), "mine");
+    assert_eq!(fs::read_dir(user.path()).expect("a folder").count(), 1);
+}

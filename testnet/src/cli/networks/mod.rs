@@ -1,6 +1,7 @@
 //! The commands that start, show, change and stop networks of processes.
 
 pub(crate) mod dev;
+pub(crate) mod down;
 pub(crate) mod drill;
 mod evm_keys;
 pub(crate) mod load;

@@ -8,7 +8,7 @@ use crate::{
     network::{
         faults::neuron_links::ports,
         plan::Preset,
-        programs::{proxy, sdk, shim},
+        programs::{home_copy, proxy, sdk, shim},
         record::Record,
     },
 };
@@ -78,11 +78,14 @@ impl Run {
         let neuron = network.neurons.iter().find(|one| Some(&one.name) == self.neuron.as_ref());
         let home = neuron.map(|neuron| network.prepare_home(neuron)).transpose();
         let home = home.map_err(|error| system("the neuron's home cannot be written", &error))?;
+        let copy = home_copy::prepare(&network.dir)
+            .map_err(|error| system("your home cannot be copied for the program", &error))?;
         crate::network::process::open_files::restore()
             .map_err(|error| system("cannot set the limit of open files", &error))?;
         let error = Command::new(program)
             .args(arguments)
             .envs(variables)
+            .envs(copy.iter().flat_map(|copy| home_copy::environment(copy)))
             .envs(home.map(|home| ("HOME", home)))
             .exec();
         let hint = "Name a program on the search path, as in `taonet run -- python3 validator.py`.";

@@ -1,4 +1,4 @@
-//! The commands that show and stop the networks on this computer: `taonet ls`, `status`, `accounts` and `down`.
+//! The commands that show the networks on this computer: `taonet ls`, `status` and `accounts`.
 
 mod members;
 mod processor;
@@ -8,18 +8,15 @@ mod verdict;
 use crate::{
     cli::{
         chain::screens,
-        input::lookup::{self, find, find_only},
-        output::{self, CliError, Outcome, Output, block_on, grouped, prefix, table::Table},
+        input::lookup::{self, find},
+        output::{CliError, Outcome, Output, block_on, grouped, prefix, table::Table},
     },
     network::{
         faults::links::Quorum,
         health::Health,
         node::NodeState,
         plan::Preset,
-        process::stop_all,
-        programs::user_home,
         record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record},
-        stored::{folders::remove_folder, syncs},
         time::{Productions, mode_name},
     },
 };
@@ -28,16 +25,11 @@ use members::Members;
 use processor::Processor;
 use serde_json::{Value, json};
 use std::{
-    fs,
     io::{self, Write},
     process::ExitCode,
-    time::Duration,
 };
 use taonet_chain::params::revisions::Revision;
-use taonet_node::{cli::Global, proto, store::Syncs};
-
-/// On a terminal, `taonet down` asks for confirmation before it deletes a network that is older than this.
-const WORTH_KEEPING: Duration = Duration::from_secs(600);
+use taonet_node::{cli::Global, proto};
 
 /// Lists every network that has a `network.json`.
 pub(crate) fn list(output: Output) -> Outcome {
@@ -78,93 +70,6 @@ pub(crate) fn list(output: Output) -> Outcome {
             .to_string(),
     });
     Ok(ExitCode::SUCCESS)
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct Down {
-    /// The network's id or a prefix of the id; optional for the only network, and for the last one that was
-    /// started in this folder without a name
-    id: Option<String>,
-    /// Keep the network's folder, so that `taonet up --name` resumes it
-    #[arg(long)]
-    keep: bool,
-}
-
-/// Removes the unfinished folder with this name, or without a name the only one if there is no network.
-fn remove_unfinished(name: Option<&str>) -> Result<Option<String>, CliError> {
-    let home = Home::find();
-    let id = match (name, &home.unfinished()[..]) {
-        (Some(name), _) => name.to_owned(),
-        (None, [only]) if home.records().is_empty() => only.clone(),
-        (None, _) => return Ok(None),
-    };
-    let removed =
-        home.remove_unfinished(&id).map_err(|error| output::system(format!("cannot remove {id}"), &error))?;
-    Ok(removed.then_some(id))
-}
-
-impl Down {
-    /// Stops the processes of the network and removes its folder.
-    pub(crate) fn run(self, global: &Global) -> Outcome {
-        let name = self.id.as_deref().or(global.network.as_deref());
-        if !self.keep
-            && let Some(id) = remove_unfinished(name)?
-        {
-            let value = json!({ "id": id, "stopped": 0, "kept": false });
-            Output::from(global)
-                .result(&value, || format!("{id}: removed the folder that a killed command had left"));
-            return Ok(ExitCode::SUCCESS);
-        }
-        let mut record = find_only(name)?;
-        let age = fs::metadata(record.dir.join("genesis.toml")).and_then(|file| file.modified());
-        let is_old = age.is_ok_and(|made| made.elapsed().is_ok_and(|age| age > WORTH_KEEPING));
-        let question = format!("Delete {} with all its blocks?", record.id);
-        if is_old && !self.keep && !global.yes && output::ask(&question) == Some(false) {
-            return Err(CliError::new(
-                "the network was not stopped",
-                "Use --keep to stop the network without deleting its blocks.",
-            ));
-        }
-        let stopped = record.processes().iter().filter(|process| process.is_running()).count();
-        if let Some(supervisor) = record.supervisor {
-            if self.keep {
-                record.keep().map_err(|error| output::system("the network cannot be kept", &error))?;
-            }
-            // The supervisor is the `taonet up` process, and it stops its own children. `Record::stop` below stops the
-            // remaining processes.
-            stop_all(&[supervisor]);
-        }
-        // A command that has the turn ends when its nodes do, unless it is starting some. These are stopped afterwards.
-        let mut left = record.stop();
-        let turn = block_on(async { Ok(record.take_turn("stopping the network").await?) });
-        if turn.is_ok() && record.is_running() {
-            left = record.stop();
-        }
-        let left: Vec<String> = left.iter().map(|process| process.pid.to_string()).collect();
-        if !left.is_empty() {
-            let message = format!("these processes of {} did not exit: {}", record.id, left.join(" "));
-            return Err(CliError::new(
-                message,
-                "Check whether a stuck disk or a debugger blocks them, and try again.",
-            ));
-        }
-        if self.keep {
-            syncs::set(&record.dir, Syncs::On)
-                .map_err(|error| output::system("the network cannot be synced to the disk", &error))?;
-            record.homes().for_each(|home| user_home::warn_of_files(&home));
-        } else {
-            remove_folder(&record.dir).map_err(|error| {
-                let message = format!("cannot remove {}: {error}", record.dir.display());
-                CliError::new(message, "Remove it yourself.")
-            })?;
-        }
-        let id = &record.id;
-        let kept = if self.keep { format!("; `taonet up --name {id}` resumes it") } else { String::new() };
-        Output::from(global).result(&json!({ "id": id, "stopped": stopped, "kept": self.keep }), || {
-            format!("{id}: {stopped} {} stopped{kept}", if stopped == 1 { "process" } else { "processes" })
-        });
-        Ok(ExitCode::SUCCESS)
-    }
 }
 
 #[derive(Debug, Args)]

@@ -75,7 +75,7 @@ pub(crate) struct Up {
     /// unless --blocks is given [default: 4, or 2 with --preset localnet]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=64))]
     nodes: Option<u16>,
-    /// Keep the network running in the background (stop it with: taonet down)
+    /// Keep the network running in the background (stop and delete it with: taonet down)
     #[arg(long, short)]
     detach: bool,
     /// Run until all nodes have finalized this epoch of the subnets, check the economy, print a report, and stop
@@ -261,8 +261,15 @@ impl Up {
         let (name, syncs, runtime, opening) =
             (self.named(&origin), self.syncs(), self.runtime, self.opening());
         let is_dtao = self.dtao;
-        let new =
-            NewNetwork { home: &home, options: &options, runtime, is_dtao, name, syncs, production, opening };
+        let new = NewNetwork {
+            runtime,
+            is_dtao,
+            name,
+            syncs,
+            production,
+            opening,
+            ..NewNetwork::new(&home, &options)
+        };
         let network = Running::start_showing(new, screen, nodes_agree).await?;
         self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);

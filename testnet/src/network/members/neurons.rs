@@ -15,7 +15,7 @@ use crate::network::{
     process::stop_all,
     programs::{assignment, failure::Diagnosis, sdk},
     stored::{
-        folders::{remove_folder, unwritable},
+        folders::{remove_folder, set_aside, unwritable},
         names,
         record::{NOT_AWAITED, NeuronRecord, OPENED, Record},
     },
@@ -158,7 +158,7 @@ impl Record {
         }
         let added = chain.register(&neuron, new, &before).await?;
 
-        remove_folder(&self.dir.join(&new.name)).map_err(unwritable)?;
+        set_aside(&self.dir.join(&new.name)).map_err(unwritable)?;
         let neuron = neurons::write(neuron, &self.dir, &mut Ports::default()).map_err(unwritable)?;
         if new.no_wait {
             fs::write(neuron.log.with_file_name(NOT_AWAITED), "").map_err(unwritable)?;

@@ -20,9 +20,10 @@ use crate::network::{
     ports::Ports,
     process::stop_all,
     stored::{
-        folders::{copy_folder, remove_folder, unwritable},
+        folders::{copy_folder, remove_folder, set_aside, unwritable},
         record::{NodeRecord, Record},
         seats::KEYS,
+        syncs,
         turn::Turn,
     },
 };
@@ -61,6 +62,7 @@ impl Record {
         };
         let name = name.map_or_else(|| format!("n{number}"), str::to_owned);
         self.check_new_name(&name)?;
+        set_aside(&self.dir.join(&name)).map_err(unwritable)?;
         let started = self.start_node(&name, &DevOptions::authority_uri(number)).await;
         if started.is_err() {
             match self.nodes.iter().position(|node| node.name == name) {
@@ -98,7 +100,6 @@ impl Record {
     async fn start_node(&mut self, name: &str, uri: &str) -> Result<NodeRecord, ApiError> {
         let source = self.source(|node| NodeState::of(node.process) == NodeState::Running).await?;
         let archive = source.settings().map_err(unwritable)?.storage.archive;
-        remove_folder(&self.dir.join(name)).map_err(unwritable)?;
         let new = folders::write(&self.dir, name, uri, None, archive, &mut Ports::default());
         let new = new.map_err(unwritable)?;
         new.inherit_credentials(&self.nodes).map_err(unwritable)?;
@@ -110,6 +111,7 @@ impl Record {
         let checkpoints = source.dir.join("checkpoints");
         if checkpoints.is_dir() {
             copy_folder(&checkpoints, &new.dir.join("checkpoints")).map_err(unwritable)?;
+            syncs::sync_folder(&self.dir, &new.dir).map_err(unwritable)?;
         }
         fs::write(new.dir.join(ADDED), "").map_err(unwritable)?;
         self.nodes.push(new);

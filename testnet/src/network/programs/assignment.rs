@@ -9,7 +9,7 @@ use crate::network::{
     Options, neurons,
     ports::Ports,
     stored::{
-        folders::remove_folder,
+        folders::{clear_neuron_folder, remove_folder, set_aside},
         record::{NOT_AWAITED, NeuronRecord},
     },
 };
@@ -127,20 +127,41 @@ pub(crate) fn is_same(old: &NeuronRecord, new: &NeuronRecord) -> bool {
         && (new.program.is_some() || questions(old).is_ok_and(|old| old == new.questions))
 }
 
-/// Writes the folder of a neuron anew. Its log stays.
+/// Writes the folder of a neuron.
 pub(crate) fn write(
     neuron: NeuronRecord,
     is_awaited: bool,
     network: &Path,
     ports: &mut Ports,
 ) -> io::Result<NeuronRecord> {
-    let dir = network.join(&neuron.name);
-    let logs = taonet_node::telemetry::log_file::all(&dir.join("log"))
-        .map(|file| Some((fs::read(&file).ok()?, file)));
-    remove_folder(&dir)?;
     let neuron = neurons::write(neuron, network, ports)?;
     if !is_awaited {
-        fs::write(dir.join(NOT_AWAITED), "")?;
+        fs::write(neuron.log.with_file_name(NOT_AWAITED), "")?;
     }
+    Ok(neuron)
+}
+
+/// Like [`write()`], in the place of the neuron `old`. Its log stays, and so does what its program has saved.
+pub(crate) fn replace(
+    old: &NeuronRecord,
+    new: NeuronRecord,
+    is_awaited: bool,
+    network: &Path,
+    ports: &mut Ports,
+) -> io::Result<NeuronRecord> {
+    let dir = network.join(&new.name);
+    let logs = taonet_node::telemetry::log_file::all(&dir.join("log"))
+        .map(|file| Some((fs::read(&file).ok()?, file)));
+
+    if old.program.is_none() {
+        remove_folder(&dir)?;
+    } else if neurons::is_trusted(old) {
+        clear_neuron_folder(&dir)?;
+    } else {
+        // The folder may come from somebody else, and a program runs code that it finds in its home.
+        set_aside(&dir)?;
+    }
+
+    let neuron = write(new, is_awaited, network, ports)?;
     logs.into_iter().flatten().try_for_each(|(bytes, file)| fs::write(file, bytes)).map(|()| neuron)
 }

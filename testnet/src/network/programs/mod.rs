@@ -6,6 +6,7 @@ pub(crate) mod ended;
 pub(crate) mod failure;
 mod family;
 pub(crate) mod hangup;
+pub(crate) mod home_copy;
 mod imports;
 pub(crate) mod proxy;
 pub(crate) mod sdk;

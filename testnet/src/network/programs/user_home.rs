@@ -5,10 +5,13 @@
 //!    packages and credentials are found, and what the program writes into them arrives.
 //! 2. `.bittensor` is no link. Its `wallets` are those of the network's neurons, and `default` is the neuron's own.
 //! 3. What the program has created directly in its home moves to the user's home when the program ends, unless that
-//!    name is taken there, or the home is [private](keep_private).
+//!    name is taken there.
 //! 4. The links are removed when the program ends or the network stops, because a copy of the folder may follow them.
 //! 5. What is still in the home when its folder is removed moves to [`SAVED`], with a warning.
+//! 6. In a test or a drill, the links lead to a copy of the user's home ([`home_copy`]). Rules 3 and 5 do not apply
+//!    then: what the program has created stays in its home, and is deleted with it.
 
+use super::home_copy;
 use std::{
     env, fs,
     io::{self, Write},
@@ -24,9 +27,6 @@ const OF_SDK: &str = ".bittensor";
 
 /// A folder in `~/.taonet`, or else beside the networks. No network can have its name.
 const SAVED: &str = "saved.files";
-
-/// A marker file beside the home.
-const PRIVATE: &str = "private-home";
 
 /// The folder that the program of the neuron in `dir` gets as its `HOME`.
 pub(crate) fn of(dir: &Path) -> PathBuf {
@@ -53,7 +53,8 @@ pub(crate) fn prepare<'n>(
             link(&Path::new("../../../..").join(folder), &wallets.join(name))?;
         }
     }
-    let Some(users) = env::home_dir().and_then(|users| users.canonicalize().ok()) else { return Ok(home) };
+    let users = home_copy::prepare(network)?.or_else(|| env::home_dir()?.canonicalize().ok());
+    let Some(users) = users else { return Ok(home) };
     // Models are downloaded there, and must not be lost with the network. The user's home may be read-only.
     let _ = fs::create_dir(users.join(".cache"));
     let mut entries = fs::read_dir(&users).into_iter().flatten().flatten();
@@ -100,29 +101,35 @@ fn moved(from: &Path, to: &Path) -> bool {
     Command::new("mv").arg("-n").args([from, to]).status().is_ok() && fs::symlink_metadata(from).is_err()
 }
 
-/// Keeps a program from handing its files over, so that they reach no other network.
-pub(crate) fn keep_private(home: &Path) -> io::Result<()> {
-    fs::write(home.with_file_name(PRIVATE), "")
+/// Whether this home belongs to a network of rule 6.
+fn is_private(home: &Path) -> bool {
+    home.ancestors().nth(2).is_some_and(home_copy::exists)
+}
+
+/// Moves an entry to the user's home, unless its name is taken there.
+fn move_to_users_home(entry: &Path) {
+    let Some(users) = env::home_dir().filter(|users| users.is_dir()) else { return };
+    let to = users.join(entry.file_name().unwrap_or_default());
+    if !entry.is_symlink() && fs::symlink_metadata(&to).is_err() {
+        moved(entry, &to);
+    }
 }
 
 /// Hands new entries over to the user's home, and removes the links (rules 3 and 4).
 pub(super) fn hand_over(home: &Path) {
-    unlink(home);
-    if home.with_file_name(PRIVATE).exists() {
+    if is_private(home) {
         return;
     }
-    let Some(users) = env::home_dir().filter(|users| users.is_dir()) else { return };
-    for file in own_files(home) {
-        let to = users.join(file.file_name().unwrap_or_default());
-        if !file.is_symlink() && fs::symlink_metadata(&to).is_err() {
-            moved(&file, &to);
-        }
-    }
+    unlink(home);
+    own_files(home).iter().for_each(|file| move_to_users_home(file));
     warn_of_files(home);
 }
 
 /// Names the files that have not reached the user's home.
 pub(crate) fn warn_of_files(home: &Path) {
+    if is_private(home) {
+        return;
+    }
     for file in own_files(home) {
         warn(&format!("a program has saved {}, which is not in your own home", file.display()));
     }
@@ -130,9 +137,15 @@ pub(crate) fn warn_of_files(home: &Path) {
 
 /// Saves the files of programs from the folder of a neuron or a network (rule 5).
 pub(crate) fn rescue_below(dir: &Path) -> io::Result<()> {
+    if home_copy::exists(dir)
+        && let Some(cache) = home_copy::new_cache(dir)
+    {
+        move_to_users_home(&cache);
+    }
+
     let neurons =
         entries(dir).chain([dir.into()]).filter(|one| !one.is_symlink() && of(one).join(OF_SDK).is_dir());
-    for neuron in neurons.filter(|neuron| !own_files(&of(neuron)).is_empty()) {
+    for neuron in neurons.filter(|neuron| !is_private(&of(neuron)) && !own_files(&of(neuron)).is_empty()) {
         let folder = new_folder_for(&neuron)?;
         for file in own_files(&of(&neuron)) {
             let to = folder.join(file.file_name().unwrap_or_default());

@@ -24,7 +24,7 @@ use crate::{
         ports::Ports,
         programs::sdk,
         stored::{
-            folders::remove_folder,
+            folders::clear_neuron_folder,
             record::{Home, NodeRecord, Record, SCHEMA, taonet},
         },
     },
@@ -121,7 +121,7 @@ pub(crate) async fn command_with(
         return Err(invalid(format!("the network has no node or neuron {name}; it has only {known}")));
     };
     let dir = record.dir.join(name);
-    remove_folder(&dir)?;
+    clear_neuron_folder(&dir)?;
     let neuron = &mut record.neurons[index];
     *neuron = neurons::write(neuron.clone(), &record.dir, &mut Ports::default())?;
     neuron.axon_port = Some(port).filter(|port| *port != 0).or(neuron.axon_port);

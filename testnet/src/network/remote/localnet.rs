@@ -4,6 +4,7 @@
 //! 1. The network has a fixed name. So every start has the same genesis hash, and finds the blocks of the last start.
 //! 2. If one of the first two ports is taken, the start fails, because the clients know no other. The third port is
 //!    served if it is free.
+//! 3. Like the image, a start deletes the last chain unless it continues it. It never deletes one of `taonet up`.
 
 use crate::network::{
     Options, Running,
@@ -11,7 +12,11 @@ use crate::network::{
     plan::{self, Preset, fund_wallet},
     planning_error,
     process::{OwnerLock, Process},
-    stored::{folders::unwritable, record::Home},
+    stored::{
+        folders::{remove_folder, unwritable},
+        kept::CREATED,
+        record::Home,
+    },
 };
 use std::{
     fs,
@@ -57,7 +62,13 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
     let slot_ms = if choices.has_fast_blocks { Timing::DEV.slot_ms } else { Timing::MAINNET.slot_ms };
     let (mut record, unfinished) = match home.records().into_iter().find(|record| record.id == ID) {
         Some(last) if last.is_running() => {
-            return refuse("the localnet is running already", "Stop it with: taonet down localnet");
+            return refuse("the localnet is running already", "Stop it with: taonet down --keep localnet");
+        }
+        Some(last) if !choices.continues && last.dir.join(CREATED).exists() => {
+            return refuse(
+                "`taonet up` has made a network named localnet, which this command would delete",
+                "If you no longer need it, delete it with: taonet down localnet",
+            );
         }
         Some(last) if choices.continues && last.slot_ms != slot_ms => {
             return refuse(
@@ -72,7 +83,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         }
         Some(last) if choices.continues => (last, None),
         last => {
-            last.map(|last| fs::remove_dir_all(last.dir)).transpose().map_err(unwritable)?;
+            last.map(|last| remove_folder(&last.dir)).transpose().map_err(unwritable)?;
             let (preset, slot_ms) = (Preset::Localnet, Some(slot_ms));
             let options = Options { preset, slot_ms, nodes: 1, sdk_port: 0, ..Options::default() };
             let genesis = Genesis::localnet_image(ID.to_owned(), 1, options.slot_ms.unwrap_or_default());

@@ -1,8 +1,13 @@
 //! The folders of nodes and neurons: their names, and how they are copied and removed.
 
 use crate::network::{node::system_failure, programs::user_home};
-use std::{collections::BTreeMap, fs, io, path::Path};
-use taonet_node::ApiError;
+use std::{
+    collections::BTreeMap,
+    fs,
+    io::{self, Write},
+    path::Path,
+};
+use taonet_node::{ApiError, files};
 use taonet_simulator::harness::keys::{self, KeyName};
 
 /// The name of a file in the network's folder.
@@ -31,6 +36,48 @@ pub(crate) fn remove_folder(dir: &Path) -> io::Result<()> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         result => result,
     }
+}
+
+/// Frees the name of a folder that may be the user's, by renaming it to `NAME.old-1` or the next free number.
+pub(crate) fn set_aside(dir: &Path) -> io::Result<()> {
+    let exists = |path: &Path| path.symlink_metadata().is_ok();
+    // A file of this name is one of the network's own, and must stay where it is.
+    if !dir.is_dir() {
+        return Ok(());
+    }
+
+    let mut names = (1..u32::MAX).map(|number| dir.with_added_extension(format!("old-{number}")));
+    let aside = names.find(|name| !exists(name)).ok_or(io::ErrorKind::AlreadyExists)?;
+    user_home::unlink(&user_home::of(dir));
+    fs::rename(dir, &aside)?;
+
+    // The terminal may have closed.
+    let _ = writeln!(
+        io::stderr(),
+        "warning: {} was in the way, and is now at {}",
+        dir.display(),
+        aside.display()
+    );
+    Ok(())
+}
+
+/// Removes what taonet has written into a neuron's folder: its files and its keys. The other folders in it stay,
+/// because they are the program's home and the place where the SDK saves a validator's state.
+pub(crate) fn clear_neuron_folder(dir: &Path) -> io::Result<()> {
+    match files::check_own_folder(dir) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        checked => checked?,
+    }
+
+    for entry in fs::read_dir(dir)? {
+        let entry = entry?;
+        if !entry.file_type()?.is_dir() {
+            fs::remove_file(entry.path())?;
+        } else if entry.file_name() == "hotkeys" {
+            fs::remove_dir_all(entry.path())?;
+        }
+    }
+    Ok(())
 }
 
 /// Copies a folder with databases. RocksDB's `.sst` files never change, so they are linked instead.

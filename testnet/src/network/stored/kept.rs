@@ -53,8 +53,14 @@ impl Named<'_> {
     }
 }
 
+/// Whether the user has given the network in this folder a name, or has asked to keep it. A start that was killed has
+/// left only the name.
+pub(crate) fn has_name(dir: &Path) -> bool {
+    dir.join(KEPT).exists() || dir.join(CREATED).exists()
+}
+
 /// The two words of a random id, or the whole of another id.
-fn short_name(id: &str) -> &str {
+pub(crate) fn short_name(id: &str) -> &str {
     let is_random =
         |(_, end): &(&str, &str)| end.len() == 6 && end.bytes().all(|byte| byte.is_ascii_hexdigit());
     id.rsplit_once('-').filter(is_random).map_or(id, |(name, _)| name)
@@ -145,7 +151,8 @@ impl Record {
         for (index, neuron) in self.neurons.iter_mut().enumerate() {
             if let Some(new) = changed.remove(&index) {
                 let is_awaited = !neuron.is_marked(NOT_AWAITED) && options.waits_for(&new);
-                *neuron = assignment::write(new, is_awaited, &self.dir, ports).map_err(unwritable)?;
+                *neuron =
+                    assignment::replace(neuron, new, is_awaited, &self.dir, ports).map_err(unwritable)?;
                 continue;
             }
             neuron.axon_port =
@@ -193,6 +200,10 @@ impl Running {
         let turn = record.take_turn("starting the network").await?;
         let mut ports = Ports::default();
         record.prepare(options, sdk_port, &mut ports, screen)?;
+        if !record.is_running() && !record.is_kept() {
+            // It may have crashed without ever having a name.
+            record.keep().map_err(unwritable)?;
+        }
         let (nodes, agreement, was_running) = (Vec::new(), Block::default(), record.is_running());
         if !was_running {
             syncs::set(&record.dir, syncs).map_err(unwritable)?;

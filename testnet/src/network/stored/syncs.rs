@@ -35,6 +35,15 @@ pub(crate) fn set(network: &Path, wanted: Syncs) -> io::Result<()> {
     }
 }
 
+/// Syncs a folder of a network with all that it has, unless the network does not sync.
+pub(crate) fn sync_folder(network: &Path, dir: &Path) -> io::Result<()> {
+    if of(network) == Syncs::Off {
+        return Ok(());
+    }
+    sync_contents(dir)?;
+    sync(dir)
+}
+
 /// Syncs all files and folders below `dir`. Follows no link.
 fn sync_contents(dir: &Path) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {

@@ -4,7 +4,10 @@
 //! taonet would not put there.
 
 use super::{folders::remove_folder, record::Home, syncs::NO_SYNC};
-use crate::network::process::{OwnerLock, Writers};
+use crate::network::{
+    process::{OwnerLock, Writers},
+    programs::home_copy,
+};
 use std::{
     fs::{self, File},
     io,
@@ -16,7 +19,7 @@ use taonet_node::files;
 pub(super) const RESERVED: [&str; 2] = ["keys", "logs"];
 
 /// What a network's folder has besides its record and the folders of its nodes and neurons.
-const ENTRIES: [&str; 23] = [
+const ENTRIES: [&str; 25] = [
     "genesis.toml",
     "names",
     "names.new",
@@ -40,6 +43,8 @@ const ENTRIES: [&str; 23] = [
     "last-branch",
     ".page",
     ".shim",
+    home_copy::FOLDER,
+    home_copy::MARKER,
 ];
 
 /// The folder of a node or a neuron has one of these, unless it is empty.

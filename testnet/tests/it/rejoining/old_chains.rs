@@ -78,7 +78,8 @@ fn a_guest_keeps_its_chain_after_a_revert_and_the_network_can_go_on_from_it() {
     for node in [owner.0.path().join("a/n0"), owner.0.path().join("a/n1"), guests_dir] {
         put_back(&chain, &node);
     }
-    run(&owner, "up -d --name a");
+    // The guest may have ended before it heard that mining was over.
+    run(&owner, "up -d --name a --blocks instant");
     let guest = Guest::join(&theirs, &address);
     run(&owner, "wallet transfer -k //Alice --to //Zed --amount 1");
     assert_eq!(run(&owner, "wallet balance //Zed")["balance"], 8_000_000_000_u64);

@@ -92,7 +92,10 @@ impl Pages {
     pub(super) fn explain(&self, download: &Download, mut error: ApiError) -> ApiError {
         let saved = match (&download.draft, &self.file) {
             (Some(draft), _) => self.keep("incomplete.toml", draft).map(|file| {
-                format!("What could be read is in {file}; complete it, and pass it to `taonet up --fork`.")
+                format!(
+                    "What could be read is in {file}, until the next fork replaces it. Complete a copy, and pass \
+                     that to `taonet up --fork`."
+                )
             }),
             // That block has no such subnet, but a later one may have it.
             _ if download.is_complete => {

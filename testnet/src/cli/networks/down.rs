@@ -1,0 +1,169 @@
+//! `taonet down` stops a network and deletes it.
+//!
+//! Rules:
+//! 1. A stopped network that has a name, or was stopped with `--keep`, is deleted only if the command line has its
+//!    whole name. A prefix, a node's address and `TAONET_NETWORK` do not count, because a command that is repeated
+//!    would find another network through them, or one that was stopped on purpose.
+//! 2. In a terminal, the command asks before it deletes an old network, or a running one by a part of its name.
+//! 3. The result says whether the network was deleted.
+
+use crate::{
+    cli::{
+        input::lookup::find_only,
+        output::{self, CliError, Outcome, Output, block_on},
+    },
+    network::{
+        process::stop_all,
+        programs::user_home,
+        record::{Home, Record},
+        stored::{folders::remove_folder, kept, syncs, turn::Turn},
+    },
+};
+use clap::{ArgMatches, Args, parser::ValueSource};
+use serde_json::json;
+use std::{fs, process::ExitCode, sync::Arc, time::Duration};
+use taonet_chain::Code;
+use taonet_node::{ApiError, cli::Global, store::Syncs};
+
+/// On a terminal, `taonet down` asks for confirmation before it deletes a network that is older than this.
+const WORTH_KEEPING: Duration = Duration::from_secs(600);
+
+#[derive(Debug, Args)]
+pub(crate) struct Down {
+    /// The network's id or a prefix of the id; optional for the only network, and for the last one that was
+    /// started in this folder without a name. To delete a network that is stopped and kept, give its whole name
+    id: Option<String>,
+    /// Only stop the network and delete nothing, so that `taonet up --name` resumes it
+    #[arg(long)]
+    keep: bool,
+}
+
+impl Down {
+    pub(crate) fn run(self, matches: &ArgMatches, global: &Global) -> Outcome {
+        let output = Output::from(global);
+        let chosen = self.id.as_deref().or(global.network.as_deref());
+        let typed = self.id.as_deref().or(typed_network(matches));
+
+        if !self.keep
+            && let Some(id) = remove_unfinished(chosen, typed)?
+        {
+            let value = json!({ "id": id, "stopped": 0, "kept": false });
+            output.result(&value, || format!("{id}: removed the folder that a killed command had left"));
+            return Ok(ExitCode::SUCCESS);
+        }
+
+        let mut record = find_only(chosen)?;
+        let stopped = record.processes().iter().filter(|process| process.is_running()).count();
+        if self.keep {
+            stop_and_keep(&mut record)?;
+        } else {
+            check_deletion(&record, typed, global)?;
+            stop_and_delete(&mut record)?;
+        }
+
+        let id = &record.id;
+        output.result(&json!({ "id": id, "stopped": stopped, "kept": self.keep }), || {
+            let processes = if stopped == 1 { "process" } else { "processes" };
+            if self.keep {
+                format!("{id}: {stopped} {processes} stopped; `taonet up --name {id}` resumes it")
+            } else if stopped == 0 {
+                format!("{id}: removed with all its blocks")
+            } else {
+                format!("{id}: {stopped} {processes} stopped, and the network removed")
+            }
+        });
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// The value of `--network`, unless it comes from the environment.
+fn typed_network(matches: &ArgMatches) -> Option<&str> {
+    let is_typed = matches.value_source("network") == Some(ValueSource::CommandLine);
+    matches.get_one::<String>("network").filter(|_| is_typed).map(String::as_str)
+}
+
+/// Removes the unfinished folder that is chosen, or else the only one if there is no network. Returns its name.
+fn remove_unfinished(chosen: Option<&str>, typed: Option<&str>) -> Result<Option<String>, CliError> {
+    let home = Home::find();
+    let id = match (chosen, &home.unfinished()[..]) {
+        (Some(name), _) => name.to_owned(),
+        (None, [only]) if home.records().is_empty() => only.clone(),
+        (None, _) => return Ok(None),
+    };
+
+    // A kept network that has lost its record still has its blocks.
+    if typed != Some(id.as_str()) && kept::has_name(&home.path().join(&id)) {
+        return Ok(None);
+    }
+
+    let removed =
+        home.remove_unfinished(&id).map_err(|error| output::system(format!("cannot remove {id}"), &error))?;
+    Ok(removed.then_some(id))
+}
+
+/// Rules 1 and 2. `typed` is what the command line says about the network.
+fn check_deletion(record: &Record, typed: Option<&str>, global: &Global) -> Result<(), CliError> {
+    let id = &record.id;
+    let is_named = typed.is_some_and(|typed| typed == id || typed == kept::short_name(id));
+    let must_be_named = kept::has_name(&record.dir) || record.is_stand_in();
+
+    if must_be_named && !is_named && !record.is_running() {
+        let sentence = format!("{id} is stopped already, and nothing was deleted");
+        let remedy = format!("To delete it, name it: `taonet down {id}`. {}", record.how_to_resume());
+        return Err(ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, &remedy).into());
+    }
+
+    let is_guess = must_be_named && !is_named && typed.is_some();
+    let question = format!("Delete {id} with all its blocks?");
+    if (is_guess || is_old(record)) && !global.yes && output::ask(&question) == Some(false) {
+        let remedy = "Use --keep to stop the network without deleting its blocks.";
+        return Err(CliError::new("the network was not stopped", remedy));
+    }
+    Ok(())
+}
+
+fn is_old(record: &Record) -> bool {
+    let created = fs::metadata(record.dir.join("genesis.toml")).and_then(|file| file.modified());
+    created.is_ok_and(|created| created.elapsed().is_ok_and(|age| age > WORTH_KEEPING))
+}
+
+fn stop_and_keep(record: &mut Record) -> Result<(), CliError> {
+    // This comes first, because a `taonet up` in the foreground removes an unmarked network when it ends.
+    if !record.is_kept() {
+        record.keep().map_err(|error| output::system("the network cannot be kept", &error))?;
+    }
+
+    let _turn = stop(record)?;
+    syncs::set(&record.dir, Syncs::On)
+        .map_err(|error| output::system("the network cannot be synced to the disk", &error))?;
+    record.homes().for_each(|home| user_home::warn_of_files(&home));
+    Ok(())
+}
+
+fn stop_and_delete(record: &mut Record) -> Result<(), CliError> {
+    let _turn = stop(record)?;
+    remove_folder(&record.dir).map_err(|error| {
+        let message = format!("cannot remove {}: {error}", record.dir.display());
+        CliError::new(message, "Remove it yourself.")
+    })
+}
+
+/// Stops all processes. Returns the network's turn if it could be taken, which keeps other commands from starting any.
+fn stop(record: &mut Record) -> Result<Option<Arc<Turn>>, CliError> {
+    // The supervisor is the `taonet up` process, and it stops its own children. `Record::stop` stops the rest.
+    stop_all(record.supervisor.as_slice());
+
+    // A command that has the turn ends when its nodes do, unless it is starting some. These are stopped afterwards.
+    let mut left = record.stop();
+    let turn = block_on(async { Ok(record.take_turn("stopping the network").await?) }).ok();
+    if turn.is_some() && record.is_running() {
+        left = record.stop();
+    }
+    if left.is_empty() {
+        return Ok(turn);
+    }
+
+    let pids: Vec<String> = left.iter().map(|process| process.pid.to_string()).collect();
+    let message = format!("these processes of {} did not exit: {}", record.id, pids.join(" "));
+    Err(CliError::new(message, "Check whether a stuck disk or a debugger blocks them, and try again."))
+}
