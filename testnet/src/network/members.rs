@@ -50,8 +50,8 @@ impl Record {
     /// Stops nodes or neurons, and deletes their folders. A neuron keeps its UID until another takes it.
     ///
     /// # Errors
-    /// Fails before anything changes if a name is unknown, or no node would remain. Also fails if an authority cannot
-    /// leave its seat.
+    /// Fails before anything changes if a name is unknown, or no node or too few authorities would remain. Fails before
+    /// anything is deleted if an authority cannot leave its seat.
     pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
         let turn = self.take_turn("removing nodes or neurons").await?;
         if let Some(name) = names.iter().find(|name| self.member_names().all(|known| known != **name)) {
@@ -65,6 +65,7 @@ impl Record {
             return Err(ApiError::invalid("a network needs a node", remedy));
         }
         self.keep_chain_without(names).await?;
+        self.dismiss_nodes(names, &turn).await?;
         for name in names {
             if let Some(index) = self.neurons.iter().position(|neuron| neuron.name == *name) {
                 self.remove_neuron(index)?;

@@ -180,12 +180,12 @@ async fn remove(record: &mut Record, names: &[String], output: Output) -> Result
         output.warn(record.keep_way_out().await);
     }
     let shared_address = record.visitors_addresses().first().copied();
-    let removing = async {
-        record.dismiss_nodes(&names).await?;
-        record.remove(&names).await
-    };
-    let removed =
-        telling(&mut screen, " removing; an elected authority leaves at the end of its era", removing).await;
+    let removed = telling(
+        &mut screen,
+        " removing; an elected authority leaves at the end of its era",
+        record.remove(&names),
+    )
+    .await;
     // The address may be closed even if a later step has failed.
     warn_of_closed_address(record, shared_address, output);
     removed?;

@@ -140,22 +140,19 @@ impl Record {
         Chain::in_turn(self, &turn).await?.set_authority(node, wanted).await
     }
 
-    /// Takes their seats from the nodes among `names`. This is the step of a removal that the chain may refuse, so a
-    /// caller of [`Record::remove`] does it first, for all nodes together. Does nothing if that will refuse the names.
-    pub(crate) async fn dismiss_nodes(&mut self, names: &[&str]) -> Result<(), ApiError> {
-        let turn = self.take_turn("removing nodes or neurons").await?;
+    /// Takes their seats from the nodes among `names`. This is the step of a removal that the chain may refuse, so it
+    /// comes before anything is deleted.
+    pub(super) async fn dismiss_nodes(&self, names: &[&str], turn: &Arc<Turn>) -> Result<(), ApiError> {
         let leaving = Vec::from_iter(self.nodes.iter().filter(|node| names.contains(&node.name.as_str())));
-        let are_known = names.iter().all(|name| self.member_names().any(|known| known == *name));
-        if !are_known || leaving.is_empty() || leaving.len() == self.nodes.len() {
+        if leaving.is_empty() {
             return Ok(());
         }
-        self.keep_chain_without(names).await?;
         // Another node restarts to take over the SDK's endpoint.
         if leaving.iter().any(|node| node.substrate.is_some()) {
             self.check_address()?;
         }
 
-        let chain = Chain::in_turn(self, &turn).await?;
+        let chain = Chain::in_turn(self, turn).await?;
         chain.check_leaving(&leaving, &chain.client.authorities().await?).await?;
         for node in leaving {
             chain.set_authority(node, false).await?;
@@ -163,9 +160,9 @@ impl Record {
         Ok(())
     }
 
+    /// Stops and deletes a node that has no seat any more.
     pub(super) async fn remove_node(&mut self, index: usize, turn: &Arc<Turn>) -> Result<(), ApiError> {
         let chain = Chain::in_turn(self, turn).await?;
-        chain.set_authority(&self.nodes[index], false).await?;
         let height = chain.client.status().await?.height;
         // A node behind a cut link stays behind.
         self.ask_all(move |client| async move { client.wait_for_height(height).await }).await;
