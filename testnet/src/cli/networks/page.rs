@@ -47,6 +47,7 @@ use std::{
     str::FromStr,
     sync::Arc,
 };
+use taonet_chain::encoding::expect_serialized;
 use taonet_node::{ApiError, cli::Global, files, page::Request};
 use taonet_simulator::scenario::report::{HTML, SCRIPT, STYLE, for_page};
 use tokio::{sync::Semaphore, task::spawn_blocking};
@@ -169,7 +170,7 @@ fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
 
 /// Adds to each parameter its value and its range as people think of them.
 fn with_shown(answer: &taonet_node::proto::Parameters) -> serde_json::Value {
-    let mut json = serde_json::to_value(answer).unwrap_or_default();
+    let mut json = json!(answer);
     for (index, one) in answer.parameters.iter().enumerate() {
         let [value, min, max] =
             [&one.value, &one.min, &one.max].map(|text| screens::parameter_value(&one.name, text));
@@ -179,7 +180,7 @@ fn with_shown(answer: &taonet_node::proto::Parameters) -> serde_json::Value {
 }
 
 fn encoded(value: &impl Serialize) -> String {
-    for_page(&serde_json::to_string(value).unwrap_or_default())
+    for_page(&expect_serialized(serde_json::to_string(value)))
 }
 
 fn number<T: FromStr>(request: &Request, name: &str) -> Result<T, ApiError> {
