@@ -525,7 +525,13 @@ fn revision_3_has_the_results_of_0_4_0() {
 /// Revision 4 has corrected only the simulator, so the run is that of revision 3, with the metadata of 0.5.0.
 #[test]
 fn revision_4_has_the_results_of_0_5_0() {
-    let of_425 = ["953cd3db3f249634c93d19173356e0bc9496a192f830a3233cd7cef86bc218a5", "0e2c4ec569d341cf665e743d2a3cf1831af5eff36857bf79a84277682bb8e01a"];
-    let of_495 = ["7523378052300ac82be67243bbb150c439bf7097605cc4b3d0c6a08ffe27fffb", "4f4b2f4e4de258cfd48f15ba55b456c1c1e0702a06d843baa19fb63e01c93b48"];
+    let of_425 = [
+        "953cd3db3f249634c93d19173356e0bc9496a192f830a3233cd7cef86bc218a5",
+        "0e2c4ec569d341cf665e743d2a3cf1831af5eff36857bf79a84277682bb8e01a",
+    ];
+    let of_495 = [
+        "7523378052300ac82be67243bbb150c439bf7097605cc4b3d0c6a08ffe27fffb",
+        "4f4b2f4e4de258cfd48f15ba55b456c1c1e0702a06d843baa19fb63e01c93b48",
+    ];
     assert_eq!(under_both_runtimes("4", 109, &[corrections_of_revision_3]), [of_425, of_495]);
 }
