@@ -7,8 +7,10 @@
 //! So an exit handler runs first. It waits for the calls that are in progress, blocks all later ones, and stops the
 //! background work of each open database. The databases stay open, as after `kill -9`, from which RocksDB recovers.
 //!
-//! One case remains: another thread calls `exit` while the very first database of the process is being opened. That
-//! call creates static objects, and no handler can be registered behind them until it has returned.
+//! Exit handlers and static destructors run in the reverse order of their registration. Opening the first database
+//! creates static objects, and no handler can be registered after them until that call has returned. So the main thread
+//! does the same work in a thread-local destructor, which `exit` runs before anything else. Only an `exit` on another
+//! thread during those few milliseconds is not covered; that would mean replacing the C library's `__cxa_atexit`.
 
 use crate::rocksdb_t;
 use std::{
@@ -20,6 +22,11 @@ use std::{
 unsafe extern "C" {
     fn atexit(handler: extern "C" fn()) -> c_int;
     fn rocksdb_cancel_all_background_work(database: *mut rocksdb_t, wait: c_uchar);
+
+    #[cfg(target_vendor = "apple")]
+    safe fn pthread_main_np() -> c_int;
+    #[cfg(not(target_vendor = "apple"))]
+    safe fn gettid() -> c_int;
 
     #[link_name = "rocksdb_close"]
     fn close(database: *mut rocksdb_t);
@@ -53,8 +60,7 @@ pub(crate) fn open(function: impl FnOnce() -> *mut rocksdb_t) -> *mut rocksdb_t 
         register_exit_handler();
         let database = function();
 
-        // Exit handlers and static destructors run in the reverse order of their registration. RocksDB creates some
-        // static objects only when it first needs them, so the handler is registered again to run before those.
+        // Registered again, the handler runs before the destructors of the static objects that the call has created.
         register_exit_handler();
 
         if !database.is_null() {
@@ -92,4 +98,41 @@ extern "C" fn stop_using_rocksdb() {
             unsafe { rocksdb_cancel_all_background_work(database.0, c_uchar::from(true)) };
         }
     });
+}
+
+/// Stops the use of RocksDB when it is dropped.
+struct MainThreadGuard;
+
+impl Drop for MainThreadGuard {
+    fn drop(&mut self) {
+        stop_using_rocksdb();
+    }
+}
+
+thread_local! {
+    static MAIN_THREAD_GUARD: MainThreadGuard = const { MainThreadGuard };
+}
+
+/// The loader calls the functions in this section before `main`.
+#[used]
+#[cfg_attr(target_vendor = "apple", unsafe(link_section = "__DATA,__mod_init_func"))]
+#[cfg_attr(not(target_vendor = "apple"), unsafe(link_section = ".init_array"))]
+static AT_LOAD: extern "C" fn() = guard_main_thread;
+
+extern "C" fn guard_main_thread() {
+    // Any thread may load a shared library, and the end of such a thread is not the end of the process.
+    if is_main_thread() {
+        // The first use registers the destructor.
+        MAIN_THREAD_GUARD.with(|_| {});
+    }
+}
+
+#[cfg(target_vendor = "apple")]
+fn is_main_thread() -> bool {
+    pthread_main_np() == 1
+}
+
+#[cfg(not(target_vendor = "apple"))]
+fn is_main_thread() -> bool {
+    gettid().unsigned_abs() == std::process::id()
 }

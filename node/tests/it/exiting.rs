@@ -86,3 +86,25 @@ fn a_program_can_exit_while_other_threads_open_and_close_databases() {
         process::exit(0);
     });
 }
+
+/// The first database of a process makes RocksDB create static objects, which are destroyed before any exit handler
+/// that was registered until then.
+#[test]
+fn a_program_can_return_while_its_first_database_is_being_opened() {
+    assert_exits_cleanly(|configs| {
+        let config = configs.into_iter().next().expect("a node");
+        let current = config.database().join("CURRENT");
+        let modified = || current.metadata().and_then(|metadata| metadata.modified()).ok();
+        let before = modified();
+
+        thread::spawn(move || {
+            let _store = RocksStore::open(&config.database(), &config.genesis, config.history());
+            thread::park();
+        });
+
+        // RocksDB replaces this file in the middle of an open.
+        while modified() == before {
+            thread::yield_now();
+        }
+    });
+}
