@@ -5,16 +5,18 @@
 //! write-ahead log (`replica/wal.rs`).
 //!
 //! So a node without a log *observes*: it follows the chain and signs nothing, until the answers of its peers show
-//! where it cannot have signed. `replica/rejoin.rs` has all rules for that. If its key has never signed anything, the
-//! operator can set [`Config::trust_empty`](crate::Config), and the node votes at once. The nodes of a new network
-//! start with this option.
+//! where it cannot have signed. `replica/rejoin.rs` has all rules for that. If a whole quorum has lost its logs, no
+//! answer can show that, and the nodes wait until an operator resumes the chain on a new branch.
+//!
+//! If a key has never signed anything, the operator can set [`Config::trust_empty`](crate::Config), and the node votes
+//! at once. The nodes of a new network start with this option.
 
 /// Whether a node may vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DoubleSignGuard {
     /// The node may vote.
     MayVote,
-    /// The node observes.
+    /// The node is recovering. It observes, except that it may help to finish the height in progress.
     Observing,
     /// The node observes until it reaches this height. Only a replica of version 0.4.0 or earlier says so.
     ObservingBelow(u64),

@@ -59,9 +59,9 @@ pub enum Incoming {
     /// The nodes at the configured addresses have changed ([`crate::Surroundings::peers`]).
     #[doc(hidden)]
     Configured(Vec<Option<NodeId>>),
-    /// A peer sent a message on a later branch.
+    /// A peer sent its status on another branch.
     #[doc(hidden)]
-    LaterBranch { peer: NodeId, branch: u32 },
+    OtherBranch { peer: NodeId, branch: u32 },
 }
 
 /// The purpose of a requested wake-up.

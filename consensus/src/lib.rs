@@ -65,7 +65,7 @@ pub use link::{Link, LinkStatus};
 pub use mempool::Mempool;
 pub use message::{Lane, MAX_MESSAGE_BYTES, Message, NodeId, ProposedBlock, Status};
 #[doc(hidden)]
-pub use replica::{Rejoining, Surroundings};
+pub use replica::{LogPosition, Rejoining, Surroundings};
 pub use replica::{Replica, control};
 pub use snapshot::{Chunk, Position, Snapshot, SnapshotManifest};
 pub use store::{MemoryStore, Store, WalEntry};

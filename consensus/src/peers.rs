@@ -143,6 +143,10 @@ impl Peers {
         self.request.take_if(|request| request.peer == *peer);
     }
 
+    pub(crate) fn contains(&self, peer: &NodeId) -> bool {
+        self.all.contains_key(peer)
+    }
+
     pub(crate) fn ids(&self) -> impl Iterator<Item = NodeId> {
         self.all.keys().copied()
     }

@@ -20,16 +20,16 @@ mod rejoin;
 mod resend;
 mod restore;
 mod settings;
+mod signing;
 mod surroundings;
 mod sync;
 mod wal;
 
 #[doc(hidden)]
-pub use {rejoin::Rejoining, surroundings::Surroundings};
+pub use {rejoin::Rejoining, signing::LogPosition, surroundings::Surroundings};
 
 use crate::{
     Error,
-    double_sign_guard::DoubleSignGuard,
     interface::{Config, Incoming, Outgoing, Timer},
     mempool::Mempool,
     message::NodeId,
@@ -44,8 +44,9 @@ use recall::Recall;
 use resend::Resend;
 use restore::Restore;
 use settings::Following;
+use signing::{LogChecksum, SigningState};
 use std::collections::BTreeSet;
-use surroundings::LaterBranches;
+use surroundings::PeerBranches;
 use sync::ReceivedBlocks;
 use taonet_chain::{AuthorityId, CertifiedHeader, Evidence, Head, Network, state::tree::Tree};
 
@@ -55,13 +56,16 @@ pub struct Replica<S> {
     config: Config,
     me: NodeId,
     surroundings: Surroundings,
-    later: LaterBranches,
+    peer_branches: PeerBranches,
     /// The current time on this node's clock. It goes backwards only if the node had lost its store (`settings.rs`).
     now: Time,
     control: Control,
     following: Following,
     chain: Chain<S>,
-    guard: DoubleSignGuard,
+    signing: SigningState,
+    wal_checksum: LogChecksum,
+    /// Whether blocks have been committed since the last sync.
+    has_unsynced_blocks: bool,
     recall: Recall,
     current: CurrentHeight,
     next: NextHeight,
@@ -104,22 +108,25 @@ impl<S: Store> Replica<S> {
     ) -> Result<Replica<S>, Error> {
         let chain = Chain::open(config.network, store)?;
         let wal = chain.read_checked_wal()?;
-        let observed = |entry: &WalEntry| matches!(entry, WalEntry::Observing | WalEntry::Joined);
-        let may_vote = !chain.is_new() && !wal.iter().any(observed);
-        let guard = if may_vote { DoubleSignGuard::MayVote } else { DoubleSignGuard::Observing };
-        let (me, control) = (config.key.account(), chain.store.control());
-        let (recall, now) = (Recall::new(now), control.clock(now));
+        let me = config.key.account();
+        let control = chain.store.control();
+        let recall = Recall::new(now);
+        let now = control.clock(now);
+
+        // The node signs nothing until its log shows that it may.
         let mut replica = Replica {
-            current: CurrentHeight::new(chain.agreement(may_vote.then_some(me)), now),
+            current: CurrentHeight::new(chain.agreement(None), now),
             config,
             me,
             surroundings,
-            later: LaterBranches::default(),
+            peer_branches: PeerBranches::default(),
             now,
             control,
             following: Following::default(),
             chain,
-            guard,
+            signing: SigningState::Lost,
+            wal_checksum: LogChecksum::EMPTY,
+            has_unsynced_blocks: false,
             recall,
             next: NextHeight::default(),
             backoff: Backoff::default(),
@@ -138,7 +145,7 @@ impl<S: Store> Replica<S> {
         };
         replica.follow_chain_clock();
         replica.current.entered = replica.now;
-        replica.replay_wal(wal);
+        replica.recover_from_wal(wal);
         replica.resume(out);
         Ok(replica)
     }
@@ -170,10 +177,10 @@ impl<S: Store> Replica<S> {
             }
             Incoming::Submitted(transaction) => self.submit(transaction),
             Incoming::Connected(peer) => self.add_peer(peer),
-            Incoming::Disconnected(peer) => self.peers.remove(&peer),
+            Incoming::Disconnected(peer) => self.remove_peer(&peer),
             Incoming::Produce(production) => self.set_production(production),
             Incoming::Configured(peers) => self.surroundings.peers = peers,
-            Incoming::LaterBranch { peer, branch } => self.on_later_branch(peer, branch),
+            Incoming::OtherBranch { peer, branch } => self.on_other_branch(peer, branch),
         }
         self.settle();
         self.sync_wal_and_release(out);
@@ -263,8 +270,12 @@ impl<S: Store> Replica<S> {
 
     /// Whether this node and its connected peers together have a quorum.
     fn has_quorum_online(&self) -> bool {
-        let peers = Vec::from_iter(self.peers.heights().map(|(peer, _)| peer));
-        self.is_quorum(peers.iter().chain([&self.me]))
+        // A peer that has lost its log sends no status yet, but it helps to finish rounds by abstaining.
+        let mut online: BTreeSet<NodeId> = self.peers.heights().map(|(peer, _)| peer).collect();
+        online.extend(self.peers.ids().filter(|peer| self.is_recovering(peer)));
+        online.insert(self.me);
+
+        self.is_quorum(&online)
     }
 
     /// Whether these different nodes have a quorum at the height in progress.
@@ -314,11 +325,6 @@ impl<S: Store> Replica<S> {
     #[doc(hidden)]
     pub fn take_dropped(&mut self) -> Vec<(taonet_chain::Transaction, crate::mempool::Cause)> {
         self.mempool.take_dropped()
-    }
-
-    /// The double sign guard, which says whether this node may vote.
-    pub fn guard(&self) -> DoubleSignGuard {
-        self.guard
     }
 
     /// The store.

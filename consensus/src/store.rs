@@ -239,6 +239,13 @@ impl MemoryStore {
         true
     }
 
+    /// Empties the log, as the beginning of a new branch does.
+    #[doc(hidden)]
+    pub fn clear_wal(&mut self) {
+        self.log.clear();
+        self.unsynced.clear();
+    }
+
     /// How many operations a power failure could revert now.
     pub fn at_risk(&self) -> usize {
         self.unsynced.len()

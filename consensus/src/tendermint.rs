@@ -98,6 +98,14 @@ pub enum Output {
     Equivocation(Box<Evidence>),
 }
 
+/// The round in which a node has last precommitted a value, and that value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Lock {
+    round: u32,
+    /// `None` if the node has lost its log, and knows only the round (`joining.rs`).
+    value: Option<BlockId>,
+}
+
 /// A value that had a polka, and the polka.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct ValidValue {
@@ -117,7 +125,7 @@ pub struct Agreement {
     // The paper's variables: `round_p`, `step_p`, `(lockedRound_p, lockedValue_p)` and `(validRound_p, validValue_p)`.
     round: u32,
     step: Step,
-    locked: Option<(u32, BlockId)>,
+    locked: Option<Lock>,
     valid: Option<ValidValue>,
     /// The messages of the rounds around the current one.
     window: Window,
@@ -125,8 +133,6 @@ pub struct Agreement {
     beyond: BTreeMap<AuthorityId, Vote>,
     /// The authorities that abstain, each with the first round in which it votes.
     abstentions: BTreeMap<AuthorityId, u32>,
-    /// Whether this node has joined with the lock of another.
-    has_inherited_lock: bool,
     decided: Option<(u32, BlockId)>,
 }
 
@@ -145,7 +151,6 @@ impl Agreement {
             window: Window::default(),
             beyond: BTreeMap::new(),
             abstentions: BTreeMap::new(),
-            has_inherited_lock: false,
             decided: None,
         }
     }
@@ -316,7 +321,7 @@ impl Agreement {
     /// The blocks that are still needed: the proposed blocks, the locked value and the valid value.
     pub(crate) fn blocks(&self) -> impl Iterator<Item = BlockId> {
         let proposed = self.window.iter().flat_map(|(_, round)| round.proposals.iter());
-        let held = self.valid.iter().map(|valid| valid.value).chain(self.locked.map(|(_, value)| value));
+        let held = self.valid.iter().map(|valid| valid.value).chain(self.locked.and_then(|lock| lock.value));
         proposed.map(|(proposal, _)| proposal.value).chain(held)
     }
 

@@ -35,7 +35,7 @@ type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>
 /// A small node of taonet.
 #[derive(Parser)]
 struct Options {
-    /// The node's folder, for its database
+    /// The node's folder, for its database; the first start creates it
     #[arg(long)]
     dir: PathBuf,
     /// Vote as this one of the four development authorities [default: only follow the chain]
@@ -70,6 +70,7 @@ impl Node {
         // A key is a node's name among its peers, so each follower needs another one.
         let follower = format!("//follower//{}", std::process::id());
         let key = Keypair::from_uri(&options.authority.map_or(follower, DevOptions::authority_uri))?;
+        let is_first_start = !options.dir.exists();
         std::fs::create_dir_all(&options.dir)?;
         let store = RocksStore::open(&options.dir.join("db"), &genesis, History::Archive)?;
 
@@ -88,9 +89,9 @@ impl Node {
             network,
             timing: genesis.timing(),
             key,
-            // An empty database is taken to mean that the key has never voted. If it was deleted instead, the node may
-            // vote twice. So `taonet` says this only at a node's first start.
-            trust_empty: true,
+            // A node with an empty database may have voted before it lost its data. It then asks its peers first, so
+            // that it does not vote twice. Only a new node can vote at once.
+            trust_empty: is_first_start,
             trust: None,
             chunk_bytes: MAX_CHUNK_BYTES,
         };
@@ -124,7 +125,11 @@ impl Node {
                         eprintln!("the peer {node} has another genesis: {network}");
                         continue;
                     }
-                    _ => return Err("the network was reverted, and only `taonet node` can follow it".into()),
+                    Event::OtherBranch { branch, .. } => {
+                        return Err(format!("the peers are on branch {branch}; only `taonet node` can follow").into());
+                    }
+                    // This only confirms a command that this node never gives.
+                    Event::Branch => continue,
                 },
             };
             self.step(incoming, gossip).await?;

@@ -28,7 +28,7 @@ The directory holds node.toml. Every field has a default:
   genesis = \"genesis.toml\"       # paths are relative to the directory
   key = \"key\"                    # 64 hex digits, mode 0600
   log = \"info,libp2p=error\"   # TAONET_LOG overrides it
-  trust_empty = false            # vote despite an empty database; only if all nodes lost their data
+  trust_empty = false            # vote despite an empty database; only if the key has never signed
   trust = \"7200:9f2c...\"         # height and hash of a decided block, to join from a snapshot
   check_invariants = false       # check the whole state after every block; stop if it is inconsistent
 

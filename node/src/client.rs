@@ -13,6 +13,7 @@
 mod blocking;
 mod facts;
 mod light;
+mod recovery;
 mod signer;
 
 pub use blocking::{BlockingClient, PastState};

@@ -5,7 +5,7 @@
 //! genesis = "genesis.toml"       # paths are relative to the directory of this file
 //! key = "key"                    # 64 hex digits, readable by its owner only (mode 0600)
 //! log = "info,libp2p=error"   # the default log level, and levels for individual targets
-//! trust_empty = false            # vote without a write-ahead log: only when all nodes have lost their data
+//! trust_empty = false            # vote without a write-ahead log: only if the key has never signed
 //! trust = "7200:9f2c..."         # trusted block (HEIGHT:HASH) for snapshot sync; none by default
 //! held = false                   # development networks: wait for a command before making the first block
 //! check_invariants = false       # read the whole state after every block, and stop at a violated invariant
@@ -64,6 +64,8 @@ pub const DATABASE_NAME: &str = "db";
 /// The name of a marker file in a node's directory. It says that the node has had blocks.
 #[doc(hidden)]
 pub const HAS_BLOCKS: &str = "has-blocks";
+/// The name of the file that says how far a node's database had come when the node last signed.
+pub(crate) const LAST_SIGNED: &str = "last-signed";
 
 /// The file `node.toml`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,8 +79,7 @@ pub struct NodeFile {
     pub key: PathBuf,
     /// Which log lines are written, as a `tracing` filter. `TAONET_LOG` overrides it.
     pub log: String,
-    /// Lets a node vote although it has no write-ahead log. Set this only if the node has never voted, or if all nodes
-    /// have lost their data.
+    /// Lets a node vote although it has no write-ahead log. This is safe only if its key has never signed anything.
     pub trust_empty: bool,
     /// A block that the operator knows to be decided, as `HEIGHT:HASH`. Snapshot sync then verifies the changes of
     /// authorities from this block on, instead of trusting all authorities since the genesis.

@@ -1,6 +1,6 @@
 //! The loop that drives the replica, which is the deterministic core of a node. The driver passes timers, messages and
-//! client requests to the replica, and carries out the actions that the replica returns. The driver makes no decisions
-//! itself.
+//! client requests to the replica, and carries out the actions that the replica returns. Whether the node may sign, and
+//! which chain it follows, is for the replica to decide.
 //!
 //! Rules:
 //! 1. The driver has its own thread, so that the node's network tasks keep running while the replica waits for the
@@ -17,6 +17,7 @@
 //!    starts and after every block. At the first violation the driver stops before it announces the block.
 
 mod clock;
+mod last_signed;
 mod mining;
 mod rejoin;
 mod revert;
@@ -46,7 +47,9 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
-use taonet_chain::{AccountId, AuthoritySet, Genesis, Head, Transaction, state::StateRead, violations};
+use taonet_chain::{
+    AccountId, AuthoritySet, BlockId, Genesis, Head, Transaction, state::StateRead, violations,
+};
 use taonet_consensus::{
     Acceptance, Committed, Config, Incoming, Lane, Message, NodeId, Outgoing, Production, Replica,
     Surroundings,
@@ -81,8 +84,14 @@ pub(crate) enum Request {
     },
     /// Reverts to a checkpoint. After an error nothing has changed.
     Revert { revert: Box<Revert>, reply: oneshot::Sender<Result<(), Error>> },
-    /// Drops the chain, and begins at block 0 of a later branch. After an error nothing has changed.
+    /// Drops the chain, and begins at block 0 of another branch. After an error nothing has changed.
     Follow { genesis: Box<Genesis>, branch: u32, reply: oneshot::Sender<Result<(), Error>> },
+    /// Checks that the chain could be resumed after `block`, and returns the latest branch that the node knows.
+    CheckResume { block: BlockId, reply: oneshot::Sender<Result<u32, ApiError>> },
+    /// Resumes the chain after `block`, on a new branch. After an error nothing has changed.
+    Resume { block: BlockId, branch: u32, reply: oneshot::Sender<Result<(), ApiError>> },
+    /// Stops the node with this error.
+    Fail(Error),
 }
 
 type Read = Box<dyn FnOnce(&Replica<RocksStore>) + Send>;
@@ -139,7 +148,7 @@ fn run_in_own_runtime(parts: Parts) -> Result<(), Error> {
 }
 
 /// Converts the payload of a panic into an error. The payload is a store error or a message.
-fn panic_error(reason: Box<dyn Any + Send>) -> Error {
+pub(crate) fn panic_error(reason: Box<dyn Any + Send>) -> Error {
     let reason = match reason.downcast::<Error>() {
         Ok(error) => return *error,
         Err(reason) => reason,
@@ -153,7 +162,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
     let Parts { mut requests, progress, ready, mut stop, mut store, .. } = parts;
     store.group_commits();
     let mut clock = Clock::new();
-    let (replica, out) = open_replica(parts.rejoin.surroundings.clone(), &parts.replica, store, &mut clock)?;
+    let (replica, out) = open_replica(parts.rejoin.surroundings(), &parts.replica, store, &mut clock)?;
     let mut driver = Driver {
         replica,
         config: parts.replica,
@@ -175,7 +184,14 @@ async fn run(parts: Parts) -> Result<(), Error> {
     };
     driver.check_invariants()?;
     driver.check_lost_chain()?;
-    driver.join_branch(out).await?;
+    // The network layer starts on branch 0.
+    if driver.config.network.branch == 0 {
+        driver.carry_out(out, Origin::Driver).await?;
+    } else {
+        driver.join_branch(out).await?;
+    }
+    // A client may ask for the node's state as soon as it is ready.
+    driver.observe();
     // The receiver may be gone.
     let _ = ready.send(());
     let mut ended = driver.run(&mut requests, &mut stop).await;
@@ -250,7 +266,7 @@ impl Driver {
         stop: &mut oneshot::Receiver<()>,
     ) -> Result<(), Error> {
         while self.reverting.is_none() {
-            self.observer.observe(&self.replica, &self.config, self.clock.now());
+            self.observe();
             let timer = self.timers.due(self.clock.now());
             let mut is_busy = timer.is_some() || self.may_mine();
             match timer {
@@ -291,6 +307,13 @@ impl Driver {
         Ok(())
     }
 
+    /// Renews the facts from which the network's health is judged.
+    fn observe(&mut self) {
+        let now = self.clock.now();
+
+        contained("note the node's state", || self.observer.observe(&self.replica, &self.config, now));
+    }
+
     fn check_invariants(&self) -> Result<(), Error> {
         if self.check_invariants {
             check_invariants(self.replica.store(), self.replica.head().height)?;
@@ -314,7 +337,7 @@ impl Driver {
                 Ok(())
             }
             Event::Branch => Ok(()),
-            Event::LaterBranch { node, branch } => self.on_later_branch(node, branch).await,
+            Event::OtherBranch { node, branch } => self.on_other_branch(node, branch).await,
         }
     }
 
@@ -329,6 +352,9 @@ impl Driver {
             }
             Request::Revert { revert, reply } => self.prepare_revert(*revert, reply),
             Request::Follow { genesis, branch, reply } => self.prepare_to_follow(&genesis, branch, reply),
+            Request::CheckResume { block, reply } => drop(reply.send(self.check_resume(block))),
+            Request::Resume { block, branch, reply } => self.prepare_to_resume(block, branch, reply),
+            Request::Fail(error) => return Err(error),
             Request::Read(read) => read(&self.replica),
             Request::Control { change, reply } => {
                 if let Some(production) = change {
@@ -356,6 +382,8 @@ impl Driver {
     }
 
     async fn carry_out(&mut self, out: Vec<Outgoing>, mut origin: Origin) -> Result<(), Error> {
+        self.record_last_signed()?;
+
         let (next, dropped) = (self.replica.head().height.saturating_add(1), self.replica.take_dropped());
         contained("note the dropped transactions", || self.refusals.dropped(next, dropped));
         let (mut rejection, mut halted) = (None, None);
@@ -408,7 +436,8 @@ impl Driver {
             self.metrics.refused.inc_by(u64::from(rejection.is_some()));
         }
         self.update_authorities().await;
-        self.watch_rejoining();
+        self.record_blocks();
+        contained("log the recovery", || self.log_rejoining());
         self.publish_progress();
         halted.map_or(Ok(()), Err)
     }
@@ -513,5 +542,9 @@ mod tests {
         let error = || Error::storage("db".as_ref(), "gone");
         let caught = panic::catch_unwind(|| -> () { crate::store::fatal(error()) }).expect_err("unwinds");
         assert_eq!(panic_error(caught).to_string(), error().to_string());
+
+        // Work that only describes the node may read the store too.
+        let caught = panic::catch_unwind(|| contained("read", || crate::store::fatal(error())));
+        assert_eq!(panic_error(caught.expect_err("unwinds")).to_string(), error().to_string());
     }
 }

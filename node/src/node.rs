@@ -1,5 +1,7 @@
 //! Starts and stops a node.
 
+mod branches;
+
 use crate::{
     api_error::ApiError,
     client::{Access, Client},
@@ -20,12 +22,13 @@ use crate::{
         telemetry::{Metrics, Progress},
     },
     rpc::{self, Branch, Context, Guard, Shared, StateReader},
-    store::{Checkpoints, Revert, RocksStore, Syncs},
+    store::{Checkpoints, RocksStore, Syncs},
     system::connections::listen,
 };
-use futures::future::OptionFuture;
+use branches::Branches;
+use futures::future::{FutureExt, OptionFuture};
 use prometheus_client::registry::Registry;
-use std::{net::SocketAddr, pin::pin, sync::Arc};
+use std::{net::SocketAddr, panic::AssertUnwindSafe, pin::pin, sync::Arc};
 use taonet_chain::Network;
 use taonet_consensus::{Config as ReplicaConfig, Control, Production, Store};
 use taonet_p2p::Address;
@@ -98,63 +101,6 @@ pub(crate) async fn run_with(
     }
 }
 
-/// Lets the driver move to a new branch, and tells the servers. Meanwhile the reads of clients wait, so that no answer
-/// mixes two branches.
-async fn begin_branch(
-    shared: &Shared,
-    filters: &ethereum::Filters,
-    branch: Branch,
-    request: impl FnOnce(oneshot::Sender<Result<(), Error>>) -> driver::Request,
-) -> Result<(), ApiError> {
-    shared.context.check_new_branch(branch.number)?;
-    let _reads = shared.reader.pause().await;
-    shared.context.ask(request).await?.map_err(|error| rpc::broken_checkpoint(&error))?;
-    shared.history.clear();
-    shared.context.neuron_links.forget_refusals();
-    filters.restart(branch.first_height);
-    shared.context.branch.send_replace(branch);
-    Ok(())
-}
-
-/// Carries out the reverts that clients ask for, and follows those of the peers. They are carried out here, one by one,
-/// so that a client that disconnects cannot interrupt one.
-async fn change_branches(
-    shared: Shared,
-    ethereum: Arc<ethereum::Endpoint>,
-    mut reverts: mpsc::Receiver<(Revert, oneshot::Sender<Result<(), ApiError>>)>,
-    mut later_branches: mpsc::Receiver<u32>,
-) {
-    loop {
-        tokio::select! {
-            biased;
-            Some((revert, reply)) = reverts.recv() => {
-                let branch = Branch { number: revert.branch, first_height: revert.checkpoint.head.height };
-                let request = |reply| driver::Request::Revert { revert: Box::new(revert), reply };
-                // The client may have disconnected.
-                let _ = reply.send(begin_branch(&shared, &ethereum.filters, branch, request).await);
-            }
-            Some(number) = later_branches.recv() => follow(&shared, &ethereum.filters, number).await,
-            else => return,
-        }
-    }
-}
-
-/// Follows the peers to the branch with this number, unless the node is there already.
-async fn follow(shared: &Shared, filters: &ethereum::Filters, number: u32) {
-    if number <= shared.context.network().branch {
-        return;
-    }
-    tracing::warn!(
-        "the network was reverted without this node, which now fetches the chain of branch {number}"
-    );
-    let genesis = Box::new(shared.context.genesis.clone());
-    let branch = Branch { number, first_height: genesis.height };
-    let request = |reply| driver::Request::Follow { genesis, branch: number, reply };
-    if let Err(error) = begin_branch(shared, filters, branch, request).await {
-        tracing::error!("cannot move to branch {number}: {}", error.sentence);
-    }
-}
-
 /// Returns a future that resolves when the process receives SIGTERM or SIGINT.
 pub(crate) fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
     let listen = |kind| signal(kind).map_err(|source| Error::System { doing: "watch for signals", source });
@@ -187,7 +133,8 @@ pub(crate) async fn start(
 
     let (requests, received_requests) = mpsc::channel(MAX_WAITING_REQUESTS);
     let (published, progress) = watch::channel(Progress::default());
-    let ((revert, reverts), (follow, later_branches)) = (mpsc::channel(1), mpsc::channel(1));
+    let (branch_requests, received_branch_requests) = mpsc::channel(1);
+    let (follow, branches_to_follow) = mpsc::channel(1);
     let context = Arc::new(Context {
         name: config.settings.name.clone(),
         node: config.key.account(),
@@ -202,7 +149,7 @@ pub(crate) async fn start(
         refusals: Arc::new(Refusals::at_start(store.head().height, &config.genesis)),
         calls: Default::default(),
         checkpoints: Checkpoints::of(&config.dir),
-        reverts: revert,
+        branch_requests,
         progress,
         team: Roster::new(&config.dir, &team),
     });
@@ -216,19 +163,39 @@ pub(crate) async fn start(
     let parts = (store, peers, monitor.observer());
     let driving = drive(&config, &context, parts, (received_requests, published), follow, syncs).await?;
     tracing::info!("node {} serves clients on {address}", context.name);
+    let to_driver = context.requests.clone();
     let shared = Shared { context, reader, history: Arc::default() };
     let ethereum = Arc::new(ethereum::Endpoint::new(shared.clone()));
     let serving =
         serve(ports, shared.clone(), Arc::clone(&ethereum), peer_addresses.clone(), monitor.routes());
-    let reverting = change_branches(shared, ethereum, reverts, later_branches);
-    let server = tokio::spawn(async move {
+    let branching = Branches { shared, ethereum }.run(received_branch_requests, branches_to_follow);
+    let services = async move {
         tokio::select! {
             () = serving => {}
-            () = reverting => {}
-            () = monitor.keep_log() => {}
+            () = branching => {}
+            () = keep_describing(monitor.keep_log()) => {}
         }
-    });
+    };
+    let server = tokio::spawn(stop_node_after_panic(services, to_driver));
     Ok(Handle { address, access, peer_addresses, driving, server, substrate, joined })
+}
+
+/// Runs work that only describes the network. If it panics, the node goes on without it. Never ends.
+async fn keep_describing(work: impl Future<Output = ()>) {
+    if AssertUnwindSafe(work).catch_unwind().await.is_err() {
+        tracing::error!(
+            "cannot log the network's health any more; this is a bug: report it with the lines above"
+        );
+    }
+    std::future::pending().await
+}
+
+/// Runs the services of a node. If they panic, the node stops, because nobody could query or revert it any more.
+async fn stop_node_after_panic(services: impl Future<Output = ()>, driver: mpsc::Sender<driver::Request>) {
+    if let Err(reason) = AssertUnwindSafe(services).catch_unwind().await {
+        // The driver may have ended already.
+        let _ = driver.send(driver::Request::Fail(driver::panic_error(reason))).await;
+    }
 }
 
 /// Starts a driver, and waits until its replica is open.
@@ -240,6 +207,9 @@ async fn drive(
     follow: mpsc::Sender<u32>,
     syncs: Syncs,
 ) -> Result<Driving, Error> {
+    let is_shared = context.team.has_visitors || context.team.is_joined;
+    let rejoin = driver::Rejoin::new(&config.dir, &network, is_shared, follow, syncs)?;
+
     let is_new = take_never_signed(&config.dir, syncs).map_err(|error| {
         let remedy = "make the node's directory writable for this user";
         Error::config(&config.dir.join(NEVER_SIGNED), error, remedy)
@@ -252,11 +222,10 @@ async fn drive(
         trust: config.settings.trust.map(|TrustedBlock { height, id }| (height, id)),
         chunk_bytes: config.settings.storage.chunk_mib.saturating_mul(1 << 20),
     };
-    let is_shared = context.team.has_visitors || context.team.is_joined;
     let ((stop, stopping), (opened, ready)) = (oneshot::channel(), oneshot::channel());
     let mut ended = driver::spawn(driver::Parts {
         replica,
-        rejoin: driver::Rejoin::new(&config.dir, &network, is_shared, follow),
+        rejoin,
         store,
         network,
         requests,
@@ -401,5 +370,28 @@ impl Handle {
         let result = self.driving.ended.await;
         let _ = self.server.await;
         result.unwrap_or_else(|_| Err(Error::Internal("the driver ended without a result".into())))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::operations::telemetry::contained;
+
+    #[tokio::test]
+    async fn a_panic_of_the_services_stops_the_driver() {
+        let (to_driver, mut requests) = mpsc::channel(1);
+        stop_node_after_panic(async { panic!("in the API") }, to_driver).await;
+
+        let Some(driver::Request::Fail(error)) = requests.recv().await else {
+            panic!("the driver was not told")
+        };
+        assert!(error.to_string().contains("in the API"), "{error}");
+    }
+
+    #[test]
+    fn a_panic_in_work_that_only_describes_ends_nothing() {
+        assert_eq!(keep_describing(async { panic!("in the health log") }).now_or_never(), None);
+        contained("count", || panic!("in a metric"));
     }
 }

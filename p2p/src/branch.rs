@@ -6,17 +6,19 @@
 //!    gossip. On branch 0 there is no such prefix.
 //! 2. A message of another branch is dropped. It is no violation, because nodes do not revert at the same moment. It
 //!    counts as useless, unless an authority sent it.
-//! 3. A direct message of a later branch is reported, because the node may have missed a revert or lost its database.
+//! 3. A status of another branch is reported, because the node may have missed a revert or lost its database.
 
 use crate::{Event, messages::BodyCache, metrics::Violation, swarm_loop::SwarmLoop};
 use libp2p::PeerId;
-use taonet_consensus::Lane;
+use taonet_consensus::{Lane, Message};
 use tokio::time::Instant;
 
 /// The first byte of the prefix. No payload and no message begins with it.
 const TAG: u8 = 0xb7;
 /// The length of the prefix: the tag and a `u32`.
 pub(crate) const PREFIX_BYTES: usize = 5;
+/// A longer message is no status, and is not worth decoding.
+const MAX_STATUS_BYTES: usize = 128;
 
 impl SwarmLoop {
     /// Moves to another branch, and forgets the messages of the old one.
@@ -52,13 +54,17 @@ impl SwarmLoop {
         None
     }
 
-    /// Rule 3.
-    pub(crate) fn report_later_branch(&self, peer: &PeerId, bytes: &[u8]) {
-        let (branch, _) = split(bytes);
-        if branch > self.branch
+    /// Tells the node if these bytes are the status of a peer on another branch.
+    pub(crate) fn report_other_branch(&self, peer: &PeerId, bytes: &[u8]) {
+        let (branch, message) = split(bytes);
+        if branch == self.branch || message.len() > MAX_STATUS_BYTES {
+            return;
+        }
+
+        if let Ok(Message::Status(_)) = Message::decode(message)
             && let Some(node) = self.peers.node(peer)
         {
-            self.events.push(Lane::Agreement, Event::LaterBranch { node, branch }, 0);
+            self.events.push(Lane::Agreement, Event::OtherBranch { node, branch }, 0);
         }
     }
 }

@@ -234,7 +234,7 @@ impl SwarmLoop {
                 Response::Received
             }
             Request::Message(bytes) => {
-                self.report_later_branch(&peer, &bytes);
+                self.report_other_branch(&peer, &bytes);
                 let Some(bytes) = self.of_our_branch(peer, &bytes) else { return Response::Received };
                 match codec::read_message(bytes) {
                     // Transactions must come by gossip. A directly sent transaction would not be forwarded, so it could

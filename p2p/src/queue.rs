@@ -46,9 +46,9 @@ pub enum Event {
     /// The network is on the branch that the node named. Earlier events that were still waiting are lost, and earlier
     /// messages need no verdict.
     Branch,
-    /// A message was dropped because its sender is on this branch, which is later than the node's.
+    /// A peer's status was dropped, because the peer is on this branch and the node is not.
     #[doc(hidden)]
-    LaterBranch { node: NodeId, branch: u32 },
+    OtherBranch { node: NodeId, branch: u32 },
 }
 
 /// The id of a message that came by gossip, or of a transaction that a peer sent again. The transactions of a batch

@@ -13,6 +13,9 @@ copy=${TMPDIR:-/tmp}/taonet-mutations
 only=${1:-}
 rules=consensus/src/tendermint/rules.rs
 rejoin=consensus/src/replica/rejoin.rs
+signing=consensus/src/replica/signing.rs
+surroundings=consensus/src/replica/surroundings.rs
+joining=consensus/src/tendermint/joining.rs
 wal=consensus/src/replica/wal.rs
 
 mutations() {
@@ -21,14 +24,14 @@ no log replay after a crash%$wal%wal.into_iter().for_each(|entry| self.handle_wa
 log without timeouts%consensus/src/replica.rs%self.append_to_wal_and_handle(WalEntry::Timeout { round, step });%self.feed(crate::tendermint::Input::Timeout { round, step });
 nothing synced before it is sent%$wal%self.must_sync = true;%self.must_sync = false;
 a damaged log is read%consensus/src/store.rs%WalEntry::Vote(vote) => vote.height == height .*,%WalEntry::Vote(_) => true,
-wiped nodes vote at once%consensus/src/replica.rs%!chain.is_new() \&\& %
-ignore the lock (L23)%$rules%self.locked.is_none_or(|(_, locked)| locked == value);%true;
-never lock (L38)%$rules%self.locked = Some((self.round, value));%
+wiped nodes vote at once%$wal%!self.chain.is_new() \&\& %
+ignore the lock (L23)%$rules%self.locked.is_none_or(|lock| lock.value == Some(value));%true;
+never lock (L38)%$rules%self.locked = Some(Lock { round: self.round, value: Some(value) });%
 quorum is a bare majority%chain/src/authority.rs%power \* 3 > self.total() \* 2%power * 2 > self.total()
 no prevote timer (L34)%$rules%out.push(Output::Schedule { round: self.round, step: Step::Prevote });%
 no precommit timer (L47)%$rules%out.push(Output::Schedule { round: self.round, step: Step::Precommit });%
 no quorum inside a re-proposal%$rules%Some((valid.round, valid.polka.clone()))%Some((valid.round, Vec::new()))
-drop the round check (L29)%$rules%is_none_or(|(round, locked)| round <= valid_round || locked == value)%is_none_or(|(round, _)| round <= valid_round || round > 0 || value == value)
+drop the round check (L29)%$rules%lock.round <= valid_round || lock.value%lock.round <= valid_round || lock.round > 0 || lock.value
 no round skipping (L55)%$rules%(self.upon_higher_round(out)  *// L55%(false
 f + 1 becomes anyone (L55)%$rules%self.authorities.is_blocking(power)%self.authorities.is_blocking(power) || power > 0
 valid not updated in precommit (L42)%$rules%self.valid = Some(ValidValue { round: self.round, value, polka: votes });%if self.valid.is_none() { self.valid = Some(ValidValue { round: self.round, value, polka: votes }); }
@@ -39,7 +42,21 @@ certificates give no evidence%consensus/src/replica/sync.rs%evidence.into_iter()
 new nodes watch like wiped ones%$rejoin%self.config.trust_empty || begins_alone%begins_alone
 lost nodes are witnesses%consensus/src/replica/recall.rs%if answer.remembers {%if true {
 a wiped node votes one height early%$rejoin%height < self.height());%height <= self.height());
-a lost quorum asks no follower%$rejoin%needed.extend(self.configured_peers().filter(|_| is_quorum_lost));%needed.extend(None::<NodeId>);
+a lost quorum resumes by itself%$rejoin%if self.lacks_witnesses() {%if false {
+a lost quorum ignores guests%$surroundings%self.trusts(peer) || self.searches_for_chain()%self.trusts(peer)
+no abstention from reached rounds%$rejoin%.map(|answer| answer.unreached_round)%.map(|_| 1)
+abstaining nodes sign%$joining%self.abstention(me) <= Some(self.round)%self.abstention(me) <= Some(u32::MAX)
+abstentions count for no timer%$joining%self.has_passed(kind) \&\& self.round < \*\*below%self.has_passed(kind) \&\& **below == 0
+locks are not inherited%$joining%if locked > self.locked_round() {%if false {
+an inherited lock makes a witness%$signing%{ locked: Some(_), .. } => Some(SigningState::InheritedLock)%{ locked: Some(_), .. } => Some(SigningState::Voting)
+a shortened log goes unnoticed%$wal%if !self.reaches_last_signed(.wal) {%if false {
+every later branch is new%$signing%map_or(is_new_by_log, |last| branch > last.branch)%map_or(true, |_| is_new_by_log || branch > 0)
+lost nodes mine%consensus/src/replica/control.rs%self.signing_key().is_none() || %
+mining ignores a lost quorum%consensus/src/replica/control.rs% || self.has_lost_quorum()%
+mined blocks are served unsynced%consensus/src/replica/sync.rs%self.must_sync |= self.has_unsynced_blocks;%
+one peer makes a node drop its chain%$surroundings%if self.is_quorum(.settled) {%if !settled.is_empty() {
+nodes never go back to the only copy%$surroundings%self.is_blank() \&\& is_latest_copy%false \&\& is_latest_copy
+old certificates are refused%consensus/src/replica/branches.rs%present.branch > 0 \&\& began_empty%present.branch > 0 \&\& !began_empty
 early proposals are held against peers%consensus/src/replica/messages.rs%Err(Misbehavior::Proposal) if is_consistent(.proposed) => {}%
 LIST
 }

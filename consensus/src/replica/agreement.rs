@@ -1,8 +1,10 @@
 //! The height in progress: carries out what [`Agreement`] requests, and commits the decided block.
 
-use super::{Chain, Replica};
+use super::{
+    Chain, Replica,
+    signing::{LogChecksum, SigningState},
+};
 use crate::{
-    double_sign_guard::DoubleSignGuard,
     interface::{Committed, Outgoing, Timer},
     message::{Message, ProposedBlock},
     store::{Store, WalEntry},
@@ -105,14 +107,16 @@ impl<S: Store> Replica<S> {
             Output::Build { round } => self.current.to_build = Some(round),
             Output::Propose { round, value, justification } => {
                 let block = self.current.block(&value)?.clone();
-                let (key, place) = (&self.config.key, (self.height(), round));
+                let key = self.signing_key()?;
+                let place = (self.height(), round);
                 let proposal = Proposal::sign(key, &self.config.network, place, value, justification);
                 let proposed = ProposedBlock { proposal: proposal.clone(), block };
                 self.broadcast_after_wal_sync(Message::Proposal(Box::new(proposed)));
                 return Some(Input::Proposal(proposal, Validity::Valid));
             }
             Output::Vote { round, kind, value } => {
-                let (key, place) = (&self.config.key, (self.height(), round, kind));
+                let key = self.signing_key()?;
+                let place = (self.height(), round, kind);
                 let vote = Vote::sign(key, &self.config.network, place, value);
                 self.broadcast_after_wal_sync(Message::Vote(vote.clone()));
                 return Some(Input::Vote(vote));
@@ -217,11 +221,12 @@ impl<S: Store> Replica<S> {
     pub(super) fn commit(&mut self, value: BlockId) {
         let received = self.current.certificate.take();
         let is_received = received.is_some();
-        // Neither lookup can fail: the agreement decides a block only if this node has the block and a certificate.
         let certificate = received.or_else(|| self.current.agreement.certificate());
         let candidate = self.current.blocks.remove(&value);
         let (Some(Candidate { block, result, .. }), Some(certificate)) = (candidate, certificate) else {
-            return;
+            // The agreement decides a block only if this node has the block and a certificate, so this is a bug. The
+            // height would never end, and nobody would know why.
+            return self.halt(taonet_chain::Error::OtherBlock);
         };
         if self.config.trust.is_some_and(|(height, id)| height == self.height() && id != value) {
             return self.halt(taonet_chain::Error::NotTrusted);
@@ -238,6 +243,7 @@ impl<S: Store> Replica<S> {
         // A series of received or mined blocks is synced to disk only once, at the end. Blocks lost in a crash can be
         // requested or mined again.
         self.must_sync |= self.received.is_none() && !self.mining;
+        self.has_unsynced_blocks = true;
         self.chain.tree.apply(outcome.delta);
         let committed = Arc::new(Committed {
             block,
@@ -266,7 +272,9 @@ impl<S: Store> Replica<S> {
         is_received: bool,
     ) {
         self.chain.head = head;
-        self.guard = if log.is_empty() { DoubleSignGuard::MayVote } else { DoubleSignGuard::Observing };
+        let has_recovered = log.is_empty() && !self.has_whole_log();
+        self.signing = if log.is_empty() { SigningState::Voting } else { SigningState::Lost };
+        self.wal_checksum = LogChecksum::of(&log);
         self.backoff.on_new_height();
         let height = self.chain.next_height();
         self.mempool.settle(settled.into_iter().flat_map(|block| &block.transactions), height);
@@ -276,9 +284,12 @@ impl<S: Store> Replica<S> {
         if is_received {
             self.follow_chain_clock();
         }
-        let agreement = self.chain.agreement(self.guard.is_open().then_some(self.me));
+        let agreement = self.chain.agreement(self.signing.may_sign().then_some(self.me));
         self.current = CurrentHeight::new(agreement, self.now);
         self.replay_wal(log);
+        if has_recovered {
+            self.announce_recovery();
+        }
         if !self.mining {
             self.await_start();
         }

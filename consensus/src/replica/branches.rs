@@ -1,6 +1,6 @@
 //! Finds the branch on which a certificate was signed.
 //!
-//! A revert of a development network begins a new branch, but the blocks up to the checkpoint keep their certificates.
+//! A revert, or the recovery from a lost quorum, begins a new branch. The blocks before it keep their certificates.
 //! A node that fetches the chain from its beginning must therefore accept certificates of earlier branches. Every other
 //! node has those blocks, and accepts only the present branch, so that no peer can bring a reverted block back.
 
@@ -50,7 +50,7 @@ impl<S: Store> Replica<S> {
     /// The branches that this node accepts now. `last` is tried first.
     pub(super) fn branches(&self, last: u32) -> Branches {
         let present = self.config.network;
-        let began_empty = !self.guard.is_open() || self.config.trust_empty;
+        let began_empty = !self.signing.may_sign() || self.config.trust_empty;
         Branches { present, last: (present.branch > 0 && began_empty).then_some(last) }
     }
 }

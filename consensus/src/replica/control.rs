@@ -13,9 +13,9 @@
 //! 3. *Mining.* A node is *held* while manual production does not permit the next height. A held node that has the keys
 //!    of a quorum can *mine*: it builds block after block at full speed. Mined blocks are executed normally, have
 //!    timestamps one slot apart, and are signed by a quorum. Other nodes therefore cannot tell them from ordinary
-//!    blocks. The store is synced only after the last block. When a held node fetches blocks from an authority, it
-//!    checks only the last certificate of each response. This is enough because the last block's hash covers the
-//!    earlier blocks. The node still executes every block.
+//!    blocks. The store is synced only after the last block, or when a peer fetches blocks. When a held node fetches
+//!    blocks from an authority, it checks only the last certificate of each response. This is enough because the last
+//!    block's hash covers the earlier blocks. The node still executes every block.
 //! 4. The settings are stored and survive a crash. These rules apply only if the genesis marks the network as a
 //!    development network. Other networks use the system time. A node that was away gets the settings from its peers
 //!    (`settings.rs`).
@@ -50,7 +50,7 @@ impl<S: Store> Replica<S> {
     pub(super) fn may_start(&self) -> bool {
         match self.control.production {
             // An observer may not know the mode yet.
-            _ if !self.guard.is_open() => self.has_messages(),
+            _ if !self.signing.may_sign() => self.has_messages(),
             Production::Interval => true,
             Production::Manual { horizon } => self.height() <= horizon,
             Production::Instant => {
@@ -129,6 +129,12 @@ impl<S: Store> Replica<S> {
         if !settings(&self.chain.store).dev {
             return Err(Error::NotDevelopment);
         }
+
+        // Mining signs for a whole quorum, so neither this node nor a quorum may have forgotten what it has signed.
+        if self.signing_key().is_none() || self.has_lost_quorum() {
+            return Err(Error::NoQuorum);
+        }
+
         let agreement = &self.current.agreement;
         let has_key = |id: &&AccountId| keys.iter().any(|key| key.account() == **id);
         // An authority with a key of its own may not have heard yet that the network is held. It cannot decide a block

@@ -9,76 +9,116 @@ use crate::{
     tendermint::Step,
     timing::Time,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-/// The question of a node that does not know what it has signed, and the answers of authorities and configured peers.
+/// The question of a node that does not know what it has signed, and the answers that it has got.
 #[derive(Debug, Default)]
 pub(super) struct Recall {
     /// When the node started. An answer repeats it, so that no answer to an earlier run of the node counts.
-    asked: Time,
+    pub(super) asked: Time,
     /// The latest answer of each node.
     pub(super) latest: BTreeMap<NodeId, Recollection>,
     /// The lowest height at which each node has answered that it has its log.
     pub(super) witnesses: BTreeMap<NodeId, u64>,
+    /// The connected peers that have asked the same question, and have not recovered since.
+    recovering: BTreeSet<NodeId>,
 }
 
 impl Recall {
     pub(super) fn new(asked: Time) -> Recall {
         Recall { asked, ..Recall::default() }
     }
+
+    pub(super) fn on_disconnected(&mut self, peer: &NodeId) {
+        self.recovering.remove(peer);
+    }
 }
 
 impl<S: Store> Replica<S> {
     pub(super) fn ask_to_recall(&mut self, peer: NodeId) {
-        if !self.guard.is_open() && self.trusts(&peer) {
+        if !self.has_whole_log() {
             self.send(peer, Message::Recall { asked: self.recall.asked });
+        }
+    }
+
+    /// Whether a node is known to be without its log.
+    pub(super) fn is_recovering(&self, node: &NodeId) -> bool {
+        if *node == self.me { !self.has_whole_log() } else { self.recall.recovering.contains(node) }
+    }
+
+    /// Tells the peers that this node has its log again, with an answer for which they have not asked.
+    pub(super) fn announce_recovery(&mut self) {
+        let answer = self.recollection(self.recall.asked);
+        let peers: Vec<NodeId> = self.peers.ids().collect();
+
+        for peer in peers {
+            self.send(peer, Message::Recollection(answer));
         }
     }
 
     pub(super) fn on_recall(&mut self, from: NodeId, asked: Time) -> Acceptance {
         // The answer cannot tell what the peer has signed for the next height, so it may sign there again.
         self.next.forget(&from);
+        if self.peers.contains(&from) {
+            self.recall.recovering.insert(from);
+        }
+
         if !self.peers.allows(&from, self.now) {
             return Acceptance::Ignore;
         }
+        self.respond(from, Message::Recollection(self.recollection(asked)));
+        Acceptance::Accept
+    }
+
+    fn recollection(&self, asked: Time) -> Recollection {
         let agreement = &self.current.agreement;
-        let answer = Recollection {
+
+        Recollection {
             asked,
             height: agreement.height(),
-            remembers: self.guard.is_open(),
+            remembers: self.has_whole_log(),
             round: (agreement.step() != Step::Waiting).then_some(agreement.round()),
             unreached_round: agreement.unreached_round(),
             locked_round: agreement.locked_round(),
             settings: self.own_settings(),
-        };
-        self.respond(from, Message::Recollection(answer));
-        Acceptance::Accept
+        }
     }
 
     pub(super) fn on_recollection(&mut self, from: NodeId, mut answer: Recollection) -> Acceptance {
         if answer.is_of_old_node() {
-            let Some(status) = self.peers.heights().find(|(peer, _)| *peer == from) else {
+            let Some((_, height)) = self.peers.heights().find(|(peer, _)| *peer == from) else {
                 return Acceptance::Ignore;
             };
-            answer.height = status.1;
+            answer.height = height;
         }
-        if answer.asked != self.recall.asked || !self.trusts(&from) {
-            return Acceptance::Ignore;
+
+        let has_recovered = answer.remembers && self.recall.recovering.remove(&from);
+        if answer.asked != self.recall.asked {
+            return if has_recovered { Acceptance::Accept } else { Acceptance::Ignore };
         }
+
         if let Some(settings) = answer.settings {
             self.on_settings(from, settings);
         }
+        if self.accepts_answer_from(&from) {
+            self.keep_answer(from, answer);
+            self.rejoin();
+        }
+        Acceptance::Accept
+    }
+
+    fn keep_answer(&mut self, from: NodeId, answer: Recollection) {
+        // Former authorities are dropped, so that the maps stay small.
         let mut recall = std::mem::take(&mut self.recall);
-        recall.latest.retain(|peer, _| self.trusts(peer));
-        recall.witnesses.retain(|peer, _| self.trusts(peer));
+        recall.latest.retain(|peer, _| self.accepts_answer_from(peer));
+        recall.witnesses.retain(|peer, _| self.accepts_answer_from(peer));
+
         recall.latest.insert(from, answer);
         if answer.remembers {
             let lowest = recall.witnesses.entry(from).or_insert(answer.height);
             *lowest = answer.height.min(*lowest);
         }
         self.recall = recall;
-        self.rejoin();
-        Acceptance::Accept
     }
 
     /// A node's answer about the height in progress. An old authority has none, because it does not tell its lock.
@@ -89,7 +129,7 @@ impl<S: Store> Replica<S> {
 
     /// Whether a node has not answered about the height in progress, and nothing suggests that it will.
     pub(super) fn is_silent(&self, node: &NodeId) -> bool {
-        let answers = self.recall.latest.contains_key(node) && self.peers.ids().any(|peer| peer == *node);
+        let answers = self.recall.latest.contains_key(node) && self.peers.contains(node);
         !answers && self.level_answer(node).is_none()
     }
 

@@ -51,10 +51,10 @@ impl Following {
 impl<S: Store> Replica<S> {
     /// Finds out what the store knows, once the log has been replayed.
     pub(super) fn load_settings(&mut self) {
-        let is_set = self.guard.is_open() && self.control != Control::default();
+        let is_set = self.signing.may_sign() && self.control != Control::default();
         let changed = self.chain.store.production_changed().max(if is_set { LONG_AGO } else { 0 });
         self.following =
-            Following { changed, has_clock: changed > 0 || self.guard.is_open(), ..Following::default() };
+            Following { changed, has_clock: changed > 0 || self.signing.may_sign(), ..Following::default() };
     }
 
     /// Sets the mode on a command.
@@ -77,7 +77,7 @@ impl<S: Store> Replica<S> {
     }
 
     fn lacks_settings(&self) -> bool {
-        !self.following.has_clock && !self.guard.is_open() && settings(&self.chain.store).dev
+        !self.following.has_clock && !self.signing.may_sign() && settings(&self.chain.store).dev
     }
 
     pub(super) fn own_settings(&self) -> Option<Settings> {
@@ -102,7 +102,7 @@ impl<S: Store> Replica<S> {
     }
 
     pub(super) fn on_settings(&mut self, from: NodeId, theirs: Settings) -> Acceptance {
-        if !self.trusts(&from) || !settings(&self.chain.store).dev {
+        if !self.listens_to(&from) || !settings(&self.chain.store).dev {
             return Acceptance::Ignore;
         }
         let (is_first, changed) = (self.lacks_settings(), theirs.changed.max(LONG_AGO));

@@ -59,12 +59,20 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    pub(super) fn remove_peer(&mut self, peer: &NodeId) {
+        self.peers.remove(peer);
+        self.peer_branches.remove(peer);
+        self.recall.on_disconnected(peer);
+    }
+
     pub(super) fn on_status(&mut self, from: NodeId, status: Status) -> Acceptance {
         if status.network != self.config.network {
             return Acceptance::Reject(Misbehavior::OtherNetwork);
         }
+        self.note_branch(from, status.network.branch);
+
         // Blocks are only fetched from a peer whose status says that it has them.
-        if status.height > self.height() && self.is_visitor(&from) {
+        if status.height > self.height() && !self.accepts_blocks_from(&from) {
             return Acceptance::Ignore;
         }
         self.peers.set_status(&from, status);
@@ -83,6 +91,11 @@ impl<S: Store> Replica<S> {
     }
 
     fn send_status(&mut self, to: NodeId) {
+        // A status would draw peers to this node's branch, although there may be no chain on it.
+        if self.is_blank() {
+            return;
+        }
+
         let status = status_of(self.config.network, &self.current.agreement);
         self.respond(to, Message::Status(status));
     }
@@ -131,6 +144,8 @@ impl<S: Store> Replica<S> {
             let reads_block = matches!(request, Message::FetchAuthoritySetChanges(_));
             let trusted = self.config.trust.map(|(height, _)| height);
             if let Some(response) = self.chain.respond(request, self.restore.is_some(), trusted) {
+                // After a power failure, this node would mine other blocks in the place of those that it has lost.
+                self.must_sync |= self.has_unsynced_blocks;
                 self.respond(from, response);
             }
             if reads_block {
@@ -374,9 +389,9 @@ impl<S: Store> Chain<S> {
         manifest.has_valid_hashes().then_some((manifest, differences))
     }
 
-    /// The header of a stored block, with the authorities of the next height.
+    /// A stored header, with the authorities of the next height.
     fn change_at(&self, height: u64) -> Option<AuthoritySetChange> {
-        let certified = (&self.store.block(height)?).into();
+        let certified = self.certified_header(height)?;
         Some(AuthoritySetChange {
             certified,
             authorities: self.store.last_authority_set_change(height)?.authorities,

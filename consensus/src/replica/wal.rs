@@ -8,10 +8,12 @@
 //! 3. On startup, a node replays its WAL. The replica is deterministic, so it reaches the state that it had before the
 //!    crash, and signs the same messages again.
 
-use super::{Chain, Replica};
+use super::{
+    Chain, Replica,
+    signing::{LogChecksum, SigningState},
+};
 use crate::{
     Error,
-    double_sign_guard::DoubleSignGuard,
     interface::Outgoing,
     message::Message,
     store::{Store, WalEntry},
@@ -22,6 +24,7 @@ impl<S: Store> Replica<S> {
     /// Appends an input of the height in progress to the WAL, then handles it.
     pub(super) fn append_to_wal_and_handle(&mut self, entry: WalEntry) {
         self.chain.store.append_to_wal(&entry);
+        self.wal_checksum = self.wal_checksum.with(&entry);
         self.handle_wal_entry(entry);
     }
 
@@ -35,17 +38,47 @@ impl<S: Store> Replica<S> {
     pub(super) fn sync_wal_and_release(&mut self, out: &mut Vec<Outgoing>) {
         if std::mem::take(&mut self.must_sync) {
             self.chain.store.sync_wal();
+            self.has_unsynced_blocks = false;
+            self.advance_last_signed();
         }
         out.append(&mut self.outgoing);
     }
 
-    /// Replays the entries that were logged before a crash (rule 3).
+    /// Restores the state that the node had before it stopped, or finds that a part of the log is missing.
+    pub(super) fn recover_from_wal(&mut self, mut wal: Vec<WalEntry>) {
+        self.wal_checksum = LogChecksum::of(&wal);
+
+        // The node has signed things that this log does not know of.
+        if !self.reaches_last_signed(&wal) {
+            return self.append_to_wal_and_handle(WalEntry::Observing);
+        }
+
+        // Whatever precedes such a loss is void.
+        let lost_at = wal.iter().rposition(|entry| *entry == WalEntry::Observing);
+        wal.drain(..lost_at.unwrap_or(0));
+
+        // A log with none of these entries belongs to a node that has voted since the height began. At block 0,
+        // however, an empty log is also what a new database has.
+        let has_changed_state =
+            wal.iter().any(|entry| matches!(entry, WalEntry::Observing | WalEntry::Joined));
+        if !self.chain.is_new() && !has_changed_state {
+            self.signing = SigningState::Voting;
+            self.current.agreement.join(self.me);
+        }
+        self.replay_wal(wal);
+    }
+
+    /// Handles entries that are in the log already.
     pub(super) fn replay_wal(&mut self, wal: Vec<WalEntry>) {
         wal.into_iter().for_each(|entry| self.handle_wal_entry(entry));
     }
 
     /// Handles an entry that is either new or being replayed.
     fn handle_wal_entry(&mut self, entry: WalEntry) {
+        if let Some(state) = SigningState::begun_by(&entry, self.me) {
+            self.signing = state;
+        }
+
         match entry {
             WalEntry::Observing => {}
             WalEntry::Joined => self.join(0, None),
@@ -70,8 +103,11 @@ impl<S: Store> Replica<S> {
         // This entry must be durable. After a restart, `Config::trust_empty` may no longer be set. The node then relies
         // on this entry to know that it may vote.
         self.must_sync = true;
-        self.guard = DoubleSignGuard::MayVote;
         self.feed(Input::Join { me: self.me, round, locked });
+
+        if self.has_whole_log() {
+            self.announce_recovery();
+        }
     }
 }
 

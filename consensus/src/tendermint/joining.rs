@@ -1,8 +1,8 @@
 //! What the agreement does for an authority that has lost its log: abstentions, and joining in the middle of a height.
 //! The paper has neither. `replica/rejoin.rs` decides when they happen.
 
-use super::{Agreement, Output, Step};
-use taonet_chain::{AuthorityId, Hash, VoteKind};
+use super::{Agreement, Lock, Output, Step};
+use taonet_chain::{AuthorityId, VoteKind};
 
 impl Agreement {
     /// Lets an observer vote. The others may wait for its votes in the steps that it has passed, so it votes nil there.
@@ -14,10 +14,9 @@ impl Agreement {
         out: &mut Vec<Output>,
     ) {
         self.join(me);
-        self.has_inherited_lock = locked.is_some();
         if locked > self.locked_round() {
-            // No block has this id, so only L29 lets the node prevote for a block.
-            self.locked = locked.map(|round| (round, Hash::ZERO));
+            // Without a value, the node prevotes only for a block that has had a polka since that round (L29).
+            self.locked = locked.map(|round| Lock { round, value: None });
         }
         if round > self.round {
             return self.start_round(round, out);
@@ -62,11 +61,6 @@ impl Agreement {
 
     /// The round of this node's lock.
     pub(crate) fn locked_round(&self) -> Option<u32> {
-        self.locked.map(|(round, _)| round)
-    }
-
-    /// Whether this node has joined with the lock of another.
-    pub(crate) fn has_inherited_lock(&self) -> bool {
-        self.has_inherited_lock
+        self.locked.map(|lock| lock.round)
     }
 }

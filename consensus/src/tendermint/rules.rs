@@ -2,7 +2,7 @@
 //! that algorithm. The method `fire` tries the clauses in a fixed order. As in the paper, `2f + 1` means more than two
 //! thirds of the power, and `f + 1` means more than one third. A *polka* is `2f + 1` prevotes for the same value.
 
-use super::{Agreement, Output, Step, ValidValue, Validity, Window};
+use super::{Agreement, Lock, Output, Step, ValidValue, Validity, Window};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{BlockId, Vote, VoteKind};
 
@@ -85,13 +85,13 @@ impl Agreement {
 
     // L23: the prevote for a block that is proposed for the first time.
     fn vote_on_new(&self, value: BlockId, validity: Validity) -> Option<BlockId> {
-        let free = self.locked.is_none_or(|(_, locked)| locked == value);
+        let free = self.locked.is_none_or(|lock| lock.value == Some(value));
         (validity == Validity::Valid && free).then_some(value) // L24, L26
     }
 
     // L29: the prevote for a block that had a polka in `valid_round`.
     fn vote_on_old(&self, valid_round: u32, value: BlockId, validity: Validity) -> Option<BlockId> {
-        let free = self.locked.is_none_or(|(round, locked)| round <= valid_round || locked == value);
+        let free = self.locked.is_none_or(|lock| lock.round <= valid_round || lock.value == Some(value));
         (validity != Validity::Invalid && free).then_some(value) // L30, L32
     }
 
@@ -131,7 +131,7 @@ impl Agreement {
             .collect();
         round.polka_seen = true;
         if self.step == Step::Prevote {
-            self.locked = Some((self.round, value)); // L38, L39
+            self.locked = Some(Lock { round: self.round, value: Some(value) }); // L38, L39
             self.precommit(Some(value), out); // L40, L41
         }
         self.valid = Some(ValidValue { round: self.round, value, polka: votes }); // L42, L43

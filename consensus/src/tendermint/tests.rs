@@ -117,7 +117,7 @@ impl Node {
 /// A node that locked on A in round 0 and is now in round 1.
 fn locked_on_a() -> Node {
     let node = Node::started(3).given([new(0, A), prevote(0, 0, Some(A)), prevote(1, 0, Some(A))]);
-    assert_eq!(node.agreement.locked, Some((0, A)));
+    assert_eq!(node.agreement.locked, Some(Lock { round: 0, value: Some(A) }));
     node.given([timeout(0, Step::Precommit)])
 }
 
@@ -197,7 +197,7 @@ fn l28_refuses_when_lock_is_newer() {
         prevote(1, 1, Some(A)),
         timeout(1, Step::Precommit),
     ]);
-    assert_eq!(node.agreement.locked, Some((1, A)));
+    assert_eq!(node.agreement.locked, Some(Lock { round: 1, value: Some(A) }));
     assert_eq!(node.when(again(2, B, 0)), [prevoted(2, None)]);
 }
 
@@ -294,7 +294,7 @@ fn l34_applies_only_after_our_own_prevote() {
 fn l36_a_polka_locks_and_precommits() {
     let mut node = Node::started(3).given([new(0, A), prevote(0, 0, Some(A))]);
     assert_eq!(node.when(prevote(1, 0, Some(A))), [precommitted(0, Some(A))]);
-    assert_eq!(node.agreement.locked, Some((0, A)));
+    assert_eq!(node.agreement.locked, Some(Lock { round: 0, value: Some(A) }));
     assert_eq!(node.agreement.valid.as_ref().map(|valid| (valid.round, valid.value)), Some((0, A)));
 }
 
@@ -525,7 +525,7 @@ fn old_rounds_are_forgotten_and_the_lock_is_not() {
     for round in 1..40 {
         node.when(timeout(round, Step::Precommit));
     }
-    assert_eq!(node.agreement.locked, Some((0, A)));
+    assert_eq!(node.agreement.locked, Some(Lock { round: 0, value: Some(A) }));
     assert_eq!(node.agreement.votes(0, VoteKind::Prevote).count(), 0);
     let later = node.given([new(40, B)]);
     assert_eq!(later.agreement.votes(40, VoteKind::Prevote).filter(|vote| vote.value.is_none()).count(), 1);

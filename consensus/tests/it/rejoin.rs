@@ -1,7 +1,7 @@
 //! Nodes that were away: lost disks in small networks, and transactions that no authority has.
 //!
 //! The simulator checks every signed message, also those that never arrive, so no test here passes if a node signs
-//! twice. If a quorum is lost, it checks those that a disk still holds, and all heights that have a block.
+//! twice.
 
 use crate::{
     calm,
@@ -9,7 +9,7 @@ use crate::{
     sim::{Link, Options, Random, Violation, World, storm},
 };
 use taonet_chain::{Authority, ledger::accounts};
-use taonet_consensus::{Rejoining, Replica, snapshot::LIFE};
+use taonet_consensus::{Rejoining, Replica, Store, WalEntry, snapshot::LIFE};
 
 /// Time enough for any recovery.
 pub(crate) const LONG_MS: u64 = 120_000;
@@ -82,21 +82,38 @@ fn lose_every_set(link: Link) {
     assert!(failures.is_empty(), "{failures:#?}");
 }
 
-/// Whether the longest chain that is left goes on and all nodes may vote, or all authorities say that none is left.
+/// Whether the longest chain that is left goes on, and all nodes may vote. A lost quorum must first wait for the
+/// operator.
 fn comes_back(options: Options, seed: u64, lost: &[usize]) -> Result<bool, Violation> {
     let authorities = options.genesis.authorities.len();
     let mut world = World::new(options, seed)?;
     assert!(world.run_to_height(5, LONG_MS)?);
     world.run_for(Random::new(seed).below(600))?;
     lose(&mut world, lost)?;
-    if lost.len() == world.len() {
-        world.run_for(5_000)?;
-        let is_gone = |node| rejoining(&world, node) == Some(Rejoining::ChainIsGone);
-        return Ok(world.highest() == 0 && (0..authorities).all(is_gone));
+
+    let lost_authorities: Vec<usize> = lost.iter().copied().filter(|node| *node < authorities).collect();
+    if lost_authorities.len() * 3 > authorities * 2 {
+        if !waits_for_operator(&mut world, &lost_authorities)? {
+            return Ok(false);
+        }
+        world.resume()?;
     }
-    let may_vote = |world: &World, node| world.replica(node).is_some_and(|replica| replica.guard().is_open());
+
     Ok(world.run_to_height(world.highest() + 3, LONG_MS)?
         && world.run_until(LONG_MS, |world| (0..world.len()).all(|node| may_vote(world, node)))?)
+}
+
+fn may_vote(world: &World, node: usize) -> bool {
+    world.replica(node).is_some_and(|replica| replica.guard().is_open())
+}
+
+/// Whether all nodes fetch the longest chain that is left, while the `lost` ones say that they wait.
+fn waits_for_operator(world: &mut World, lost: &[usize]) -> Result<bool, Violation> {
+    world.run_for(15_000)?;
+
+    let longest = (0..world.len()).map(|node| world.height(node)).max();
+    Ok((0..world.len()).all(|node| Some(world.height(node)) == longest)
+        && lost.iter().all(|node| rejoining(world, *node) == Some(Rejoining::QuorumLost)))
 }
 
 #[test]
@@ -124,6 +141,90 @@ fn a_lost_quorum_signs_at_no_height_that_a_survivor_has() -> Result<(), Violatio
         assert!(comes_back(calm(4).observers(1), seed, &[0, 1, 2, 3])?, "seed {seed}");
         assert!(comes_back(calm(7), seed, &[0, 1, 2, 3, 4, 5])?, "seed {seed}");
     }
+    Ok(())
+}
+
+/// No node of the owner has the guest among its peers, and only one of them can reach it.
+#[test]
+fn a_lost_quorum_waits_however_slowly_the_chain_of_a_guest_arrives() -> Result<(), Violation> {
+    let mut world = World::shared(calm(4).observers(1), 1, &[4])?;
+    assert!(world.run_to_height(20, LONG_MS)?);
+    world.rewire_all(|from, to| from == 4 || to == 4)?;
+    let height = world.height(4);
+
+    lose(&mut world, &[0, 1, 2, 3])?;
+    world.run_for(LONG_MS)?;
+    assert_eq!(world.height(0), 0);
+
+    world.rewire_all(|from, to| from.max(to) == 4 && from.min(to) > 0)?;
+    assert!(waits_for_operator(&mut world, &[0, 1, 2, 3])?);
+    assert_eq!(world.height(3), height);
+    world.resume()?;
+    assert!(goes_on(&mut world)?);
+    Ok(())
+}
+
+#[test]
+fn a_node_whose_disk_goes_back_in_time_contradicts_nothing() -> Result<(), Violation> {
+    for moment in 0..40 {
+        let mut world = World::new(calm(3).link(Link::delay(20, 5)), moment)?;
+        assert!(world.run_to_height(3, LONG_MS)?);
+        world.back_up(0);
+        world.run_for(25 * moment)?;
+
+        world.crash(0);
+        assert!(world.restore_backup(0));
+        world.start(0)?;
+        assert!(goes_on(&mut world)?, "moment {moment}");
+    }
+    Ok(())
+}
+
+/// Nodes 0 and 2 hear each other only through node 1. That is enough for blocks, but questions are not forwarded.
+#[test]
+fn an_operator_can_resume_a_chain_whose_lost_node_cannot_ask_all_others() -> Result<(), Violation> {
+    let mut world = World::new(calm(3).gossip(true), 1)?;
+    assert!(world.run_to_height(2, LONG_MS)?);
+    world.rewire_all(|from, to| matches!((from, to), (0, 2) | (2, 0)))?;
+    assert!(world.run_to_height(12, LONG_MS)?);
+
+    lose(&mut world, &[0])?;
+    world.run_for(20_000)?;
+    assert_eq!(rejoining(&world, 0), Some(Rejoining::WaitsFor(vec![world.id(2)])));
+    assert!((0..3).all(|node| world.replica(node).is_some_and(|replica| !replica.hears_voting_quorum())));
+
+    world.resume()?;
+    assert!(goes_on(&mut world)?);
+    Ok(())
+}
+
+/// The first of two nodes votes under the lock of the second, which then loses the locked block.
+#[test]
+fn a_node_with_an_inherited_lock_is_no_witness() -> Result<(), Violation> {
+    let has_inherited_lock = |world: &World| {
+        let log = world.replica(0).map(|replica| replica.store().read_wal()).unwrap_or_default();
+        log.iter().any(|entry| matches!(entry, WalEntry::Rejoined { locked: Some(_), .. }))
+    };
+
+    let mut inherited = 0;
+    for moment in 0..60 {
+        let mut world = World::new(calm(2).link(Link::delay(20, 5)), moment)?;
+        assert!(world.run_to_height(2, LONG_MS)?);
+        world.run_for(10 * moment)?;
+        lose(&mut world, &[0])?;
+        assert!(world.run_until(LONG_MS, |world| may_vote(world, 0) || has_inherited_lock(world))?);
+        if !has_inherited_lock(&world) {
+            continue;
+        }
+
+        inherited += 1;
+        assert!(!may_vote(&world, 0));
+        lose(&mut world, &[1])?;
+        assert!(waits_for_operator(&mut world, &[1])?, "moment {moment}");
+        world.resume()?;
+        assert!(goes_on(&mut world)?, "moment {moment}");
+    }
+    assert!(inherited > 0);
     Ok(())
 }
 
@@ -180,8 +281,10 @@ fn the_only_authority_takes_the_chain_from_a_follower() -> Result<(), Violation>
     world.crash(1);
     lose(&mut world, &[0])?;
     world.run_for(20_000)?;
-    assert_eq!((world.height(0), rejoining(&world, 0)), (0, Some(Rejoining::WaitsFor(vec![world.id(1)]))));
+    assert_eq!((world.height(0), rejoining(&world, 0)), (0, Some(Rejoining::QuorumLost)));
     world.start(1)?;
+    assert!(waits_for_operator(&mut world, &[0])?);
+    world.resume()?;
     assert!(goes_on(&mut world)?);
     Ok(())
 }

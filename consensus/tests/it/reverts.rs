@@ -96,9 +96,47 @@ fn a_node_that_fetched_a_reverted_chain_does_not_stay_on_it() -> Result<(), Viol
     Ok(())
 }
 
+/// The second node has followed the revert, but has no block yet when the first one loses its disk.
 #[test]
-fn storms_revert_and_lose_quorums() -> Result<(), Violation> {
-    let mut missing = vec![" revert ", " follow ", " no quorum "];
+fn nodes_without_blocks_go_back_to_the_branch_of_the_only_copy() -> Result<(), Violation> {
+    let mut world = World::shared(calm(2).observers(1).link(Link::delay(20, 0)), 6, &[2])?;
+    assert!(world.run_to_height(8, LONG_MS)?);
+    world.crash(2);
+    let height = world.height(2);
+    world.revert(2)?;
+
+    lose(&mut world, &[1])?;
+    assert!(world.run_until(LONG_MS, |world| world.is_on_branch(1))?);
+    lose(&mut world, &[0])?;
+    world.start(2)?;
+
+    assert!(world.run_until(LONG_MS, |world| (0..3).all(|node| world.height(node) == height))?);
+    world.resume()?;
+    assert!(go_on(&mut world, 3)?);
+    Ok(())
+}
+
+/// Outside development networks, an authority must not be able to lure a recovering node away from the others.
+#[test]
+fn on_mainnet_rules_a_lost_node_does_not_follow_a_minority() -> Result<(), Violation> {
+    let mut options = calm(4);
+    options.genesis.dev = false;
+    let mut world = World::new(options, 7)?;
+    assert!(world.run_to_height(3, LONG_MS)?);
+
+    (1..4).for_each(|node| world.crash(node));
+    world.revert(1)?;
+    (1..3).try_for_each(|node| world.start(node))?;
+    world.wipe(3);
+    world.start(3)?;
+
+    assert!(!world.run_until(30_000, |world| world.is_on_branch(3))?);
+    Ok(())
+}
+
+#[test]
+fn storms_have_every_kind_of_accident() -> Result<(), Violation> {
+    let mut missing = vec![" revert ", " follow ", " resume ", " backup ", " mine "];
     for seed in 0..40 {
         let (_, trace) = Storm { trace: usize::MAX, ..Storm::short(seed, 5) }.run_with_trace()?;
         missing.retain(|event| trace.iter().all(|line| !line.contains(event)));

@@ -92,7 +92,7 @@ impl Driver {
         if self.mining.is_some() {
             return Err(taonet_consensus::Error::InProgress.into());
         }
-        self.refuse_to_replace_chain()?;
+        self.check_may_mine()?;
         self.replica.check_mining(&DEVELOPMENT_KEYS)?;
         self.mining = Some(Mining::new(until, validators, progress, self.replica.store()));
         Ok(())

@@ -5,11 +5,12 @@
 //! A node that has a block writes the file [`HAS_BLOCKS`] beside its database. If it later has the file but no block,
 //! it has lost its chain. If there is also nobody to ask, it refuses to start.
 
-use super::{Driver, Origin, mining::DEVELOPMENT_KEYS};
+use super::{Driver, Origin, last_signed::LastSigned, mining::DEVELOPMENT_KEYS};
 use crate::{
     api_error::ApiError,
     config::{DATABASE_NAME, FILE_NAME, HAS_BLOCKS, NEVER_SIGNED},
     error::Error,
+    store::Syncs,
 };
 use std::{
     fs,
@@ -25,7 +26,9 @@ use tokio::sync::mpsc;
 pub(crate) struct Rejoin {
     /// The node's directory.
     dir: PathBuf,
-    pub(super) surroundings: Surroundings,
+    /// Without `last_signed`, which the next field keeps up to date.
+    surroundings: Surroundings,
+    last_signed: LastSigned,
     /// Asks for a move to a branch. The servers must take part in it, as in a revert.
     follow: mpsc::Sender<u32>,
     /// Why the node did not vote after the last step.
@@ -33,19 +36,27 @@ pub(crate) struct Rejoin {
 }
 
 impl Rejoin {
-    pub(crate) fn new(dir: &Path, network: &Network, is_shared: bool, follow: mpsc::Sender<u32>) -> Rejoin {
+    pub(crate) fn new(
+        dir: &Path,
+        network: &Network,
+        is_shared: bool,
+        follow: mpsc::Sender<u32>,
+        syncs: Syncs,
+    ) -> Result<Rejoin, Error> {
         let surroundings = Surroundings {
             peers: network.configured.borrow().clone(),
             had_blocks: dir.join(HAS_BLOCKS).exists(),
             owners: is_shared.then(|| DEVELOPMENT_KEYS.iter().map(DevKey::account).collect()),
+            last_signed: None,
         };
-        Rejoin { dir: dir.into(), surroundings, follow, logged: None }
+        let last_signed = LastSigned::load(dir, syncs)?;
+
+        Ok(Rejoin { dir: dir.into(), surroundings, last_signed, follow, logged: None })
     }
 
-    /// How to give up the chain.
-    fn how_to_begin_again(&self) -> String {
-        let file = quoted(&self.dir.join(NEVER_SIGNED).to_string_lossy());
-        format!("to begin a new chain, run `touch {file}` and start the node again")
+    /// What a new replica must know.
+    pub(super) fn surroundings(&self) -> Surroundings {
+        Surroundings { last_signed: self.last_signed.position(), ..self.surroundings.clone() }
     }
 }
 
@@ -54,22 +65,38 @@ impl Driver {
         self.replica.head().id == self.config.network.genesis
     }
 
-    /// Refuses to start if the chain is lost, and warns if another one may begin in its place.
+    /// Refuses to start if the chain is lost and nobody can have a copy. Warns if the database is incomplete, or if
+    /// another chain may begin in the place of the lost one.
     pub(super) fn check_lost_chain(&self) -> Result<(), Error> {
-        let Surroundings { peers, had_blocks, .. } = &self.rejoin.surroundings;
+        let Surroundings { peers, had_blocks, owners, .. } = &self.rejoin.surroundings;
+        let may_vote = self.replica.guard().is_open();
+
         if !self.has_no_blocks() {
+            if let Some(last) = self.replica.last_signed().filter(|_| self.replica.rejoining().is_some()) {
+                tracing::warn!(
+                    "the database ends at block {}, and does not have all that this key has signed, which was last \
+                     at height {} of branch {}",
+                    self.replica.head().height,
+                    last.height,
+                    last.branch
+                );
+            }
             return Ok(());
         }
-        if self.replica.rejoining() == Some(Rejoining::ChainIsGone) && peers.is_empty() {
+
+        let is_alone = peers.is_empty() && owners.is_none();
+        if is_alone && self.replica.rejoining() == Some(Rejoining::QuorumLost) {
             let sentence =
                 "the only node of this network has lost its chain: it had blocks, and this database has none";
+            let marker = quoted(&self.rejoin.dir.join(NEVER_SIGNED).to_string_lossy());
             let remedy = format!(
-                "put the database back, or add a node that has the chain to `peers` in {FILE_NAME}; {}",
-                self.rejoin.how_to_begin_again()
+                "put the database back, or add a node that has the chain to `peers` in {FILE_NAME}; to begin a new \
+                 chain, run `touch {marker}` and start the node again"
             );
             return Err(Error::config(&self.rejoin.dir.join(DATABASE_NAME), sentence, remedy));
         }
-        if self.replica.guard().is_open() && (*had_blocks || !self.config.trust_empty) {
+
+        if may_vote && (*had_blocks || !self.config.trust_empty) {
             tracing::warn!(
                 "the database has no blocks, and this node votes at once: it may begin a new chain"
             );
@@ -77,37 +104,57 @@ impl Driver {
         Ok(())
     }
 
-    /// Refuses to mine in the place of a lost chain, which another node may still have.
-    pub(super) fn refuse_to_replace_chain(&self) -> Result<(), ApiError> {
-        if self.rejoin.surroundings.had_blocks && self.has_no_blocks() && !self.replica.guard().is_open() {
-            let sentence = "nothing was mined: the node has lost its chain, and would begin another one";
-            let remedy = "`taonet status` says how to get the chain back.";
-            return Err(ApiError::new(Code::PolicyViolation, "ChainIsGone", sentence, remedy));
-        }
-        Ok(())
+    /// Explains why the replica would refuse to mine after a lost database.
+    pub(super) fn check_may_mine(&self) -> Result<(), ApiError> {
+        let (name, why) = if self.replica.is_blank() {
+            ("ChainIsGone", "the node has lost its chain, and would begin another one")
+        } else if self.replica.has_lost_quorum() {
+            (
+                "QuorumLost",
+                "too many authorities have lost their databases, so another node may have more blocks",
+            )
+        } else if !self.replica.guard().is_open() {
+            ("Observing", "the node has lost its database, and does not know yet what its key has signed")
+        } else {
+            return Ok(());
+        };
+
+        let remedy = "`taonet status` says what the network needs.";
+        Err(ApiError::new(Code::PolicyViolation, name, format!("nothing was mined: {why}"), remedy))
     }
 
-    /// Writes [`HAS_BLOCKS`], and logs how the rejoining goes.
-    pub(super) fn watch_rejoining(&mut self) {
-        if !self.rejoin.surroundings.had_blocks && !self.has_no_blocks() {
-            self.rejoin.surroundings.had_blocks = true;
-            let file = self.rejoin.dir.join(HAS_BLOCKS);
-            let text = "This node has had blocks. If its database has none, it does not begin a new chain.\n";
-            if let Err(error) = fs::write(&file, text) {
-                tracing::warn!(
-                    "cannot write {}, so a lost database may go unnoticed: {error}",
-                    file.display()
-                );
-            }
+    /// Records how far the node has come. This must happen before anything that it has signed leaves the node.
+    pub(super) fn record_last_signed(&mut self) -> Result<(), Error> {
+        self.replica.last_signed().map_or(Ok(()), |position| self.rejoin.last_signed.store(position))
+    }
+
+    /// Writes [`HAS_BLOCKS`] once the node has a block.
+    pub(super) fn record_blocks(&mut self) {
+        if self.rejoin.surroundings.had_blocks || self.has_no_blocks() {
+            return;
         }
+        self.rejoin.surroundings.had_blocks = true;
+
+        let file = self.rejoin.dir.join(HAS_BLOCKS);
+        let text = "This node has had blocks. If its database has none, it does not begin a new chain.\n";
+        if let Err(error) = fs::write(&file, text) {
+            tracing::warn!("cannot write {}, so a lost database may go unnoticed: {error}", file.display());
+        }
+    }
+
+    /// Logs each change in the reason why the node does not vote.
+    pub(super) fn log_rejoining(&mut self) {
         let now = self.replica.rejoining();
         let before = mem::replace(&mut self.rejoin.logged, now.as_ref().map(mem::discriminant));
+        if before == self.rejoin.logged {
+            return;
+        }
+
         match now {
-            _ if before == self.rejoin.logged => {}
-            Some(Rejoining::ChainIsGone) => tracing::error!(
-                "the chain is gone: no authority and no configured peer has a block; put a database back, or add a \
-                 node that has the chain to `peers`, which `taonet status` may name; only if there is none, {}",
-                self.rejoin.how_to_begin_again()
+            Some(Rejoining::QuorumLost) => tracing::error!(
+                "too many authorities have lost their databases, so this node fetches the longest chain that a peer \
+                 has, and waits; `taonet status` shows who has how many blocks, and `taonet net recover` resumes the \
+                 chain"
             ),
             Some(_) if before.is_none() => tracing::warn!(
                 "this authority does not know what its key has signed; it votes again as soon as all other authorities \
@@ -125,12 +172,14 @@ impl Driver {
         if !self.network.configured.has_changed().unwrap_or(false) {
             return Ok(());
         }
+
         self.rejoin.surroundings.peers = self.network.configured.borrow_and_update().clone();
         self.step(Incoming::Configured(self.rejoin.surroundings.peers.clone()), Origin::Driver).await
     }
 
-    pub(super) async fn on_later_branch(&mut self, peer: NodeId, branch: u32) -> Result<(), Error> {
-        self.step(Incoming::LaterBranch { peer, branch }, Origin::Driver).await?;
+    pub(super) async fn on_other_branch(&mut self, peer: NodeId, branch: u32) -> Result<(), Error> {
+        self.step(Incoming::OtherBranch { peer, branch }, Origin::Driver).await?;
+
         if let Some(branch) = self.replica.take_branch_to_follow() {
             // If the queue is full, the node is already moving.
             let _ = self.rejoin.follow.try_send(branch);

@@ -1,94 +1,149 @@
-//! Reverts a node to a checkpoint. The database and all connections stay open; only the replica is made anew.
+//! Moves the driver to another branch: to a checkpoint, to block 0, or to its own last block. The database and all
+//! connections stay open; only the replica is made anew.
 
 use super::{Driver, Origin, Timers, open_replica};
 use crate::{
+    api_error::ApiError,
     error::Error,
     store::{Difference, Revert},
 };
-use taonet_chain::{Genesis, Transaction};
+use taonet_chain::{BlockId, Code, Genesis, Transaction};
 use taonet_consensus::{Incoming, Outgoing, Surroundings};
 use taonet_p2p::{Command, Event};
 use tokio::sync::oneshot;
 
-/// A revert whose writes are known.
+/// A move to another branch, whose writes are known.
 pub(super) struct Reverting {
     branch: u32,
     /// The mempool on the new branch.
     transactions: Vec<Transaction>,
     difference: Difference,
-    reply: oneshot::Sender<Result<(), Error>>,
+    /// Tells the caller that the node has moved.
+    confirm: Box<dyn FnOnce()>,
 }
 
 impl Driver {
     /// Reads the checkpoint. If that fails, the node continues as before.
     pub(super) fn prepare_revert(&mut self, revert: Revert, reply: oneshot::Sender<Result<(), Error>>) {
         let difference = self.replica.store().difference(&revert);
+
         self.prepare(difference, revert.branch, revert.checkpoint.transactions, reply);
     }
 
-    /// Prepares to follow a revert of the peers: the node begins at block 0 of their branch. If it cannot keep a copy
-    /// of its chain, it stays where it is.
+    /// Prepares to follow the peers: the node begins at block 0 of their branch. If it cannot keep a copy of its chain,
+    /// it stays where it is.
     pub(super) fn prepare_to_follow(
         &mut self,
         genesis: &Genesis,
         branch: u32,
         reply: oneshot::Sender<Result<(), Error>>,
     ) {
-        let log = self.replica.log_for_later_branch();
+        let log = self.replica.log_for_branch(branch);
         let store = self.replica.store();
         let difference = store.difference_to_block_zero(genesis, branch, &log).and_then(|difference| {
             store.keep_as_old_chain(genesis)?;
             Ok(difference)
         });
+
         self.prepare(difference, branch, Vec::new(), reply);
     }
 
-    fn prepare(
+    /// Checks that an operator may resume the chain after `block`. Returns the latest branch that this node knows.
+    pub(super) fn check_resume(&self, block: BlockId) -> Result<u32, ApiError> {
+        if self.replica.hears_voting_quorum() {
+            let sentence = "a quorum of the authorities votes, so the chain needs no recovery";
+            let remedy = "`taonet status` says whether anything else is wrong.";
+            return Err(ApiError::new(Code::PolicyViolation, "QuorumVotes", sentence, remedy));
+        }
+        if self.replica.head().id != block {
+            let sentence = format!("the node has moved on to block {}", self.replica.head().height);
+            return Err(ApiError::new(Code::PolicyViolation, "OtherBlock", sentence, "Try again."));
+        }
+
+        let last_signed = self.replica.last_signed().map_or(0, |last| last.branch);
+        Ok(self.config.network.branch.max(last_signed))
+    }
+
+    /// Prepares to go on after the last block, on a branch on which the operator knows that nobody has signed.
+    pub(super) fn prepare_to_resume(
         &mut self,
-        difference: Result<Difference, Error>,
+        block: BlockId,
+        branch: u32,
+        reply: oneshot::Sender<Result<(), ApiError>>,
+    ) {
+        let difference = self.check_resume(block).and_then(|latest| {
+            // A node without blocks follows the first node that has resumed, so it may be there already.
+            let has_followed = branch == self.config.network.branch
+                && self.replica.is_blank()
+                && self.replica.last_signed().is_none_or(|last| last.branch < branch);
+            if branch <= latest && !has_followed {
+                let sentence = format!("branch {branch} is not new: this node knows branch {latest}");
+                return Err(ApiError::invalid(sentence, "Try again."));
+            }
+
+            Ok(self.replica.store().difference_to_new_branch(branch)?)
+        });
+
+        let waiting = self.replica.mempool().transactions().cloned().collect();
+        self.prepare(difference, branch, waiting, reply);
+    }
+
+    /// An error from sending the reply only means that the client has disconnected.
+    fn prepare<E: 'static>(
+        &mut self,
+        difference: Result<Difference, E>,
         branch: u32,
         transactions: Vec<Transaction>,
-        reply: oneshot::Sender<Result<(), Error>>,
+        reply: oneshot::Sender<Result<(), E>>,
     ) {
         match difference {
-            Ok(difference) => self.reverting = Some(Reverting { branch, transactions, difference, reply }),
-            // The client may have disconnected.
+            Ok(difference) => {
+                let confirm = Box::new(|| drop(reply.send(Ok(()))));
+                self.reverting = Some(Reverting { branch, transactions, difference, confirm });
+            }
             Err(error) => drop(reply.send(Err(error))),
         }
     }
 
-    /// Rewrites the database, and continues on the new branch with the checkpoint's mempool.
+    /// Rewrites the database, and continues on the new branch.
     pub(super) async fn revert(mut self, reverting: Reverting) -> Result<Driver, Error> {
-        let Reverting { branch, transactions, difference, reply } = reverting;
+        let Reverting { branch, transactions, difference, confirm } = reverting;
         self.send_batch().await;
+
         let mut store = self.replica.into_store();
         store.revert(difference);
+
         // From now on only the log says whether the node may vote.
-        (self.config.network.branch, self.config.trust_empty) = (branch, false);
-        let surroundings = Surroundings { had_blocks: true, ..self.rejoin.surroundings.clone() };
+        self.config.network.branch = branch;
+        self.config.trust_empty = false;
+        let surroundings = Surroundings { had_blocks: true, ..self.rejoin.surroundings() };
         let (replica, out) = open_replica(surroundings, &self.config, store, &mut self.clock)?;
         self.replica = replica;
+
         self.refusals.restart(self.replica.head().height.saturating_add(1));
-        (self.timers, self.mining, self.last_block_ms) = (Timers::default(), None, None);
+        self.timers = Timers::default();
+        self.mining = None;
+        self.last_block_ms = None;
         self.check_invariants()?;
+
         self.join_branch(out).await?;
         for transaction in transactions {
             self.step(Incoming::Submitted(transaction), Origin::Driver).await?;
         }
-        // The client may have disconnected.
-        let _ = reply.send(Ok(()));
+
+        // The caller may ask for the node's state as soon as it has the reply.
+        self.observe();
+        confirm();
         Ok(self)
     }
 
     /// Moves the network to the branch of a new replica, and carries out the replica's first actions.
     pub(super) async fn join_branch(&mut self, out: Vec<Outgoing>) -> Result<(), Error> {
-        let (branch, mut peers) = (self.config.network.branch, Vec::new());
-        // The network starts on branch 0.
-        if branch > 0 {
-            self.command(Command::Branch(branch)).await;
-            while !matches!(self.network.events.recv().await, Some(Event::Branch) | None) {}
-            peers.clone_from(&self.network.peers.borrow());
-        }
+        self.command(Command::Branch(self.config.network.branch)).await;
+        while !matches!(self.network.events.recv().await, Some(Event::Branch) | None) {}
+
+        // The new replica does not know the peers yet.
+        let peers = self.network.peers.borrow().clone();
         self.carry_out(out, Origin::Driver).await?;
         for peer in peers {
             self.step(Incoming::Connected(peer), Origin::Driver).await?;

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. The node asks the network's own nodes in turn. It tells each where it listens, and dials every node that it hears
 //!    of. It stores the list, so that it also starts while the node is down through which it has joined.
-//! 2. It has no checkpoints. So when one of those nodes has been reverted and has a block, it drops its chain and
-//!    fetches it again.
+//! 2. It has no checkpoints. So when one of those nodes has a chain on a later branch, it drops its own and
+//!    fetches that one.
 //! 3. A network that has been started anew from a state file has another history on the same branch. The node then
 //!    starts again with an empty database. It dials only after its first question, so that it mixes no histories.
 //!    So it does if the owner has begun a new chain.
@@ -13,7 +13,7 @@
 use crate::{
     api_error::ApiError,
     client::{Access, Client},
-    config::{Config, HAS_BLOCKS},
+    config::{Config, HAS_BLOCKS, LAST_SIGNED},
     error::Error,
     operations::team::{Joined, Member, TEAM_FILE, Team},
     proto,
@@ -37,9 +37,11 @@ pub(crate) fn start_afresh(config: &Config, team: &Team) -> Result<(), Error> {
     let database = config.database();
     let failed = |error: io::Error| Error::storage(&database, error);
 
-    match fs::remove_file(config.dir.join(HAS_BLOCKS)) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(failed(error)),
-        _ => {}
+    for note in [HAS_BLOCKS, LAST_SIGNED] {
+        match fs::remove_file(config.dir.join(note)) {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(failed(error)),
+            _ => {}
+        }
     }
     OldChains::beside(&database).move_database(&config.genesis)?;
     team.save(&config.dir).map_err(failed)
@@ -106,7 +108,7 @@ impl Follower {
         }
     }
 
-    /// What a node knows of the team, and the branch to follow, which is 0 while that node has no block. `None` if it
+    /// What a node knows of the team, and the branch to follow, which is 0 while that node has no chain. `None` if it
     /// has another genesis.
     async fn ask(&self, node: &Client, p2p_port: u16) -> Result<Option<(proto::Team, u32)>, ApiError> {
         let both = async {
@@ -115,13 +117,11 @@ impl Follower {
             if team.genesis != self.context.genesis_hash.to_string() {
                 return Ok(None);
             }
-            if !self.context.genesis.is_dev() {
-                return Ok(Some((team, 0)));
-            }
 
-            let control = node.control().await?;
-            let has_blocks = control.height > self.context.genesis.height;
-            Ok(Some((team, if has_blocks { control.branch } else { 0 })))
+            // A node that has lost its database may be on a branch on which nobody has a chain.
+            let own_facts = node.facts(false).await?.nodes.pop();
+            let leading = own_facts.filter(|facts| facts.has_blocks() || facts.may_vote);
+            Ok(Some((team, leading.map_or(0, |facts| facts.branch))))
         };
         let late = |_| ApiError::not_found(format!("no answer in {ANSWER_TIME:?}"), "Ask another node.");
         timeout(ANSWER_TIME, both).await.map_err(late)?

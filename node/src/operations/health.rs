@@ -6,6 +6,7 @@
 
 mod absences;
 mod facts;
+mod lost_quorum;
 mod problem;
 mod progress;
 mod seen;
@@ -19,6 +20,7 @@ mod tests;
 
 pub use absences::describe_quorum;
 pub use facts::Facts;
+pub use lost_quorum::Copies;
 pub use problem::{Kind, NO_QUORUM, Problem, Verdict};
 pub use seen::{Member, Process, Recorded, Seen};
 

@@ -103,12 +103,15 @@ pub fn init_logging(filter: &str, format: LogFormat) {
     }
 }
 
-/// Runs work that only logs, counts or lists. If it panics, that is logged, and the caller goes on. The work must not
-/// read the replica's store, whose errors unwind in order to stop the node.
+/// Runs work that only logs, counts or lists. If it panics, that is logged, and the caller goes on. An error of the
+/// replica's store is passed on, because it unwinds in order to stop the node.
 pub(crate) fn contained(what: &str, work: impl FnOnce()) {
-    if catch_unwind(AssertUnwindSafe(work)).is_err() {
-        tracing::error!("cannot {what}, but the node goes on; this is a bug: report it with the lines above");
+    let Err(reason) = catch_unwind(AssertUnwindSafe(work)) else { return };
+    if reason.is::<crate::Error>() {
+        std::panic::resume_unwind(reason);
     }
+
+    tracing::error!("cannot {what}, but the node goes on; this is a bug: report it with the lines above");
 }
 
 /// Starts a thread that rotates the log file of this process. Does nothing if [`LOG_FILE_VARIABLE`] is not set.

@@ -75,13 +75,34 @@ pub(crate) struct Context {
     pub(crate) calls: Mutex<Index>,
     pub(crate) checkpoints: Checkpoints,
     pub(crate) team: Roster,
-    /// Requests to revert to a checkpoint, each with the channel for its result.
-    pub(crate) reverts: mpsc::Sender<(Revert, oneshot::Sender<Result<(), ApiError>>)>,
+    /// Requests to move to a new branch.
+    pub(crate) branch_requests: mpsc::Sender<BranchRequest>,
     /// The progress that the driver publishes. The channel closes when the driver ends.
     pub(crate) progress: watch::Receiver<Progress>,
 }
 
-/// The branch of the chain that the node is on. Each revert to a checkpoint begins a new one.
+/// A client's request for a new branch.
+pub(crate) enum BranchRequest {
+    Revert {
+        revert: Box<Revert>,
+        reply: oneshot::Sender<Result<(), ApiError>>,
+    },
+    /// The reply is the latest branch that the node knew before.
+    Resume {
+        request: Resume,
+        reply: oneshot::Sender<Result<u32, ApiError>>,
+    },
+}
+
+/// Tells a node to go on after its last block, which must be `block`.
+pub(crate) struct Resume {
+    pub(crate) block: Hash,
+    pub(crate) height: u64,
+    /// The number of the new branch. Without it, the node only checks that it could resume.
+    pub(crate) branch: Option<u32>,
+}
+
+/// The branch of the chain that the node is on. Each revert or recovery begins a new one.
 pub(crate) struct Branch {
     pub(crate) number: u32,
     /// The height of the last block when the node began on this branch.
@@ -428,7 +449,7 @@ pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateRea
         refusals: Arc::new(Refusals::new(1, false)),
         calls: Mutex::default(),
         checkpoints: Checkpoints::of(folder.path()),
-        reverts: mpsc::channel(1).0,
+        branch_requests: mpsc::channel(1).0,
         team: Roster::default(),
         progress: watch::channel(Default::default()).1,
     };

@@ -9,7 +9,7 @@
 
 use super::{
     blocks::Answers,
-    context::{Context, Service, grpc_service},
+    context::{BranchRequest, Context, Service, grpc_service},
     convert,
 };
 use crate::{
@@ -168,8 +168,9 @@ impl Service {
         }
         tracing::info!("reverting to the checkpoint {name}, as branch {branch}");
         let (reply, result) = oneshot::channel();
-        let request = (Revert { checkpoint, branch, offset_ms }, reply);
-        self.context.reverts.send(request).await.map_err(|_| ApiError::stopping())?;
+        let revert = Box::new(Revert { checkpoint, branch, offset_ms });
+        let request = BranchRequest::Revert { revert, reply };
+        self.context.branch_requests.send(request).await.map_err(|_| ApiError::stopping())?;
         result.await.map_err(|_| ApiError::stopping())?
     }
 }

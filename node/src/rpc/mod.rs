@@ -19,12 +19,13 @@ pub(crate) mod convert;
 mod development;
 mod guard;
 mod history;
+pub(crate) mod recovery;
 mod server;
 mod state;
 mod visitors;
 
 pub(crate) use blocks::StoredBlock;
-pub(crate) use context::{AddressQueues, Branch, Context, Shared, StateReader};
+pub(crate) use context::{AddressQueues, Branch, BranchRequest, Context, Resume, Shared, StateReader};
 pub(crate) use convert::HEIGHT_HEADER;
 pub use convert::arguments;
 pub(crate) use development::broken_checkpoint;
@@ -110,6 +111,7 @@ async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Rou
     };
     let (reporter, health) = tonic_health::server::health_reporter();
     reporter.set_serving::<ChainServer<Service>>().await;
+    let resume = recovery::route(Arc::clone(&service.context), MAX_REQUEST_BYTES);
     let chain = ChainServer::new(service.clone())
         .max_decoding_message_size(MAX_REQUEST_BYTES)
         .max_encoding_message_size(MAX_ANSWER_BYTES);
@@ -127,7 +129,8 @@ async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Rou
         Ok(reflection) => grpc = grpc.add_service(reflection),
         Err(error) => tracing::warn!("gRPC reflection is not available: {error}"),
     }
-    grpc.into_axum_router().layer(map_response(with_detail)).merge(monitoring).route("/", root)
+    let grpc = grpc.into_axum_router().route(recovery::RESUME_PATH, resume);
+    grpc.layer(map_response(with_detail)).merge(monitoring).route("/", root)
 }
 
 /// Converts tonic's own errors to the error format of this API. tonic rejects two kinds of messages before the service

@@ -6,9 +6,9 @@
 //! 2. Only one process can open a database: the file `<dir>.lock` is locked while the database is open.
 //! 3. The format version and the genesis hash are checked before anything else is read. Opening a database for writing
 //!    changes its files, so the format is checked before that.
-//! 4. A power failure can leave an incomplete record at the end of RocksDB's own log. That record is dropped, which is
-//!    safe because it was never synced. Any other damage prevents the database from opening. RocksDB starts a new log
-//!    whenever it opens, so a database without a log is damaged.
+//! 4. A power failure can leave an incomplete record at the end of RocksDB's own log. That record is dropped. If it had
+//!    been synced, the node notices the loss (`driver/last_signed.rs`). Any other damage prevents the database from
+//!    opening. RocksDB starts a new log whenever it opens, so a database without a log is damaged.
 //! 5. The database is configured to use little memory, because many nodes may run on one laptop. One cache holds
 //!    RocksDB's data blocks, indexes and bloom filters, and the write buffers of all columns share one budget. Indexes
 //!    and filters are partitioned. Without partitions, the indexes and filters of a large state would not fit into the

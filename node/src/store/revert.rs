@@ -8,6 +8,7 @@
 //! 3. If the checkpoint's last block is in the database, the blocks that both have are not compared.
 //! 4. A node that follows a revert of its peers does not know the checkpoint. It goes back to block 0 instead, and
 //!    keeps a copy of its chain ([`super::old_chains`]).
+//! 5. After a lost quorum, a node begins a new branch in the same way, but keeps all its blocks and its settings.
 
 use super::{
     RocksStore, TableCache,
@@ -86,6 +87,19 @@ impl RocksStore {
         batch.put_cf(column, meta::BRANCH, encode(&branch));
         self.replace_wal(&mut batch, log)?;
         Ok(Difference { batch, head, pruned: Pruned::default(), logged: log.len() as u64 })
+    }
+
+    /// Computes the writes that let the node vote on a new branch, after its last block (rule 5).
+    pub(crate) fn difference_to_new_branch(&self, branch: u32) -> Result<Difference, Error> {
+        let database = self.flushed();
+        self.require_space()?;
+
+        let mut batch = WriteBatch::default();
+        batch.put_cf(database.column(Column::Meta)?, meta::BRANCH, encode(&branch));
+        self.replace_wal(&mut batch, &[WalEntry::Joined])?;
+
+        let pruned = database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
+        Ok(Difference { batch, head: self.head.clone(), pruned, logged: 1 })
     }
 
     /// Carries out a revert, and syncs it to the disk. An error stops the node.

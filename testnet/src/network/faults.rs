@@ -3,3 +3,4 @@
 pub mod links;
 pub(crate) mod lost;
 pub(crate) mod neuron_links;
+pub(crate) mod recovery;

@@ -46,7 +46,7 @@ pub(crate) struct Health {
     /// The status of each node of the record; `None` if it has not answered.
     pub(crate) statuses: Vec<Option<Status>>,
     /// The connection to each of `seen.nodes`.
-    clients: Vec<Client>,
+    pub(crate) clients: Vec<Client>,
     /// The mode that a killed command would have set.
     abandoned: Option<Production>,
     /// The problem if a command is suspended.
@@ -138,8 +138,8 @@ impl Health {
         answered.zip(&self.seen.nodes).filter_map(mode).collect()
     }
 
-    /// The verdict. Nodes of other computers are asked through a node that they are connected to.
-    pub(crate) async fn judge(&mut self) -> Verdict {
+    /// Adds the nodes of other computers. Each is asked through a node that it is connected to.
+    pub(crate) async fn ask_other_computers(&mut self) {
         // That node would also wait for a member that does not answer, which a guest is not worth.
         let (mut tried, is_quick) =
             (Vec::new(), self.states().iter().all(|state| ["running", "stopped"].contains(state)));
@@ -155,6 +155,12 @@ impl Health {
             }
             tried.extend(others);
         }
+    }
+
+    /// The verdict, for which the nodes of other computers are asked too.
+    pub(crate) async fn judge(&mut self) -> Verdict {
+        self.ask_other_computers().await;
+
         let mut verdict = self.seen.verdict();
         if !self.record.nodes.iter().any(NodeRecord::is_running)
             && !verdict.problems.iter().any(Problem::stops_blocks)
@@ -193,7 +199,18 @@ impl Health {
     pub(crate) fn problem(&self) -> Option<ApiError> {
         let seen = self.seen.clone().in_time();
         let other = seen.no_quorum(seen.best()?).or_else(|| self.left_held());
-        self.missed_revert.clone().or(other.map(ApiError::from))
+        self.lost_quorum().or(self.missed_revert.clone()).or(other.map(ApiError::from))
+    }
+
+    /// The error for a network that waits for the operator to resume its chain.
+    pub(crate) fn lost_quorum(&self) -> Option<ApiError> {
+        let sentence = "too many authorities have lost their databases, so no block comes";
+        let remedy =
+            format!("{} shows who has how many blocks, and what to do.", self.seen.command("status"));
+
+        self.seen
+            .has_lost_quorum()
+            .then(|| ApiError::new(Code::PolicyViolation, "QuorumLost", sentence, &remedy))
     }
 
     /// Why the node at this address will get no block, although one is due.
@@ -215,6 +232,9 @@ impl Health {
         };
         if !seen.heard_by(node).iter().all(is_level) {
             return None;
+        }
+        if let Some(error) = self.lost_quorum() {
+            return Some(error);
         }
         seen.no_voting_quorum(node)
             .map(|problem| self.missed_revert.clone().unwrap_or_else(|| problem.into()))

@@ -1,8 +1,10 @@
 //! A colleague cannot stop or mislead the owner of a shared network, and each remedy works where its reader stands.
 
+mod lost_quorum;
+
 use crate::{
     clock::Library,
-    home::{Home, TAONET, nodes, number, ps, refused, run, text, until},
+    home::{Home, nodes, number, ps, refused, run, text, until},
     kept::{column, status},
     shared::{Background, free_address, level, with_client},
 };
@@ -13,7 +15,6 @@ use std::{
     io::{BufRead, BufReader, Write},
     net::TcpStream,
     path::{Path, PathBuf},
-    process::Command,
 };
 use taonet_node::{NodeFile, config::TlsSettings, files, proto::GetTeamRequest};
 
@@ -76,7 +77,7 @@ impl Shared {
         for node in 0..self.nodes {
             fs::remove_dir_all(self.file(&format!("n{node}/db"))).expect("removed");
         }
-        // The command fails, because it finds no chain.
+        // The command fails if it finds no chain.
         self.home.taonet(&["net", "restart", "all"]);
     }
 
@@ -131,48 +132,19 @@ fn a_lone_node_without_its_chain_names_the_colleague_and_a_new_chain_replaces_he
     net.run("dev fund //Zed 7");
     net.run("dev mine 50");
     level(&net.home, &colleague.rpc);
+    signal(&colleague.node, Signal::STOP);
     net.lose_all_databases();
-    let problem = net.problem(&format!("{} may have the chain", colleague.account));
-    let remedy = text(&problem, "remedy");
-    assert!(
-        remedy.contains("/p2p/") && remedy.contains("n0/node.toml") && !remedy.contains("`touch"),
-        "{remedy}"
-    );
-    assert!(String::from_utf8_lossy(&net.home.taonet(&["status"]).stdout).contains("to peers in"));
+    let problem = net.problem(&format!("no answer from {}", colleague.account));
+    assert!(text(&problem, "remedy").starts_with("bring back the nodes that do not answer"), "{problem}");
+    refused(&net.home, "dev mine 1", "has lost its chain");
 
     fs::write(net.file("n0/never-signed"), "").expect("written");
     net.run("net restart n0");
+    signal(&colleague.node, Signal::CONT);
     net.run("dev fund //Yan 1");
     net.run("dev blocks instant");
     level(&net.home, &colleague.rpc);
     assert!(Path::new(&colleague.node.after("Folder")).join("db.outdated/CURRENT").exists());
-}
-
-#[test]
-fn nodes_without_their_chain_say_how_far_the_colleague_has_it() {
-    let net = Shared::up(72, 2);
-    let colleague = net.join();
-    let height = number(&net.run("dev mine 5"), "height");
-    level(&net.home, &colleague.rpc);
-    net.lose_all_databases();
-    let problem = net.problem(&format!("guest has the chain up to block {height}"));
-    let remedy = text(&problem, "remedy");
-    assert!(!remedy.contains("never-signed"), "{problem}");
-
-    let mut file = NodeFile::load(&net.file("n0/node.toml")).expect("settings");
-    file.p2p.peers.push(remedy.split('"').nth(1).expect("the colleague's address").to_owned());
-    fs::write(net.file("n0/node.toml"), file.to_toml()).expect("written");
-    let program = Path::new(TAONET).parent().expect("a folder").display();
-    for line in remedy.split('`').skip(1).step_by(2) {
-        let mut shell = Command::new("sh");
-        shell.args(["-c", &format!("PATH='{program}':$PATH; {line}")]).env("TAONET_HOME", net.home.0.path());
-        let output = shell.output().expect("it runs");
-        assert!(output.status.success(), "{line}: {output:?}");
-    }
-    until("the chain is back", || {
-        let verdict = status(&net.home);
-        verdict["well"] == true && column(&verdict, "nodes", "height") == json!([height, height])
-    });
 }
 
 #[test]
@@ -321,16 +293,6 @@ fn a_node_that_restarts_behind_a_partition_keeps_its_database() {
 }
 
 #[test]
-fn nothing_is_mined_in_the_place_of_a_lost_chain() {
-    let net = Shared::up(85, 2);
-    let colleague = net.join();
-    level(&net.home, &colleague.rpc);
-    net.lose_all_databases();
-    refused(&net.home, "dev mine 1", "has lost its chain");
-    assert_eq!(net.run("query status")["height"], 0);
-}
-
-#[test]
 fn a_revert_after_the_loss_of_all_databases_takes_the_colleague_along() {
     let net = Shared::up(86, 2);
     let colleague = net.join();
@@ -338,8 +300,10 @@ fn a_revert_after_the_loss_of_all_databases_takes_the_colleague_along() {
         net.run(line);
     }
     level(&net.home, &colleague.rpc);
+    signal(&colleague.node, Signal::STOP);
     net.lose_all_databases();
     net.run("dev revert c");
+    signal(&colleague.node, Signal::CONT);
     assert_eq!(net.run("dev blocks")[0]["branch"], 2, "she has other blocks on branch 1");
     let height = number(&net.run("dev fund //Yan 1"), "height");
     until("she has the new block", || {
@@ -349,25 +313,6 @@ fn a_revert_after_the_loss_of_all_databases_takes_the_colleague_along() {
         };
         hash(&colleague.rpc).is_string() && hash(&colleague.rpc) == hash(&net.address)
     });
-}
-
-#[test]
-fn a_lost_chain_is_not_taken_from_one_colleague_while_another_may_have_more_of_it() {
-    let net = Shared::up(87, 2);
-    let [early, late] = [net.join(), net.join()];
-    signal(&early.node, Signal::STOP);
-    net.run("dev fund //Zed 1");
-    level(&net.home, &late.rpc);
-    let noted = || fs::read_to_string(net.file("n0/guests")).unwrap_or_default();
-    until("both are noted", || noted().lines().count() == 2);
-    net.run("net kill all");
-    let account = late.account.clone();
-    drop(late);
-    net.lose_all_databases();
-    signal(&early.node, Signal::CONT);
-    let problem = net.problem("has the chain up to block");
-    assert!(text(&problem, "sentence").contains(&account), "{problem}");
-    assert!(text(&problem, "remedy").starts_with(&format!("bring {account} back")), "{problem}");
 }
 
 #[test]

@@ -156,7 +156,7 @@ fn nodes_that_have_all_lost_the_chain_say_so_and_begin_again_on_request() {
     let (home, nodes) = start("--nodes 2 --blocks instant");
     pay(&home, &nodes, 1);
     ["n0", "n1"].iter().for_each(|node| delete_database(&home, node));
-    refused(&home, "restart n0 n1", "never-signed");
+    refused(&home, "restart n0 n1", "net recover --yes");
     fs::write(home.0.path().join("a/n1/never-signed"), "").expect("written");
     run(&home, "restart n1");
     pay(&home, &nodes, 1);

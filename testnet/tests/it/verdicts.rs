@@ -473,11 +473,10 @@ fn the_remedies_for_nodes_of_other_computers_work() {
     step("net kill all");
     (0..4).for_each(|node| fs::remove_dir_all(net.file(&format!("n{node}/db"))).expect("removed"));
     net.home.taonet(&["net", "restart", "all"]);
-    let remedy = "put a copy of its database back if you have one, or else begin a new chain; create the file \
-                  never-signed in the folder of n0, and restart that node";
+    let remedy =
+        "begin a new chain: run taonet net recover --yes on the computer of the network, or with --rpc";
     net.mend_afar("ChainIsGone", remedy, || {
-        fs::write(net.file("n0/never-signed"), "").expect("written");
-        step("net restart n0");
+        assert!(net.afar(0, "net recover --yes").status.success());
     });
 }
 

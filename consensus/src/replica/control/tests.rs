@@ -592,7 +592,7 @@ fn a_node_that_lost_its_store_votes_again_on_an_idle_network_and_starts_no_heigh
         four.without(1, true, |four| four.pass(9_000));
         four.pass(2_000);
         let back = &four.nodes[1];
-        assert_eq!((back.guard.is_open(), back.control.production), (true, production));
+        assert_eq!((back.guard().is_open(), back.control.production), (true, production));
         assert!(four.spread() <= 100, "{} ms", four.spread());
         assert!(four.nodes.iter().all(|replica| replica.agreement().step() == Step::Waiting));
         assert_eq!(four.height(), height);
@@ -612,7 +612,7 @@ fn trust_empty_lets_an_observer_cast_the_votes_that_the_others_wait_for() {
     four.away = Some(2);
     four.pass(20_000);
     let stopped = four.nodes[0].head().height;
-    assert_eq!((four.nodes[1].guard.is_open(), four.nodes[1].agreement().step()), (false, Step::Prevote));
+    assert_eq!((four.nodes[1].guard().is_open(), four.nodes[1].agreement().step()), (false, Step::Prevote));
     let (store, config) = (four.nodes[1].store().clone(), four.nodes[1].config.clone());
     let mut out = Vec::new();
     four.nodes[1] = Replica::open(Config { trust_empty: true, ..config }, store, four.wall, &mut out)
@@ -620,4 +620,38 @@ fn trust_empty_lets_an_observer_cast_the_votes_that_the_others_wait_for() {
     four.apply(1, out);
     four.pass(10_000);
     assert!(four.nodes[0].head().height > stopped + 3);
+}
+
+#[test]
+fn a_node_mines_neither_without_its_own_log_nor_for_a_quorum_without_theirs() {
+    let mut node = SingleNode::new(4);
+    node.hold();
+    let peers: Vec<NodeId> = node.keys[1..].iter().map(|uri| key(uri).account()).collect();
+
+    for from in peers {
+        assert_eq!(node.mine(), Ok(()));
+        node.step(Incoming::Connected(from));
+        node.step(Incoming::Received { from, message: Message::Recall { asked: 7 } });
+    }
+    assert_eq!(node.mine(), Err(Error::NoQuorum));
+
+    let mut store = node.replica.store().clone();
+    store.append_to_wal(&WalEntry::Observing);
+    let config = Config { trust_empty: false, ..node.replica.config.clone() };
+    node.replica = Replica::open(config, store, NOW, &mut Vec::new()).expect("the store is valid");
+    assert_eq!(node.mine(), Err(Error::NoQuorum));
+}
+
+#[test]
+fn mined_blocks_are_durable_before_a_peer_gets_them() {
+    let mut node = SingleNode::new(4);
+    let from = key(&node.keys[1]).account();
+    node.step(Incoming::Connected(from));
+    node.hold();
+    node.mine_to(3);
+
+    node.step(Incoming::Received { from, message: Message::Fetch(1) });
+    assert!(node.out.iter().any(|out| matches!(out, Outgoing::Send { message: Message::Blocks(_), .. })));
+    node.restart();
+    assert_eq!(node.height(), 3);
 }

@@ -1,7 +1,7 @@
 //! What a node that has lost its log concludes from answers, what its peers answer, and whom it believes.
 
 use super::*;
-use crate::message::Recollection;
+use crate::{LogPosition, message::Recollection};
 
 /// The peer that is no authority.
 const FOLLOWER: usize = 4;
@@ -57,7 +57,7 @@ fn a_node_votes_after_the_first_height_that_a_quorum_of_witnesses_had_not_reache
         }
         let first = blocks.iter().find_map(|CommittedBlock { block, certificate }| {
             node.replica.rejoin();
-            let first = node.replica.guard.is_open().then(|| node.replica.height());
+            let first = node.replica.guard().is_open().then(|| node.replica.height());
             assert_eq!(node.replica.execute(block.id(), block.clone()), Ok(()));
             node.replica.current.certificate = Some(certificate.clone());
             node.replica.commit(block.id());
@@ -101,20 +101,84 @@ fn a_shared_network_takes_blocks_from_the_owner_and_from_configured_peers_but_no
     }
 }
 
-#[test]
-fn a_lost_quorum_waits_for_a_configured_address_that_it_has_not_reached() {
-    let mut node = wiped(Surroundings { peers: vec![None], had_blocks: true, owners: None });
+/// A question of a peer that has lost its log, and its answer to this node's question.
+fn hear_of_loss(node: &mut TestReplica, peer: usize) {
     let lost =
         Recollection { height: 1, remembers: false, unreached_round: 1, ..Recollection::of_old_node(NOW) };
-    for peer in 1..FOLLOWER {
-        node.report(peer, 1);
-        node.receive(peer, Message::Recollection(lost));
+
+    node.receive(peer, Message::Recall { asked: 7 });
+    node.receive(peer, Message::Recollection(lost));
+}
+
+#[test]
+fn a_lost_quorum_fetches_blocks_from_a_guest_and_does_not_vote() {
+    let mut node = wiped(Surroundings { owners: Some(Vec::new()), ..Surroundings::default() });
+    let witness = Recollection { height: 1, unreached_round: 1, ..Recollection::of_old_node(NOW) };
+    node.receive(1, Message::Recollection(witness));
+
+    hear_of_loss(&mut node, 2);
+    assert_eq!(node.replica.rejoining(), Some(Rejoining::WaitsFor(vec![node.id(3)])));
+    node.report(FOLLOWER, 9);
+    assert!(!node.sent().contains(&(node.id(FOLLOWER), Message::Fetch(1))));
+
+    hear_of_loss(&mut node, 3);
+    assert_eq!(node.replica.rejoining(), Some(Rejoining::QuorumLost));
+    assert!(!node.replica.hears_voting_quorum());
+    node.report(FOLLOWER, 9);
+    assert!(node.sent().contains(&(node.id(FOLLOWER), Message::Fetch(1))));
+}
+
+#[test]
+fn a_node_without_blocks_or_a_log_draws_nobody_to_its_branch() {
+    let mut node = wiped(Surroundings::default());
+    node.step(Incoming::Wake(Timer::Heartbeat));
+
+    assert!(!node.sent().is_empty());
+    assert!(node.sent().iter().all(|(_, message)| matches!(message, Message::Recall { .. })));
+}
+
+#[test]
+fn a_store_that_ends_before_the_last_signature_counts_as_lost_also_after_another_restart() {
+    let mut node = TestReplica::started(4, 0);
+    let before_the_vote = node.replica.store().clone();
+    node.step(Incoming::Wake(Timer::Timeout { height: 1, round: 0, step: Step::Propose }));
+    let last_signed = node.replica.last_signed();
+
+    let config = Config { trust_empty: false, ..node.replica.config.clone() };
+    let reopen = |store: MemoryStore, last_signed: Option<LogPosition>| {
+        let surroundings = Surroundings { last_signed, ..Surroundings::default() };
+        Replica::open_in(surroundings, config.clone(), store, NOW, &mut Vec::new())
+            .expect("the store is valid")
+    };
+    assert!(reopen(node.replica.store().clone(), last_signed).guard().is_open());
+
+    // A backup from before an earlier loss may have a longer log of the same height.
+    let mut other_log = before_the_vote.clone();
+    (1..9).for_each(|round| other_log.append_to_wal(&WalEntry::Timeout { round, step: Step::Propose }));
+    assert!(reopen(other_log, last_signed).signing_key().is_none());
+
+    let restored = reopen(before_the_vote, last_signed);
+    assert!(restored.signing_key().is_none());
+    assert!(reopen(restored.into_store(), None).signing_key().is_none());
+}
+
+#[test]
+fn a_node_that_has_lost_its_log_is_new_only_to_a_branch_after_its_last_signature() {
+    let last_signed = Some(LogPosition { branch: 2, height: 9, checksum: 1 });
+
+    for (last_signed, branch, is_new) in [(last_signed, 3, true), (last_signed, 2, false), (None, 3, false)] {
+        let node = wiped(Surroundings { last_signed, ..Surroundings::default() });
+        let log = node.replica.log_for_branch(branch);
+        assert_eq!(log != [WalEntry::Observing], is_new, "{last_signed:?}, branch {branch}");
     }
-    assert_eq!(node.replica.rejoining(), Some(Rejoining::WaitsFor(Vec::new())));
-    node.step(Incoming::Configured(vec![Some(node.id(FOLLOWER))]));
-    assert_eq!(node.replica.rejoining(), Some(Rejoining::WaitsFor(vec![node.id(FOLLOWER)])));
-    node.receive(FOLLOWER, Message::Recollection(lost));
-    assert_eq!(node.replica.rejoining(), Some(Rejoining::ChainIsGone));
+}
+
+#[test]
+fn a_decision_without_its_block_stops_the_node() {
+    let mut node = TestReplica::started(4, 0);
+    node.replica.commit(Hash([9; 32]));
+
+    assert!(matches!(node.replica.outgoing[..], [Outgoing::Halted { height: 1, .. }]));
 }
 
 #[test]

@@ -90,14 +90,15 @@ impl Seen {
 
     /// The nodes that are stopped, paused or silent.
     pub(super) fn not_answering(&self) -> Vec<Problem> {
-        let has_other_copy = self.trusted().any(|node| node.height > 0);
+        let has_guests = !self.recorded.colleagues.is_empty();
+        let has_other_copy = has_guests || self.trusted().any(|node| node.height > 0);
         let members = self.recorded.members.iter().filter_map(|member| {
             let (name, account) = (&member.name, &member.account);
             let (problem, what, remedy) = match member.process {
                 Process::Running => return None,
                 Process::Paused => ("NodePaused", "is paused", self.command(&format!("net resume {name}"))),
-                Process::NeedsSync if self.recorded.members.len() == 1 => {
-                    return Some(self.chain_is_gone(account));
+                Process::NeedsSync if self.recorded.members.len() == 1 && !has_guests => {
+                    return Some(self.only_copy_is_lost(member));
                 }
                 Process::NeedsSync if has_other_copy => {
                     ("NodeDown", "cannot go on with its database", self.sync_again(account))
@@ -120,7 +121,7 @@ impl Seen {
     }
 
     /// The nodes and authorities that may run, but do not hear `node` or are not heard by it.
-    fn apart_from(&self, node: &Facts) -> Vec<Problem> {
+    pub(super) fn apart_from(&self, node: &Facts) -> Vec<Problem> {
         let (heard, reached) = (self.heard_by(node), self.reached_by(node));
         let unasked = node.authorities.iter().map(|seat| seat.id).filter(|id| !self.was_asked(id));
         let mut apart = Vec::from_iter(self.trusted().map(|other| other.account).chain(unasked));

@@ -20,7 +20,7 @@ pub struct Facts {
     pub account: AccountId,
     /// The hash of its genesis.
     pub genesis: Hash,
-    /// How often it has gone back to a checkpoint.
+    /// The branch of its chain. Each revert or recovery begins a new one.
     pub branch: u32,
     /// The height of its last block.
     pub height: u64,
@@ -40,8 +40,8 @@ pub struct Facts {
     pub authorities: AuthoritySet,
     /// Whether the double sign guard lets it vote.
     pub may_vote: bool,
-    /// Whether it has lost its blocks, and has learned that no other node has any.
-    pub chain_is_gone: bool,
+    /// Whether it is not connected to one of the peers in its settings.
+    pub misses_configured_peer: bool,
     /// The round of the next height.
     pub round: u32,
     /// The authorities whose prevotes of that round it has.
@@ -95,6 +95,11 @@ impl Facts {
     /// Whether it is an authority of the next height.
     pub fn has_seat(&self) -> bool {
         self.authorities.power(&self.account) > 0
+    }
+
+    /// Whether it has any block after the genesis.
+    pub fn has_blocks(&self) -> bool {
+        self.hash != self.genesis
     }
 
     /// Whether both nodes follow the same branch of the same network.

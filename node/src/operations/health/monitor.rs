@@ -53,6 +53,8 @@ struct Own {
     name: String,
     observer: Observer,
     peers: watch::Receiver<Vec<AccountId>>,
+    /// The nodes at the addresses in the settings; `None` for one that has never been reached.
+    configured: watch::Receiver<Vec<Option<AccountId>>>,
     links: FaultControl,
 }
 
@@ -62,7 +64,12 @@ impl Own {
         let closed =
             links.filter(|(_, link)| link.status != LinkStatus::Open).map(|(peer, _)| peer).collect();
         let connected = self.peers.borrow().clone();
-        Some(Facts { name: self.name.clone(), connected, closed, ..self.observer.facts()? })
+        let facts = self.observer.facts()?;
+
+        let is_reached = |peer: AccountId| peer == facts.account || connected.contains(&peer);
+        let misses_configured_peer =
+            !self.configured.borrow().iter().all(|peer| peer.is_some_and(is_reached));
+        Some(Facts { name: self.name.clone(), connected, closed, misses_configured_peer, ..facts })
     }
 }
 
@@ -88,8 +95,13 @@ pub(crate) struct Monitor {
 impl Monitor {
     /// From now on, the node also answers its peers.
     pub(crate) fn new(name: &str, network: &Network, metrics: Metrics) -> Arc<Monitor> {
-        let (peers, links) = (network.peers.clone(), network.links.clone());
-        let own = Own { name: name.to_owned(), observer: Observer::default(), peers, links };
+        let own = Own {
+            name: name.to_owned(),
+            observer: Observer::default(),
+            peers: network.peers.clone(),
+            configured: network.configured.clone(),
+            links: network.links.clone(),
+        };
         let offered = own.clone();
         network.reports.offer(move || offered.facts().map(|facts| to_borsh(&facts)));
         let last = Mutex::new(Survey { began: Instant::now(), seen: Seen::default(), open: BTreeMap::new() });

@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 use taonet_chain::{AccountId, Transaction, VoteKind, admit_verified, ledger::accounts};
-use taonet_consensus::{Config, Production, Rejoining, Replica, Step, Store, Time};
+use taonet_consensus::{Config, Production, Replica, Step, Store, Time};
 
 /// The facts are renewed after this time, and at once after a block or a change of mode.
 const RENEWAL: Duration = Duration::from_millis(100);
@@ -155,7 +155,6 @@ impl Observed {
         facts.authorities.clone_from(&head.authorities);
         (facts.may_vote, facts.round) = (replica.guard().is_open(), agreement.round());
         facts.prevotes = agreement.votes(facts.round, VoteKind::Prevote).map(|vote| vote.voter).collect();
-        facts.chain_is_gone = replica.rejoining() == Some(Rejoining::ChainIsGone);
         facts.mempool = replica.mempool().len() as u64;
     }
 

@@ -45,7 +45,8 @@ impl Problem {
 
     /// Whether no node gets a block while it lasts.
     pub fn stops_blocks(&self) -> bool {
-        [NO_QUORUM, "NetworkDown", "ChainIsGone", "StillHeld", "BlockAhead", "NoBlocks"].contains(&self.name)
+        [NO_QUORUM, "NetworkDown", "ChainIsGone", "QuorumLost", "StillHeld", "BlockAhead", "NoBlocks"]
+            .contains(&self.name)
     }
 }
 

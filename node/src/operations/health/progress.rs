@@ -8,6 +8,7 @@ use super::{
     problem::{Kind, Problem, Verdict},
     seen::{Seen, duration},
 };
+use taonet_chain::AccountId;
 use taonet_consensus::Production;
 
 /// A note says that a block is late, or that a node is catching up, only beyond these.
@@ -24,13 +25,7 @@ impl Seen {
     pub(super) fn judge_progress(&self, best: &Facts, together: &[&Facts], verdict: &mut Verdict) {
         let ahead = together.iter().filter_map(|node| self.block_ahead(node));
         verdict.problems.extend(ahead.take(1));
-        // An authority that does not say so may have a peer with the chain.
-        let mut authorities = together.iter().filter(|node| node.has_seat());
-        let is_gone = best.hash == best.genesis && authorities.clone().all(|node| node.chain_is_gone);
-        match authorities.next().filter(|_| is_gone) {
-            Some(node) => verdict.problems.push(self.chain_is_gone(&node.account)),
-            None => verdict.problems.extend(together.iter().filter_map(|node| self.observing(node, best))),
-        }
+        verdict.problems.extend(together.iter().filter_map(|node| self.observing(node, best)));
         for node in together.iter().filter(|node| node.height < best.height) {
             self.judge_behind(node, best, verdict);
         }
@@ -64,11 +59,20 @@ impl Seen {
         let name = self.name(&node.account);
         let sentence =
             format!("the authority {name} only observes, because it does not know what it has signed");
-        let remedy = format!(
-            "it votes again when all other authorities have answered it. If most of them have lost their data, so must \
-             all peers in its node.toml; {}",
+
+        // Its questions are not forwarded, so it needs a direct link to every other authority.
+        let is_cut_from =
+            |other: &AccountId| self.is_closed(&node.account, other) || self.is_closed(other, &node.account);
+        let first_step = if best.authorities.iter().any(|seat| is_cut_from(&seat.id)) {
+            self.heal()
+        } else {
             self.restart(&node.account)
-        );
+        };
+
+        let mut remedy = format!("it votes again when every other authority has answered it; {first_step}");
+        if self.waits_for_recovery() {
+            remedy += &format!("; if no block comes after that, {}", self.recover(false));
+        }
         Some(Problem::passing("Observing", sentence, remedy))
     }
 

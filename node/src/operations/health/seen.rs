@@ -2,7 +2,7 @@
 
 use super::facts::Facts;
 use super::problem::Problem;
-use crate::config::{DATABASE_NAME, FILE_NAME, NEVER_SIGNED};
+use crate::config::{DATABASE_NAME, NEVER_SIGNED};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::{cmp::Reverse, collections::BTreeSet, path::PathBuf};
 use taonet_chain::{AccountId, text::quoted};
@@ -275,59 +275,15 @@ impl Seen {
         }
     }
 
-    /// The problem that the network's own nodes have lost the chain. `account` is the node that can begin a new one.
-    pub(super) fn chain_is_gone(&self, account: &AccountId) -> Problem {
-        let (name, member) = (self.name(account), self.member(account));
-        let mark = format!("create the file {NEVER_SIGNED} in the folder of {name}, and restart that node");
-        let fetch = |holders: &[AccountId]| {
-            let known = self.recorded.colleagues.iter().filter(|(holder, _)| holders.contains(holder));
-            let mut address =
-                Vec::from_iter(known.map(|(_, address)| format!("\"{address}\""))).join(" and ");
-            if address.is_empty() {
-                address = format!("the address of {}", self.names_of(holders));
-            }
-            let file = member.map_or(format!("the {FILE_NAME} of {name}"), |member| member.path(FILE_NAME));
-            let start = member.map_or_else(|| self.restart(account), |member| self.start_empty(member, None));
-            format!("add {address} to peers in {file}; {start}")
-        };
-        let is_copy = |node: &&Facts| node.genesis == self.nodes[0].genesis && node.hash != node.genesis;
-        let copy = self.nodes.iter().filter(is_copy).max_by_key(|node| (node.branch, node.height));
-        let peers = self.trusted().flat_map(|node| &node.connected);
-        let others =
-            BTreeSet::from_iter(self.recorded.colleagues.iter().map(|(other, _)| other).chain(peers));
-        let unseen = Vec::from_iter(others.into_iter().copied().filter(|other| self.facts(other).is_none()));
-        let (rest, remedy) = match copy {
-            Some(copy) => (
-                format!("but {} has the chain up to block {}", self.name(&copy.account), copy.height),
-                fetch(&[copy.account]),
-            ),
-            None if !unseen.is_empty() => (
-                format!("and {} may have the chain, but could not be asked", self.names_of(&unseen)),
-                format!("{}; only if nobody has the chain, begin a new one: {mark}", fetch(&unseen)),
-            ),
-            None => (
-                "and no other node has the chain".to_owned(),
-                format!(
-                    "put a copy of its database back if you have one, or else begin a new chain; {}",
-                    member.map_or(mark, |member| self.start_empty(member, Some(NEVER_SIGNED)))
-                ),
-            ),
-        };
-        let mut problem =
-            Problem::lasting("ChainIsGone", format!("{name} has lost its blocks, {rest}"), remedy);
-        // Nodes that run go on from the first copy that they get, so all copies must have been compared.
-        let mut away = unseen;
-        away.retain(|other| self.recorded.colleagues.iter().any(|(colleague, _)| colleague == other));
-        if !away.is_empty() && self.facts(account).is_some() {
-            let away = self.names_of(&away);
-            problem.sentence.extend(copy.map(|_| format!(", and {away} may have more")));
-            problem.remedy = format!(
-                "bring {away} back, and ask again: start each node that does not run. For one that runs, \
-                 {CHECK_ADDRESSES}; only if that fails, {}",
-                problem.remedy
-            );
-        }
-        problem
+    /// The problem that the only node of a network cannot start, and no other node can have its chain.
+    pub(super) fn only_copy_is_lost(&self, member: &Member) -> Problem {
+        let sentence = format!("{} has lost its blocks, and no other node has the chain", member.name);
+        let remedy = format!(
+            "put a copy of its database back if you have one, or else begin a new chain; {}",
+            self.start_empty(member, Some(NEVER_SIGNED))
+        );
+
+        Problem::lasting("ChainIsGone", sentence, remedy)
     }
 
     /// The remedy that opens all links.

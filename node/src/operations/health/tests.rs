@@ -147,8 +147,8 @@ fn whatever_is_wrong_with_a_guest_is_only_a_note() {
         ("the peer n4 is on a fork, at block 100", |seen| seen.nodes[4].hash = Hash([9; 32])),
         (
             "the peer n4 is on another history, at block 500, and this network is at block 100. That happens when an \
-             older copy of a network is restored. To give up its blocks, stop n4 on its computer, move its folder db \
-             aside, and start it again",
+             older copy of a network is restored. It may have the only copy of those blocks. To let it follow this \
+             network instead, stop n4 on its computer, move its folder db aside, and start it again",
             |seen| {
                 (seen.nodes[4].height, seen.nodes[4].still_ms) = (500, 99_000);
             },

@@ -9,7 +9,7 @@
 
 use super::{
     facts::Facts,
-    problem::{Problem, Verdict},
+    problem::{Kind, Problem, Verdict},
     progress::{NOTED_BLOCKS, NOTED_MS},
     seen::{Seen, power_of},
 };
@@ -24,6 +24,15 @@ impl Seen {
         let Some(best) = self.best() else {
             return Verdict { problems: self.not_answering(), lacks_voters: true, ..verdict };
         };
+        if self.has_lost_quorum() {
+            // The nodes may be on any branch and at any height until the chain is resumed, so little else matters.
+            let cut_links =
+                self.apart_from(best).into_iter().filter(|problem| problem.kind == Kind::Injected);
+            let mut problems = self.not_answering();
+            problems.extend(cut_links.chain([self.lost_quorum_problem()]));
+            return Verdict { problems, lacks_voters: true, ..verdict };
+        }
+
         let silent = self.silent.iter().filter(|account| !self.is_trusted(account));
         verdict
             .notes
@@ -71,7 +80,8 @@ impl Seen {
             // The network does not fetch blocks from a guest, so the guest would wait until it is overtaken.
             Some(format!(
                 "the peer {name} is on another history, at block {height}, and this network is at block {top}. That \
-                 happens when an older copy of a network is restored. To give up its blocks, {}",
+                 happens when an older copy of a network is restored. It may have the only copy of those blocks. To \
+                 let it follow this network instead, {}",
                 self.sync_again(&guest.account)
             ))
         } else if height == top && guest.hash != best.hash {

@@ -5,8 +5,7 @@
 //! - [`Accountability`]: honest nodes report only Byzantine peers, and never sign conflicting messages.
 //! - [`Conservation`]: the invariants of the ledger hold after every height.
 //!
-//! If authorities with a quorum have lost their logs, no rule can protect what only they knew. The checks then forget
-//! the blocks and the signed messages that no disk holds any more (`world/crashes.rs`).
+//! Each branch of the chain has its own checks. Within a branch they forget nothing, however many disks are lost.
 //!
 //! Liveness is checked in [`super::storm`] instead. That module injects the random faults, so only it knows when they
 //! have ended.
@@ -21,7 +20,7 @@ use taonet_chain::{
     Proposal, Transaction, Vote, VoteKind, beacon::round_secret, block::list_root, genesis::Timing,
     state::StateRead, violations,
 };
-use taonet_consensus::{Message, Misbehavior, WalEntry};
+use taonet_consensus::{Message, Misbehavior};
 
 /// A violated rule.
 #[allow(missing_docs)]
@@ -157,23 +156,21 @@ impl Checks {
         }
     }
 
-    /// Forgets the blocks after `head`, and the signed messages of later heights that are not among `logged`.
-    pub(super) fn forget_after(&mut self, head: Head, logged: &[WalEntry]) {
-        let height = head.height;
-        if height < self.agreement.highest() {
-            self.agreement.head = head;
-        }
-        self.agreement.decided.retain(|decided, _| *decided <= height);
-        self.validity.included.retain(|_, included| *included <= height);
-        self.accountability.forget_after(height, logged);
-        self.conservation.due = self.conservation.due.min(height + 1);
-    }
-
     /// The checks of a new branch, which begins after `head`.
-    pub(super) fn reverted(&self, network: Network, head: Head) -> Checks {
+    pub(super) fn on_new_branch(&self, network: Network, head: Head) -> Checks {
+        let height = head.height;
         let mut checks = self.clone();
+
         checks.agreement.network = network;
-        checks.forget_after(head, &[]);
+        checks.agreement.head = head;
+        checks.agreement.decided.retain(|decided, _| *decided <= height);
+        checks.validity.included.retain(|_, included| *included <= height);
+        checks.conservation.due = checks.conservation.due.min(height + 1);
+
+        // Signatures name their branch, so nothing has been signed on this one.
+        checks.accountability.votes.clear();
+        checks.accountability.proposals.clear();
+        checks.accountability.reached.clear();
         checks
     }
 
@@ -337,17 +334,6 @@ impl Accountability {
             true => Err(Violation::Contradiction { node, height: vote.height, round: vote.round }),
             false => Ok(()),
         }
-    }
-
-    fn forget_after(&mut self, height: u64, logged: &[WalEntry]) {
-        let has_proposal = |bare: &Proposal, entry: &WalEntry| match entry {
-            WalEntry::Proposal { proposal, .. } => proposal.signature == bare.signature,
-            _ => false,
-        };
-        self.votes.retain(|_, vote| vote.height <= height || logged.contains(&WalEntry::Vote(vote.clone())));
-        self.proposals
-            .retain(|_, bare| bare.height <= height || logged.iter().any(|entry| has_proposal(bare, entry)));
-        self.reached.values_mut().for_each(|reached| *reached = (height + 1).min(*reached));
     }
 
     fn vote(&mut self, vote: &Vote) -> Option<(Evidence, u32)> {

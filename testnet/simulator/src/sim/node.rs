@@ -24,8 +24,8 @@ use taonet_chain::{
     state::{Changes, StateRead, chunks::Entry},
 };
 use taonet_consensus::{
-    Chunk, Committed, Control, Link, MemoryStore, Misbehavior, Replica, Snapshot, SnapshotManifest, Store,
-    Time, WalEntry, store::HISTORY,
+    Chunk, Committed, Control, Link, LogPosition, MemoryStore, Misbehavior, Replica, Snapshot,
+    SnapshotManifest, Store, Time, WalEntry, store::HISTORY,
 };
 
 /// The number of gossip messages that a node remembers. This is enough for a few heights.
@@ -143,6 +143,12 @@ pub(super) struct Node {
     pub(super) never_signed: bool,
     /// Whether the node has lost a disk with blocks.
     pub(super) has_lost_blocks: bool,
+    /// What the node keeps outside its disk, in order to notice that the disk has gone back in time.
+    pub(super) last_signed: Option<LogPosition>,
+    /// An earlier state of the disk.
+    pub(super) backup: Option<Backup>,
+    /// The nodes that the operator has configured as its peers.
+    pub(super) peers: Vec<usize>,
     /// The branch of the chain on the node's disk.
     pub(super) branch: u32,
     /// Whether the node has joined a shared network, and does not belong to its owner.
@@ -168,6 +174,13 @@ pub(super) struct Node {
     pub(super) lost: u64,
 }
 
+/// A copy of a node's disk.
+#[derive(Clone, Debug)]
+pub(super) struct Backup {
+    pub(super) store: Box<MemoryStore>,
+    pub(super) branch: u32,
+}
+
 #[derive(Debug)]
 pub(super) enum State {
     Up(Box<Replica<Disk>>),
@@ -191,6 +204,9 @@ impl Node {
             state: State::Down(Box::new(store)),
             never_signed: true,
             has_lost_blocks: false,
+            last_signed: None,
+            backup: None,
+            peers: Vec::new(),
             branch: 0,
             is_colleague: false,
             restarts: 0,
@@ -232,15 +248,6 @@ impl Node {
             State::Down(store) => Some(store),
             State::Changing => None,
         }
-    }
-
-    /// Whether the node's log may lack something that its key has signed at the height in progress.
-    pub(super) fn lacks_log(&self) -> bool {
-        self.disk().is_some_and(|disk| {
-            let (log, has_blocks) = (disk.read_wal(), disk.last_authority_set_change(u64::MAX).is_some());
-            let began_empty = !has_blocks || log.contains(&WalEntry::Observing);
-            began_empty && !self.never_signed && !log.contains(&WalEntry::Joined)
-        })
     }
 
     pub(super) fn replica(&self) -> Option<&Replica<Disk>> {

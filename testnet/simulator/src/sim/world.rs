@@ -6,6 +6,7 @@
 
 mod crashes;
 mod faults;
+mod mining;
 mod reverts;
 
 use super::{
@@ -88,6 +89,13 @@ impl World {
         let mut nodes: Vec<Node> =
             (0..count).map(|index| Node::new(index, &options, store.clone())).collect();
         colleagues.iter().for_each(|node| nodes[*node].is_colleague = true);
+
+        // Operators list some peers, and discovery finds the rest. These draws leave the run's other draws as they are.
+        let mut random = Random::new(!seed);
+        for node in &mut nodes {
+            node.peers = (0..count).filter(|_| random.chance(50)).collect();
+        }
+
         let network = Network { genesis: options.genesis.hash(), branch: 0 };
         let mut checks = Checks::new(network, options.genesis.timing, store.head());
         checks.accountability.faulty.extend(nodes.iter().filter(|node| node.is_twin).map(|node| node.id));
@@ -272,6 +280,11 @@ impl World {
         self.nodes.get(node).is_some_and(|node| node.replica().is_some())
     }
 
+    /// Whether a node is a guest of a shared network.
+    pub(crate) fn is_colleague(&self, node: usize) -> bool {
+        self.nodes[node].is_colleague
+    }
+
     /// Whether a node has never been Byzantine and is the only node with its key.
     pub fn is_honest(&self, node: usize) -> bool {
         let Node { id, filter, is_twin, .. } = &self.nodes[node];
@@ -400,6 +413,9 @@ impl World {
         let at_risk = self.replica(node).is_some_and(|replica| replica.store().at_risk() > 0);
         if at_risk && out.iter().any(is_signed) {
             return Err(Violation::NotDurable { node });
+        }
+        if let Some(replica) = self.replica(node) {
+            self.nodes[node].last_signed = replica.last_signed();
         }
         for outgoing in out {
             match outgoing {

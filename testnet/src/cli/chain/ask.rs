@@ -169,7 +169,9 @@ impl Ask {
                 );
             }
             let start = client.status().await?.height;
-            let mut report = stalled::needing_blocks(global, &client, self.buy(&market, &subnets)).await?;
+            let buying = stalled::needing_blocks(global, &client, self.buy(&market, &subnets));
+            let mut report =
+                stalled::waiting_for(output, "the payments and the miners' answers", buying).await?;
             if has_no_gap && report.beliefs == [Belief::default()] {
                 output.note(format!("the built-in miners only fill gaps: write {GAP} for the missing word"));
             }

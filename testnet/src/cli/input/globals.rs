@@ -2,7 +2,8 @@
 //!
 //! Rules:
 //! 1. A command that works on a whole network of this computer finds it by the address of any of its nodes, too. If no
-//!    network has that node, the command fails instead of working on another network. Only `status` asks that node.
+//!    network has that node, the command fails instead of working on another network. Only `status` and
+//!    `net recover` ask that node.
 //! 2. If such an option has no effect on a command, the command says so and goes on, because scripts pass the same
 //!    options to every command. For `up`, `--network` is the name of the network.
 //! 3. Variables of the environment are defaults, so they cause no note, and an error only if this computer has no
@@ -11,13 +12,16 @@
 use super::lookup;
 use crate::{
     cli::output::{CliError, Output},
-    network::record::Home,
+    network::{health::asking, record::Home},
 };
 use clap::{ArgMatches, parser::ValueSource};
 use taonet_node::cli::Global;
 
 /// The commands of rule 1. They take the credentials of the nodes from the network's folder.
 const OF_A_NETWORK: &str = "down status page top net kill pause resume restart logs accounts save dev";
+
+/// Those of them that say when a node is slow to answer. The others keep a screen up to date, or ask no node.
+const WITH_ONE_RESULT: &str = "status net kill pause resume restart save dev";
 
 /// The commands that use neither a network of this computer nor a node's API.
 const OF_NONE: &str =
@@ -42,12 +46,15 @@ pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global
     for option in unused.iter().filter(|option| is_typed(option)) {
         Output::from(&global).warn(format!("--{option} has no effect on `taonet {name}`"));
     }
+    asking::announce_waits(is_in(WITH_ONE_RESULT) && !global.quiet);
+
+    let action = matches.subcommand().and_then(|(_, own)| own.subcommand_name());
     let by_network = global.network.clone().filter(|network| network.contains(':'));
     let has_no_other = || name != "down" && global.network.is_none() && Home::find().records().is_empty();
     let by_rpc = global.rpc.first().filter(|_| is_typed("rpc") || has_no_other()).cloned();
     let (Some(address), true) = (by_rpc.or(by_network), is_in(OF_A_NETWORK)) else { return Ok(global) };
     let Some(record) = lookup::record(&Global { rpc: vec![address.clone()], ..Global::default() }) else {
-        if name == "status" {
+        if name == "status" || action == Some("recover") {
             let rpc = if global.rpc.contains(&address) { global.rpc } else { vec![address] };
             return Ok(Global { rpc, network: None, ..global });
         }

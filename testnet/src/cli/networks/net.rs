@@ -9,6 +9,7 @@
 
 mod neuron_faults;
 mod processes;
+mod recover;
 
 use super::{members::Members, status::why_no_blocks};
 use crate::{
@@ -66,6 +67,12 @@ pub(crate) enum Net {
     },
     /// Make the link between two nodes, or that of a neuron to all nodes, slow, lossy, cut or faulty
     Link(LinkArgs),
+    /// Resume the chain after too many authorities have lost their databases
+    ///
+    /// The nodes go on from the longest chain that any of them has, on a new branch. If a known node does not answer,
+    /// or no node has a block, the command asks first; --yes skips the question. For nodes on other computers, name
+    /// the authorities with --rpc.
+    Recover,
 }
 
 #[derive(Debug, Subcommand)]
@@ -171,6 +178,10 @@ impl Processes {
 
 impl Net {
     pub(crate) fn run(self, global: &Global) -> Outcome {
+        if matches!(self, Net::Recover) {
+            return recover::run(global);
+        }
+
         let find = if matches!(self, Net::Members(Members::Add(_))) { find } else { find_only };
         let record = find(global.network.as_deref())?;
         block_on(self.execute(record, Output::from(global), false)).map(|()| ExitCode::SUCCESS)
@@ -180,7 +191,7 @@ impl Net {
         // Do not report a missing quorum after `resume` or `restart`, because the nodes have not reconnected yet.
         let starts_nodes = matches!(self, Net::Processes(Processes::Resume(_) | Processes::Restart(_)));
         let done = match self {
-            Net::Show => String::new(),
+            Net::Show | Net::Recover => String::new(),
             Net::Members(members) => return members.run(record, output).await,
             Net::Processes(processes) => processes.apply(&mut record, with_neurons, output).await?,
             Net::Partition { groups } => cut(&mut record, &groups, output).await?,

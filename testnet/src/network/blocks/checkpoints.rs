@@ -10,6 +10,7 @@ use crate::network::{
 };
 use std::{
     fs,
+    path::Path,
     time::{SystemTime, UNIX_EPOCH},
 };
 use taonet_chain::Code;
@@ -22,6 +23,15 @@ use tokio::time::{Instant, timeout};
 /// The file in a network's folder with the number of its last branch. Nodes forget that with their databases, and a
 /// colleague's node would take a number that is used again for its own branch.
 const LAST_BRANCH: &str = "last-branch";
+
+/// The last branch that a command has begun on the network in this folder.
+pub(crate) fn last_branch(dir: &Path) -> Option<u32> {
+    files::read_own(&dir.join(LAST_BRANCH)).ok()?.parse().ok()
+}
+
+pub(crate) fn store_last_branch(dir: &Path, branch: u32) -> Result<(), ApiError> {
+    fs::write(dir.join(LAST_BRANCH), branch.to_string()).map_err(unwritable)
+}
 
 #[allow(clippy::missing_errors_doc)]
 impl TimeControl {
@@ -57,9 +67,7 @@ impl TimeControl {
             ApiError::not_found(sentence, "List the usable checkpoints with `taonet dev checkpoints`.")
         })?;
         let branches = self.controls().await?.into_iter().map(|(_, control)| control.branch);
-        let file = self.dir().join(LAST_BRANCH);
-        let last = files::read_own(&file).ok().and_then(|text| text.parse().ok());
-        let branch = branches.chain(last).max().unwrap_or(0).saturating_add(1);
+        let branch = branches.chain(last_branch(self.dir())).max().unwrap_or(0).saturating_add(1);
         let offset_ms = clock_offset(target.clock_ms);
         let revert = |node: Node, dry_run: bool| {
             let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
@@ -75,7 +83,7 @@ impl TimeControl {
             self.ask_all(|node| revert(node, true)).await?;
         }
         self.ask_all(|node| revert(node, false)).await?;
-        fs::write(file, branch.to_string()).map_err(unwritable)?;
+        store_last_branch(self.dir(), branch)?;
         for node in &self.nodes {
             let name = &node.record.name;
             let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch, target.height)).await;

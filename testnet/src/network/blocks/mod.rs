@@ -1,6 +1,6 @@
 //! When a development network makes its blocks.
 
-mod checkpoints;
+pub(crate) mod checkpoints;
 pub(crate) mod first_blocks;
 pub(crate) mod follow;
 pub(crate) mod held;

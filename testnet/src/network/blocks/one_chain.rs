@@ -3,7 +3,7 @@
 //! The mining node signs with everybody's keys, so the consensus cannot keep other nodes from deciding other blocks at
 //! the same heights. These rules do:
 //! 1. Nothing is mined while a running node does not answer, or is cut off from the mining node.
-//! 2. Nothing is mined while a stopped or paused node has a block that the others lack.
+//! 2. Nothing is mined while a stopped or paused node has a block that the others lack, or after a lost quorum.
 //! 3. Nothing is mined while the stopped and paused nodes are a quorum, unless they make blocks only on request.
 //! 4. After mining, blocks come by themselves again only when all running nodes have the mined blocks. A file in the
 //!    network's folder remembers that, also if the mining command or the mining node is killed.
@@ -14,9 +14,13 @@ use super::{
 };
 use crate::network::{
     faults::links::{Faults, Quorum},
-    health::{closed_links, outlook::Outlook},
+    health::{Health, closed_links, outlook::Outlook},
     node::NodeState,
-    stored::{folders::unwritable, furthest::furthest, record::Record},
+    stored::{
+        folders::unwritable,
+        furthest::furthest,
+        record::{NodeRecord, Record},
+    },
 };
 use std::{fs, io::ErrorKind};
 use taonet_chain::{AccountId, Code};
@@ -119,6 +123,12 @@ impl TimeControl {
             return refuse(std::slice::from_ref(silent), "and may be making blocks");
         }
         let record = self.record()?;
+        // The running nodes cannot tell that a stopped one has lost its database.
+        if record.nodes.iter().any(NodeRecord::has_lost_database)
+            && let Some(error) = Box::pin(Health::of(&record)).await.lost_quorum()
+        {
+            return Err(error);
+        }
         let here = self.controls().await?.iter().map(|(_, control)| (control.branch, control.height)).max();
         let away = Vec::from_iter(
             record.nodes.iter().filter(|node| self.absent.iter().any(|one| one.name == node.name)),

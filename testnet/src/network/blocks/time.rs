@@ -329,7 +329,16 @@ impl TimeControl {
     ) -> Result<Mined, ApiError> {
         let _turn = self.turn("mining").await?;
         self.prepare_mining().await?;
-        let mut stream = self.client().mine(until, validators).await?;
+
+        // A node that has lost its database may not sign yet, but another one may.
+        let mut started = self.client().mine(until, validators).await;
+        for node in &self.nodes[1..] {
+            if started.as_ref().is_err_and(|error| error.name == "Observing") {
+                started = node.client.mine(until, validators).await;
+            }
+        }
+
+        let mut stream = started?;
         while let Some(mined) = stream.message().await? {
             if mined.done {
                 return Ok(mined);

@@ -95,6 +95,12 @@ impl Faults {
             }
             let own = self.of(index, &accounts);
             let done = node.ask(|client| async move { client.set_links(&own).await }).await;
+            // Only a development network has link faults, so any other has none to remove.
+            if done.as_ref().is_err_and(|error| error.name == "NotDev")
+                && self.faulty_links().next().is_none()
+            {
+                continue;
+            }
             done.map_err(|error| node.failure(format!("cannot change its links: {error}")))?;
         }
         Ok(absent)

@@ -1,10 +1,10 @@
 //! Restarts of a node that has lost its database. The node finds its way back by itself; the command only waits, so
-//! that the next command does not meet a node at block 0, and says so if there is no way back.
+//! that the next command does not meet a node at block 0. After a lost quorum, `recovery.rs` takes over.
 
+use super::recovery::resume_if_safe;
 use crate::{
     network::{
         health::Health,
-        node::NodeState,
         stored::record::{NodeRecord, Record},
     },
     screen::Screen,
@@ -13,6 +13,7 @@ use std::{fs, io, time::Duration};
 use taonet_node::{
     ApiError,
     config::{DATABASE_NAME, HAS_BLOCKS, NEVER_SIGNED},
+    health::Facts,
 };
 use tokio::time::{Instant, sleep};
 
@@ -35,51 +36,73 @@ impl NodeRecord {
 
     /// The branch and the height of a running node that has blocks.
     async fn position(&self) -> Option<(u32, u64)> {
-        self.facts()
-            .await
-            .filter(|facts| facts.hash != facts.genesis)
-            .map(|facts| (facts.branch, facts.height))
-    }
-
-    fn runs(&self) -> bool {
-        NodeState::of(self.process) == NodeState::Running
+        self.facts().await.filter(Facts::has_blocks).map(|facts| (facts.branch, facts.height))
     }
 }
 
-/// Waits until a node that was restarted without its database has the blocks of the others. Fails if no node has any.
-pub(crate) async fn wait_for_chain(
-    record: &Record,
-    node: &NodeRecord,
+/// Sees restarted nodes back into their network. `lost` has the indices of those that had no database.
+///
+/// # Errors
+/// Fails if no node has a block any more.
+pub(crate) async fn after_restart(
+    record: &mut Record,
+    lost: &[usize],
     screen: &mut Screen,
 ) -> Result<(), ApiError> {
-    let (name, mut goal) = (&node.name, None);
+    let mut is_quorum_lost = has_lost_quorum(record).await;
+
+    if !is_quorum_lost && !lost.is_empty() {
+        for index in lost {
+            wait_for_chain(record, &record.nodes[*index], screen).await;
+        }
+        // Only the fetched blocks show who the authorities are now.
+        is_quorum_lost = has_lost_quorum(record).await;
+    }
+    if !is_quorum_lost {
+        return Ok(());
+    }
+
+    let turn = record.take_turn("resuming the chain").await?;
+    match resume_if_safe(record, &turn, screen).await? {
+        Some(left) if left.is_chain_gone => return Err(left.problem.into()),
+        Some(left) => left.warn(screen),
+        None => {}
+    }
+    Ok(())
+}
+
+pub(crate) async fn has_lost_quorum(record: &Record) -> bool {
+    Box::pin(Health::of(record)).await.seen.has_lost_quorum()
+}
+
+/// Waits until a node that was restarted without its database has the blocks of the other running nodes.
+async fn wait_for_chain(record: &Record, node: &NodeRecord, screen: &mut Screen) {
+    let name = &node.name;
+    let mut goal = None;
     for other in &record.nodes {
         goal = goal.max(other.position().await);
     }
-    let (mut before, mut moved) = (None, Instant::now());
-    while moved.elapsed() < PATIENCE && (goal.is_some() || record.nodes.iter().all(NodeRecord::runs)) {
+
+    let mut before = None;
+    let mut moved = Instant::now();
+    while goal.is_some() && moved.elapsed() < PATIENCE {
         let now = node.position().await;
         if let Some((_, height)) = now.filter(|_| now >= goal) {
             screen.end_status();
             screen.line(format!("{name} had no database, and has fetched the chain up to block {height}"));
-            return Ok(());
+            return;
         }
+
         if now != before {
-            (before, moved) = (now, Instant::now());
+            before = now;
+            moved = Instant::now();
         }
-        if goal.is_none() {
-            let verdict = Box::pin(async { Health::of(record).await.judge().await }).await;
-            if let Some(gone) = verdict.problems.into_iter().find(|problem| problem.name == "ChainIsGone") {
-                screen.end_status();
-                return Err(gone.into());
-            }
-        }
-        screen.status(&format!(" {name} has no database, and fetches the chain"));
+        screen.long_progress(&format!(" {name} has no database, and fetches the chain"));
         sleep(POLL_INTERVAL).await;
     }
+
     screen.end_status();
     screen.line(format!(
         "{name} has no database, and does not have the chain yet; `taonet status` says what it needs"
     ));
-    Ok(())
 }

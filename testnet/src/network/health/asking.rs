@@ -1,11 +1,17 @@
 //! Asks the nodes of a network. Every command that must go on without a node's answer asks in this way, so all agree on
 //! which node is silent.
 
-use crate::network::{
-    node::NodeState,
-    stored::record::{NodeRecord, Record},
+use crate::{
+    network::{
+        node::NodeState,
+        stored::record::{NodeRecord, Record},
+    },
+    screen::Screen,
 };
-use std::time::Duration;
+use std::{
+    sync::atomic::{AtomicBool, Ordering},
+    time::Duration,
+};
 use taonet_chain::Code;
 use taonet_node::{ApiError, Client, health::Facts};
 use tokio::{task::JoinSet, time::timeout};
@@ -17,6 +23,13 @@ pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The name of the error for a node that gives no answer.
 pub(crate) const SILENT: &str = "NodeSilent";
 
+/// Whether a question that takes some seconds is mentioned on stderr. Only the command line turns this on.
+static ANNOUNCES_WAITS: AtomicBool = AtomicBool::new(false);
+
+pub(crate) fn announce_waits(is_on: bool) {
+    ANNOUNCES_WAITS.store(is_on, Ordering::Relaxed);
+}
+
 fn silent(name: &str, why: &str) -> ApiError {
     let remedy = "If the node does not come back, restart it. `taonet status` says what a node of this computer needs.";
     ApiError::new(Code::Unknown, SILENT, format!("{name}: {why}"), remedy)
@@ -27,7 +40,10 @@ pub(crate) async fn in_time<T>(
     name: &str,
     question: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
-    let answer = timeout(ANSWER_TIMEOUT, question).await;
+    let mut screen = Screen::new(!ANNOUNCES_WAITS.load(Ordering::Relaxed));
+    let answer =
+        screen.waiting_for(&format!("an answer from {name}"), timeout(ANSWER_TIMEOUT, question)).await;
+
     answer.unwrap_or_else(|_| Err(silent(name, &format!("no answer in {ANSWER_TIMEOUT:?}"))))
 }
 

@@ -17,7 +17,7 @@ use crate::{
     network::{
         NewNetwork, Options, Running,
         blocks::{held::Held, time::TimeControl},
-        faults::{links::Faults, neuron_links},
+        faults::{links::Faults, lost::has_lost_quorum, neuron_links, recovery::resume_if_safe},
         health::Health,
         neurons,
         node::{self, Node, NodeState},
@@ -269,6 +269,12 @@ impl Running {
         }
         if !started.is_empty() {
             screen.done("nodes", format!("{} started", started.join(" ")));
+        }
+        if has_lost_quorum(&self.record).await
+            && let Some(left) = Box::pin(resume_if_safe(&self.record, turn, screen)).await?
+        {
+            left.warn(screen);
+            return Ok(());
         }
         for Node { client, .. } in &self.nodes {
             let status = client.status().await?;

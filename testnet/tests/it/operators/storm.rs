@@ -262,7 +262,7 @@ impl Storm<'_> {
             23 => self.pick(&["net add", "net add --authority"]).to_owned(),
             24 => format!("net remove {node}"),
             25 => format!("save s{number}"),
-            26 => self.pick(&["down --keep", "up -d --name a"]).to_owned(),
+            26 => self.pick(&["down --keep", "up -d --name a", "net recover"]).to_owned(),
             27 => return ("taonet --json dev mine 2000".to_owned(), Fate::Interrupted(soon)),
             30 | 31 => self.seats(),
             32.. => {

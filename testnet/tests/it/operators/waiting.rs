@@ -74,3 +74,22 @@ fn a_query_and_a_transaction_say_that_their_node_does_not_answer() {
     }
     run(&home, "net resume n0");
 }
+
+#[test]
+fn commands_for_a_whole_network_name_the_node_that_does_not_answer() {
+    let home = network("--blocks instant --nodes 1");
+    let node = status(&home)["nodes"][0].clone();
+
+    // The node's file now names a port that accepts connections, and never answers.
+    let mute = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let file = home.0.path().join("a/n0/node.toml");
+    let settings = std::fs::read_to_string(&file).expect("readable");
+    let address = &text(&node, "rpc")["http://".len()..];
+    std::fs::write(&file, settings.replace(address, &mute.local_addr().expect("bound").to_string()))
+        .expect("written");
+
+    for mut command in ["status", "net show", "dev blocks"].map(|line| spawn(&home, line)) {
+        says(&mut command, "waiting for an answer from n0");
+        kill(command);
+    }
+}

@@ -78,9 +78,10 @@ fn a_guest_keeps_its_chain_after_a_revert_and_the_network_can_go_on_from_it() {
     for node in [owner.0.path().join("a/n0"), owner.0.path().join("a/n1"), guests_dir] {
         put_back(&chain, &node);
     }
-    // The guest may have ended before it heard that mining was over.
-    run(&owner, "up -d --name a --blocks instant");
+    run(&owner, "up -d --name a");
     let guest = Guest::join(&theirs, &address);
+    run(&owner, "net recover");
+    run(&owner, "dev blocks instant");
     run(&owner, "wallet transfer -k //Alice --to //Zed --amount 1");
     assert_eq!(run(&owner, "wallet balance //Zed")["balance"], 8_000_000_000_u64);
     level(&owner, &guest.rpc);

@@ -6,7 +6,7 @@
 //!    transactions of clients. A failed storm can therefore be repeated with one command (`taonet sim replay`).
 //! 2. Faulty nodes always hold less than a third of the voting power in total. These are Byzantine nodes, twins (two
 //!    nodes with one key) and, beside them, nodes that lost their disk. Without Byzantine nodes and twins, any nodes
-//!    that are no quorum may lose their disks. All other nodes are honest, but may crash, be cut off or be slow.
+//!    may lose their disks at any time. All other nodes are honest, but may crash, be cut off or be slow.
 //! 3. After each period of faults all honest nodes are up and connected, and must decide within a few rounds.
 //! 4. After the last period of faults, only a random quorum recovers. All other honest nodes stay down or cut off. The
 //!    quorum must still decide blocks.
@@ -15,8 +15,9 @@
 //!    keep changing. A Byzantine node can be jailed and lose stake, and can later be released and elected again. A
 //!    storm in stake mode may begin with an extra test: one authority starts late, and some other nodes crash at that
 //!    moment.
-//! 6. If the authorities are all honest and never change, there are *accidents* too: the network is reverted, and
-//!    nearly all nodes lose their disks at once, also a quorum. Some nodes may then belong to colleagues.
+//! 6. If the authorities are all honest, there are *accidents* too, which may overlap: the network is reverted, blocks
+//!    are mined, and most nodes lose their disks at once. Some nodes may then be guests. In the calm period, an
+//!    operator does what `taonet status` would say.
 
 mod emission;
 mod miners;
@@ -193,11 +194,11 @@ struct Plan {
     byzantine: Vec<(usize, u64)>,
     /// How far the clock of each node is ahead.
     skews_ms: Vec<i64>,
-    /// Whether governance replaces the authorities. If it does, no node loses its disk.
+    /// Whether governance replaces the authorities.
     replaces_authorities: bool,
     /// Whether nodes lose their disks.
     wipes: bool,
-    /// Whether the storm has reverts, and quorums that lose their disks.
+    /// Whether the storm has reverts, mining, and quorums that lose their disks.
     has_accidents: bool,
     /// The nodes that do not belong to the network's owner. Node 0 always does.
     colleagues: Vec<usize>,
@@ -231,22 +232,24 @@ impl Plan {
         let clocks = nodes + plan.twins.len() as u16;
         plan.skews_ms = (0..clocks).map(|_| random.between(0, 2 * skew) as i64 - skew as i64).collect();
         plan.replaces_authorities = random.chance(50);
-        plan.wipes = !plan.replaces_authorities;
         plan.gossip = random.chance(50);
         if by_stake {
             plan.draw_for_stake_mode(random);
         }
-        plan.has_accidents = !by_stake && plan.wipes && plan.byzantine_power() == 0;
+
+        // Byzantine nodes and lost disks together must stay below a third of the power, which is not sure if the powers
+        // change.
+        plan.has_accidents = plan.byzantine_power() == 0;
+        plan.wipes = plan.has_accidents || !by_stake && !plan.replaces_authorities;
         if plan.has_accidents && random.chance(60) {
             plan.colleagues = (1..usize::from(nodes)).filter(|_| random.chance(40)).collect();
         }
         plan
     }
 
-    /// Draws the settings of stake mode. In this mode governance does not replace the authorities. The powers change,
-    /// so disks are lost only if no node is Byzantine.
+    /// Draws the settings of stake mode. In this mode governance does not replace the authorities.
     fn draw_for_stake_mode(&mut self, random: &mut Random) {
-        (self.replaces_authorities, self.wipes) = (false, self.byzantine_power() == 0);
+        self.replaces_authorities = false;
         self.era_length = random.between(ERAS.0, ERAS.1);
         self.history = if random.chance(30) { SHORT_HISTORY } else { HISTORY };
         let total: u64 = self.powers.iter().sum();

@@ -9,15 +9,10 @@
 
 mod accidents;
 mod authorities;
+mod operator;
 
 use super::{Load, Plan, Report, Storm};
-use crate::sim::{
-    Link, START_MS,
-    checks::Violation,
-    node::{Disk, Options},
-    random::Random,
-    world::World,
-};
+use crate::sim::{Link, START_MS, checks::Violation, node::Options, random::Random, world::World};
 use authorities::{change_authorities, elect_by_stake, next_set};
 use std::collections::BTreeSet;
 use taonet_chain::{
@@ -26,7 +21,7 @@ use taonet_chain::{
     ledger::authorities::era,
     params::{revisions::Revision, runtimes::Runtime},
 };
-use taonet_consensus::{Agreement, Replica, Store, Time, WalEntry};
+use taonet_consensus::{Agreement, Replica, Store, Time};
 
 /// The length of a period of faults, in slots.
 const FAULTY_SLOTS: Time = 16;
@@ -116,7 +111,7 @@ impl Run {
         while self.world.now() < self.end {
             self.cause_faults(true)?;
             recover_everyone(self)?;
-            accidents::revert(self)?;
+            accidents::revert_without_some(self)?;
         }
         self.cause_faults(false)?;
         recover_quorum(self)?;
@@ -135,7 +130,7 @@ impl Run {
                 self.load.submit_any(&mut self.world, &mut self.random)?;
             }
             inject(self)?;
-            accidents::lose_most_disks(self);
+            accidents::inject(self)?;
             if authorities_may_change {
                 change_authorities(self)?;
             }
@@ -181,13 +176,9 @@ impl Faults {
         self.cut(world)
     }
 
-    /// Nodes that lost their disk or missed a revert, and have not voted from the beginning of a height since.
+    /// Nodes that lost their disk or missed a revert, and have not recovered since.
     fn wiped(&mut self, world: &World) -> &BTreeSet<usize> {
-        let is_late = |entry: &WalEntry| matches!(entry, WalEntry::Rejoined { .. });
-        let is_back = |replica: &Replica<Disk>| {
-            replica.guard().is_open() && !replica.store().read_wal().iter().any(is_late)
-        };
-        self.wiped.retain(|node| !(world.is_on_branch(*node) && world.replica(*node).is_some_and(is_back)));
+        self.wiped.retain(|node| !(world.is_on_branch(*node) && votes(world, *node)));
         &self.wiped
     }
 
@@ -212,6 +203,11 @@ impl Faults {
         }
         self.cut(world)
     }
+}
+
+/// Whether a node runs, and knows what it has signed.
+fn votes(world: &World, node: usize) -> bool {
+    world.replica(node).is_some_and(|replica| replica.guard().is_open())
 }
 
 /// A link that is slow and loses, duplicates and reorders messages.
@@ -260,6 +256,7 @@ fn inject(run: &mut Run) -> Result<(), Violation> {
             world.set_link(node, other, bad_link(*timing, random));
         }
         9 if !faults.twins.is_empty() => faults.hide_twins(world, random)?,
+        10 | 11 => world.back_up(node),
         _ => {}
     }
     Ok(())
@@ -271,27 +268,33 @@ fn restart(run: &mut Run, node: usize) -> Result<(), Violation> {
         && run.random.chance(if run.plan.authorities < 4 { 30 } else { 5 })
         && may_wipe(run, node)
     {
-        run.world.wipe(node);
-        run.faults.wiped.insert(node);
-        run.report.wiped += 1;
+        lose_disk(run, node);
     }
     if run.random.chance(60) { run.world.start(node) } else { Ok(()) }
 }
 
-/// Whether `node` may lose its disk. See rule 2 of the storm.
+/// Empties the disk of a node that is down, or puts an older copy back.
+fn lose_disk(run: &mut Run, node: usize) {
+    let is_restored = run.random.chance(40) && run.world.restore_backup(node);
+    if !is_restored {
+        run.world.wipe(node);
+    }
+
+    run.faults.wiped.insert(node);
+    run.report.wiped += 1;
+}
+
+/// Whether `node` may lose its disk. Beside Byzantine nodes, all faulty nodes must have less than a third of the power.
 fn may_wipe(run: &mut Run, node: usize) -> bool {
     let Run { world, plan, faults, .. } = run;
     let wiped = faults.wiped(world);
     let authorities = world.checks().agreement.authorities();
+
     let suspects = (0..plan.nodes_without_twins())
         .filter(|other| *other == node || plan.is_byzantine(*other) || wiped.contains(other));
     let power: u128 = suspects.map(|other| u128::from(authorities.power(&world.id(other)))).sum();
-    let is_tolerated = if plan.byzantine_power() == 0 {
-        !authorities.is_quorum(power)
-    } else {
-        power * 3 < authorities.total()
-    };
-    world.height(node) > 0 && world.is_honest(node) && is_tolerated
+
+    plan.has_accidents || world.height(node) > 0 && world.is_honest(node) && power * 3 < authorities.total()
 }
 
 /// The number of extra rounds that nodes get to catch up after the faults have ended.
@@ -336,7 +339,7 @@ fn recover_everyone(run: &mut Run) -> Result<(), Violation> {
     if run.plan.has_accidents {
         // No node with a log may be left, and none is Byzantine, so all must come back.
         let all = Vec::from_iter(0..world.len());
-        await_branch(run, &all)?;
+        operator::repair(run)?;
         return check_progress(run, &all);
     }
     let wiped = run.faults.wiped(world);
@@ -366,17 +369,12 @@ fn recover_quorum(run: &mut Run) -> Result<(), Violation> {
         }
     }
     run.world.set_links(Link::CALM);
+    if run.plan.has_accidents {
+        // A node may have stopped while the network was held.
+        run.world.release()?;
+    }
     run.report.quorum_recoveries += 1;
     check_progress(run, &quorum)
-}
-
-/// Runs until `nodes` are on the latest branch.
-fn await_branch(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
-    let have_followed = |world: &World| nodes.iter().all(|node| world.is_on_branch(*node));
-    match run.world.run_until(MAX_TIMEOUTS * run.timing.max_timeout_ms, have_followed)? {
-        true => Ok(()),
-        false => Err(Violation::Stuck { height: run.world.highest() + 1, round: 0 }),
-    }
 }
 
 fn start(world: &mut World, node: usize) -> Result<(), Violation> {

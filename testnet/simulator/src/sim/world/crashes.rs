@@ -1,16 +1,12 @@
-//! Crashes and starts of nodes, and what their peers and the checks learn of them.
+//! Crashes and starts of nodes, and what their peers learn of them.
 
 use super::{
-    super::{
-        checks::Violation,
-        node::{Node, State},
-        trace,
-    },
-    Event, World,
+    super::{checks::Violation, node::State, trace},
+    World,
 };
-use std::{collections::BTreeSet, mem};
+use std::mem;
 use taonet_chain::AccountId;
-use taonet_consensus::{Incoming, Store};
+use taonet_consensus::Incoming;
 
 impl World {
     /// Stops a node as if it lost power. Its newest unsynced store operations may be lost. The number of surviving
@@ -31,7 +27,6 @@ impl World {
         crashed.seen.clear();
         self.record(node, trace::Event::Crashed { lost });
         self.disconnect(node);
-        self.forget_what_is_lost();
     }
 
     /// Starts a node that is down.
@@ -49,25 +44,6 @@ impl World {
                 Err(Violation::Open { node })
             }
         }
-    }
-
-    /// If authorities with a quorum are without their logs, the checks forget what no disk holds. The messages on their
-    /// way are lost too: a real one arrives before its sender has been set up again, or never. Returns
-    /// whether that is the case.
-    pub(super) fn forget_what_is_lost(&mut self) -> bool {
-        let lost = BTreeSet::from_iter(self.nodes.iter().filter(|node| node.lacks_log()).map(|node| node.id));
-        let authorities = self.checks.agreement.authorities();
-        if !authorities.is_quorum(lost.iter().map(|id| u128::from(authorities.power(id))).sum()) {
-            return false;
-        }
-        let on_branch = self.nodes.iter().filter(|node| node.branch == self.network.branch);
-        let disks = Vec::from_iter(on_branch.filter_map(Node::disk));
-        let logged = Vec::from_iter(disks.iter().flat_map(|disk| disk.read_wal()));
-        if let Some(head) = disks.iter().map(|disk| disk.head()).max_by_key(|head| head.height) {
-            self.checks.forget_after(head, &logged);
-        }
-        self.queue.retain(|_, (_, event)| matches!(event, Event::Wake { .. }));
-        true
     }
 
     /// Reports the new connections of a node that has just started, both to that node and to each of its peers.

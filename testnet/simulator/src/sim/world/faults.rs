@@ -1,14 +1,20 @@
 //! Faults of a running network: failing and lost disks, Byzantine nodes, wrong clocks, and slow or cut links.
 
 use super::{
-    super::{byzantine::MessageFilter, checks::Violation, node::State, random::Random, trace::Event},
+    super::{
+        byzantine::MessageFilter,
+        checks::Violation,
+        node::{Backup, State},
+        random::Random,
+        trace::Event,
+    },
     World, empty_store,
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
     mem,
 };
-use taonet_consensus::{Incoming, Lane, Link, LinkStatus, Surroundings, Time};
+use taonet_consensus::{Incoming, Lane, Link, LinkStatus, Store, Surroundings, Time};
 
 /// The maximum extra delay of a reordered message, as a multiple of `latency_ms + jitter_ms`.
 const MAX_HOLD: Time = 10;
@@ -26,26 +32,68 @@ impl World {
     /// for no longer arrive, but delayed votes do.
     pub fn wipe(&mut self, node: usize) {
         self.nodes[node].has_lost_blocks |= self.height(node) > self.options.genesis.height;
-        self.nodes[node].state = State::Down(Box::new(empty_store(&self.options)));
         self.nodes[node].never_signed = false;
-        self.nodes[node].branch = 0;
+
+        // Sometimes only the database is lost, and sometimes the files beside it too.
+        if self.random.chance(50) {
+            self.nodes[node].last_signed = None;
+            self.nodes[node].backup = None;
+        }
+
+        self.replace_disk(node, Backup { store: Box::new(empty_store(&self.options)), branch: 0 });
+        self.record(node, Event::Wiped);
+    }
+
+    /// Restarts a node with the operator's word that its key has signed nothing on the node's branch.
+    pub(crate) fn restart_as_new(&mut self, node: usize) -> Result<(), Violation> {
+        self.crash(node);
+        self.nodes[node].never_signed = true;
+        self.start(node)
+    }
+
+    /// Copies a node's disk.
+    pub(crate) fn back_up(&mut self, node: usize) {
+        let branch = self.nodes[node].branch;
+        let copy = self.nodes[node].disk().cloned().map(|mut store| {
+            store.sync_wal();
+            Backup { store: Box::new(store), branch }
+        });
+
+        self.nodes[node].backup = copy;
+    }
+
+    /// Puts the last copy back on a node that is down. A log that was cut short looks the same. Returns `false` if
+    /// there is no copy.
+    pub(crate) fn restore_backup(&mut self, node: usize) -> bool {
+        let Some(backup) = self.nodes[node].backup.clone() else { return false };
+
+        self.nodes[node].has_lost_blocks |= self.height(node) > self.options.genesis.height;
+        self.replace_disk(node, backup);
+        self.record(node, Event::Restored);
+        true
+    }
+
+    fn replace_disk(&mut self, node: usize, Backup { store, branch }: Backup) {
+        self.nodes[node].state = State::Down(store);
+        self.nodes[node].branch = branch;
+
         self.queue.retain(|_, (to, event)| {
             *to != node || !matches!(event, super::Event::Deliver { packet, .. } if packet.message.lane() == Lane::Sync)
         });
-        self.record(node, Event::Wiped);
-        if self.forget_what_is_lost() {
-            self.record(node, Event::QuorumLost);
-        }
     }
 
-    /// What a node knows beside its disk. After a loss of blocks, all other nodes are its configured peers.
+    /// What a node knows beside its disk.
     pub(super) fn surroundings(&self, node: usize) -> Surroundings {
-        let has_lost_blocks = self.nodes[node].has_lost_blocks;
-        let had_blocks = has_lost_blocks || self.nodes[node].branch > 0;
-        let peers = self.nodes.iter().filter(|_| has_lost_blocks).map(|peer| Some(peer.id));
+        let own = &self.nodes[node];
         let owners = self.nodes.iter().filter(|node| !node.is_colleague).map(|node| node.id);
         let is_shared = self.nodes.iter().any(|node| node.is_colleague);
-        Surroundings { peers: peers.collect(), had_blocks, owners: is_shared.then(|| owners.collect()) }
+
+        Surroundings {
+            peers: own.peers.iter().map(|peer| Some(self.nodes[*peer].id)).collect(),
+            had_blocks: own.has_lost_blocks || own.branch > 0,
+            owners: is_shared.then(|| owners.collect()),
+            last_signed: own.last_signed,
+        }
     }
 
     /// Makes a node Byzantine.

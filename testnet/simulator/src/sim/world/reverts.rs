@@ -1,11 +1,10 @@
-//! Reverts of a development network, as `taonet dev revert` and a node's driver carry them out.
+//! New branches of the chain, as `taonet dev revert`, `taonet net recover` and a node's driver begin them.
 //!
 //! Rules:
-//! 1. The running nodes of the owner go back to one block, and continue from there on a new branch. Each branch has its
-//!    own checks.
-//! 2. A message of another branch is dropped. If it is a direct message of a later branch, the replica is told, and
-//!    decides whether the node follows.
-//! 3. A colleague has no checkpoints. Its node follows as soon as it hears from a reverted node of the owner.
+//! 1. The running nodes of the owner continue from one block on a new branch. Each branch has its own checks.
+//! 2. A message of another branch is dropped. If it is a status, the replica is told, and decides whether the node
+//!    follows.
+//! 3. A guest node takes no commands. It follows as soon as a node of the owner sends a status on a later branch.
 
 use super::{
     super::{
@@ -16,23 +15,72 @@ use super::{
     Packet, World, empty_store,
 };
 use std::mem;
-use taonet_consensus::{Incoming, MemoryStore, Store, WalEntry};
+use taonet_chain::Network;
+use taonet_consensus::{Incoming, MemoryStore, Message, Store, WalEntry};
 
 impl World {
-    /// Rule 1: goes back by at most `blocks` blocks. Does nothing if the owner has no running node that can go back.
+    /// Goes back by at most `blocks` blocks. Does nothing if the owner has no running node that can go back.
     pub(crate) fn revert(&mut self, blocks: u64) -> Result<(), Violation> {
-        let takes_part =
-            |node: &usize| self.is_up(*node) && self.is_on_branch(*node) && !self.nodes[*node].is_colleague;
-        let nodes = Vec::from_iter((0..self.len()).filter(takes_part));
-        let disk = nodes.first().and_then(|node| self.nodes[*node].disk());
-        let Some(checkpoint) = disk.and_then(|disk| checkpoint(disk.clone(), blocks)) else { return Ok(()) };
-        self.network.branch += 1;
-        let checks = self.checks.reverted(self.network, checkpoint.head());
+        let nodes = self.running_nodes_of_owner();
+        let Some(source) = self.furthest(&nodes) else { return Ok(()) };
+        let disk = self.nodes[source].disk().cloned();
+        let Some(checkpoint) = disk.and_then(|disk| checkpoint(disk, blocks)) else { return Ok(()) };
+
+        self.begin_branch(source, &nodes, &checkpoint, &Event::Reverted)
+    }
+
+    /// The operator's step after a lost quorum: the owner's running nodes that have the most of the chain go on from
+    /// there.
+    pub(crate) fn resume(&mut self) -> Result<(), Violation> {
+        let mut nodes = self.running_nodes_of_owner();
+        let Some(source) = self.furthest(&nodes) else { return Ok(()) };
+        let Some(mut store) = self.nodes[source].disk().cloned() else { return Ok(()) };
+
+        let head = store.head();
+        nodes.retain(|node| self.replica(*node).is_some_and(|replica| replica.head().id == head.id));
+        store.clear_wal();
+        self.begin_branch(source, &nodes, &store, &Event::Resumed)
+    }
+
+    /// Moves `nodes` to a new branch, each with a copy of `store`, which comes from the node `source`.
+    fn begin_branch(
+        &mut self,
+        source: usize,
+        nodes: &[usize],
+        store: &MemoryStore,
+        event: &Event,
+    ) -> Result<(), Violation> {
+        let network = Network { branch: self.network.branch + 1, ..self.network };
+        let mut checks = self.checks_of(source).on_new_branch(network, store.head());
+        checks.snapshots = self.checks.snapshots;
+
+        self.network = network;
         self.earlier.push(mem::replace(&mut self.checks, checks));
-        nodes.into_iter().try_for_each(|node| {
-            self.record(node, Event::Reverted);
-            self.reopen(node, self.network.branch, checkpoint.clone(), &[WalEntry::Joined])
+
+        nodes.iter().try_for_each(|node| {
+            self.record(*node, event.clone());
+            self.reopen(*node, network.branch, store.clone(), &[WalEntry::Joined])
         })
+    }
+
+    pub(crate) fn running_nodes_of_owner(&self) -> Vec<usize> {
+        (0..self.len()).filter(|node| self.is_up(*node) && !self.is_colleague(*node)).collect()
+    }
+
+    /// The one of these nodes that has the most of the chain. Any block of a later branch counts for more.
+    pub(crate) fn furthest(&self, nodes: &[usize]) -> Option<usize> {
+        nodes
+            .iter()
+            .copied()
+            .max_by_key(|node| (self.has_blocks(*node), self.branch(*node), self.height(*node)))
+    }
+
+    pub(crate) fn has_blocks(&self, node: usize) -> bool {
+        self.height(node) > self.options.genesis.height
+    }
+
+    pub(crate) fn branch(&self, node: usize) -> u32 {
+        self.nodes[node].branch
     }
 
     /// Whether a node is on the latest branch.
@@ -52,17 +100,20 @@ impl World {
         node: usize,
         packet: &Packet,
     ) -> Result<(), Violation> {
-        let branch = packet.branch;
-        if branch < self.nodes[node].branch || packet.message.is_gossip() {
+        if !matches!(*packet.message, Message::Status(_)) {
             return Ok(());
         }
-        self.step(node, Incoming::LaterBranch { peer: self.nodes[from].id, branch })?;
-        let is_told = self.nodes[node].is_colleague && !self.nodes[from].is_colleague;
+
+        let branch = packet.branch;
+        self.step(node, Incoming::OtherBranch { peer: self.nodes[from].id, branch })?;
+
+        let is_told = self.is_colleague(node) && !self.is_colleague(from) && branch > self.branch(node);
         let State::Up(replica) = &mut self.nodes[node].state else { return Ok(()) };
         let Some(branch) = replica.take_branch_to_follow().or(is_told.then_some(branch)) else {
             return Ok(());
         };
-        let log = replica.log_for_later_branch();
+
+        let log = replica.log_for_branch(branch);
         self.record(node, Event::Followed);
         self.reopen(node, branch, empty_store(&self.options), &log)
     }

@@ -10,7 +10,7 @@ use super::{named, select_of, split};
 use crate::{
     cli::output::CliError,
     network::{
-        faults::{lost::wait_for_chain, neuron_links},
+        faults::{lost::after_restart, neuron_links},
         health::outlook::will_stop,
         neurons,
         node::{self, NodeState},
@@ -73,7 +73,7 @@ impl Action {
         let is_lost = |index: &usize| {
             self == Action::Restart && record.nodes.get(*index).is_some_and(NodeRecord::has_lost_database)
         };
-        let lost = Vec::from_iter(chosen.iter().copied().filter(is_lost));
+        let mut lost = Vec::from_iter(chosen.iter().copied().filter(is_lost));
         for index in chosen {
             let result = match (self, index.checked_sub(record.nodes.len())) {
                 (Action::Kill, None) => node::kill(&record.nodes[index]),
@@ -99,8 +99,9 @@ impl Action {
             }
         }
         drop(turn);
-        for index in lost.into_iter().filter(|index| done.contains(index)) {
-            failed = failed.or(wait_for_chain(record, &record.nodes[index], screen).await.err());
+        if self == Action::Restart && done.iter().any(|index| *index < record.nodes.len()) {
+            lost.retain(|index| done.contains(index));
+            failed = failed.or(Box::pin(after_restart(record, &lost, screen)).await.err());
         }
         // A neuron that is cut off cannot show that it works.
         starting.retain(|(index, _)| !neuron_links::is_cut_off(&record.neurons[*index]));

@@ -1,7 +1,7 @@
 //! Asks for the verdict on each computer, and does what its remedy says: commands as printed, and words as a reader
 //! would.
 
-use super::{Fate, Storm, Verdict, colleagues::edit};
+use super::{Fate, Storm, Verdict};
 use crate::{home::until, shared};
 use std::fs;
 
@@ -65,15 +65,6 @@ impl Storm<'_> {
             self.restart(name, true)?;
         } else if let Some(words) = between(part, "run taonet ", " on the computer of the network") {
             self.run(words, Fate::Awaited)?;
-        } else if let Some((addresses, file)) = part.split_once(" to peers in ") {
-            // On a colleague's computer, the remedy has neither the addresses nor the file.
-            let addresses = Vec::from_iter(addresses.split('"').skip(1).step_by(2).map(str::to_owned));
-            if !addresses.is_empty() {
-                self.diary.push(format!("# {file} gets {addresses:?}"));
-                // Of alternatives, a reader takes the first.
-                let count = if part.contains("\" or \"") { 1 } else { addresses.len() };
-                edit(file.as_ref(), |file| file.p2p.peers.extend(addresses.into_iter().take(count)));
-            }
         } else if part.contains("compare their clocks, and restart them") {
             for her in 0..self.colleagues.len() {
                 self.set_clock_right(her);

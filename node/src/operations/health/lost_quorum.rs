@@ -1,0 +1,159 @@
+//! Describes a network whose quorum has lost its databases: who has how many blocks, who has not answered, and what the
+//! operator can do. The nodes themselves only fetch the longest chain, and wait.
+
+use super::{
+    facts::Facts,
+    problem::Problem,
+    seen::{CHECK_ADDRESSES, Member, Process, Seen, power_of},
+};
+use std::collections::{BTreeMap, BTreeSet};
+use taonet_chain::AccountId;
+
+/// What the nodes that answer have of the chain.
+pub struct Copies<'a> {
+    /// The node with the most of the chain; `None` if no node has a block.
+    pub longest: Option<&'a Facts>,
+    /// The known nodes that have not answered, and may have more.
+    pub missing: Vec<String>,
+}
+
+impl Seen {
+    /// Whether authorities with a quorum do not know what they have signed.
+    pub fn has_lost_quorum(&self) -> bool {
+        let Some(best) = self.best() else { return false };
+        let is_lost = |account: &AccountId| match self.facts(account) {
+            Some(node) => !node.may_vote,
+            None => self.member(account).is_some_and(Member::lacks_database),
+        };
+
+        let lost: Vec<AccountId> = best.authorities.iter().map(|seat| seat.id).filter(is_lost).collect();
+        if best.authorities.is_quorum(power_of(best, &lost)) {
+            return true;
+        }
+
+        // A node without blocks knows only the first authorities, which may have been replaced long ago.
+        let members = &self.recorded.members;
+        !best.has_blocks() && self.is_local() && members.iter().all(|member| is_lost(&member.account))
+    }
+
+    /// Whether an authority is recovering, and too few others vote to make blocks without it.
+    pub fn waits_for_recovery(&self) -> bool {
+        let Some(best) = self.best() else { return false };
+        let is_recovering = |node: &Facts| !node.may_vote && best.authorities.power(&node.account) > 0;
+
+        let mut voters = self.group_of(best);
+        voters.retain(|account| self.facts(account).is_none_or(|node| node.may_vote));
+        let lacks_voters = !best.authorities.is_quorum(power_of(best, &voters));
+
+        self.has_lost_quorum() || lacks_voters && self.nodes.iter().any(is_recovering)
+    }
+
+    /// Compares the chains of all nodes, guests included.
+    pub fn copies(&self) -> Copies<'_> {
+        let with_blocks = self.of_this_network().filter(|node| node.has_blocks());
+        let longest = with_blocks.max_by_key(|node| (node.branch, node.height));
+
+        let seats = longest.into_iter().flat_map(|node| node.authorities.iter()).map(|seat| seat.id);
+        let members = self.recorded.members.iter().map(|member| member.account);
+        let guests = self.recorded.colleagues.iter().map(|(account, _)| *account);
+        let peers = self.trusted().flat_map(|node| &node.connected).chain(&self.silent).copied();
+        let known: BTreeSet<AccountId> =
+            seats.filter(|seat| !self.is_vacant(seat)).chain(members).chain(guests).chain(peers).collect();
+
+        let silent = known.iter().filter(|account| self.facts(account).is_none());
+        let mut missing: Vec<String> = silent.map(|account| self.name(account)).collect();
+
+        // A node cannot name the peer at an address that it has never reached. That may be one of those above.
+        if missing.is_empty() {
+            let incomplete = self.trusted().filter(|node| node.misses_configured_peer).take(1);
+            missing.extend(
+                incomplete.map(|node| format!("a peer in the node.toml of {}", self.name(&node.account))),
+            );
+        }
+        Copies { longest, missing }
+    }
+
+    fn of_this_network(&self) -> impl Iterator<Item = &Facts> {
+        let genesis = self.nodes.first().map(|node| node.genesis);
+
+        self.nodes.iter().filter(move |node| Some(node.genesis) == genesis)
+    }
+
+    /// Says who has how many blocks and who has not answered, such as `n0 n1 at block 29, n2 at block 15`.
+    pub fn describe_copies(&self) -> String {
+        let mut places = BTreeMap::<Option<(u32, u64)>, Vec<String>>::new();
+        for node in self.of_this_network() {
+            let place = node.has_blocks().then_some((node.branch, node.height));
+            places.entry(place).or_default().push(self.name(&node.account));
+        }
+        let branches: BTreeSet<u32> = places.keys().flatten().map(|(branch, _)| *branch).collect();
+
+        let mut parts = Vec::new();
+        for (place, mut names) in places.into_iter().rev() {
+            names.sort_by_key(|name| (name.len(), name.clone()));
+            let names = names.join(" ");
+            parts.push(match place {
+                Some((branch, height)) if branches.len() > 1 => {
+                    format!("{names} at block {height} of branch {branch}")
+                }
+                Some((_, height)) => format!("{names} at block {height}"),
+                None => format!("{names} without blocks"),
+            });
+        }
+
+        let missing = self.copies().missing;
+        if !missing.is_empty() {
+            parts.push(format!("no answer from {}", missing.join(" ")));
+        }
+        parts.join(", ")
+    }
+
+    /// The problem of a network that [has lost its quorum](Seen::has_lost_quorum).
+    pub fn lost_quorum_problem(&self) -> Problem {
+        let Copies { longest, missing } = self.copies();
+        let copies = self.describe_copies();
+        let is_complete = missing.is_empty();
+
+        let (name, sentence, mut remedy) = match longest {
+            Some(longest) => (
+                "QuorumLost",
+                format!("too many authorities have lost their databases, so no block comes: {copies}"),
+                format!("resume the chain after block {}: {}", longest.height, self.recover(!is_complete)),
+            ),
+            None => (
+                "ChainIsGone",
+                format!(
+                    "the authorities have lost their databases, and no node that answers has a block: {copies}"
+                ),
+                format!("put a copy of a database back, or else begin a new chain: {}", self.recover(true)),
+            ),
+        };
+
+        if !is_complete {
+            // Without backticks, no script takes the last resort for a command that it should run.
+            remedy = format!(
+                "bring back the nodes that do not answer, because they may have more blocks: start each node that \
+                 does not run. For one that runs, {CHECK_ADDRESSES}; only if that fails, {}",
+                remedy.replace('`', "")
+            );
+        }
+        Problem::lasting(name, sentence, remedy)
+    }
+
+    /// The command that resumes the chain.
+    pub(super) fn recover(&self, gives_up_blocks: bool) -> String {
+        let words = if gives_up_blocks { "net recover --yes" } else { "net recover" };
+
+        if self.is_local() {
+            self.command(words)
+        } else {
+            format!("run taonet {words} on the computer of the network, or with --rpc for each authority")
+        }
+    }
+}
+
+impl Member {
+    fn lacks_database(&self) -> bool {
+        matches!(self.process, Process::Ended | Process::NeedsSync) && self.aside.is_none()
+    }
+}

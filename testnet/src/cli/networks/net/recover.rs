@@ -1,0 +1,95 @@
+//! `taonet net recover`: resumes the chain after too many authorities have lost their databases.
+
+use crate::{
+    cli::{
+        input::lookup,
+        output::{CliError, Outcome, Output, ask, block_on},
+    },
+    network::{
+        faults::recovery::{OwnNode, Survey},
+        health::asking::in_time,
+        record::Record,
+    },
+};
+use serde_json::json;
+use std::{path::Path, process::ExitCode};
+use taonet_chain::Code;
+use taonet_node::{ApiError, cli::Global, health::Seen};
+
+pub(super) fn run(global: &Global) -> Outcome {
+    let record = if global.rpc.is_empty() || global.network.is_some() {
+        Some(lookup::find_only(global.network.as_deref())?)
+    } else {
+        lookup::record(global)
+    };
+
+    match record {
+        Some(record) => block_on(on_this_computer(record, global))?,
+        None => block_on(recover(async || survey_addresses(global).await, None, global))?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn on_this_computer(mut record: Record, global: &Global) -> Result<(), CliError> {
+    let _turn = record.take_turn("resuming the chain").await?;
+
+    recover(async || Ok(Survey::of(&record).await), Some(&record.dir), global).await
+}
+
+/// Asks the nodes of `--rpc`, and through them their peers.
+async fn survey_addresses(global: &Global) -> Result<Survey, ApiError> {
+    let mut survey = Survey { seen: Seen::default(), own: Vec::new() };
+
+    for address in &global.rpc {
+        let client = in_time(address, global.access.connect(address)).await?;
+        let seen = in_time(address, client.facts(true)).await?;
+
+        survey.own.extend(seen.nodes.first().cloned().map(|facts| OwnNode { facts, client }));
+        survey.seen.add(seen);
+    }
+    Ok(survey)
+}
+
+async fn recover(
+    look: impl AsyncFn() -> Result<Survey, ApiError>,
+    dir: Option<&Path>,
+    global: &Global,
+) -> Result<(), CliError> {
+    let output = Output::from(global);
+    let survey = Survey::when_settled(look, &mut output.screen()).await?;
+
+    if survey.furthest().is_some() && !survey.seen.waits_for_recovery() {
+        output.result(&json!({ "resumed": false }), || {
+            "nothing to recover: the chain does not wait for an authority that has lost its database\n"
+                .to_owned()
+        });
+        return Ok(());
+    }
+    if !global.yes && !survey.keeps_all_blocks() {
+        confirm(&survey)?;
+    }
+
+    let resumed = survey.resume(dir).await?;
+    let mut value = json!(resumed);
+    value["resumed"] = json!(true);
+    output.result(&value, || format!("{resumed}\n"));
+    Ok(())
+}
+
+/// Asks the user whether the chain may go on without blocks that somebody may still have.
+fn confirm(survey: &Survey) -> Result<(), ApiError> {
+    let Some(copy) = survey.furthest() else { return Ok(()) };
+    let copies = survey.seen.describe_copies();
+    let step = if copy.has_blocks() {
+        format!("give up any block after {}", copy.height)
+    } else {
+        "begin a new chain".to_owned()
+    };
+
+    if ask(&format!("{copies}\nDo you want to {step}?")) == Some(true) {
+        return Ok(());
+    }
+    let sentence = format!("the chain was not resumed, because that would {step}: {copies}");
+    let remedy = "Bring back the nodes or the databases that may have more blocks, or add --yes.";
+    Err(ApiError::new(Code::PolicyViolation, "NotConfirmed", sentence, remedy))
+}

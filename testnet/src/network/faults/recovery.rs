@@ -1,0 +1,202 @@
+//! The operator's step that resumes a chain after a lost quorum.
+//!
+//! Authorities that have all lost their databases cannot know how long the chain was, so they only fetch the longest
+//! copy that a peer has. The step tells them to go on from there, on a new branch. Signatures name their branch, so no
+//! key can sign twice, whatever it has signed before.
+//!
+//! `taonet net recover` takes the step, and asks first if it might give up blocks. `net restart` and `up` take it only
+//! if every known node has answered, and the network's own nodes have the longest copy.
+
+use crate::{
+    network::{
+        blocks::checkpoints::{last_branch, store_last_branch},
+        health::{Health, asking::in_time},
+        stored::{record::Record, turn::Turn},
+    },
+    screen::Screen,
+};
+use serde::Serialize;
+use std::{fmt, path::Path, time::Duration};
+use taonet_node::{
+    ApiError, Client,
+    health::{Facts, Problem, Process, Seen},
+};
+use tokio::time::{Instant, sleep};
+
+/// A command stops waiting if no node has answered or got a block for this long. That is longer than a node waits
+/// before it moves to the branch of a guest.
+const PATIENCE: Duration = Duration::from_secs(15);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// One look at a network, and the connections to the nodes that the operator controls.
+pub(crate) struct Survey {
+    pub(crate) seen: Seen,
+    pub(crate) own: Vec<OwnNode>,
+}
+
+pub(crate) struct OwnNode {
+    pub(crate) facts: Facts,
+    pub(crate) client: Client,
+}
+
+/// Where the chain goes on.
+#[derive(Serialize)]
+pub(crate) struct Resumed {
+    height: u64,
+    hash: String,
+    branch: u32,
+    /// The nodes that were told. All others follow them.
+    nodes: Vec<String>,
+}
+
+impl fmt::Display for Resumed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Resumed { height, branch, nodes, .. } = self;
+
+        write!(f, "resumed the chain after block {height}, on branch {branch}: {}", nodes.join(" "))
+    }
+}
+
+impl Survey {
+    pub(crate) async fn of(record: &Record) -> Survey {
+        let mut health = Box::pin(Health::of(record)).await;
+        Box::pin(health.ask_other_computers()).await;
+
+        let own = health.seen.nodes.iter().cloned().zip(health.clients);
+        Survey { own: own.map(|(facts, client)| OwnNode { facts, client }).collect(), seen: health.seen }
+    }
+
+    /// Looks again and again, until the network needs no recovery, or waiting can bring nothing more.
+    pub(crate) async fn when_settled(
+        look: impl AsyncFn() -> Result<Survey, ApiError>,
+        screen: &mut Screen,
+    ) -> Result<Survey, ApiError> {
+        let mut copies = String::new();
+        let mut changed = Instant::now();
+
+        loop {
+            let survey = look().await?;
+            let now = survey.seen.describe_copies();
+            if now != copies {
+                copies = now;
+                changed = Instant::now();
+            }
+
+            if !survey.seen.waits_for_recovery() || survey.is_settled() || changed.elapsed() > PATIENCE {
+                screen.end_status();
+                return Ok(survey);
+            }
+            screen.long_progress(&format!(" looking for the longest chain: {copies}"));
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    fn is_settled(&self) -> bool {
+        // A node that is stopped or paused will not answer, however long the command waits.
+        let has_all_answers = self.seen.copies().missing.is_empty() || !self.all_members_run();
+
+        self.seen.has_lost_quorum() && has_all_answers && self.have_caught_up()
+    }
+
+    fn all_members_run(&self) -> bool {
+        self.seen.recorded.members.iter().all(|member| member.process == Process::Running)
+    }
+
+    fn have_caught_up(&self) -> bool {
+        let longest = self.seen.copies().longest;
+
+        longest.is_none_or(|longest| self.own.iter().all(|node| node.facts.hash == longest.hash))
+    }
+
+    /// The node of the operator that has the most of the chain.
+    pub(crate) fn furthest(&self) -> Option<&Facts> {
+        let own = self.own.iter().map(|node| &node.facts);
+
+        own.max_by_key(|node| (node.has_blocks(), node.branch, node.height))
+    }
+
+    /// Whether the step is sure to keep every block that any known node has, and there is such a block.
+    pub(crate) fn keeps_all_blocks(&self) -> bool {
+        let copies = self.seen.copies();
+        let has_longest = copies.longest.zip(self.furthest()).is_some_and(|(all, own)| all.hash == own.hash);
+
+        has_longest && copies.missing.is_empty()
+    }
+
+    /// Takes the step. `dir` is the network's folder, if it is on this computer.
+    pub(crate) async fn resume(&self, dir: Option<&Path>) -> Result<Resumed, ApiError> {
+        let no_node = || ApiError::not_found("no node answers", "Start the nodes: `taonet net restart all`.");
+        let copy = self.furthest().ok_or_else(no_node)?;
+        let nodes: Vec<&OwnNode> = self.own.iter().filter(|node| node.facts.hash == copy.hash).collect();
+
+        // The branch must be new to every node. All are asked first, so that a refusal changes nothing.
+        let seen = self.seen.nodes.iter().map(|node| node.branch);
+        let mut latest = seen.chain(dir.and_then(last_branch)).max().unwrap_or(0);
+        for node in &nodes {
+            let known = in_time(&node.facts.name, node.client.check_resume(copy)).await;
+            latest = latest.max(known.map_err(|error| node.failure(error))?);
+        }
+        let branch = latest.saturating_add(1);
+        dir.map_or(Ok(()), |dir| store_last_branch(dir, branch))?;
+
+        for node in &nodes {
+            node.resume(copy, branch).await?;
+        }
+
+        let nodes = nodes.iter().map(|node| self.seen.name(&node.facts.account)).collect();
+        Ok(Resumed { height: copy.height, hash: copy.hash.to_string(), branch, nodes })
+    }
+}
+
+impl OwnNode {
+    async fn resume(&self, copy: &Facts, branch: u32) -> Result<(), ApiError> {
+        let name = &self.facts.name;
+        let Err(error) = in_time(name, self.client.resume(copy, branch)).await else { return Ok(()) };
+
+        // A node without blocks follows the first node that has resumed, and may already vote there.
+        let seen = in_time(name, self.client.facts(false)).await;
+        let has_followed = seen.is_ok_and(|seen| seen.nodes.iter().all(|node| node.branch == branch));
+        if has_followed { Ok(()) } else { Err(self.failure(error)) }
+    }
+
+    fn failure(&self, error: ApiError) -> ApiError {
+        ApiError { sentence: format!("{} did not resume: {}", self.facts.name, error.sentence), ..error }
+    }
+}
+
+/// Why a command that has started nodes has left the chain as it is.
+pub(crate) struct NotResumed {
+    pub(crate) problem: Problem,
+    /// Whether all nodes run, and none that answers has a block.
+    pub(crate) is_chain_gone: bool,
+}
+
+/// After a lost quorum, resumes the chain if that gives up no block that a known node may have.
+pub(crate) async fn resume_if_safe(
+    record: &Record,
+    _turn: &Turn,
+    screen: &mut Screen,
+) -> Result<Option<NotResumed>, ApiError> {
+    let survey = Survey::when_settled(async || Ok(Survey::of(record).await), screen).await?;
+    if !survey.seen.has_lost_quorum() {
+        return Ok(None);
+    }
+
+    if !survey.keeps_all_blocks() || !survey.have_caught_up() {
+        let is_chain_gone = survey.all_members_run() && survey.seen.copies().longest.is_none();
+        return Ok(Some(NotResumed { problem: survey.seen.lost_quorum_problem(), is_chain_gone }));
+    }
+
+    let resumed = survey.resume(Some(&record.dir)).await?;
+    screen.line("a quorum had lost its databases, or their last blocks; no node has a longer chain");
+    screen.line(resumed);
+    Ok(None)
+}
+
+impl NotResumed {
+    pub(crate) fn warn(&self, screen: &mut Screen) {
+        screen.line(format!("warning: {}", self.problem.sentence));
+        screen.line(format!("try:     {}", self.problem.remedy));
+    }
+}
