@@ -120,7 +120,8 @@ mod tests {
 
     #[test]
     fn seals_differ_by_entropy_payload_and_round() {
-        let (key, other) = (round_key(&GENESIS, 9), round_key(&GENESIS, 10));
+        let key = round_key(&GENESIS, 9);
+        let other = round_key(&GENESIS, 10);
         let seals = [
             seal(&key, &[1; 32], b"row"),
             seal(&key, &[2; 32], b"row"),

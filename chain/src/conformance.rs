@@ -108,8 +108,10 @@ pub fn write(state: &mut Overlay<'_>, write: Write) -> Result<(), String> {
             Ok(())
         }
         Write::Pool { netuid, tao, alpha, alpha_out, moving_price } => update(state, netuid, |subnet| {
-            (subnet.pool.tao, subnet.pool.alpha) = (tao, alpha);
-            (subnet.alpha_out, subnet.moving_price) = (alpha_out, moving_price);
+            subnet.pool.tao = tao;
+            subnet.pool.alpha = alpha;
+            subnet.alpha_out = alpha_out;
+            subnet.moving_price = moving_price;
         }),
         Write::MovingPrice { netuid, price } => update(state, netuid, |subnet| subnet.moving_price = price),
         Write::MinerBurned { netuid, fraction } => {
@@ -176,7 +178,8 @@ mod tests {
         let chain = chain();
         let mut state = Overlay::new(&chain.state);
         let before = issuance::issuance(&state).total;
-        let (account, amount) = (account("//nobody"), Tao::new(500));
+        let account = account("//nobody");
+        let amount = Tao::new(500);
         write(&mut state, Write::Fund { account, amount }).expect("the supply is far below its cap");
         assert_eq!(accounts::balance(&state, &account), amount);
         assert_eq!(issuance::issuance(&state).total, before.saturating_add(amount));
@@ -208,7 +211,8 @@ mod tests {
     fn writes_are_stored() {
         let chain = chain();
         let mut state = Overlay::new(&chain.state);
-        let (netuid, price) = (1, I96F32::from_bits(7));
+        let netuid = 1;
+        let price = I96F32::from_bits(7);
         let pool = (Tao::new(1), Alpha::new(2), Alpha::new(3));
         let all = [
             Write::Pool { netuid, tao: pool.0, alpha: pool.1, alpha_out: pool.2, moving_price: I96F32::ZERO },

@@ -253,7 +253,8 @@ impl Keypair {
     /// multiplication to compute `R = nonce * B` (RFC 8032 section 5.1.6). This method uses the secret scalar as the
     /// nonce, so `R` is simply the public key.
     pub(crate) fn sign_revealing_key(&self, domain: Domain, bytes: &[u8]) -> Signature {
-        let (secret, public) = (self.0.to_scalar(), self.account().0);
+        let secret = self.0.to_scalar();
+        let public = self.account().0;
         let challenge = Sha512::digest([public, public, Hash::of(domain, bytes).0].as_flattened());
         let response = secret + Scalar::from_bytes_mod_order_wide(&challenge.into()) * secret;
         Signature(ed25519_dalek::Signature::from_components(public, response.to_bytes()).to_bytes())

@@ -180,7 +180,8 @@ pub(crate) fn stake_that_can_pay(
     body: &Body,
     needed: Tao,
 ) -> Option<(Position, Alpha)> {
-    let (coldkey, (hotkey, subnets)) = (body.signer, body.call.stake_taken()?);
+    let coldkey = body.signer;
+    let (hotkey, subnets) = body.call.stake_taken()?;
     let has_stake = |netuid: &u16| !stakes::stake(state, *netuid, hotkey, &coldkey).is_zero();
     let mut staked = stakes::netuids_of_stake(state, hotkey, &coldkey)
         .filter(|netuid| subnets.contains(netuid) && has_stake(netuid));
@@ -257,7 +258,8 @@ mod tests {
 
     #[test]
     fn stake_that_is_sold_moved_or_destroyed_can_pay_the_fee() {
-        let (hotkey, amount) = (account("//val-b"), Alpha::whole(1));
+        let hotkey = account("//val-b");
+        let amount = Alpha::whole(1);
         let calls = [
             remove(1_000_000_000),
             Call::RemoveStakeLimit { hotkey, netuid: 1, amount, limit: 1, allow_partial: true },
@@ -401,7 +403,8 @@ mod tests {
     fn stake_pays_for_entries_as_well() {
         let burn = Call::BurnAlpha { hotkey: account("//val-b"), amount: Alpha::new(1), netuid: 1 };
         let [mut chain, short] = [Alpha::whole(10), Alpha::new(200_000)].map(|alpha| {
-            let (mut chain, coldkey) = (chain_with(alpha), account(POOR));
+            let mut chain = chain_with(alpha);
+            let coldkey = account(POOR);
             change(&mut chain, |state| {
                 (1..=215).for_each(|byte| stakes::own(state, &AccountId([byte; 32]), &coldkey));
             });

@@ -197,7 +197,8 @@ error::errors! {
 
 impl Error {
     fn genesis(field: impl Into<String>, sentence: impl Into<String>, remedy: &'static str) -> Error {
-        let (field, sentence) = (text::shortened(field.into()), text::shortened(sentence.into()));
+        let field = text::shortened(field.into());
+        let sentence = text::shortened(sentence.into());
         Error::Genesis { line: None, field, sentence, remedy }
     }
 

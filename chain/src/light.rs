@@ -43,7 +43,8 @@ pub struct CertifiedHeader {
 
 impl From<&CommittedBlock> for CertifiedHeader {
     fn from(committed: &CommittedBlock) -> CertifiedHeader {
-        let (header, certificate) = (committed.block.header.clone(), committed.certificate.clone());
+        let header = committed.block.header.clone();
+        let certificate = committed.certificate.clone();
         CertifiedHeader { header, certificate }
     }
 }
@@ -192,7 +193,9 @@ mod tests {
     }
 
     fn certificate(network: &Network, header: &Header, signers: &[u16]) -> Certificate {
-        let (height, round, value) = (header.height, 1, header.id());
+        let height = header.height;
+        let round = 1;
+        let value = header.id();
         let sign = |index: &u16| {
             let vote = Vote::sign(&key(*index), network, (height, round, VoteKind::Precommit), Some(value));
             (vote.voter, vote.signature)
@@ -245,7 +248,8 @@ mod tests {
     #[test]
     fn from_the_genesis_only_changes_of_authorities_are_needed() {
         let stage = stage();
-        let (light, after_change) = (stage.light(), stage.after_change());
+        let light = stage.light();
+        let after_change = stage.after_change();
         for (index, header) in stage.headers.iter().enumerate() {
             let before = index < 3;
             assert_eq!(light.check(header).is_ok(), before, "block {}", index + 1);
@@ -345,11 +349,13 @@ mod tests {
     #[test]
     fn values_and_their_absence_need_a_proof() {
         let stage = stage();
-        let (header, state) = (&stage.headers[5].header, &stage.chain.state);
+        let header = &stage.headers[5].header;
+        let state = &stage.chain.state;
         let tree = Tree::of(state);
         let (there, value) = state.scan(&[BALANCES_PREFIX]).next().expect("an account has a balance");
         let absent = [&there[..], &[0]].concat();
-        let (proof, nothing) = (tree.prove(&there), tree.prove(&absent));
+        let proof = tree.prove(&there);
+        let nothing = tree.prove(&absent);
         assert_eq!(check_value(header, &there, Some(&value), &proof), Ok(()));
         assert_eq!(check_value(header, &absent, None, &nothing), Ok(()));
         let mut altered = proof.clone();

@@ -340,10 +340,12 @@ const DECIMALS: usize = 12;
 /// Formats a fixed-point number as the nearest decimal, with ties rounded up. Parsing the text and formatting it again
 /// gives the same text.
 fn decimal(raw: u128, bits: u32) -> String {
-    let (one, scale) = (1u128 << bits, 10u128.pow(DECIMALS as u32));
+    let one = 1u128 << bits;
+    let scale = 10u128.pow(DECIMALS as u32);
     // No overflow: the product is below 2^64 * 10^12 < 2^104.
     let rounded = ((raw & (one - 1)) * scale + one / 2) / one;
-    let (whole, fraction) = ((raw >> bits) + rounded / scale, rounded % scale);
+    let whole = (raw >> bits) + rounded / scale;
+    let fraction = rounded % scale;
     let text = format!("{whole}.{fraction:0DECIMALS$}");
     let shown = text.trim_end_matches('0');
     shown.strip_suffix('.').map_or_else(|| shown.to_owned(), |whole| format!("{whole}.0"))

@@ -221,8 +221,8 @@ pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) 
             // Skip a validator that has an unrevealed commit. The resubmitted old weights would be revealed last, and
             // would overwrite the newer weights in that commit.
             let has_commit = rules.reveal_period.is_some_and(|period| {
-                let (all, epoch) =
-                    (neurons::neurons(state, netuid), commits::now_epoch(state, netuid, height));
+                let all = neurons::neurons(state, netuid);
+                let epoch = commits::now_epoch(state, netuid, height);
                 commits::oldest_open(state, index, &all, epoch, period).contains_key(hotkey)
             });
             if weights.is_empty() || has_commit {

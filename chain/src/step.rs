@@ -190,7 +190,8 @@ fn update_moving_prices(
             alpha: I96F32::from_bits(network.subnet_moving_alpha.into()),
             halving_blocks: params.ema_price_halving,
         };
-        let (price, first) = (subnet.pool.price(), subnet.first_emission_block);
+        let price = subnet.pool.price();
+        let first = subnet.first_emission_block;
         subnet.moving_price = moving_price(subnet.moving_price, price, averaging, block, first);
         let waiting = reservoirs.get(netuid).map(|reservoir| reservoir.alpha).unwrap_or_default();
         let issued = subnet.alpha_issuance().saturating_add(waiting);
@@ -227,9 +228,12 @@ fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) 
         // Root's registration counter is reset whenever root's epoch is due. That epoch becomes due in block 100 and
         // stays due, because it never runs. So the counter is reset in every later block too (matches subtensor).
         // Under runtime 495 it is reset once per tempo.
-        let is_new_interval = || match added_params::runtime(state).priced_root_slots {
-            true => block.checked_rem(params.tempo.into()).is_none_or(|blocks| blocks == 0),
-            false => subnet.clock.counters(params.tempo).due(block),
+        let is_new_interval = || {
+            if added_params::runtime(state).priced_root_slots {
+                block.checked_rem(params.tempo.into()).is_none_or(|blocks| blocks == 0)
+            } else {
+                subnet.clock.counters(params.tempo).due(block)
+            }
         };
         if *netuid == ROOT && is_new_interval() {
             subnet.registrations.this_interval = 0;
@@ -281,7 +285,8 @@ fn claim_automatically(
     let indices = indices(&parent.0, count, claims::claimants(state));
     let drawn: Vec<AccountId> =
         indices.into_iter().filter_map(|index| claims::claimant(state, index)).collect();
-    let (mut events, mut left) = (Vec::new(), MAX_CLAIM_ENTRIES);
+    let mut events = Vec::new();
+    let mut left = MAX_CLAIM_ENTRIES;
     for coldkey in drawn {
         if left == 0 {
             break;

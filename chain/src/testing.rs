@@ -81,7 +81,8 @@ pub(crate) fn change(chain: &mut MemoryChain, change: impl FnOnce(&mut Overlay<'
 /// The next transaction of a signer, not yet signed.
 pub(crate) fn body(chain: &MemoryChain, signer: &str, call: Call) -> Body {
     let nonce = accounts::nonce(&chain.state, &account(signer));
-    let (genesis, tip) = (chain.genesis(), Tao::ZERO);
+    let genesis = chain.genesis();
+    let tip = Tao::ZERO;
     Body { signer: account(signer), nonce, genesis, valid_from: 0, valid_until: 100_000, tip, call }
 }
 
@@ -92,7 +93,8 @@ pub(crate) fn signed(chain: &MemoryChain, signer: &str, call: Call) -> Transacti
 
 /// The next transaction of a signer, as an extrinsic that never expires. `call` is in the public network's encoding.
 pub(crate) fn extrinsic(chain: &MemoryChain, signer: &str, spec_version: u32, call: &[u8]) -> Transaction {
-    let (key, genesis) = (key(signer), chain.genesis());
+    let key = key(signer);
+    let genesis = chain.genesis();
     // `CheckMetadataHash` is off: it adds a 0 to the extensions, and another one to what is signed.
     let off: &[u8] = if spec_version > SPEC_VERSION { &[0] } else { &[] };
     let extensions = (0u8, Compact(accounts::nonce(&chain.state, &key.account())), Compact(0u64)).encode();

@@ -57,7 +57,8 @@ impl Body {
     /// The body of an Ethereum transaction. An Ethereum signature does not cover `genesis` and `tip`, so these two
     /// fields are checked separately when the transaction is admitted.
     pub(crate) fn ethereum(genesis: Hash, nonce: u64, tip: Tao, message: Message) -> Body {
-        let (signer, call) = (message.from.account(), Call::Ethereum { message: Box::new(message) });
+        let signer = message.from.account();
+        let call = Call::Ethereum { message: Box::new(message) };
         Body { signer, nonce, genesis, valid_from: 0, valid_until: u64::MAX, tip, call }
     }
 
@@ -191,8 +192,8 @@ impl Transaction {
             return self.body == Body::ethereum(genesis, nonce, tip, message.clone())
                 && ethereum::verify(nonce, message, signature);
         }
-        let (signer, hash) =
-            (&self.body.signer, || Hash::of(Domain::TRANSACTION_BODY, &to_borsh(&self.body)));
+        let signer = &self.body.signer;
+        let hash = || Hash::of(Domain::TRANSACTION_BODY, &to_borsh(&self.body));
         match &self.proof {
             Proof::Signature(signature) if signature.is_sr25519() => {
                 !is_keyless(signer) && signer.verify_sr25519(&hash().0, signature)

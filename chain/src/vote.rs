@@ -74,7 +74,9 @@ impl Vote {
 
     /// The signature of a precommit in round 0, for a block that a development network mines on request.
     pub fn sign_mined(key: &DevKey, network: &Network, height: u64, value: BlockId) -> Signature {
-        let (kind, value, voter) = (VoteKind::Precommit, Some(value), key.account());
+        let kind = VoteKind::Precommit;
+        let value = Some(value);
+        let voter = key.account();
         let vote = Vote { height, round: 0, kind, value, voter, signature: Signature([0; 64]) };
         key.sign(Domain::VOTE, &vote.signed_bytes(network))
     }
@@ -120,7 +122,9 @@ impl Proposal {
         justification: Option<(u32, Vec<Vote>)>,
     ) -> Proposal {
         let (valid_round, polka) = justification.unzip();
-        let (polka, proposer, signature) = (polka.unwrap_or_default(), key.account(), Signature([0; 64]));
+        let polka = polka.unwrap_or_default();
+        let proposer = key.account();
+        let signature = Signature([0; 64]);
         let mut proposal = Proposal { height, round, value, valid_round, polka, proposer, signature };
         proposal.signature = key.sign(Domain::PROPOSAL, &proposal.signed_bytes(network));
         proposal

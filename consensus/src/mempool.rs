@@ -235,7 +235,8 @@ impl Mempool {
         entry: Entry,
         preempted: Vec<u64>,
     ) -> Result<Hash, Error> {
-        let (id, account) = (entry.id, entry.account());
+        let id = entry.id;
+        let account = entry.account();
         let mut replaced =
             Vec::from_iter(preempted.into_iter().filter_map(|nonce| self.remove(&account, nonce)));
         replaced.extend(self.put(state, entry));
@@ -420,7 +421,8 @@ impl Mempool {
             return Err(Error::AccountFull);
         }
         let payer = taonet_chain::calls::payer(state, &entry.transaction.body);
-        let (settings, balance) = (settings(state), accounts::balance(state, payer));
+        let settings = settings(state);
+        let balance = accounts::balance(state, payer);
         let others = queue.entries.values().filter(|other| other.nonce() != entry.nonce());
         let others =
             others.filter(|other| taonet_chain::calls::payer(state, &other.transaction.body) == payer);

@@ -87,7 +87,9 @@ impl Recollection {
     /// Stands for the answer of a node before version 0.4.0, which cannot read the question. Such a node is taken to
     /// have its log, and to be at the height of its status.
     pub fn of_old_node(asked: Time) -> Recollection {
-        let (round, locked_round, settings) = (None, None, None);
+        let round = None;
+        let locked_round = None;
+        let settings = None;
         Recollection { asked, height: 0, remembers: true, round, unreached_round: 0, locked_round, settings }
     }
 
@@ -300,14 +302,16 @@ mod tests {
 
     fn transaction() -> Transaction {
         let call = Call::Transfer { to: AccountId([7; 32]), amount: Tao::whole(1) };
-        let (signer, genesis) = (key().account(), NETWORK.genesis);
+        let signer = key().account();
+        let genesis = NETWORK.genesis;
         let body = Body { signer, nonce: 0, genesis, valid_from: 0, valid_until: 9, tip: Tao::ZERO, call };
         Transaction::sign(&key(), body)
     }
 
     fn block(evidence: usize) -> Block {
         let genesis = Genesis::dev(DevOptions::default());
-        let (zero, proposer) = (Hash::ZERO, key().account());
+        let zero = Hash::ZERO;
+        let proposer = key().account();
         let header = Header {
             genesis: genesis.hash(),
             height: 3,
@@ -343,7 +347,9 @@ mod tests {
     }
 
     fn status() -> Message {
-        let (proposal, prevotes, precommits) = (true, 5, 1 << 127);
+        let proposal = true;
+        let prevotes = 5;
+        let precommits = 1 << 127;
         Message::Status(Status {
             network: NETWORK,
             height: 3,

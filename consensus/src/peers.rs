@@ -374,7 +374,9 @@ mod tests {
     }
 
     fn at(height: u64) -> Status {
-        let (proposal, prevotes, precommits) = (false, 0, 0);
+        let proposal = false;
+        let prevotes = 0;
+        let precommits = 0;
         Status { network: NETWORK, height, round: 0, step: Step::Waiting, proposal, prevotes, precommits }
     }
 
@@ -410,7 +412,8 @@ mod tests {
 
     #[test]
     fn authorities_get_the_status_in_turn_and_strangers_every_time() {
-        let (mut all, authorities) = (peers(&[1; 8]), AuthoritySet::equal((0..7).map(node)));
+        let mut all = peers(&[1; 8]);
+        let authorities = AuthoritySet::equal((0..7).map(node));
         all.remove(&node(4));
         for expected in [[0, 5, 6, 7], [1, 2, 3, 7], [0, 5, 6, 7]] {
             assert_eq!(all.status_receivers(node(4), &authorities, false), expected.map(node));

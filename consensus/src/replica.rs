@@ -350,7 +350,8 @@ struct Chain<S> {
 
 impl<S: Store> Chain<S> {
     fn open(network: Network, store: S) -> Result<Chain<S>, Error> {
-        let (head, tree) = (store.head(), Tree::of(&store));
+        let head = store.head();
+        let tree = Tree::of(&store);
         if tree.root() != head.state_root {
             return Err(Error::StateRoot { expected: head.state_root, found: tree.root() });
         }

@@ -173,7 +173,8 @@ pub(crate) fn fit_chunks<I: Iterator<Item = Entry>>(
     mut from: Position,
     entries: impl Fn(u16, &[u8]) -> I,
 ) -> (Vec<Chunk>, bool) {
-    let (mut chunks, mut room) = (Vec::new(), MAX_RESPONSE_BYTES);
+    let mut chunks = Vec::new();
+    let mut room = MAX_RESPONSE_BYTES;
     for index in wanted {
         let (entries, left) = fit_entries(entries(index, &from.key), &from, room);
         match left {
@@ -247,7 +248,9 @@ mod tests {
     #[test]
     fn chunks_of_any_length_arrive_whole_in_answers_that_can_be_sent() {
         let all = chunks();
-        let (mut arrived, mut pieces, mut answers) = (Vec::<Chunk>::new(), Pieces::default(), 0);
+        let mut arrived = Vec::<Chunk>::new();
+        let mut pieces = Pieces::default();
+        let mut answers = 0;
         while arrived.len() < all.len() {
             let first = arrived.last().map_or(1, |chunk| chunk.index + 1);
             let (chunks, unfinished) = fit(&all, first, &pieces.position());

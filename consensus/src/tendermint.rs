@@ -341,7 +341,8 @@ impl Agreement {
         value: BlockId,
         precommit: impl Fn(&AuthorityId) -> Option<Signature>,
     ) -> Option<Certificate> {
-        let (mut power, mut signatures) = (0, Vec::new());
+        let mut power = 0;
+        let mut signatures = Vec::new();
         for authority in self.authorities.iter() {
             if self.authorities.is_quorum(power) {
                 break;

@@ -180,9 +180,11 @@ impl Node {
 /// The first transaction of a validator: weights for three of the miners.
 fn weights(hotkey: &str, genesis: Hash) -> Result<Transaction> {
     let key = Keypair::from_uri(hotkey)?;
-    let (uids, values) = (vec![3, 4, 5], vec![500, 300, 200]);
+    let uids = vec![3, 4, 5];
+    let values = vec![500, 300, 200];
     let call = Call::SetWeights { netuid: DEV_NETUID, uids, values, version_key: 0 };
-    let (signer, tip) = (key.account(), Tao::ZERO);
+    let signer = key.account();
+    let tip = Tao::ZERO;
     let body = Body { signer, nonce: 0, genesis, valid_from: 0, valid_until: u64::MAX, tip, call };
     Ok(Transaction::sign(&key, body))
 }

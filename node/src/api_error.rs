@@ -53,7 +53,9 @@ pub struct Paid {
 impl ApiError {
     /// An error that is not about a call.
     pub fn new(code: Kind, name: &str, sentence: impl fmt::Display, remedy: &str) -> ApiError {
-        let (name, sentence, remedy) = (name.into(), sentence.to_string(), remedy.into());
+        let name = name.into();
+        let sentence = sentence.to_string();
+        let remedy = remedy.into();
         ApiError { number: 0, name, code, sentence, remedy, paid: None }
     }
 

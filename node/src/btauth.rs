@@ -244,7 +244,8 @@ fn malformed(header: &str, form: &str) -> ErrorReply {
 }
 
 fn check_age(nonce: u64, now: u64) -> Result<(), ErrorReply> {
-    let (age, ahead) = (now.saturating_sub(nonce), nonce.saturating_sub(now));
+    let age = now.saturating_sub(nonce);
+    let ahead = nonce.saturating_sub(now);
     if age > MAX_AGE_NS {
         let ms = age / 1_000_000;
         let message = format!(

@@ -132,7 +132,8 @@ impl NodeCommand {
             .build();
         let runtime = runtime.map_err(|source| Error::System { doing: "start the runtime", source })?;
         let mut options = Options::new(substrate);
-        (options.addresses, options.allows_all_origins) = (self.substrate, self.rpc_cors.is_some());
+        options.addresses = self.substrate;
+        options.allows_all_origins = self.rpc_cors.is_some();
         if let Some(count) = self.connections_per_address {
             options.connections_per_address = count.into();
         }

@@ -276,7 +276,8 @@ impl Client {
     pub async fn raw_block(&self, height: u64) -> Result<RawBlock, ApiError> {
         let request = GetBlockRequest { block: Some(BlockId::Height(height)) };
         let raw = self.chain().get_raw_block(request).await?.into_inner();
-        let (committed, receipts) = (decoded(&raw.block)?, decoded(&raw.receipts)?);
+        let committed = decoded(&raw.block)?;
+        let receipts = decoded(&raw.receipts)?;
         Ok(RawBlock { committed, receipts, events: decoded(&raw.events)? })
     }
 
@@ -285,7 +286,8 @@ impl Client {
     ///
     /// Returns the height of the oldest stored block, and each event with its height.
     pub async fn past_events(&self, last: u64, numbers: &[u8]) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
-        let (mut last_height, mut events) = (last, Vec::new());
+        let mut last_height = last;
+        let mut events = Vec::new();
         while last_height > 0 {
             let request = proto::ListRawEventsRequest { last_height, numbers: numbers.to_vec() };
             let page = self.chain().list_raw_events(request).await?.into_inner();

@@ -217,7 +217,8 @@ impl FromStr for TrustedBlock {
 
     fn from_str(text: &str) -> Result<TrustedBlock, String> {
         let parsed = text.split_once(':').and_then(|(height, id)| {
-            let (height, id) = (taonet_subnets::values::count(height).ok()?, Hash::from_hex(id.trim())?);
+            let height = taonet_subnets::values::count(height).ok()?;
+            let id = Hash::from_hex(id.trim())?;
             Some(TrustedBlock { height, id })
         });
         parsed
@@ -399,8 +400,8 @@ mod tests {
     fn an_endpoint_without_encryption_stays_on_this_computer_unless_it_is_allowed() {
         let load = |rpc: &str| {
             let (dir, file) = written(&format!("[rpc]\n{rpc}"));
-            let (settings, genesis) =
-                (NodeFile::load(&file).expect("valid"), Genesis::dev(DevOptions::default()));
+            let settings = NodeFile::load(&file).expect("valid");
+            let genesis = Genesis::dev(DevOptions::default());
             Config { dir: dir.path().into(), settings, genesis, key: Keypair::from_seed([7; 32]) }
         };
         let starts = |rpc: &str| load(rpc).api_credentials().map(drop);

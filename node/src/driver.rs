@@ -211,7 +211,8 @@ fn open_replica(
     store: RocksStore,
     clock: &mut Clock,
 ) -> Result<(Replica<RocksStore>, Vec<Outgoing>), Error> {
-    let (dir, mut out) = (store.dir().to_owned(), Vec::new());
+    let dir = store.dir().to_owned();
+    let mut out = Vec::new();
     match Replica::open_in(surroundings, config.clone(), store, clock.now(), &mut out) {
         Ok(replica) => Ok((replica, out)),
         Err(error) => Err(Error::Corrupt { dir, detail: error.to_string() }),
@@ -384,9 +385,11 @@ impl Driver {
     async fn carry_out(&mut self, out: Vec<Outgoing>, mut origin: Origin) -> Result<(), Error> {
         self.record_last_signed()?;
 
-        let (next, dropped) = (self.replica.head().height.saturating_add(1), self.replica.take_dropped());
+        let next = self.replica.head().height.saturating_add(1);
+        let dropped = self.replica.take_dropped();
         contained("note the dropped transactions", || self.refusals.dropped(next, dropped));
-        let (mut rejection, mut halted) = (None, None);
+        let mut rejection = None;
+        let mut halted = None;
         let mut is_urgent = !matches!(
             origin,
             Origin::Client(_) | Origin::Network(Lane::Transactions, _) | Origin::Network(_, None)

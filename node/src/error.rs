@@ -63,7 +63,9 @@ pub(crate) fn exit_code(result: Result<(), Error>) -> ExitCode {
 /// Wraps a text into lines of at most 100 columns. The first line begins with `start`, and the other lines are
 /// indented. Control characters become escapes.
 pub fn wrap(start: &str, indent: usize, text: &str) -> String {
-    let (mut lines, mut line, mut is_empty) = (String::new(), start.to_owned(), true);
+    let mut lines = String::new();
+    let mut line = start.to_owned();
+    let mut is_empty = true;
     for word in text.split_whitespace().map(printable) {
         if !is_empty && line.chars().count() + word.chars().count() >= WIDTH {
             lines = lines + line.trim_end() + "\n";

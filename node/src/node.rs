@@ -104,7 +104,8 @@ pub(crate) async fn run_with(
 /// Returns a future that resolves when the process receives SIGTERM or SIGINT.
 pub(crate) fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
     let listen = |kind| signal(kind).map_err(|source| Error::System { doing: "watch for signals", source });
-    let (mut terminate, mut interrupt) = (listen(SignalKind::terminate())?, listen(SignalKind::interrupt())?);
+    let mut terminate = listen(SignalKind::terminate())?;
+    let mut interrupt = listen(SignalKind::interrupt())?;
     Ok(async move {
         tokio::select! {
             _ = terminate.recv() => {}
@@ -121,12 +122,14 @@ pub(crate) async fn start(
     let team = Team::load(&config.dir)?.unwrap_or_default();
     config.settings.p2p.listen.extend(team.peers_address().map(|address| Address::tcp(address).to_string()));
     let ports = Ports::open(&config, &team, options).await?;
-    let (address, substrate) = (ports.address, ports.substrate_addresses());
+    let address = ports.address;
+    let substrate = ports.substrate_addresses();
     config.settings.rpc.address = address;
     let access = config.settings.api_access(&config.dir)?;
     let store = open_store(&config, syncs)?;
     let branch = Branch { number: store.branch()?, first_height: store.head().height };
-    let (genesis_hash, mut registry) = (config.genesis.hash(), Registry::default());
+    let genesis_hash = config.genesis.hash();
+    let mut registry = Registry::default();
     // Peers connect whatever their branch is. The driver tells the network which branch it is on.
     let peers = join_peers(&config, Network { genesis: genesis_hash, branch: 0 }, &mut registry).await?;
     let peer_addresses = peers.listening.clone();
@@ -155,7 +158,9 @@ pub(crate) async fn start(
     });
     context.neuron_links.load(&config.dir, &config.genesis)?;
     let joined = team.joined.map(|_| {
-        let (context, commands, branches) = (Arc::clone(&context), peers.commands.clone(), follow.clone());
+        let context = Arc::clone(&context);
+        let commands = peers.commands.clone();
+        let branches = follow.clone();
         Follower { dir: config.dir.clone(), context, commands, branches }
     });
     let reader = Arc::new(StateReader::new(store.reader()));
@@ -222,7 +227,8 @@ async fn drive(
         trust: config.settings.trust.map(|TrustedBlock { height, id }| (height, id)),
         chunk_bytes: config.settings.storage.chunk_mib.saturating_mul(1 << 20),
     };
-    let ((stop, stopping), (opened, ready)) = (oneshot::channel(), oneshot::channel());
+    let (stop, stopping) = oneshot::channel();
+    let (opened, ready) = oneshot::channel();
     let mut ended = driver::spawn(driver::Parts {
         replica,
         rejoin,
@@ -270,7 +276,8 @@ impl Ports {
         let credentials = config.api_credentials()?;
         let (api, address) = listen(config.settings.rpc.address).await?;
         let visitors = OptionFuture::from(team.visitors.map(listen)).await.transpose()?.map(|(api, _)| api);
-        let (token, mut substrate) = (credentials.token.as_deref(), Vec::new());
+        let token = credentials.token.as_deref();
+        let mut substrate = Vec::new();
         if let Some(options) = options {
             let own = Vec::from_iter(config.settings.rpc.substrate.iter().chain(&options.addresses).copied());
             own.iter().try_for_each(|address| config.check_unencrypted("Substrate endpoint", *address))?;
@@ -323,7 +330,8 @@ async fn join_peers(
 ) -> Result<taonet_p2p::Network, Error> {
     let p2p = &config.settings.p2p;
     let parse = |key: &str, texts: &[String]| {
-        let (file, remedy) = (config.dir.join(FILE_NAME), "correct the address under [p2p]");
+        let file = config.dir.join(FILE_NAME);
+        let remedy = "correct the address under [p2p]";
         let one = |(at, text): (usize, &String)| {
             text.parse::<Address>()
                 .map_err(|error| Error::config_key(&file, &format!("p2p.{key}.{at}"), error, remedy))

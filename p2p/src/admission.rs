@@ -235,7 +235,8 @@ mod tests {
 
     #[test]
     fn only_authorities_get_in_while_the_process_is_too_large() {
-        let (mut admission, authority) = (admission(8), PeerId::random());
+        let mut admission = admission(8);
+        let authority = PeerId::random();
         admission.memory_bytes = 0;
         admission.authorities = [authority].into();
         assert_eq!(admission.check(&PeerId::random(), ip(1)), Err(Error::TooMuchMemory));
@@ -244,7 +245,8 @@ mod tests {
 
     #[test]
     fn a_process_that_keeps_growing_closes_the_connections_of_strangers() {
-        let (mut admission, authority) = (admission(8), PeerId::random());
+        let mut admission = admission(8);
+        let authority = PeerId::random();
         admission.authorities = [authority].into();
         let stranger = (PeerId::random(), ConnectionId::new_unchecked(0));
         admission.incoming =
@@ -258,7 +260,8 @@ mod tests {
 
     #[test]
     fn authorities_get_in_when_all_places_are_taken() {
-        let (mut admission, authority) = (admission(2), PeerId::random());
+        let mut admission = admission(2);
+        let authority = PeerId::random();
         admission.authorities = [authority].into();
         assert_eq!(connect(&mut admission, 2, ip(1)), Some((1, Error::TooManyOfAddress)));
         assert_eq!(admission.check(&PeerId::random(), ip(2)), Err(Error::TooManyConnections));

@@ -38,7 +38,8 @@ pub(crate) struct Batch {
 impl SwarmLoop {
     /// Publishes encoded transactions in as few messages as the limits allow.
     pub(crate) fn publish_transactions(&mut self, messages: impl IntoIterator<Item = Vec<u8>>) {
-        let (mut batch, mut bytes) = (Vec::new(), 0);
+        let mut batch = Vec::new();
+        let mut bytes = 0;
         let mut messages = messages.into_iter().peekable();
         while let Some(message) = messages.next() {
             self.metrics.sent(Lane::Transactions, message.len());

@@ -403,7 +403,8 @@ mod tests {
         let base = Network { genesis: Hash::ZERO, branch: 0 };
         let others = [Network { branch: 1, ..base }, Network { genesis: Hash([1; 32]), branch: 0 }];
         for other in others {
-            let (a, b) = (Names::of(&base).unwrap(), Names::of(&other).unwrap());
+            let a = Names::of(&base).unwrap();
+            let b = Names::of(&other).unwrap();
             assert_ne!(a.network, b.network);
             assert_ne!(a.gossip, b.gossip);
             assert_ne!(a.direct, b.direct);

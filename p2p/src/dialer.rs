@@ -243,7 +243,8 @@ mod tests {
 
     #[test]
     fn few_targets_are_dialled_at_once_and_those_that_fail_go_last() {
-        let (now, mut dialer) = (Instant::now(), Dialer::default());
+        let now = Instant::now();
+        let mut dialer = Dialer::default();
         for port in 0..=DIALS as u16 {
             dialer.add(address(port), now);
         }

@@ -193,7 +193,8 @@ mod tests {
     fn latency_varies_by_the_jitter_and_nothing_overtakes() {
         let link = Link::delay(40, 10);
         let start = Instant::now();
-        let (mut fresh, mut last) = (Vec::new(), start);
+        let mut fresh = Vec::new();
+        let mut last = start;
         for seed in 0..200 {
             fresh.push(Delays::new(seed).send_time(start, &link, 1) - start);
         }

@@ -111,7 +111,8 @@ impl Gossip {
         now: Instant,
     ) -> Result<(), Violation> {
         if now >= self.period_start + CONTROL_PERIOD {
-            (self.control_frames, self.period_start) = (HashMap::new(), now);
+            self.control_frames = HashMap::new();
+            self.period_start = now;
         }
         let count = self.control_frames.entry(connection).or_default();
         *count = count.saturating_add(1);
@@ -239,7 +240,8 @@ mod tests {
     #[tokio::test]
     async fn control_frames_are_counted_for_each_connection_and_period() {
         let mut gossip = gossip();
-        let (start, [flooding, other]) = (gossip.period_start, [1, 2].map(ConnectionId::new_unchecked));
+        let start = gossip.period_start;
+        let [flooding, other] = [1, 2].map(ConnectionId::new_unchecked);
         assert!((0..CONTROL_FRAMES).all(|_| gossip.count_control_frame(flooding, start).is_ok()));
         assert_eq!(gossip.count_control_frame(flooding, start), Err(Violation::Useless));
         assert_eq!(gossip.count_control_frame(other, start), Ok(()));

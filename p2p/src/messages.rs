@@ -162,7 +162,8 @@ impl SwarmLoop {
         }
         // The peer may have disconnected in the meantime.
         let Some(from) = self.peers.node(&peer) else { return false };
-        let (lane, mut id) = (message.lane(), gossip.map(|(id, _)| id));
+        let lane = message.lane();
+        let mut id = gossip.map(|(id, _)| id);
         if let Some(id) = id.take_if(|_| self.is_everywhere(&message)) {
             self.report(&id, &peer, MessageAcceptance::Ignore);
         }
@@ -335,7 +336,8 @@ mod tests {
 
     #[test]
     fn a_peer_gets_a_body_once_until_it_reconnects() {
-        let (mut cache, peer) = (BodyCache::default(), PeerId::random());
+        let mut cache = BodyCache::default();
+        let peer = PeerId::random();
         cache.add(hash(1), vec![1]);
         assert_eq!(cache.take(&hash(1), peer), Some([1].as_slice()));
         assert_eq!(cache.take(&hash(1), peer), None);
@@ -347,7 +349,8 @@ mod tests {
 
     #[test]
     fn only_accepted_bodies_displace_others() {
-        let (mut cache, peer) = (BodyCache::default(), PeerId::random());
+        let mut cache = BodyCache::default();
+        let peer = PeerId::random();
         cache.add(hash(0), vec![0]);
         for (is_accepted, is_left) in [(false, true), (true, false)] {
             for n in 1..=5 {

@@ -83,7 +83,8 @@ impl Network {
 /// Starts a network: listens on the addresses of `config` and begins to dial its peers. Peers that cannot be reached
 /// are not an error; they are dialed again.
 pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, Error> {
-    let (metrics, (started, network)) = (Metrics::new(registry), oneshot::channel());
+    let metrics = Metrics::new(registry);
+    let (started, network) = oneshot::channel();
     let failed = |error: io::Error| Error::Setup(format!("its thread cannot start: {error}"));
     let body = move || {
         // `_ending` must outlive `runtime`, because the connections close when the runtime shuts down.

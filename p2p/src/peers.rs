@@ -63,7 +63,9 @@ pub(crate) struct Peers {
 
 impl Peers {
     pub(crate) fn new(limits: &Limits) -> Peers {
-        let (connected, former, bans) = (HashMap::new(), VecDeque::new(), VecDeque::new());
+        let connected = HashMap::new();
+        let former = VecDeque::new();
+        let bans = VecDeque::new();
         Peers { connected, former, bans, useless: limits.useless }
     }
 

@@ -92,7 +92,8 @@ impl Queue {
 
     /// Whether one more message is within the share of a peer (rule 4).
     fn is_in_share(&self, lane: Lane, from: &NodeId, size: usize) -> bool {
-        let (senders, (max_events, max_bytes)) = (&self.senders[lane as usize], LIMITS[lane as usize]);
+        let senders = &self.senders[lane as usize];
+        let (max_events, max_bytes) = LIMITS[lane as usize];
         let (events, bytes) = senders.get(from).copied().unwrap_or_default();
         let peers = senders.len() + usize::from(events == 0);
         events < max_events / peers && bytes + size <= max_bytes / peers

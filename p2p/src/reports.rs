@@ -63,7 +63,8 @@ pub(crate) struct Reporting {
 
 impl Reporting {
     pub(crate) fn new() -> (Reporting, Reports) {
-        let ((sender, questions), own) = (mpsc::channel(WAITING_QUESTIONS), Source::default());
+        let (sender, questions) = mpsc::channel(WAITING_QUESTIONS);
+        let own = Source::default();
         let reports = Reports { questions: sender, own: Arc::clone(&own) };
         (Reporting { questions, own, open: HashMap::new() }, reports)
     }

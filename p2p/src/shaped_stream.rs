@@ -236,7 +236,8 @@ impl LinkState {
     fn new(node: NodeId, link_faults: watch::Receiver<NodeFaults>) -> LinkState {
         let [a, b, c, d, e, f, g, h, ..] = node.0;
         let seed = link_faults.borrow().seed ^ u64::from_le_bytes([a, b, c, d, e, f, g, h]);
-        let (delays, pipes) = (Mutex::new(Delays::new(seed)), Mutex::default());
+        let delays = Mutex::new(Delays::new(seed));
+        let pipes = Mutex::default();
         LinkState { node, link_faults, delays, pipes, task: AtomicWaker::new(), is_unread: false.into() }
     }
 
@@ -258,7 +259,8 @@ impl LinkState {
             pipes.retain(|pipe| !lock(pipe).abandoned);
             return None;
         }
-        let (now, mut next) = (Instant::now(), None::<Instant>);
+        let now = Instant::now();
+        let mut next = None::<Instant>;
         pipes.retain(|pipe| match lock(pipe).pump(now, cx) {
             Poll::Ready(None) => false,
             Poll::Pending => true,
@@ -496,7 +498,8 @@ mod tests {
 
     #[test]
     fn bytes_leave_when_they_are_due_and_in_order() {
-        let (mut pipe, start) = (wide(), Instant::now());
+        let mut pipe = wide();
+        let start = Instant::now();
         assert_eq!(write(&mut pipe, b"one", start + ms(10)), Poll::Ready(3));
         assert_eq!(write(&mut pipe, b"two", start + ms(20)), Poll::Ready(3));
         assert_eq!(pipe.pump(start, &mut context()), Poll::Ready(Some(start + ms(10))));
@@ -510,7 +513,8 @@ mod tests {
 
     #[test]
     fn a_full_pipe_takes_no_more_until_something_has_left() {
-        let (mut pipe, now) = (wide(), Instant::now());
+        let mut pipe = wide();
+        let now = Instant::now();
         let long = vec![7; PIPE_BYTES];
         let mut taken = 0;
         while let Poll::Ready(more) = write(&mut pipe, &long, now) {
@@ -524,7 +528,8 @@ mod tests {
 
     #[test]
     fn a_stream_that_is_full_keeps_the_rest_for_later() {
-        let (mut pipe, now) = (Pipe::new(Sink { room: 2, ..Sink::default() }), Instant::now());
+        let mut pipe = Pipe::new(Sink { room: 2, ..Sink::default() });
+        let now = Instant::now();
         assert_eq!(write(&mut pipe, b"three", now), Poll::Ready(5));
         assert_eq!(pipe.pump(now, &mut context()), Poll::Pending);
         pipe.stream().room = 9;
@@ -534,7 +539,8 @@ mod tests {
 
     #[test]
     fn closing_waits_for_the_last_byte_and_flushing_does_not() {
-        let (mut pipe, now) = (wide(), Instant::now());
+        let mut pipe = wide();
+        let now = Instant::now();
         assert_eq!(write(&mut pipe, b"last", now + ms(5)), Poll::Ready(4));
         assert!(matches!(pipe.flush(&mut context()), Poll::Ready(Ok(()))));
         assert!(pipe.close(&mut context()).is_pending());
@@ -545,7 +551,8 @@ mod tests {
 
     #[test]
     fn buffered_bytes_are_sent_before_a_dropped_stream_closes() {
-        let (mut pipe, now) = (wide(), Instant::now());
+        let mut pipe = wide();
+        let now = Instant::now();
         assert_eq!(write(&mut pipe, b"bye", now + ms(5)), Poll::Ready(3));
         pipe.abandoned = true;
         assert_eq!(pipe.pump(now, &mut context()), Poll::Ready(Some(now + ms(5))));
@@ -557,7 +564,8 @@ mod tests {
 
     #[test]
     fn a_delayed_write_error_is_returned_by_the_next_call() {
-        let (mut pipe, now) = (wide(), Instant::now());
+        let mut pipe = wide();
+        let now = Instant::now();
         assert_eq!(write(&mut pipe, b"gone", now), Poll::Ready(4));
         pipe.stream().broken = true;
         assert_eq!(pipe.pump(now, &mut context()), Poll::Ready(None));

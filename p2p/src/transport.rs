@@ -375,7 +375,8 @@ impl<C: AsyncRead + Unpin> AsyncRead for Throttled<C> {
         if self.left == 0 {
             let pause =
                 self.limit.as_ref().and_then(|(throttle, peer)| throttle.end_turn(peer, Instant::now()));
-            (self.left, self.pause) = (TURN_BYTES, pause.map(|time| Box::pin(sleep(time))));
+            self.left = TURN_BYTES;
+            self.pause = pause.map(|time| Box::pin(sleep(time)));
         }
         Poll::Ready(Ok(read))
     }
@@ -446,7 +447,8 @@ mod tests {
         let throttle = Throttle::new(&limits);
         let start = Instant::now() + Duration::from_secs(3_600);
         // The time of each connection's next turn, and the bytes that it has sent.
-        let (mut all, peer) = (vec![(start, 0); limits.connections as usize], PeerId::random());
+        let mut all = vec![(start, 0); limits.connections as usize];
+        let peer = PeerId::random();
         while let Some((now, sent)) = all.iter_mut().min().filter(|next| next.0 < start + DIRECT_TIMEOUT) {
             *sent += TURN_BYTES;
             *now += throttle.end_turn(&peer, *now).unwrap_or_default();
@@ -458,7 +460,9 @@ mod tests {
 
     #[test]
     fn connections_that_leave_after_one_turn_do_not_lengthen_the_pause_of_others() {
-        let (limits, now, peer) = (Limits::default(), Instant::now(), PeerId::random());
+        let limits = Limits::default();
+        let now = Instant::now();
+        let peer = PeerId::random();
         let throttle = Throttle::new(&limits);
         let longest = (0..100_000).filter_map(|_| throttle.end_turn(&peer, now)).max();
         assert_eq!(longest, Some(throttle.turn_time * limits.connections));

@@ -179,7 +179,8 @@ mod tests {
 
     #[test]
     fn sums_and_differences_do_what_their_names_say() {
-        let (one, two) = (Tao::new(1), Tao::new(2));
+        let one = Tao::new(1);
+        let two = Tao::new(2);
         assert_eq!(one.checked_sub(two), None);
         assert_eq!(one.saturating_sub(two), Tao::ZERO);
         assert_eq!(Tao::MAX.checked_add(one), None);

@@ -128,14 +128,16 @@ mod tests {
             }
             times
         };
-        let (exact, fair) = (counts(auto_claim_indices), counts(fair_claim_indices));
+        let exact = counts(auto_claim_indices);
+        let fair = counts(fair_claim_indices);
         assert!(exact[(u64::MAX % 10) as usize] > 2_000, "{exact:?}");
         assert!(fair.iter().all(|times| (300..700).contains(times)), "{fair:?}");
     }
 
     #[test]
     fn a_watermark_below_zero_keeps_unclaimed_alpha() {
-        let (rate, stake) = (I96F32::ONE, Tao::new(100));
+        let rate = I96F32::ONE;
+        let stake = Tao::new(100);
         let left = |below_zero| watermark_after_unstake(0, rate, stake, below_zero);
         assert_eq!(owed(rate, Tao::ZERO, left(false)), I96F32::ZERO);
         assert_eq!(owed(rate, Tao::ZERO, left(true)), I96F32::from_int(100));

@@ -456,7 +456,8 @@ mod tests {
 
     #[test]
     fn without_a_paid_miner_validators_get_everything() {
-        let (server, validator) = (Alpha::new(7), Alpha::new(5));
+        let server = Alpha::new(7);
+        let validator = Alpha::new(5);
         assert_eq!(validator_alpha(server, validator, [0, 0]), Alpha::new(12));
         assert_eq!(validator_alpha(server, validator, []), Alpha::new(12));
         assert_eq!(validator_alpha(server, validator, [0, 1]), validator);

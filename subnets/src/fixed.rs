@@ -276,8 +276,12 @@ const fn multiply_unsigned(a: u128, b: u128, fraction: u32) -> u128 {
 /// The 256-bit product `a * b`, split into halves `(low, high)`. Uses schoolbook multiplication in base 2^64.
 const fn product(a: u128, b: u128) -> (u128, u128) {
     const MASK: u128 = u64::MAX as u128;
-    let (a1, a0, b1, b0) = (a >> 64, a & MASK, b >> 64, b & MASK);
-    let (low, middle) = (a0 * b0, a1 * b0);
+    let a1 = a >> 64;
+    let a0 = a & MASK;
+    let b1 = b >> 64;
+    let b0 = b & MASK;
+    let low = a0 * b0;
+    let middle = a1 * b0;
     // Neither sum can overflow: (2^64 - 1)^2 + 2 * (2^64 - 1) = 2^128 - 1.
     let middle_low = a0 * b1 + (middle & MASK) + (low >> 64);
     let high = a1 * b1 + (middle >> 64) + (middle_low >> 64);
@@ -318,8 +322,10 @@ fn divide_unsigned(a: u128, b: u128, fraction: u32) -> Option<u128> {
 /// Art of Computer Programming, volume 2, section 4.3.1, algorithm D with a divisor of two digits).
 const fn next_digit(remainder: u128, divisor: u128) -> u64 {
     let shift = divisor.leading_zeros();
-    let (remainder, divisor) = (remainder << shift, divisor << shift);
-    let (high, low) = (divisor >> 64, divisor & u64::MAX as u128);
+    let remainder = remainder << shift;
+    let divisor = divisor << shift;
+    let high = divisor >> 64;
+    let low = divisor & u64::MAX as u128;
     let mut digit = remainder / high;
     if digit > u64::MAX as u128 {
         digit = u64::MAX as u128;

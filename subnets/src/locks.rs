@@ -74,7 +74,8 @@ impl Lock {
 
     fn decayed(self, elapsed: u64, terms: &LockTerms) -> Self {
         let mass = U64F64::from_int(self.mass.units());
-        let (unlock, maturity) = (decay(elapsed, terms.unlock), decay(elapsed, terms.maturity));
+        let unlock = decay(elapsed, terms.unlock);
+        let maturity = decay(elapsed, terms.maturity);
         let left = if terms.perpetual { self.mass } else { Alpha::new(unlock.mul(mass).to_u64()) };
         let gained = mass.mul(matured(elapsed, terms, unlock, maturity));
         Self { mass: left, conviction: maturity.mul(self.conviction).add(gained), ..self }
@@ -107,7 +108,8 @@ pub fn decay(elapsed: u64, constant: u64) -> U64F64 {
         return U64F64::ZERO;
     }
     let x = I64F64::from_ratio(elapsed, constant).min(I64F64::from_int(MAX_TIME_CONSTANTS));
-    let (mut term, mut sum) = (I64F64::ONE, I64F64::ONE);
+    let mut term = I64F64::ONE;
+    let mut sum = I64F64::ONE;
     for index in 1..=SERIES_TERMS {
         term = term.mul(x).div(I64F64::from_int(index));
         sum = sum.add(term);

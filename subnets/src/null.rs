@@ -117,7 +117,8 @@ pub fn epochs(
     budgets: Budgets,
 ) -> Combined {
     let stakes = stake_weights(subnet);
-    let (leader, count) = (highest(&stakes), stakes.len());
+    let leader = highest(&stakes);
+    let count = stakes.len();
     let shared = shared_output(subnet, &stakes, leader);
     let claims: Vec<u128> = stakes.iter().map(|stake| stake.to_bits().unsigned_abs()).collect();
     let has_stake = claims.iter().any(|&claim| claim > 0);
@@ -129,9 +130,10 @@ pub fn epochs(
         let counted = leader.and_then(|uid| Some(counted_weights(subnet, uid, ballots.get(uid)?)));
         let weights = counted.filter(|row| row.iter().any(|&weight| weight > 0)).unwrap_or(vec![1; count]);
         let shares: Vec<u128> = weights.iter().map(|&weight| weight.into()).collect();
-        let (server_emission, validator_emission) = match has_stake {
-            true => (apportion(miners, &shares), apportion(validators.saturating_add(root), &claims)),
-            false => (apportion(miners.saturating_add(validators), &shares), vec![0; count]),
+        let (server_emission, validator_emission) = if has_stake {
+            (apportion(miners, &shares), apportion(validators.saturating_add(root), &claims))
+        } else {
+            (apportion(miners.saturating_add(validators), &shares), vec![0; count])
         };
         let last_update = |uid: usize| ballots.get(uid).map_or(0, |ballot| ballot.last_update);
         let active = (0..count).map(|uid| last_update(uid).saturating_add(cutoff) >= block).collect();
@@ -151,7 +153,8 @@ pub fn epochs(
 
 /// The results that are the same in all mechanisms.
 fn shared_output(subnet: &Subnet, stakes: &[I64F64], leader: Option<usize>) -> Output {
-    let (count, owner) = (stakes.len(), subnet.owner_uid.map(usize::from));
+    let count = stakes.len();
+    let owner = subnet.owner_uid.map(usize::from);
     // A stake below the threshold is shown as 0, although it earns dividends.
     let is_shown = |uid: usize| stakes[uid].to_u64() >= subnet.params.stake_threshold || owner == Some(uid);
     let shown = (0..count).map(|uid| if is_shown(uid) { stakes[uid] } else { I64F64::ZERO });

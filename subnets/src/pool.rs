@@ -169,7 +169,8 @@ impl Pool {
     /// and the old reserves (emission.md section 5).
     #[must_use = "a rejected injection must not be deposited"]
     pub fn reweigh(&mut self, tao: Tao, alpha: Alpha) -> bool {
-        let (x, y) = (self.alpha.units(), self.tao.units());
+        let x = self.alpha.units();
+        let y = self.tao.units();
         let base = weighted(self.quote_weight.base(), y, x, alpha.units());
         let quote = weighted(self.quote_weight.quote(), x, y, tao.units());
         let is_empty = base == 0 && quote == 0;
@@ -234,7 +235,8 @@ impl Pool {
     /// The input, without fee, that moves the price from `price` to `target` (pools.md section 6).
     pub fn amount_to_reach(&self, side: Side, price: U64F64, target: U64F64) -> u64 {
         let [(reserve, _), (_, weight_out)] = self.sides(side);
-        let (from, to) = (price.to_bits(), target.to_bits());
+        let from = price.to_bits();
+        let to = target.to_bits();
         let power = match side {
             Side::Buy => scaled_power(to, from, weight_out, SCALE),
             Side::Sell => scaled_power(from, to, weight_out, SCALE),

@@ -88,7 +88,8 @@ pub fn decay_factor(half_life: u16) -> u64 {
     if half_life == 0 {
         return ONE_Q32;
     }
-    let (mut low, mut high) = (0, ONE_Q32);
+    let mut low = 0;
+    let mut high = ONE_Q32;
     while low + 1 < high {
         let middle = low + (high - low) / 2;
         if power_q32(middle, half_life) > ONE_Q32 / 2 {

@@ -152,7 +152,8 @@ impl SharePool {
     /// stakers have left shares behind, the deposit gets more shares. The leftover shares are then diluted to a total
     /// value of one unit.
     fn first_shares(&self, amount: Alpha) -> SafeFloat {
-        let (amount, left) = (SafeFloat::from_u64(amount.units()), self.shares.to_float());
+        let amount = SafeFloat::from_u64(amount.units());
+        let left = self.shares.to_float();
         amount.scaled(left, SafeFloat::from_u64(1)).filter(|_| left.to_u64() > 0).unwrap_or(amount)
     }
 
@@ -450,7 +451,8 @@ mod tests {
 
     #[test]
     fn an_almost_empty_pool_can_owe_one_unit_more_than_it_has() {
-        let (mut pool, mut shares) = (SharePool::default(), [SafeFloat::ZERO; 2]);
+        let mut pool = SharePool::default();
+        let mut shares = [SafeFloat::ZERO; 2];
         for step in [
             (1, 0, 30_423_608_756),
             (0, 3, 121_288_858_497),

@@ -53,7 +53,8 @@ impl<'t> Number<'t> {
         let digits = digits.map_err(|_| Error::Parse("the number has too many digits".into()))?;
         let exponent = (all.len() - significant.len()) as i64 - fraction.len() as i64;
         let exponent = if digits == 0 { 0 } else { exponent + i64::from(power.unwrap_or(0)) };
-        let (is_negative, has_exponent) = (text.starts_with(['-', '−']), power.is_some());
+        let is_negative = text.starts_with(['-', '−']);
+        let has_exponent = power.is_some();
         Ok((Number { is_negative, written, has_exponent, digits, exponent }, rest.trim_start()))
     }
 
@@ -81,9 +82,10 @@ impl<'t> Number<'t> {
     pub fn times(&self, factor: u128) -> Option<u128> {
         let product = U256::from(self.digits) * U256::from(factor);
         let scale = U256::from(10u8).checked_pow(U256::from(self.exponent.unsigned_abs()));
-        let result = match self.is_whole() || product.is_zero() {
-            true => product.checked_mul(scale.unwrap_or(U256::MAX))?,
-            false => scale.map_or(U256::ZERO, |scale| product / scale),
+        let result = if self.is_whole() || product.is_zero() {
+            product.checked_mul(scale.unwrap_or(U256::MAX))?
+        } else {
+            scale.map_or(U256::ZERO, |scale| product / scale)
         };
         u128::try_from(result).ok()
     }
@@ -115,9 +117,10 @@ impl<'t> Number<'t> {
     /// The number has a single comma and no point.
     pub fn check_comma(&self) -> Result<(), Error> {
         let has_one_comma = self.written.matches(',').count() == 1 && !self.has_point();
-        match has_one_comma && !self.written.ends_with(",000") {
-            true => Err(two_meanings(self.written, ',')),
-            false => Ok(()),
+        if has_one_comma && !self.written.ends_with(",000") {
+            Err(two_meanings(self.written, ','))
+        } else {
+            Ok(())
         }
     }
 }
@@ -270,7 +273,8 @@ pub fn ratio(text: &str, whole: u64) -> Result<u64, Error> {
 
 /// The shortest percentage that [`ratio`] reads as exactly `part` of `whole`: `50 %` for 32,767 of 65,535.
 pub fn show_percent(part: u64, whole: u64) -> String {
-    let (part, whole) = (U256::from(part), U256::from(whole.max(1)));
+    let part = U256::from(part);
+    let whole = U256::from(whole.max(1));
     // A step of the last candidate is smaller than one in `u64::MAX`, so that candidate always fits.
     let shortest = (0..=18).find_map(|places: u32| {
         let scale = U256::from(10u128.pow(places + 2));
@@ -296,7 +300,9 @@ const TIMES: [(&str, u64); 5] = [
 /// The text is no duration, or it has no unit and `bare` is `None`.
 pub fn millis(text: &str, bare: Option<u64>) -> Result<u64, Error> {
     const FORM: &str = "a duration, such as 250ms, 1.5s or 2min";
-    let (mut rest, mut sum, mut is_first) = (text, 0u64, true);
+    let mut rest = text;
+    let mut sum = 0u64;
+    let mut is_first = true;
     loop {
         let (number, after) = Number::split(rest, FORM)?;
         let is_signed = number.is_negative || (!is_first && rest.trim_start().starts_with('+'));
@@ -314,7 +320,8 @@ pub fn millis(text: &str, bare: Option<u64>) -> Result<u64, Error> {
             number.check_comma()?;
         }
         let part = number.times_rounded(unit.into()).and_then(|part| u64::try_from(part).ok());
-        (sum, is_first) = (part.and_then(|part| sum.checked_add(part)).ok_or_else(too_large)?, false);
+        sum = part.and_then(|part| sum.checked_add(part)).ok_or_else(too_large)?;
+        is_first = false;
         if rest.is_empty() {
             return Ok(sum);
         }

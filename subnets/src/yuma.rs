@@ -137,7 +137,9 @@ fn epoch_in_parts(
     let parts = &validators.parts;
 
     let kappa = proportion_from_u16(subnet.params.kappa);
-    let (mut consensus, mut incentive, mut weights) = (Vec::new(), Vec::new(), Rows::default());
+    let mut consensus = Vec::new();
+    let mut incentive = Vec::new();
+    let mut weights = Rows::default();
     let mut trust = vec![I32F32::ZERO; validators.active_stake.len()];
     for part in parts {
         validators.load_weights(part, &mut weights);

@@ -108,7 +108,8 @@ impl<F: Fn(Progress) + Sync> Drill<F> {
 
     /// Tries the rows, at most `jobs` at once. Returns when all their processes have ended.
     pub(crate) fn run(&self, rows: &[Row], jobs: usize) -> Vec<Finding> {
-        let (waiting, ended) = (Mutex::new(rows.iter().copied()), Mutex::new(Vec::new()));
+        let waiting = Mutex::new(rows.iter().copied());
+        let ended = Mutex::new(Vec::new());
         let next = || waiting.lock().ok()?.next();
         thread::scope(|scope| {
             for _ in 0..jobs.min(rows.len()) {
@@ -156,7 +157,8 @@ impl<F: Fn(Progress) + Sync> Drill<F> {
             let sentence = "the first network did not come up".into();
             return Ok(Finding { sentence, ..Finding::default() });
         }
-        let (began, show) = (Instant::now(), |what: &str| (self.show)(Progress::Waits(row, what.into())));
+        let began = Instant::now();
+        let show = |what: &str| (self.show)(Progress::Waits(row, what.into()));
         if let Err(error) = row.check(&self.subject) {
             (self.show)(Progress::Ended(row, Some(Verdict::NotTried)));
             return Ok(Finding::not_tried(error));

@@ -160,9 +160,12 @@ impl Screen {
 
 /// Wraps each line that is wider than `columns`. A line with colors stays, because its codes take no room.
 fn fitted(text: &str, columns: usize) -> String {
-    let fit = |line: &str| match line.contains('\x1b') {
-        true => line.to_owned(),
-        false => wrapped(line, columns + 1, line.len() - line.trim_start().len() + 2).join("\n"),
+    let fit = |line: &str| {
+        if line.contains('\x1b') {
+            line.to_owned()
+        } else {
+            wrapped(line, columns + 1, line.len() - line.trim_start().len() + 2).join("\n")
+        }
     };
     Vec::from_iter(text.split('\n').map(fit)).join("\n")
 }
@@ -192,7 +195,8 @@ mod tests {
 
     #[test]
     fn the_status_line_is_not_wrapped() {
-        let (no_wrap, wrap) = ("\x1b[?7l", "\x1b[?7h");
+        let no_wrap = "\x1b[?7l";
+        let wrap = "\x1b[?7h";
         let line = rewritten(&"x".repeat(2 * WIDTH));
         assert!(line.contains(no_wrap) && line.ends_with(wrap) && line.len() < WIDTH + 20, "{line:?}");
     }

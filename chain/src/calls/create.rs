@@ -154,9 +154,10 @@ pub(super) fn check_creation(
     origin: &AccountId,
 ) -> Result<(Tao, Number), CallError> {
     let network = params::network(state);
-    let number = match dissolve::live(state).len() >= usize::from(network.subnet_limit) {
-        true => dissolve::weakest_subnet(state, now).map(Number::Of),
-        false => free_number(state).map(Number::Free),
+    let number = if dissolve::live(state).len() >= usize::from(network.subnet_limit) {
+        dissolve::weakest_subnet(state, now).map(Number::Of)
+    } else {
+        free_number(state).map(Number::Free)
     };
     let number = number.ok_or(CallError::SubnetLimitReached)?;
     let cost = lock_cost(state, now);
@@ -183,7 +184,8 @@ pub(super) fn check_creator(
 
 /// Checks that the last subnet was created at least `network_rate_limit` blocks ago.
 pub(crate) fn check_creation_rate(state: &dyn StateRead, now: u64) -> Result<(), CallError> {
-    let (last, limit) = (subnets::creation(state).last_block, params::network(state).network_rate_limit);
+    let last = subnets::creation(state).last_block;
+    let limit = params::network(state).network_rate_limit;
     ensure(params::has_waited(last, now, limit), CallError::NetworkTxRateLimitExceeded)
 }
 

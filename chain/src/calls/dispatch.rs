@@ -103,7 +103,8 @@ pub(crate) fn try_call(
 }
 
 fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, call: &Call) -> CallResult {
-    let (now, origin) = (block.number, caller.account);
+    let now = block.number;
+    let origin = caller.account;
     let position =
         |hotkey: &AccountId, netuid: &u16| Position { coldkey: *origin, hotkey: *hotkey, netuid: *netuid };
     let mechanism = |netuid: &u16, number: &u8| Mechanism { netuid: *netuid, number: *number };
@@ -458,7 +459,8 @@ pub(crate) fn run_batch(
     results: impl Iterator<Item = CallResult>,
     mode: BatchMode,
 ) -> Result<(Vec<Event>, bool), CallError> {
-    let (mut events, mut has_failed) = (Vec::new(), false);
+    let mut events = Vec::new();
+    let mut has_failed = false;
     for (index, result) in (0u32..).zip(results) {
         has_failed |= result.is_err();
         match (result, mode) {

@@ -130,7 +130,8 @@ pub(super) fn dissolve(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
 
 fn start_dissolution(state: &mut Overlay<'_>, netuid: u16) {
     let mut params = params::subnet(state, netuid);
-    (params.subtoken_enabled, params.registration_allowed) = (false, false);
+    params.subtoken_enabled = false;
+    params.registration_allowed = false;
     params::put_subnet(state, netuid, &params);
     claims::forget_rates(state, netuid);
     let cut = subnets::state_of(state, netuid).unwrap_or_default().pending.owner;
@@ -250,9 +251,10 @@ fn pay_holders(state: &mut Overlay<'_>, netuid: u16) {
 fn protocol_claim(state: &dyn StateRead, netuid: u16) -> Alpha {
     let subnet = subnets::state_of(state, netuid).unwrap_or_default();
     let is_of_genesis = subnets::subnet(state, netuid).is_none_or(|subnet| subnet.registered_at == 0);
-    match is_of_genesis && !params::network(state).payout().pool_always_has_a_claim() {
-        true => subnet.protocol_alpha,
-        false => subnet.pool.alpha.saturating_add(subnet.protocol_alpha),
+    if is_of_genesis && !params::network(state).payout().pool_always_has_a_claim() {
+        subnet.protocol_alpha
+    } else {
+        subnet.pool.alpha.saturating_add(subnet.protocol_alpha)
     }
 }
 

@@ -137,12 +137,11 @@ fn count_dissolution(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) 
 fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: &mut CostMeter) {
     let many = stakes::staking_hotkeys(state, origin).into_iter().skip(FEW_HOTKEYS);
     let leaves_all = call.stake_flow().is_some_and(|flow| flow.kind == Kind::SellAll);
-    let locked = match leaves_all && many.len() > 0 {
-        true => {
-            let is_locked = |netuid: &u16| locks::lock(state, *netuid, origin).is_some();
-            subnets::netuids(state).into_iter().filter(is_locked).count()
-        }
-        false => 0,
+    let locked = if leaves_all && many.len() > 0 {
+        let is_locked = |netuid: &u16| locks::lock(state, *netuid, origin).is_some();
+        subnets::netuids(state).into_iter().filter(is_locked).count()
+    } else {
+        0
     };
     meter.add(PER_HOTKEY.saturating_mul(locked as u64 + 1), many);
 }

@@ -115,7 +115,8 @@ pub(super) fn set_alpha_values(
     let least = choices::min_alpha(state);
     ensure(high >= least, CallError::AlphaHighTooLow)?;
     ensure((least..=high).contains(&low), CallError::AlphaLowOutOfRange)?;
-    (values.alpha_low, values.alpha_high) = (low, high);
+    values.alpha_low = low;
+    values.alpha_high = high;
     params::put_subnet(state, netuid, &values);
     let event = |param, value| Event::ParamSet { netuid: Some(netuid), setting: Setting { param, value } };
     Ok(vec![event(ParamId::alpha_low, low.into()), event(ParamId::alpha_high, high.into())])
@@ -146,7 +147,8 @@ fn set_subnet(
     (param, value): (&Param, i128),
 ) -> Result<(), CallError> {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetDoesNotExist)?;
-    let (param, before) = (&choices::terms(state, netuid, param), added_params::subnet(state, netuid));
+    let param = &choices::terms(state, netuid, param);
+    let before = added_params::subnet(state, netuid);
     setter.ensure_may_set(state, param, subnet.owner)?;
     let is_root = setter.is_sudo(state);
     let shared_uids = (!is_null(state, netuid)).then_some(MAX_UIDS);

@@ -143,8 +143,8 @@ pub(super) fn increase_take(
     take: u16,
 ) -> CallResult {
     check_take(state, coldkey, hotkey, take, Ordering::Greater)?;
-    let (last, limit) =
-        (stakes::take_set_at(state, hotkey), params::network(state).tx_delegate_take_rate_limit);
+    let last = stakes::take_set_at(state, hotkey);
+    let limit = params::network(state).tx_delegate_take_rate_limit;
     // On the public network, this rate limit lasts one block longer than most others.
     let has_waited = limit == 0 || has_waited(last, now, limit.saturating_add(1));
     ensure(has_waited, CallError::DelegateTxRateLimitExceeded)?;

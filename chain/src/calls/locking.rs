@@ -37,7 +37,8 @@ pub(super) fn move_lock(
     ensure(stakes::owner(state, destination).is_some(), CallError::HotKeyAccountNotExists)?;
     let origin_hotkey =
         locks::redirect(state, netuid, origin, destination, now).ok_or(CallError::NoExistingLock)?;
-    let (coldkey, destination_hotkey) = (*origin, *destination);
+    let coldkey = *origin;
+    let destination_hotkey = *destination;
     Ok(vec![Event::LockMoved { coldkey, origin_hotkey, destination_hotkey, netuid }])
 }
 

@@ -54,7 +54,8 @@ pub(super) fn burned_register(
         check_counts(&subnet.registrations, &rules)?;
     }
     ensure(neurons::uid(state, netuid, hotkey).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
-    let (now, position) = (block.number, Position { coldkey: *origin, hotkey: *hotkey, netuid });
+    let now = block.number;
+    let position = Position { coldkey: *origin, hotkey: *hotkey, netuid };
     let charge = collateral::charge(state, &position, subnet.burn);
     let (burned, total) = charge.map_or((subnet.burn, subnet.burn), |charge| (charge.burned, charge.total()));
     let is_revised = has_revised_checks(state);
@@ -162,9 +163,10 @@ pub(super) fn root_register(
     let is_own = stakes::is_new_or_owned(state, hotkey, origin);
     ensure(is_own || !has_revised_checks(state), CallError::NonAssociatedColdKey)?;
     let is_priced = added_params::runtime(state).priced_root_slots;
-    let (slot, mut events) = match is_priced {
-        true => root_seats::buy(state, now, origin)?,
-        false => (slot_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?, Vec::new()),
+    let (slot, mut events) = if is_priced {
+        root_seats::buy(state, now, origin)?
+    } else {
+        (slot_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?, Vec::new())
     };
     if !is_own && origin != hotkey {
         children::set_lends_to_new_subnets(state, hotkey, false);

@@ -252,7 +252,8 @@ fn leave(
         });
         netuids.truncate(most);
     }
-    let (mut sum, mut events) = (Tao::ZERO, Vec::new());
+    let mut sum = Tao::ZERO;
+    let mut events = Vec::new();
     for netuid in netuids {
         let position = Position { coldkey: *coldkey, hotkey: *hotkey, netuid };
         let stake = stakes::stake(state, netuid, hotkey, coldkey);

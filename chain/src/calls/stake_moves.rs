@@ -43,7 +43,8 @@ impl Move {
         let StakeFlow { kind, from, to, recipient, amount, limit, min_received } = call.stake_flow()?;
         let Kind::Move(kind) = kind else { return None };
         let position = |&coldkey, (&hotkey, netuid)| Position { coldkey, hotkey, netuid };
-        let (from, to) = (position(origin, from?), position(recipient.unwrap_or(origin), to?));
+        let from = position(origin, from?);
+        let to = position(recipient.unwrap_or(origin), to?);
         Some(Move { kind, from, to, amount: amount?, limit, min_received: Alpha::new(min_received) })
     }
 
@@ -105,9 +106,10 @@ pub(super) fn move_stake(
 ) -> CallResult {
     let request = &Move::of(origin, call).ok_or(CallError::InvalidValue)?;
     let amount = check(state, block.number, request)?;
-    let (tao, received, mut events) = match request.is_within_subnet() {
-        true => within_subnet(state, block, request, amount)?,
-        false => across_subnets(state, block, request, amount)?,
+    let (tao, received, mut events) = if request.is_within_subnet() {
+        within_subnet(state, block, request, amount)?
+    } else {
+        across_subnets(state, block, request, amount)?
     };
     ensure(received >= request.min_received, CallError::SlippageTooHigh)?;
     events.push(request.event(tao));
@@ -171,7 +173,8 @@ fn within_subnet(
     request: &Move,
     amount: Alpha,
 ) -> Result<(Tao, Alpha, Vec<Event>), CallError> {
-    let (Position { coldkey, hotkey, netuid }, to) = (request.from, request.to);
+    let Position { coldkey, hotkey, netuid } = request.from;
+    let to = request.to;
     let follows = has_rule(state, RuntimeRule::LocksFollowStake);
     locks::transfer(
         state,
@@ -213,7 +216,8 @@ fn across_subnets(
     let sale = Terms { limit: DEFAULT_SELL_LIMIT, with_fee: !is_from_root };
     let (tao, removed) = pools::unstake_from_subnet(state, block, from, amount, sale)?;
     accounts::transfer(state, &from.coldkey, &to.coldkey, tao)?;
-    let (mut bought, mut events) = (Alpha::ZERO, vec![removed]);
+    let mut bought = Alpha::ZERO;
+    let mut events = vec![removed];
     if tao >= request.minimum(state) {
         become_delegate(state, &to);
         let purchase = Terms { limit: DEFAULT_BUY_LIMIT, with_fee: is_from_root };

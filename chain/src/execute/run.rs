@@ -124,7 +124,8 @@ impl<'a> Run<'a> {
     /// Punishes the accused if the evidence is valid; otherwise changes nothing.
     fn evidence(&mut self, evidence: &Evidence) -> bool {
         let limits = self.settings.limits;
-        let (window, number) = (limits.evidence_window, self.block.number);
+        let window = limits.evidence_window;
+        let number = self.block.number;
         let is_valid = authorities::is_punishable(&self.state, self.network, window, number, evidence);
         if is_valid {
             self.events.push(authorities::punish(&mut self.state, &self.block, &limits, evidence));
@@ -216,7 +217,9 @@ impl<'a> Run<'a> {
 
     /// Uses up the nonce, takes the fee, and makes the call. A failed call still pays its fee.
     fn pay_and_dispatch(&mut self, transaction: &Transaction, fee: Tao) -> Result<Ran, InvalidTransaction> {
-        let (body, block, position) = (&transaction.body, self.block, self.receipts.len());
+        let body = &transaction.body;
+        let block = self.block;
+        let position = self.receipts.len();
         let entries = fees::cost_of_entries(&self.state, &block, body);
         let needed = fees::with_entries(&self.state, body, fee, entries);
         let must_succeed = admit::must_succeed(&self.state, body);

@@ -51,10 +51,12 @@ impl BlockSpace {
 
     /// Whether the transaction's bytes and base cost fit into what is left.
     pub(super) fn fits(&self, state: &dyn StateRead, transaction: &Transaction) -> bool {
-        let (size, cost) = (transaction.size(), transaction.body.cost());
-        let free = match calls::is_free(state, &transaction.body.call) {
-            true => self.free.with(size as u64, cost),
-            false => self.free,
+        let size = transaction.size();
+        let cost = transaction.body.cost();
+        let free = if calls::is_free(state, &transaction.body.call) {
+            self.free.with(size as u64, cost)
+        } else {
+            self.free
         };
         size <= MAX_TRANSACTION_BYTES
             && self.budget.covers(transaction)

@@ -84,7 +84,9 @@ impl Genesis {
         let tree = Tree::default();
         let state_root = tree.root_with(&tree.preview(&changes));
         // The genesis itself is the parent of block 1.
-        let (height, id, timestamp_ms) = (self.height, self.hash(), self.timestamp_ms);
+        let height = self.height;
+        let id = self.hash();
+        let timestamp_ms = self.timestamp_ms;
         Ok((Head { height, id, timestamp_ms, state_root, authorities }, changes))
     }
 
@@ -186,7 +188,8 @@ impl Genesis {
         };
         create_subnet(state, ROOT, &root, &values, Pool::stable(Tao::ZERO, Alpha::ZERO));
         // Once all symbols are taken, every subnet gets the same one.
-        let (mut taken, mut shared) = (BTreeSet::from([root.symbol]), None::<String>);
+        let mut taken = BTreeSet::from([root.symbol]);
+        let mut shared = None::<String>;
         for (index, subnet) in self.subnets.iter().enumerate() {
             let symbol = shared.clone().unwrap_or_else(|| free_symbol(&taken, subnet.netuid));
             shared = taken.replace(symbol.clone());
@@ -243,7 +246,8 @@ impl GenesisSubnet {
         }
         let mut values = params::new_subnet(state);
         added_params::start_subnet(state, self.netuid);
-        let (place, table) = (Place::Subnet(self.netuid), format!("{field}.params"));
+        let place = Place::Subnet(self.netuid);
+        let table = format!("{field}.params");
         let texts = self.restore_params(state, &mut values);
         set_params(state, place, &table, &texts, |id, value| values.set(id, value))?;
         if is_new && !dumps::is_dump(&self.params) {

@@ -241,7 +241,8 @@ impl Genesis {
         struct Table {
             fork: ForkRecord,
         }
-        let (fork, mut rest) = (self.fork()?, self.clone());
+        let fork = self.fork()?;
+        let mut rest = self.clone();
         FORK.remove(&mut rest.params);
         let table = expect_serialized(toml::to_string(&Table { fork }));
         Some(format!("{FIRST_LINE}\n{}\n{table}\n{LAST_LINE}\n", rest.to_toml()))

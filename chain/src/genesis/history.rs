@@ -231,11 +231,13 @@ impl GenesisSubnet {
     ) -> Result<(), Error> {
         let netuid = self.netuid;
         let record = subnets::subnet(state, netuid).unwrap_or_default();
-        let (registered_at, locked) = (history.registered_at, history.locked);
+        let registered_at = history.registered_at;
+        let locked = history.locked;
         subnets::put_subnet(state, netuid, &Subnet { registered_at, locked, ..record });
         subnets::update(state, netuid, |subnet| {
             if let Some(weight) = QuoteWeight::new(history.quote_weight) {
-                (subnet.pool.quote_weight, subnet.pool.initialised) = (weight, true);
+                subnet.pool.quote_weight = weight;
+                subnet.pool.initialised = true;
             }
             subnet.first_emission_block = self.started.then_some(history.first_emission_block);
             subnet.moving_price = history.moving_price;
@@ -277,8 +279,8 @@ impl GenesisNeuron {
         for (name, row) in [("weights", &history.weights), ("bonds", &history.bonds)] {
             let mut seen = BTreeSet::new();
             if let Some((twice, _)) = row.iter().find(|(uid, _)| !seen.insert(*uid)) {
-                let (field, sentence) =
-                    (format!("{field}.history.{name}"), format!("UID {twice} is listed twice"));
+                let field = format!("{field}.history.{name}");
+                let sentence = format!("UID {twice} is listed twice");
                 return Err(Error::genesis(field, sentence, "List each UID once."));
             }
         }

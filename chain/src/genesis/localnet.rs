@@ -102,7 +102,8 @@ fn accounts() -> Vec<GenesisAccount> {
 /// A subnet that was never started. Its owner and its only neuron are both the burn account, which has no key. It was
 /// not created by a call, so it lacks the values that a new subnet gets.
 fn first_subnet() -> GenesisSubnet {
-    let (hotkey, coldkey) = (BURN_ACCOUNT, BURN_ACCOUNT);
+    let hotkey = BURN_ACCOUNT;
+    let coldkey = BURN_ACCOUNT;
     GenesisSubnet {
         netuid: 1,
         name: "apex".to_owned(),

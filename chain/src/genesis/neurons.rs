@@ -20,9 +20,12 @@ impl GenesisSubnet {
         max: u16,
         height: u64,
     ) -> Result<(), Error> {
-        let (mut all, mut slots, mut hotkeys) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let mut all = Vec::new();
+        let mut slots = Vec::new();
+        let mut hotkeys = BTreeSet::new();
         for (index, neuron) in self.neurons.iter().enumerate() {
-            let (field, hotkey) = (format!("{field}.neurons[{index}]"), neuron.hotkey);
+            let field = format!("{field}.neurons[{index}]");
+            let hotkey = neuron.hotkey;
             set_owner(state, &field, &hotkey, &neuron.coldkey)?;
             if !hotkeys.insert(hotkey) {
                 let sentence = format!("the hotkey {hotkey} is listed twice");

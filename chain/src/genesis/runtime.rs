@@ -138,11 +138,12 @@ impl Genesis {
             convert_cut(state, Place::NewSubnet, is_enabled)?;
         }
         for (index, subnet) in self.subnets.iter().enumerate() {
-            let (netuid, field) = (subnet.netuid, format!("subnets[{index}].params"));
+            let netuid = subnet.netuid;
+            let field = format!("subnets[{index}].params");
             let values = params::subnet(state, netuid);
             if values.mechanism_count > added_params::network(state).max_mechanism_count.max(2) {
-                let (field, sentence) =
-                    (format!("{field}.mechanism_count"), "it is above max_mechanism_count");
+                let field = format!("{field}.mechanism_count");
+                let sentence = "it is above max_mechanism_count";
                 return Err(Error::genesis(field, sentence, "Raise max_mechanism_count under [params]."));
             }
             if names_split(&subnet.params) || names_split(&self.new_subnet) {
@@ -168,8 +169,8 @@ impl GenesisSubnet {
             let account = accounts::subnet_account(self.netuid);
             let is_minted = issuance::mint(state, reservoir.tao) == reservoir.tao;
             if !is_minted || accounts::deposit(state, &account, reservoir.tao).is_err() {
-                let (field, sentence) =
-                    (format!("{field}.{}", TAO_RESERVOIR.key), "the issuance would exceed its cap");
+                let field = format!("{field}.{}", TAO_RESERVOIR.key);
+                let sentence = "the issuance would exceed its cap";
                 return Err(Error::genesis(field, sentence, "Use a smaller amount."));
             }
             emission::put_reservoir(state, self.netuid, &reservoir);

@@ -203,7 +203,8 @@ pub(crate) fn unreserve(state: &mut Overlay<'_>, who: &AccountId, amount: Tao) -
 /// Sets the free balance, and returns it. The difference is minted or destroyed. A balance below the existential
 /// deposit becomes 0. Fails with `SupplyExhausted` if too little TAO can be minted.
 pub(crate) fn set_balance(state: &mut Overlay<'_>, who: &AccountId, wanted: Tao) -> Result<Tao, CallError> {
-    let (old, new) = (balance(state, who), if wanted < EXISTENTIAL_DEPOSIT { Tao::ZERO } else { wanted });
+    let old = balance(state, who);
+    let new = if wanted < EXISTENTIAL_DEPOSIT { Tao::ZERO } else { wanted };
     if new > old {
         let more = new.saturating_sub(old);
         ensure(issuance::mint(state, more) == more, CallError::SupplyExhausted)?;

@@ -312,11 +312,13 @@ pub(crate) fn rename(
     old: &AccountId,
     new: &AccountId,
 ) -> Result<(), CallError> {
-    let (children, parents) = (children(state, netuid, old), parents(state, netuid, old));
+    let children = children(state, netuid, old);
+    let parents = parents(state, netuid, old);
     ensure(!contains(&children, new) && !contains(&parents, new), CallError::InvalidChild)?;
     relink(state, netuid, old, Vec::new(), Vec::new());
     relink(state, netuid, new, sorted(&children), sorted(&parents));
-    let (from, to) = ((netuid, *old), (netuid, *new));
+    let from = (netuid, *old);
+    let to = (netuid, *new);
     PENDING_CHILDREN.rename(state, &from, &to);
     let for_old = Vec::from_iter(requests(state, netuid).filter(|(_, request)| request.names(old)));
     for (hotkey, mut pending) in for_old {

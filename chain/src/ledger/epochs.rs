@@ -235,7 +235,8 @@ fn rows(table: &Table<(u16, u16), Row>, state: &dyn StateRead, index: u16, count
 }
 
 pub(crate) fn yuma_params(state: &dyn StateRead, netuid: u16) -> yuma::Params {
-    let (subnet, network) = (params::subnet(state, netuid), params::network(state));
+    let subnet = params::subnet(state, netuid);
+    let network = params::network(state);
     yuma::Params {
         tempo: subnet.tempo,
         activity_cutoff_factor: subnet.activity_cutoff_factor,
@@ -286,7 +287,8 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
     let combined = if null::is_null(state, netuid) {
         null::run(state, netuid, (&subnet, &ballots, split.as_deref()), block, emission)
     } else {
-        let (count, pending) = (ballots.len(), budgets(state, netuid));
+        let count = ballots.len();
+        let pending = budgets(state, netuid);
         let rounding = super::emission::rounding(state, netuid, &pending.unwrap_or_default());
         let miners = (pending.map(|pending| pending.server.units()), rounding);
         let indices = Vec::from_iter(indices(state, netuid));

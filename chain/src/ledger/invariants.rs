@@ -89,7 +89,8 @@ fn share_violations(state: &dyn StateRead, netuid: u16) -> Vec<Error> {
     let check = |(hotkey, pool): (AccountId, SharePool)| {
         let stakers = stakes::stakers(state, netuid, &hotkey);
         let owned = stakers.iter().fold(Alpha::ZERO, |sum, (_, stake)| sum.saturating_add(*stake));
-        let (total, rounding) = (pool.value, pool.rounding(stakers.len()));
+        let total = pool.value;
+        let rounding = pool.rounding(stakers.len());
         if owned > total.saturating_add(rounding.min(EXCESS_TOLERANCE.saturating_add(Alpha::new(1)))) {
             return Some(Error::Shares { netuid, hotkey, owned, total });
         }
@@ -107,7 +108,9 @@ fn staked(state: &dyn StateRead, netuid: u16) -> Alpha {
 }
 
 fn root_violation(state: &dyn StateRead, root: &SubnetState) -> Option<Error> {
-    let (tao, alpha_out, staked) = (root.pool.tao, root.alpha_out, staked(state, ROOT));
+    let tao = root.pool.tao;
+    let alpha_out = root.alpha_out;
+    let staked = staked(state, ROOT);
     let holds = tao.units() == alpha_out.units() && staked <= alpha_out;
     (!holds).then_some(Error::Root { tao, alpha_out, staked })
 }
@@ -148,7 +151,8 @@ fn dust(state: &dyn StateRead) -> Vec<Error> {
 }
 
 fn slot_violations(state: &dyn StateRead) -> Vec<Error> {
-    let (mut found, mut slots) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut slots = 0;
     for netuid in subnets::netuids(state) {
         let all = neurons::neurons(state, netuid);
         slots += all.len();
@@ -212,7 +216,8 @@ fn claimant_violation(state: &dyn StateRead) -> Option<Error> {
     let indexed = CLAIMANT_INDICES
         .iter(state)
         .filter(|(coldkey, index)| *index < listed && claims::claimant(state, *index) == Some(*coldkey));
-    let (indexed, entries) = (indexed.count(), CLAIMANTS.iter(state).count());
+    let indexed = indexed.count();
+    let entries = CLAIMANTS.iter(state).count();
     let holds =
         [indexed, entries, CLAIMANT_INDICES.iter(state).count()].map(|count| count as u64) == [listed; 3];
     (!holds).then_some(Error::Claimants { listed, indexed, entries })
@@ -263,8 +268,10 @@ mod tests {
 
     #[test]
     fn links_that_differ_at_their_ends() {
-        let (parent, child) = (account("//parent"), account("//child"));
-        let (lent, borrowed) = (vec![(1, child)], vec![(2, parent)]);
+        let parent = account("//parent");
+        let child = account("//child");
+        let lent = vec![(1, child)];
+        let borrowed = vec![(2, parent)];
         let at = |hotkey| Error::Link { netuid: NETUID, hotkey };
         check("parent only", |state| CHILDREN.put(state, &(NETUID, parent), &lent), &[at(parent)]);
         check("child only", |state| PARENTS.put(state, &(NETUID, child), &borrowed), &[at(child)]);
@@ -277,7 +284,8 @@ mod tests {
 
     #[test]
     fn locks_that_are_not_where_the_index_says() {
-        let (hotkey, coldkey) = (account("//val-b"), account("//Eve"));
+        let hotkey = account("//val-b");
+        let coldkey = account("//Eve");
         let lock = |state: &mut Overlay<'_>| {
             stakes::increase(state, NETUID, &hotkey, &coldkey, Alpha::new(1_000));
             subnets::update(state, NETUID, |subnet| {

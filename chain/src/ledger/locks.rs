@@ -73,7 +73,8 @@ fn class(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perpetual: bool
 /// The terms that determine how a lock for this hotkey changes over time.
 pub(crate) fn terms(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perpetual: bool) -> LockTerms {
     let network = params::network(state);
-    let (unlock, maturity) = (network.unlock_rate, network.maturity_rate);
+    let unlock = network.unlock_rate;
+    let maturity = network.maturity_rate;
     LockTerms { unlock, maturity, perpetual, owner: owner_hotkey(state, netuid) == Some(*hotkey) }
 }
 
@@ -96,12 +97,14 @@ fn is_empty(lock: &Lock) -> bool {
 }
 
 fn sum(lock: Lock, other: &Lock) -> Lock {
-    let (mass, conviction) = (lock.mass.saturating_add(other.mass), lock.conviction.add(other.conviction));
+    let mass = lock.mass.saturating_add(other.mass);
+    let conviction = lock.conviction.add(other.conviction);
     Lock { mass, conviction, ..lock }
 }
 
 fn difference(lock: Lock, other: &Lock) -> Lock {
-    let (mass, conviction) = (lock.mass.saturating_sub(other.mass), lock.conviction.sub(other.conviction));
+    let mass = lock.mass.saturating_sub(other.mass);
+    let conviction = lock.conviction.sub(other.conviction);
     Lock { mass, conviction, ..lock }
 }
 
@@ -179,9 +182,10 @@ pub(crate) fn available_of(
     now: u64,
 ) -> Alpha {
     // If the coldkey has no lock, there is no need to sum all its stakes.
-    match locked(state, netuid, coldkey, now).is_zero() {
-        true => stake,
-        false => stake.min(available(state, netuid, coldkey, now)),
+    if locked(state, netuid, coldkey, now).is_zero() {
+        stake
+    } else {
+        stake.min(available(state, netuid, coldkey, now))
     }
 }
 
@@ -234,12 +238,11 @@ pub(crate) fn reduce(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, 
     roll(state, netuid, coldkey, now);
     let Some((hotkey, before)) = lock(state, netuid, coldkey) else { return };
     let mass = before.mass.saturating_sub(amount);
-    let conviction = match mass.is_zero() {
-        true => U64F64::ZERO,
-        false => {
-            let removed = U64F64::from_ratio(amount.units(), before.mass.units());
-            before.conviction.mul(U64F64::ONE.sub(removed))
-        }
+    let conviction = if mass.is_zero() {
+        U64F64::ZERO
+    } else {
+        let removed = U64F64::from_ratio(amount.units(), before.mass.units());
+        before.conviction.mul(U64F64::ONE.sub(removed))
     };
     let after = Lock { mass, conviction, last_update: now };
     put(state, netuid, coldkey, &hotkey, after);
@@ -257,7 +260,8 @@ pub(crate) fn redirect(
     now: u64,
 ) -> Option<AccountId> {
     let (from, before) = lock_at(state, netuid, coldkey, now)?;
-    let (old, new) = (class_of(state, netuid, coldkey, &from), class_of(state, netuid, coldkey, to));
+    let old = class_of(state, netuid, coldkey, &from);
+    let new = class_of(state, netuid, coldkey, to);
     let after = for_hotkey(state, before, &from, to).settled(new.terms.owner);
     put(state, netuid, coldkey, to, after);
     sums::subtract(state, &old, &before);
@@ -308,7 +312,8 @@ pub(crate) fn transfer(
         return Ok(());
     }
     let Some((hotkey, sender)) = lock_at(state, netuid, from, now) else { return Ok(()) };
-    let (target, receiver) = (target.unwrap_or(hotkey), lock_at(state, netuid, to, now));
+    let target = target.unwrap_or(hotkey);
+    let receiver = lock_at(state, netuid, to, now);
     let unlocked = total_alpha(state, netuid, from).saturating_sub(sender.mass);
     let beyond = amount.saturating_sub(unlocked);
     let has_other_lock = receiver.is_some_and(|(other, _)| other != target);

@@ -84,7 +84,8 @@ mod tests {
 
     #[test]
     fn names_and_numbers_of_tables_are_unique() {
-        let (mut numbers, mut names) = (BTreeSet::new(), BTreeSet::new());
+        let mut numbers = BTreeSet::new();
+        let mut names = BTreeSet::new();
         for table in tables() {
             assert!(numbers.insert(table.prefix) && names.insert(table.name), "{}", table.name);
         }

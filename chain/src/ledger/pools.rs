@@ -133,7 +133,8 @@ pub(crate) fn stake_into_subnet(
     let tao_in = accepted(state, netuid, most, terms)?;
     accounts::transfer(state, &coldkey, &subnet_account(netuid), tao_in)?;
     let trade = buy(state, netuid, tao_in, terms.limit, terms.fee_rate(state, netuid))?;
-    let (alpha_out, fee) = (trade.paid_out, trade.fee);
+    let alpha_out = trade.paid_out;
+    let fee = trade.fee;
     ensure(!alpha_out.is_zero(), CallError::AmountTooLow)?;
     let shares = stakes::share_pool(state, netuid, &hotkey);
     ensure(shares.accepts(alpha_out), CallError::InsufficientLiquidity)?;
@@ -174,7 +175,9 @@ pub(crate) fn unstake_from_subnet(
     terms: Terms,
 ) -> Result<(Tao, Event), CallError> {
     let trade = unstake(state, block, position, amount, (terms, position.coldkey))?;
-    let (tao_out, alpha_in, fee) = (trade.paid_out, trade.paid_in, trade.fee);
+    let tao_out = trade.paid_out;
+    let alpha_in = trade.paid_in;
+    let fee = trade.fee;
     let Position { coldkey, hotkey, netuid } = position;
     Ok((tao_out, Event::StakeRemoved { coldkey, hotkey, tao_out, alpha_in, netuid, fee }))
 }

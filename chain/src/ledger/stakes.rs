@@ -177,7 +177,8 @@ pub fn stakers(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Vec<(A
 /// All stakes of a subnet by `(hotkey, coldkey)`, ascending.
 #[doc(hidden)]
 pub fn of_subnet(state: &dyn StateRead, netuid: u16) -> Vec<((AccountId, AccountId), Alpha)> {
-    let (pools, mut all) = (share_pools(state, netuid), Vec::new());
+    let pools = share_pools(state, netuid);
+    let mut all = Vec::new();
     for ((_, hotkey, coldkey), share) in STAKE_SHARES.iter_from(state, &netuid) {
         if let Ok(at) = pools.binary_search_by_key(&hotkey, |(of, _)| *of) {
             all.push(((hotkey, coldkey), pools[at].1.value_of(share)));
@@ -335,7 +336,8 @@ pub(crate) fn decrease(
 
 /// Removes a coldkey's whole stake with a hotkey, and returns the value of that stake.
 pub(crate) fn leave(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, coldkey: &AccountId) -> Alpha {
-    let (mut pool, share) = (share_pool(state, netuid, hotkey), share(state, netuid, hotkey, coldkey));
+    let mut pool = share_pool(state, netuid, hotkey);
+    let share = share(state, netuid, hotkey, coldkey);
     let worth = pool.leave(share);
     put(state, (netuid, *hotkey, *coldkey), &pool, SafeFloat::ZERO);
     worth
@@ -355,7 +357,8 @@ pub(crate) fn distribute(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountI
 /// whose value rounds down to 0 counts as one base unit of alpha per share. The second case does not apply if
 /// `payout_rule` is `fair`.
 pub(crate) fn final_claims(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Alpha)> {
-    let (mut claims, payout) = (Vec::new(), params::network(state).payout());
+    let mut claims = Vec::new();
+    let payout = params::network(state).payout();
     for (hotkey, pool) in share_pools(state, netuid).into_iter().filter(|(_, pool)| !pool.value.is_zero()) {
         for ((.., coldkey), share) in STAKE_SHARES.iter_from(state, &(netuid, hotkey)) {
             let worth = match pool.value_of(share) {
@@ -433,7 +436,8 @@ pub(crate) fn move_stakes(
     new: &AccountId,
     replaces: bool,
 ) {
-    let (dissolution, mut moved) = (subnets::dissolution(state, netuid), 0u128);
+    let dissolution = subnets::dissolution(state, netuid);
+    let mut moved = 0u128;
     for coldkey in holders(state, netuid, old).collect::<Vec<AccountId>>() {
         if baskets::is_escrow(state, &coldkey) || !follow_swap(state, &coldkey, old, new, replaces) {
             continue;
@@ -459,7 +463,8 @@ pub(crate) fn move_stakes(
 /// either hotkey.
 pub(crate) fn keep_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let taken = |hotkey| take(state, hotkey).unwrap_or(DEFAULT_TAKE);
-    let (lower, clock) = (taken(old), take_set_at(state, old).max(take_set_at(state, new)));
+    let lower = taken(old);
+    let clock = take_set_at(state, old).max(take_set_at(state, new));
     if lower < taken(new) {
         set_take(state, new, lower, clock);
     }
@@ -520,9 +525,10 @@ pub(crate) fn replace_coldkey(
     }
     let chosen: Vec<u16> = AUTO_STAKE.iter_from(state, old).map(|((_, netuid), _)| netuid).collect();
     for netuid in chosen {
-        match has_chosen {
-            true => AUTO_STAKE.remove(state, &(*old, netuid)),
-            false => AUTO_STAKE.rename(state, &(*old, netuid), &(*new, netuid)),
+        if has_chosen {
+            AUTO_STAKE.remove(state, &(*old, netuid))
+        } else {
+            AUTO_STAKE.rename(state, &(*old, netuid), &(*new, netuid))
         }
     }
 }

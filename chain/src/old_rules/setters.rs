@@ -69,7 +69,8 @@ pub(crate) fn check_consistent(
         return Ok(());
     }
     let count = neurons::count(state, netuid);
-    let (min, max) = (values.min_allowed_uids, values.max_allowed_uids);
+    let min = values.min_allowed_uids;
+    let max = values.max_allowed_uids;
     let uids_fit = shared_uids.is_none_or(|most| max.saturating_mul(values.mechanism_count.into()) <= most);
     let holds = match id {
         ParamId::max_allowed_uids => max >= min && usize::from(max) >= count && uids_fit,

@@ -36,7 +36,8 @@ pub(crate) fn check(
         ensure(netuid != ROOT, CallError::CanNotSetRootNetworkWeights)?;
         ensure(uids.len() == values.len(), CallError::WeightVecNotEqualSize)?;
         let index = epochs::existing(state, mechanism).ok_or(CallError::MechanismDoesNotExist)?;
-        let (rules, is_null) = (params::subnet(state, netuid), is_null(state, netuid));
+        let rules = params::subnet(state, netuid);
+        let is_null = is_null(state, netuid);
         let n = neurons::count(state, netuid);
         ensure(uids.len() <= n, CallError::UidsLengthExceedUidsInSubNet)?;
         let most = if is_null { max_weights(rules.mechanism_count) } else { usize::MAX };

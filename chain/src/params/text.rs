@@ -76,7 +76,8 @@ impl Unit {
             (None, None) if is_bare => number.integer(),
             _ if is_bare && number.is_plain() => number.check_comma().and_then(|()| number.integer()),
             (Some(_), _) if is_bare && number.is_whole() && !number.has_point() => {
-                let (text, whole) = (text.trim(), if self == Unit::Rao { "TAO" } else { "alpha" });
+                let text = text.trim();
+                let whole = if self == Unit::Rao { "TAO" } else { "alpha" };
                 Err(Error::Parse(format!(
                     "`{text}` has two meanings; write `{text} {whole}` or `{text} RAO`"
                 )))
@@ -144,7 +145,8 @@ impl Param {
     /// A value as people think of it. [`Param::read`] reads the text as the same value, except that a fixed-point
     /// number has twelve decimals at most.
     pub fn display(&self, value: i128) -> String {
-        let (sign, size) = (if value < 0 { "-" } else { "" }, value.unsigned_abs());
+        let sign = if value < 0 { "-" } else { "" };
+        let size = value.unsigned_abs();
         let part =
             |one: u128| Some(values::show_percent(u64::try_from(size).ok()?, u64::try_from(one).ok()?));
         let shown = match (self.unit, self.unit.one()) {

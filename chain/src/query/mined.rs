@@ -32,8 +32,10 @@ pub(crate) fn run_recorded(
 
 /// Runs the epoch of each mechanism alone, with that mechanism's part of the budgets. Returns the pay of miners by UID.
 fn mined(state: &dyn StateRead, netuid: u16, indices: &[u16], block: u64, emission: u64) -> Vec<Vec<u64>> {
-    let ((subnet, ballots), split) = (epochs::epoch_input(state, netuid), epochs::split(state, netuid));
-    let (count, pending) = (u8::try_from(indices.len()).unwrap_or(u8::MAX), epochs::budgets(state, netuid));
+    let (subnet, ballots) = epochs::epoch_input(state, netuid);
+    let split = epochs::split(state, netuid);
+    let count = u8::try_from(indices.len()).unwrap_or(u8::MAX);
+    let pending = epochs::budgets(state, netuid);
     let budgets = pending.map_or(Budgets::halves(emission), |pending| Budgets {
         miners: pending.server.units(),
         validators: pending.validator.units(),

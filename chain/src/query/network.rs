@@ -72,7 +72,8 @@ pub fn network(state: &dyn StateRead, height: u64) -> NetworkInfo {
 /// A copy of the state in which the issuance has reached the next halving. Only the issuance counter is raised; no
 /// account receives the added TAO.
 pub fn at_next_halving(state: &dyn StateRead) -> Overlay<'_> {
-    let (issued, mut later) = (issuance::issuance(state).total, Overlay::new(state));
+    let issued = issuance::issuance(state).total;
+    let mut later = Overlay::new(state);
     let rest = MAX_SUPPLY.checked_shr(halvings(issued.units()).saturating_add(1)).unwrap_or(0);
     issuance::mint(&mut later, Tao::new(MAX_SUPPLY.saturating_sub(rest)).saturating_sub(issued));
     later
@@ -120,7 +121,8 @@ pub struct StandingInfo {
 /// The authorities and everyone who could become one.
 pub fn authorities(state: &dyn StateRead) -> AuthoritiesInfo {
     let era = authorities::era(state);
-    let (set, appointed) = (authorities::authorities(state), authorities::appointed(state));
+    let set = authorities::authorities(state);
+    let appointed = authorities::appointed(state);
     let candidates: BTreeMap<AccountId, u64> = authorities::candidates(state).into_iter().collect();
     let jailed = authorities::jail_terms(state).into_iter().map(|(account, _)| account);
     let others: BTreeSet<AccountId> = appointed
@@ -257,7 +259,8 @@ pub fn preview(state: &dyn StateRead, height: u64, calls: &[Inner]) -> Preview {
         Ok(events) => events,
         Err(failure) => return Preview { failure: Some(failure), ..Preview::default() },
     };
-    let (written, mut after) = (trial.into_changes(), Overlay::new(state));
+    let written = trial.into_changes();
+    let mut after = Overlay::new(state);
     after.apply(written.clone());
     let scope = |event: &Event| if let Event::ParamSet { netuid, .. } = event { Some(*netuid) } else { None };
     let scopes: BTreeSet<_> = events.iter().filter_map(scope).collect();
@@ -275,7 +278,8 @@ pub fn preview(state: &dyn StateRead, height: u64, calls: &[Inner]) -> Preview {
 }
 
 fn rights(state: &dyn StateRead, now: u64) -> [(String, String); 5] {
-    let (governance, safe_mode) = (governance(state), safe_mode(state));
+    let governance = governance(state);
+    let safe_mode = safe_mode(state);
     let guardian = governance.guardian.filter(|(_, until)| now < *until);
     let appointed = authorities::appointed(state);
     let appointed: Vec<_> = appointed.iter().map(|one| format!("{} (power {})", one.id, one.power)).collect();

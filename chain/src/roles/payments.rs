@@ -77,7 +77,8 @@ impl ChannelView {
     /// Reads a channel from the state after `height`.
     pub fn read(state: &dyn StateRead, height: u64, branch: u32, channel: Channel) -> ChannelView {
         let (collected, closes_at) = channel.read(state);
-        let (genesis, fee) = (params::settings(state).genesis, collection_fee(state));
+        let genesis = params::settings(state).genesis;
+        let fee = collection_fee(state);
         let balance = accounts::balance(state, &channel.account());
         ChannelView { channel, genesis, branch, height, balance, collected, closes_at, fee }
     }
@@ -85,7 +86,8 @@ impl ChannelView {
     /// Signs the voucher that pays `price` for the request `question`. `last` is the voucher that the miner showed.
     pub fn pay(&self, payer: &Keypair, last: Option<&Voucher>, price: Tao, question: &[u8]) -> Voucher {
         let total = self.total(last.filter(|last| self.is_valid(last))).saturating_add(price);
-        let (branch, question) = (self.branch, Hash::of(Domain::QUESTION, question));
+        let branch = self.branch;
+        let question = Hash::of(Domain::QUESTION, question);
         let bytes = self.channel.signed_bytes(self.genesis, branch, total, question);
         Voucher { branch, total, question, signature: payer.sign(Domain::VOUCHER, &bytes) }
     }
@@ -171,7 +173,8 @@ impl Seller {
 
     /// The payers for which the miner should call [`Seller::collect`] after this block.
     pub fn due(&mut self, subnet: &Subnet) -> Vec<AccountId> {
-        let (now, before_epoch) = (subnet.height, subnet.next_epoch.saturating_sub(LEAD));
+        let now = subnet.height;
+        let before_epoch = subnet.next_epoch.saturating_sub(LEAD);
         self.tempo = self.tempo.min(subnet.tempo);
         let mut payers = Vec::new();
         for (payer, (_, since)) in &mut self.vouchers {

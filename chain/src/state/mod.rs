@@ -273,7 +273,8 @@ pub fn scan_changed<'a>(
     if !above.clone().next().is_some_and(|(key, _)| key.starts_with(prefix)) {
         return below;
     }
-    let (prefix, mut below) = (RawKey::from_slice(prefix), below.peekable());
+    let prefix = RawKey::from_slice(prefix);
+    let mut below = below.peekable();
     let mut above = above.take_while(move |(key, _)| key.starts_with(&prefix)).peekable();
     Box::new(std::iter::from_fn(move || {
         loop {

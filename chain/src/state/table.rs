@@ -316,12 +316,14 @@ mod tests {
 
     #[test]
     fn keys_at_and_beyond_the_stack_size_keep_their_bytes() {
-        let (a, b) = (Hash([1; 32]), Hash([1; 32]));
+        let a = Hash([1; 32]);
+        let b = Hash([1; 32]);
         // These fields have 31 bytes.
         let rest = ((2u64, 3u64, 4u64), (5u32, 6u16, 7u8));
         let numbers = [2u64, 3, 4].map(u64::to_be_bytes);
         let plain = [&[9u8][..], &[1; 64], numbers.as_flattened(), &[0, 0, 0, 5, 0, 6, 7, 8]].concat();
-        let (full, longer) = (raw_key(9, &(a, b, rest)), raw_key(9, &((a, b, rest), 8u8)));
+        let full = raw_key(9, &(a, b, rest));
+        let longer = raw_key(9, &((a, b, rest), 8u8));
         assert_eq!((full.as_slice(), full.spilled()), (&plain[..96], false));
         assert_eq!((longer.as_slice(), longer.spilled()), (&plain[..], true));
     }

@@ -63,10 +63,12 @@ pub(super) fn run(
     observer: &mut dyn StepObserver,
 ) -> Tao {
     let runtime = added_params::runtime(state);
-    let (root_tao, weight) = (root_tao(live), tao_weight(network.tao_weight));
+    let root_tao = root_tao(live);
+    let weight = tao_weight(network.tao_weight);
     let proportion = |issued: Alpha| root_proportion(root_tao, weight, issued);
     let mut reservoirs = emission::reservoirs(state);
-    let (share_rule, rule) = (share_rule(network), injection_rule(network));
+    let share_rule = share_rule(network);
+    let rule = injection_rule(network);
     match share_rule {
         ShareRule::Flow(_) => average_flows(state, live, network, block),
         ShareRule::Price | ShareRule::PriceAndMiners => {}
@@ -191,10 +193,13 @@ fn inject(
     left: &mut Tao,
     observer: &mut dyn StepObserver,
 ) {
-    let (netuid, subnet) = (live.netuid, &mut live.subnet);
-    let (mut tao_in, mut alpha_in) = (Tao::new(terms.tao_in.to_u64()), Alpha::new(terms.alpha_in.to_u64()));
+    let netuid = live.netuid;
+    let subnet = &mut live.subnet;
+    let mut tao_in = Tao::new(terms.tao_in.to_u64());
+    let mut alpha_in = Alpha::new(terms.alpha_in.to_u64());
     if reservoir.is_none() && !subnet.pool.reweigh(tao_in, alpha_in) {
-        (tao_in, alpha_in) = (Tao::ZERO, Alpha::ZERO);
+        tao_in = Tao::ZERO;
+        alpha_in = Alpha::ZERO;
     }
     subnet.last.excess = Tao::ZERO;
     subnet.last.root_sold = Tao::ZERO;
@@ -220,7 +225,8 @@ fn inject(
             }
         }
     }
-    (subnet.last.tao_in, subnet.last.alpha_in) = (tao_in, alpha_in);
+    subnet.last.tao_in = tao_in;
+    subnet.last.alpha_in = alpha_in;
     if !tao_in.is_zero() {
         subnet.totals.tao_injected = subnet.totals.tao_injected.saturating_add(tao_in);
         subnet.protocol_flow = subnet.protocol_flow.saturating_add(signed(tao_in));
@@ -238,7 +244,8 @@ fn chain_buy(
     (excess, keeps_refused): (Tao, bool),
     left: &mut Tao,
 ) -> (Tao, Alpha, Tao) {
-    let (subnet, nothing) = (&mut live.subnet, (Tao::ZERO, Alpha::ZERO, Tao::ZERO));
+    let subnet = &mut live.subnet;
+    let nothing = (Tao::ZERO, Alpha::ZERO, Tao::ZERO);
     if excess.is_zero() {
         return nothing;
     }

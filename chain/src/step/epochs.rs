@@ -46,7 +46,9 @@ pub(super) fn run_due_epochs(
     network: &NetworkParams,
     block: u64,
 ) -> (Vec<(u16, Pending)>, Vec<Event>) {
-    let (mut due, mut events, mut epochs_run) = (Vec::new(), Vec::new(), 0);
+    let mut due = Vec::new();
+    let mut events = Vec::new();
+    let mut epochs_run = 0;
     let (order, most) = turns(state, live, network, block);
     for place in order {
         let LoadedSubnet { netuid, params, subnet, .. } = &mut live[place];
@@ -99,7 +101,8 @@ pub(super) fn deferred(
     network: &NetworkParams,
     block: u64,
 ) -> BTreeSet<u16> {
-    let (mut deferred, mut epochs_run) = (BTreeSet::new(), 0);
+    let mut deferred = BTreeSet::new();
+    let mut epochs_run = 0;
     let (order, most) = turns(state, live, network, block);
     for LoadedSubnet { netuid, params, subnet, .. } in order.into_iter().map(|place| &live[place]) {
         if !subnet.clock.counters(params.tempo).due(block) {
@@ -135,12 +138,14 @@ pub(super) fn change_owner(
     let total = convictions.values().fold(U64F64::ZERO, |sum, conviction| sum.add(*conviction));
     let (hotkey, own) = convictions.into_iter().max_by_key(|(_, conviction)| *conviction)?;
     let lockable = U64F64::from_int(lockable.units());
-    let is_enough = match added_params::runtime(state).takeover_by_leader {
-        true => own.mul(U64F64::from_int(100)) > lockable.mul(U64F64::from_int(LEADERS_PERCENT)),
-        false => total.mul(U64F64::from_int(QUORUM)) >= lockable,
+    let is_enough = if added_params::runtime(state).takeover_by_leader {
+        own.mul(U64F64::from_int(100)) > lockable.mul(U64F64::from_int(LEADERS_PERCENT))
+    } else {
+        total.mul(U64F64::from_int(QUORUM)) >= lockable
     };
     let coldkey = stakes::owner(state, &hotkey).filter(|_| is_enough)?;
-    let (old_coldkey, old_hotkey) = (subnet.owner?, subnet.owner_hotkey?);
+    let old_coldkey = subnet.owner?;
+    let old_hotkey = subnet.owner_hotkey?;
     if coldkey == old_coldkey {
         return None;
     }

@@ -231,7 +231,8 @@ fn pay_owner(
     observer: &mut dyn StepObserver,
 ) -> Option<Event> {
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();
-    let (coldkey, hotkey) = (subnet.owner?, subnet.owner_hotkey?);
+    let coldkey = subnet.owner?;
+    let hotkey = subnet.owner_hotkey?;
     stakes::increase(state, netuid, &hotkey, &coldkey, amount);
     observer.note(StepEvent::Paid { netuid, payment: Payment::OwnerCut, hotkey: Some(hotkey), amount });
     if amount.is_zero() || !params::subnet(state, netuid).owner_cut_auto_lock {
@@ -253,7 +254,8 @@ fn pay_miners(
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();
     let by_hotkey: BTreeMap<AccountId, Alpha> =
         earnings.iter().map(|earned| (earned.hotkey, earned.incentive)).collect();
-    let (mut withheld, mut total) = (Alpha::ZERO, Alpha::ZERO);
+    let mut withheld = Alpha::ZERO;
+    let mut total = Alpha::ZERO;
     let mut events = Vec::new();
     let recycled = params::subnet(state, netuid).recycle_withheld;
     for (hotkey, incentive) in by_hotkey {
@@ -314,7 +316,8 @@ fn pay_validators(
             observer.note(StepEvent::Paid { netuid, payment, hotkey: Some(*hotkey), amount });
         }
     };
-    let (mut for_stakers, mut for_root) = (Vec::new(), Vec::new());
+    let mut for_stakers = Vec::new();
+    let mut for_root = Vec::new();
     for (hotkey, dividend) in dividends {
         let (from_parents, shared) = split_childkey_take(dividend.alpha, childkey_fraction(hotkey));
         let (mut take, mut rest) = without_take(state, hotkey, shared);
@@ -323,7 +326,8 @@ fn pay_validators(
             && (runtime(state).owner_without_stakers
                 || params::network(state).payout().pays_owner_without_stakers())
         {
-            (take, rest) = (take.saturating_add(rest), Alpha::ZERO);
+            take = take.saturating_add(rest);
+            rest = Alpha::ZERO;
         }
         pay_take(state, netuid, hotkey, take);
         stakes::distribute(state, netuid, hotkey, rest);

@@ -74,12 +74,14 @@ pub(super) fn open_weights(
     let deferred = super::epochs::deferred(state, live, network, height);
     let beacon = LocalBeacon { genesis: params::settings(state).genesis, height };
     let mut events = Vec::new();
-    let (mut late, mut of_sdk) = (MAX_OPENED_LATE, MAX_OPENED_OF_SDK);
+    let mut late = MAX_OPENED_LATE;
+    let mut of_sdk = MAX_OPENED_OF_SDK;
     for live in live.iter().filter(|live| !deferred.contains(&live.netuid)) {
         let has_epoch = live.subnet.clock.counters(live.params.tempo).due(height);
         let mut room = Room { any: if has_epoch { usize::MAX } else { late }, of_sdk };
         events.extend(open_subnet(state, live, &waiting, &beacon, &mut room));
-        (late, of_sdk) = (if has_epoch { late } else { room.any }, room.of_sdk);
+        late = if has_epoch { late } else { room.any };
+        of_sdk = room.of_sdk;
     }
     events
 }
@@ -98,7 +100,8 @@ fn open_subnet(
     for mechanism in (0..params.mechanism_count).map(|number| Mechanism { netuid: *netuid, number }) {
         let Some(index) = mechanism.index() else { continue };
         for epoch in commits::epochs_of(waiting, index).take_while(|epoch| *epoch <= due) {
-            let (mut kept, mut is_held_up) = (Vec::new(), false);
+            let mut kept = Vec::new();
+            let mut is_held_up = false;
             for commit in commits::timelocked(state, index, epoch) {
                 let has_expired = epoch < due;
                 if !has_expired && (commit.round > beacon.height || room.any == 0 || is_held_up) {

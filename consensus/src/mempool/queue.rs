@@ -41,7 +41,8 @@ pub(super) struct Entry {
 
 impl Entry {
     pub(super) fn new(transaction: Transaction) -> Entry {
-        let (id, size) = (transaction.id(), transaction.size() + transaction.body.call.extra_memory());
+        let id = transaction.id();
+        let size = transaction.size() + transaction.body.call.extra_memory();
         let tip = if transaction.body.call.is_free() { 0 } else { transaction.body.tip.units() };
         let tip_per_kib = tip.saturating_mul(1_024).checked_div(size as u64).unwrap_or(0);
         Entry {
@@ -58,7 +59,8 @@ impl Entry {
 
     /// Fills in what depends on the state, for an arrival at `height`.
     pub(super) fn classify(&mut self, state: &dyn StateRead, height: u64) {
-        let (body, settings) = (&self.transaction.body, settings(state));
+        let body = &self.transaction.body;
+        let settings = settings(state);
         self.is_protected = body.call.is_free()
             && body.cost() <= MAX_PROTECTED_COST
             && self.size <= MAX_PROTECTED_BYTES
@@ -85,7 +87,8 @@ impl Entry {
 
     /// Whether `self` may replace `old`, given that both are preempting transactions (rule 9 of the mempool).
     pub(super) fn outranks(&self, old: &Entry) -> bool {
-        let (new, waiting) = (&self.transaction.body, &old.transaction.body);
+        let new = &self.transaction.body;
+        let waiting = &old.transaction.body;
         if new.valid_until == u64::MAX && waiting.valid_until < u64::MAX {
             return new.tip >= waiting.tip;
         }
@@ -94,7 +97,8 @@ impl Entry {
 
     /// Whether this entry's tip exceeds the tip of `old` by at least 10 %, and by at least one RAO.
     pub(super) fn outbids(&self, old: &Entry) -> bool {
-        let (tip, old) = (self.transaction.body.tip.units(), old.transaction.body.tip.units());
+        let tip = self.transaction.body.tip.units();
+        let old = old.transaction.body.tip.units();
         tip > old && tip - old >= old / 10
     }
 }
@@ -125,7 +129,9 @@ impl Rank {
         let last = waiting.clone().max_by_key(|entry| entry.nonce())?;
         let tip_per_kib = waiting.clone().map(|entry| entry.tip_per_kib).min()?;
         let will_pay = waiting.clone().all(|entry| entry.will_pay);
-        let (count, account, last_nonce) = (waiting.count(), last.account(), last.nonce());
+        let count = waiting.count();
+        let account = last.account();
+        let last_nonce = last.nonce();
         // All nonces in the queue are at least `next`. So there is no gap if the queue has `last_nonce - next + 1`
         // entries.
         let is_gapless =

@@ -168,7 +168,8 @@ impl<S: Store> Replica<S> {
     pub(super) fn build_block(&mut self, proposer: AuthorityId, timestamp_ms: Time) -> Block {
         self.executed = true;
         let Chain { network, store, head, tree } = &self.chain;
-        let (evidence, beacon) = (self.evidence.clone(), round_secret(&network.genesis, self.height()));
+        let evidence = self.evidence.clone();
+        let beacon = round_secret(&network.genesis, self.height());
         let draft = Draft { timestamp_ms, proposer, evidence, transactions: Vec::new(), beacon };
         let mut selection = self.mempool.offer(store, self.height());
         let (block, outcome) = execute::build_from(network, head, store, tree, draft, &mut selection);
@@ -181,7 +182,8 @@ impl<S: Store> Replica<S> {
 
     /// Whether a proposed block may be prevoted.
     pub(super) fn check_block(&mut self, proposal: &Proposal, block: Block) -> Validity {
-        let (author, timestamp) = (block.header.proposer, block.header.timestamp_ms);
+        let author = block.header.proposer;
+        let timestamp = block.header.timestamp_ms;
         if let Err(reason) = self.execute(proposal.value, block) {
             self.outgoing.push(Outgoing::InvalidProposal { proposer: proposal.proposer, reason });
             Validity::Invalid

@@ -192,7 +192,8 @@ impl<S: Store> Replica<S> {
     }
 
     fn on_current_proposal(&mut self, proposed: ProposedBlock) -> Acceptance {
-        let (agreement, proposal) = (&self.current.agreement, &proposed.proposal);
+        let agreement = &self.current.agreement;
+        let proposal = &proposed.proposal;
         if agreement.proposer(proposal.round) != Some(proposal.proposer) {
             Acceptance::Reject(Misbehavior::Unauthorized)
         } else if !agreement.wants_proposal(proposal) {
@@ -244,7 +245,8 @@ impl<S: Store> Replica<S> {
 
     /// Checks everything about a proposal except the execution of its block.
     fn check_proposal(&self, proposed: &ProposedBlock) -> Result<(), Misbehavior> {
-        let (proposal, agreement) = (&proposed.proposal, &self.current.agreement);
+        let proposal = &proposed.proposal;
+        let agreement = &self.current.agreement;
         let power = || agreement.power_of(proposal.polka.iter().map(|vote| &vote.voter));
         let is_valid = |vote: &Vote| agreement.has_vote(vote) || vote.verify(&self.config.network);
         if !is_consistent(proposed) {

@@ -69,7 +69,8 @@ impl Restore {
     }
 
     fn next<S: Store>(&mut self, config: &Config, chain: &mut Chain<S>) -> Next {
-        let (height, (trusted, _)) = (self.manifest.height(), config.trust.unwrap_or_default());
+        let height = self.manifest.height();
+        let (trusted, _) = config.trust.unwrap_or_default();
         if height <= chain.head.height || self.light.is_none() && height <= trusted {
             return Next::Abandon; // the snapshot is not newer than our head or the trusted block
         }
@@ -107,7 +108,8 @@ impl Restore {
     /// Verifies changes of authorities up to the snapshot's header. Returns `false` if a change is invalid, or if none
     /// of the changes is new.
     fn add_set_changes(&mut self, config: &Config, set_changes: Vec<AuthoritySetChange>) -> bool {
-        let (end, known) = (self.manifest.height(), self.set_changes.len());
+        let end = self.manifest.height();
+        let known = self.set_changes.len();
         for set_change in set_changes.into_iter().take_while(|set_change| set_change.height() < end) {
             let verified = match (&mut self.light, config.trust) {
                 (Some(light), _) if set_change.height() <= light.height() => continue,
@@ -184,12 +186,16 @@ impl<S: Store> Replica<S> {
             self.request_blocks();
             return Acceptance::Accept;
         }
-        let (chain, since) = (&self.chain, self.now);
+        let chain = &self.chain;
+        let since = self.now;
         let is_trusted = self.config.trust.is_some_and(|(height, _)| height > chain.head.height);
         let light = (!is_trusted)
             .then(|| LightChain::at(chain.network, chain.head.height, chain.head.authorities.clone()));
-        let (set_changes, missing, pieces) = (Vec::new(), None, Pieces::default());
-        let (start, chunk_bytes) = (light.as_ref().map(LightChain::height), self.config.chunk_bytes);
+        let set_changes = Vec::new();
+        let missing = None;
+        let pieces = Pieces::default();
+        let start = light.as_ref().map(LightChain::height);
+        let chunk_bytes = self.config.chunk_bytes;
         self.restore = Some(Restore {
             since,
             bytes: 0,

@@ -105,7 +105,8 @@ impl<S: Store> Replica<S> {
         if !self.listens_to(&from) || !settings(&self.chain.store).dev {
             return Acceptance::Ignore;
         }
-        let (is_first, changed) = (self.lacks_settings(), theirs.changed.max(LONG_AGO));
+        let is_first = self.lacks_settings();
+        let changed = theirs.changed.max(LONG_AGO);
         let is_configured =
             self.configured_peers().next().is_none() || self.configured_peers().any(|peer| peer == from);
         if changed > self.following.changed && (is_first || is_configured) && !self.following.is_commanded {
@@ -131,7 +132,8 @@ impl<S: Store> Replica<S> {
         self.now = self.control.clock(wall);
         self.follow_chain_clock();
         self.peers.set_clock_back(self.now);
-        (self.current.entered, self.current.is_due) = (self.current.entered.min(self.now), false);
+        self.current.entered = self.current.entered.min(self.now);
+        self.current.is_due = false;
         self.following.has_clock = true;
     }
 }

@@ -184,7 +184,8 @@ impl<S: Store> Replica<S> {
         if self.received.is_some() || self.is_restoring() {
             return;
         }
-        let (height, heartbeat) = (self.height(), self.backoff.heartbeat(&self.config.timing));
+        let height = self.height();
+        let heartbeat = self.backoff.heartbeat(&self.config.timing);
         // During the first heartbeat interval of a height, this node will probably decide the block without help. In
         // that interval, ask only peers that are at least two heights ahead. The first block is different: a quorum may
         // have decided it before this node was connected.
@@ -229,7 +230,8 @@ impl<S: Store> Replica<S> {
     pub(super) fn take_block(&mut self) {
         let height = self.height();
         let Some(received) = &mut self.received else { return };
-        let (from, is_proven) = (received.from, received.is_proven);
+        let from = received.from;
+        let is_proven = received.is_proven;
         let branch = received.branch;
         // Skip the blocks that this node has decided by itself in the meantime.
         let next = received.blocks.find(|next| next.block.header.height >= height);

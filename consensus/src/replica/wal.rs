@@ -114,7 +114,8 @@ impl<S: Store> Replica<S> {
 impl<S: Store> Chain<S> {
     /// Reads the WAL, and rejects it if an entry is damaged.
     pub(super) fn read_checked_wal(&self) -> Result<Vec<WalEntry>, Error> {
-        let (wal, height) = (self.store.read_wal(), self.next_height());
+        let wal = self.store.read_wal();
+        let height = self.next_height();
         match wal.iter().position(|entry| !entry.belongs_to(height, &self.network)) {
             Some(record) => Err(Error::Log { height, record }),
             None => Ok(wal),

@@ -335,7 +335,8 @@ fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchI
     let settings = params::settings(at.state);
     let birth = extrinsic::era(&bytes).map_err(invalid)?.map_or(0, |era| era.birth(at.height));
     // Any hash works for the era's birth block, because only the signature depends on it.
-    let (genesis, birth_hash) = (settings.genesis, settings.genesis);
+    let genesis = settings.genesis;
+    let birth_hash = settings.genesis;
     let spec_version = Form::of(at.state).spec_version();
     let extrinsic = Extrinsic { genesis, spec_version, birth, birth_hash, bytes };
     let body = extrinsic.decode().map_err(invalid)?;

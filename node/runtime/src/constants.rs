@@ -160,7 +160,8 @@ fn block_weights() -> BlockWeights {
         let base_extrinsic = weight(108_157_000, 0);
         WeightsPerClass { base_extrinsic, max_extrinsic: limit(0), max_total: limit(1), reserved: limit(2) }
     };
-    let (block, quarter) = ((4_000_000_000_000, u64::MAX), (1_000_000_000_000, 1 << 62));
+    let block = (4_000_000_000_000, u64::MAX);
+    let quarter = (1_000_000_000_000, 1 << 62);
     let rest = (block.0 - quarter.0, block.1 - quarter.1);
     let per_class = PerDispatchClass {
         normal: class(Some([(2_599_891_843_000, 11_990_383_647_911_208_550), rest, (0, 0)])),

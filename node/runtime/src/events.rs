@@ -208,7 +208,8 @@ impl Executed<'_> {
         let Executed { transaction, receipt, .. } = *self;
         let who =
             if let [Event::FeePaidBy { who }, ..] = self.events { *who } else { transaction.body.signer };
-        let (tip, fee) = (transaction.body.tip.units(), receipt.fee.units());
+        let tip = transaction.body.tip.units();
+        let fee = receipt.fee.units();
         let (in_alpha, events) = match self.events {
             [first @ Event::TransactionFeePaidWithAlpha { .. }, rest @ ..] => (Some(first), rest),
             all => (None, all),
@@ -255,6 +256,8 @@ fn ethereum(event: &Event, result: Result<(), CallError>) -> Option<Public> {
         Err(CallError::OutOfGas) => ExitReason::Error(ExitError::OutOfGas),
         Err(error) => ExitReason::Error(ExitError::Other(error.name().to_owned())),
     };
-    let (from, to, extra_data) = (H160(from.0), H160(to.0), reason.clone().into_bytes());
+    let from = H160(from.0);
+    let to = H160(to.0);
+    let extra_data = reason.clone().into_bytes();
     Some(Public::Executed { from, to, transaction_hash: *hash, exit_reason, extra_data })
 }

@@ -153,7 +153,8 @@ impl Download {
                 Err(error) => break Err(error),
             }
         };
-        (self.is_complete, self.draft) = (true, source.draft.take());
+        self.is_complete = true;
+        self.draft = source.draft.take();
         for copy in genesis.iter_mut().chain(&mut self.draft) {
             SOURCE_HASH.write(&mut copy.params, node.block().to_owned());
         }
@@ -206,9 +207,10 @@ const LATER_BLOCK: &str = "Or name a later block.";
 
 /// Changes to a final block. Some nodes answer for a state that they lack as if it were empty, so its number is read.
 async fn go_to(node: &mut Reader<'_>, height: u64) -> Result<(), ApiError> {
-    match node.go_to(height).await? && number(node).await? == height {
-        true => Ok(()),
-        false => Err(ApiError::new(Code::Unknown, DISCARDED, "", "")),
+    if node.go_to(height).await? && number(node).await? == height {
+        Ok(())
+    } else {
+        Err(ApiError::new(Code::Unknown, DISCARDED, "", ""))
     }
 }
 

@@ -113,9 +113,10 @@ pub(super) fn entry(
             Some(_) => StorageEntryModifier::Default,
             None => StorageEntryModifier::Optional,
         },
-        ty: match hashers.is_empty() {
-            true => StorageEntryType::Plain(value),
-            false => StorageEntryType::Map { hashers, key, value },
+        ty: if hashers.is_empty() {
+            StorageEntryType::Plain(value)
+        } else {
+            StorageEntryType::Map { hashers, key, value }
         },
         default: default.unwrap_or(vec![0]),
         docs: Vec::new(),
@@ -258,7 +259,8 @@ mod tests {
 
     /// Some calls that fill maps, each with its signer.
     fn calls() -> Vec<(&'static str, Call)> {
-        let (netuid, validator) = (1, account("//val-a"));
+        let netuid = 1;
+        let validator = account("//val-a");
         let axon = AxonInfo { version: 1, ip: 0x0102_0304, port: 8_091, ip_type: 4, protocol: 4 };
         let identity = Identity { name: "one".to_owned(), ..Identity::default() };
         let hash = Hash([7; 32]);
@@ -418,8 +420,11 @@ mod tests {
     #[test]
     fn items_show_the_real_state() {
         with_state(|at| {
-            let (netuid, uid, validator) = (1u16.encode(), 3u16.encode(), account("//val-a"));
-            let (hotkey, coldkey) = (account("//m1"), account("//Two"));
+            let netuid = 1u16.encode();
+            let uid = 3u16.encode();
+            let validator = account("//val-a");
+            let hotkey = account("//m1");
+            let coldkey = account("//Two");
             assert_eq!(read(at, "Uids", &[netuid.clone(), hotkey.encode()]), Some(3u16));
             assert_eq!(read(at, "Keys", &[netuid.clone(), uid]), Some(hotkey));
             assert_eq!(read(at, "Owner", &[hotkey.encode()]), Some(coldkey));

@@ -104,8 +104,8 @@ impl PastState<'_> {
         while to.as_ref().is_none_or(|to| from < *to) {
             let end = self.require(&from, to, SCAN_PAGE)?;
             let known = self.known.borrow();
-            let (low, high) =
-                (Bound::Included(&from), end.as_ref().map_or(Bound::Unbounded, Bound::Excluded));
+            let low = Bound::Included(&from);
+            let high = end.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
             let next = known.entries.range::<Vec<u8>, _>((low, high)).next();
             if let Some((key, value)) = next {
                 let inside = to.as_ref().is_none_or(|to| key < to);
@@ -138,7 +138,8 @@ impl StateRead for PastState<'_> {
     }
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
-        let (mut from, to) = (from.to_vec(), after(prefix));
+        let mut from = from.to_vec();
+        let to = after(prefix);
         Box::new(std::iter::from_fn(move || {
             let (key, value) = self.first(&from, &to)?;
             from.clone_from(&key);

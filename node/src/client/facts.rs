@@ -31,8 +31,8 @@ impl Client {
     }
 
     async fn seen_at(&self, path: &str) -> Option<Seen> {
-        let (mut connection, request) =
-            (self.connection.clone(), Request::get(path).body(RequestBody::empty()).ok()?);
+        let mut connection = self.connection.clone();
+        let request = Request::get(path).body(RequestBody::empty()).ok()?;
         poll_fn(|context| Service::<Request<RequestBody>>::poll_ready(&mut connection, context))
             .await
             .ok()?;

@@ -116,7 +116,8 @@ impl Config {
             format!("the {name} would be unencrypted on {address}, which is not a loopback address");
         let remedy = "set tls under [rpc] to a certificate (for the API only); or listen on 127.0.0.1 behind an \
                       SSH tunnel or a TLS proxy; or allow unencrypted connections with insecure = true";
-        let (file, rpc) = (self.dir.join(FILE_NAME), &self.settings.rpc);
+        let file = self.dir.join(FILE_NAME);
+        let rpc = &self.settings.rpc;
         Err(match address {
             _ if rpc.address == address => Error::config_key(&file, "rpc.address", sentence, remedy),
             _ if rpc.substrate == Some(address) => {
@@ -142,7 +143,8 @@ impl NodeFile {
 }
 
 fn acceptor(dir: &Path, settings: &TlsSettings) -> Result<TlsAcceptor, Error> {
-    let (certificate, key) = (dir.join(&settings.certificate), dir.join(&settings.key));
+    let certificate = dir.join(&settings.certificate);
+    let key = dir.join(&settings.key);
     let text = read(&certificate, "write the node's certificate there, as PEM")?;
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
     let chain = chain.ok().filter(|chain| !chain.is_empty()).ok_or_else(|| {

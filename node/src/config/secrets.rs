@@ -82,7 +82,8 @@ fn seed_of_words(words: &str, password: &str) -> Result<[u8; 32], String> {
         }
         _ => "the checksum of the mnemonic is wrong: a word is mistyped or out of order".to_owned(),
     })?;
-    let ((entropy, length), mut seed) = (words.to_entropy_array(), [0; 32]);
+    let (entropy, length) = words.to_entropy_array();
+    let mut seed = [0; 32];
     let salt = format!("mnemonic{password}");
     pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA512, ROUNDS, salt.as_bytes(), &entropy[..length], &mut seed);
     Ok(seed)

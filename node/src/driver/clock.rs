@@ -109,7 +109,8 @@ mod tests {
     #[test]
     fn a_clock_that_is_set_back_slows_down() {
         let second = Duration::from_secs(1);
-        let (start, wall) = (Instant::now(), 1_000_000 * second);
+        let start = Instant::now();
+        let wall = 1_000_000 * second;
         let mut clock = Clock { shown: wall, at: start, is_ahead: false };
         assert_eq!(clock.show(wall + second, start + second), wall + second);
         let forward = wall + 60 * second;

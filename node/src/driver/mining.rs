@@ -137,14 +137,16 @@ impl Driver {
 
     /// Resubmits the validators' weights if they are due. The transactions are valid only for the next block.
     async fn repeat_weights(&mut self, mining: &Mining) -> Result<(), Error> {
-        let (height, genesis) = (self.replica.head().height, settings(self.replica.store()).genesis);
+        let height = self.replica.head().height;
+        let genesis = settings(self.replica.store()).genesis;
         for &account in &mining.validators {
             let calls = repeated_weights(self.replica.store(), height, &account);
             for call in calls.into_iter().filter_map(Inner::new) {
                 // Sign with a separate key for each validator, so that the nonces do not collide with any client's
                 // nonces.
                 let key = Keypair::from_seed(account.0);
-                let (signer, call) = (key.account(), Call::DevImpersonate { account, call });
+                let signer = key.account();
+                let call = Call::DevImpersonate { account, call };
                 let nonce = self.replica.mempool().next_nonce(self.replica.store(), &signer);
                 let body = Body {
                     signer,
@@ -208,7 +210,8 @@ impl Mining {
         state: &dyn StateRead,
     ) -> Mining {
         let emission = issuance(state).block_emission;
-        let (reported, followers) = (Instant::now(), Followers::default());
+        let reported = Instant::now();
+        let followers = Followers::default();
         Mining { until, validators, emission, blocks: 0, epochs: 0, client, reported, followers }
     }
 
@@ -268,7 +271,9 @@ mod tests {
 
     #[test]
     fn mining_waits_for_a_peer_that_is_far_behind_while_it_makes_progress() {
-        let (mut followers, start, head) = (Followers::default(), Instant::now(), LEAD_BLOCKS + 10);
+        let mut followers = Followers::default();
+        let start = Instant::now();
+        let head = LEAD_BLOCKS + 10;
         for (stalls, slowest, waits) in
             [(0, 1, true), (1, 2, true), (2, 2, false), (3, 9, true), (3, 10, false)]
         {

@@ -146,7 +146,8 @@ impl Endpoint {
 
     /// Answers one request.
     pub(crate) async fn answer(self: &Arc<Self>, request: &Value) -> Answer {
-        let (method, params) = (request["method"].as_str().unwrap_or_default(), &request["params"]);
+        let method = request["method"].as_str().unwrap_or_default();
+        let params = &request["params"];
         match method {
             "eth_subscribe" | "eth_unsubscribe" => Err(RpcError::new(
                 -32601,
@@ -179,7 +180,8 @@ impl Endpoint {
     /// `false`, unless a peer is more than one block ahead.
     async fn syncing(&self) -> Answer {
         let status = self.context.ask(|reply| Request::Control { change: None, reply }).await?;
-        let (current, highest) = (status.head.height, status.highest);
+        let current = status.head.height;
+        let highest = status.highest;
         if highest <= current.saturating_add(1) {
             return Ok(false.into());
         }
@@ -252,7 +254,8 @@ impl Endpoint {
             }
             "eth_getBalance" | "eth_getTransactionCount" | "eth_getCode" => {
                 let [owner, block] = take(params)?;
-                let (owner, state) = (address(owner)?, state(block)?);
+                let owner = address(owner)?;
+                let state = state(block)?;
                 Ok(match method {
                     "eth_getBalance" => quantity(wei(accounts::balance(&state, &owner.account()))),
                     "eth_getCode" => hex_text(&contracts::code(&state, owner)).into(),
@@ -261,7 +264,8 @@ impl Endpoint {
             }
             "eth_getStorageAt" => {
                 let [owner, index, block] = take(params)?;
-                let (owner, index) = (address(owner)?, slot(index)?);
+                let owner = address(owner)?;
+                let index = slot(index)?;
                 Ok(hex_text(&storage(&state(block)?, owner, index).0).into())
             }
             "eth_getTransactionByHash" => chain.with_transaction(hash(only()?)?, |one| one.transaction()),

@@ -62,7 +62,9 @@ impl Follower {
     /// where the node listens for peers.
     pub(crate) async fn follow(&self, p2p_port: u16) -> Result<Team, Error> {
         let mut team = Team::load(&self.dir)?.unwrap_or_default();
-        let (joined, mut turn, mut failures) = (team.joined.clone().unwrap_or_default(), 0, 0);
+        let joined = team.joined.clone().unwrap_or_default();
+        let mut turn = 0;
+        let mut failures = 0;
         let access = Access { token: joined.token.clone(), ca: joined.ca.clone(), insecure: joined.insecure };
         loop {
             let all = urls(&team, &joined);

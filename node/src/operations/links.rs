@@ -179,7 +179,8 @@ mod tests {
 
     #[test]
     fn a_value_has_the_spellings_of_other_files() {
-        let (dir, peer) = (tempfile::tempdir().unwrap(), Keypair::from_seed([1; 32]).account());
+        let dir = tempfile::tempdir().unwrap();
+        let peer = Keypair::from_seed([1; 32]).account();
         let read = |latency| {
             fs::write(
                 dir.path().join(LINKS_FILE),

@@ -173,7 +173,8 @@ pub(crate) struct NeuronLink {
 
 impl NeuronLink {
     fn new(name: String, progress: watch::Receiver<Progress>) -> NeuronLink {
-        let (settings, counts) = (watch::Sender::default(), Mutex::new(Counts::new(Instant::now())));
+        let settings = watch::Sender::default();
+        let counts = Mutex::new(Counts::new(Instant::now()));
         NeuronLink { name, settings, listeners: Mutex::default(), counts, progress }
     }
 
@@ -230,7 +231,8 @@ impl NeuronLink {
 
     fn to_proto(&self) -> proto::NeuronLink {
         let settings = self.settings.borrow();
-        let ([api_port, sdk_port], counts) = (settings.ports.map(u32::from), locked(&self.counts));
+        let [api_port, sdk_port] = settings.ports.map(u32::from);
+        let counts = locked(&self.counts);
         proto::NeuronLink {
             name: self.name.clone(),
             api_port,

@@ -102,11 +102,14 @@ impl Refusals {
 
     /// Like [`Refusals::refuse`], without the log. Returns whether it is a new entry.
     pub(crate) fn note(&self, block: u64, transaction: &Transaction, error: &ApiError) -> bool {
-        let (kept, body) = (&mut *locked(&self.kept), &transaction.body);
+        let kept = &mut *locked(&self.kept);
+        let body = &transaction.body;
         let last = kept.entries.iter_mut().rev().find(|old| old.transaction.body.signer == body.signer);
         match last.filter(|old| old.is_repeated_by(&body.call, error)) {
             Some(old) => {
-                (old.count, old.last_block, kept.has_repeats) = (old.count.saturating_add(1), block, true);
+                old.count = old.count.saturating_add(1);
+                old.last_block = block;
+                kept.has_repeats = true;
                 false
             }
             None => {
@@ -219,7 +222,8 @@ fn log(when: &str, body: &Body, error: &ApiError) {
     let subnet = arguments.get("netuid").filter(|netuid| netuid.is_u64());
     let subnet = subnet.map(|netuid| format!(" on subnet {netuid}")).unwrap_or_default();
     let arguments: String = arguments.to_string().chars().take(SHOWN_ARGUMENTS).collect();
-    let (signer, call) = (body.signer, body.call.name());
+    let signer = body.signer;
+    let call = body.call.name();
     let name = NAMER.get().and_then(|name| name(&signer)).map(|name| format!("{name}, ")).unwrap_or_default();
     let ApiError { name: error, sentence, .. } = error;
     tracing::info!("{name}{when}: {MARK}{signer}: {call}{subnet}: {error}: {sentence} | {arguments}");
@@ -244,7 +248,8 @@ mod tests {
 
     #[test]
     fn retries_are_one_entry_and_are_logged_when_they_have_doubled() {
-        let (refusals, error) = (Refusals::new(1, false), CallError::CommittingWeightsTooFast.into());
+        let refusals = Refusals::new(1, false);
+        let error = CallError::CommittingWeightsTooFast.into();
         let commit = |uri, round: u64| {
             let commit = round.to_le_bytes().into();
             signed(uri, Call::CommitTimelockedWeights { netuid: 1, mechanism: 0, commit, round, version: 4 })
@@ -264,8 +269,8 @@ mod tests {
     #[test]
     fn a_full_record_says_where_it_begins() {
         for (bytes, most) in [(1, MAX_KEPT), (30_000, MAX_KEPT_BYTES / 30_000)] {
-            let (refusals, remark) =
-                (Refusals::new(1, false), signed("//Bob", Call::Remark { bytes: vec![0; bytes] }));
+            let refusals = Refusals::new(1, false);
+            let remark = signed("//Bob", Call::Remark { bytes: vec![0; bytes] });
             (1..=3_000).for_each(|block| refusals.dropped(block, vec![(remark.clone(), Cause::Evicted)]));
             let (from, all) = refusals.list(|_| true);
             assert!((most - 2..=most).contains(&all.len()), "{}", all.len());

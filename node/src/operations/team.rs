@@ -138,7 +138,8 @@ pub(crate) struct Roster {
 
 impl Roster {
     pub(crate) fn new(dir: &Path, team: &Team) -> Roster {
-        let (is_joined, has_visitors) = (team.joined.is_some(), team.visitors.is_some());
+        let is_joined = team.joined.is_some();
+        let has_visitors = team.visitors.is_some();
         Roster { dir: dir.into(), is_joined, has_visitors, guests: Mutex::default() }
     }
 

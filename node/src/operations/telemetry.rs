@@ -168,7 +168,8 @@ impl Metrics {
     /// Registers the metrics of the node in `registry`.
     pub(crate) fn new(mut registry: Registry) -> Metrics {
         let own = registry.sub_registry_with_prefix("taonet");
-        let (interval, work) = (Histogram::new(INTERVALS), || Histogram::new(WORK));
+        let interval = Histogram::new(INTERVALS);
+        let work = || Histogram::new(WORK);
         Metrics {
             height: add(own, "height", "Height of the last block", Gauge::default()),
             round: add(own, "round", "Consensus round for the next height", Gauge::default()),

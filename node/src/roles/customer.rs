@@ -117,10 +117,13 @@ impl<'c, C: Chain> Customer<'c, C> {
         time: Duration,
     ) -> Result<Vec<Purchase>, ApiError> {
         let (netuid, name) = find(&self.chain.names().await?, &order.subnet)?;
-        let (subnet, is_dev) = (self.chain.subnet(netuid).await?, self.chain.is_dev().await?);
+        let subnet = self.chain.subnet(netuid).await?;
+        let is_dev = self.chain.is_dev().await?;
         let question = Question::new(order.task, netuid, &order.challenge, time);
         let miners = subnet.sellers(buyer).into_iter().filter(|miner| may_connect(miner, is_dev));
-        let (mut miners, mut purchases, mut answers) = (miners.take(count + SPARE_MINERS), Vec::new(), 0);
+        let mut miners = miners.take(count + SPARE_MINERS);
+        let mut purchases = Vec::new();
+        let mut answers = 0;
         let mut paid = Tao::ZERO;
         loop {
             let limit = self.max_price.min(budget.saturating_sub(paid));
@@ -185,14 +188,16 @@ impl<'c, C: Chain> Customer<'c, C> {
                 .map_err(|error| format!("{} cannot deposit into the channel: {error}", channel.payer))?;
             purchase.deposit = amount;
         }
-        (purchase.price, purchase.voucher) = (offer.price, Some(voucher));
+        purchase.price = offer.price;
+        purchase.voucher = Some(voucher);
         let payment = vec![(PAYMENT, encode_header(&Payment { voucher, height }))];
         let response = post(miner, payment, &body, question.timeout()).await?;
         let reply = Reply::read(&response)?;
         let receipt = read_header::<Receipt>(response.headers(), RECEIPT);
         let receipt = receipt.filter(|receipt| receipt.verifies(&miner.hotkey, &voucher, response.body()));
         purchase.signature = Some(receipt.ok_or("the miner did not sign its answer")?.signature);
-        (purchase.method, purchase.answer) = (reply.label(), Some(reply.answer));
+        purchase.method = reply.label();
+        purchase.answer = Some(reply.answer);
         Ok(())
     }
 }
@@ -257,7 +262,8 @@ impl Market {
     /// Resolves a list of netuids, such as `3+2`, to pairs of netuid and name. On a development network the list may
     /// also contain names, such as `see+hear`.
     pub async fn subnets(&self, list: &str) -> Result<Vec<(u16, String)>, ApiError> {
-        let (all, mut found) = (self.chain.names().await?, Vec::new());
+        let all = self.chain.names().await?;
+        let mut found = Vec::new();
         for wanted in list.split('+') {
             let subnet = find(&all, wanted)?;
             if wanted.parse::<u16>().is_err() && !self.chain.is_dev().await? {
@@ -280,7 +286,8 @@ impl Market {
 
     /// Buys answers from the best miners of a subnet. Fails if none answers.
     pub async fn buy(&self, order: &Order) -> Result<Vec<Purchase>, ApiError> {
-        let (key, max_price) = (self.key.clone(), self.args.max_price);
+        let key = self.key.clone();
+        let max_price = self.args.max_price;
         let customer = Customer { chain: &self.chain, key, max_price, buying: Mutex::default() };
         customer.buy(order, self.args.miners.into(), None, Tao::MAX, super::protocol::MAX_WORK_TIME).await
     }

@@ -117,7 +117,8 @@ async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
         ApiError::invalid(format!("`n` is no number from 1 to {MAX_CHOICES}"), "Leave `n` out.")
     })?;
     let words = |text: &str| text.split_whitespace().count() as u64;
-    let (read, question) = (words(&input), Question { input, options: Vec::new() });
+    let read = words(&input);
+    let question = Question { input, options: Vec::new() };
     let (beliefs, purchases) = market.beliefs(&market.subnets(model).await?, &[question]).await?;
     // Clients repeat a request after a status of 500 or more, and would pay again.
     let best = beliefs[0].best().ok_or_else(|| {

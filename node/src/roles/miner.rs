@@ -145,9 +145,11 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
     /// The maximum number of payments that are collected concurrently. Each collection needs a transaction. The limit
     /// is half of the number of transactions that the mempool accepts from one account.
     const MAX_COLLECTIONS: usize = 32;
-    let (mut follower, mut due) = (HeadFollower::new(chain), VecDeque::new());
+    let mut follower = HeadFollower::new(chain);
+    let mut due = VecDeque::new();
     let mut subnet = Subnet { tempo: u64::MAX, ..Subnet::default() };
-    let (mut publishing, mut collecting) = (FuturesUnordered::new(), FuturesUnordered::new());
+    let mut publishing = FuturesUnordered::new();
+    let mut collecting = FuturesUnordered::new();
     let mut renewed_at = None;
     loop {
         tokio::select! {
@@ -189,7 +191,9 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
 
 /// Logs the result of the last epoch.
 fn log_incentive(subnet: &Subnet, server: &Server) {
-    let (netuid, height, name) = (server.netuid, subnet.height, name(&server.key.account()));
+    let netuid = server.netuid;
+    let height = subnet.height;
+    let name = name(&server.key.account());
     match subnet.neuron(&server.key.account()) {
         Some(me) if me.registered_at.saturating_add(subnet.tempo) >= subnet.next_epoch => {
             tracing::info!(

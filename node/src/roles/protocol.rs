@@ -96,8 +96,8 @@ pub(super) struct Question {
 
 impl Question {
     pub(super) fn new(task: &str, netuid: u16, challenge: &str, time: Duration) -> Question {
-        let (challenge, timeout_ms) =
-            (challenge.parse().unwrap_or_default(), time.as_millis().try_into().ok());
+        let challenge = challenge.parse().unwrap_or_default();
+        let timeout_ms = time.as_millis().try_into().ok();
         Question { task: task.to_owned(), netuid, round: 0, timeout_ms, payer: None, challenge }
     }
 

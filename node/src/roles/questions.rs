@@ -72,7 +72,8 @@ impl Questions {
             }
         }
         // In a table, such a line may be a part of a quoted cell. So a table is read from the whole text.
-        let (whole, text) = (text, &without_comments(text));
+        let whole = text;
+        let text = &without_comments(text);
         if text.trim_start().starts_with('[') && serde_json::from_str::<IgnoredAny>(text).is_ok() {
             return Err(
                 "it is one JSON array; write one object in each line, as `jq -c '.[]'` does".to_owned()
@@ -82,7 +83,9 @@ impl Questions {
         let is_json =
             ["json", "jsonl", "ndjson"].contains(&&*extension) && text.trim_start().starts_with('{');
         let mut lines = Lines { text: String::new(), ended: 0, are_sentences };
-        let (mut doubts, mut has_names, mut may_have_header) = (Vec::new(), true, false);
+        let mut doubts = Vec::new();
+        let mut has_names = true;
+        let mut may_have_header = false;
         let form = if is_json || text.lines().any(|line| line.starts_with('{') && object(line).is_ok()) {
             lines.add_json(text)?;
             "JSON Lines"
@@ -92,7 +95,8 @@ impl Questions {
             doubts.extend(table::doubtful_comments(whole, separator));
             if separator == '\t' { "TSV" } else { "CSV" }
         } else {
-            (lines.text, has_names) = (without_header(text, are_sentences), false);
+            lines.text = without_header(text, are_sentences);
+            has_names = false;
             // The questions of a network file are read twice. By then, their header is an empty line.
             may_have_header = lines.text == *text && !whole.starts_with('\n');
             doubts.extend(doubts::of_comments(whole));

@@ -230,10 +230,8 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         };
         self.rules = Some(rules);
         self.subnet = subnet;
-        let others = match self.role.policy().reads_others() {
-            true => self.chain.rows(netuid).await?,
-            false => Vec::new(),
-        };
+        let others =
+            if self.role.policy().reads_others() { self.chain.rows(netuid).await? } else { Vec::new() };
         // Miners know the block hash, but must not be able to compute the seed of a round. So the seed also depends on
         // the validator's secret key.
         let secret = Hash::of_value(Domain::SEED, &("round", self.query.key.seed(), head.hash));
@@ -306,8 +304,11 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
     }
 
     fn set_weights(&self, weights: Vec<(Uid, u16)>) -> LocalBoxFuture<'c, JobResult> {
-        let (chain, rules, subnet) = (self.chain, self.rules.unwrap_or_default(), self.subnet.clone());
-        let (hotkey, netuid) = (self.query.key.account(), self.query.netuid);
+        let chain = self.chain;
+        let rules = self.rules.unwrap_or_default();
+        let subnet = self.subnet.clone();
+        let hotkey = self.query.key.account();
+        let netuid = self.query.netuid;
         let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };
         async move {
             let set = async { chain.execute(weights_call(ballot, chain, &rules, &subnet).await?).await };
@@ -325,7 +326,8 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         let rounds = self.role.rounds();
         tracing::info!("weights set at block {} after {rounds} rounds", self.subnet.height);
         for (uid, rating) in self.role.ratings().iter() {
-            let (method, score) = (self.notes.method(uid), rating.score());
+            let method = self.notes.method(uid);
+            let score = rating.score();
             let why = self.notes.error(uid).unwrap_or(&rating.last.why);
             let miner = self.subnet.neurons.iter().find(|neuron| neuron.uid == uid);
             let name = miner.map(|miner| name(&miner.hotkey)).unwrap_or_default();

@@ -163,7 +163,9 @@ pub(super) fn raw_events(
 ) -> Result<proto::RawEvents, ApiError> {
     let numbers: BTreeSet<&u8> = request.numbers.iter().collect();
     let is_wanted = |event: &Event| encoded(event).first().is_some_and(|number| numbers.contains(number));
-    let (mut height, mut searched, mut events) = (request.last_height, 0, Vec::new());
+    let mut height = request.last_height;
+    let mut searched = 0;
+    let mut events = Vec::new();
     // Explanations add these events up, and the blocks before a migration lack some of them.
     let migrated = view.migrated_at()?.unwrap_or(0);
     while height > migrated && searched < MAX_SEARCHED {
@@ -207,11 +209,13 @@ pub(super) fn follow<T: Send + 'static>(
     let permit = reader.open_stream()?;
     let progress = Follower::of(context);
     let height = from_height.unwrap_or_else(|| progress.next_height()).max(1);
-    let (reader, pick) = (Arc::clone(reader), Arc::new(pick));
+    let reader = Arc::clone(reader);
+    let pick = Arc::new(pick);
     // The stream runs only when its client asks for the next answer.
     let answers = stream::try_unfold((progress, height), move |(mut progress, mut height)| {
         let _permit = &permit;
-        let (reader, pick) = (Arc::clone(&reader), Arc::clone(&pick));
+        let reader = Arc::clone(&reader);
+        let pick = Arc::clone(&pick);
         async move {
             loop {
                 progress.reached(height).await?;
@@ -236,10 +240,13 @@ pub(super) fn follow_latest(
     reader: &Arc<StateReader>,
     from_height: Option<u64>,
 ) -> Result<Answers<proto::Head>, ApiError> {
-    let (permit, progress, reader) = (reader.open_stream()?, Follower::of(context), Arc::clone(reader));
+    let permit = reader.open_stream()?;
+    let progress = Follower::of(context);
+    let reader = Arc::clone(reader);
     let next = from_height.unwrap_or_else(|| progress.next_height());
     let heads = stream::try_unfold((progress, next, 0u64), move |(mut progress, next, skipped)| {
-        let (_permit, reader) = (&permit, Arc::clone(&reader));
+        let _permit = &permit;
+        let reader = Arc::clone(&reader);
         async move {
             tokio::time::sleep(Duration::from_millis(skipped.min(1_000))).await;
             progress.reached(next).await?;

@@ -126,8 +126,8 @@ impl Query {
                 Some(_) => CallOutcome::Dropped,
                 None => CallOutcome::Waiting,
             };
-            let (id, is_wanted) =
-                (transaction.id(), last_block >= *self.blocks.start() && block <= *self.blocks.end());
+            let id = transaction.id();
+            let is_wanted = last_block >= *self.blocks.start() && block <= *self.blocks.end();
             if !is_wanted
                 || calls.len() > self.limit
                 || result != CallOutcome::Refused && view.location_of(&id)?.is_some()
@@ -163,8 +163,10 @@ impl Query {
         let mut index = locked(&context.calls);
         index.cover(view, &self.account, &self.blocks, self.limit + 1)?;
         answer.first_block = index.first().max(*self.blocks.start());
-        let (mut calls, mut bytes) = (Vec::new(), 0);
-        let (mut stored, mut fates) = (None::<StoredBlock>, BTreeMap::new());
+        let mut calls = Vec::new();
+        let mut bytes = 0;
+        let mut stored = None::<StoredBlock>;
+        let mut fates = BTreeMap::new();
         let places = Vec::from_iter(index.transactions(&self.account, &self.blocks).take(self.limit + 1));
         let oldest = places.last().map_or(0, |(block, _)| *block);
         for (block, position) in places {
@@ -256,7 +258,8 @@ fn add_fate(row: &mut AccountCall, call: &Call, fates: &mut BTreeMap<Commit, Fat
         Some(Fate::Unknown) | None => return row.set_result(CallOutcome::Unknown),
     };
     row.set_result(if result.is_ok() { CallOutcome::Revealed } else { CallOutcome::FailedAtReveal });
-    (row.reveal_block, row.counted_in) = (Some(height), result.is_ok().then_some(height));
+    row.reveal_block = Some(height);
+    row.counted_in = result.is_ok().then_some(height);
     row.error = result.err().map(|error| ApiError::from(error).to_detail());
     if let Opened::Bytes(bytes) = (LocalBeacon { genesis, height }).open(round, commit)
         && let Some(WeightsPayload { uids, values, version_key, .. }) = WeightsPayload::decode(&bytes)

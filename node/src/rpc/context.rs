@@ -401,7 +401,8 @@ struct SlowPermit {
 
 impl SlowQueue {
     fn new() -> SlowQueue {
-        let (waiting, running) = (Semaphore::new(MAX_SLOW), Arc::new(Semaphore::new(1)));
+        let waiting = Semaphore::new(MAX_SLOW);
+        let running = Arc::new(Semaphore::new(1));
         SlowQueue { addresses: AddressQueues::new(1), waiting, running }
     }
 
@@ -431,8 +432,8 @@ impl SlowPermit {
 pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateReader>) {
     use crate::store::{self, RocksStore};
     use taonet_chain::DevOptions;
-    let (folder, genesis) =
-        (tempfile::tempdir().expect("a folder"), Genesis::dev(DevOptions::default()).with_newest_revision());
+    let folder = tempfile::tempdir().expect("a folder");
+    let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
     let store =
         RocksStore::open(&folder.path().join("db"), &genesis, store::History::Archive).expect("a store");
     let context = Context {
@@ -498,7 +499,8 @@ mod tests {
             |host| Box::pin(unconstrained(CLIENT.scope(Some([192, 0, 2, host].into()), queue.enter())));
         for (time, must_pause) in [(Duration::ZERO, false), (Duration::from_secs(3_600), true)] {
             let running = read(1).await.expect("nothing else runs");
-            let (mut flood, mut other) = (Vec::from_iter((0..2 * MAX_SLOW).map(|_| read(1))), read(2));
+            let mut flood = Vec::from_iter((0..2 * MAX_SLOW).map(|_| read(1)));
+            let mut other = read(2);
             assert!(flood.iter_mut().chain([&mut other]).all(|read| read.now_or_never().is_none()));
             running.release(time);
             assert!(flood.iter_mut().all(|read| read.now_or_never().is_none()));

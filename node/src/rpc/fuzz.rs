@@ -107,7 +107,8 @@ fn every_method_that_older_clients_call_still_exists() {
 
 /// Counts the panics in all threads that are named `threads`.
 fn watch_panics(threads: String) -> Arc<AtomicUsize> {
-    let (panics, before) = (Arc::new(AtomicUsize::new(0)), std::panic::take_hook());
+    let panics = Arc::new(AtomicUsize::new(0));
+    let before = std::panic::take_hook();
     let counted = Arc::clone(&panics);
     std::panic::set_hook(Box::new(move |panic| {
         if std::thread::current().name() == Some(threads.as_str()) {

@@ -113,7 +113,8 @@ impl History {
                 changes.entry(key).or_insert(value);
             }
         }
-        (past.height, past.merged) = (height, last);
+        past.height = height;
+        past.merged = last;
         let changes = Arc::clone(&past.changes);
         let mut kept = locked(&self.kept);
         kept.retain(|other| other.height != height);
@@ -282,7 +283,8 @@ mod tests {
         let mut store =
             RocksStore::open(&folder.path().join("db"), &genesis, store::History::Archive).expect("a store");
         let mut chain = MemoryChain::new(&genesis).expect("a chain");
-        let (history, mut states) = (History::default(), vec![chain.state.clone()]);
+        let history = History::default();
+        let mut states = vec![chain.state.clone()];
         // Each pair is the last block and the height to read. The cached states grow forwards, backwards and both ways.
         for (last, height) in [(4, 3), (6, 3), (6, 1), (8, 0), (8, 2), (8, 2)] {
             while chain.head.height < last {
@@ -290,7 +292,8 @@ mod tests {
                 // Each block also adds a key that no other block changes.
                 outcome.changes.insert(vec![250, states.len() as u8], Some(vec![1]));
                 chain.commit(&block, &outcome);
-                let (height, value) = (block.header.height, block.id());
+                let height = block.header.height;
+                let value = block.id();
                 let certificate = Certificate { height, round: 0, value, signatures: Vec::new() };
                 store.commit(&CommittedBlock { block, certificate }, &outcome, &[]);
                 states.push(chain.state.clone());

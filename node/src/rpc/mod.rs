@@ -70,7 +70,9 @@ pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     monitoring: Router,
     json_rpc: impl FnOnce(Body) -> F + Clone + Send + Sync + 'static,
 ) {
-    let (stop, stop_visitors, is_joined) = (context.stopped(), context.stopped(), context.team.is_joined);
+    let stop = context.stopped();
+    let stop_visitors = context.stopped();
+    let is_joined = context.team.is_joined;
     let limiter = Arc::clone(&reader.limiter);
     let root = any(move |request: Request| async move {
         if is_json(&request) { json_rpc(request.into_body()).await } else { not_substrate().into_response() }
@@ -89,10 +91,14 @@ pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     }));
     let router = guarded(&listener, !is_joined);
     // The ports of neurons have no TLS, so they must not offer what the common port protects with it.
-    let (has_tls, common) = (tls.is_some(), router.clone());
-    let of_neuron = move |link: &Arc<_>| match has_tls {
-        true => Router::new(),
-        false => common.clone().layer(from_fn_with_state(Arc::clone(link), neurons::admit)),
+    let has_tls = tls.is_some();
+    let common = router.clone();
+    let of_neuron = move |link: &Arc<_>| {
+        if has_tls {
+            Router::new()
+        } else {
+            common.clone().layer(from_fn_with_state(Arc::clone(link), neurons::admit))
+        }
     };
     let links = (&context.neuron_links, Port::Api);
     let of_neurons = neurons::serve(links, of_neuron, Arc::clone(&limiter), context.stopped());

@@ -363,7 +363,8 @@ mod tests {
     /// A client's end of a connection to the server.
     fn connected(server: &Server, connection: &Arc<Connection>) -> (DuplexStream, JoinHandle<()>) {
         let (ours, theirs) = duplex(1 << 16);
-        let (server, connection) = (server.clone(), Arc::clone(connection));
+        let server = server.clone();
+        let connection = Arc::clone(connection);
         let served =
             tokio::spawn(async move { server.serve_http(server.router.clone(), theirs, &connection).await });
         (ours, served)

@@ -100,7 +100,8 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction, slot_ms: u64)
         let environment = Environment { block, timestamp_ms: head.timestamp_ms.saturating_add(slot_ms) };
         let (execution, fee, _) =
             contracts::transact(&mut state, environment, (body, message, hash), fees::fee(&settings, body))?;
-        let (fee, events) = (fee.units(), execution.events.to_proto());
+        let fee = fee.units();
+        let events = execution.events.to_proto();
         let error = execution.result.err().map(|error| ApiError::from(error).to_detail());
         return Ok(proto::Forecast { fee, error, events, preview: None });
     }
@@ -149,7 +150,8 @@ pub(super) fn authorities(
     state: &StateAt<'_>,
     _: &proto::GetAuthoritiesRequest,
 ) -> Answer<proto::Authorities> {
-    let (height, info) = (state.height, query::authorities(state));
+    let height = state.height;
+    let info = query::authorities(state);
     Ok(
         message!(Authorities from info: mode, next_mode, era, first_block, last_block, accounts; height = height),
     )
@@ -219,9 +221,10 @@ pub(super) fn weights(state: &StateAt<'_>, request: &proto::GetWeightsRequest) -
 }
 
 fn no_mechanism(state: &StateAt<'_>, mechanism: Mechanism) -> CallError {
-    match subnets::exists(state, mechanism.netuid) {
-        true => CallError::MechanismDoesNotExist,
-        false => CallError::SubnetNotExists,
+    if subnets::exists(state, mechanism.netuid) {
+        CallError::MechanismDoesNotExist
+    } else {
+        CallError::SubnetNotExists
     }
 }
 
@@ -300,9 +303,11 @@ pub(super) fn channel(
     request: &proto::GetChannelRequest,
     branch: u32,
 ) -> Answer<proto::Channel> {
-    let (payer, payee) = (convert::account(&request.payer)?, convert::account(&request.payee)?);
+    let payer = convert::account(&request.payer)?;
+    let payee = convert::account(&request.payee)?;
     let channel = Channel { payer, payee, netuid: convert::netuid(request.netuid)? };
-    let (info, account) = (ChannelView::read(state, state.height, branch, channel), channel.account());
+    let info = ChannelView::read(state, state.height, branch, channel);
+    let account = channel.account();
     Ok(message!(
         Channel from info: height, genesis, branch, balance, collected, closes_at, fee; account = account.to_string()
     ))
@@ -335,8 +340,9 @@ pub(super) fn safe_mode_until(state: &dyn StateRead, height: u64) -> Option<u64>
 
 pub(super) fn governance(state: &StateAt<'_>, _: &proto::GetGovernanceRequest) -> Answer<proto::Governance> {
     let height = state.height;
-    let (now, info, agenda) =
-        (height.saturating_add(1), governance::governance(state), proposals::agenda(state));
+    let now = height.saturating_add(1);
+    let info = governance::governance(state);
+    let agenda = proposals::agenda(state);
     let (guardian, guardian_until) = info.guardian.filter(|(_, until)| now < *until).unzip();
     let numbers = agenda.open.into_keys().chain(agenda.ended.into_iter().rev());
     let listed =
@@ -371,7 +377,8 @@ fn summary(state: &dyn StateRead, number: u32, info: &Proposal) -> proto::Propos
 }
 
 pub(super) fn proposal(state: &StateAt<'_>, request: &proto::GetProposalRequest) -> Answer<proto::Proposal> {
-    let (height, number) = (state.height, request.number);
+    let height = state.height;
+    let number = request.number;
     let mut info = proposals::proposal(state, number).ok_or_else(|| {
         let remedy = "The chain keeps only open and recently ended proposals; see `taonet governance list`.";
         ApiError::not_found(format!("there is no proposal {number}"), remedy)

@@ -38,7 +38,8 @@ pub(super) fn team(context: &Context, request: &proto::GetTeamRequest) -> Result
     guests.retain(|account, _| peers.contains(account));
     if let Ok(port @ 1..) = u16::try_from(request.p2p_port) {
         let host = CLIENT.try_with(|ip| *ip).ok().flatten().unwrap_or(Ipv4Addr::LOCALHOST.into()).to_string();
-        let (account, place) = (convert::account(&request.account)?, (host, port));
+        let account = convert::account(&request.account)?;
+        let place = (host, port);
         if peers.contains(&account) && guests.insert(account, place.clone()) != Some(place) {
             context.team.note(&guests);
         }

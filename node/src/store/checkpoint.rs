@@ -105,7 +105,8 @@ impl Checkpoints {
     /// Saves the current database as a checkpoint. An existing checkpoint with the same name is replaced.
     pub(crate) fn make(&self, view: &View<'_>, info: &CheckpointInfo) -> Result<(), Error> {
         let dir = self.0.join(&info.name);
-        let (unfinished, old) = (self.0.join(format!(".{}", info.name)), with_suffix(&dir, OLD));
+        let unfinished = self.0.join(format!(".{}", info.name));
+        let old = with_suffix(&dir, OLD);
         let io = |error: io::Error| Error::storage(&dir, error);
         remove(&unfinished)?;
         fs::create_dir_all(&unfinished).map_err(io)?;

@@ -151,7 +151,8 @@ pub(super) struct Pruned(Vec<Range<u64>>);
 
 impl Pruned {
     pub(super) fn add(&mut self, mut new: Range<u64>) {
-        let (start, end) = (new.start, new.end);
+        let start = new.start;
+        let end = new.end;
         for old in self.0.extract_if(.., |old| old.start <= end && start <= old.end) {
             new = new.start.min(old.start)..new.end.max(old.end);
         }

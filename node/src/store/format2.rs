@@ -72,7 +72,8 @@ pub(super) fn migrate(dir: &Path, genesis: &Genesis) -> Result<(), Error> {
     let own = Old::open(dir, &lock)?;
     open::check_genesis(&own.database, &genesis.hash())?;
     let ahead = own.furthest_neighbour(network, &lock)?;
-    let (fresh, kept) = (with_suffix(dir, ".new"), with_suffix(dir, KEPT));
+    let fresh = with_suffix(dir, ".new");
+    let kept = with_suffix(dir, KEPT);
     let height = ahead.as_ref().unwrap_or(&own).head.height;
     own.convert(ahead.as_ref(), &fresh, &lock)?;
     if height == 0 {
@@ -183,7 +184,8 @@ impl Old {
     fn write(&self, ahead: Option<&Old>, new: &mut Writer) -> Result<(), Error> {
         let last = ahead.unwrap_or(self);
         if let Some(ahead) = ahead {
-            let (from, to) = (self.head.height + 1, ahead.head.height);
+            let from = self.head.height + 1;
+            let to = ahead.head.height;
             tracing::info!("taking the blocks {from} to {to} from {}", ahead.database.dir.display());
         }
         [self].into_iter().chain(ahead).try_for_each(|old| old.write_blocks(new))?;
@@ -200,8 +202,8 @@ impl Old {
             }
         }
         // These entries are not votes; they say whether the node may vote (rule 4).
-        let (kept, mut sequence) =
-            ([WalEntry::Observing, WalEntry::Joined].map(|entry| encode(&entry)), 0u64);
+        let kept = [WalEntry::Observing, WalEntry::Joined].map(|entry| encode(&entry));
+        let mut sequence = 0u64;
         for entry in self.entries(Column::Log)? {
             let (_, value) = entry?;
             if kept.iter().any(|kept| *kept == *value) {

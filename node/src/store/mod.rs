@@ -154,7 +154,8 @@ impl RocksStore {
         let head = database.get(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
         let next = database.entries::<WalEntry>(Column::Log)?.len() as u64;
-        let (database, free_mib) = (Arc::new(database), DEFAULT_FREE_MIB);
+        let database = Arc::new(database);
+        let free_mib = DEFAULT_FREE_MIB;
         Ok(RocksStore {
             database,
             history,
@@ -241,7 +242,8 @@ impl RocksStore {
             }
         }
         group.blocks += 1;
-        (self.head, self.next) = (head, log.len() as u64);
+        self.head = head;
+        self.next = log.len() as u64;
         self.votes.clear();
         if group.blocks >= self.group_size || group.batch.size_in_bytes() >= MAX_GROUP_BYTES {
             return self.write(group);
@@ -269,7 +271,8 @@ impl RocksStore {
 
     /// Writes the votes that are not written yet, and then `last`.
     fn write_wal(&mut self, last: Option<&WalEntry>) -> Result<(), Error> {
-        let (column, mut batch) = (self.database.column(Column::Log)?, WriteBatch::default());
+        let column = self.database.column(Column::Log)?;
+        let mut batch = WriteBatch::default();
         for record in self.votes.iter().chain(last) {
             batch.put_cf(column, self.next.to_be_bytes(), encode(record));
             self.next += 1;

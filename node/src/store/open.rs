@@ -169,7 +169,8 @@ pub(crate) fn writer(dir: &Path) -> String {
 }
 
 pub(super) fn check_genesis(database: &Database, expected: &Hash) -> Result<(), Error> {
-    let (dir, expected) = (database.dir.clone(), *expected);
+    let dir = database.dir.clone();
+    let expected = *expected;
     match database.get(Column::Meta, meta::GENESIS)? {
         Some(found) if found == expected => Ok(()),
         Some(found) => Err(Error::OtherNetwork { dir, found, expected }),
@@ -181,7 +182,8 @@ pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<Lock>) -> Result<Da
     if create {
         empty::copy_to(dir).map_err(|error| Error::storage(dir, error))?;
     }
-    let (cache, pruned) = (Cache::new_lru_cache(CACHE_BYTES), Arc::default());
+    let cache = Cache::new_lru_cache(CACHE_BYTES);
+    let pruned = Arc::default();
     let columns = Column::all()
         .map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache, &pruned)));
     let db =
@@ -261,9 +263,10 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
         options.set_target_file_size_base(INDEX_LEVEL_BYTES / 2);
         let pruned = Arc::clone(pruned);
         options.set_compaction_filter("pruned", move |_, _, value| {
-            match pruned.lock().is_ok_and(|pruned| pruned.has_block_of(value)) {
-                true => CompactionDecision::Remove,
-                false => CompactionDecision::Keep,
+            if pruned.lock().is_ok_and(|pruned| pruned.has_block_of(value)) {
+                CompactionDecision::Remove
+            } else {
+                CompactionDecision::Keep
             }
         });
     }

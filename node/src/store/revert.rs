@@ -45,7 +45,8 @@ pub(crate) struct Difference {
 impl RocksStore {
     /// Computes the writes of a revert. Changes nothing, so the node can continue after an error.
     pub(crate) fn difference(&self, revert: &Revert) -> Result<Difference, Error> {
-        let (database, Saved { database: saved, head, .. }) = (self.flushed(), &revert.checkpoint);
+        let database = self.flushed();
+        let Saved { database: saved, head, .. } = &revert.checkpoint;
         self.require_space()?;
         let mut batch = WriteBatch::default();
         for column in Column::of_blocks() {
@@ -74,7 +75,8 @@ impl RocksStore {
         branch: u32,
         log: &[WalEntry],
     ) -> Result<Difference, Error> {
-        let (database, mut batch) = (self.flushed(), WriteBatch::default());
+        let database = self.flushed();
+        let mut batch = WriteBatch::default();
         self.require_space()?;
         for column in Column::of_blocks() {
             batch.delete_range_cf(database.column(column)?, &[][..], &END[..]);
@@ -115,14 +117,17 @@ impl RocksStore {
         self.snapshot.take();
         *self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner) = pruned;
         self.database.write(batch)?;
-        (self.head, self.next, self.cache) = (head, logged, TableCache::new());
+        self.head = head;
+        self.next = logged;
+        self.cache = TableCache::new();
         self.votes.clear();
         self.database.fsync_wal()
     }
 
     /// Adds the writes to `batch` that make a column equal to that of the checkpoint.
     fn compare(&self, column: Column, checkpoint: &Saved, batch: &mut WriteBatch) -> Result<(), Error> {
-        let (database, Saved { database: saved, head, .. }) = (&self.database, checkpoint);
+        let database = &self.database;
+        let Saved { database: saved, head, .. } = checkpoint;
         let skips = column.is_by_height() && database.get::<u64>(Column::Heights, &head.id.0)?.is_some();
         let after_head = head.height.saturating_add(1).to_be_bytes();
         let pruned: Pruned = database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();

@@ -84,7 +84,8 @@ impl Saved {
     /// # Errors
     /// Fails if the database is damaged, has another format, or is too large for a state file.
     pub fn of_database(dir: &Path) -> Result<Saved, Error> {
-        let (database, mut entries) = (open_source(dir)?, Vec::new());
+        let database = open_source(dir)?;
+        let mut entries = Vec::new();
         for_each_entry(&database, |place, key, value| {
             entries.push(place);
             put(&mut entries, key);
@@ -98,7 +99,8 @@ impl Saved {
     /// If the new node's key `may_have_signed` at the next height, the node rejoins as if it had lost its log.
     #[doc(hidden)]
     pub fn copy_database(from: &Path, to: &Path, may_have_signed: bool) -> Result<u64, Error> {
-        let (source, mut new) = (open_source(from)?, NewDatabase::create(to)?);
+        let source = open_source(from)?;
+        let mut new = NewDatabase::create(to)?;
         for_each_entry(&source, |place, key, value| new.put(COLUMNS[usize::from(place)], key, value))?;
         let head = source.get::<Head>(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| source.corrupt(Column::Meta, "the last block is missing"))?;
@@ -179,8 +181,9 @@ impl Saved {
             return Err(newer());
         }
         let description = take(&mut rest).and_then(|text| String::from_utf8(text.to_vec()).ok());
-        let (description, start, end) =
-            (description.ok_or_else(damaged)?, body.len() - rest.len(), body.len());
+        let description = description.ok_or_else(damaged)?;
+        let start = body.len() - rest.len();
+        let end = body.len();
         let format = meta_value(rest, meta::FORMAT).and_then(|format| u32::try_from_slice(format).ok());
         if format.ok_or_else(damaged)? > FORMAT {
             return Err(newer());
@@ -198,7 +201,8 @@ impl Saved {
     /// # Errors
     /// Fails if the database cannot be written.
     pub fn restore(&self, dir: &Path) -> Result<(), Error> {
-        let (mut rest, mut new) = (&self.entries[..], NewDatabase::create(dir)?);
+        let mut rest = &self.entries[..];
+        let mut new = NewDatabase::create(dir)?;
         while let Some((column, key, value)) = entry(&mut rest) {
             new.put(column, key, value)?;
         }
@@ -304,11 +308,13 @@ mod tests {
     #[test]
     fn a_chain_that_is_too_large_for_a_state_file_is_copied() {
         let folder = tempfile::tempdir().expect("a folder");
-        let (from, to) = (folder.path().join("from"), folder.path().join("to"));
+        let from = folder.path().join("from");
+        let to = folder.path().join("to");
         let database =
             crate::store::open::open(&from, &Genesis::dev(DevOptions::default()), crate::store::Syncs::On)
                 .expect("created");
-        let (value, last) = (vec![7_u8; 16 << 20], MAX_STATE_FILE_BYTES >> 24);
+        let value = vec![7_u8; 16 << 20];
+        let last = MAX_STATE_FILE_BYTES >> 24;
         for height in 0..=last {
             database.put(Column::Undo, &height.to_be_bytes(), &value).expect("written");
         }

@@ -438,7 +438,8 @@ mod tests {
     #[test]
     fn the_requests_of_all_connections_of_an_address_count() {
         let limiter = ConnectionLimiter::new(LIMITS);
-        let (one, two) = (admit(&limiter, "192.0.2.1", 1), admit(&limiter, "192.0.2.1", 1));
+        let one = admit(&limiter, "192.0.2.1", 1);
+        let two = admit(&limiter, "192.0.2.1", 1);
         let mut permits: Vec<RequestPermit> = (0..100).map_while(|_| one[0].begin_request()).collect();
         assert_eq!(permits.len(), LIMITS.requests_per_address);
         assert!(two[0].begin_request().is_none());
@@ -470,7 +471,8 @@ mod tests {
     #[test]
     fn an_answer_counts_until_it_has_been_sent() {
         let limiter = ConnectionLimiter::new(LIMITS);
-        let (local, remote) = (admit(&limiter, "::1", 1), admit(&limiter, "192.0.2.1", 1));
+        let local = admit(&limiter, "::1", 1);
+        let remote = admit(&limiter, "192.0.2.1", 1);
         let first = remote[0].count_bytes(Bytes::from_static(&[7; 10])).expect("the share has room");
         assert_eq!(&first[..], [7; 10]);
         assert!(

@@ -64,7 +64,8 @@ pub fn split_among_members(
     hotkeys: &[(Earned, bool)],
 ) -> Vec<Dividends> {
     let part = |(Earned { dividend, stake }, is_member): &(Earned, bool)| {
-        let (dividend, alpha) = (U96F32::from_int(*dividend), U96F32::from_int(stake.alpha.units()));
+        let dividend = U96F32::from_int(*dividend);
+        let alpha = U96F32::from_int(stake.alpha.units());
         let all = alpha.add(U96F32::from_int(stake.root.units()).mul(tao_weight));
         let alpha = if all == U96F32::ZERO { dividend } else { dividend.mul(alpha.div(all)) };
         Dividends { alpha, root: if *is_member { dividend.sub(alpha) } else { U96F32::ZERO } }
@@ -75,8 +76,10 @@ pub fn split_among_members(
 /// Divides `validator` in proportion to the alpha parts, and `root` in proportion to the root parts.
 fn by_parts(validator: Alpha, root: Alpha, parts: &[Dividends]) -> Vec<Dividends> {
     let total = |part: fn(&Dividends) -> U96F32| parts.iter().map(part).fold(U96F32::ZERO, U96F32::add);
-    let (all_alpha, all_root) = (total(|part| part.alpha), total(|part| part.root));
-    let (validator, root) = (U96F32::from_int(validator.units()), U96F32::from_int(root.units()));
+    let all_alpha = total(|part| part.alpha);
+    let all_root = total(|part| part.root);
+    let validator = U96F32::from_int(validator.units());
+    let root = U96F32::from_int(root.units());
     parts
         .iter()
         .map(|part| Dividends {
@@ -196,7 +199,9 @@ fn share_and_take(
         .collect();
     let total = contributions.iter().fold(U96F32::from_int(own), |sum, &part| sum.add(part));
     let dividend = U96F32::from_int(dividend);
-    let (mut left, mut taken, mut payout) = (dividend, U96F32::ZERO, SharedDividend::default());
+    let mut left = dividend;
+    let mut taken = U96F32::ZERO;
+    let mut payout = SharedDividend::default();
     for (parent, contribution) in parents.iter().zip(contributions) {
         let share = dividend.mul(contribution.div(total));
         left = left.sub(share);

@@ -97,14 +97,18 @@ fn ln(x: I32F32) -> Option<I32F32> {
 /// The raw binary logarithm of a number from 1 on. Each squaring of a number between 1 and 2 yields one more bit.
 fn log2(mut x: I32F32) -> i64 {
     let halved = |x: I32F32| I32F32::from_bits(x.to_bits() - x.to_bits() / 2);
-    let (two, mut logarithm) = (I32F32::from_int(2), 0);
+    let two = I32F32::from_int(2);
+    let mut logarithm = 0;
     while x >= two {
-        (x, logarithm) = (halved(x), logarithm + 1);
+        x = halved(x);
+        logarithm = logarithm + 1;
     }
     for _ in 0..I32F32::FRACTION_BITS {
-        (x, logarithm) = (x.mul(x), logarithm * 2);
+        x = x.mul(x);
+        logarithm = logarithm * 2;
         if x >= two {
-            (x, logarithm) = (halved(x), logarithm + 1);
+            x = halved(x);
+            logarithm = logarithm + 1;
         }
     }
     logarithm
@@ -116,7 +120,8 @@ fn exp(x: I32F32) -> Option<I32F32> {
         return Some(crate::yuma::exp::exp(x));
     }
     let size = x.to_bits().checked_abs()?;
-    let (mut term, mut total) = (size, size.checked_add(I32F32::ONE.to_bits())?);
+    let mut term = size;
+    let mut total = size.checked_add(I32F32::ONE.to_bits())?;
     for divisor in 2..i64::from(I32F32::FRACTION_BITS) {
         let product = (i128::from(term) * i128::from(size)) >> I32F32::FRACTION_BITS;
         term = i64::try_from(product).ok()? / divisor;

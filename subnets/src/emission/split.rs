@@ -100,7 +100,8 @@ impl Split {
     }
 
     fn check_destroying(&self, destroyed: u64, root_baseline: U96F32) -> Result<(), SplitError> {
-        let (third, half) = (part_of_whole(33, 100), part_of_whole(50, 100));
+        let third = part_of_whole(33, 100);
+        let half = part_of_whole(50, 100);
         let limits = [
             (destroyed <= third, SplitError::TooMuchDestroyed),
             (self.owner <= third, SplitError::TooMuchForOwner),
@@ -156,7 +157,8 @@ fn fraction(part: u64) -> U96F32 {
 /// ```
 pub fn apportion(budget: u64, shares: &[u128]) -> Vec<u64> {
     let total: U256 = shares.iter().map(|share| U256::from(*share)).sum();
-    let (mut running, mut given) = (U256::ZERO, 0);
+    let mut running = U256::ZERO;
+    let mut given = 0;
     let amount = |share: &u128| {
         if *share == 0 {
             return 0;

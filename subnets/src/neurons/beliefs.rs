@@ -95,11 +95,13 @@ impl Belief {
         weights.sort_by_key(|(_, weight)| Reverse(*weight));
         weights.truncate(MAX_GUESSES);
         let mut total: u128 = weights.iter().map(|(_, weight)| weight).sum();
-        let (mut shares, mut left) = (BTreeMap::new(), WHOLE);
+        let mut shares = BTreeMap::new();
+        let mut left = WHOLE;
         // The largest weight comes last, and receives the rounding remainder.
         for (guess, weight) in weights.into_iter().rev() {
             let share = (weight * u128::from(left) / total) as u64;
-            (total, left) = (total - weight, left - share);
+            total = total - weight;
+            left = left - share;
             if share > 0 {
                 shares.insert(guess.to_owned(), share);
             }
@@ -257,7 +259,9 @@ impl Judge {
     }
 
     fn verdict(&self, beliefs: &[Belief]) -> Verdict {
-        let (mut loss, mut baseline, mut right) = (0, 0, 0);
+        let mut loss = 0;
+        let mut baseline = 0;
+        let mut right = 0;
         for (index, at) in self.asked.iter().enumerate() {
             let (Example { truth, .. }, baseline_loss) = &self.test_set[*at];
             let belief = beliefs.get(index);

@@ -311,7 +311,8 @@ impl FromStr for Policy<String> {
     fn from_str(text: &str) -> Result<Policy<String>, Error> {
         const KNOWN: &str = "honest, noisy, copier, cabal:NAME,NAME, self, lazy:TEMPOS, late:EPOCHS, \
             withhold:PERCENT, pays:ROUNDS, offline:FROM..UNTIL";
-        let (mut policy, mut report) = (Policy::default(), None);
+        let mut policy = Policy::default();
+        let mut report = None;
         for part in parts(text) {
             match part.name {
                 "lazy" => part.set(&mut policy.lazy, part.number(), "lazy:3")?,
@@ -436,9 +437,10 @@ impl FromStr for TraderPolicy {
         let read = || {
             let (tao, when) = text.trim().strip_prefix("whale:")?.split_once('@')?;
             let rao = tao.trim().parse::<Tao>().ok()?.units();
-            let Range { start, end } = match when.contains("..") {
-                true => read_range(when)?,
-                false => values::count::<u64>(when).ok()?..u64::MAX,
+            let Range { start, end } = if when.contains("..") {
+                read_range(when)?
+            } else {
+                values::count::<u64>(when).ok()?..u64::MAX
             };
             Some(TraderPolicy { rao, buys_at: start, sells_at: (end != u64::MAX).then_some(end) })
         };

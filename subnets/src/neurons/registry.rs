@@ -155,7 +155,8 @@ impl<T: Task + 'static> TaskRegistry<T> {
     /// A task with this judge.
     pub fn new<V: Validator<T> + Clone + Send + 'static>(judge: V) -> TaskRegistry<T> {
         let judge = Box::new(Typed::<T, V>(judge, PhantomData));
-        let (judges, methods) = (BTreeMap::new(), BTreeMap::new());
+        let judges = BTreeMap::new();
+        let methods = BTreeMap::new();
         TaskRegistry(
             AnyTask { name: T::NAME, judge, judges, methods, default_method: String::new() },
             PhantomData,

@@ -397,12 +397,16 @@ fn two_opt_pass(distances: &Distances, tour: &mut [usize]) -> bool {
     let count = tour.len();
     for first in 0..count.saturating_sub(2) {
         let to_a = distances.row(tour[first]);
-        let (mut to_b, mut first_leg) = (distances.row(tour[first + 1]), to_a(tour[first + 1]));
+        let mut to_b = distances.row(tour[first + 1]);
+        let mut first_leg = to_a(tour[first + 1]);
         for second in first + 2..count {
-            let (c, d) = (tour[second], *tour.get(second + 1).unwrap_or(&tour[0]));
+            let c = tour[second];
+            let d = *tour.get(second + 1).unwrap_or(&tour[0]);
             if to_a(c) + to_b(d) < first_leg + distances.get(c, d).cast_signed() {
                 tour[first + 1..=second].reverse();
-                (to_b, first_leg, changed) = (distances.row(c), to_a(c), true);
+                to_b = distances.row(c);
+                first_leg = to_a(c);
+                changed = true;
             }
         }
     }
@@ -428,18 +432,25 @@ fn move_first_piece(distances: &Distances, tour: &mut Vec<usize>, length: usize)
     let (&[head, ..], &[.., tail]) = (piece, piece) else { return false };
     let (&[after, ..], &[.., before]) = (rest, rest) else { return false };
 
-    let (to_head, to_tail) = (distances.row(head), distances.row(tail));
+    let to_head = distances.row(head);
+    let to_tail = distances.row(tail);
     // A new position must cost less than the piece costs where it is. Of equal positions, the first wins.
     let mut lowest = to_head(before) + to_tail(after) - distances.get(before, after).cast_signed();
     let mut best = None;
-    let (mut from, mut from_head, mut from_tail) = (after, to_head(after), to_tail(after));
+    let mut from = after;
+    let mut from_head = to_head(after);
+    let mut from_tail = to_tail(after);
     for (at, &to) in rest[1..].iter().enumerate() {
-        let (forward, backward) = (from_head + to_tail(to), from_tail + to_head(to));
+        let forward = from_head + to_tail(to);
+        let backward = from_tail + to_head(to);
         let cost = forward.min(backward) - distances.get(from, to).cast_signed();
         if cost < lowest {
-            (lowest, best) = (cost, Some((at, backward < forward)));
+            lowest = cost;
+            best = Some((at, backward < forward));
         }
-        (from, from_head, from_tail) = (to, to_head(to), to_tail(to));
+        from = to;
+        from_head = to_head(to);
+        from_tail = to_tail(to);
     }
     let Some((at, reversed)) = best else { return false };
 

@@ -242,7 +242,9 @@ where
             ValidatorEvent::Committed(view) if self.policy.is_offline(view.height) => return,
             ValidatorEvent::Committed(view) => {
                 if view.height < self.view.height {
-                    (self.next_round_at, self.retry_at, self.weights_set_at) = (0, 0, None);
+                    self.next_round_at = 0;
+                    self.retry_at = 0;
+                    self.weights_set_at = None;
                     self.delayed.clear();
                 }
                 self.ratings.retain(view.neurons.iter().map(|neuron| (neuron.uid, neuron.registered_at)));
@@ -297,7 +299,8 @@ where
     }
 
     fn set_weights(&mut self, out: &mut Vec<ValidatorAction<T::Challenge>>) {
-        let (view, window) = (&self.view, self.view.window(&self.policy));
+        let view = &self.view;
+        let window = self.view.window(&self.policy);
         let needed = self.weights_set_at.is_none_or(|last| view.height >= window && last < window)
             || self.must_copy_again(window);
         let allowed = view.permitted.is_some() && view.height >= view.weights_from.max(self.retry_at);

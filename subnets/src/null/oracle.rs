@@ -24,7 +24,8 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, budgets: Budgets) 
     // N2
     let weight = |j: usize| {
         let i = leader?;
-        let (ballot, registered) = (&ballots[i], neurons[j].registered_at);
+        let ballot = &ballots[i];
+        let registered = neurons[j].registered_at;
         let (_, weight) = ballot.weights.iter().find(|(uid, _)| usize::from(*uid) == j)?;
         let is_hidden =
             params.commit_reveal && ballot.oldest_commit.is_some_and(|commit| registered > commit);
@@ -37,11 +38,13 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, budgets: Budgets) 
     }
 
     // N3 and N4
-    let (for_miners, for_stake) = match stake.iter().any(|&stake| stake > I64F64::ZERO) {
-        true => (budgets.miners, budgets.validators + budgets.root),
-        false => (budgets.miners + budgets.validators, 0),
+    let (for_miners, for_stake) = if stake.iter().any(|&stake| stake > I64F64::ZERO) {
+        (budgets.miners, budgets.validators + budgets.root)
+    } else {
+        (budgets.miners + budgets.validators, 0)
     };
-    let (mined, validated) = (divide(for_miners, &weights), divide(for_stake, &stake));
+    let mined = divide(for_miners, &weights);
+    let validated = divide(for_stake, &stake);
 
     // N5
     let cutoff = (u64::from(params.activity_cutoff_factor) * u64::from(params.tempo) / 1_000).max(1);

@@ -88,13 +88,16 @@ impl Power {
             return Ok(0);
         }
         let inverse = exp_negative(exponent);
-        let (least, most) = (inverse.saturating_sub(error_bound()), inverse + error_bound());
+        let least = inverse.saturating_sub(error_bound());
+        let most = inverse + error_bound();
         let scale = Uint::<BITS, LIMBS>::from(SCALE);
-        let (low, high) = match grows {
-            true => ((scale << fraction(BITS)) / most, (scale << fraction(BITS)) / least),
-            false => ((scale * least) >> fraction(BITS), (scale * most) >> fraction(BITS)),
+        let (low, high) = if grows {
+            ((scale << fraction(BITS)) / most, (scale << fraction(BITS)) / least)
+        } else {
+            ((scale * least) >> fraction(BITS), (scale * most) >> fraction(BITS))
         };
-        let (low, high) = (low.saturating_to(), high.saturating_to());
+        let low = low.saturating_to();
+        let high = high.saturating_to();
         if low == high { Ok(low) } else { Err(high) }
     }
 
@@ -105,7 +108,8 @@ impl Power {
     /// if there are integers `g` and `h` with `a = g^q`, `n = g^p`, `b = h^q` and `d = h^p`.
     fn is_exactly(&self, candidate: u64) -> bool {
         let common = gcd(candidate.into(), SCALE.into());
-        let (n, d) = (u128::from(candidate) / common, u128::from(SCALE) / common);
+        let n = u128::from(candidate) / common;
+        let d = u128::from(SCALE) / common;
         let matches = |x: u128, y: u128| {
             exact_root(x, self.q).is_some_and(|root| checked_power(root, self.p) == Some(y))
         };
@@ -149,7 +153,9 @@ fn ln_ratio<const BITS: usize, const LIMBS: usize>(large: u128, small: u128) -> 
     let mut twos = (small.leading_zeros() - large.leading_zeros()) as usize;
     let scaled = |twos: usize| Uint::<BITS, LIMBS>::from(small) << twos;
     // Keep m between 0.7 and 1.4, where each term of the series adds five bits of precision.
-    let (five, seven, ten) = (Uint::from(5), Uint::from(7), Uint::from(10));
+    let five = Uint::from(5);
+    let seven = Uint::from(7);
+    let ten = Uint::from(10);
     if large_wide * five > scaled(twos) * seven {
         twos += 1;
     } else if large_wide * ten < scaled(twos) * seven {
@@ -158,9 +164,10 @@ fn ln_ratio<const BITS: usize, const LIMBS: usize>(large: u128, small: u128) -> 
     let scaled = scaled(twos);
     let quotient = |difference: Uint<BITS, LIMBS>| (difference << fraction(BITS)) / (large_wide + scaled);
     let twos_part = if twos == 0 { Uint::ZERO } else { ln_two() * Uint::from(twos) };
-    match large_wide >= scaled {
-        true => twos_part + twice_atanh(quotient(large_wide - scaled)),
-        false => twos_part - twice_atanh(quotient(scaled - large_wide)),
+    if large_wide >= scaled {
+        twos_part + twice_atanh(quotient(large_wide - scaled))
+    } else {
+        twos_part - twice_atanh(quotient(scaled - large_wide))
     }
 }
 
@@ -172,7 +179,9 @@ fn ln_two<const BITS: usize, const LIMBS: usize>() -> Uint<BITS, LIMBS> {
 /// Sums `2 * (z + z^3/3 + z^5/5 + ...)` until a term rounds to zero. `z` must be at most 1/3.
 fn twice_atanh<const BITS: usize, const LIMBS: usize>(z: Uint<BITS, LIMBS>) -> Uint<BITS, LIMBS> {
     let square = multiply(z, z);
-    let (mut power, mut sum, mut odd) = (z, z, 1u64);
+    let mut power = z;
+    let mut sum = z;
+    let mut odd = 1u64;
     while !power.is_zero() {
         power = multiply(power, square);
         odd += 2;
@@ -186,7 +195,9 @@ fn twice_atanh<const BITS: usize, const LIMBS: usize>(z: Uint<BITS, LIMBS>) -> U
 fn exp_negative<const BITS: usize, const LIMBS: usize>(x: Uint<BITS, LIMBS>) -> Uint<BITS, LIMBS> {
     let squarings = x.bit_len().saturating_sub(fraction(BITS) - 8);
     let small = x >> squarings;
-    let (mut term, mut sum, mut index) = (one(), one(), 0u64);
+    let mut term = one();
+    let mut sum = one();
+    let mut index = 0u64;
     while !term.is_zero() {
         index += 1;
         term = multiply(term, small) / Uint::from(index);
@@ -205,7 +216,8 @@ fn gcd(mut x: u128, mut y: u128) -> u128 {
 
 /// The `degree`-th root of `x`, if that root is an integer. `x` must be at least 1.
 fn exact_root(x: u128, degree: u64) -> Option<u128> {
-    let (mut low, mut high) = (1u128, x);
+    let mut low = 1u128;
+    let mut high = x;
     while low < high {
         let middle = low + (high - low) / 2;
         match checked_power(middle, degree) {

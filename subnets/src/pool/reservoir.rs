@@ -22,7 +22,8 @@ pub struct Reservoir {
 impl Reservoir {
     /// Adds new liquidity, and moves into `pool` what fits. Returns the amounts that entered the pool.
     pub fn inject(&mut self, pool: &mut Pool, tao: Tao, alpha: Alpha) -> (Tao, Alpha) {
-        let (tao, alpha) = (self.tao.saturating_add(tao), self.alpha.saturating_add(alpha));
+        let tao = self.tao.saturating_add(tao);
+        let alpha = self.alpha.saturating_add(alpha);
         let mut choices = [(tao, alpha), (Tao::ZERO, alpha), (tao, Alpha::ZERO)].into_iter();
         let nothing = (Tao::ZERO, Alpha::ZERO);
         let is_idle = (tao, alpha) == nothing;

@@ -55,7 +55,8 @@ impl IntervalRule {
     /// `alpha * value + (1 - alpha) * value * (registrations + target) / (2 * target)`,
     /// clamped to `bounds`. If the target is 0, `value` is only clamped. All products are floored.
     fn adjust(&self, value: u64, registrations: u32, bounds: &RangeInclusive<u64>) -> u64 {
-        let (value, target) = (u128::from(value), u128::from(self.target));
+        let value = u128::from(value);
+        let target = u128::from(self.target);
         // No overflow: the result is at most 2^64 * 2^18 * 2^18.
         let scaled = (value * (u128::from(registrations) + target)) << FRACTION_BITS;
         let moved = scaled.checked_div(2 * target).unwrap_or(value << FRACTION_BITS);
@@ -146,7 +147,8 @@ mod tests {
         let work = Work::new(&[1; 32], &[2; 32]);
         let met = |difficulty| (0..256).filter(|&nonce| meets(&work.seal(nonce), difficulty)).count();
         assert_eq!((met(0), met(1)), (256, 256));
-        let (easy, hard) = (met(4), met(64));
+        let easy = met(4);
+        let hard = met(64);
         assert!(easy > hard && hard < 32, "{easy} and {hard} of 256");
     }
 

@@ -70,7 +70,8 @@ impl<'a> Bonds<'a> {
     /// Relative bonds (7.2). The bonds to a miner sum to 1, and each bond follows the validator's `weight * stake`. For
     /// storage, the bonds to a miner are scaled so that the largest is 1.
     fn relative(&mut self, bonds: &mut Rows, part: &Part, trace: &mut dyn Trace) {
-        let (old, columns) = (&self.stored.old(part), part.columns.len());
+        let old = &self.stored.old(part);
+        let columns = part.columns.len();
         if trace.is_enabled() {
             trace.rows(Step::BondsPrevRaw, &matrix(old, I32F32::from_int));
             let mut previous = matrix(old, raw);
@@ -128,7 +129,8 @@ impl<'a> Bonds<'a> {
 /// Turns `new` into `rate * new + (1 - rate) * old`. The resulting rows are sorted by UID and have no zeros. `load`
 /// must overwrite the values of a row with the old bonds, converted to proportions.
 fn average(new: &mut Rows, old: &[Entries<'_>], rate: I32F32, load: impl Fn(&mut SparseRow, Entries<'_>)) {
-    let (keep, mut values) = (I32F32::ONE.sub(rate), Vec::new());
+    let keep = I32F32::ONE.sub(rate);
+    let mut values = Vec::new();
     for (row, &stored) in new.0.iter_mut().zip(old) {
         row.include(stored);
         row.take_values(&mut values);

@@ -142,7 +142,8 @@ impl Histogram {
     /// The bin in which the stake, summed from the highest bin down, reaches `needed`. Appends an empty place to
     /// `votes` for each vote in this bin.
     fn median_bin(&self, mut needed: u64, votes: &mut Vec<Vote>) -> MedianBin {
-        let (Range { min, max }, first) = (self.range, votes.len());
+        let Range { min, max } = self.range;
+        let first = votes.len();
         let (low, width) = match reach(&mut needed, self.stakes.iter().copied().enumerate().rev()) {
             None => (0, 0),
             Some(_) if min == max => (max, 0),

@@ -28,7 +28,8 @@ const LAST_TERM: u64 = 31;
 /// ```
 pub fn exp(x: I32F32) -> I32F32 {
     let a = magnitude(x);
-    let (mut term, mut sum) = (a, ONE + a);
+    let mut term = a;
+    let mut sum = ONE + a;
     for i in 2..=LAST_TERM {
         term = times(term, a) / i;
         sum += term;
@@ -71,7 +72,8 @@ impl Series {
     /// The steps for all numbers whose absolute value is at most that of `largest`.
     pub(super) fn up_to(largest: I32F32) -> Self {
         let a = magnitude(largest);
-        let (mut term, mut series) = (a, Self::default());
+        let mut term = a;
+        let mut series = Self::default();
         for i in 2..=LAST_TERM {
             let dividend = times(term, a);
             term = dividend / i;
@@ -120,7 +122,8 @@ fn sigmoids(
     let invert =
         |x| if target_cfg_f!(target_feature = "avx512dq") { reciprocal_by_newton(x) } else { reciprocal(x) };
     for values in batches {
-        let (mut a, mut sums) = ([0; LANES], [0; LANES]);
+        let mut a = [0; LANES];
+        let mut sums = [0; LANES];
         for k in 0..LANES {
             values[k] = before(values[k]);
             a[k] = magnitude(values[k]);
@@ -180,7 +183,8 @@ struct SmallDivisor {
 
 impl SmallDivisor {
     fn new(i: u64) -> Self {
-        let (shift, quotient) = (32 + (i - 1).ilog2(), (1 << 26) / i as u32);
+        let shift = 32 + (i - 1).ilog2();
+        let quotient = (1 << 26) / i as u32;
         Self { inverse: (1u64 << shift).div_ceil(i) as u32, shift, quotient, multiple: quotient * i as u32 }
     }
 
@@ -224,13 +228,15 @@ fn reciprocal_by_newton(x: u64) -> u64 {
     let mut estimate = 1u64.wrapping_shl(x.leading_zeros());
     let mut error = error_of(estimate);
     for _ in 0..4 {
-        (estimate, error) = (improve(estimate, error), (error * error) >> 32);
+        estimate = improve(estimate, error);
+        error = (error * error) >> 32;
     }
     estimate = improve(estimate, error_of(estimate));
     let mut remainder = estimate.wrapping_mul(x).wrapping_neg();
     for (missing, product) in [(2, x << 1), (1, x)] {
         if remainder >= product {
-            (estimate, remainder) = (estimate.wrapping_add(missing), remainder - product);
+            estimate = estimate.wrapping_add(missing);
+            remainder = remainder - product;
         }
     }
     estimate

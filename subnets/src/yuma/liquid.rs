@@ -72,7 +72,9 @@ impl LiquidAlpha {
         is_traced: bool,
     ) -> Rows {
         let mut traced = if is_traced { bonds.clone() } else { Rows::default() };
-        let (mut weights, mut seen, mut rates) = (Vec::new(), Vec::new(), Vec::new());
+        let mut weights = Vec::new();
+        let mut seen = Vec::new();
+        let mut rates = Vec::new();
         for (i, row) in bonds.0.iter_mut().enumerate() {
             if !row.is_dense() {
                 seen.splice(.., ascending(row.entries()).map(|(_, weight)| weight));
@@ -111,7 +113,8 @@ pub(super) fn reference(previous: &[u16], current: &[I32F32]) -> Vec<I32F32> {
 /// Equals `slope.mul(distance.sub(HALF))` for a distance in `0 ..= 1`, but needs only products of 64 bits.
 #[inline]
 fn exponent(slope: I32F32, distance: I32F32) -> I32F32 {
-    let (slope, x) = (slope.to_bits(), distance.to_bits().wrapping_sub(HALF.to_bits()));
+    let slope = slope.to_bits();
+    let x = distance.to_bits().wrapping_sub(HALF.to_bits());
     I32F32::from_bits(
         (slope >> 32).wrapping_mul(x).wrapping_add(i64::from(slope as u32).wrapping_mul(x) >> 32),
     )

@@ -80,7 +80,8 @@ impl StoredBonds {
         let mut pairs = Row::new();
         for ((row, count), new) in self.rows.iter_mut().zip(&mut self.counts).zip(&new.0) {
             new.store(part.columns.start as u16, &mut pairs);
-            let (end, unread) = (*count + pairs.len(), row.end(part));
+            let end = *count + pairs.len();
+            let unread = row.end(part);
             if end > unread {
                 // The new bonds would overwrite unread old bonds, so those are shifted toward the end. Inserting `end`
                 // entries at least doubles the space for new bonds, so shifts are rare.
@@ -139,7 +140,8 @@ impl<'a> Validators<'a> {
         weights_per_part: usize,
         trace: &mut dyn Trace,
     ) -> (Self, StoredBonds) {
-        let (registrations, is_traced) = (Registrations::new(subnet), trace.is_enabled());
+        let registrations = Registrations::new(subnet);
+        let is_traced = trace.is_enabled();
         let last_epoch = match subnet.last_step_block {
             0 => block.saturating_sub(u64::from(subnet.params.tempo)),
             last => last.saturating_add(1),
@@ -149,7 +151,8 @@ impl<'a> Validators<'a> {
         let weights: usize = permitted.map(|(ballot, _)| ballot.weights.len().min(columns)).sum();
         let count = weights.div_ceil(weights_per_part);
         let mut validators = Self { columns, parts: parts(columns, count), ..Self::default() };
-        let (mut unscaled, mut rows) = (Rows::default(), Vec::new());
+        let mut unscaled = Rows::default();
+        let mut rows = Vec::new();
         for (uid, ballot) in ballots.iter_mut().enumerate() {
             if !voters.permit[uid] && ballot.bonds.is_empty() && !is_traced {
                 continue;

@@ -232,7 +232,8 @@ impl SparseRow {
         if let Some(start) = self.start.filter(|_| self.uids.is_empty()) {
             let mut uid = first + start as u16;
             return zip(stored, &self.values, move |pair, &value| {
-                (*pair, uid) = ((uid, proportion_to_u16(value)), uid.wrapping_add(1));
+                *pair = (uid, proportion_to_u16(value));
+                uid = uid.wrapping_add(1);
             });
         }
         zip3(stored, &self.uids, &self.values, move |_, uid, value| {
@@ -240,7 +241,8 @@ impl SparseRow {
         });
         if fold(&self.uids, &self.uids, false, |has_gap, &uid, _| has_gap | (uid == GAP)) {
             // Equals `retain`, without a branch for each entry.
-            let (pairs, mut count) = (&mut stored[..], 0usize);
+            let pairs = &mut stored[..];
+            let mut count = 0usize;
             for position in 0..pairs.len() {
                 let pair = pairs[position];
                 pairs[count] = pair;
@@ -477,7 +479,8 @@ impl Divisor {
     /// Equals `part.div(divisor)` for `0 <= part <= min(divisor, 1)` and a divisor below 2^30.
     #[inline]
     pub(super) fn share(&self, part: I32F32) -> I32F32 {
-        let (part, divisor) = (part.to_bits() as u64, self.plain.to_bits() as u64);
+        let part = part.to_bits() as u64;
+        let divisor = self.plain.to_bits() as u64;
         let estimate = part.wrapping_mul(self.reciprocal) >> 32;
         let remainder = (part << 32).wrapping_sub(estimate.wrapping_mul(divisor));
         I32F32::from_bits(estimate.wrapping_add(u64::from(remainder as i64 >= divisor as i64)) as i64)

@@ -327,7 +327,8 @@ fn relative_bonds(
     trace: &mut dyn Trace,
 ) -> (Sparse, Vector) {
     let backing = times_rows(weights, active_stake);
-    let (old, target) = (normalized_columns(stored), normalized_columns(&backing));
+    let old = normalized_columns(stored);
+    let target = normalized_columns(&backing);
     let mut bonds = moving_average(params, &old, &target);
     let held = normalized_columns(&bonds.values);
     let dividends = normalized(&times_vector(&held, incentive));

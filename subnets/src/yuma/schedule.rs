@@ -181,7 +181,8 @@ mod tests {
 
     #[test]
     fn under_495_setting_the_tempo_delays_an_epoch_by_at_most_a_block() {
-        let (mut clock, mut ran) = (clock(), Vec::new());
+        let mut clock = clock();
+        let mut ran = Vec::new();
         for block in 1_001..=1_210 {
             clock.limit_wait(block);
             if clock.enter_block(block, &mut 0, 1, true) == EpochDecision::Run {

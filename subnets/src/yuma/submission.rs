@@ -21,7 +21,8 @@ pub const MAX_OPEN_COMMITS: usize = 10;
 /// ```
 pub fn max_upscale(values: &[u16]) -> Vec<u16> {
     let maximum = values.iter().copied().max().unwrap_or(0);
-    let (whole, maximum_fixed) = (I32F32::from_int(u16::MAX), I32F32::from_int(maximum));
+    let whole = I32F32::from_int(u16::MAX);
+    let maximum_fixed = I32F32::from_int(maximum);
     let scaled = |value: &u16| {
         let value = I32F32::from_int(*value);
         // The order of multiplication and division changes the rounding. Multiplying first would overflow for values
@@ -186,7 +187,8 @@ impl WeightsPayload {
     }
 
     fn decode_rest(mut bytes: &[u8], hotkey: Option<[u8; 32]>) -> Option<WeightsPayload> {
-        let (uids, values) = (take_list(&mut bytes)?, take_list(&mut bytes)?);
+        let uids = take_list(&mut bytes)?;
+        let values = take_list(&mut bytes)?;
         let version_key = u64::from_le_bytes(*bytes.first_chunk()?);
         Some(WeightsPayload { hotkey, uids, values, version_key })
     }

@@ -148,8 +148,8 @@ fn boundary(item: &Fields<'_>) -> Outcome<Results> {
 /// TAO and alpha follow the same halving schedule, so both results are compared with the recorded field `emission`.
 fn block_emission(item: &Fields<'_>) -> Outcome<Results> {
     let issuance = item.get("issuance")?;
-    let (tao, alpha) =
-        (halving::block_emission(Tao::new(issuance)), halving::alpha_emission(Alpha::new(issuance)));
+    let tao = halving::block_emission(Tao::new(issuance));
+    let alpha = halving::alpha_emission(Alpha::new(issuance));
     Ok(results! { error: None::<String>, emission: tao, emission: alpha })
 }
 
@@ -196,7 +196,8 @@ fn subnet_terms(item: &Fields<'_>) -> Outcome<Results> {
 
 fn moving_price(item: &Fields<'_>) -> Outcome<Results> {
     let averaging = read!(item, Averaging { alpha: "moving_alpha_bits", halving_blocks });
-    let (spot, first) = (item.get("price_bits")?, item.get("first_emission_block")?);
+    let spot = item.get("price_bits")?;
+    let first = item.get("first_emission_block")?;
     let mut price: I96F32 = item.get("moving_price_bits")?;
     let blocks = item.get::<Vec<I96F32>>("after_3_consecutive_blocks_bits")?.len();
     let mut after = Vec::new();
@@ -426,7 +427,8 @@ impl Tables {
         if let Some(owner) = owner {
             self.stake(owner.hotkey, owner.coldkey, owner.cut);
         }
-        let (mut withheld, mut total) = (0, 0);
+        let mut withheld = 0;
+        let mut total = 0;
         for paid in hotkeys {
             let Some(incentive) = paid.incentive else { continue };
             total += incentive;

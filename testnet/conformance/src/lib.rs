@@ -118,7 +118,8 @@ fn read(path: &Path) -> Outcome<Value> {
         return Err("something that is not a regular file".into());
     }
     if about.len() > MAX_FILE_BYTES {
-        let (size, limit) = (about.len().div_ceil(1 << 20), MAX_FILE_BYTES >> 20);
+        let size = about.len().div_ceil(1 << 20);
+        let limit = MAX_FILE_BYTES >> 20;
         return Err(format!("one that is too long: it has {size} MiB, and the limit is {limit} MiB").into());
     }
     Ok(serde_json::from_slice(&fs::read(path)?)?)

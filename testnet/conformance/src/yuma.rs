@@ -130,7 +130,8 @@ fn liquid_alpha(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
 }
 
 fn stake(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
-    let (alpha, tao): (Vec<u64>, Vec<u64>) = (item.get("alpha_stake")?, item.get("tao_stake")?);
+    let alpha: Vec<u64> = item.get("alpha_stake")?;
+    let tao: Vec<u64> = item.get("tao_stake")?;
     let tao_weight = item.get("tao_weight")?;
     let totals: Vec<_> =
         alpha.iter().zip(&tao).map(|(&alpha, &tao)| (version.total_stake)(alpha, tao, tao_weight)).collect();
@@ -156,7 +157,8 @@ fn inherited(item: &Fields<'_>) -> Outcome<Results> {
         };
         base.iter().enumerate().map(|(key, &own)| stake(key, own)).collect()
     };
-    let (alpha, tao) = (inherited(item.get("alpha")?)?, inherited(item.get("tao")?)?);
+    let alpha = inherited(item.get("alpha")?)?;
+    let tao = inherited(item.get("tao")?)?;
     Ok(results! { inherited_alpha: alpha, inherited_tao: tao })
 }
 
@@ -167,8 +169,9 @@ fn split(item: &Fields<'_>) -> Outcome<Results> {
 }
 
 fn commit_hash(item: &Fields<'_>) -> Outcome<Results> {
-    let (hotkey, uids, values): ([u8; 32], Vec<u16>, Vec<u16>) =
-        (item.get("hotkey")?, item.get("uids")?, item.get("values")?);
+    let hotkey: [u8; 32] = item.get("hotkey")?;
+    let uids: Vec<u16> = item.get("uids")?;
+    let values: Vec<u16> = item.get("values")?;
     let commitment = Commitment {
         hotkey: &hotkey,
         storage_index: item.get("storage_index")?,
@@ -203,7 +206,9 @@ fn schedule(item: &Fields<'_>) -> Outcome<Results> {
     item.list("actions", |action| action.get::<u64>("after_block"))?;
     let mut blocks = Vec::new();
     for block in item.list("blocks", |recorded| recorded.get::<u64>("block"))? {
-        let (mut ran, mut deferred, mut epochs_run) = (Vec::new(), Vec::new(), 0);
+        let mut ran = Vec::new();
+        let mut deferred = Vec::new();
+        let mut epochs_run = 0;
         for (netuid, counters) in &mut subnets {
             match counters.enter_block(block, &mut epochs_run, max_epochs, true) {
                 EpochDecision::Run => ran.push(*netuid),
@@ -271,9 +276,11 @@ impl Network {
         }
         self.set(&step["set"])?;
         let recorded = Fields::new(step, &[], false)?;
-        let (params, state) = (Value::Object(self.params.clone()), Value::Object(self.state.clone()));
+        let params = Value::Object(self.params.clone());
+        let state = Value::Object(self.state.clone());
         let state = Fields::new(&state, &[], false)?;
-        let (subnet, mut ballots) = (subnet(&Fields::new(&params, &[], false)?, &state)?, ballots(&state)?);
+        let subnet = subnet(&Fields::new(&params, &[], false)?, &state)?;
+        let mut ballots = ballots(&state)?;
         same_length(subnet.neurons.len(), &[ballots.len()])?;
         version.accept(&ballots).inspect_err(|_| self.is_stale = true)?;
 
@@ -331,7 +338,8 @@ impl Network {
 
 /// Reads the inputs of an epoch that all mechanisms share.
 fn subnet(params: &Fields<'_>, state: &Fields<'_>) -> Outcome<Subnet> {
-    let (alpha_stake, tao_stake): (Vec<u64>, Vec<u64>) = (state.get("alpha_stake")?, state.get("tao_stake")?);
+    let alpha_stake: Vec<u64> = state.get("alpha_stake")?;
+    let tao_stake: Vec<u64> = state.get("tao_stake")?;
     let registered: Vec<u64> = state.get("block_at_registration")?;
     let permits: Vec<u8> = state.get("validator_permit")?;
     let n = alpha_stake.len();
@@ -373,11 +381,12 @@ fn ballots(mechanism: &Fields<'_>) -> Outcome<Vec<Ballot>> {
     let last_update: Vec<u64> = mechanism.get("last_update")?;
     let n = last_update.len();
     let commits = mechanism.get::<Option<Vec<Option<u64>>>>("commit_block")?.unwrap_or_else(|| vec![None; n]);
-    let (weights, bonds): (Vec<Vec<u16>>, Vec<Vec<u16>>) =
-        (mechanism.get("weights")?, mechanism.get("bonds")?);
+    let weights: Vec<Vec<u16>> = mechanism.get("weights")?;
+    let bonds: Vec<Vec<u16>> = mechanism.get("bonds")?;
     same_length(n, &[commits.len(), weights.len(), bonds.len()])?;
     let ballot = |uid: usize| {
-        let (weights, bonds) = (row(&weights[uid])?, row(&bonds[uid])?);
+        let weights = row(&weights[uid])?;
+        let bonds = row(&bonds[uid])?;
         Ok(Ballot { last_update: last_update[uid], oldest_commit: commits[uid], weights, bonds })
     };
     (0..n).map(ballot).collect()
@@ -498,7 +507,8 @@ fn sorted_without_zeros(rows: &Value) -> Outcome<Value> {
 /// Keeps only those entries of the dense matrix `expected` that also exist in the sparse matrix `got`. A file lists the
 /// bond rate of every pair of neurons, but the epoch computes a rate only for pairs with a weight.
 fn pick(expected: &Value, got: &Value) -> Outcome<Value> {
-    let (dense, sparse): (Vec<Vec<i64>>, Vec<Vec<i64>>) = (Recorded::read(expected)?, Recorded::read(got)?);
+    let dense: Vec<Vec<i64>> = Recorded::read(expected)?;
+    let sparse: Vec<Vec<i64>> = Recorded::read(got)?;
     same_length(sparse.len(), &[dense.len()])?;
     let picked = |(dense, sparse): (&Vec<i64>, &Vec<i64>)| {
         let value = |uid: i64| usize::try_from(uid).ok().and_then(|uid| dense.get(uid)).copied();
@@ -514,7 +524,8 @@ fn mechanisms(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
     let mut mechanisms = item.list("mechanisms", ballots)?;
     same_length(subnet.neurons.len(), &Vec::from_iter(mechanisms.iter().map(Vec::len)))?;
     let split: Option<Vec<u16>> = item.get("split")?;
-    let (block, emission) = (item.get("block")?, item.get("emission")?);
+    let block = item.get("block")?;
+    let emission = item.get("emission")?;
     mechanisms.iter().try_for_each(|ballots| version.accept(ballots))?;
     let combined = epochs_with(mechanisms.len(), split.as_deref(), emission, |m, part| {
         (version.epoch)(&[], &subnet, &mut mechanisms[m], block, part, &mut ())

@@ -137,7 +137,8 @@ pub fn sums(
     }
     let trials = question.trials.max(1) as usize;
     let all = (first..cells.len() * trials).step_by(step).len();
-    let (next, done) = (AtomicUsize::new(first), AtomicUsize::new(0));
+    let next = AtomicUsize::new(first);
+    let done = AtomicUsize::new(0);
     let work = || {
         let mut results = Vec::new();
         loop {
@@ -282,10 +283,7 @@ fn cell_text(cabal: u32, kept: u64, color: bool) -> String {
     let mark = if is_safe(cabal, kept) { '*' } else { ' ' };
     let cell = format!("{:>5}{mark}", (kept + 5_000) / 10_000);
     let (red, green) = shades(kept);
-    match color {
-        true => format!("\x1b[48;2;{red};{green};60m\x1b[38;2;255;255;255m{cell}\x1b[0m"),
-        false => cell,
-    }
+    if color { format!("\x1b[48;2;{red};{green};60m\x1b[38;2;255;255;255m{cell}\x1b[0m") } else { cell }
 }
 
 /// The red and green components of a cell's color. A cell is red if honest neurons keep nothing, and green if they keep
@@ -307,7 +305,8 @@ const MARGIN: (usize, usize) = (70, 74);
 /// Draws the results as an SVG document, with one heat map for each kappa.
 pub fn svg(answer: &Answer) -> String {
     let Question { cabals, agreements, trials, epochs, seed, .. } = &answer.question;
-    let (width, height) = (MARGIN.0 + cabals.len() * CELL.0 + 20, MARGIN.1 + agreements.len() * CELL.1 + 30);
+    let width = MARGIN.0 + cabals.len() * CELL.0 + 20;
+    let height = MARGIN.1 + agreements.len() * CELL.1 + 30;
     let mut svg = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{}\" \
          font-family=\"sans-serif\" font-size=\"12\">\n\
@@ -340,7 +339,8 @@ fn map_svg(question: &Question, map: &Map) -> String {
     }
     for (line, (agreement, row)) in question.agreements.iter().zip(&map.kept).enumerate() {
         let y = top + line * CELL.1;
-        let (x, base) = (left - 8, y + CELL.1 - 8);
+        let x = left - 8;
+        let base = y + CELL.1 - 8;
         let _ = writeln!(svg, "<text x=\"{x}\" y=\"{base}\" text-anchor=\"end\">{agreement}%</text>");
         for (column, (&cabal, &kept)) in question.cabals.iter().zip(row).enumerate() {
             svg += &cell_svg(left + column * CELL.0, y, kept, is_safe(cabal, kept));
@@ -352,8 +352,13 @@ fn map_svg(question: &Question, map: &Map) -> String {
 fn cell_svg(x: usize, y: usize, kept: u64, is_safe: bool) -> String {
     let (red, green) = shades(kept);
     let frame = if is_safe { " stroke=\"#000\" stroke-width=\"2\"" } else { "" };
-    let (left, top, width, height) = (x + 1, y + 1, CELL.0 - 3, CELL.1 - 3);
-    let (middle, base, percent) = (x + CELL.0 / 2, y + CELL.1 - 8, (kept + 5_000) / 10_000);
+    let left = x + 1;
+    let top = y + 1;
+    let width = CELL.0 - 3;
+    let height = CELL.1 - 3;
+    let middle = x + CELL.0 / 2;
+    let base = y + CELL.1 - 8;
+    let percent = (kept + 5_000) / 10_000;
     format!(
         "<rect x=\"{left}\" y=\"{top}\" width=\"{width}\" height=\"{height}\" fill=\"rgb({red},{green},60)\"{frame}/>\n\
          <text x=\"{middle}\" y=\"{base}\" fill=\"#fff\" text-anchor=\"middle\">{percent}</text>\n"

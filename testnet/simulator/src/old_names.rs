@@ -35,7 +35,9 @@ pub fn renew(text: &str) -> (String, Vec<Renamed>) {
     let table: Table = text.parse().unwrap_or_default();
     let is_old = |(old, _): &Renamed| table.contains_key(*old) && !table.contains_key("schema");
     let mut found: Vec<Renamed> = TOP_LEVEL.into_iter().filter(is_old).collect();
-    let (mut renewed, mut is_top_level, mut in_string) = (String::new(), true, false);
+    let mut renewed = String::new();
+    let mut is_top_level = true;
+    let mut in_string = false;
     for line in text.split_inclusive('\n') {
         let is_header = !in_string && line.trim_start().starts_with('[');
         is_top_level &= !is_header;

@@ -170,10 +170,7 @@ pub(super) fn add_to(line: Command, commands: &[ChainCommand], words: &[OsString
 fn hide(group: Command, names: &[&str]) -> Command {
     let heading = format!("Some commands (`taonet help {}` lists all)", group.get_name());
     group.subcommand_help_heading(heading).mut_subcommands(|command| {
-        match names.contains(&command.get_name()) {
-            true => command.hide(true),
-            false => command,
-        }
+        if names.contains(&command.get_name()) { command.hide(true) } else { command }
     })
 }
 
@@ -237,16 +234,20 @@ pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error
     (error.kind() == ErrorKind::InvalidSubcommand).then_some(())?;
     let word = error.get(ContextKind::InvalidSubcommand)?.to_string();
     // The usage names the group in which the word stands: `Usage: taonet stake child [OPTIONS] <COMMAND>`.
-    let (usage, mut group, mut path) = (error.get(ContextKind::Usage)?.to_string(), line, String::new());
+    let usage = error.get(ContextKind::Usage)?.to_string();
+    let mut group = line;
+    let mut path = String::new();
     for name in usage.split(' ').skip(2) {
         let Some(inner) = group.find_subcommand(name) else { break };
-        (group, path) = (inner, format!("{path}{name} "));
+        group = inner;
+        path = format!("{path}{name} ");
     }
     let is_top = path.is_empty();
     let own = group.get_subcommands().filter(|one| !(is_top && one.is_hide_set()));
-    let (tips, below) = match is_top {
-        true => (&TIPS[..], Vec::from_iter(line.get_subcommands().flat_map(Command::get_subcommands))),
-        false => (&[][..], Vec::new()),
+    let (tips, below) = if is_top {
+        (&TIPS[..], Vec::from_iter(line.get_subcommands().flat_map(Command::get_subcommands)))
+    } else {
+        (&[][..], Vec::new())
     };
     let known = own.flat_map(spellings).chain(tips.iter().map(|(word, _)| *word));
     let meant = nearest(&word, known.chain(below.into_iter().flat_map(spellings)));
@@ -326,7 +327,8 @@ mod tests {
         let (line, _) = typed("taonet --help");
         let grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.split(' ')).collect();
         let shown = line.get_subcommands().filter(|one| !one.is_hide_set() && one.get_name() != "help");
-        let (mut shown, mut grouped) = (Vec::from_iter(shown.map(Command::get_name)), grouped);
+        let mut shown = Vec::from_iter(shown.map(Command::get_name));
+        let mut grouped = grouped;
         shown.sort_unstable();
         grouped.sort_unstable();
         assert_eq!(shown, grouped, "give each command a group");

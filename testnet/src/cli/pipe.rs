@@ -115,7 +115,8 @@ struct Pipe {
 
 /// Answers requests until the input ends.
 pub(super) fn run(names: &Names) -> Outcome {
-    let (node, follower) = (node::Node::new(names), Follower::default());
+    let node = node::Node::new(names);
+    let follower = Follower::default();
     let mut pipe = Pipe { names: names.clone(), node, sim: None, follower, grammar: None };
     while let Some(line) = read_line()? {
         let request = serde_json::from_slice(&line).map_err(|error| {

@@ -64,7 +64,8 @@ pub(super) async fn rate_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let limit = PUBLIC_RATE_LIMIT.max(trial.habits.blocks * u64::from(INTERVALS));
     let old = trial.parameter("weights_set_rate_limit").await?;
     trial.set_parameter(ParamId::weights_set_rate_limit, limit).await?;
-    let (height, time) = (trial.height, LIMITED.max(trial.habits.time * INTERVALS));
+    let height = trial.height;
+    let time = LIMITED.max(trial.habits.time * INTERVALS);
     // Its usual time for weights must come while the limit holds, whether it counts blocks or seconds.
     trial.gap = time.div_f64(limit as f64);
     trial.block_limit += limit;
@@ -82,13 +83,15 @@ pub(super) async fn rate_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
 /// Whether a line has the raised version, or the error: by its name, in words, or as the chain describes it.
 fn tells_of_the_version(line: &str) -> bool {
     let letters = |text: &str| text.to_lowercase().replace(|one: char| !one.is_alphanumeric(), "");
-    let (line, error) = (letters(line), ApiError::from(OUTDATED));
+    let line = letters(line);
+    let error = ApiError::from(OUTDATED);
     [VERSION.to_string(), error.name, error.sentence].iter().any(|sign| line.contains(&letters(sign)))
 }
 
 /// An unchanged validator cannot have the new version, unless it copies the subnet's. But it must notice.
 pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Stop> {
-    let (old, earlier) = (trial.parameter("weights_version_key").await?, Earlier::now(trial));
+    let old = trial.parameter("weights_version_key").await?;
+    let earlier = Earlier::now(trial);
     trial.set_parameter(ParamId::weights_version_key, VERSION).await?;
     let height = trial.height;
     let report = |trial: &Trial| earlier.new_line(trial, tells_of_the_version);

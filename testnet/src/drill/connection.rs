@@ -54,7 +54,8 @@ pub(super) async fn half_dead(trial: &mut Trial<'_>) -> Result<String, Stop> {
     // This also catches a program that opens a connection only for a moment.
     trial.inject(with_status(LinkStatus::Mute)).await?;
     trial.expect_traffic("it has sent nothing to its node", |seen| seen.hits.muted > 0).await?;
-    let (began, stall) = (Instant::now(), NeuronChange { stall: true, ..with_status(LinkStatus::Open) });
+    let began = Instant::now();
+    let stall = NeuronChange { stall: true, ..with_status(LinkStatus::Open) };
     if let Err(error) = trial.inject(stall).await {
         (trial.traffic().await?.open_connections == 0).then_some(()).ok_or(error)?;
         trial.heal().await?;
@@ -69,7 +70,8 @@ pub(super) async fn half_dead(trial: &mut Trial<'_>) -> Result<String, Stop> {
 pub(super) async fn slow(trial: &mut Trial<'_>) -> Result<String, Stop> {
     // Fast blocks would let its transactions expire, which those of the public network would not. So the blocks of its
     // interval pass at once, just after its weights, and the others slowly.
-    let (usual, interval) = (trial.block_limit, trial.habits.blocks);
+    let usual = trial.block_limit;
+    let interval = trial.habits.blocks;
     trial.sent_after(trial.height).await?;
     let link = Change { latency_ms: Some(LATENCY.as_millis() as u64), ..Change::default() };
     trial.inject(NeuronChange { link, ..NeuronChange::default() }).await?;
@@ -109,9 +111,12 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
     let before = trial.traffic().await?.requests;
     trial.expect_traffic("it has made no request after a restart", |seen| seen.requests > before).await?;
     trial.gap = Duration::from_millis(PUBLIC_SLOT_MS);
-    let (mut counted, mut heights, mut first) = (before, vec![trial.height], None);
+    let mut counted = before;
+    let mut heights = vec![trial.height];
+    let mut first = None;
     for minute in MINUTES {
-        let (starved, most) = (trial.starved(), if first.is_some() { ALLOWED_REQUESTS } else { u64::MAX });
+        let starved = trial.starved();
+        let most = if first.is_some() { ALLOWED_REQUESTS } else { u64::MAX };
         let requests = requests_in_a_minute(trial, counted, most).await?;
         let has_had_processor = trial.starved().saturating_sub(starved) <= MAX_STARVED;
         let earlier =
@@ -130,7 +135,8 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
                 format!("it made {earlier}more than the allowed {ALLOWED_REQUESTS} in its {minute}");
             return Err(too_many(trial, sentence, heights[heights.len() - 2]).await?);
         }
-        (counted, first) = (counted + requests, first.or(Some(requests)));
+        counted = counted + requests;
+        first = first.or(Some(requests));
         heights.push(trial.height);
     }
     let why = "the program often waited for a processor, so it may usually make more requests";
@@ -153,7 +159,8 @@ async fn too_many(trial: &mut Trial<'_>, sentence: String, height: u64) -> Resul
 
 /// The requests beyond `before`. The count ends early when it is over `most`.
 async fn requests_in_a_minute(trial: &mut Trial<'_>, before: u64, most: u64) -> Result<u64, Stop> {
-    let (mut requests, began) = (0, Instant::now());
+    let mut requests = 0;
+    let began = Instant::now();
     while began.elapsed() < WINDOW && requests <= most {
         trial.let_pass("a minute of requests", Duration::from_millis(1)).await?;
         requests = trial.traffic().await?.requests.saturating_sub(before);

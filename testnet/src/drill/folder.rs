@@ -50,7 +50,8 @@ impl Folder {
     pub(super) fn copy(original: &Path, commands: &[String], home: &Path) -> Result<Folder, ApiError> {
         let real = |path: &Path| path.canonicalize().map_err(failed(path));
         fs::create_dir_all(home).map_err(failed(home))?;
-        let (original, home) = (real(original)?, real(home)?);
+        let original = real(original)?;
+        let home = real(home)?;
         let entries = plan(tops(&original, commands), &home)?;
         // No network can have a dot in its name.
         let number = getrandom::u32().map_err(io::Error::other).map_err(failed(&home))?;
@@ -117,14 +118,16 @@ fn tops(folder: &Path, commands: &[String]) -> Vec<PathBuf> {
 
 /// What the copy of these paths has, each folder before its contents. `home` has the networks, and is left out.
 fn plan(mut waiting: Vec<PathBuf>, home: &Path) -> Result<BTreeMap<PathBuf, Entry>, ApiError> {
-    let (mut all, mut bytes) = (BTreeMap::new(), 0);
+    let mut all = BTreeMap::new();
+    let mut bytes = 0;
     let mut shared = BTreeSet::new();
     while let Some(path) = waiting.pop() {
         if all.contains_key(&path) || path == home {
             continue;
         }
         let mut entry = || {
-            let (real, metadata) = (path.canonicalize()?, path.metadata()?);
+            let real = path.canonicalize()?;
+            let metadata = path.metadata()?;
             Ok::<_, io::Error>(if real != path {
                 waiting.push(real.clone());
                 Entry::Link(real)

@@ -72,7 +72,8 @@ async fn publish_dead_axon(trial: &mut Trial<'_>, name: &str) -> Result<StandIn,
     let server = StandIn::listen((Ipv4Addr::LOCALHOST, 0).into(), Manner::HangsUp).await?;
     let neuron = trial.network.neuron(name)?;
     let key = parse_secret(&hotkey_uri(neuron)).map_err(|error| failure(name, error))?;
-    let (ip, port) = (Ipv4Addr::LOCALHOST.to_bits().into(), server.address.port());
+    let ip = Ipv4Addr::LOCALHOST.to_bits().into();
+    let port = server.address.port();
     let axon = AxonInfo { version: 0, ip, port, ip_type: 4, protocol: 4 };
     let call = Call::ServeAxon { netuid: neuron.netuid, axon };
     trial.send(key, call).await.map(|()| server)
@@ -111,7 +112,8 @@ async fn bring_back(trial: &mut Trial<'_>, miners: &[&Miner]) -> Result<(), ApiE
 
 /// The newcomer takes the UID of the best miner, and the control gets a new one.
 pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
-    let (before, netuid) = (Subnet::of(trial).await?, trial.validator().netuid);
+    let before = Subnet::of(trial).await?;
+    let netuid = trial.validator().netuid;
     let mut all = by_pay(trial, &before, before.miners().cloned().collect())?;
     let (old, usual) = all.swap_remove(all.len() - 1);
     let size = trial.client().metagraph(netuid).await?.neurons.len() as u64;
@@ -121,7 +123,8 @@ pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
     end(trial, None)?;
     let mut servers = Vec::new();
     for (name, replaces) in [(NEWCOMER, Some(old.name.clone())), (CONTROL, None)] {
-        let (netuid, program) = (Some(netuid), Some((String::new(), ".".into())));
+        let netuid = Some(netuid);
+        let program = Some((String::new(), ".".into()));
         trial
             .network
             .record
@@ -131,7 +134,8 @@ pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
     for name in [NEWCOMER, CONTROL].into_iter().filter(|_| old.axon.is_some()) {
         servers.push(publish_dead_axon(trial, name).await?);
     }
-    let (subnet, changed) = (Subnet::of(trial).await?, trial.mine(1).await?);
+    let subnet = Subnet::of(trial).await?;
+    let changed = trial.mine(1).await?;
     let control = subnet.named(CONTROL)?.uid;
     let lead = |weights: &Sent| subnet.share(weights, old.uid) - subnet.share(weights, control);
     // Its first weights may have been computed before the change.
@@ -171,7 +175,8 @@ pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
 /// First the least paid miner is silent, and then all are.
 pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let all = answering(trial).await?;
-    let (miner, others) = (&all[0].0, Vec::from_iter(all[1..].iter().map(|(other, _)| other)));
+    let miner = &all[0].0;
+    let others = Vec::from_iter(all[1..].iter().map(|(other, _)| other));
     let server = take_place(trial, miner, Manner::IsSilent).await?;
     let has_met = meets(trial, &server, format!("it had asked the silent {}", miner.name)).await?;
     has_met.then_some(()).ok_or_else(|| never_asks(miner))?;
@@ -210,8 +215,10 @@ pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
 /// The least paid miner sends each kind until weights have counted.
 pub(super) async fn garbage(trial: &mut Trial<'_>) -> Result<String, Stop> {
-    let (miner, mut survived) = (answering(trial).await?.remove(0).0, 0);
-    let (mut height, bad) = (trial.height, Some(miner.uid));
+    let miner = answering(trial).await?.remove(0).0;
+    let mut survived = 0;
+    let mut height = trial.height;
+    let bad = Some(miner.uid);
     for (kind, name) in KINDS.into_iter().enumerate() {
         let server = take_place(trial, &miner, Manner::SendsGarbage(kind)).await?;
         // A validator may stop asking such a miner.
@@ -244,7 +251,8 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
             return Err(ApiError { sentence, ..why }.into());
         }
     };
-    let (_control, subnet) = (publish_dead_axon(trial, CONTROL).await?, Subnet::of(trial).await?);
+    let _control = publish_dead_axon(trial, CONTROL).await?;
+    let subnet = Subnet::of(trial).await?;
     let control = subnet.named(CONTROL)?.uid;
     let lead = |weights: &Sent| subnet.share(weights, miner.uid) - subnet.share(weights, control);
     let has_earned = |weights: &Sent| lead(weights) >= usual / 2.0;
@@ -264,7 +272,8 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
     server.leave().await;
     earn_again(trial, &miner, has_earned).await?;
     // It may save by the clock.
-    let (time, seconds) = (trial.subject.timeout, trial.subject.timeout.as_secs());
+    let time = trial.subject.timeout;
+    let seconds = trial.subject.timeout.as_secs();
     trial.let_pass("the time to save its scores", time).await?;
     let with_restart = lead(&restart_without(trial, &miner).await?.0);
     if with_restart >= without * KEPT_PART {
@@ -288,7 +297,8 @@ async fn restart_without(trial: &mut Trial<'_>, miner: &Miner) -> Result<(Sent, 
     neurons::restart(&mut trial.network.record, trial.index).await?;
     let height = trial.mine(1).await?;
     trial.sent_after(height).await?;
-    let (asked, weights) = (server.asked(), trial.recovery(height).await?);
+    let asked = server.asked();
+    let weights = trial.recovery(height).await?;
     server.leave().await;
     Ok((weights, asked))
 }

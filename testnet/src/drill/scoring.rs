@@ -105,18 +105,21 @@ impl Subnet {
             let good = self.0.iter().filter(|one| one.answers && Some(one.uid) != bad);
             good.map(|one| (self.share(weights, one.uid), one)).max_by(|one, other| one.0.total_cmp(&other.0))
         };
-        let ((was_good, _), (good, miner)) = (best(before).filter(|best| best.0 > CLEAR_LEAD)?, best(now)?);
+        let (was_good, _) = best(before).filter(|best| best.0 > CLEAR_LEAD)?;
+        let (good, miner) = best(now)?;
         if good == 0.0 {
             return Some("no miner that answers gets any weight".into());
         }
         let has_caught_up = |one: &&Miner| {
-            let (was, is) = (self.share(before, one.uid) / was_good, self.share(now, one.uid) / good);
+            let was = self.share(before, one.uid) / was_good;
+            let is = self.share(now, one.uid) / good;
             (!one.has_program || Some(one.uid) == bad) && is >= CAUGHT_UP && is > was + ROUNDING
         };
         let other = self.0.iter().find(has_caught_up)?;
         let [was, is] = [before, now].map(|weights| percent(self.share(weights, other.uid)));
         let does = if Some(other.uid) == bad { "gives no answer that counts" } else { "has never answered" };
-        let (name, good) = (&other.name, percent(good));
+        let name = &other.name;
+        let good = percent(good);
         Some(format!(
             "{name} {does}, but has risen from {was} to {is}, while the honest {} has {good}",
             miner.name
@@ -126,7 +129,8 @@ impl Subnet {
 
 /// Waits until sound weights have counted that were sent after `height`. Later ones are compared with them.
 pub(super) async fn sound_weights(trial: &mut Trial<'_>, height: u64, bad: Option<u32>) -> Result<(), Stop> {
-    let (subnet, first) = (Subnet::of(trial).await?, trial.counted_after(height).await?);
+    let subnet = Subnet::of(trial).await?;
+    let first = trial.counted_after(height).await?;
     let before = trial.usual_weights.clone().unwrap_or(first.clone());
     let newest =
         async |trial: &Trial| Ok::<_, ApiError>(trial.counted(height).await?.pop().unwrap_or(first.clone()));

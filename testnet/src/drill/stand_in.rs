@@ -70,7 +70,8 @@ impl StandIn {
             ApiError::invalid(format!("cannot take a miner's place at {address}: {error}"), remedy)
         };
         let listener = TcpListener::bind(address).await.map_err(taken)?;
-        let (address, counts) = (listener.local_addr().map_err(taken)?, Arc::<Counts>::default());
+        let address = listener.local_addr().map_err(taken)?;
+        let counts = Arc::<Counts>::default();
         Ok(StandIn { address, task: tokio::spawn(serve(listener, manner, counts.clone())), counts })
     }
 

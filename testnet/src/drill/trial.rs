@@ -124,7 +124,8 @@ impl Blocks {
 
     /// Makes the next blocks, each of which takes at least `gap`. Returns the height.
     async fn next(&mut self, record: &Record, gap: Duration) -> Result<u64, ApiError> {
-        let (began, most) = (Instant::now(), if gap < POLL_INTERVAL { BATCH } else { 1 });
+        let began = Instant::now();
+        let most = if gap < POLL_INTERVAL { BATCH } else { 1 };
         sales::before_block(record).await?;
         let blocks = self.pace.wait(self.control.client(), record).await.map_err(overloaded)?.clamp(1, most);
         let height = self.pace.mine(&self.control, blocks).await.map_err(overloaded)?;
@@ -176,15 +177,18 @@ impl<'d> Trial<'d> {
         show: &'d dyn Fn(&str),
     ) -> Result<Trial<'d>, ApiError> {
         show("its start");
-        let (home, mut options) = (Home::find(), subject.options.clone());
+        let home = Home::find();
+        let mut options = subject.options.clone();
         let neurons = options.neurons().map_err(|why| ApiError::invalid(why, "Correct the network file."))?;
         let commands = Vec::from_iter(neurons.into_iter().filter_map(|one| one.program));
-        let (folder, created) = (Folder::copy(&options.folder, &commands, home.path())?, SystemTime::now());
+        let folder = Folder::copy(&options.folder, &commands, home.path())?;
+        let created = SystemTime::now();
         options.folder = folder.path();
         prepare(&mut options);
         let new = NewNetwork { syncs: Syncs::Off, copies_home: true, ..NewNetwork::new(&home, &options) };
         let until_ready = async |network: &Running, held_back, _: &mut Screen| {
-            let (record, node) = (&network.record, &network.nodes[0]);
+            let record = &network.record;
+            let node = &network.nodes[0];
             Blocks::of(record).await?.during(record, serving::start(node, record, held_back)).await
         };
         let network = Running::start_with(new, &mut Screen::new(true), |_| {}, until_ready).await;
@@ -218,7 +222,9 @@ impl<'d> Trial<'d> {
         let of_chain =
             epochs * self.parameter("tempo").await? + self.parameter("weights_set_rate_limit").await?;
         self.block_limit = of_chain + HURRIED;
-        let (first, began, requests) = (self.height, Instant::now(), self.traffic().await?.requests);
+        let first = self.height;
+        let began = Instant::now();
+        let requests = self.traffic().await?.requests;
         let blocks = self.sent_after(first).await?.block - first;
         let requests = self.traffic().await?.requests.saturating_sub(requests);
         self.habits = Habits { blocks, time: began.elapsed(), requests };
@@ -277,7 +283,8 @@ impl<'d> Trial<'d> {
 
     /// The validator's calls about the weights of its subnet, after the block at `height`.
     pub(super) async fn weight_calls(&self, height: u64) -> Result<Vec<Sent>, ApiError> {
-        let (validator, since) = (self.validator(), height + 1);
+        let validator = self.validator();
+        let since = height + 1;
         let wanted = Wanted { accounts: vec![validator.account()?], since, until: None, last: MAX_CALLS };
         let mut all = wanted.at_node(self.client()).await?.calls;
         let is_here = |call: &Sent| {
@@ -339,7 +346,9 @@ impl<'d> Trial<'d> {
         look: impl AsyncFn(&Trial) -> Result<Option<T>, ApiError>,
     ) -> Result<Option<T>, Stop> {
         (self.show)(what);
-        let (first, began, starved) = (self.height, Instant::now(), self.starved());
+        let first = self.height;
+        let began = Instant::now();
+        let starved = self.starved();
         loop {
             if let Some(found) = look(self).await? {
                 return Ok(Some(found));
@@ -372,9 +381,11 @@ impl<'d> Trial<'d> {
         lack: &str,
         look: impl AsyncFn(&Trial) -> Result<Option<T>, ApiError>,
     ) -> Result<T, Stop> {
-        let (first, began) = (self.height, Instant::now());
+        let first = self.height;
+        let began = Instant::now();
         let found = self.wait(what, look).await?;
-        let (blocks, seconds) = (self.height - first, began.elapsed().as_secs());
+        let blocks = self.height - first;
+        let seconds = began.elapsed().as_secs();
         found
             .ok_or_else(|| Stop::Failed(format!("{lack} in {blocks} blocks and {seconds} s (see --timeout)")))
     }

@@ -36,8 +36,8 @@ fn shape(line: &str) -> String {
 /// The lines of the log, and of the files that have changed last. No link is followed.
 fn lines(trial: &Trial) -> Vec<String> {
     let log = &trial.validator().log;
-    let (mut folders, mut changed) =
-        (vec![trial.folder.root().to_owned(), log.with_file_name("")], Vec::new());
+    let mut folders = vec![trial.folder.root().to_owned(), log.with_file_name("")];
+    let mut changed = Vec::new();
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
             let Ok(metadata) = entry.metadata() else { continue };
@@ -58,7 +58,8 @@ fn lines(trial: &Trial) -> Vec<String> {
 
 /// `None` if the file has gone, or is no text.
 fn end_of(file: &Path) -> Option<String> {
-    let (mut file, mut bytes) = (File::open(file).ok()?, Vec::new());
+    let mut file = File::open(file).ok()?;
+    let mut bytes = Vec::new();
     file.seek(SeekFrom::Start(file.metadata().ok()?.len().saturating_sub(MAX_BYTES))).ok()?;
     file.take(MAX_BYTES).read_to_end(&mut bytes).ok()?;
     (!bytes.contains(&0)).then(|| String::from_utf8_lossy(&bytes).into_owned())

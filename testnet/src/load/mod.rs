@@ -246,8 +246,11 @@ impl Load {
             let node = nodes[index % nodes.len()].clone();
             senders.spawn(Arc::clone(&in_flight).send(index, node, transactions));
         }
-        let (mut arrivals, mut warm_up_work) = (Vec::new(), None);
-        let (warm_up, mut arrived, mut idle) = (plan.length.warm_up(), 0, 0);
+        let mut arrivals = Vec::new();
+        let mut warm_up_work = None;
+        let warm_up = plan.length.warm_up();
+        let mut arrived = 0;
+        let mut idle = 0;
         while !plan.length.is_over(arrivals.len(), arrived, total) && idle < DRAIN {
             let block = next_block().await?;
             let arrival = in_flight.arrived(&block);
@@ -299,7 +302,8 @@ impl Load {
         let mut signing = Vec::new();
         for sender in &self.senders {
             let first = self.clients[0].prepare(&sender.key.account()).await?.nonce;
-            let (Sender { key, call }, genesis) = (sender.clone(), self.genesis);
+            let Sender { key, call } = sender.clone();
+            let genesis = self.genesis;
             let row = move |nonce| sign(&key, genesis, nonce, call.clone());
             signing.push(spawn_blocking(move || (first..first + each as u64).map(row).collect()));
         }
@@ -379,7 +383,8 @@ impl InFlight {
         let mut ticks = interval(TICK);
         // Skipping a tick loses nothing, because the number of permits is computed from the elapsed time.
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
-        let (started, mut allowed) = (Instant::now(), 0);
+        let started = Instant::now();
+        let mut allowed = 0;
         while !pace.is_closed() {
             ticks.tick().await;
             let due = (started.elapsed().as_secs_f64() * rate) as usize;
@@ -422,8 +427,10 @@ impl InFlight {
     /// Records that the transactions in a block have arrived and are no longer in flight.
     fn arrived(&self, block: &RawBlock) -> Arrival {
         let at = Instant::now();
-        let (header, round) = (&block.committed.block.header, block.committed.certificate.round);
-        let (height, timestamp_ms) = (header.height, header.timestamp_ms);
+        let header = &block.committed.block.header;
+        let round = block.committed.certificate.round;
+        let height = header.height;
+        let timestamp_ms = header.timestamp_ms;
         let verifications = verifications(CHECKS_PER_BLOCK);
         let mut arrival =
             Arrival { at, height, round, timestamp_ms, waits: Vec::new(), failed: 0, verifications };

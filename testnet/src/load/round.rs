@@ -199,7 +199,8 @@ impl Round {
         } else if self.per_block.median >= NEARLY * fit as f64 {
             format!("the block limit ({of}): {fit} transfers fit into a block")
         } else if self.busy_cores >= NEARLY * cores {
-            let (busy, signatures) = (self.busy_cores, self.signature_part * 100.0);
+            let busy = self.busy_cores;
+            let signatures = self.signature_part * 100.0;
             format!(
                 "the processor: {busy:.1} of {cores} cores busy, {others:.1} of them with other programs; \
                  the nodes spend {signatures:.0} % of their time on signatures"
@@ -226,11 +227,16 @@ impl fmt::Display for Round {
         row(f, "  per block", self.per_block)?;
         row(f, "  ms between two blocks", self.interval_ms)?;
         writeln!(f, "  blocks that needed another round: {} of {blocks}", self.late_blocks)?;
-        let (median, p99, max) = (self.wait_median_ms, self.wait_p99_ms, self.wait_max_ms);
+        let median = self.wait_median_ms;
+        let p99 = self.wait_p99_ms;
+        let max = self.wait_max_ms;
         writeln!(f, "  finality: median {median:.0} ms, 99 % within {p99:.0} ms, all within {max:.0} ms")?;
-        let (nodes, clients, busy) = (self.node_cores, self.client_cores, self.busy_cores);
+        let nodes = self.node_cores;
+        let clients = self.client_cores;
+        let busy = self.busy_cores;
         writeln!(f, "  busy cores: {busy:.2} (nodes {nodes:.2}, this program {clients:.2})")?;
-        let (checks, percent) = (self.signature_checks_per_second, self.signature_part * 100.0);
+        let checks = self.signature_checks_per_second;
+        let percent = self.signature_part * 100.0;
         writeln!(f, "  signature checks: {checks:.0}/s per core, {percent:.0} % of the nodes' time")?;
         writeln!(f, "  failed {}, lost {}, refused {:?}", self.failed, self.lost, self.refused)?;
         write!(f, "  limited by {}", self.limited_by)

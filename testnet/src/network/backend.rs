@@ -196,11 +196,13 @@ impl ProcessBackend {
 
     /// Waits until the built-in miners have submitted their axons (rule 4).
     fn wait_for_miners(&self) -> Result<(), HarnessError> {
-        let (record, expected) = (&self.network.record, first_miners(self.chain.setup()));
+        let record = &self.network.record;
+        let expected = first_miners(self.chain.setup());
         let miners =
             record.neurons.iter().filter(|one| one.account().is_ok_and(|one| expected.contains(&one)));
         // No block exists yet, so any transaction of a miner is its first.
-        let (miners, mut own) = (miners.map(|one| Pending::new(one, Some(0))).collect(), record.clone());
+        let miners = miners.map(|one| Pending::new(one, Some(0))).collect();
+        let mut own = record.clone();
         let all = waits::until(self.client(), &mut own, Goal::Start, miners, |_, _| {});
         let published = self.runtime.block_on(wallet::unless_opened(record, all));
         published.map(drop).map_err(|failure| HarnessError::backend(with_kept_logs(record, failure.error)))
@@ -233,7 +235,8 @@ impl ProcessBackend {
     fn mine_early(&mut self) -> Result<Option<usize>, ApiError> {
         let Some(pace) = &mut self.pace else { return Ok(None) };
         // This node has the scenario's own transactions.
-        let (node, mut nodes) = (self.head.node, self.network.nodes.clone());
+        let node = self.head.node;
+        let mut nodes = self.network.nodes.clone();
         nodes.swap(0, node);
         let control =
             TimeControl { nodes, absent: Vec::new(), validators: Vec::new(), turn: Default::default() };
@@ -273,7 +276,8 @@ impl ProcessBackend {
         self.trace.extend(block.events.iter().map(|event| format!("{height} {event:?}")));
         let surplus = self.trace.len().saturating_sub(TRACE_LINES);
         self.trace.drain(..surplus);
-        let (timestamp_ms, before) = (header.timestamp_ms, std::mem::take(&mut self.head.state));
+        let timestamp_ms = header.timestamp_ms;
+        let before = std::mem::take(&mut self.head.state);
         self.head = Head { height, root, timestamp_ms, state, block: Some((block, before)), node };
         for node in self.up().collect::<Vec<_>>() {
             if let Ok(status) = self.runtime.block_on(self.network.nodes[node].client.status()) {
@@ -316,7 +320,8 @@ impl ProcessBackend {
 
 /// The whole state after a block.
 async fn state_after(client: &Client, height: u64) -> Result<MemoryState, ApiError> {
-    let (mut state, mut from) = (MemoryState::default(), Vec::new());
+    let mut state = MemoryState::default();
+    let mut from = Vec::new();
     loop {
         let page = client.state_page(ReadStateRequest { height, from, to: Vec::new(), limit: PAGE }).await?;
         let entries = page.entries.into_iter().map(|entry| (entry.key, Some(entry.value)));
@@ -394,7 +399,8 @@ impl Backend for ProcessBackend {
             }
             Action::Heal => self.links = self.initial_links.clone(),
             Action::Link { from, to, link } => {
-                let (from, to) = (self.node(from)?, self.node(to)?);
+                let from = self.node(from)?;
+                let to = self.node(to)?;
                 self.links.change(from, to, &change(link));
                 self.links.change(to, from, &change(link));
             }

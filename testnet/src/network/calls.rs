@@ -66,7 +66,8 @@ pub(crate) struct Wanted {
 pub(crate) fn name_signers(dir: &Path) {
     let network = dir.with_file_name("");
     refusals::name_signers(move |account| {
-        let (neurons, address) = (Record::read(&network).ok()?.neurons, account.to_string());
+        let neurons = Record::read(&network).ok()?.neurons;
+        let address = account.to_string();
         let neuron = neurons.into_iter().find(|neuron| neuron.hotkey == address);
         neuron.map(|neuron| neuron.name).or_else(|| stored_name(&network, account))
     });
@@ -78,7 +79,9 @@ impl Wanted {
         let wanted = self.clone();
         let outside_blocks = |client| async move { wanted.ask(&client, true).await.map(|all| (client, all)) };
         let answers = record.ask_all(outside_blocks).await;
-        let (mut nodes, mut unreachable, mut error) = (Vec::new(), Vec::new(), ApiError::stopping());
+        let mut nodes = Vec::new();
+        let mut unreachable = Vec::new();
+        let mut error = ApiError::stopping();
         for (node, answer) in record.nodes.iter().zip(answers) {
             match answer {
                 Ok(answer) => nodes.push(answer),
@@ -101,7 +104,9 @@ impl Wanted {
     }
 
     async fn ask(&self, client: &Client, outside_blocks: bool) -> Result<Vec<AccountCalls>, ApiError> {
-        let (since, until, mut answers) = (self.since, self.until, Vec::new());
+        let since = self.since;
+        let until = self.until;
+        let mut answers = Vec::new();
         let limit = self.last.clamp(1, MAX_CALLS) as u32;
         for account in self.accounts.iter().map(AccountId::to_string) {
             answers
@@ -112,7 +117,8 @@ impl Wanted {
 
     /// Joins the answers about several accounts from several nodes (rule 2).
     fn merge(&self, answers: impl IntoIterator<Item = AccountCalls>) -> Calls {
-        let (mut all, mut lists) = (Calls::default(), Vec::new());
+        let mut all = Calls::default();
+        let mut lists = Vec::new();
         for AccountCalls { height, first_block, refusals_from, is_cut, calls } in answers {
             all.height = all.height.max(height);
             all.first_block = all.first_block.max(first_block);

@@ -83,7 +83,9 @@ impl Quorum {
 
 impl Health {
     pub(crate) async fn of(record: &Record) -> Health {
-        let (mut seen, mut clients, mut statuses) = (Seen::default(), Vec::new(), Vec::new());
+        let mut seen = Seen::default();
+        let mut clients = Vec::new();
+        let mut statuses = Vec::new();
         for (node, answer) in record.nodes.iter().zip(record.ask_all(ask).await) {
             // Another network may have the port of a stopped node.
             let runs = NodeState::of(node.process) == NodeState::Running;
@@ -141,8 +143,8 @@ impl Health {
     /// Adds the nodes of other computers. Each is asked through a node that it is connected to.
     pub(crate) async fn ask_other_computers(&mut self) {
         // That node would also wait for a member that does not answer, which a guest is not worth.
-        let (mut tried, is_quick) =
-            (Vec::new(), self.states().iter().all(|state| ["running", "stopped"].contains(state)));
+        let mut tried = Vec::new();
+        let is_quick = self.states().iter().all(|state| ["running", "stopped"].contains(state));
         for (index, client) in self.clients.iter().enumerate() {
             let Facts { connected, authorities, .. } = &self.seen.nodes[index];
             let is_wanted = |peer: &&AccountId| is_quick || authorities.power(peer) > 0;
@@ -165,7 +167,8 @@ impl Health {
         if !self.record.nodes.iter().any(NodeRecord::is_running)
             && !verdict.problems.iter().any(Problem::stops_blocks)
         {
-            let (sentence, remedy) = ("no node runs".to_owned(), self.record.how_to_resume());
+            let sentence = "no node runs".to_owned();
+            let remedy = self.record.how_to_resume();
             verdict.problems = vec![Problem::lasting("NetworkDown", sentence, remedy)];
             return verdict;
         }
@@ -282,7 +285,8 @@ pub(crate) async fn lasting(
     find: impl Fn() -> Option<Record>,
     cause: impl Fn(Health) -> Option<ApiError>,
 ) -> ApiError {
-    let (mut looks, mut before) = (0, None);
+    let mut looks = 0;
+    let mut before = None;
     loop {
         sleep(LOOK_INTERVAL).await;
         let Some(record) = find() else { continue };

@@ -196,17 +196,20 @@ impl Chain {
 
     /// Makes sure that each account can pay its amount (rule 2). Returns what the first account was given.
     async fn fund(&self, needs: &[(AccountId, Tao)]) -> Result<Tao, ApiError> {
-        let (mut calls, mut given) = (Vec::new(), None);
+        let mut calls = Vec::new();
+        let mut given = None;
         for &(account, need) in needs {
             let balance = Tao::new(self.client.account(&account).await?.balance);
-            let amount = match balance < need.saturating_add(FEES) {
-                true => need.saturating_add(BALANCE).saturating_sub(balance),
-                false => Tao::ZERO,
+            let amount = if balance < need.saturating_add(FEES) {
+                need.saturating_add(BALANCE).saturating_sub(balance)
+            } else {
+                Tao::ZERO
             };
             given.get_or_insert(amount);
-            calls.extend((!amount.is_zero()).then_some(match self.is_dev {
-                true => Call::DevFund { account, amount },
-                false => Call::Transfer { to: account, amount },
+            calls.extend((!amount.is_zero()).then_some(if self.is_dev {
+                Call::DevFund { account, amount }
+            } else {
+                Call::Transfer { to: account, amount }
             }));
         }
         self.send(self.alice()?, calls).await?;
@@ -219,7 +222,8 @@ impl Chain {
             return Ok(());
         }
         let is_manual = self.production().await? == Production::Manual;
-        let (signer, mut submitted) = (self.client.signer(key), Vec::new());
+        let signer = self.client.signer(key);
+        let mut submitted = Vec::new();
         for call in calls {
             submitted.push(signer.submit(call).await?);
         }

@@ -199,7 +199,8 @@ impl Running {
         nodes_agree: impl FnMut(&Screen),
     ) -> Result<Running, ApiError> {
         let until_ready = async |network: &Running, held_back, screen: &mut Screen| {
-            let (record, node) = (&network.record, &network.nodes[0]);
+            let record = &network.record;
+            let node = &network.nodes[0];
             let works =
                 async { serving::start(node, record, held_back).await.map_err(|failure| failure.error) };
             awaited::saying(record, screen, network.with_early_blocks(new.options, works)).await
@@ -270,9 +271,10 @@ impl Running {
         options: &Options,
         work: impl Future<Output = Result<T, ApiError>>,
     ) -> Result<T, ApiError> {
-        match options.allows_early_blocks() && pace::has_sdk_programs(&self.record) {
-            true => pace::during(&self.record, work).await,
-            false => work.await,
+        if options.allows_early_blocks() && pace::has_sdk_programs(&self.record) {
+            pace::during(&self.record, work).await
+        } else {
+            work.await
         }
     }
 
@@ -350,7 +352,8 @@ impl Running {
             .and_then(|lock| record.write().map(|()| lock));
         let lock = lock.map_err(unwritable).inspect_err(|_| drop(fs::remove_dir_all(&record.dir)))?;
         announce(&record, options, screen);
-        let (nodes, agreement) = (Vec::new(), Block::default());
+        let nodes = Vec::new();
+        let agreement = Block::default();
         Ok(Running { record, nodes, agreement, lock: Some(lock), keep_folder: false, mode_set_at: None })
     }
 
@@ -433,8 +436,9 @@ pub(crate) fn title(record: &Record, screen: &mut Screen) {
 
 fn announce(record: &Record, options: &Options, screen: &mut Screen) {
     title(record, screen);
-    let (accounts, subnets, started) =
-        (record.accounts.len(), options.subnet_names().len(), record.neurons.len());
+    let accounts = record.accounts.len();
+    let subnets = options.subnet_names().len();
+    let started = record.neurons.len();
     let neurons = match &options.fork {
         Some(fork) => fork.genesis.subnets.iter().map(|subnet| subnet.neurons.len()).sum(),
         None if options.bare => Options { bare: false, ..options.clone() }.neuron_names().len(),

@@ -72,7 +72,8 @@ pub(super) fn neuron(
 ) -> Result<NeuronRecord, String> {
     let (uri, coldkey_uri) = keys;
     let hotkey = key::account(&uri).map_err(|error| error.to_string())?.to_string();
-    let (name, role) = (name.to_owned(), role.to_owned());
+    let name = name.to_owned();
+    let role = role.to_owned();
     Ok(NeuronRecord { name, role, netuid, hotkey, uri, coldkey_uri, ..NeuronRecord::default() })
 }
 
@@ -110,7 +111,8 @@ pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
         }
         for miner in &subnet.miners {
             let (method, policy) = work_of(miner, &subnet.name)?;
-            let (method, program) = (Some(method), miner.command.clone());
+            let method = Some(method);
+            let program = miner.command.clone();
             let plain = neuron(&miner.name, uris(&miner.name, &miner.coldkey)?, netuid, MINER)?;
             let sdk = sdk::stated(miner.sdk, miner.command.as_deref(), subnet.waits_for(&miner.name));
             all.push(NeuronRecord { method, policy, program, sdk, ..plain });
@@ -127,7 +129,8 @@ pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
 /// Returns a miner's method and policy. The returned policy is `None` if the miner's policy specifies nothing but the
 /// method.
 fn work_of(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<String>), String> {
-    let (mut policy, (default, methods)) = (miner.policy.clone(), AnyTask::methods_of(subnet));
+    let mut policy = miner.policy.clone();
+    let (default, methods) = AnyTask::methods_of(subnet);
     if policy.method.is_empty() {
         default.clone_into(&mut policy.method);
     }
@@ -330,8 +333,8 @@ pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64)
         && neuron.origin.is_empty()
     {
         let check = "an earlier version of taonet stored the neuron's command without its folder";
-        let (rpc, key) =
-            (network.nodes.first().map_or("", |node| &node.rpc), neuron.log.with_file_name("key"));
+        let rpc = network.nodes.first().map_or("", |node| &node.rpc);
+        let key = neuron.log.with_file_name("key");
         let key = taonet_chain::text::quoted(&key.to_string_lossy());
         let variables = format!("TAONET_RPC={rpc} TAONET_KEY_FILE={key} TAONET_NETUID={}", neuron.netuid);
         let remedy = format!("run it yourself: {variables} {}", taonet_chain::text::printable(program));
@@ -431,7 +434,8 @@ pub(super) fn neurons(subnets: &[String]) -> Result<Vec<NeuronRecord>, String> {
 /// Replaces the single subnet of [`Genesis::dev`] with the subnets named in `subnets`. Each new subnet starts with a
 /// copy of the original subnet's pool.
 pub(super) fn with_subnets(mut genesis: Genesis, subnets: &[String]) -> Result<Genesis, String> {
-    let (tour, neurons) = (genesis.subnets.remove(0), neurons(subnets)?);
+    let tour = genesis.subnets.remove(0);
+    let neurons = neurons(subnets)?;
     let key = |uri: &str| Keypair::from_uri(uri).map_err(|error| error.to_string());
     if subnets.iter().all(|name| name != TOUR) {
         genesis.root.stakes.retain(|stake| tour.neurons.iter().all(|neuron| neuron.hotkey != stake.hotkey));
@@ -439,10 +443,12 @@ pub(super) fn with_subnets(mut genesis: Genesis, subnets: &[String]) -> Result<G
     for (netuid, name) in (1..).zip(subnets) {
         let mut subnet = GenesisSubnet { netuid, name: name.clone(), ..tour.clone() };
         if name != TOUR {
-            (subnet.neurons, subnet.stakes) = (Vec::new(), Vec::new());
+            subnet.neurons = Vec::new();
+            subnet.stakes = Vec::new();
             for (uid, neuron) in neurons.iter().filter(|neuron| neuron.netuid == netuid).enumerate() {
                 let (key, coldkey) = (key(&neuron.uri)?, key(&neuron.coldkey_uri)?.account());
-                let (hotkey, permit) = (key.account(), neuron.role == VALIDATOR);
+                let hotkey = key.account();
+                let permit = neuron.role == VALIDATOR;
                 subnet.neurons.push(GenesisNeuron { hotkey, coldkey, permit, history: None });
                 if permit {
                     let (.., alpha, tao) = DEV_VALIDATORS[uid];

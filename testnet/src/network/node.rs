@@ -101,12 +101,13 @@ impl NodeRecord {
         let check = "the process ended before it answered";
         let Some(number) = self.process.and_then(|process| process.signal_that_ended()) else {
             let failure = self.failure(check);
-            return match self.process.and_then(|process| process.exit_code()) == Some(EXIT_CONFIG.into()) {
-                true => ApiError {
+            return if self.process.and_then(|process| process.exit_code()) == Some(EXIT_CONFIG.into()) {
+                ApiError {
                     remedy: "Do what the node says above, and run the command again.".into(),
                     ..failure
-                },
-                false => failure,
+                }
+            } else {
+                failure
             };
         };
         let name = super::process::signal_name(number);
@@ -301,7 +302,8 @@ pub(super) async fn reach(
     // Block 0 needs no check, because the nodes compared their genesis when they connected.
     for node in nodes.iter().filter(|_| height > 0) {
         let hash = node.hash_at(height).await.map_err(|error| (node, error))?;
-        let (name, expected) = (&node.record.name, first.get_or_insert_with(|| hash.clone()));
+        let name = &node.record.name;
+        let expected = first.get_or_insert_with(|| hash.clone());
         if hash != *expected {
             let sentence = format!("block {height} of {name} is {hash}, but the first node has {expected}");
             return Err((node, disagreement(sentence)));

@@ -352,7 +352,8 @@ fn write(
     for index in 0..options.node_count() {
         let local = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let uri = DevOptions::authority_uri(index);
-        let (p2p, rpc) = (local(ports.reserve(0)?), local(ports.reserve(0)?));
+        let p2p = local(ports.reserve(0)?);
+        let rpc = local(ports.reserve(0)?);
         // The first node has an endpoint for the SDK. In a localnet, the second node also has an endpoint, because
         // btcli's tests connect to that node.
         let has_endpoint = index == 0 || index == 1 && options.is_localnet();
@@ -398,7 +399,9 @@ fn write(
 
 /// Builds the genesis of a fork, a description or a preset. The development accounts are funded in each case.
 pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> io::Result<Genesis> {
-    let (authorities, consensus, preset) = (options.node_count(), options.consensus, options.preset);
+    let authorities = options.node_count();
+    let consensus = options.consensus;
+    let preset = options.preset;
     if preset != Preset::Dev && consensus == ConsensusMode::Stake {
         let name = preset.name();
         let sentence =

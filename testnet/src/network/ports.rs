@@ -57,7 +57,8 @@ impl Ports {
 
 /// Rule 3. Each user begins at another port. Where `/tmp` cannot be written, the port is drawn at random.
 fn next_in_turn() -> io::Result<u16> {
-    let (user, ports) = (rustix::process::getuid().as_raw(), NEW_PORTS.len() as u64);
+    let user = rustix::process::getuid().as_raw();
+    let ports = NEW_PORTS.len() as u64;
     let turn = count(user).or_else(|_| getrandom::u32().map(u64::from)).map_err(io::Error::other)?;
     Ok(NEW_PORTS.start + ((turn + 4_801 * u64::from(user)) % ports) as u16)
 }
@@ -83,7 +84,8 @@ mod tests {
 
     #[test]
     fn of_the_networks_that_want_a_port_only_one_gets_it() {
-        let (wanted, mut first) = (new_port(), Ports::default());
+        let wanted = new_port();
+        let mut first = Ports::default();
         assert_eq!(first.reserve(wanted).ok(), Some(wanted));
         // The node binds the port, and later restarts.
         drop(

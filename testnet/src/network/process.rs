@@ -317,9 +317,10 @@ pub(crate) struct Stat {
 
 /// The states of those of these processes that exist.
 fn stats(pids: impl Iterator<Item = u32>) -> BTreeMap<u32, Stat> {
-    match cfg!(target_os = "linux") {
-        true => pids.filter_map(|pid| Some((pid, stat(pid)?))).collect(),
-        false => ps::stats(&pids.collect::<Vec<_>>()),
+    if cfg!(target_os = "linux") {
+        pids.filter_map(|pid| Some((pid, stat(pid)?))).collect()
+    } else {
+        ps::stats(&pids.collect::<Vec<_>>())
     }
 }
 
@@ -343,7 +344,8 @@ fn stat(pid: u32) -> Option<Stat> {
     let number = |index: usize| fields.get(index)?.parse::<u64>().ok();
     // The processor time of the process and of its ended children, each in user mode and in the kernel.
     let ticks = (11..15).filter_map(number).sum();
-    let (parent, group) = (number(1)?, number(2).unwrap_or(0));
+    let parent = number(1)?;
+    let group = number(2).unwrap_or(0);
     Some(Stat {
         state: fields.first()?.chars().next()?,
         parent,

@@ -94,7 +94,8 @@ pub(crate) struct Pending {
 
 impl Pending {
     pub(crate) fn new(neuron: &NeuronRecord, nonce: Option<u64>) -> Pending {
-        let (name, netuid) = (neuron.name.clone(), neuron.netuid);
+        let name = neuron.name.clone();
+        let netuid = neuron.netuid;
         Pending { name, netuid, nonce, asked_at: None, epochs: None, finished_at: None }
     }
 }
@@ -131,12 +132,16 @@ pub(crate) async fn until(
     mut pending: Vec<Pending>,
     mut look_done: impl FnMut(&[Pending], Option<&str>),
 ) -> Result<Vec<String>, Diagnosis> {
-    let (began, limit, slot_ms) = (Instant::now(), time_limit(record, goal)?, record.slot_ms);
+    let began = Instant::now();
+    let limit = time_limit(record, goal)?;
+    let slot_ms = record.slot_ms;
     let mut wait = Wait { client, goal, began, limit, slot_ms, left_out: Vec::new(), lacking: None };
     let names = Vec::from_iter(pending.iter().map(|one| one.name.clone()));
     let counts = |one: &NeuronRecord| names.contains(&one.name) && !one.is_killed();
     loop {
-        let (looking, mut look, mut late) = (Instant::now(), Look::new(client), Vec::new());
+        let looking = Instant::now();
+        let mut look = Look::new(client);
+        let mut late = Vec::new();
         for mut one in pending {
             if let Some(neuron) = record.neurons.iter().find(|neuron| neuron.name == one.name)
                 && wait.goes_on(&mut look, neuron, &mut one).await?
@@ -168,8 +173,8 @@ impl Wait<'_> {
             return Ok(false);
         }
         let mut facts = look.at(neuron, one.nonce).await.map_err(request_failure)?;
-        let (is_starting, is_finished) =
-            (facts.lack() == Some(Lack::FirstWork), facts.life == Life::Finished);
+        let is_starting = facts.lack() == Some(Lack::FirstWork);
+        let is_finished = facts.life == Life::Finished;
         let (is_needed, has_slot) = match self.goal {
             Goal::Start => (is_starting, false),
             Goal::Miners => (is_starting && !facts.is_validator && !facts.may_rest(), false),

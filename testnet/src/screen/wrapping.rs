@@ -41,7 +41,8 @@ pub(crate) fn list(label: &str, items: &[String]) -> String {
 /// the next one if it is too full for the words that begin there. `indent` is that of paragraphs with a label.
 pub(crate) fn rewrapped(text: &str, width: usize, indent: usize) -> Vec<String> {
     let indent_of = |line: &str| line.len() - line.trim_start_matches(' ').len();
-    let (mut paragraphs, mut last) = (Vec::<String>::new(), "");
+    let mut paragraphs = Vec::<String>::new();
+    let mut last = "";
     for line in text.lines() {
         // A number and its unit stay together, so two words count.
         let start: usize = line.split_whitespace().take(2).map(|word| word.chars().count() + 1).sum();

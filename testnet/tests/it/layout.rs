@@ -58,9 +58,8 @@ fn derived(code: &str, lines: &mut Vec<String>) {
             continue;
         }
         let is_numbered = after[..start].contains("use_discriminant = true");
-        lines.extend(split(body, ',').iter().enumerate().map(|(place, variant)| match is_numbered {
-            true => format!("{name}: {variant}"),
-            false => format!("{name}: {variant} = {place}"),
+        lines.extend(split(body, ',').iter().enumerate().map(|(place, variant)| {
+            if is_numbered { format!("{name}: {variant}") } else { format!("{name}: {variant} = {place}") }
         }));
     }
 }
@@ -85,9 +84,10 @@ fn listed(code: &str, lines: &mut Vec<String>) {
     let structs = params.iter().flat_map(|rows| rows.chunk_by(|_, next| !next.contains("struct ")));
     for rows in structs.filter(|rows| rows.iter().any(|row| row.contains(" = "))) {
         let rows: Vec<String> = rows.iter().map(|row| before(row, " = ").replace("struct ", "")).collect();
-        match rows.iter().any(|row| row.contains(" ADDED_")) {
-            true => lines.extend(rows.iter().map(|row| format!("added param {row}"))),
-            false => lines.push(format!("params {}", rows.join(", "))),
+        if rows.iter().any(|row| row.contains(" ADDED_")) {
+            lines.extend(rows.iter().map(|row| format!("added param {row}")))
+        } else {
+            lines.push(format!("params {}", rows.join(", ")))
         }
     }
 }

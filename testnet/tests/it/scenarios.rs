@@ -156,9 +156,12 @@ fn the_same_network_has_the_same_state_after_a_thousand_blocks() {
     for (name, root) in ROOTS {
         let scenario =
             fs::read_to_string(bundled.join(name).with_extension("toml")).expect("a bundled scenario");
-        let longer = |line: &str| match line.starts_with("until = ") {
-            true => "until = { blocks = 1000 }\n".to_owned(),
-            false => format!("{line}\n"),
+        let longer = |line: &str| {
+            if line.starts_with("until = ") {
+                "until = { blocks = 1000 }\n".to_owned()
+            } else {
+                format!("{line}\n")
+            }
         };
         let file = home.0.path().join("longer.toml");
         fs::write(&file, format!("revision = 1\n{}", String::from_iter(scenario.lines().map(longer))))

@@ -37,7 +37,8 @@ const PAID_SALES: usize = 128;
 /// Claims the shares of `origin` in the basket of one hotkey, or in all baskets.
 pub(crate) fn claim(state: &mut Overlay<'_>, origin: &AccountId, only: Option<&AccountId>) -> CallResult {
     ensure(runtime(state).baskets, CallError::NeedsNewerRuntime)?;
-    let (mut sum, mut events) = (Tao::ZERO, Vec::new());
+    let mut sum = Tao::ZERO;
+    let mut events = Vec::new();
     for hotkey in only.map_or_else(|| baskets::hotkeys_of(state, origin), |hotkey| vec![*hotkey]) {
         let (tao, more) = baskets::claim(state, &hotkey, origin)?;
         sum = sum.saturating_add(tao);

@@ -135,11 +135,13 @@ fn sell_to(pool: &mut Pool, amount: Alpha) -> (Alpha, Tao) {
     if pool.mechanism == Mechanism::Stable {
         return (amount, Tao::new(amount.units()));
     }
-    let (mut sold, mut tao) = (Alpha::ZERO, Tao::ZERO);
+    let mut sold = Alpha::ZERO;
+    let mut tao = Tao::ZERO;
     while sold < amount {
         let part = amount.saturating_sub(sold).min(pool.alpha.saturating_mul(MAX_INPUT_RATIO));
         let Ok(trade) = pool.sell(part, DEFAULT_SELL_LIMIT, 0) else { break };
-        (sold, tao) = (sold.saturating_add(trade.paid_in), tao.saturating_add(trade.paid_out));
+        sold = sold.saturating_add(trade.paid_in);
+        tao = tao.saturating_add(trade.paid_out);
         if part.is_zero() || trade.paid_in < part {
             break;
         }

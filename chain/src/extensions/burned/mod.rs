@@ -76,8 +76,9 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
 
 /// The alpha that is neither burned nor the protocol's. Under runtime 425, it is all of `alpha_out`.
 pub(crate) fn lockable(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Alpha {
-    match runtime(state).takeover_by_leader {
-        true => subnet.alpha_out.saturating_sub(subnet.protocol_alpha).saturating_sub(counted(state, netuid)),
-        false => subnet.alpha_out,
+    if runtime(state).takeover_by_leader {
+        subnet.alpha_out.saturating_sub(subnet.protocol_alpha).saturating_sub(counted(state, netuid))
+    } else {
+        subnet.alpha_out
     }
 }

@@ -37,7 +37,8 @@ pub(crate) fn collect(
     limit: u64,
 ) -> CallResult {
     let Channel { payer, payee, netuid } = channel;
-    let ((collected, closes_at), fee) = (channel.read(state), collection_fee(state));
+    let (collected, closes_at) = channel.read(state);
+    let fee = collection_fee(state);
     let amount = voucher.total.saturating_sub(collected).min(accounts::balance(state, &channel.account()));
     let proceeds = amount.saturating_sub(fee);
     ensure(proceeds >= accounts::EXISTENTIAL_DEPOSIT, CallError::NothingToCollect)?;
@@ -50,9 +51,10 @@ pub(crate) fn collect(
     accounts::pay_fee(state, block.author, fee);
     accounts::deposit(state, &coldkey, proceeds)?;
     let position = Position { coldkey, hotkey: payee, netuid };
-    let bought = match is_neuron && params::subnet(state, netuid).subtoken_enabled {
-        true => state.attempt(|state| buy_alpha(state, block, position, proceeds, limit)).ok(),
-        false => None,
+    let bought = if is_neuron && params::subnet(state, netuid).subtoken_enabled {
+        state.attempt(|state| buy_alpha(state, block, position, proceeds, limit)).ok()
+    } else {
+        None
     };
     let (alpha, staked) = bought.unzip();
     let event =
@@ -76,8 +78,8 @@ fn buy_alpha(
 /// Starts the notice period of a channel. If that period is already over, refunds the channel's TAO to the payer.
 pub(crate) fn close(state: &mut Overlay<'_>, now: u64, channel: Channel) -> CallResult {
     let Channel { payer, payee, netuid } = channel;
-    let ((collected, closes_at), refund) =
-        (channel.read(state), accounts::balance(state, &channel.account()));
+    let (collected, closes_at) = channel.read(state);
+    let refund = accounts::balance(state, &channel.account());
     let Some(closes_at) = closes_at else {
         ensure(!refund.is_zero(), CallError::ChannelEmpty)?;
         let closes_at = now.saturating_add(channel.notice(state));

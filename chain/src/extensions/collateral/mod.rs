@@ -67,7 +67,8 @@ fn buy(
     Position { coldkey, netuid, .. }: Position,
     charge: Charge,
 ) -> Result<(Alpha, Tao), CallError> {
-    let (total, (pool, fee_rate)) = (charge.total(), stake::market(state, netuid));
+    let total = charge.total();
+    let (pool, fee_rate) = stake::market(state, netuid);
     if total.is_zero() {
         return Ok((Alpha::ZERO, Tao::ZERO));
     }
@@ -95,8 +96,10 @@ pub(crate) fn add(
     check_subnet(state, position.netuid)?;
     ensure(params::subnet(state, position.netuid).subtoken_enabled, CallError::SubtokenDisabled)?;
     check_owner(state, &position)?;
-    let (mut locked, mut events) = (alpha.min(collateral::free(state, &position)), Vec::new());
-    let (missing, price) = (alpha.saturating_sub(locked), moving_price(state, position.netuid));
+    let mut locked = alpha.min(collateral::free(state, &position));
+    let mut events = Vec::new();
+    let missing = alpha.saturating_sub(locked);
+    let price = moving_price(state, position.netuid);
     ensure(missing.is_zero() || price > U64F64::ZERO, CallError::InsufficientLiquidity)?;
     let tao = worth(missing, price);
     if !tao.is_zero() {

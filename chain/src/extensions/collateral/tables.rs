@@ -157,7 +157,8 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
 /// it slightly below what was put in.
 pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
     let check = |((netuid, coldkey, hotkey), entry): ((u16, AccountId, AccountId), Collateral)| {
-        let (locked, stake) = (entry.locked, stakes::stake(state, netuid, &hotkey, &coldkey));
+        let locked = entry.locked;
+        let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
         let is_covered =
             locked <= stake.saturating_add(EXCESS_TOLERANCE) || subnets::is_dissolving(state, netuid);
         (entry.is_empty() || !is_covered).then_some(Error::Collateral { netuid, hotkey, locked, stake })

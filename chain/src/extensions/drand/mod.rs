@@ -103,9 +103,11 @@ impl<'a> Ciphertext<'a> {
     /// Splits bytes into their parts, which takes no time; `None` if they have another format.
     pub fn read(bytes: &'a [u8]) -> Option<Ciphertext<'a>> {
         let (u, mut rest) = bytes.split_first_chunk()?;
-        let (v, w) = (list(&mut rest)?.try_into().ok()?, list(&mut rest)?.try_into().ok()?);
+        let v = list(&mut rest)?.try_into().ok()?;
+        let w = list(&mut rest)?.try_into().ok()?;
         let mut inner = list(&mut rest)?;
-        let (body, nonce) = (list(&mut inner)?, list(&mut inner)?.try_into().ok()?);
+        let body = list(&mut inner)?;
+        let nonce = list(&mut inner)?.try_into().ok()?;
         // The public network ignores the name of the cipher.
         list(&mut rest)?;
         (rest.is_empty() && inner.is_empty()).then_some(Ciphertext { u, v, w, body, nonce })
@@ -152,9 +154,11 @@ impl<'a> Ciphertext<'a> {
 /// ```
 pub fn seal(entropy: &[u8; 32], payload: &[u8]) -> Option<Vec<u8>> {
     let key = sha256(&[entropy, payload].concat());
-    let (sigma, nonce) = (sha256(&key), [0; 12]);
+    let sigma = sha256(&key);
+    let nonce = [0; 12];
     let u = point(&sigma, &key)?;
-    let (v, w) = (xor(&sigma, &hash_of_pairing(&SIGNATURE, &u)?), xor(&key, &sha256(&sigma)));
+    let v = xor(&sigma, &hash_of_pairing(&SIGNATURE, &u)?);
+    let w = xor(&key, &sha256(&sigma));
     let body = Aes256Gcm::new(&key.into()).encrypt(&nonce.into(), payload).ok()?;
     let list = |bytes: &[u8]| [&(bytes.len() as u64).to_le_bytes()[..], bytes].concat();
     let inner = [list(&body), list(&nonce)].concat();

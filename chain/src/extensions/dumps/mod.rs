@@ -130,7 +130,8 @@ pub(crate) fn remarks(params: &ParamTexts, tempo: Option<i128>, is_genesis: bool
 /// The note on an `activity_cutoff` that is not the cutoff which the subnet gets.
 fn remark_on_cutoff(params: &ParamTexts, tempo: Option<i128>) -> Option<String> {
     let value = |name: &str| Some(read(name, &params.get(name)?.0)?.1);
-    let (cutoff, tempo) = (value("activity_cutoff")?, tempo.or(value("tempo")).filter(|tempo| *tempo > 0));
+    let cutoff = value("activity_cutoff")?;
+    let tempo = tempo.or(value("tempo")).filter(|tempo| *tempo > 0);
     let factor =
         value("activity_cutoff_factor").unwrap_or(SubnetParams::DEFAULT.activity_cutoff_factor.into());
     if tempo.is_some_and(|tempo| (factor.saturating_mul(tempo) / 1_000).max(1) == cutoff) {

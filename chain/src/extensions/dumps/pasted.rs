@@ -32,9 +32,12 @@ pub fn as_toml(text: &str) -> String {
     if is_toml(text) {
         return with_large_integers_quoted(text);
     }
-    let converted = tables(text).into_iter().map(|(header, body)| match takes_a_dump(header) {
-        true => header.to_owned() + &parameters(&body),
-        false => header.to_owned() + &body.concat(),
+    let converted = tables(text).into_iter().map(|(header, body)| {
+        if takes_a_dump(header) {
+            header.to_owned() + &parameters(&body)
+        } else {
+            header.to_owned() + &body.concat()
+        }
     });
     with_large_integers_quoted(&converted.collect::<String>())
 }
@@ -55,7 +58,8 @@ fn with_large_integers_quoted(text: &str) -> String {
             _ => {}
         }
     }
-    let (mut quoted, mut copied) = (String::new(), 0);
+    let mut quoted = String::new();
+    let mut copied = 0;
     for (start, end) in large {
         quoted += &format!("{}\"{}\"", &text[copied..start], &text[start..end]);
         copied = end;
@@ -192,7 +196,8 @@ impl<'a> Entries<'a> {
         let mut entries = Vec::new();
         for part in parts(line.trim().trim_start_matches(CLASS))? {
             let (key, value) = part.split_once(['=', ':'])?;
-            let (name, value) = (key.trim().trim_matches(QUOTES), value.trim());
+            let name = key.trim().trim_matches(QUOTES);
+            let value = value.trim();
             let is_listed = self.is_list && key.starts_with('"');
             match name {
                 _ if self.is_dump && matches!(value, "None" | "null") => {}
@@ -209,7 +214,10 @@ impl<'a> Entries<'a> {
 
 /// What stands between the commas and brackets of a line, before a comment. `None` if a quote is not closed.
 fn parts(line: &str) -> Option<Vec<&str>> {
-    let (mut parts, mut start, mut end, mut quote) = (Vec::new(), 0, line.len(), None);
+    let mut parts = Vec::new();
+    let mut start = 0;
+    let mut end = line.len();
+    let mut quote = None;
     let mut letters = line.char_indices();
     while let Some((at, letter)) = letters.next() {
         match (quote, letter) {
@@ -291,9 +299,12 @@ fn frame(lines: &[Line<'_>], is_tight: bool) -> Vec<bool> {
         let names_a_row = rows.contains(word) && !starts_with_digit(rest) && !rest.starts_with('=');
         is_tight && !is_cut(line) && line.entries.is_none() && (names_a_row || !is_meant(line.text))
     };
-    let is_frame = |(at, line): (usize, &Line<'_>)| match data.contains(&at) {
-        true => is_indented(line) || is_description(line),
-        false => is_indented(line) || !is_meant(line.text),
+    let is_frame = |(at, line): (usize, &Line<'_>)| {
+        if data.contains(&at) {
+            is_indented(line) || is_description(line)
+        } else {
+            is_indented(line) || !is_meant(line.text)
+        }
     };
     lines.iter().enumerate().map(is_frame).collect()
 }
@@ -319,7 +330,8 @@ mod tests {
 
     /// The parameters that a file with these lines has. For a file that is no TOML, the line of its first error.
     fn read(parameters: &str) -> Result<String, String> {
-        let (before, after) = (file(parameters), as_toml(&file(parameters)));
+        let before = file(parameters);
+        let after = as_toml(&file(parameters));
         assert_eq!(as_toml(&format!("{after}no TOML\n")), format!("{after}no TOML\n"), "a second pass");
         let table = after.parse::<toml::Table>().map_err(|error| {
             before.lines().nth(line_at(&after, error.span().unwrap().start) - 1).unwrap().trim().to_owned()

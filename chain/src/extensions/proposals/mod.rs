@@ -132,7 +132,8 @@ pub(crate) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, cal
 /// uses each proposer's current voice, not its voice at the time of proposing. Otherwise an attacker could fill the
 /// list with a single lock, by moving the lock to a fresh coldkey after each proposal.
 fn make_room(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> Result<Option<Event>, CallError> {
-    let (voice, open) = (proposals::voice_of(state, origin, now), proposals::open(state));
+    let voice = proposals::voice_of(state, origin, now);
+    let open = proposals::open(state);
     ensure(!voice.is_zero(), CallError::NoVoice)?;
     ensure(open.iter().all(|(_, other)| other.proposer != *origin), CallError::AlreadyProposing)?;
     if open.len() < MAX_OPEN_PROPOSALS {
@@ -179,7 +180,8 @@ pub(crate) fn vote_as_hotkey(
         && stakes::owner(state, hotkey) == delegate.owner
         && !delegate.owner.is_some_and(|owner| swaps::is_frozen(state, &owner));
     ensure(is_owner || origin == hotkey && is_trusted, CallError::NonAssociatedColdKey)?;
-    (delegate.aye, delegate.only_owner) = (Some(aye), is_owner);
+    delegate.aye = Some(aye);
+    delegate.only_owner = is_owner;
     let event = Event::Voted { proposal: number, voter: *hotkey, aye, voice: delegate.voice };
     proposals::put(state, number, &proposal);
     Ok(vec![event])
@@ -209,7 +211,8 @@ pub(crate) fn veto(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number
 /// Runs in the block step. If governance is offered to the holders and a check is due, checks their total voice
 /// (rule 1). Then counts the votes on the proposal that has been due for longest, if any (rule 3).
 pub(crate) fn end_phases(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
-    let (agenda, now) = (proposals::agenda(state), block.number);
+    let agenda = proposals::agenda(state);
+    let now = block.number;
     let mut events = Vec::new();
     if agenda.next_count.is_some_and(|due| due <= now) {
         events = count_voice(state, now);
@@ -299,15 +302,17 @@ fn end(
     (number, proposal): (u32, Proposal),
     status: ProposalStatus,
 ) -> Event {
-    let (ayes, nays) = (proposal.votes(true), proposal.votes(false));
+    let ayes = proposal.votes(true);
+    let nays = proposal.votes(false);
     let is_returned =
         ayes.saturating_add(nays).saturating_mul(10) >= proposal.voice() || safe_mode(state).is_on(now);
     let mut refund = Tao::ZERO;
     // The withdrawal fails only if governance has emptied the `DEPOSITS` account with a coldkey swap.
     if accounts::withdraw(state, &DEPOSITS, proposal.deposit).is_ok() {
-        match is_returned && accounts::deposit(state, &proposal.proposer, proposal.deposit).is_ok() {
-            true => refund = proposal.deposit,
-            false => issuance::destroy(state, proposal.deposit),
+        if is_returned && accounts::deposit(state, &proposal.proposer, proposal.deposit).is_ok() {
+            refund = proposal.deposit
+        } else {
+            issuance::destroy(state, proposal.deposit)
         }
     }
     proposals::put(state, number, &Proposal { status, ends_at: now, ..proposal });

@@ -275,7 +275,8 @@ fn voters(state: &dyn StateRead, coldkey: &AccountId) -> BTreeMap<u32, Voter> {
     if open.is_empty() {
         return BTreeMap::new();
     }
-    let (stored, perpetual) = (VOTERS.read(state, coldkey), locks::is_perpetual(state, ROOT, coldkey));
+    let stored = VOTERS.read(state, coldkey);
+    let perpetual = locks::is_perpetual(state, ROOT, coldkey);
     let lock = locks::lock(state, ROOT, coldkey);
     let present = lock.map_or(Voter::WithoutLock, |(hotkey, lock)| Voter::Locked { hotkey, lock, perpetual });
     open.into_keys().map(|number| (number, stored.get(&number).copied().unwrap_or(present))).collect()
@@ -318,7 +319,8 @@ pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
             *neither = neither.saturating_add(*voice);
         }
         for delegate in proposal.delegates.iter_mut().filter(|delegate| delegate.owner == Some(*coldkey)) {
-            (delegate.aye, delegate.only_owner) = (None, true);
+            delegate.aye = None;
+            delegate.only_owner = true;
         }
         PROPOSALS.put(state, &number, &proposal);
     }
@@ -332,7 +334,8 @@ pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
 /// gains the old coldkey's voice. Otherwise the new coldkey keeps the larger of the two voices, and the smaller voice
 /// is lost.
 pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
-    let (mut from, mut to) = (voters(state, old), voters(state, new));
+    let mut from = voters(state, old);
+    let mut to = voters(state, new);
     for (number, mut proposal) in open(state) {
         let owners = proposal.delegates.iter_mut().filter_map(|delegate| delegate.owner.as_mut());
         owners.chain([&mut proposal.proposer]).filter(|key| *key == old).for_each(|key| *key = *new);
@@ -363,7 +366,8 @@ pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &Accou
 
 /// The proposals that do not match the agenda or their votes, and an inconsistent handover.
 pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
-    let (agenda, governance) = (agenda(state), governance(state));
+    let agenda = agenda(state);
+    let governance = governance(state);
     let stored = PROPOSALS.iter(state).map(|(number, _)| number);
     let numbers: BTreeSet<u32> = agenda.open.keys().chain(&agenda.ended).copied().chain(stored).collect();
     let votes = |number: &u32, side: Option<bool>| {

@@ -104,7 +104,8 @@ pub(super) fn within_guard(
     let Some(allowance) = allowance else { return state.attempt(|state| execute(state)) };
     let mut trial = Overlay::new(state).recording(state.is_recording());
     let events = execute(&mut trial)?;
-    let (movements, changes) = (trial.take_movements(), trial.into_writes());
+    let movements = trial.take_movements();
+    let changes = trial.into_writes();
     let locked = match *call {
         Call::LockStake { netuid, amount, .. } => Some((netuid, amount)),
         Call::AddCollateral { netuid, alpha, .. } => Some((netuid, alpha)),

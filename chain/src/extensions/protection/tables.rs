@@ -113,7 +113,8 @@ fn raise_prices(state: &mut Overlay<'_>, coldkey: &AccountId) {
 /// Removes the rescuer and the pending terms of a coldkey that was frozen.
 pub(crate) fn keep_only_limit(state: &mut Overlay<'_>, coldkey: &AccountId, now: u64) {
     let mut guard = guard(state, coldkey, now);
-    (guard.terms.rescuer, guard.pending) = (None, None);
+    guard.terms.rescuer = None;
+    guard.pending = None;
     GUARDS.put_or_remove(state, coldkey, &guard);
 }
 

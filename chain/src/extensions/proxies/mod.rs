@@ -143,7 +143,9 @@ pub(crate) fn create_pure(
     caller: Origin<'_>,
     (proxy_type, delay, index): (ProxyType, u32, u16),
 ) -> CallResult {
-    let (who, height, ext_index) = (*caller.account, u32::try_from(now).unwrap_or(u32::MAX), caller.position);
+    let who = *caller.account;
+    let height = u32::try_from(now).unwrap_or(u32::MAX);
+    let ext_index = caller.position;
     let pure = Pure { spawner: who, height, ext_index, proxy_type, index }.account();
     ensure(proxies::grants(state, &pure).is_empty(), CallError::Duplicate)?;
     adjust(state, &who, Deposit::GRANTS, 0, 1)?;
@@ -214,7 +216,8 @@ fn adjust(
     before: usize,
     after: usize,
 ) -> Result<(), CallError> {
-    let (old, new) = (deposit.of(before), deposit.of(after));
+    let old = deposit.of(before);
+    let new = deposit.of(after);
     match new.checked_sub(old) {
         Some(more) => accounts::reserve(state, who, more),
         None => accounts::unreserve(state, who, old.saturating_sub(new)),
@@ -223,7 +226,8 @@ fn adjust(
 
 /// The account that pays the fee of a transaction (rule 5).
 pub(super) fn payer<'a>(state: &dyn StateRead, body: &'a Body) -> &'a AccountId {
-    let (mut payer, mut call) = (&body.signer, &body.call);
+    let mut payer = &body.signer;
+    let mut call = &body.call;
     let pays = |real: &AccountId, delegate: &AccountId| {
         body.tip.is_zero()
             && proxies::real_pays_fee(state, real, delegate)
@@ -232,7 +236,8 @@ pub(super) fn payer<'a>(state: &dyn StateRead, body: &'a Body) -> &'a AccountId 
     while let Call::Proxy { real, call: inner, .. } = call
         && pays(real, payer)
     {
-        (payer, call) = (real, inner.call());
+        payer = real;
+        call = inner.call();
     }
     // Behind a proxy, a batch passes the fee on if all its calls are for one real account.
     if let Call::Batch { calls, .. } = call

@@ -29,8 +29,10 @@ pub(crate) fn buy(
     now: u64,
     origin: &AccountId,
 ) -> Result<(SlotChoice, Vec<Event>), CallError> {
-    let (rules, members) = (params::subnet(state, ROOT), neurons::neurons(state, ROOT));
-    let (mut slot, mut events) = (SlotChoice::Free, Vec::new());
+    let rules = params::subnet(state, ROOT);
+    let members = neurons::neurons(state, ROOT);
+    let mut slot = SlotChoice::Free;
+    let mut events = Vec::new();
     if members.len() >= usize::from(rules.max_allowed_uids) {
         let is_immune = |since: u64| now.saturating_sub(since) < u64::from(rules.immunity_period);
         let ranks = (0u16..).zip(&members).filter(|(_, one)| !is_immune(one.registered_at));

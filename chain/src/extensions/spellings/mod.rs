@@ -112,7 +112,8 @@ fn of_subnets(file: &DeTable<'_>, is_genesis: bool) -> (Vec<(usize, String)>, BT
     let subnets = file.get(if is_genesis { "subnets" } else { "subnet" });
     let subnets = subnets.and_then(|subnets| subnets.get_ref().as_array()).into_iter().flatten();
     let tables = subnets.map(|subnet| (subnet, "params"));
-    let (mut found, mut in_dumps) = (Vec::new(), BTreeSet::new());
+    let mut found = Vec::new();
+    let mut in_dumps = BTreeSet::new();
     for (parent, key) in tables.chain(file.get("network").map(|network| (network, "new_subnet"))) {
         let Some(table) = parent.get_ref().get(key).and_then(|table| table.get_ref().as_table()) else {
             continue;
@@ -158,7 +159,8 @@ pub fn check_holdings(text: &str) -> Result<(), String> {
 
 fn remark(keys: &[String], value: &DeValue<'_>, is_genesis: bool) -> Option<String> {
     let [.., table, key] = keys else { return None };
-    let (written, is_bare) = (text_of(value)?, value.is_integer());
+    let written = text_of(value)?;
+    let is_bare = value.is_integer();
     let units = written.parse::<u64>().ok().filter(|units| *units > 0);
     if table == "params" || table == "new_subnet" {
         let is_small = units.is_some_and(|units| units < SMALL_PARAMETER);
@@ -171,7 +173,8 @@ fn remark(keys: &[String], value: &DeValue<'_>, is_genesis: bool) -> Option<Stri
         return param.remark(&written, value?).filter(|_| is_typed);
     }
     let units = units.filter(|_| is_genesis)?;
-    let (is_of_fork, takes_whole) = (keys[0] == extras::FORK.key, key != "min_locked");
+    let is_of_fork = keys[0] == extras::FORK.key;
+    let takes_whole = key != "min_locked";
     let is_doubtful = match is_of_fork && BASE_UNITS.contains(&key.as_str()) || table == "pending" {
         // Such an integer is usually taonet's own, unless it could be a number of whole tokens.
         true => is_like_whole(units),
@@ -182,7 +185,8 @@ fn remark(keys: &[String], value: &DeValue<'_>, is_genesis: bool) -> Option<Stri
 
 /// The remark on an integer that is read as base units. If the key `takes_whole` tokens, it does so in quotes.
 fn of_base_units(key: &str, units: u64, takes_whole: bool) -> String {
-    let (whole, zeros) = (values::show_amount(units), if takes_whole { "" } else { "000000000" });
+    let whole = values::show_amount(units);
+    let zeros = if takes_whole { "" } else { "000000000" };
     format!(
         "{key} = {units} is read as base units (RAO), which is \"{whole}\"; for whole TAO or alpha, write \
          \"{units}{zeros}\""

@@ -53,9 +53,10 @@ impl Spelled<'_> {
     }
 
     fn integer<N: TryFrom<i128>>(&self, text: &str) -> Result<N, Misread> {
-        self.checked(match self.key.ends_with("_ms") {
-            true => values::millis(text, Some(1)).and_then(|millis| values::count(&millis.to_string())),
-            false => values::count(text),
+        self.checked(if self.key.ends_with("_ms") {
+            values::millis(text, Some(1)).and_then(|millis| values::count(&millis.to_string()))
+        } else {
+            values::count(text)
         })
     }
 }
@@ -84,7 +85,8 @@ impl<'t> Deserializer<'t> for Spelled<'t> {
     type Error = Misread;
 
     fn deserialize_any<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, Misread> {
-        let (span, Spelled { key, value }) = (self.value.span(), self);
+        let span = self.value.span();
+        let Spelled { key, value } = self;
         let read = match value.into_inner() {
             DeValue::Table(table) => visitor.visit_map(Entries::of(table)),
             DeValue::Array(items) => {
@@ -147,9 +149,10 @@ impl<'t> Deserializer<'t> for Spelled<'t> {
         visitor: V,
     ) -> Result<V::Value, Misread> {
         let span = self.value.span();
-        match is_spanned(name) {
-            true => visitor.visit_map(SpannedDeserializer::new(self, span)),
-            false => self.deserialize_any(visitor),
+        if is_spanned(name) {
+            visitor.visit_map(SpannedDeserializer::new(self, span))
+        } else {
+            self.deserialize_any(visitor)
         }
     }
 
@@ -195,7 +198,8 @@ impl<'t> MapAccess<'t> for Entries<'t> {
 
     fn next_key_seed<S: DeserializeSeed<'t>>(&mut self, seed: S) -> Result<Option<S::Value>, Misread> {
         let Some((key, value)) = self.0.next() else { return Ok(None) };
-        let (span, key) = (key.span(), key.into_inner());
+        let span = key.span();
+        let key = key.into_inner();
         let name = Spanned::new(span.clone(), DeValue::String(key.clone()));
         self.1 = Some(Spelled { key: key.clone(), value });
         within(span, seed.deserialize(Spelled { key, value: name })).map(Some)

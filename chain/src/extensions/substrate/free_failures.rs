@@ -89,7 +89,8 @@ pub(crate) fn hidden_error(events: &[Event]) -> Option<CallError> {
 
 /// Whether the transaction may enter block `now`, or a later one, although its call fails with `error`.
 pub(crate) fn may_fail(state: &dyn StateRead, now: u64, transaction: &Transaction, error: CallError) -> bool {
-    let (body, settings) = (&transaction.body, params::settings(state));
+    let body = &transaction.body;
+    let settings = params::settings(state);
     transaction.extrinsic().is_some()
         && is_free(state, &body.call)
         && !old_rules::extrinsics::refuses_free_failures(state)

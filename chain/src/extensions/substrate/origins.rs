@@ -98,7 +98,8 @@ pub(crate) fn dispatch(
     position: u32,
     request: &Request,
 ) -> CallResult {
-    let (signer, filter) = (Some(signer), Filter::OPEN);
+    let signer = Some(signer);
+    let filter = Filter::OPEN;
     run(
         state,
         Context { block, signer, filter, position, is_in_batch: false, is_in_batch_all: false },
@@ -116,8 +117,8 @@ fn run(state: &mut Overlay<'_>, context: Context<'_>, request: &Request) -> Call
         }
         Request::Batch(requests, mode) => state.attempt(|state| batch(state, context, requests, *mode)),
         Request::Proxy(outer, hash, inner) => {
-            let (now, caller) =
-                (context.block.number, context.origin(context.signer.ok_or(CallError::BadOrigin)?));
+            let now = context.block.number;
+            let caller = context.origin(context.signer.ok_or(CallError::BadOrigin)?);
             restrictions::check_call(state, now, caller, outer)?;
             proxies::act(state, now, caller, (outer, &|| *hash), |state, real| {
                 run(state, Context { signer: Some(real.account), filter: real.filter, ..context }, inner)

@@ -61,7 +61,8 @@ pub fn parents(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Vec<Li
 
 /// Applies rule 1 to the hotkeys whose stake these events of a call have changed.
 pub(crate) fn review(state: &mut Overlay<'_>, events: &[Event]) {
-    let (mut lost, mut gained) = (BTreeSet::new(), BTreeSet::new());
+    let mut lost = BTreeSet::new();
+    let mut gained = BTreeSet::new();
     for event in events {
         match *event {
             Event::StakeRemoved { hotkey, .. }

@@ -71,7 +71,8 @@ fn count_hotkey(state: &dyn StateRead, old: &AccountId, hotkey: &AccountId, mete
 /// Splits a coldkey's hotkeys into two lists. The stakes with the hotkeys in the first list move to the successor. The
 /// other stakes stay (rule 6).
 fn split_hotkeys(state: &dyn StateRead, old: &AccountId) -> (Vec<AccountId>, Vec<AccountId>) {
-    let (is_frozen, half) = (swaps::is_frozen(state, old), params::settings(state).limits.block_cost / 2);
+    let is_frozen = swaps::is_frozen(state, old);
+    let half = params::settings(state).limits.block_cost / 2;
     let mut meter = CostMeter::new(half);
     stakes::staking_hotkeys(state, old).into_iter().partition(|hotkey| {
         let moves = !meter.is_over();

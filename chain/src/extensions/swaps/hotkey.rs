@@ -166,14 +166,17 @@ pub(crate) fn swap_hotkey(
 ) -> CallResult {
     check(state, now, origin, swap)?;
     let network = params::network(state);
-    let (coldkey, old_hotkey, new_hotkey) = (*origin, *swap.old, *swap.new);
+    let coldkey = *origin;
+    let old_hotkey = *swap.old;
+    let new_hotkey = *swap.new;
     let cost = if swap.netuid.is_some() { network.key_swap_on_subnet_cost } else { network.key_swap_cost };
     let limited = check_intervals(state, now, origin, swap)?;
     let paid = pay(state, origin, Tao::new(cost), CallError::NotEnoughBalanceToPaySwapHotKey)?;
     swaps::set_clock(state, origin, now);
-    let staying = match swap.keep_stake {
-        true => count_without_stake(state, swap, &mut CostMeter::new(u64::MAX)),
-        false => Staying::default(),
+    let staying = if swap.keep_stake {
+        count_without_stake(state, swap, &mut CostMeter::new(u64::MAX))
+    } else {
+        Staying::default()
     };
     if let Some(netuid) = swap.netuid {
         stakes::own(state, swap.new, origin);
@@ -253,9 +256,10 @@ fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -
         ensure(netuid.is_none_or(|netuid| subnets::exists(state, netuid)), CallError::SubnetNotExists);
     let keys = check_keys(state, origin, swap);
     // Runtime 495 reports the subnet first, and 425 the keys.
-    match is_per_subnet {
-        true => subnet.and(keys)?,
-        false => keys.and(subnet)?,
+    if is_per_subnet {
+        subnet.and(keys)?
+    } else {
+        keys.and(subnet)?
     }
     let limit = params::network(state).tx_rate_limit;
     let has_waited = is_per_subnet || limit == 0 || has_waited(swaps::clock(state, origin), now, limit);

@@ -45,7 +45,8 @@ fn each(
     netuids: &[u16],
     calls: impl Iterator<Item = Call>,
 ) -> CallResult {
-    let (mut events, mut failures) = (Vec::new(), Vec::new());
+    let mut events = Vec::new();
+    let mut failures = Vec::new();
     for (&netuid, call) in netuids.iter().zip(calls) {
         match make(state, &call) {
             Ok(more) => events.extend(more),

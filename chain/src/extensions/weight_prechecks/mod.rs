@@ -95,9 +95,10 @@ impl<'a> Caller<'a> {
         if let Call::BatchRevealWeights { reveals, .. } = call {
             self.check_length(reveals.len())?;
         }
-        let index = match self.is_pool {
-            true => mechanism.index(),
-            false => epochs::existing(self.state, mechanism).filter(|_| netuid != ROOT),
+        let index = if self.is_pool {
+            mechanism.index()
+        } else {
+            epochs::existing(self.state, mechanism).filter(|_| netuid != ROOT)
         };
         let Some(index) = index else { return Ok(()) };
         self.check_stake(netuid)?;

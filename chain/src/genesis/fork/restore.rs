@@ -57,7 +57,8 @@ impl Genesis {
 
 impl ForkRecord {
     fn restore(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
-        let (netuid, rules) = (self.netuid, runtime(state));
+        let netuid = self.netuid;
+        let rules = runtime(state);
         if netuid == ROOT || !subnets::exists(state, netuid) {
             return Err(invalid("netuid", format!("the genesis has no subnet {netuid}")));
         }
@@ -110,7 +111,8 @@ impl ForkRecord {
 
     /// Restores the mechanisms that the subnet's parameter `mechanism_count` leaves it.
     fn restore_mechanisms(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
-        let (netuid, count) = (self.netuid, params::subnet(state, self.netuid).mechanism_count);
+        let netuid = self.netuid;
+        let count = params::subnet(state, self.netuid).mechanism_count;
         // A new number of mechanisms makes the shares equal, as on a running network.
         if !self.mechanism_split.is_empty() && self.mechanisms.len().saturating_add(1) == usize::from(count) {
             if !is_valid_split(&self.mechanism_split, count) {
@@ -160,7 +162,8 @@ impl ForkRecord {
                 registration::append(state, ROOT, hotkey, *registered_at);
             }
         }
-        let (has_baskets, mut unowned) = (runtime(state).baskets, BTreeMap::new());
+        let has_baskets = runtime(state).baskets;
+        let mut unowned = BTreeMap::new();
         let mut take = |state: &Overlay<'_>, netuid: u16, alpha: Alpha| {
             let left: &mut Alpha = unowned.entry(netuid).or_insert_with(|| burned::unowned(state, netuid));
             if netuid == ROOT || !subnets::exists(state, netuid) || alpha > *left {

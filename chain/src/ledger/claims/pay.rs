@@ -74,7 +74,8 @@ pub(crate) fn claim(
     room: &mut usize,
 ) -> Result<Vec<Claimed>, CallError> {
     state.attempt(|state| {
-        let (choice, payout) = (claim_type(state, coldkey), params::network(state).payout());
+        let choice = claim_type(state, coldkey);
+        let payout = params::network(state).payout();
         let mut paid = Vec::new();
         for hotkey in stakes::staking_hotkeys(state, coldkey) {
             if *room == 0 {

@@ -65,7 +65,8 @@ pub(super) fn read(state: &dyn StateRead, class: &Class) -> Option<Lock> {
 
 fn write(state: &mut Overlay<'_>, class: &Class, lock: Lock) {
     let mode = u8::from(class.terms.perpetual);
-    let (role, own) = ((class.netuid, mode), (class.netuid, class.hotkey, mode));
+    let role = (class.netuid, mode);
+    let own = (class.netuid, class.hotkey, mode);
     if !class.terms.owner {
         let place = |lock: &Lock| {
             let size = lock.mass.units().max(lock.conviction.to_u64());
@@ -93,12 +94,11 @@ pub(super) fn follow(state: &mut Overlay<'_>, class: &Class, before: &Lock, afte
     let now = after.last_update;
     // `difference` saturates, so `lost` is zero for a value that has grown.
     let lost = difference(*before, after);
-    let total = match is_empty(&lost) || class.netuid == ROOT || params::network(state).exact_lock_sums {
-        true => rolled(state, class, now),
-        false => {
-            let lowered = difference(read(state, class).unwrap_or(empty(now)), &lost);
-            Lock { last_update: now, ..lowered }
-        }
+    let total = if is_empty(&lost) || class.netuid == ROOT || params::network(state).exact_lock_sums {
+        rolled(state, class, now)
+    } else {
+        let lowered = difference(read(state, class).unwrap_or(empty(now)), &lost);
+        Lock { last_update: now, ..lowered }
     };
     write(state, class, total);
 }
@@ -160,8 +160,11 @@ pub(crate) fn swap_roles(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, 
         return;
     }
     for perpetual in MODES {
-        let (old, new) = (class(state, netuid, old, perpetual), class(state, netuid, new, perpetual));
-        let (role, old, new) = (old.with_role(true), old.with_role(false), new.with_role(false));
+        let old = class(state, netuid, old, perpetual);
+        let new = class(state, netuid, new, perpetual);
+        let role = old.with_role(true);
+        let old = old.with_role(false);
+        let new = new.with_role(false);
         if let Some(of_role) = take(state, &role, now) {
             let of_old = rolled(state, &old, now);
             write(state, &old, sum(of_old, &of_role));

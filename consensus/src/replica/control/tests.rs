@@ -498,9 +498,10 @@ impl Four {
     /// Lets a node miss everything while `happen` runs. It comes back with its store, or with an empty one.
     fn without(&mut self, node: usize, loses_store: bool, happen: impl FnOnce(&mut Four)) {
         let (head, changes) = self.solo.genesis.build().expect("a preset");
-        let store = match loses_store {
-            true => MemoryStore::new(head, &changes, 2_000),
-            false => self.nodes[node].store().clone(),
+        let store = if loses_store {
+            MemoryStore::new(head, &changes, 2_000)
+        } else {
+            self.nodes[node].store().clone()
         };
         self.away = Some(node);
         happen(self);

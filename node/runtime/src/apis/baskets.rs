@@ -30,8 +30,8 @@ fn spot(holdings: &[Holding]) -> Tao {
 }
 
 pub(super) fn summary(state: &dyn StateRead, hotkey: AccountId) -> BasketSummary {
-    let (basket, holdings) =
-        (baskets::basket(state, &hotkey).unwrap_or_default(), baskets::holdings(state, &hotkey));
+    let basket = baskets::basket(state, &hotkey).unwrap_or_default();
+    let holdings = baskets::holdings(state, &hotkey);
     let holding = |one: &Holding| BasketHolding {
         netuid: one.netuid,
         alpha: one.alpha.units(),

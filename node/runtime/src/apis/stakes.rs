@@ -144,7 +144,9 @@ pub(super) fn availability(
         let locked = lock(at, coldkey, netuid).map_or(0, |lock| lock.locked_mass);
         let unbound = total.saturating_sub(collateral::total(at.state, netuid, coldkey));
         let available = unbound.units().saturating_sub(locked);
-        let (total, locked, available) = (Compact(total.units()), Compact(locked), Compact(available));
+        let total = Compact(total.units());
+        let locked = Compact(locked);
+        let available = Compact(available);
         (total.0 > 0 || locked.0 > 0).then_some((netuid, StakeAvailability { total, locked, available }))
     };
     netuids.iter().copied().filter_map(on).collect()

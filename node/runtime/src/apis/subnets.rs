@@ -86,7 +86,8 @@ impl<'a> Subnet<'a> {
 
     /// The block in which the next epoch is due. Root runs no epochs; for root, this is the end of its current tempo.
     pub(super) fn next_epoch(&self) -> Option<u64> {
-        let (clock, tempo) = (self.current.clock, u64::from(self.params.tempo));
+        let clock = self.current.clock;
+        let tempo = u64::from(self.params.tempo);
         let passed = self.height.saturating_sub(clock.last_epoch_block).checked_rem(tempo)?;
         let due = self.height.saturating_add(tempo.saturating_sub(passed));
         Some(if clock.pending_epoch_at == 0 { due } else { due.min(clock.pending_epoch_at) })

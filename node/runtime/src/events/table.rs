@@ -220,7 +220,8 @@ macro_rules! parameters {
 
 /// The fields of a parameter's event. They have no names if `value` is empty.
 fn fields(param: &Param, value: &'static str) -> Vec<FieldInfo> {
-    let (public, has_names) = (PublicType::of(param), !value.is_empty());
+    let public = PublicType::of(param);
+    let has_names = !value.is_empty();
     let netuid: FieldInfo = (has_names.then_some("netuid"), meta_type::<u16>, Some("u16"));
     let value = (has_names.then_some(value), public.meta, Some(public.name));
     if param.scope == Scope::Network { vec![value] } else { vec![netuid, value] }

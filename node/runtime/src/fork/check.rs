@@ -139,7 +139,8 @@ impl Download {
         let (genesis, mut source) = self.copy(node, url, netuid, save).await?;
         let broken =
             |error| ApiError::invalid(format!("the fork cannot start: {error}"), "Name another node.");
-        let (fork, notes) = (MemoryChain::new(&genesis).map_err(broken)?, source.notes.take());
+        let fork = MemoryChain::new(&genesis).map_err(broken)?;
+        let notes = source.notes.take();
         let before = |chain: &Source| {
             (compare::Earlier::read(chain, &fork.state), commits::before(chain, &fork.state, netuid))
         };
@@ -152,8 +153,10 @@ impl Download {
         let replay = Replay::of(fork, (netuid, block), commits);
         let mut check = read(node, url, &mut source, |chain| compare::all(chain, &replay, &earlier)).await?;
         let record = genesis.fork().unwrap_or_default();
-        (check.block, check.hash) = (block, node.block().to_owned());
-        (check.source_runtime, check.runtime) = (record.source_runtime, genesis.runtime().number);
+        check.block = block;
+        check.hash = node.block().to_owned();
+        check.source_runtime = record.source_runtime;
+        check.runtime = genesis.runtime().number;
         check.causes = causes::all(&source, &replay, &check, (&record, notes), &Vec::from_iter(erased));
         Ok(check)
     }
@@ -180,7 +183,8 @@ async fn read<T>(
 
 /// The block of a subnet's last epoch, which is above 0, and that of its next one.
 fn epochs(chain: &Source, netuid: u16) -> Result<(u64, Option<u64>), ApiError> {
-    let (exists, tempo): (bool, u16) = (chain.get("NetworksAdded", &netuid), chain.get("Tempo", &netuid));
+    let exists: bool = chain.get("NetworksAdded", &netuid);
+    let tempo: u16 = chain.get("Tempo", &netuid);
     let [last, since]: [u64; 2] =
         ["LastMechansimStepBlock", "LastEpochBlock"].map(|name| chain.get(name, &netuid));
     let next = (tempo > 0).then(|| since.saturating_add(tempo.into()));

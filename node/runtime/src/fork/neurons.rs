@@ -25,7 +25,8 @@ const MAX_CHILDREN: usize = 64;
 
 /// Adds the neurons and the parameters. Returns the hotkeys of the neurons and of their parents, each with its owner.
 pub(super) fn add(chain: &Source, subnet: &mut GenesisSubnet) -> Vec<(AccountId, AccountId)> {
-    let (netuid, mut budget) = (subnet.netuid, Budget::of_alpha());
+    let netuid = subnet.netuid;
+    let mut budget = Budget::of_alpha();
     let mut count: u16 = chain.get("SubnetworkN", &netuid);
     if count > MAX_NEURONS {
         chain.refuse(&format!("SubnetworkN ({count} neurons; the limit is {MAX_NEURONS})"));
@@ -88,7 +89,8 @@ fn hotkeys(chain: &Source, netuid: u16, count: u16) -> Vec<AccountId> {
 
 /// The `Weights` or the `Bonds` of a neuron in the mechanism with this index.
 pub(super) fn row(chain: &Source, name: &str, index: u16, uid: u16) -> Row {
-    let (mut row, mut seen) = (chain.get::<Row>(name, &(index, uid)), BTreeSet::new());
+    let mut row = chain.get::<Row>(name, &(index, uid));
+    let mut seen = BTreeSet::new();
     if row.extract_if(.., |(target, _)| !seen.insert(*target)).count() > 0 {
         chain.note_on(
             chain.forked.get(),
@@ -107,8 +109,10 @@ fn neurons(chain: &Source, netuid: u16, keys: &[(AccountId, AccountId)]) -> Vec<
     let shares = |name| chain.get::<Vec<u16>>(name, &netuid);
     let flags = |name| chain.get::<Vec<bool>>(name, &netuid);
     let numbers = |name| chain.get::<Vec<u64>>(name, &netuid);
-    let (permits, active) = (flags("ValidatorPermit"), flags("Active"));
-    let (last_update, emission) = (numbers("LastUpdate"), numbers("Emission"));
+    let permits = flags("ValidatorPermit");
+    let active = flags("Active");
+    let last_update = numbers("LastUpdate");
+    let emission = numbers("Emission");
     let [stake_weight, consensus, incentive, dividends, validator_trust] =
         ["StakeWeight", "Consensus", "Incentive", "Dividends", "ValidatorTrust"].map(shares);
     let neuron = |(uid, &(hotkey, coldkey)): (u16, &(AccountId, AccountId))| GenesisNeuron {

@@ -67,7 +67,8 @@ fn collateral(chain: &Source, netuid: u16, uid: u16, neuron: &GenesisNeuron) -> 
         "MinerCollateral",
         &(netuid, neuron.hotkey, neuron.coldkey),
     )?;
-    let (locked, earned) = (Alpha::new(locked), Alpha::new(earned));
+    let locked = Alpha::new(locked);
+    let earned = Alpha::new(earned);
     Some(ForkCollateral { uid, locked, drain_ratio: drain_ratio.to_string(), min_locked, earned })
 }
 
@@ -105,7 +106,8 @@ fn mechanism(chain: &Source, index: u16, neurons: usize) -> ForkMechanism {
 }
 
 fn commitments(chain: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<ForkCommitment> {
-    let (mut all, mut left_out) = (Vec::new(), 0);
+    let mut all = Vec::new();
+    let mut left_out = 0;
     for (uid, hotkey) in (0..).zip(hotkeys) {
         let Some(mut bytes) = chain.bytes("Commitments.CommitmentOf", &(netuid, hotkey)) else { continue };
         // A deposit and a block come before the fields.

@@ -80,8 +80,8 @@ impl Source {
             Schema::read(bytes)
                 .map_err(|error| other_form(format!("that network's metadata cannot be read: {error}")))
         };
-        let (schema, own) =
-            (read(encoded_metadata)?, read(&metadata(14, Timing::DEV.slot_ms).unwrap_or_default())?);
+        let schema = read(encoded_metadata)?;
+        let own = read(&metadata(14, Timing::DEV.slot_ms).unwrap_or_default())?;
         let (values, missing, used, unreadable, notes, forked, other, draft) = Default::default();
         Ok(Source {
             spec_version,
@@ -163,7 +163,8 @@ impl Source {
 
     /// Applies rule 6.
     pub(super) fn check_age(&self) -> Result<(), ApiError> {
-        let (version, wrong) = (self.spec_version, self.differences().join("; "));
+        let version = self.spec_version;
+        let wrong = self.differences().join("; ");
         if wrong.is_empty() || self.is_taonet() || version >= Runtime::LATEST.number.into() {
             return Ok(());
         }
@@ -183,12 +184,10 @@ impl Source {
         wrong.extend(
             self.unreadable.take().iter().map(|name| format!("{name} has a value that taonet cannot read")),
         );
-        match wrong.is_empty() {
-            true => Ok(()),
-            false => Err(other_form(format!(
-                "that network's storage is not as taonet expects: {}",
-                wrong.join("; ")
-            ))),
+        if wrong.is_empty() {
+            Ok(())
+        } else {
+            Err(other_form(format!("that network's storage is not as taonet expects: {}", wrong.join("; "))))
         }
     }
 

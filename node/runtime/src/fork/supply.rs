@@ -63,7 +63,8 @@ impl Budget {
                 subnet.alpha,
                 Alpha::new(alpha),
             );
-            (subnet.tao, subnet.alpha) = (Tao::new(own), Alpha::new(alpha));
+            subnet.tao = Tao::new(own);
+            subnet.alpha = Alpha::new(alpha);
         }
         let waiting = self.take(
             chain,
@@ -102,7 +103,8 @@ pub(super) fn fit_tao(chain: &Source, copy: &mut Continued) {
     copy.root_stakes.push(GenesisRootStake { hotkey: BURN_ACCOUNT, coldkey: BURN_ACCOUNT, tao });
     copy.root_stakes.retain(|stake| stake.tao >= EXISTENTIAL_DEPOSIT);
 
-    let (issued, held) = (Tao::new(chain.get("TotalIssuance", &())), Tao::new(all - budget.0));
+    let issued = Tao::new(chain.get("TotalIssuance", &()));
+    let held = Tao::new(all - budget.0);
     if held > issued {
         chain.note_on(
             None,
@@ -123,8 +125,8 @@ pub(super) fn fit_alpha(chain: &Source, genesis: &mut Genesis, record: &mut Fork
     for subnet in &mut genesis.subnets {
         let (netuid, Some(history)) = (subnet.netuid, &mut subnet.history) else { continue };
         let is_forked = netuid == record.netuid;
-        let (mut budget, mut owed) =
-            (Budget::of_alpha(), history.pending.for_epoch().saturating_add(history.pending.owner));
+        let mut budget = Budget::of_alpha();
+        let mut owed = history.pending.for_epoch().saturating_add(history.pending.owner);
         for basket in &mut record.baskets {
             let held = basket.holdings.iter_mut().filter(|(own, _)| *own == netuid).map(|(_, alpha)| alpha);
             for alpha in held.chain(is_forked.then_some(&mut basket.waiting)) {
@@ -139,7 +141,8 @@ pub(super) fn fit_alpha(chain: &Source, genesis: &mut Genesis, record: &mut Fork
             }
         }
         let staked = subnet.stakes.iter().map(|stake| stake.alpha).fold(Alpha::ZERO, Alpha::saturating_add);
-        let (theirs, pending) = (history.other_alpha, &history.pending);
+        let theirs = history.other_alpha;
+        let pending = &history.pending;
         history.other_alpha = theirs.saturating_sub(staked);
         if theirs < staked.saturating_add(owed) {
             // Without splits, an epoch gives miners half of all that is pending, even if less was set aside for them.

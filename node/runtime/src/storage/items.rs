@@ -74,7 +74,8 @@ pub(super) fn all() -> Vec<Item> {
 }
 
 fn of_param(param: &'static Param) -> Option<Item> {
-    let (name, public) = (param.storage_item()?, PublicType::of(param));
+    let name = param.storage_item()?;
+    let public = PublicType::of(param);
     let (pallet, name) = name.split_once('.').unwrap_or(("SubtensorModule", name));
     let parts: &[fn() -> Part] = match param.id {
         _ if param.scope == Scope::Network => &[],
@@ -82,7 +83,8 @@ fn of_param(param: &'static Param) -> Option<Item> {
         ParamId::fee_rate | ParamId::mechanism_count | ParamId::reveal_period => &[|| Part::new(T, netuids)],
         _ => &[|| Part::new(I, netuids)],
     };
-    let (types, default) = ((meta_type::<u16>(), (public.meta)()), public.encode(param.default));
+    let types = (meta_type::<u16>(), (public.meta)());
+    let default = public.encode(param.default);
     let read = move |at: &BlockState<'_>, key: &[u8]| {
         let netuid = key.first_chunk().copied().map(u16::from_le_bytes);
         let value = added_params::value(at.state, netuid, param.id)?;

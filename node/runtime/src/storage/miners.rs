@@ -26,9 +26,10 @@ pub(super) fn last_yuma_epoch(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
 
 /// Whether clients read that a subnet allows a proof of work. Under runtime 425, that is a setting of the network.
 pub(crate) fn allows_work(state: &dyn StateRead, netuid: u16) -> bool {
-    match added_params::runtime(state).work_registration {
-        true => work::is_accepted(state, netuid),
-        false => params::network(state).pow_registration,
+    if added_params::runtime(state).work_registration {
+        work::is_accepted(state, netuid)
+    } else {
+        params::network(state).pow_registration
     }
 }
 

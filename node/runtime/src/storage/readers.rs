@@ -146,7 +146,8 @@ pub(super) fn no_value<K, V>(_: &BlockState<'_>, _: K) -> Option<V> {
 }
 
 pub(super) fn account(at: &BlockState<'_>, account: AccountId) -> Option<AccountInfo> {
-    let (nonce, balance) = (accounts::nonce(at.state, &account), accounts::balance(at.state, &account));
+    let nonce = accounts::nonce(at.state, &account);
+    let balance = accounts::balance(at.state, &account);
     let reserved = accounts::reserved(at.state, &account).units();
     (nonce > 0 || !balance.is_zero() || reserved > 0)
         .then(|| AccountInfo::new(nonce, balance.units(), reserved))

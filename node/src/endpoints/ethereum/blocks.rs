@@ -76,7 +76,8 @@ impl Chain<'_> {
 
     /// The height of a block that must exist. The error begins with go-ethereum's words.
     pub(super) fn height(&self, block: Block) -> Answer<u64> {
-        let (first, last) = (self.context.genesis.height, self.head.height);
+        let first = self.context.genesis.height;
+        let last = self.head.height;
         self.find(block)?.ok_or_else(|| match block {
             Block::Hash(_) => RpcError::new(-32000, "header for hash not found: this node has no such block"),
             _ => {
@@ -159,7 +160,9 @@ impl Chain<'_> {
     ) -> Vec<Included<'s>> {
         let header = &committed.block.header;
         let block = (header.id(), header.height);
-        let (mut all, mut cumulative_gas, mut next_log) = (Vec::new(), 0u64, 0);
+        let mut all = Vec::new();
+        let mut cumulative_gas = 0u64;
+        let mut next_log = 0;
         for (transaction, receipt) in committed.block.transactions.iter().zip(&results.receipts) {
             let events = receipt.events(&results.events);
             let Some((message, _)) = transaction.ethereum() else { continue };

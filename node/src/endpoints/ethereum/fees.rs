@@ -24,7 +24,8 @@ pub(super) fn history(chain: &Chain<'_>, params: &Value) -> Answer {
         note("eth_feeHistory answers for fewer blocks than it is asked for");
     }
     let percentiles = read_percentiles(percentiles)?;
-    let (genesis, base) = (&chain.context.genesis, chain.gas_price());
+    let genesis = &chain.context.genesis;
+    let base = chain.gas_price();
     let newest = match Block::any(newest)? {
         Block::Number(height) if height > chain.head.height => {
             note("eth_feeHistory ends at the last block, although it is asked for a later one");
@@ -33,7 +34,9 @@ pub(super) fn history(chain: &Chain<'_>, params: &Value) -> Answer {
         newest => newest,
     };
     let end = chain.height(newest)?.saturating_add(1);
-    let (mut ratios, mut rewards, mut searched) = (Vec::new(), Vec::new(), 0);
+    let mut ratios = Vec::new();
+    let mut rewards = Vec::new();
+    let mut searched = 0;
     for height in (end.saturating_sub(count.min(MAX_FEE_HISTORY)).max(genesis.height)..end).rev() {
         let mut paid = Vec::new();
         if height > genesis.height {

@@ -40,7 +40,8 @@ impl Query {
         require(block.is_null() || from.is_null() && to.is_null(), both)?;
         let block = optional(block, Block::hashed)?.unwrap_or(Block::Latest);
         let end = |value| optional(value, Block::any).map(|end| end.unwrap_or(block));
-        let (from, to) = (end(from)?, end(to)?);
+        let from = end(from)?;
+        let to = end(to)?;
         let choices = |value: &Value| -> Answer<BTreeSet<Hash>> {
             // A `null` among the choices matches every topic.
             let choices = list(value, |topic| optional(topic, hash))?;
@@ -83,7 +84,8 @@ impl Query {
             Block::Number(height) => Ok(height),
             _ => chain.height(block),
         };
-        let (first, last) = (height(self.from)?, height(self.to)?);
+        let first = height(self.from)?;
+        let last = height(self.to)?;
         if first > last || last > chain.head.height {
             note(
                 "a range of logs that is reversed or ends after the last block has only the blocks that exist",
@@ -91,7 +93,8 @@ impl Query {
         }
         let last = last.min(chain.head.height);
         let first = first.max(chain.context.genesis.height.saturating_add(1));
-        let (mut found, mut searched) = (Vec::new(), 0);
+        let mut found = Vec::new();
+        let mut searched = 0;
         for height in first..=last {
             if searched > MAX_SEARCHED || found.len() > MAX_LOGS {
                 let text =

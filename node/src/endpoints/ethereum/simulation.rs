@@ -40,7 +40,8 @@ pub(super) fn answer(chain: &Chain<'_>, history: &History, params: &Value, is_es
     let [call, block, overrides, of_block] = take(params)?;
     require(of_block.is_null(), "too many arguments, want at most 3: the block cannot be overridden")?;
     let (mut message, nonce) = message(call, chain_id(chain.view).unwrap_or(0))?;
-    let (overrides, height) = (read_overrides(overrides)?, chain.height(Block::any(block)?)?);
+    let overrides = read_overrides(overrides)?;
+    let height = chain.height(Block::any(block)?)?;
     let stored = history.state(chain.view, height)?;
     let mut state = Overridden::new(&stored);
     for (address, change) in
@@ -68,8 +69,8 @@ pub(super) fn answer(chain: &Chain<'_>, history: &History, params: &Value, is_es
 /// Checks the price and the sender's balance. Unless `is_fixed`, lowers the gas limit to what the sender can pay.
 fn afford(state: &dyn StateRead, message: &mut Message, base: u128, is_fixed: bool) -> Answer<()> {
     let refuse = |text: String| Err(RpcError::new(-32000, text));
-    let (least, balance) =
-        (contracts::least_gas(message), wei(accounts::balance(state, &message.from.account())));
+    let least = contracts::least_gas(message);
+    let balance = wei(accounts::balance(state, &message.from.account()));
     if message.gas_limit < least {
         return refuse(format!("{LOW_GAS}: have {}, want {least}", message.gas_limit));
     }
@@ -93,7 +94,8 @@ pub(super) fn whole_rao(value: u128) -> u128 {
 /// The error of a failed simulation. If the contract reverted, the error contains the contract's output, from which
 /// tools decode the reason.
 fn failure(execution: &Execution, message: &Message, settings: &Settings) -> RpcError {
-    let (most, block_gas) = (settings.execution_gas(), settings.limits.block_gas());
+    let most = settings.execution_gas();
+    let block_gas = settings.limits.block_gas();
     let text = match execution.result {
         Err(CallError::OutOfGas) if execution.execution_gas == most && most < block_gas => format!(
             "OutOfGas: The transaction needs more than {} gas in total, or more than {most} gas for execution (not \
@@ -132,7 +134,8 @@ fn message(call: &Value, chain_id: u64) -> Answer<(Message, Option<u64>)> {
     require(is_known && is_empty(blobs) && is_empty(delegations), unknown)?;
     let other = format!("chainId does not match this network's, which is {chain_id}");
     require(optional(id, number)?.is_none_or(|id: u64| id == chain_id), &other)?;
-    let (input, data) = (optional(input, bytes)?, optional(data, bytes)?);
+    let input = optional(input, bytes)?;
+    let data = optional(data, bytes)?;
     let differ = "both \"data\" and \"input\" are set and not equal; use \"input\"";
     require(input.is_none() || data.is_none() || input == data, differ)?;
     let is_dynamic = !max_fee.is_null() || !tip.is_null();
@@ -140,7 +143,8 @@ fn message(call: &Value, chain_id: u64) -> Answer<(Message, Option<u64>)> {
         price.is_null() || !is_dynamic,
         "both gasPrice and (maxFeePerGas or maxPriorityFeePerGas) specified",
     )?;
-    let (max_fee, tip) = (optional(max_fee, number)?, optional(tip, number)?.unwrap_or(0));
+    let max_fee = optional(max_fee, number)?;
+    let tip = optional(tip, number)?.unwrap_or(0);
     require(max_fee.is_none_or(|most| tip <= most), HIGH_TIP)?;
     let entry = |entry: &Value| {
         let [owner, keys] = fields(entry, "an entry of accessList", ["address", "storageKeys"])?;

@@ -59,7 +59,8 @@ impl Endpoint {
         let transaction = transaction.map_err(RpcError::params)?;
         self.check_payment(&transaction).await?;
         let hash = contracts::hash(&transaction).unwrap_or_default();
-        let (account, nonce) = (transaction.body.signer, transaction.body.nonce);
+        let account = transaction.body.signer;
+        let nonce = transaction.body.nonce;
         let submit = |reply| Request::Submit { transaction: Box::new(transaction.clone()), reply };
         let Err(error) = self.context.ask(submit).await? else {
             locked(&self.filters.accepted).add(hash, transaction);
@@ -85,7 +86,8 @@ impl Endpoint {
         if message.max_priority_fee > message.max_fee {
             return Err(RpcError::new(-32000, HIGH_TIP));
         }
-        let (account, limits) = (transaction.body.signer, &self.context.genesis.limits);
+        let account = transaction.body.signer;
+        let limits = &self.context.genesis.limits;
         let (balance, next) = self
             .reader
             .read_small(move |view| (wei(accounts::balance(view, &account)), accounts::nonce(view, &account)))

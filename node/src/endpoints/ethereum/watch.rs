@@ -69,13 +69,14 @@ impl Watch {
             let accepted = locked(&self.accepted);
             let new = accepted.since(std::mem::replace(next, accepted.next));
             drop(accepted);
-            let show = |(hash, whole): (Hash, Arc<_>)| match is_full {
-                true => (0, waiting(&whole)),
-                false => (0, hex_text(&hash.0).into()),
+            let show = |(hash, whole): (Hash, Arc<_>)| {
+                if is_full { (0, waiting(&whole)) } else { (0, hex_text(&hash.0).into()) }
             };
             return Ok(new.into_iter().map(show).collect());
         }
-        let (mut news, mut work, mut height) = (Vec::new(), 0, self.next);
+        let mut news = Vec::new();
+        let mut work = 0;
+        let mut height = self.next;
         while height <= chain.head.height
             && height - self.next < MAX_BLOCKS_REPORTED
             && work < MAX_WORK_REPORTED
@@ -140,7 +141,8 @@ impl Endpoint {
 
     /// The next notifications of a subscription.
     pub(crate) async fn news(self: &Arc<Self>, watch: &mut Filter) -> Answer<Vec<Value>> {
-        let (endpoint, mut moved) = (Arc::clone(self), watch.clone());
+        let endpoint = Arc::clone(self);
+        let mut moved = watch.clone();
         let read = move |view: &View<'_>| {
             let chain = Chain { view, context: &endpoint.context, head: view.head()? };
             Ok((moved.changes(&chain), moved))

@@ -51,7 +51,8 @@ pub(super) enum Outcome {
 
 impl Watched {
     pub(super) fn new(transaction: &Transaction) -> Watched {
-        let (id, body) = (transaction.id(), &transaction.body);
+        let id = transaction.id();
+        let body = &transaction.body;
         Watched { id, signer: body.signer, nonce: body.nonce, valid_until: body.valid_until, status: "" }
     }
 
@@ -158,7 +159,9 @@ impl Endpoint {
     }
 
     async fn is_executed(&self, transaction: &Transaction) -> Answer<bool> {
-        let (id, signer, nonce) = (transaction.id(), transaction.body.signer, transaction.body.nonce);
+        let id = transaction.id();
+        let signer = transaction.body.signer;
+        let nonce = transaction.body.nonce;
         self.read(move |view| Ok(accounts::nonce(view, &signer) > nonce && view.location_of(&id)?.is_some()))
             .await
     }
@@ -178,7 +181,8 @@ impl Endpoint {
             let tag = |nonce: u64| (body.signer, u32::try_from(nonce).unwrap_or(u32::MAX)).encode();
             let is_ahead = body.nonce > accounts::nonce(at.state.state, &body.signer);
             let requires = Vec::from_iter(is_ahead.then(|| tag(body.nonce - 1)));
-            let (priority, longevity) = (body.tip.units(), body.valid_until.saturating_sub(at.height));
+            let priority = body.tip.units();
+            let longevity = body.valid_until.saturating_sub(at.height);
             Ok::<_, ()>((priority, requires, vec![tag(body.nonce)], longevity, true)).encode()
         });
         Ok(hex_text(&validity.await?).into())
@@ -214,7 +218,8 @@ impl Endpoint {
         let waiting = self.pending().await?;
         let last = self.read(move |view| {
             let is_rival = |other: &Transaction| (other.body.signer, other.body.nonce) == (signer, nonce);
-            let (head, mut rival) = (view.head()?.height, waiting.into_iter().find(is_rival));
+            let head = view.head()?.height;
+            let mut rival = waiting.into_iter().find(is_rival);
             for height in (since..=head).take(blocks::MAX_REPORTED as usize) {
                 let executed = view.block(height)?.map(|committed| committed.block.transactions);
                 rival = executed.unwrap_or_default().into_iter().find(is_rival).or(rival);

@@ -156,7 +156,8 @@ pub(super) fn with_state<T>(
     // One request can name many keys, so it computes each earlier state only once.
     let known = RefCell::new(BTreeMap::new());
     let earlier = |runtime: &dyn Runtime, height: u64, key: &[u8]| {
-        let (height, mut known) = (height.max(context.genesis.height), known.borrow_mut());
+        let height = height.max(context.genesis.height);
+        let mut known = known.borrow_mut();
         let past = match known.entry(height) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {

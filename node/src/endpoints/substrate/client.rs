@@ -211,8 +211,8 @@ fn failure_of(error: tungstenite::Error) -> Failure {
         500.. => Cause::Lost,
         _ => Cause::Other,
     };
-    let (status, body) =
-        (error.to_string(), String::from_utf8_lossy(response.body().as_deref().unwrap_or_default()));
+    let status = error.to_string();
+    let body = String::from_utf8_lossy(response.body().as_deref().unwrap_or_default());
     let parts = [
         Some(status.as_str()),
         header("x-ratelimit-policy"),

@@ -159,7 +159,8 @@ mod tests {
 
     #[test]
     fn a_refusal_has_its_reason_where_the_sdk_shows_it() {
-        let (plain, custom) = (ApiError::invalid("no", "Stop."), ApiError::from(CallError::SubnetNotExists));
+        let plain = ApiError::invalid("no", "Stop.");
+        let custom = ApiError::from(CallError::SubnetNotExists);
         let with_reason = format!("Invalid Transaction: {}", describe(&custom));
         let table = [
             ("author_submitAndWatchExtrinsic", &plain, "Invalid Transaction", "InvalidRequest: no. Stop."),

@@ -62,7 +62,8 @@ impl Endpoint {
     }
 
     async fn system(&self, method: &str) -> Answer {
-        let (context, head) = (&self.context, || self.read(|view| Ok(view.head()?)));
+        let context = &self.context;
+        let head = || self.read(|view| Ok(view.head()?));
         Ok(match method {
             "system_name" => "taonet".into(),
             "system_version" => env!("CARGO_PKG_VERSION").into(),
@@ -87,7 +88,8 @@ impl Endpoint {
             "system_peers" => {
                 let head = head().await?;
                 let show = |peer: &AccountId| {
-                    let (id, hash) = (peer_id(*peer), hex_text(&head.id.0));
+                    let id = peer_id(*peer);
+                    let hash = hex_text(&head.id.0);
                     let roles = if head.authorities.power(peer) > 0 { "AUTHORITY" } else { "FULL" };
                     json!({ "peerId": id, "roles": roles, "bestHash": hash, "bestNumber": head.height })
                 };

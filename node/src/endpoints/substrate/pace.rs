@@ -59,7 +59,8 @@ impl Pace {
             Some(held) => self.held = held,
             None => self.page = (self.page + self.page.div_ceil(4)).min(MAX_PAGE),
         }
-        (self.largest, self.failures) = (self.largest.max(values), 0);
+        self.largest = self.largest.max(values);
+        self.failures = 0;
     }
 
     /// A request for this many values has failed. Returns the wait before the next pause, or `None` to give up.
@@ -68,9 +69,11 @@ impl Pace {
         self.failures += 1;
         let patience = if values > self.largest { 1 } else { MAX_FAILURES / 2 };
         if cause == Cause::TooLong {
-            (self.page, self.held) = (values.div_ceil(2).max(1), HELD);
+            self.page = values.div_ceil(2).max(1);
+            self.held = HELD;
         } else if self.failures > patience && values > MIN_PAGE {
-            (self.page, self.held) = (values.div_ceil(2).max(MIN_PAGE), HELD);
+            self.page = values.div_ceil(2).max(MIN_PAGE);
+            self.held = HELD;
         } else if let Cause::Limited(asked) = cause {
             let longer = asked.unwrap_or(MAX_BACKOFF).min(self.pause.max(PUBLIC_PAUSE));
             self.pause = (self.pause + longer).min(MAX_BACKOFF);
@@ -95,7 +98,9 @@ mod tests {
     /// Reads [`VALUES`] on a simulated clock, after three requests without values. The node gets the seconds since the
     /// last request and the size of this one, and may refuse. Returns the answered pages, and the number of requests.
     fn download(mut node: impl FnMut(f64, usize) -> Option<Cause>) -> (Vec<usize>, usize) {
-        let (mut pace, mut pages, mut wait) = (Pace::new(PUBLIC_PAUSE), Vec::new(), Duration::ZERO);
+        let mut pace = Pace::new(PUBLIC_PAUSE);
+        let mut pages = Vec::new();
+        let mut wait = Duration::ZERO;
         let mut requests = 0;
         while pages.iter().sum::<usize>() < VALUES {
             let size = if pages.len() < 3 { 0 } else { pace.page };

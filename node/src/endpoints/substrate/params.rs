@@ -228,7 +228,8 @@ mod tests {
         ] {
             assert_eq!(read(params), Ok(json!(["0x01", 5, "0x02", null])));
         }
-        let (one, other) = ("1".repeat(64), "2".repeat(64));
+        let one = "1".repeat(64);
+        let other = "2".repeat(64);
         assert!(
             read(json!(["", 5, null, one, one])).is_ok() && read(json!(["", 5, null, one, other])).is_err()
         );

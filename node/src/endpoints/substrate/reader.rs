@@ -55,14 +55,13 @@ impl<'a> Reader<'a> {
     /// Connects to a URL that begins with `ws://` or `wss://`. `report` is called after every page and failure.
     pub async fn open(url: &'a str, report: &'a mut dyn FnMut(&Progress)) -> Result<Reader<'a>, ApiError> {
         let pause = if is_loopback(url) { Duration::ZERO } else { PUBLIC_PAUSE };
-        let (block, progress) = (Value::Null, Progress::default());
-        let (pace, began) = (Pace::new(pause), Instant::now());
+        let block = Value::Null;
+        let progress = Progress::default();
+        let pace = Pace::new(pause);
+        let began = Instant::now();
         let mut reader = Reader { url, client: None, block, pace, began, answers: 0, progress, report };
         reader.block = reader.call("chain_getFinalizedHead", json!([])).await?;
-        match is_hash(&reader.block) {
-            true => Ok(reader),
-            false => Err(unreachable(url, "it names no finalized block")),
-        }
+        if is_hash(&reader.block) { Ok(reader) } else { Err(unreachable(url, "it names no finalized block")) }
     }
 
     /// The hash of the block.
@@ -74,7 +73,8 @@ impl<'a> Reader<'a> {
     /// Changes to an earlier block, if the node has its state, in which `key` has `value`. Returns whether it has.
     #[doc(hidden)]
     pub async fn return_to(&mut self, block: &str, key: &[u8], value: &[u8]) -> Result<bool, ApiError> {
-        let (block, keys) = (json!(block), [key.to_vec()]);
+        let block = json!(block);
+        let keys = [key.to_vec()];
         let values = loop {
             match self.attempt(client::QUERY, client::query(&keys, &block), 1).await {
                 Ok(answer) => break client::values(self.url, &keys, &answer).unwrap_or_default(),

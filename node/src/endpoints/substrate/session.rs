@@ -102,7 +102,9 @@ impl Session {
             Ok(parsed) => parsed,
             Err(error) => return vec![response(&Value::Null, Err(error))],
         };
-        let (mut parts, mut bytes, mut refusal) = (Vec::new(), 0, None);
+        let mut parts = Vec::new();
+        let mut bytes = 0;
+        let mut refusal = None;
         for request in requests {
             if is_batch {
                 parts.push(if parts.is_empty() { "[" } else { "," }.into());
@@ -156,7 +158,8 @@ impl Session {
 /// Sends the parts as one message.
 async fn send(socket: &mut Socket, parts: Vec<Bytes>) -> Result<(), Ended> {
     let send = async {
-        let (mut kind, mut left) = (Data::Text, parts.iter().map(Bytes::len).sum::<usize>());
+        let mut kind = Data::Text;
+        let mut left = parts.iter().map(Bytes::len).sum::<usize>();
         for part in &parts {
             for chunk in part.chunks(MAX_FRAME_BYTES) {
                 left -= chunk.len();

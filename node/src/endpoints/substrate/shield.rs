@@ -28,7 +28,8 @@ const MAX_SHIELDED_BYTES: usize = 8_192;
 
 /// The public and the secret key of this process; `None` if the system has no entropy.
 static KEYS: LazyLock<Option<(Vec<u8>, DecapsKey)>> = LazyLock::new(|| {
-    let (mut seed, mut rejection) = ([0; 32], [0; 32]);
+    let mut seed = [0; 32];
+    let mut rejection = [0; 32];
     getrandom::fill(&mut seed).and_then(|()| getrandom::fill(&mut rejection)).ok()?;
     let (public, secret) = KG::keygen_from_seed(seed, rejection);
     Some((public.into_bytes().to_vec(), secret))

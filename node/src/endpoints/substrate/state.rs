@@ -47,7 +47,8 @@ impl WatchedKeys {
 
 impl Endpoint {
     pub(super) async fn state(self: &Arc<Self>, params: &Params<'_>) -> Answer {
-        let (runtime, endpoint) = (self.runtime, Arc::clone(self));
+        let runtime = self.runtime;
+        let endpoint = Arc::clone(self);
         let texts = |keys: Vec<Vec<u8>>| keys.iter().map(|key| hex_text(key)).collect();
         let answer = match params.method {
             "state_getRuntimeVersion" => {
@@ -62,8 +63,8 @@ impl Endpoint {
                 })
             }
             "state_call" => {
-                let (name, arguments) =
-                    (params.required(0, "text", Value::as_str)?.to_owned(), params.bytes(1)?);
+                let name = params.required(0, "text", Value::as_str)?.to_owned();
+                let arguments = params.bytes(1)?;
                 self.at(params.block(2)?, move |at| match runtime.call(at, &name, &arguments) {
                     Ok(result) if faults::has_version(&name) => {
                         Ok(hex_text(&endpoint.with_version(at, at.height, result)?).into())
@@ -97,8 +98,8 @@ impl Endpoint {
                 })
             }
             "state_getKeysPaged" => {
-                let (prefix, after) =
-                    (params.optional_bytes(0)?.unwrap_or_default(), params.optional_bytes(2)?);
+                let prefix = params.optional_bytes(0)?.unwrap_or_default();
+                let after = params.optional_bytes(2)?;
                 let count: usize = params.required(1, "a number", as_number)?;
                 if count > MAX_PAGE {
                     return Err(RpcError::new(
@@ -140,16 +141,17 @@ impl Endpoint {
 
     /// The values of keys after the first block of a range, and their changes in the other blocks.
     async fn query_range(self: &Arc<Self>, params: &Params<'_>) -> Answer {
-        let (mut keys, from) =
-            (WatchedKeys::new(params.keys(0)?), params.required(1, "a block hash", as_hash)?);
-        let (first, last) =
-            (self.require_state(Some(from)).await?, self.require_state(params.block(2)?).await?);
+        let mut keys = WatchedKeys::new(params.keys(0)?);
+        let from = params.required(1, "a block hash", as_hash)?;
+        let first = self.require_state(Some(from)).await?;
+        let last = self.require_state(params.block(2)?).await?;
         if last.checked_sub(first).is_none_or(|later| later >= MAX_QUERIED) {
             let message = format!("Cannot resolve a block range ['{first}' ... '{last}'].");
             let advice = format!("Name the older block first, and at most {MAX_QUERIED} blocks.");
             return Err(RpcError::new(4001, message).with_data(advice));
         }
-        let (mut all, mut bytes) = (Vec::new(), 0);
+        let mut all = Vec::new();
+        let mut bytes = 0;
         for height in first..=last {
             let Some(changes) = self.changes_at(height, &mut keys).await?? else { continue };
             bytes += changes.to_string().len();
@@ -168,7 +170,8 @@ impl Endpoint {
         height: u64,
         watched: &mut WatchedKeys,
     ) -> Answer<Answer<Option<Value>>> {
-        let (endpoint, mut keys) = (Arc::clone(self), watched.clone());
+        let endpoint = Arc::clone(self);
+        let mut keys = watched.clone();
         let read = self.read(move |view| {
             Ok(endpoint.with_state(view, height, |at| {
                 let mut changed = Vec::new();
@@ -261,7 +264,9 @@ fn list_keys(
 
 /// The values of keys after a block. Each key is read once, and reading ends as soon as the answer is too long.
 pub(super) fn changes(runtime: &dyn Runtime, at: &At<'_>, keys: &[Vec<u8>]) -> Answer {
-    let (mut known, mut changes, mut digits) = (BTreeMap::new(), Vec::new(), 0);
+    let mut known = BTreeMap::new();
+    let mut changes = Vec::new();
+    let mut digits = 0;
     for key in keys {
         runtime.check_key(at, key)?;
         let value = known.entry(key.clone()).or_insert_with(|| value(runtime, at, key));

@@ -203,14 +203,17 @@ impl Subscriptions {
 
     /// The results of one subscription for some of the blocks up to `height`.
     async fn news(&mut self, one: &mut Subscription, height: u64) -> Answer<Vec<Value>> {
-        let (endpoint, next, after) = (Arc::clone(&self.endpoint), one.next, height.saturating_add(1));
+        let endpoint = Arc::clone(&self.endpoint);
+        let next = one.next;
+        let after = height.saturating_add(1);
         match &mut one.topic {
             Topic::Version(reported) => {
                 one.next = after;
                 let raise = endpoint.version_raise(height);
-                match reported.replace(raise) == Some(raise) {
-                    true => Ok(Vec::new()),
-                    false => Ok(vec![endpoint.runtime_version(height).await?]),
+                if reported.replace(raise) == Some(raise) {
+                    Ok(Vec::new())
+                } else {
+                    Ok(vec![endpoint.runtime_version(height).await?])
                 }
             }
             Topic::Heads => {

@@ -82,7 +82,8 @@ impl Index {
         let fits = self.marks.len() + new.marks.len() <= MAX_MARKS || new.marks.is_empty();
         if is_on_chain && new.first == self.last + 1 && fits {
             self.marks.extend(new.marks);
-            (self.last, self.id) = (new.last, new.id);
+            self.last = new.last;
+            self.id = new.id;
         } else {
             *self = new;
         }

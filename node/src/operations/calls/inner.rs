@@ -38,7 +38,8 @@ pub(crate) fn concerns(body: &Body, account: &AccountId) -> bool {
 
 /// The signer of a transaction, and the accounts for which it acts.
 pub(crate) fn accounts(body: &Body) -> Vec<AccountId> {
-    let (mut all, mut calls) = (vec![body.signer], vec![&body.call]);
+    let mut all = vec![body.signer];
+    let mut calls = vec![&body.call];
     while let Some(call) = calls.pop() {
         let Some(inner) = made_by(call) else { continue };
         if let ActFor::Account(account) = inner.act_for {
@@ -131,7 +132,8 @@ impl<'a> Walk<'a, '_> {
     fn visit(&mut self, account: AccountId, call: &'a Call, result: Tried) {
         let result = self.take_sudo(result);
         self.take(result, |event| completes(event, call).then_some(()));
-        let (inner, of_subnets) = (made_by(call), of_subnets(call));
+        let inner = made_by(call);
+        let of_subnets = of_subnets(call);
         if inner.is_none() && of_subnets.is_empty() {
             return self.push(account, Cow::Borrowed(call), result);
         }

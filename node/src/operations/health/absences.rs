@@ -37,7 +37,8 @@ impl Seen {
 
     fn too_few(&self, node: &Facts, mut heard: Vec<AccountId>) -> Option<Problem> {
         heard.retain(|account| node.authorities.power(account) > 0);
-        let (power, all) = (power_of(node, &heard), &node.authorities);
+        let power = power_of(node, &heard);
+        let all = &node.authorities;
         if all.is_quorum(power) {
             return None;
         }
@@ -93,7 +94,8 @@ impl Seen {
         let has_guests = !self.recorded.colleagues.is_empty();
         let has_other_copy = has_guests || self.trusted().any(|node| node.height > 0);
         let members = self.recorded.members.iter().filter_map(|member| {
-            let (name, account) = (&member.name, &member.account);
+            let name = &member.name;
+            let account = &member.account;
             let (problem, what, remedy) = match member.process {
                 Process::Running => return None,
                 Process::Paused => ("NodePaused", "is paused", self.command(&format!("net resume {name}"))),
@@ -122,7 +124,8 @@ impl Seen {
 
     /// The nodes and authorities that may run, but do not hear `node` or are not heard by it.
     pub(super) fn apart_from(&self, node: &Facts) -> Vec<Problem> {
-        let (heard, reached) = (self.heard_by(node), self.reached_by(node));
+        let heard = self.heard_by(node);
+        let reached = self.reached_by(node);
         let unasked = node.authorities.iter().map(|seat| seat.id).filter(|id| !self.was_asked(id));
         let mut apart = Vec::from_iter(self.trusted().map(|other| other.account).chain(unasked));
         apart.retain(|account| {
@@ -147,7 +150,8 @@ impl Seen {
             problems.push(Problem::passing("AuthorityAbsent", sentence, remedy));
         }
         if !cut.is_empty() {
-            let (names, name) = (self.names_of(&cut), self.name(&node.account));
+            let names = self.names_of(&cut);
+            let name = self.name(&node.account);
             let sentence = format!("links are cut or muted, which parts {names} from {name}");
             problems.push(Problem { name: "LinksCut", sentence, remedy: self.heal(), kind: Kind::Injected });
         }
@@ -156,7 +160,8 @@ impl Seen {
 
     /// Why a node that has answered, or that was refused, is not connected to `node`.
     fn not_connected(&self, account: &AccountId, node: &Facts) -> Problem {
-        let (name, other) = (self.name(account), self.name(&node.account));
+        let name = self.name(account);
+        let other = self.name(&node.account);
         if self.facts(account).is_none_or(|facts| facts.genesis != node.genesis) {
             let remedy = format!(
                 "start {name} from the same network file or genesis as {other}, whose genesis is {}. If it then \

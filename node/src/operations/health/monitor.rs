@@ -119,13 +119,15 @@ impl Monitor {
         let mut last = self.last.lock().await;
         if last.began <= asked {
             sleep_until(last.began + MIN_PAUSE).await;
-            let (began, mut seen) = (Instant::now(), self.ask_peers(&mut last).await);
+            let began = Instant::now();
+            let mut seen = self.ask_peers(&mut last).await;
             let authorities = seen.nodes.first().into_iter().flat_map(|own| own.authorities.iter());
             seen.names = Vec::from_iter(authorities.filter_map(|seat| {
                 let earlier = || last.seen.names.iter().find(|(account, _)| *account == seat.id).cloned();
                 seen.facts(&seat.id).map(|_| (seat.id, seen.name(&seat.id))).or_else(earlier)
             }));
-            (last.began, last.seen) = (began, seen);
+            last.began = began;
+            last.seen = seen;
         }
         last.seen.clone()
     }
@@ -136,7 +138,8 @@ impl Monitor {
         self.own.observer.take_heard();
         let mut open = mem::take(&mut last.open);
         let questions = Vec::from_iter(peers.into_iter().map(|peer| {
-            let (reports, is_follower) = (self.reports.clone(), own.authorities.power(&peer) == 0);
+            let reports = self.reports.clone();
+            let is_follower = own.authorities.power(&peer) == 0;
             let new = || (Instant::now(), async move { reports.ask(peer).await.ok() }.boxed());
             let mut question: Question = open.remove(&peer).unwrap_or_else(new);
             async move {
@@ -183,7 +186,8 @@ impl Monitor {
 
     /// Logs each change of the verdict that two surveys in a row have shown (rule 2). Never ends.
     pub(crate) async fn keep_log(&self) {
-        let (mut logged, mut before) = (Vec::new(), Vec::new());
+        let mut logged = Vec::new();
+        let mut before = Vec::new();
         loop {
             let peers = u32::try_from(self.own.peers.borrow().len()).unwrap_or(u32::MAX);
             sleep(PAUSE_PER_PEER.saturating_mul(peers.max(FEW_PEERS))).await;
@@ -211,9 +215,10 @@ impl Monitor {
         let _ = timeout(SCRAPE_TIME, self.verdict()).await;
         self.metrics.set_last_block(self.own.observer.facts().map_or(0, |facts| facts.block_ms));
         let accepted = headers.get(ACCEPT).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        match accepted.contains("application/openmetrics-text") || !accepted.contains("text/plain") {
-            true => (OPEN_METRICS, self.metrics.page()),
-            false => (PLAIN_METRICS, self.metrics.plain_page()),
+        if accepted.contains("application/openmetrics-text") || !accepted.contains("text/plain") {
+            (OPEN_METRICS, self.metrics.page())
+        } else {
+            (PLAIN_METRICS, self.metrics.plain_page())
         }
     }
 

@@ -48,7 +48,9 @@ struct Watched {
 impl Observer {
     /// Looks at the replica. `wall` is the time that the driver gives it.
     pub(crate) fn observe<S: Store>(&self, replica: &Replica<S>, config: &Config, wall: Time) {
-        let (now, head, control) = (Instant::now(), replica.head(), replica.control());
+        let now = Instant::now();
+        let head = replica.head();
+        let control = replica.control();
         let mut last = locked(&self.0);
         let observed = last.get_or_insert_with(|| Observed::new(replica.id(), config, now));
         let facts = &observed.facts;
@@ -82,7 +84,8 @@ impl Observer {
     /// The facts, without the name and the links; `None` until the replica is open.
     pub(crate) fn facts(&self) -> Option<Facts> {
         let last = locked(&self.0);
-        let (observed, now) = (last.as_ref()?, Instant::now());
+        let observed = last.as_ref()?;
+        let now = Instant::now();
         let since = |then: Instant| u64::try_from((now - then).as_millis()).unwrap_or(u64::MAX);
         let waiting = |one: &Watched| Waiting {
             id: one.id,
@@ -111,7 +114,8 @@ impl Observed {
             patience_ms: patience_ms(&config.timing),
             ..Facts::default()
         };
-        let (refused, heard) = (BTreeMap::new(), BTreeSet::new());
+        let refused = BTreeMap::new();
+        let heard = BTreeSet::new();
         Observed {
             facts,
             at: now,
@@ -126,8 +130,9 @@ impl Observed {
     }
 
     fn renew<S: Store>(&mut self, replica: &Replica<S>, config: &Config, clock_ms: Time, now: Instant) {
-        let (head, agreement, production) =
-            (replica.head(), replica.agreement(), replica.control().production);
+        let head = replica.head();
+        let agreement = replica.agreement();
+        let production = replica.control().production;
         let is_behind = replica
             .peer_heights()
             .any(|(peer, height)| height > agreement.height() && head.authorities.power(&peer) > 0);
@@ -135,7 +140,10 @@ impl Observed {
         let snapshot = if is_behind && !has_block { replica.store().snapshot() } else { None };
         let missing = snapshot.map_or(0, |snapshot| snapshot.missing.len());
         if has_block || (missing > 0 && missing != self.missing) {
-            (self.moved, self.due, self.behind, self.missing) = (now, None, None, missing);
+            self.moved = now;
+            self.due = None;
+            self.behind = None;
+            self.missing = missing;
         }
         self.watch(replica, now);
         let slot = head.timestamp_ms.saturating_add(config.timing.slot_ms);
@@ -150,17 +158,23 @@ impl Observed {
         self.refused.retain(|_, at| now < *at + REFUSAL_MEMORY);
         self.at = now;
         let facts = &mut self.facts;
-        (facts.branch, facts.height, facts.hash) = (config.network.branch, head.height, head.id);
-        (facts.block_ms, facts.clock_ms, facts.production) = (head.timestamp_ms, clock_ms, production);
+        facts.branch = config.network.branch;
+        facts.height = head.height;
+        facts.hash = head.id;
+        facts.block_ms = head.timestamp_ms;
+        facts.clock_ms = clock_ms;
+        facts.production = production;
         facts.authorities.clone_from(&head.authorities);
-        (facts.may_vote, facts.round) = (replica.guard().is_open(), agreement.round());
+        facts.may_vote = replica.guard().is_open();
+        facts.round = agreement.round();
         facts.prevotes = agreement.votes(facts.round, VoteKind::Prevote).map(|vote| vote.voter).collect();
         facts.mempool = replica.mempool().len() as u64;
     }
 
     /// Keeps watching the same transaction while the next block could include it, and otherwise chooses another.
     fn watch<S: Store>(&mut self, replica: &Replica<S>, now: Instant) {
-        let (state, height) = (replica.store(), replica.head().height);
+        let state = replica.store();
+        let height = replica.head().height;
         let is_ready = |one: &&Transaction| {
             one.body.nonce == accounts::nonce(state, &one.body.signer)
                 && admit_verified(state, height.saturating_add(1), one).is_ok()

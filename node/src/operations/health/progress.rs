@@ -41,7 +41,8 @@ impl Seen {
 
     pub(super) fn block_ahead(&self, node: &Facts) -> Option<Problem> {
         let ahead = node.block_ms.checked_sub(node.clock_ms).filter(|ahead| *ahead > node.drift_ms)?;
-        let (name, time) = (self.name(&node.account), duration(ahead));
+        let name = self.name(&node.account);
+        let time = duration(ahead);
         let sentence = format!("the last block is {time} ahead of the clock of {name}");
         let seconds = ahead.saturating_add(node.patience_ms.saturating_mul(4)) / 1_000;
         let wait = self.command(&format!("wait block {} --timeout {seconds}", node.height.saturating_add(1)));
@@ -77,7 +78,9 @@ impl Seen {
     }
 
     fn judge_behind(&self, node: &Facts, best: &Facts, verdict: &mut Verdict) {
-        let (name, height, top) = (self.name(&node.account), node.height, best.height);
+        let name = self.name(&node.account);
+        let height = node.height;
+        let top = best.height;
         let due_ms = node.due_ms.filter(|_| node.mode() == best.mode()).unwrap_or(0);
         let overdue = node.behind_ms.max(due_ms).max(node.still_ms.min(best.still_ms));
         if overdue > node.patience_ms {
@@ -108,7 +111,8 @@ impl Seen {
 
     /// The remedy for a node that stays behind. Only an archive node, which takes no snapshot, can be beyond a restart.
     fn catch_up(&self, node: &Facts) -> String {
-        let (restart, afresh) = (self.restart(&node.account), self.sync_again(&node.account));
+        let restart = self.restart(&node.account);
+        let afresh = self.sync_again(&node.account);
         let Some(member) = self.member(&node.account) else {
             return format!(
                 "{restart}; if it is an archive node, and its peers have pruned what it lacks, {afresh}"
@@ -121,11 +125,10 @@ impl Seen {
         let sources =
             self.trusted().filter(|one| one.height > node.height && self.member(&one.account).is_some());
         let are_gone = sources.map(has_pruned).min() == Some(true);
-        match are_gone && member.kept_blocks.is_none() && node.hash != node.genesis {
-            true => format!(
-                "it is an archive node, and the others have pruned the blocks that it lacks, so {afresh}"
-            ),
-            false => format!("its log may say why; {restart}"),
+        if are_gone && member.kept_blocks.is_none() && node.hash != node.genesis {
+            format!("it is an archive node, and the others have pruned the blocks that it lacks, so {afresh}")
+        } else {
+            format!("its log may say why; {restart}")
         }
     }
 
@@ -144,7 +147,9 @@ impl Seen {
 
     /// The problem that the next block of `node` does not come, although nothing that was checked is wrong.
     pub fn no_blocks(&self, node: &Facts) -> Problem {
-        let (name, next, round) = (self.name(&node.account), node.height.saturating_add(1), node.round);
+        let name = self.name(&node.account);
+        let next = node.height.saturating_add(1);
+        let round = node.round;
         let voters = if node.prevotes.is_empty() { "nobody".into() } else { self.names_of(&node.prevotes) };
         let sentence = format!(
             "block {next} does not come, and the cause is unknown: {name} is in round {round}, \
@@ -172,7 +177,9 @@ impl Seen {
         let lacking = authorities().filter(lacks_it).count();
         let is_stuck = lacking > 0 && (waiting.blocks > PASSED_BLOCKS || lacking == authorities().count());
         is_stuck.then(|| {
-            let (name, id, time) = (self.name(&node.account), waiting.id, duration(waiting.ms));
+            let name = self.name(&node.account);
+            let id = waiting.id;
+            let time = duration(waiting.ms);
             let sentence =
                 format!("the transaction {id} has waited at {name} for {time}, and authorities lack it");
             let remedy =

@@ -206,7 +206,8 @@ impl Seen {
 
     /// The nodes that `node` hears, and that hear it. Blocks are decided only in such a group.
     pub fn group_of(&self, node: &Facts) -> Vec<AccountId> {
-        let (mut group, reached) = (self.heard_by(node), self.reached_by(node));
+        let mut group = self.heard_by(node);
+        let reached = self.reached_by(node);
         group.retain(|account| reached.contains(account));
         group
     }
@@ -219,7 +220,8 @@ impl Seen {
         if self.is_local() || self.trusted().any(|one| !one.closed.is_empty()) {
             rest.retain(|account| self.is_trusted(account));
         }
-        let (mut found, mut done) = (vec![node.account], 0);
+        let mut found = vec![node.account];
+        let mut done = 0;
         while let Some(known) = found.get(done).copied() {
             found.extend(rest.extract_if(.., |other| is_linked(&known, other)));
             done += 1;
@@ -233,7 +235,9 @@ impl Seen {
         let genesis = self.nodes.first()?.genesis;
         let mut all = Vec::from_iter(self.trusted().filter(|node| node.genesis == genesis));
         all.sort_by_key(|node| Reverse((node.branch, node.height)));
-        let (mut best, mut most, mut counted) = (*all.first()?, 0, Vec::new());
+        let mut best = *all.first()?;
+        let mut most = 0;
+        let mut counted = Vec::new();
         for node in all {
             if node.branch == best.branch && !counted.contains(&node.account) {
                 let group = self.group_of(node);
@@ -241,7 +245,8 @@ impl Seen {
                 if node.authorities.is_quorum(power_of(node, &group)) {
                     return Some(node);
                 } else if power > most {
-                    (best, most) = (node, power);
+                    best = node;
+                    most = power;
                 }
                 counted.extend(group);
             }
@@ -288,9 +293,10 @@ impl Seen {
 
     /// The remedy that opens all links.
     pub(super) fn heal(&self) -> String {
-        match self.is_local() {
-            true => self.command("net heal"),
-            false => "run taonet net heal on the computer of the network".into(),
+        if self.is_local() {
+            self.command("net heal")
+        } else {
+            "run taonet net heal on the computer of the network".into()
         }
     }
 

@@ -73,7 +73,9 @@ impl Seen {
 
     /// Rule 5.
     fn about_guest(&self, guest: &Facts, best: &Facts) -> Option<String> {
-        let (name, height, top) = (self.name(&guest.account), guest.height, best.height);
+        let name = self.name(&guest.account);
+        let height = guest.height;
+        let top = best.height;
         if !guest.shares_chain(best) {
             Some(format!("the peer {name} is on another branch"))
         } else if height > top && guest.still_ms > NOTED_MS {
@@ -155,7 +157,8 @@ impl Seen {
             (!others.is_empty()).then(|| Problem::lasting("Fork", sentence, self.sync_all_again(&others)))
         };
         let ahead = self.trusted().filter(|node| self.stays_ahead(node)).map(|node| {
-            let (name, height) = (self.name(&node.account), node.height);
+            let name = self.name(&node.account);
+            let height = node.height;
             let sentence = format!("{name} has block {height}, and the authorities go on without it");
             Problem::passing("Fork", sentence, self.sync_again(&node.account))
         });
@@ -174,9 +177,10 @@ impl Seen {
             modes.iter().max_by_key(|(_, nodes)| power_of(best, nodes)).filter(|_| modes.len() > 1)?;
         let each =
             Vec::from_iter(modes.iter().map(|(mode, nodes)| format!("{mode} at {}", self.names_of(nodes))));
-        let remedy = match self.is_local() {
-            true => self.command(&format!("dev blocks {usual}")),
-            false => format!("run taonet dev blocks {usual} on the computer of the network"),
+        let remedy = if self.is_local() {
+            self.command(&format!("dev blocks {usual}"))
+        } else {
+            format!("run taonet dev blocks {usual} on the computer of the network")
         };
         let sentence = format!("blocks are not made the same way on all nodes: {}", each.join(", "));
         Some(Problem::passing("ModesDiffer", sentence, remedy))

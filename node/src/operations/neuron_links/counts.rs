@@ -78,7 +78,8 @@ mod tests {
 
     #[test]
     fn a_client_that_waits_as_long_as_it_is_told_is_answered() {
-        let (start, limit) = (Instant::now(), Some((2, Duration::from_secs(10))));
+        let start = Instant::now();
+        let limit = Some((2, Duration::from_secs(10)));
         let mut counts = Counts::new(start);
         let times = [500, 600, 700, 9_600, 10_600, 10_700, 10_800];
         let waits = times.map(|ms| counts.request(start + Duration::from_millis(ms), true, limit));

@@ -39,9 +39,11 @@ pub(crate) fn accept(link: &Arc<NeuronLink>, mut socket: TcpStream) -> Option<Du
         return None;
     }
     locked(&link.counts).traffic.open_connections += 1;
-    let ((ours, servers), link) = (duplex(2 * PIECE_BYTES), Arc::clone(link));
+    let (ours, servers) = duplex(2 * PIECE_BYTES);
+    let link = Arc::clone(link);
     tokio::spawn(async move {
-        let ((from_neuron, to_neuron), (from_server, to_server)) = (socket.split(), split(ours));
+        let (from_neuron, to_neuron) = socket.split();
+        let (from_server, to_server) = split(ours);
         let requests = async {
             // The neuron may close its direction and still read the answer.
             if carry(&link, (from_neuron, to_server), number, true).await.is_ok() {
@@ -67,10 +69,12 @@ async fn carry(
     number: u64,
     is_from_neuron: bool,
 ) -> io::Result<()> {
-    let (mut settings, mut delays) =
-        (link.settings.subscribe(), Delays::new(2 * number + u64::from(is_from_neuron)));
-    let (mut waiting, mut bytes) = (VecDeque::<(Instant, Vec<u8>)>::new(), 0);
-    let (mut buffer, mut has_ended) = (vec![0; PIECE_BYTES], false);
+    let mut settings = link.settings.subscribe();
+    let mut delays = Delays::new(2 * number + u64::from(is_from_neuron));
+    let mut waiting = VecDeque::<(Instant, Vec<u8>)>::new();
+    let mut bytes = 0;
+    let mut buffer = vec![0; PIECE_BYTES];
+    let mut has_ended = false;
     loop {
         let (is_mute, _) = link.shape(number);
         if has_ended && is_mute && is_from_neuron {

@@ -45,7 +45,8 @@ pub fn rotate(log: &Path, longest: u64) -> io::Result<()> {
     if matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
         return Ok(());
     }
-    let (length, before) = (file.metadata()?.len(), start(log));
+    let length = file.metadata()?.len();
+    let before = start(log);
     // Another process may have moved the log meanwhile.
     if length <= longest {
         return Ok(());

@@ -84,11 +84,13 @@ impl Endpoint {
         challenge: &str,
         time: Duration,
     ) -> Result<String, taonet_subnets::Error> {
-        let (questions, deadline) = (Endpoint::read(challenge)?, Instant::now() + time);
+        let questions = Endpoint::read(challenge)?;
+        let deadline = Instant::now() + time;
         let ask = async |(at, question)| (at, self.ask(question, deadline).await);
         let mut replies =
             stream::iter(questions.iter().enumerate()).map(ask).buffer_unordered(MAX_IN_PROGRESS);
-        let (mut beliefs, mut errors) = (vec![Belief::default(); questions.len()], Vec::new());
+        let mut beliefs = vec![Belief::default(); questions.len()];
+        let mut errors = Vec::new();
         while let Some((at, reply)) = replies.next().await {
             match reply {
                 Ok(belief) => beliefs[at] = belief,
@@ -96,7 +98,8 @@ impl Endpoint {
             }
         }
         if let Some(first) = errors.first() {
-            let (failed, all) = (errors.len(), questions.len());
+            let failed = errors.len();
+            let all = questions.len();
             tracing::warn!("{} failed {failed} of {all} questions: {}", self.base, escaped(first, 400));
         }
         Ok(Beliefs::write_answer(&beliefs))

@@ -200,7 +200,8 @@ impl Server {
                 let sender = self.admit(&request)?;
                 let _protected = protect(&request);
                 let question = self.read(&request)?;
-                let (method, permit) = (self.policy.method_at(height), acquire(&self.validators)?);
+                let method = self.policy.method_at(height);
+                let permit = acquire(&self.validators)?;
                 if self.is_shared(method, &question)? {
                     self.use_quota(&sender)?;
                 }
@@ -260,7 +261,8 @@ impl Server {
 
     fn read(&self, request: &HttpRequest) -> Result<Question, ErrorReply> {
         let question: Question = serde_json::from_slice(request.body()).map_err(bad_question)?;
-        let (task, netuid) = (self.source.task(), self.netuid);
+        let task = self.source.task();
+        let netuid = self.netuid;
         if question.task != task || question.netuid != netuid {
             return Err(bad_question(format!("this miner answers the task `{task}` of subnet {netuid}")));
         }

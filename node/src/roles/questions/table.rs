@@ -77,7 +77,9 @@ pub(super) fn doubtful_comments(text: &str, separator: char) -> impl Iterator<It
 fn all_rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row> {
     let mut builder = ReaderBuilder::new();
     builder.delimiter(separator as u8).quoting(quoting).has_headers(false).flexible(true);
-    let (mut reader, mut start, mut next_line) = (builder.from_reader(text.as_bytes()), 0, 1);
+    let mut reader = builder.from_reader(text.as_bytes());
+    let mut start = 0;
+    let mut next_line = 1;
     std::iter::from_fn(move || {
         let mut cells = StringRecord::new();
         // Reading cannot fail: the text is UTF-8, and rows may differ in length.
@@ -86,7 +88,8 @@ fn all_rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = 
         let read = text.get(start..end).unwrap_or_default();
         let written = read.trim_start_matches(['\r', '\n']);
         let line = next_line + read[..read.len() - written.len()].matches('\n').count();
-        (start, next_line) = (end, next_line + read.matches('\n').count());
+        start = end;
+        next_line = next_line + read.matches('\n').count();
         let is_well_quoted = !quoting || is_well_quoted(written, &cells);
         // A comment is one line. If a quote in it swallows the next ones, the row must be reported.
         let is_like_comment = is_comment(written) && !written.trim_end().contains('\n');
@@ -98,9 +101,10 @@ fn all_rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = 
 /// with what was written.
 fn is_well_quoted(mut written: &str, cells: &StringRecord) -> bool {
     cells.iter().all(|cell| {
-        let rest = match written.starts_with('"') {
-            true => written.strip_prefix(format!("\"{}\"", cell.replace('"', "\"\"")).as_str()),
-            false => written.strip_prefix(cell),
+        let rest = if written.starts_with('"') {
+            written.strip_prefix(format!("\"{}\"", cell.replace('"', "\"\"")).as_str())
+        } else {
+            written.strip_prefix(cell)
         };
         written = rest.and_then(|rest| rest.get(1..)).unwrap_or_default();
         rest.is_some()
@@ -162,7 +166,8 @@ pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<boo
     let is_question =
         |row: &Row| header.as_ref().is_none_or(|top| row.line > top.line && row.cells != top.cells);
     for (index, row) in rows(text, separator, quoting).filter(is_question).enumerate() {
-        let (line, width) = (row.line, row.width());
+        let line = row.line;
+        let width = row.width();
         let allowed = header.as_ref().map_or(2, |header| header.cells.len());
         if !row.is_well_quoted {
             return Err(format!(
@@ -170,7 +175,8 @@ pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<boo
             ));
         }
         if index == 0 && header.is_none() && row.is_like_header() {
-            let (answers, inputs) = (ANSWERS.join(", "), INPUTS.join(", "));
+            let answers = ANSWERS.join(", ");
+            let inputs = INPUTS.join(", ");
             return Err(format!("line {line}: a header needs one of {answers}; and one of {inputs}"));
         }
         if header.is_none() && separator == '\t' && width != 2 {

@@ -55,9 +55,12 @@ async fn cheat(listener: TcpListener, price: Tao) {
         json!({ "branch": 0, "total": 90_000_000, "question": Hash::ZERO, "signature": "11".repeat(64) });
     let offer =
         json!({ "accepts": [{ "amount": price.units().to_string(), "extra": { "voucher": forged } }] });
-    let handle = async |request: HttpRequest| match request.headers().contains_key(PAYMENT) {
-        true => Json(json!({ "answer": 0 })).into_response(),
-        false => (StatusCode::PAYMENT_REQUIRED, Json(offer.clone())).into_response(),
+    let handle = async |request: HttpRequest| {
+        if request.headers().contains_key(PAYMENT) {
+            Json(json!({ "answer": 0 })).into_response()
+        } else {
+            (StatusCode::PAYMENT_REQUIRED, Json(offer.clone())).into_response()
+        }
     };
     protocol::serve(&listener, CONNECTION_TIME, handle).await;
 }

@@ -25,7 +25,9 @@ pub(crate) async fn serve(
     stop: impl Future<Output = ()>,
 ) {
     let (_stop_all, stopping) = watch::channel(());
-    let (mut all, mut served, mut stop) = (links.watch(), FuturesUnordered::new(), pin!(stop));
+    let mut all = links.watch();
+    let mut served = FuturesUnordered::new();
+    let mut stop = pin!(stop);
     loop {
         let now: Vec<Arc<NeuronLink>> = all.borrow_and_update().values().cloned().collect();
         for link in now {
@@ -59,7 +61,8 @@ async fn serve_one(
         Err(error) => return tracing::warn!("cannot serve the port of a neuron: {error}"),
     };
     let serve = |socket, connection: Arc<Connection>| -> BoxFuture<'static, ()> {
-        let (server, stream) = (server.clone(), shaped::accept(&link, socket));
+        let server = server.clone();
+        let stream = shaped::accept(&link, socket);
         Box::pin(async move {
             if let Some(stream) = stream {
                 server.serve_http(server.router.clone(), stream, &connection).await;

@@ -79,7 +79,8 @@ impl Converter {
             CANDIDATES => [value, encode(&u64::MAX)].concat(),
             ROOT_CLAIMED => encode(&i128::try_from(u128::try_from_slice(&value)?).unwrap_or(i128::MAX)),
             HOTKEY_LOCKS => {
-                let (lock, (netuid, hotkey_and_mode)) = (Lock::try_from_slice(&value)?, split(rest, 2)?);
+                let lock = Lock::try_from_slice(&value)?;
+                let (netuid, hotkey_and_mode) = split(rest, 2)?;
                 let place = u64::MAX - lock.mass.units().max(lock.conviction.to_u64());
                 new.insert(
                     [&[LOCK_ORDER], netuid, &place.to_be_bytes(), hotkey_and_mode].concat(),
@@ -131,7 +132,9 @@ fn share_pool(old: &dyn StateRead, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
 fn network_params(old: &[u8]) -> io::Result<Vec<u8>> {
     let (up_to_1041, rest) = split(old, 282)?;
     let (up_to_1052, up_to_1066) = split(rest, 3)?;
-    let (commitment_space, payout_rule, exact_lock_sums) = (3_100u32, 0u8, false);
+    let commitment_space = 3_100u32;
+    let payout_rule = 0u8;
+    let exact_lock_sums = false;
     // From `voting_period` to `guard_period`.
     let governance: [u64; 6] = [50_400, 14_400, 10_000_000_000, 2_628_000, 7_200, 7_200];
     let [space, rules, governance] =

@@ -123,7 +123,8 @@ mod tests {
     #[test]
     fn a_file_keeps_its_mode_and_its_links() {
         let folder = tempfile::tempdir().expect("a folder");
-        let (file, link) = (folder.path().join("file"), folder.path().join("link"));
+        let file = folder.path().join("file");
+        let link = folder.path().join("link");
         create(&file, b"old", 0o600).expect("written");
         assert_eq!(
             create(&file, b"x", 0o600).map_err(|error| error.kind()),

@@ -152,7 +152,8 @@ impl BuiltIn {
 
     /// The task with all its methods. `questions` replaces the test set, and has the format of the subnet's data file.
     fn task(&self, questions: Option<&str>) -> Result<AnyTask, Error> {
-        let (models, public) = (self.models(), self.test_set());
+        let models = self.models();
+        let public = self.test_set();
         let leaked = leaked(&public, models[0].clone());
         let test_set = questions.map_or(Ok(public), |questions| self.read(questions))?;
         let count = if matches!(self.data, Data::Sentences) { TEXT_QUESTIONS } else { MAX_QUESTIONS };
@@ -230,7 +231,9 @@ fn halves(file: &str) -> (Vec<Example>, Vec<Example>) {
 
 /// Pairs each picture in the test set with a random recording of the same digit.
 fn pairs() -> Vec<Example> {
-    let (mut pictures, sounds, mut numbers) = (halves(SEE).1, halves(HEAR).1, SplitMix64(0));
+    let mut pictures = halves(SEE).1;
+    let sounds = halves(HEAR).1;
+    let mut numbers = SplitMix64(0);
     for Example { question, truth } in &mut pictures {
         let same: Vec<&Example> = sounds.iter().filter(|sound| sound.truth == *truth).collect();
         question.input = format!("{} {}", question.input, same[numbers.below(same.len())].question.input);
@@ -249,7 +252,8 @@ fn gaps<'s>(sentences: impl Iterator<Item = &'s str>, counts: &Bigrams, seed: u6
     const OPTIONS: usize = 8;
     let is_common = |word: &str| counts.count(word) >= 3;
     let book: Vec<&str> = TEXT.split_whitespace().filter(|word| is_common(word)).collect();
-    let (mut examples, mut numbers) = (Vec::new(), SplitMix64(seed));
+    let mut examples = Vec::new();
+    let mut numbers = SplitMix64(seed);
     for sentence in sentences {
         let words: Vec<&str> = words(sentence).collect();
         for at in (1..words.len().saturating_sub(1)).filter(|at| is_common(words[*at])) {
@@ -304,7 +308,8 @@ impl TrainingSet {
 
     /// Builds a model from a function that gives each label a weight.
     fn model(&self, weights: impl Fn(Vec<i32>) -> Vec<u64> + Send + Sync + 'static) -> Model {
-        let (labels, width) = (self.labels.clone(), self.width);
+        let labels = self.labels.clone();
+        let width = self.width;
         Model::new(move |question| {
             let weights = measurements(&question.input, width).map(&weights).unwrap_or_default();
             Belief::new(labels.iter().map(String::as_str).zip(weights))
@@ -355,7 +360,8 @@ impl TrainingSet {
         }
         self.model(move |input| {
             let all: Vec<i64> = sums.iter().map(|row| activation(row, &input)).collect();
-            let (low, high) = (*all.iter().min().unwrap_or(&0), *all.iter().max().unwrap_or(&0));
+            let low = *all.iter().min().unwrap_or(&0);
+            let high = *all.iter().max().unwrap_or(&0);
             all.iter().map(|one| power(one.abs_diff(low), high.abs_diff(low), 16)).collect()
         })
     }
@@ -363,7 +369,8 @@ impl TrainingSet {
     /// Nearest neighbors: the five most similar samples vote, and closer ones have more weight.
     fn nearest(&self) -> Model {
         const NEIGHBORS: usize = 5;
-        let (samples, labels) = (self.samples.clone(), self.labels.len());
+        let samples = self.samples.clone();
+        let labels = self.labels.len();
         self.model(move |input| {
             let mut neighbors = [(u64::MAX, 0); NEIGHBORS];
             for (label, sample) in &samples {
@@ -402,7 +409,8 @@ struct Bigrams {
 
 impl Bigrams {
     fn new(sentences: impl Iterator<Item = &'static str>) -> Arc<Bigrams> {
-        let (mut counts, mut before) = (Bigrams::default(), "");
+        let mut counts = Bigrams::default();
+        let mut before = "";
         for word in sentences.flat_map(|sentence| sentence.split(' ').chain([""])) {
             *counts.words.entry(word).or_default() += 1;
             *counts.pairs.entry([before, word]).or_default() += 1;
@@ -426,10 +434,12 @@ impl Bigrams {
         Model::new(move |question| {
             let text = question.input.to_lowercase();
             let Some((left, right)) = text.split_once(GAP) else { return Belief::default() };
-            let (left, right) = (words(left).last().unwrap_or(""), words(right).next().unwrap_or(""));
-            let candidates: Vec<&str> = match question.options.is_empty() {
-                true => counts.words.keys().copied().collect(),
-                false => question.options.iter().map(String::as_str).collect(),
+            let left = words(left).last().unwrap_or("");
+            let right = words(right).next().unwrap_or("");
+            let candidates: Vec<&str> = if question.options.is_empty() {
+                counts.words.keys().copied().collect()
+            } else {
+                question.options.iter().map(String::as_str).collect()
             };
             Belief::new(candidates.into_iter().map(|word| {
                 let alone = counts.count(word);

@@ -72,11 +72,13 @@ pub fn to_u16(proportion: I32F32) -> u16 {
 
 /// `part / whole`, rounded down to 32 fraction bits. It is a long division, because `part * 2^32` would overflow.
 pub(super) fn share(part: I64F64, whole: I64F64) -> I32F32 {
-    let (part, whole) = (part.to_bits() as u128, whole.to_bits() as u128);
+    let part = part.to_bits() as u128;
+    let whole = whole.to_bits() as u128;
     if whole == 0 {
         return ZERO;
     }
-    let (mut quotient, mut rest) = (part / whole, part % whole);
+    let mut quotient = part / whole;
+    let mut rest = part % whole;
     for _ in 0..I32F32::FRACTION_BITS {
         rest *= 2;
         quotient *= 2;
@@ -100,7 +102,8 @@ pub fn exp(x: I32F32) -> I32F32 {
         return I32F32::from_bits(22_802_600 << 9);
     }
     let a = x.max(ZERO.sub(x));
-    let (mut total, mut term) = (ONE.add(a), a);
+    let mut total = ONE.add(a);
+    let mut term = a;
     for i in 2..=31 {
         term = term.mul(a);
         term = term.div(I32F32::from_int(i));

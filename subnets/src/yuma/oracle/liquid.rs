@@ -31,7 +31,8 @@ pub(super) fn moving_average(
     consensus: &Vector,
     trace: &mut dyn Trace,
 ) -> Sparse {
-    let (seen_weights, seen_bonds) = (weights.without_unsorted(), old.without_unsorted());
+    let seen_weights = weights.without_unsorted();
+    let seen_bonds = old.without_unsorted();
     let mut rates = Matrix::from_elem(old.values.dim(), ZERO);
     let mut bonds = rates.clone();
     for pair @ [_, j] in weights.positions() {
@@ -46,7 +47,8 @@ pub(super) fn moving_average(
 /// The rate of one bond. It rises from `alpha_low` to `alpha_high` along a sigmoid, which is halfway at distance 1/2.
 #[doc(hidden)]
 pub fn rate(params: &Params, consensus: I32F32, weight: I32F32, bond: I32F32) -> I32F32 {
-    let (low, high) = (from_u16(params.alpha_low), from_u16(params.alpha_high));
+    let low = from_u16(params.alpha_low);
+    let high = from_u16(params.alpha_high);
     let slope = I32F32::from_int(params.alpha_sigmoid_steepness).saturating_div(I32F32::from_int(-100));
     let distance = if weight >= bond { weight.sub(consensus) } else { bond.sub(weight) };
     let exponent = slope.mul(distance.clamp(ZERO, ONE).sub(I32F32::from_ratio(1, 2)));

@@ -51,7 +51,8 @@ fn side(name: &str) -> Outcome<Side> {
 /// Returns a pool and the side of a trade. The test case contains only the reserve of the input token, so the other
 /// reserve is set to zero.
 fn half_pool(item: &Fields<'_>) -> Outcome<(Pool, Side)> {
-    let (side, reserve) = (side(&item.get::<String>("kind")?)?, item.get("reserve_in")?);
+    let side = side(&item.get::<String>("kind")?)?;
+    let reserve = item.get("reserve_in")?;
     let pool = match side {
         Side::Buy => Pool::new(Tao::new(reserve), Alpha::ZERO),
         Side::Sell => Pool::new(Tao::ZERO, Alpha::new(reserve)),
@@ -95,9 +96,11 @@ fn trade(pool: &mut Pool, side: Side, amount: u64, limit: u64, fee_rate: u16) ->
 }
 
 pub(super) fn swap(item: &Fields<'_>) -> Outcome<Results> {
-    let (mut pool, side) = (pool(item)?, side(&item.get::<String>("kind")?)?);
+    let mut pool = pool(item)?;
+    let side = side(&item.get::<String>("kind")?)?;
     let before = pool.price();
-    let (fee_rate, drop_fees): (u16, bool) = (item.get("fee_rate")?, item.get("drop_fees")?);
+    let fee_rate: u16 = item.get("fee_rate")?;
+    let drop_fees: bool = item.get("drop_fees")?;
     let fee_rate = if drop_fees { 0 } else { fee_rate };
     let result = trade(&mut pool, side, item.get("amount")?, item.get("price_limit_rao")?, fee_rate);
     let [paid_in, paid_out, fee] = result.unwrap_or_default();
@@ -114,7 +117,8 @@ pub(super) fn swap(item: &Fields<'_>) -> Outcome<Results> {
 }
 
 pub(super) fn limits(item: &Fields<'_>) -> Outcome<Results> {
-    let (origin, destination) = (item.object("origin", pool)?, item.object("destination", pool)?);
+    let origin = item.object("origin", pool)?;
+    let destination = item.object("destination", pool)?;
     let add = origin.max_buy(item.get("buy_limit_rao")?, LIMITS_FEE_RATE).map(|amount| amount.write());
     let remove = origin.max_sell(item.get("sell_limit_rao")?, LIMITS_FEE_RATE).map(|amount| amount.write());
     let transfer = pool::max_move(&origin, &destination, item.get("move_limit")?, LIMITS_FEE_RATE);
@@ -128,13 +132,16 @@ pub(super) fn limits(item: &Fields<'_>) -> Outcome<Results> {
 
 /// Checks a sequence of buys, sales and liquidity injections on one swap pool.
 pub(super) fn sequence(cases: &mut Cases<'_>, name: &str, sequence: &Fields<'_>) -> Outcome {
-    let (mut pool, fee_rate) = (pool(sequence)?, sequence.get("fee_rate")?);
+    let mut pool = pool(sequence)?;
+    let fee_rate = sequence.get("fee_rate")?;
     steps(cases, name, sequence, |step| {
         let operation: String = step.get("op")?;
         let mut results = if operation == "inject" {
-            let (mut tao, mut alpha) = (step.get("tao")?, step.get("alpha")?);
+            let mut tao = step.get("tao")?;
+            let mut alpha = step.get("alpha")?;
             if !pool.reweigh(tao, alpha) {
-                (tao, alpha) = (Tao::ZERO, Alpha::ZERO);
+                tao = Tao::ZERO;
+                alpha = Alpha::ZERO;
             }
             pool.deposit(tao, alpha);
             results! { injected_tao: tao, injected_alpha: alpha }
@@ -155,7 +162,9 @@ pub(super) fn sequence(cases: &mut Cases<'_>, name: &str, sequence: &Fields<'_>)
 }
 
 pub(super) fn safe_float(item: &Fields<'_>) -> Outcome<Results> {
-    let (a, b, c): (SafeFloat, SafeFloat, SafeFloat) = (item.get("a")?, item.get("b")?, item.get("c")?);
+    let a: SafeFloat = item.get("a")?;
+    let b: SafeFloat = item.get("b")?;
+    let c: SafeFloat = item.get("c")?;
     Ok(results! {
         a_norm: a,
         b_norm: b,
@@ -170,9 +179,11 @@ pub(super) fn safe_float(item: &Fields<'_>) -> Outcome<Results> {
 
 /// Checks a sequence of deposits, withdrawals, dividends and slashes on one share pool.
 pub(super) fn share_pool_sequence(cases: &mut Cases<'_>, name: &str, sequence: &Fields<'_>) -> Outcome {
-    let (mut pool, mut shares) = (SharePool::default(), BTreeMap::<u64, SafeFloat>::new());
+    let mut pool = SharePool::default();
+    let mut shares = BTreeMap::<u64, SafeFloat>::new();
     steps(cases, name, sequence, |step| {
-        let (amount, key) = (step.get("amount")?, step.get::<Option<u64>>("key")?);
+        let amount = step.get("amount")?;
+        let key = step.get::<Option<u64>>("key")?;
         let mut share = key.and_then(|key| shares.get(&key).copied()).unwrap_or_default();
         match (step.get::<String>("op")?.as_str(), key) {
             ("add", Some(_)) => share = pool.deposit(share, amount),

@@ -79,7 +79,8 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Outcome {
         accounts: Vec::new(),
     })
     .with_newest_revision();
-    let (mut state, mut history) = (MemoryChain::new(&genesis)?.state, History::default());
+    let mut state = MemoryChain::new(&genesis)?.state;
+    let mut history = History::default();
     let mut steps = steps.into_iter().peekable();
     for number in 0..=last {
         let step = steps.next_if(|step| step.block == number).unwrap_or_default();
@@ -330,7 +331,8 @@ fn compare_rows(
     let by_key = |rows: &[Value]| -> Outcome<BTreeMap<Vec<u64>, Value>> {
         rows.iter().map(|row| Ok((key_of(row, key)?, row.clone()))).collect()
     };
-    let (expected, got) = (by_key(expected.as_array().ok_or("not a list of rows")?)?, by_key(got)?);
+    let expected = by_key(expected.as_array().ok_or("not a list of rows")?)?;
+    let got = by_key(got)?;
     let differ = |key_values: &&Vec<u64>| match (expected.get(*key_values), got.get(*key_values)) {
         (Some(row), None) | (None, Some(row)) => !(zero_is_none && row[key] == 0),
         (expected, got) => expected != got,

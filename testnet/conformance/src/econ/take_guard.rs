@@ -25,7 +25,8 @@ pub(super) fn replay<T>(
     make: impl FnOnce(&mut Overlay<'_>) -> T,
 ) -> Outcome<(Value, T)> {
     let network = params::network(state);
-    let (min, max) = (network.min_delegate_take, network.max_delegate_take);
+    let min = network.min_delegate_take;
+    let max = network.max_delegate_take;
     let (take, param, bound, error) = match *call {
         Call::IncreaseTake { take, .. } | Call::DecreaseTake { take, .. } if take < min => {
             (take, ParamId::min_delegate_take, min, CallError::DelegateTakeTooLow)

@@ -186,8 +186,8 @@ mod tests {
     fn a_failure_names_the_version_that_differs() {
         let mut example = vector("example_yuma3_liquid.json");
         example["epochs"][0]["expect"].as_object_mut().expect("an object").remove("trace");
-        let (fast, reference) =
-            (Version { epoch: generous, ..FAST }, Version { epoch: generous, ..REFERENCE });
+        let fast = Version { epoch: generous, ..FAST };
+        let reference = Version { epoch: generous, ..REFERENCE };
         for (fast, reference, name, words, wrong) in [
             (&fast, &REFERENCE, "fast", "fast version", [1, 0]),
             (&FAST, &reference, "reference", "reference version", [0, 1]),
@@ -198,7 +198,8 @@ mod tests {
                 "file": "a.json", "case": "epoch 0", "field": "dividends[0]", "expected": "45037", "got": "45038",
                 "version": name,
             });
-            let (json, text) = (comparison.json(), comparison.to_string());
+            let json = comparison.json();
+            let text = comparison.to_string();
             assert_eq!((&json["failures"], &json["passed"]), (&json!([failure]), &json!(0)));
             assert_eq!(["fast", "reference"].map(|name| json["versions"][name]["failed"].clone()), wrong);
             let first = format!("a.json / epoch 0 / dividends[0]: expected 45037, got 45038 ({words})\n");
@@ -244,7 +245,8 @@ mod tests {
     /// Two epochs of `n` neurons without stake. The first neuron has these `weights`.
     fn idle(n: usize, weights: &[u16]) -> Value {
         let mut file = vector("example_yuma2.json");
-        let (zeros, empty) = (vec![0; n], vec![[0; 0]; n]);
+        let zeros = vec![0; n];
+        let empty = vec![[0; 0]; n];
         file["state"] = json!({
             "owner_uid": 0, "last_step_block": 0, "alpha_stake": zeros, "tao_stake": zeros, "last_update": zeros,
             "block_at_registration": zeros, "validator_permit": zeros, "weights": empty, "bonds": empty,

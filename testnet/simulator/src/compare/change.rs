@@ -31,7 +31,8 @@ impl FromStr for Setting {
             text.split_once('=').ok_or("write a parameter and its value, such as kappa=40000")?;
         let (subnet, name) =
             path.trim().rsplit_once('.').map_or((None, path.trim()), |(at, name)| (Some(at), name));
-        let (name, value) = (name.replace('-', "_"), value.trim().to_owned());
+        let name = name.replace('-', "_");
+        let value = value.trim().to_owned();
         let (name, value) = names::own_setting(&name, &value);
         let setting = Setting { subnet: subnet.map(str::to_owned), name: name.into(), value: value.into() };
         check_setting(&setting.name, &setting.value, setting.is_of_network())?;
@@ -111,7 +112,8 @@ impl Variant {
 
     pub(super) fn of_scenario(&self, checked: &Checked) -> Result<Checked, HarnessError> {
         let mut changed = checked.clone();
-        let (network, subnets) = (&mut changed.scenario.network.params, &mut changed.scenario.subnets);
+        let network = &mut changed.scenario.network.params;
+        let subnets = &mut changed.scenario.subnets;
         let all = subnets
             .iter_mut()
             .map(|subnet| &mut subnet.params)

@@ -68,7 +68,8 @@ fn table(title: &str, hint: &str, whose: &str, rows: &[Row]) -> String {
         } else {
             "failed"
         };
-        let (name, address) = (escaped(&row.title()), escaped(row.address.as_deref().unwrap_or_default()));
+        let name = escaped(&row.title());
+        let address = escaped(row.address.as_deref().unwrap_or_default());
         let _ = write!(
             html,
             r#"<tr><th scope="row" title="{address}">{name} <small>{}</small><td>{before}<td>{after}"#,

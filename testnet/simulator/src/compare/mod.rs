@@ -69,7 +69,8 @@ pub fn scenario(
         .map_err(|error| variants[1].failed(&error))?;
     let mut comparison = Comparison::new(checked.scenario.name.get_ref(), variants, [&before, &after]);
     comparison.add_assertions([&report, &other]);
-    let (backend, revision) = (checked.scenario.on, checked.scenario.setup().revision()?);
+    let backend = checked.scenario.on;
+    let revision = checked.scenario.setup().revision()?;
     if backend == BackendKind::Processes
         || backend == BackendKind::Cluster && !revision.has(Correction::SeededDraws)
     {
@@ -106,13 +107,15 @@ fn run_scenario(
         }
         BackendKind::Cluster | BackendKind::Processes => start(checked)?,
     };
-    let (setup, view) = (checked.scenario.setup(), backend.view()?);
+    let setup = checked.scenario.setup();
+    let view = backend.view()?;
     let names =
         setup.participants().into_iter().filter_map(|name| Some((view.account(name).ok()?, name.to_owned())));
     let mut tally = Tally::new(view.state(), names.collect());
     let report = run_to_end(checked, &mut *backend, &mut |backend| {
         let view = backend.view()?;
-        let (state, height) = (view.state(), view.height());
+        let state = view.state();
+        let height = view.height();
         hashes.push(blocks::recent(state, height - 1, height).unwrap_or(params::settings(state).genesis));
         for (netuid, described) in setup.numbered() {
             let Some(subnet) = query::subnet(state, netuid) else { continue };
@@ -180,7 +183,8 @@ fn run_fork(
     blocks: u64,
     progress: &mut dyn FnMut(u64),
 ) -> Result<Tally, HarnessError> {
-    let (mut tally, names) = (Tally::of_subnet(&chain.state, netuid), Names::default());
+    let mut tally = Tally::of_subnet(&chain.state, netuid);
+    let names = Names::default();
     for made in 1..=blocks {
         let (block, outcome) = chain.build(chain.draft(Vec::new()));
         let undo = chain.state.undo_of(&outcome.changes);

@@ -109,9 +109,10 @@ impl Row {
             text if units.unsigned_abs() < VISIBLE => text,
             text => format!("{}{text}", if units < 0 { "-" } else { plus }),
         };
-        let percent = match self.has_changed() && self.before.unsigned_abs() >= VISIBLE {
-            true => format!("{:+.2} %", 100.0 * self.change as f64 / (self.before as f64).abs()),
-            false => String::new(),
+        let percent = if self.has_changed() && self.before.unsigned_abs() >= VISIBLE {
+            format!("{:+.2} %", 100.0 * self.change as f64 / (self.before as f64).abs())
+        } else {
+            String::new()
         };
         let change = if self.has_changed() { signed(self.change, "+") } else { "=".to_owned() };
         [signed(self.before, ""), signed(self.after, ""), change, percent]
@@ -175,9 +176,10 @@ impl Comparison {
                 count => format!("{count} coldkeys {verb}, {name} most: {tao} τ."),
             }
         };
-        match gainers.is_empty() && losers.is_empty() {
-            true => "Nobody gains or loses.".to_owned(),
-            false => format!("{} {}", sentence(&gainers, "gain"), sentence(&losers, "lose")),
+        if gainers.is_empty() && losers.is_empty() {
+            "Nobody gains or loses.".to_owned()
+        } else {
+            format!("{} {}", sentence(&gainers, "gain"), sentence(&losers, "lose"))
         }
     }
 

@@ -133,7 +133,8 @@ impl Tally {
         }
         for seen in &epoch.neurons {
             let neuron = self.neurons.entry((epoch.netuid, seen.hotkey.clone())).or_default();
-            (neuron.name, neuron.uid) = (seen.name.clone(), seen.uid);
+            neuron.name = seen.name.clone();
+            neuron.uid = seen.uid;
             neuron.mined =
                 neuron.mined.saturating_add(if epoch.is_withheld(seen.uid) { 0 } else { seen.mined });
             neuron.validated = neuron.validated.saturating_add(seen.validated);
@@ -174,7 +175,8 @@ fn wealth(state: &dyn StateRead, coldkey: &AccountId) -> i128 {
         let held =
             basket.part(holdings.fold(Tao::ZERO, Tao::saturating_add), baskets::owed(state, hotkey, coldkey));
         let waiting = i128::from(waiting.fold(Tao::ZERO, Tao::saturating_add).units());
-        let (own, all) = (stakes::root_stake_of(state, hotkey, coldkey), stakes::root_stake(state, hotkey));
+        let own = stakes::root_stake_of(state, hotkey, coldkey);
+        let all = stakes::root_stake(state, hotkey);
         i128::from(held.units()) + waiting * i128::from(own.units()) / i128::from(all.units().max(1))
     };
     let in_baskets: i128 = baskets::hotkeys_of(state, coldkey).iter().map(in_basket).sum();

@@ -54,8 +54,8 @@ pub struct Shares {
 }
 
 fn basket(state: &dyn StateRead, hotkey: AccountId) -> Basket {
-    let (accounts, all) =
-        (baskets::basket(state, &hotkey).unwrap_or_default(), baskets::holdings(state, &hotkey));
+    let accounts = baskets::basket(state, &hotkey).unwrap_or_default();
+    let all = baskets::holdings(state, &hotkey);
     let holding = |one: &baskets::Holding| Holding {
         netuid: one.netuid,
         alpha: one.alpha.units(),

@@ -40,11 +40,13 @@ pub struct Drift {
 /// Compares the states after two blocks. Returns `None` if one of them lacks the subnet.
 pub fn drift(states: [&dyn StateRead; 2], blocks: (u64, u64), netuid: u16) -> Option<Drift> {
     let [before, after] = states.map(|state| subnets::state_of(state, netuid));
-    let (before, after) = (before?, after?);
+    let before = before?;
+    let after = after?;
     let growth = |of: fn(&subnets::SubnetState) -> Tao| {
         i64::try_from(i128::from(of(&after).units()) - i128::from(of(&before).units())).unwrap_or(0)
     };
-    let (injected, chain_buys) = (growth(|one| one.totals.tao_injected), growth(|one| one.totals.tao_bought));
+    let injected = growth(|one| one.totals.tao_injected);
+    let chain_buys = growth(|one| one.totals.tao_bought);
     let is_counted =
         states.iter().all(|state| Share::from_number(params::network(*state).share_rule) != Share::Flow);
     let accounts = is_counted.then(|| after.user_flow.saturating_sub(before.user_flow));

@@ -186,8 +186,10 @@ pub struct SetAside {
 /// The parts do not add up.
 pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, HarnessError> {
     let mut emission = Emission { block: trace.block, entries_checked: trace.entries, ..Emission::default() };
-    let (mut subnets, newer) = (BTreeMap::new(), NewerRules::of(trace));
-    let (mut candidates, mut rules) = (Vec::new(), (ShareRule::default(), InjectionRule::default()));
+    let mut subnets = BTreeMap::new();
+    let newer = NewerRules::of(trace);
+    let mut candidates = Vec::new();
+    let mut rules = (ShareRule::default(), InjectionRule::default());
     for event in &trace.step_events {
         match event {
             StepEvent::Ruled { shares, injection } => rules = (*shares, *injection),
@@ -210,7 +212,8 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, H
     };
     let all_shares = shares(rules.0, &candidates).into_iter().zip(price_shares(&candidates));
     for (subnet, (share, price_share)) in subnets.values_mut().zip(all_shares) {
-        (subnet.share, subnet.price_share) = (long_decimal(share), long_decimal(price_share));
+        subnet.share = long_decimal(share);
+        subnet.price_share = long_decimal(price_share);
         subnet.name = identities::subnet_name(state, subnet.netuid);
     }
     for (subnet, gated) in subnets.values_mut().zip(newer.gate.iter().flat_map(|gate| &gate.subnets)) {
@@ -260,8 +263,8 @@ pub fn halving(state: &dyn StateRead, height: u64) -> Result<Halving, HarnessErr
         step_observed(&mut copy, &block, &epochs::run, &mut trace.step_events);
         emission(&trace, state).map(|emission| (issued, emission))
     };
-    let ((issuance, now), (threshold, after)) =
-        (step(Overlay::new(state))?, step(query::at_next_halving(state))?);
+    let (issuance, now) = step(Overlay::new(state))?;
+    let (threshold, after) = step(query::at_next_halving(state))?;
     let blocks = threshold.saturating_sub(issuance).div_ceil(now.minted.max(1));
     Ok(Halving { issuance, threshold, blocks, now, after })
 }
@@ -289,8 +292,10 @@ fn add(
         }
         StepEvent::Placed { netuid, tao_in, alpha_in, spent, bought, refused } => {
             let subnet = entry(subnets, *netuid);
-            (subnet.tao_in, subnet.alpha_in) = (tao_in.units(), alpha_in.units());
-            (subnet.spent, subnet.bought) = (spent.units(), bought.units());
+            subnet.tao_in = tao_in.units();
+            subnet.alpha_in = alpha_in.units();
+            subnet.spent = spent.units();
+            subnet.bought = bought.units();
             subnet.refused = refused.units();
             emission.tao_in += subnet.tao_in;
             emission.spent += subnet.spent;

@@ -236,7 +236,8 @@ pub struct Ignored {
 
 /// Why a neuron does not vote; `None` if it does.
 pub(super) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
-    let (last, cutoff) = (neuron.last_update, epoch.rules.activity_cutoff);
+    let last = neuron.last_update;
+    let cutoff = epoch.rules.activity_cutoff;
     match neuron.permit {
         _ if neuron.vote > 0.0 => None,
         _ if epoch.is_null() => Some("under Null consensus only the neuron with the most stake votes".into()),

@@ -235,7 +235,8 @@ impl FailedCall<'_> {
 
     /// Finds the first block in which the call no longer fails with this error, by binary search.
     fn first_block(&self) -> Option<u64> {
-        let (mut low, mut high) = (self.next, self.next.saturating_add(LONGEST_WAIT));
+        let mut low = self.next;
+        let mut high = self.next.saturating_add(LONGEST_WAIT);
         if self.fails_in(high) {
             return None;
         }

@@ -37,7 +37,8 @@ pub fn is_withheld(payment: Payment) -> bool {
 impl Payout {
     /// What a subnet pays in the block after `height`; `None` if it runs no epoch there.
     pub fn of_next_block(state: &dyn StateRead, height: u64, netuid: u16) -> Option<Payout> {
-        let (number, tempo) = (height + 1, params::subnet(state, netuid).tempo);
+        let number = height + 1;
+        let tempo = params::subnet(state, netuid).tempo;
         let mut clock = subnets::state_of(state, netuid)?.clock.counters(tempo);
         clock.limit_wait(number);
         if netuid == subnets::ROOT || !clock.due(number) {

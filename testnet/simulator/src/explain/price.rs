@@ -167,7 +167,8 @@ fn refusal(state: &dyn StateRead, netuid: u16, order: Order) -> Option<Refused> 
 }
 
 fn trade(pool: &Pool, order: Order, limit: u64, fee_rate: u16) -> Result<Trade, PoolError> {
-    let (mut after, price) = (*pool, long_decimal(pool.price()));
+    let mut after = *pool;
+    let price = long_decimal(pool.price());
     let (amount, reserve, [paid_in, fee, paid_out]) = match order {
         Order::Buy(rao) => {
             let trade = after.buy(Tao::new(rao), limit, fee_rate)?;

@@ -121,7 +121,8 @@ fn in_order<T>(mut rest: Vec<T>, choose: impl Fn(&[T]) -> Option<usize>) -> impl
 }
 
 fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names) -> Ranking {
-    let (rules, all) = (params::subnet(state, netuid), neurons::neurons(state, netuid));
+    let rules = params::subnet(state, netuid);
+    let all = neurons::neurons(state, netuid);
     let (mut slots, immortal) = registration::pruning_scores(state, netuid);
     let mut rule = PruneRule {
         immunity_period: rules.immunity_period.into(),
@@ -174,7 +175,8 @@ fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names)
 }
 
 fn order_of_subnets(state: &dyn StateRead, now: u64) -> Ranking {
-    let (network, mut slots) = (params::network(state), subnet_slots(state));
+    let network = params::network(state);
+    let mut slots = subnet_slots(state);
     slots.sort_by_key(|slot| (slot.moving_price, slot.registered));
     let choose = |rest: &[SubnetSlot]| {
         let netuid = subnet_to_prune(rest, now, network.network_immunity_period)?;

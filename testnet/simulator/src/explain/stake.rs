@@ -144,8 +144,8 @@ pub fn stake(
     let first = genesis.map(|genesis| query::account(genesis, &original).stakes).unwrap_or_default();
     let received =
         |one: &StakeInfo| trade(0, one.netuid, original, Kind::Received, one.alpha, one.worth.units());
-    let (mut trades, mut dissolved): (Vec<StakeChange>, _) =
-        (first.iter().map(received).collect(), Vec::new());
+    let mut trades: Vec<StakeChange> = first.iter().map(received).collect();
+    let mut dissolved = Vec::new();
     let mut events = events.iter();
     while let Some((block, event)) = events.next() {
         if matches!(event, Event::PaymentCollected { alpha, .. } if !alpha.is_zero()) {
@@ -207,7 +207,8 @@ fn record(trades: &mut Vec<StakeChange>, block: u64, event: &Event) {
             if origin_netuid == destination_netuid =>
         {
             if let [.., from, to] = trades.as_mut_slice() {
-                (from.kind, to.kind) = (Kind::Gave, Kind::Received);
+                from.kind = Kind::Gave;
+                to.kind = Kind::Received;
             }
         }
         Event::NetworkRemoved { netuid } => trades.retain(|trade| trade.netuid != netuid),
@@ -255,12 +256,16 @@ impl Position {
         let held: u64 = self.hotkeys.iter().map(|(_, alpha)| alpha).sum();
         let staked: u64 =
             stakes::share_pools(state, self.netuid).iter().map(|(_, one)| one.value.units()).sum();
-        let (mut alone, mut after_others) = (pool, pool);
+        let mut alone = pool;
+        let mut after_others = pool;
         sell(&mut after_others, staked.saturating_sub(held));
-        (self.sale, self.sale_as_last) = (sell(&mut alone, held), sell(&mut after_others, held));
+        self.sale = sell(&mut alone, held);
+        self.sale_as_last = sell(&mut after_others, held);
         let (bought, paid) = sum(&self.trades, &[Kind::Bought, Kind::Received]);
         let (gone, received) = sum(&self.trades, &[Kind::Sold, Kind::Gave, Kind::Destroyed]);
-        (self.paid, self.received, self.price) = (paid, received, Price::from(pool.price()).rao);
+        self.paid = paid;
+        self.received = received;
+        self.price = Price::from(pool.price()).rao;
         self.gain = difference(self.sale.saturating_add(received), paid);
         self.rewards_alpha = difference(held.saturating_add(gone), bought);
         self.from_rewards =
@@ -283,8 +288,12 @@ mod tests {
         let state = MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision())
             .expect("the preset builds")
             .state;
-        let (me, old, netuid) = (AccountId([1; 32]), AccountId([2; 32]), 1);
-        let (tao, alpha, fee) = (Tao::new(5), Alpha::new(4), Tao::ZERO);
+        let me = AccountId([1; 32]);
+        let old = AccountId([2; 32]);
+        let netuid = 1;
+        let tao = Tao::new(5);
+        let alpha = Alpha::new(4);
+        let fee = Tao::ZERO;
         let buys =
             |coldkey| Event::StakeAdded { coldkey, hotkey: me, tao_in: tao, alpha_out: alpha, netuid, fee };
         let table = [

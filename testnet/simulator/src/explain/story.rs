@@ -58,7 +58,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     let rank = |miner: &Neuron| {
         let term =
             |voter: &&Neuron| format!("{} × {:.3}", percent(voter.vote), voter.weight_for(miner.uid).clipped);
-        let (terms, share) = (first_four(voters.iter().map(term), " + "), percent(miner.incentive));
+        let terms = first_four(voters.iter().map(term), " + ");
+        let share = percent(miner.incentive);
         format!("{}: {terms} = {:.3}, a share of {share}.", miner.name, miner.rank)
     };
     let sum = format!(
@@ -109,12 +110,13 @@ fn clipping(epoch: &Epoch, voters: &[&Neuron]) -> Option<Vec<String>> {
          So less stake than that cannot overpay a friend.",
         percent(epoch.rules.kappa)
     );
-    let example = match cell.weight - cell.clipped < VISIBLE {
-        true => "The validators agreed in this epoch, and next to nothing was clipped.".to_owned(),
-        false => format!(
+    let example = if cell.weight - cell.clipped < VISIBLE {
+        "The validators agreed in this epoch, and next to nothing was clipped.".to_owned()
+    } else {
+        format!(
             "{from} gave {:.3} to {to}, but only the consensus of {:.3} counts.",
             cell.weight, cell.clipped
-        ),
+        )
     };
     Some(vec![rule, example])
 }

@@ -15,7 +15,8 @@ fn at_least(units: u64) -> String {
 
 /// Says how a hotkey's stake weight comes about, and what it lacks for setting weights.
 pub(super) fn for_weights(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> String {
-    let (network, weight) = (params::network(state), children::stake_weight(state, netuid, hotkey));
+    let network = params::network(state);
+    let weight = children::stake_weight(state, netuid, hotkey);
     let (alpha, root) = children::inherited(state, netuid, hotkey);
     let missing = network.stake_threshold.saturating_sub(weight);
     let on_root = ((u128::from(missing) + 1) << 64).checked_div(network.tao_weight.into());
@@ -23,9 +24,10 @@ pub(super) fn for_weights(state: &dyn StateRead, netuid: u16, hotkey: &AccountId
         let all = at_least(tao.saturating_add(root.units()));
         format!(", or {} τ more on root, which makes {all} τ there", at_least(tao))
     });
-    let lends = match children::counted_children(state, netuid, hotkey).is_empty() {
-        true => "",
-        false => " What the hotkey lends to its children does not count, also of new stake.",
+    let lends = if children::counted_children(state, netuid, hotkey).is_empty() {
+        ""
+    } else {
+        " What the hotkey lends to its children does not count, also of new stake."
     };
     format!(
         "The hotkey has a stake weight of {} α, and needs stake_threshold. Its stake weight is its {} α on subnet \

@@ -80,7 +80,8 @@ pub fn trace(
     record: &Record,
 ) -> Result<BlockTrace, HarnessError> {
     let block = record.block.header.height;
-    let (mut step_events, ran) = (Vec::new(), RefCell::new(Vec::new()));
+    let mut step_events = Vec::new();
+    let ran = RefCell::new(Vec::new());
     let run_epoch =
         |state: &mut Overlay<'_>, netuid, block, emission| run(state, netuid, block, emission, &ran);
     let replayed = replay(network, before, &record.block, &run_epoch, &mut step_events)
@@ -128,16 +129,16 @@ fn run(
 pub(super) fn next_epoch(state: &dyn StateRead, height: u64, netuid: u16) -> Option<BlockTrace> {
     let next = height.saturating_add(1);
     let due = query::subnet(state, netuid)?.epochs.next_block?.max(next.saturating_add(1));
-    let (mut copy, ran) = (Overlay::new(state), RefCell::new(Vec::new()));
-    let run_epoch = |state: &mut Overlay<'_>, of, block, emission| match of == netuid {
-        true => run(state, netuid, block, emission, &ran),
-        false => Vec::new(),
+    let mut copy = Overlay::new(state);
+    let ran = RefCell::new(Vec::new());
+    let run_epoch = |state: &mut Overlay<'_>, of, block, emission| {
+        if of == netuid { run(state, netuid, block, emission, &ran) } else { Vec::new() }
     };
     // An overdue epoch runs at once, and each other subnet can defer an epoch by a block.
     let later = due..=due.saturating_add(subnets::netuids(state).len() as u64);
     [next].into_iter().chain(later).find_map(|number| {
-        let (block, mut step_events) =
-            (BlockContext { number, author: None, parent_hash: Hash::ZERO }, Vec::new());
+        let block = BlockContext { number, author: None, parent_hash: Hash::ZERO };
+        let mut step_events = Vec::new();
         let events = step_observed(&mut copy, &block, &run_epoch, &mut step_events);
         let epochs = ran.take();
         (!epochs.is_empty()).then(|| BlockTrace {
@@ -152,6 +153,7 @@ pub(super) fn next_epoch(state: &dyn StateRead, height: u64, netuid: u16) -> Opt
 
 /// Checks that the parts of an amount add up.
 pub(super) fn adds_up(what: String, parts: &[u64], whole: u64) -> Result<(), HarnessError> {
-    let (parts, whole) = (parts.iter().map(|part| u128::from(*part)).sum(), whole.into());
+    let parts = parts.iter().map(|part| u128::from(*part)).sum();
+    let whole = whole.into();
     if parts == whole { Ok(()) } else { Err(HarnessError::Sum { what, parts, whole }) }
 }

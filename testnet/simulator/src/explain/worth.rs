@@ -28,7 +28,8 @@ pub fn if_sold(state: &dyn StateRead, netuid: u16, alpha: u64) -> u64 {
 
 /// A subnet's share of the TAO that all subnets got in the last block.
 pub fn share(state: &dyn StateRead, netuid: u16) -> f64 {
-    let (mut own, mut all) = (0, 0);
+    let mut own = 0;
+    let mut all = 0;
     for (one, subnet) in subnets::states(state) {
         let tao = subnet.last.tao_in.units() + subnet.last.excess.units();
         own += if one == netuid { tao } else { 0 };

@@ -112,9 +112,10 @@ impl Cluster {
 
     fn wait(&mut self, slots: Time, holds: impl FnMut(&Cluster) -> bool) -> Result<(), HarnessError> {
         let at_most_ms = self.directory.genesis.timing.slot_ms.max(1).saturating_mul(slots);
-        match self.advance(at_most_ms, holds)? {
-            true => Ok(()),
-            false => Err(HarnessError::Timeout(format!("{at_most_ms} ms of virtual time"))),
+        if self.advance(at_most_ms, holds)? {
+            Ok(())
+        } else {
+            Err(HarnessError::Timeout(format!("{at_most_ms} ms of virtual time")))
         }
     }
 
@@ -142,14 +143,16 @@ impl Cluster {
     /// Then submits their new calls.
     fn act(&mut self, node: usize) -> Result<(), HarnessError> {
         let Some(replica) = self.world.replica(node) else { return Ok(()) };
-        let (height, state) = (replica.head().height, replica.store());
+        let height = replica.head().height;
+        let state = replica.store();
         if let Some(last) = self.world.last(node)
             && let at = last.block.block.header.height
             && self.history.get(at).is_none()
             && let Some(undo) = state.undo(at)
         {
-            let (block, receipts, events) =
-                (last.block.block.clone(), last.receipts.clone(), last.events.clone());
+            let block = last.block.block.clone();
+            let receipts = last.receipts.clone();
+            let events = last.events.clone();
             self.history.add(Record { block, receipts, events }, undo);
         }
         let node_of = &self.node_of;
@@ -178,7 +181,8 @@ impl Cluster {
         let Some(replica) = self.world.replica(node) else { return Ok(None) };
         let nonce = replica.mempool().next_nonce(replica.store(), &key.account());
         let transaction = keys::sign(self.directory.id, replica.head().height, key, call, nonce, tip);
-        let (id, refused) = (transaction.id(), self.world.refused(node).len());
+        let id = transaction.id();
+        let refused = self.world.refused(node).len();
         self.world.submit(node, transaction)?;
         Ok((self.world.refused(node).len() == refused).then_some(id))
     }
@@ -488,7 +492,8 @@ impl ClusterBuilder {
             node_of.insert(actor, chosen.unwrap_or(Ok(next))?);
         }
         let participants = Participants::new(&directory, &tasks)?;
-        let (seen, history) = (vec![0; world.len()], History::default());
+        let seen = vec![0; world.len()];
+        let history = History::default();
         let mut cluster = Cluster { directory, world, participants, node_of, seen, history };
         (0..cluster.seen.len()).try_for_each(|node| cluster.act(node))?;
         Ok(cluster)

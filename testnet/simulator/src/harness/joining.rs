@@ -12,7 +12,8 @@ const ATTEMPTS: u64 = 1 << 20;
 
 /// The call that registers a hotkey after the block at `height`. If no proof is found, it is a burn, which fails.
 pub(super) fn call(state: &dyn StateRead, height: u64, netuid: u16, keys: (AccountId, AccountId)) -> Call {
-    let ((hotkey, coldkey), values) = (keys, params::subnet(state, netuid));
+    let (hotkey, coldkey) = keys;
+    let values = params::subnet(state, netuid);
     let by_work = || {
         let work_block = height.checked_sub(1)?;
         let challenge =

@@ -72,7 +72,8 @@ thread_local! {
 
 /// A participant's account; `None` if the name is invalid.
 pub fn account(name: &str, which: KeyName) -> Option<AccountId> {
-    let (uri, derive) = (uri(name, which)?, || key(name, which).ok().map(|key| key.account()));
+    let uri = uri(name, which)?;
+    let derive = || key(name, which).ok().map(|key| key.account());
     ACCOUNTS.with_borrow_mut(|accounts| {
         if accounts.len() >= CACHED_ACCOUNTS {
             accounts.clear();
@@ -145,7 +146,8 @@ pub(super) fn sign(
     nonce: u64,
     tip: Tao,
 ) -> Transaction {
-    let (signer, valid_until) = (key.account(), height.saturating_add(VALIDITY_BLOCKS));
+    let signer = key.account();
+    let valid_until = height.saturating_add(VALIDITY_BLOCKS);
     let body = Body { signer, nonce, genesis, valid_from: height, valid_until, tip, call };
     Transaction::sign(key, body)
 }

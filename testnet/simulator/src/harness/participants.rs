@@ -163,7 +163,8 @@ impl Participants {
             let netuid = directory.netuid(&trade.subnet)?;
             let subnet = directory.subnet(&trade.subnet)?;
             let with = trade.with.as_deref().or_else(|| subnet.neurons().next()).unwrap_or(&subnet.owner);
-            let (key, hotkey) = (key(&account.name, KeyName::Cold)?, directory.roster.hotkey(with)?);
+            let key = key(&account.name, KeyName::Cold)?;
+            let hotkey = directory.roster.hotkey(with)?;
             traders.push(Trader { key, netuid, hotkey, policy: trade.policy });
         }
         let neurons = |(netuid, subnet): (u16, &SubnetSpec)| {
@@ -269,7 +270,8 @@ impl Neurons {
             let role = ValidatorRole::new(task.judge(&one.name), policy).answered_at_once();
             validators.push(Validator { key: key(&one.name, KeyName::Hot)?, role });
         }
-        let (name, timeout_ms) = (setup.name.clone(), setup.timeout_ms);
+        let name = setup.name.clone();
+        let timeout_ms = setup.timeout_ms;
         let is_idle = setup.members().map(|member| member.is_idle).collect();
         let has_latecomers = setup.miners.iter().any(|one| one.joins.is_some());
         Ok(Neurons { name, netuid, timeout_ms, validators, miners, positions, is_idle, has_latecomers })
@@ -348,7 +350,8 @@ struct QuestionRound<'a> {
 impl Market<'_> {
     /// Shows the block to the neurons of one subnet.
     fn on_block(&mut self, index: usize, acts: &impl Fn(Actor) -> bool) {
-        let (view, neurons) = (self.view, &self.subnets[index]);
+        let view = self.view;
+        let neurons = &self.subnets[index];
         if !neurons.is_idle.contains(&false) && !neurons.has_latecomers {
             return;
         }
@@ -389,7 +392,8 @@ impl Market<'_> {
         subnet: &Subnet,
         rules: &Rules,
     ) -> Option<(Keypair, Call)> {
-        let (view, netuid) = (self.view, self.subnets[index].netuid);
+        let view = self.view;
+        let netuid = self.subnets[index].netuid;
         let Validator { key, role } = &mut self.subnets[index].validators[at];
         let hotkey = key.account();
         let others = if role.policy().reads_others() { rows(view.state, netuid) } else { Vec::new() };
@@ -402,7 +406,8 @@ impl Market<'_> {
                 ValidatorAction::Ask { round, challenge, miners: uids } => {
                     let Validator { key, role } = &self.subnets[index].validators[at];
                     let payer = (role.policy().pays > 0).then(|| customer_key(key));
-                    let (is_paid, challenge) = (role.policy().pays_in(round), &challenge);
+                    let is_paid = role.policy().pays_in(round);
+                    let challenge = &challenge;
                     let asked =
                         QuestionRound { netuid, subnet, validator: hotkey, payer, is_paid, challenge };
                     let answers = uids.iter().map(|uid| self.ask(&asked, *uid)).collect();
@@ -453,7 +458,8 @@ impl Market<'_> {
     fn miner(&mut self, netuid: u16, hotkey: AccountId) -> Option<(&mut Miner, u64)> {
         let neurons = self.subnets.iter_mut().find(|neurons| neurons.netuid == netuid)?;
         let at = *neurons.positions.get(&hotkey)?;
-        let (miner, is_idle) = (&mut neurons.miners[at], neurons.is_idle[neurons.validators.len() + at]);
+        let miner = &mut neurons.miners[at];
+        let is_idle = neurons.is_idle[neurons.validators.len() + at];
         (!is_idle && !miner.policy.is_offline(self.view.height)).then_some((miner, neurons.timeout_ms))
     }
 
@@ -478,7 +484,8 @@ impl Market<'_> {
     /// Buys one answer for a miner.
     fn buy(&mut self, buyer: &Keypair, order: &Order, mut budget: Tao) -> Option<String> {
         let netuid = self.subnets.iter().find(|neurons| neurons.name == order.subnet)?.netuid;
-        let (subnet, payer) = (Subnet::read(self.view.state, self.view.height, netuid)?, customer_key(buyer));
+        let subnet = Subnet::read(self.view.state, self.view.height, netuid)?;
+        let payer = customer_key(buyer);
         subnet.sellers(Some(buyer.account())).iter().take(1 + SPARE_MINERS).find_map(|seller| {
             let payment = self.pay(&payer, netuid, seller.hotkey, &order.challenge)?;
             budget = budget.checked_sub(payment.2)?;
@@ -508,7 +515,8 @@ impl Market<'_> {
         let (miner, timeout_ms) = self.miner(view.channel.netuid, view.channel.payee)?;
         miner.seller.accept(&view, voucher, challenge.as_bytes()).ok()?;
         let mut method = miner.methods.get(miner.policy.customers_at(view.height))?.clone();
-        let (key, is_in_time) = (miner.key.clone(), miner.policy.slow_ms <= timeout_ms);
+        let key = miner.key.clone();
+        let is_in_time = miner.policy.slow_ms <= timeout_ms;
         self.answer(&key, &mut *method, challenge, Some(price)).filter(|_| is_in_time)
     }
 }

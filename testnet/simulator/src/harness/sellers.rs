@@ -50,7 +50,8 @@ impl Sellers {
 
     /// The sales after the block at `height`, each with the coldkey that must sign it.
     pub fn sell(&mut self, state: &dyn StateRead, height: u64) -> Vec<(AccountId, Call)> {
-        let (netuid, mut sales) = (self.netuid, Vec::new());
+        let netuid = self.netuid;
+        let mut sales = Vec::new();
         for (&hotkey, unsold) in &mut self.unsold {
             let Some(coldkey) = stakes::owner(state, &hotkey) else { continue };
             let stake = stakes::stake(state, netuid, &hotkey, &coldkey);

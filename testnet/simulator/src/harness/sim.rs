@@ -101,7 +101,8 @@ impl Sim {
         let directory = Directory::in_process(setup)?;
         let chain = MemoryChain::new(&directory.genesis)?;
         let participants = Participants::new(&directory, tasks)?;
-        let (mempool, history) = (Mempool::default(), History::default());
+        let mempool = Mempool::default();
+        let history = History::default();
         let mut now = SimState { chain, mempool, participants, history, draws: draws.into() };
         now.act();
         Ok(Sim { directory: Arc::new(directory), now })
@@ -371,10 +372,12 @@ impl SimState {
         let height = self.chain.head.height + 1;
         let mut offer = self.mempool.offer(&self.chain.state, height);
         let MemoryChain { network, head, state, tree } = &self.chain;
-        let (mut paid, draft) = (PayoutObserver::new(state, None), self.chain.draft(Vec::new()));
+        let mut paid = PayoutObserver::new(state, None);
+        let draft = self.chain.draft(Vec::new());
         let observer: &mut dyn StepObserver = if observes { &mut paid } else { &mut () };
         let (block, mut outcome) = build_observed(network, head, state, tree, draft, &mut offer, observer);
-        let (stale, payouts) = (offer.into_stale(), paid.payouts);
+        let stale = offer.into_stale();
+        let payouts = paid.payouts;
         self.mempool.forget(stale);
         let undo = self.chain.commit_for_undo(&block, &mut outcome);
         self.mempool.settle(&block.transactions, height + 1);
@@ -387,7 +390,8 @@ impl SimState {
     /// Shows the last block to the participants and sends their calls.
     fn act(&mut self) {
         let MemoryChain { head, state, .. } = &self.chain;
-        let (genesis, height) = (self.chain.genesis(), head.height);
+        let genesis = self.chain.genesis();
+        let height = head.height;
         let block = self.draws.get(height as usize).copied().unwrap_or(head.id);
         let view = BlockView { genesis, height, block, state };
         for Request { actor, key, call } in self.participants.on_block(view, |_| true) {

@@ -307,7 +307,8 @@ impl SubnetSpec {
 
     /// Sets the pool's reserves of TAO and alpha, in whole tokens.
     pub fn pool(mut self, tao: u64, alpha: u64) -> SubnetSpec {
-        (self.tao, self.alpha) = (Tao::whole(tao), Alpha::whole(alpha));
+        self.tao = Tao::whole(tao);
+        self.alpha = Alpha::whole(alpha);
         self
     }
 
@@ -358,9 +359,10 @@ impl SubnetSpec {
         let miners = self.miners.iter();
         let miners = miners.map(|one| (&one.name, &one.coldkey, one.stake, one.joins, &one.command, one.sdk));
         validators.chain(miners).map(|(name, coldkey, stake, joins, command, sdk)| {
-            let (is_idle, uses_sdk) =
-                (command.as_deref() == Some(""), command.is_some() && sdk == Some(true));
-            let (joins, has_command) = (joins.is_some(), command.is_some() && !is_idle);
+            let is_idle = command.as_deref() == Some("");
+            let uses_sdk = command.is_some() && sdk == Some(true);
+            let joins = joins.is_some();
+            let has_command = command.is_some() && !is_idle;
             Member { name, coldkey: coldkey.as_deref(), stake, joins, has_command, is_idle, uses_sdk }
         })
     }
@@ -375,8 +377,11 @@ impl SubnetSpec {
 impl ValidatorSpec {
     /// An honest validator with a stake in whole alpha.
     pub fn new(name: impl Into<String>, alpha: u64) -> ValidatorSpec {
-        let (stake, root) = (Alpha::whole(alpha), Tao::ZERO);
-        let (coldkey, command, sdk) = (None, None, None);
+        let stake = Alpha::whole(alpha);
+        let root = Tao::ZERO;
+        let coldkey = None;
+        let command = None;
+        let sdk = None;
         ValidatorSpec { name: name.into(), stake, root, coldkey, policy: Policy::honest(), command, sdk }
     }
 }
@@ -384,7 +389,8 @@ impl ValidatorSpec {
 impl MinerSpec {
     /// A miner that answers with the named method of its subnet's task.
     pub fn new(name: impl Into<String>, method: impl Into<String>) -> MinerSpec {
-        let (stake, policy) = (Alpha::ZERO, MinerPolicy::by(method));
+        let stake = Alpha::ZERO;
+        let policy = MinerPolicy::by(method);
         MinerSpec { name: name.into(), stake, coldkey: None, policy, joins: None, command: None, sdk: None }
     }
 
@@ -441,7 +447,8 @@ impl NetworkSpec {
         for (netuid, subnet) in self.numbered() {
             for validator in subnet.validators.iter().filter(|one| !one.root.is_zero()) {
                 let owner = validator.coldkey.as_ref().unwrap_or(&validator.name);
-                let (hotkey, coldkey) = (hot(&validator.name)?, cold(owner)?);
+                let hotkey = hot(&validator.name)?;
+                let coldkey = cold(owner)?;
                 genesis.root.stakes.push(GenesisRootStake { hotkey, coldkey, tao: validator.root });
             }
             genesis.subnets.push(subnet.genesis(netuid)?);
@@ -528,7 +535,8 @@ impl SubnetSpec {
         unique(self.neurons())?;
         let mut params = self.chain_params();
         params.extend(self.tempo.map(|tempo| ("tempo".to_owned(), tempo.into())));
-        let (mut neurons, mut stakes) = (Vec::new(), Vec::new());
+        let mut neurons = Vec::new();
+        let mut stakes = Vec::new();
         let validators: BTreeSet<&str> = self.validators.iter().map(|one| one.name.as_str()).collect();
         for (uid, member) in self.by_uid()?.into_iter().enumerate() {
             let (hotkey, coldkey) = match member {

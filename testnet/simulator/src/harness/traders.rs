@@ -24,7 +24,8 @@ pub(super) struct Trader {
 
 impl Trader {
     pub(super) fn on_block(&self, state: &dyn StateRead, height: u64) -> Option<(Keypair, Call)> {
-        let (hotkey, netuid) = (self.hotkey, self.netuid);
+        let hotkey = self.hotkey;
+        let netuid = self.netuid;
         let alpha = stakes::stake(state, netuid, &hotkey, &self.key.account()).units();
         let call = match self.policy.committed(height, alpha)? {
             TraderAction::Buy(rao) => Call::AddStake { hotkey, netuid, amount: Tao::new(rao) },

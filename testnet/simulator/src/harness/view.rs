@@ -86,7 +86,8 @@ impl<'a> View<'a> {
             emission: whole(info.emission.units()),
             info,
         };
-        let (subnet, neurons) = (subnet.to_owned(), neurons.into_iter().map(view).collect());
+        let subnet = subnet.to_owned();
+        let neurons = neurons.into_iter().map(view).collect();
         Ok(Metagraph { subnet, height: self.height, neurons })
     }
 
@@ -97,7 +98,8 @@ impl<'a> View<'a> {
     pub fn pool(&self, subnet: &str) -> Result<Pool, HarnessError> {
         let info = query::subnet(self.state, self.netuid(subnet)?).map(|subnet| subnet.pool);
         let info = info.ok_or_else(|| HarnessError::Dissolved(subnet.to_owned()))?;
-        let (tao, alpha) = (whole(info.tao.units()), whole(info.alpha.units()));
+        let tao = whole(info.tao.units());
+        let alpha = whole(info.alpha.units());
         Ok(Pool { price: info.price.bits as f64 / 2f64.powi(64), tao, alpha, info })
     }
 
@@ -120,7 +122,8 @@ impl<'a> View<'a> {
     /// # Errors
     /// The subnet or the neuron does not exist, or the name is invalid.
     pub fn stake(&self, who: &str, subnet: &str, neuron: &str) -> Result<Alpha, HarnessError> {
-        let (netuid, hotkey) = (self.netuid(subnet)?, self.directory.neuron(subnet, neuron)?);
+        let netuid = self.netuid(subnet)?;
+        let hotkey = self.directory.neuron(subnet, neuron)?;
         Ok(stakes::stake(self.state, netuid, &hotkey, &self.account(who)?))
     }
 
@@ -375,7 +378,8 @@ pub(super) struct Directory {
 impl Directory {
     pub(super) fn new(setup: NetworkSpec) -> Result<Directory, HarnessError> {
         let genesis = setup.genesis()?;
-        let (mut names, roster) = (Names::default(), Roster::of(&setup));
+        let mut names = Names::default();
+        let roster = Roster::of(&setup);
         for name in setup.participants() {
             names.add(account(name, KeyName::Cold), name);
             names.add(roster.hotkey(name).ok(), name);
@@ -441,9 +445,10 @@ impl Directory {
     /// The hotkey of a neuron of a subnet.
     pub(super) fn neuron(&self, subnet: &str, name: &str) -> Result<AccountId, HarnessError> {
         let setup = self.subnet(subnet)?;
-        match setup.neurons().any(|neuron| neuron == name) {
-            true => self.roster.hotkey(name),
-            false => Err(HarnessError::unknown(name, "the neurons", setup.neurons())),
+        if setup.neurons().any(|neuron| neuron == name) {
+            self.roster.hotkey(name)
+        } else {
+            Err(HarnessError::unknown(name, "the neurons", setup.neurons()))
         }
     }
 }

@@ -405,7 +405,8 @@ impl<'a> CallBuilder<'a> {
 
     fn calls(&self, sender: &str, request: &Request) -> Result<Vec<Call>, String> {
         use Request::*;
-        let (netuid, aye) = (ROOT, matches!(request, Aye(_) | HotkeyAye(_)));
+        let netuid = ROOT;
+        let aye = matches!(request, Aye(_) | HotkeyAye(_));
         let call = match request {
             Transfer { to, tao } => Call::Transfer { to: self.cold(to)?, amount: tao.0 },
             TransferAll(to) => Call::TransferAll { to: self.cold(to)?, keep_alive: false },
@@ -414,7 +415,8 @@ impl<'a> CallBuilder<'a> {
                 Call::AddStake { hotkey: self.hot(hotkey)?, netuid, amount: tao.0 }
             }
             LockOnRoot { hotkey, tao: Amount(tao) } => {
-                let (hotkey, amount) = (self.hot(hotkey)?, Alpha::new(tao.units()));
+                let hotkey = self.hot(hotkey)?;
+                let amount = Alpha::new(tao.units());
                 let stake = Call::AddStake { hotkey, netuid, amount: tao.saturating_add(ROUNDING) };
                 return Ok(vec![stake, Call::LockStake { hotkey, netuid, amount }]);
             }
@@ -463,7 +465,9 @@ impl<'a> CallBuilder<'a> {
 
 /// The call that gives stake to another coldkey, on the same subnet and with the same hotkey.
 fn transfer_stake(destination_coldkey: AccountId, hotkey: AccountId, netuid: u16, amount: Alpha) -> Call {
-    let (origin_netuid, destination_netuid, min_received) = (netuid, netuid, Alpha::ZERO);
+    let origin_netuid = netuid;
+    let destination_netuid = netuid;
+    let min_received = Alpha::ZERO;
     Call::TransferStake {
         destination_coldkey,
         hotkey,

@@ -171,7 +171,8 @@ impl Expr {
             },
             Expr::Binary { operator, sides, at } => {
                 let [left, right] = &**sides;
-                let (left, right) = (left.value(facts, seen)?, right.value(facts, seen)?);
+                let left = left.value(facts, seen)?;
+                let right = right.value(facts, seen)?;
                 operator.apply(&left, &right).map_err(|sentence| error_at(*at, sentence))
             }
         }
@@ -282,7 +283,9 @@ pub fn parse(text: &str) -> Result<Expr, HarnessError> {
 /// Splits a text into tokens: numbers, quoted strings, names and symbols. Returns each token with its byte offset.
 fn tokens(text: &str) -> Result<Vec<(usize, &str)>, HarnessError> {
     let in_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '.' || letter == '_';
-    let (mut found, mut at, mut depth) = (Vec::new(), 0, 0);
+    let mut found = Vec::new();
+    let mut at = 0;
+    let mut depth = 0;
     while let Some(first) = text[at..].chars().next() {
         let rest = &text[at..];
         let signs = OPERATORS.iter().map(|(sign, _)| *sign).chain(["!", "(", ")", ","]);

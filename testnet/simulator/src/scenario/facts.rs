@@ -310,7 +310,8 @@ impl Current<'_> {
     }
 
     fn of_neuron(&self, read: &Read, netuid: u16, who: &str) -> Option<Value> {
-        let (state, hotkey) = (self.view.state(), self.view.account(&format!("{who}.hot")).ok()?);
+        let state = self.view.state();
+        let hotkey = self.view.account(&format!("{who}.hot")).ok()?;
         let all = query::metagraph(state, netuid).unwrap_or_default();
         let neuron = neurons::uid(state, netuid, &hotkey).and_then(|uid| all.get(usize::from(uid)));
         match read {

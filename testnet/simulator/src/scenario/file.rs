@@ -262,7 +262,8 @@ fn amounts<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<String, Tao>, 
 impl Scenario {
     /// The network under test.
     pub fn setup(&self) -> NetworkSpec {
-        let (accounts, subnets) = (self.accounts.clone(), self.subnets.clone());
+        let accounts = self.accounts.clone();
+        let subnets = self.subnets.clone();
         NetworkSpec { seed: self.seed, network: self.network.clone(), accounts, subnets }
     }
 

@@ -359,7 +359,8 @@ fn check_param(
 
 /// Checks that every subnet or participant named in a trade or a policy exists.
 fn check_references(setup: &NetworkSpec) -> Valid {
-    let (names, participants) = (Names::of(setup), setup.participants());
+    let names = Names::of(setup);
+    let participants = setup.participants();
     let participant = |name: &String| known_in("neuron or account", name, &participants);
     for (index, account) in setup.accounts.iter().enumerate() {
         for (trade_index, trade) in account.trades.iter().enumerate() {
@@ -490,7 +491,8 @@ fn check_set_param(action: &Action, path: &str) -> Valid {
 /// # Errors
 /// The error points to the first unsupported part of the scenario, and suggests a backend that supports it.
 pub fn check_backend(checked: &Checked) -> Result<(), HarnessError> {
-    let (scenario, setup) = (&checked.scenario, checked.scenario.setup());
+    let scenario = &checked.scenario;
+    let setup = checked.scenario.setup();
     let valid = match scenario.on {
         BackendKind::Sim => check_no_faults(scenario).and_then(|()| check_no_programs(&setup)),
         BackendKind::Cluster => check_no_programs(&setup),

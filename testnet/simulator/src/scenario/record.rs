@@ -201,7 +201,8 @@ impl Series {
 impl Recording {
     /// Records a subnet after a block.
     pub fn subnet(&mut self, height: u64, subnet: &SubnetInfo) {
-        let (record, new) = (self.subnets.entry(subnet.netuid).or_default(), &subnet.last_block);
+        let record = self.subnets.entry(subnet.netuid).or_default();
+        let new = &subnet.last_block;
         record.name.clone_from(&subnet.name);
         record.last_block = height;
         record.price.push(height as f64, whole(subnet.pool.price.rao));
@@ -287,7 +288,8 @@ impl Recording {
 
     /// Records the last block of a `Sim`, and what its caller did after that block, in a few words for each action.
     pub fn after_block(&mut self, sim: &Sim, actions: Vec<String>) {
-        let (view, block) = (sim.view(), sim.height());
+        let view = sim.view();
+        let block = sim.height();
         for subnet in query::subnets(sim.state()).iter().filter(|subnet| subnet.netuid != 0) {
             self.subnet(block, subnet);
             if block > 0 && subnet.epochs.last_block == block {
@@ -310,7 +312,9 @@ fn serialize_texts<S: Serializer>(epochs: &[Epoch], serializer: S) -> Result<S::
 /// The output of `taonet explain` for the latest epochs, by block and topic. The texts about the last epoch and its
 /// neurons are included even if they exceed the size limit.
 fn texts(epochs: &[Epoch]) -> BTreeMap<u64, BTreeMap<String, String>> {
-    let (mut all, mut general_bytes, mut part_bytes) = (BTreeMap::new(), 0, 0);
+    let mut all = BTreeMap::new();
+    let mut general_bytes = 0;
+    let mut part_bytes = 0;
     let fits = |bytes: &mut usize, text: &str| {
         *bytes += text.len();
         *bytes <= MAX_EXPLAINED_BYTES

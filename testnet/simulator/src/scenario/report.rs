@@ -101,7 +101,8 @@ pub fn note(recording: &Recording) -> Option<&'static str> {
 pub fn html(json: &str) -> String {
     // In JSON, `<` occurs only in strings. Escaping it prevents a name such as `</script>` from closing the `script`
     // element.
-    let (json, report) = (for_page(json).replace('<', "\\u003c"), include_str!("../../page/report.js"));
+    let json = for_page(json).replace('<', "\\u003c");
+    let report = include_str!("../../page/report.js");
     let data = format!(r#"<script id="recording" type="application/json">{json}</script>"#);
     styled().replace(r#"<script src="page.js">"#, &format!("{data}\n<script>{SCRIPT}{report}"))
 }
@@ -115,12 +116,14 @@ pub(crate) fn styled() -> String {
 /// Successful runs are listed last.
 pub fn index(mut runs: Vec<(&str, &str, Result<bool, &String>)>) -> String {
     runs.sort_by_key(|run| run.2 == Ok(true));
-    let (held, all) = (runs.iter().filter(|run| run.2 == Ok(true)).count(), runs.len());
+    let held = runs.iter().filter(|run| run.2 == Ok(true)).count();
+    let all = runs.len();
     let mut html = styled().split_inclusive("</b> taonet ").next().unwrap_or_default().to_owned();
     let _ =
         writeln!(html, r#"<span>{held} of {all} scenarios held</span></h1></header><main class="index">"#);
     for (name, about, result) in runs {
-        let (name, about) = (escaped(name), escaped(about));
+        let name = escaped(name);
+        let about = escaped(about);
         let link = format!(r#"<a href="./{name}/report.html">{name}</a>"#);
         let (title, class, verdict) = match result {
             Ok(true) => (link, "held", "✔ Held".to_owned()),
@@ -201,7 +204,8 @@ pub fn csv(recording: &Recording) -> Vec<(&'static str, String)> {
 fn cell(text: &str) -> String {
     const SEPARATORS: [char; 4] = [';', '\t', '|', '\n'];
     let is_formula = |text: &str| text.trim_start_matches([' ', '"']).starts_with(['=', '+', '-', '@']);
-    let (text, mut guarded) = (printable_lines(text), String::new());
+    let text = printable_lines(text);
+    let mut guarded = String::new();
     for part in text.split_inclusive(SEPARATORS) {
         for (index, word) in part.split_inclusive(' ').enumerate() {
             let is_operator = word.trim().chars().all(|sign| "=+-@".contains(sign));
@@ -235,19 +239,22 @@ pub struct Case {
 pub fn junit(cases: &[Case]) -> String {
     let failures = cases.iter().filter(|case| case.failure.is_some()).count();
     let errors = cases.iter().filter(|case| case.error.is_some()).count();
-    let (tests, seconds) = (cases.len(), cases.iter().map(|case| case.seconds).sum::<f64>());
+    let tests = cases.len();
+    let seconds = cases.iter().map(|case| case.seconds).sum::<f64>();
     let mut xml = format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuite name=\"taonet\" tests=\"{tests}\" \
          failures=\"{failures}\" errors=\"{errors}\" time=\"{seconds:.3}\">\n"
     );
     for Case { suite, name, seconds, failure, error } in cases {
-        let (suite, name) = (escaped(suite), escaped(name));
+        let suite = escaped(suite);
+        let name = escaped(name);
         let _ = write!(xml, "  <testcase classname=\"{suite}\" name=\"{name}\" time=\"{seconds:.3}\"");
         let problem = error.as_ref().map(|text| ("error", text));
         let _ = match problem.or(failure.as_ref().map(|text| ("failure", text))) {
             None => writeln!(xml, "/>"),
             Some((kind, text)) => {
-                let (first, text) = (escaped(text.lines().next().unwrap_or_default()), escaped(text));
+                let first = escaped(text.lines().next().unwrap_or_default());
+                let text = escaped(text);
                 writeln!(xml, ">\n    <{kind} message=\"{first}\">{text}</{kind}>\n  </testcase>")
             }
         };

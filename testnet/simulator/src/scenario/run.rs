@@ -179,7 +179,8 @@ impl<'a> Run<'a> {
 
     fn record(&mut self, backend: &dyn Backend) -> Result<(), HarnessError> {
         let view = backend.view()?;
-        let (block, recording) = (view.height(), &mut self.recording);
+        let block = view.height();
+        let recording = &mut self.recording;
         for subnet in query::subnets(view.state()).iter().filter(|subnet| subnet.netuid != 0) {
             recording.subnet(block, subnet);
             if subnet.epochs.last_block == block {
@@ -257,7 +258,9 @@ impl<'a> Run<'a> {
         }
         let why = |what| Some(format!("never {what}, because the run ended at block {height}"));
         for result in self.results.iter_mut().filter(|result| result.asked == 0) {
-            (result.held, result.block, result.missed) = (false, height, why("checked"));
+            result.held = false;
+            result.block = height;
+            result.missed = why("checked");
         }
         for scheduled in self.checked.scenario.actions.iter().filter(|scheduled| scheduled.block > height) {
             self.results.push(CheckResult {

@@ -18,7 +18,8 @@ pub(super) fn check(text: &str, setup: &NetworkSpec) -> Result<(), HarnessError>
     if let Err(taonet_chain::Error::Genesis { sentence, remedy, .. }) = setup.revision() {
         return Err(at_key(text, REVISION.key, format!("{sentence}. {}", remedy.trim_end_matches('.'))));
     }
-    let (runtime, network) = (setup.runtime(), &setup.network);
+    let runtime = setup.runtime();
+    let network = &setup.network;
     let tables = [
         ("network.params".to_owned(), &network.params),
         ("network.new_subnet".to_owned(), &network.new_subnet),
@@ -28,7 +29,8 @@ pub(super) fn check(text: &str, setup: &NetworkSpec) -> Result<(), HarnessError>
     for (path, params) in tables.into_iter().chain(subnets) {
         let is_lacking = |name: &&String| Param::by_name(name).is_some_and(|param| !runtime.has(param.id));
         if let Some(name) = dumps::settings(params, runtime).keys().find(is_lacking) {
-            let (older, latest) = (runtime.number, Runtime::LATEST.number);
+            let older = runtime.number;
+            let latest = Runtime::LATEST.number;
             let sentence = format!(
                 "`{name}` needs a newer runtime than {older}; write `runtime = {latest}` at the top of the file"
             );

@@ -138,7 +138,8 @@ impl MessageFilter for InvalidProposer {
             Message::Proposal(proposed) if context.is_own_new(&proposed.proposal) => proposed,
             message => return vec![message.clone()],
         };
-        let (value, round) = (proposed.proposal.value, proposed.proposal.round);
+        let value = proposed.proposal.value;
+        let round = proposed.proposal.round;
         match &self.last {
             Some((last, last_round, invalid)) if (*last, *last_round) == (value, round) => {
                 vec![invalid.clone()]
@@ -214,7 +215,9 @@ impl MessageFilter for SyncForger {
                 forge_set_changes(set_changes.clone(), context)
             }
             Message::Chunks { height, from, chunks, .. } if context.random.chance(FORGED_PERCENT) => {
-                let (height, from, mut chunks) = (*height, from.clone(), chunks.clone());
+                let height = *height;
+                let from = from.clone();
+                let mut chunks = chunks.clone();
                 let unfinished = forge_chunks(&mut chunks, context);
                 unfinished.map(|unfinished| Message::Chunks { height, from, chunks, unfinished })
             }

@@ -150,9 +150,10 @@ impl Checks {
     /// Checks a state that `node` restored from a snapshot.
     pub(super) fn restored(&mut self, node: usize, head: &Head) -> Result<(), Violation> {
         self.snapshots += 1;
-        match self.agreement.is_decided(node, head.height, head.id)? {
-            true => Ok(()),
-            false => Err(Violation::Certificate { node, height: head.height }),
+        if self.agreement.is_decided(node, head.height, head.id)? {
+            Ok(())
+        } else {
+            Err(Violation::Certificate { node, height: head.height })
         }
     }
 
@@ -330,9 +331,10 @@ impl Accountability {
     pub(super) fn signed(&mut self, node: usize, vote: &Vote) -> Result<(), Violation> {
         let reached = self.reached.entry(vote.voter).or_default();
         *reached = vote.height.max(*reached);
-        match vote.height + 1 < *reached && !self.faulty.contains(&vote.voter) {
-            true => Err(Violation::Contradiction { node, height: vote.height, round: vote.round }),
-            false => Ok(()),
+        if vote.height + 1 < *reached && !self.faulty.contains(&vote.voter) {
+            Err(Violation::Contradiction { node, height: vote.height, round: vote.round })
+        } else {
+            Ok(())
         }
     }
 
@@ -356,7 +358,8 @@ impl Accountability {
             return Err(Violation::Punished { height });
         }
         self.punished += block.evidence.len() as u64;
-        let (oldest, id) = (height.saturating_sub(HEIGHTS), AccountId::default());
+        let oldest = height.saturating_sub(HEIGHTS);
+        let id = AccountId::default();
         self.votes = self.votes.split_off(&(oldest, id, 0, VoteKind::Prevote));
         self.proposals = self.proposals.split_off(&(oldest, id, 0));
         Ok(())

@@ -194,9 +194,10 @@ impl Node {
         let twin_of =
             index.checked_sub(options.nodes_without_twins()).and_then(|twin| options.twins.get(twin));
         let original = *twin_of.unwrap_or(&index);
-        let key = match original < options.genesis.authorities.len() {
-            true => key(&DevOptions::authority_uri(original as u16)),
-            false => observer_key(original),
+        let key = if original < options.genesis.authorities.len() {
+            key(&DevOptions::authority_uri(original as u16))
+        } else {
+            observer_key(original)
         };
         Node {
             id: key.account(),

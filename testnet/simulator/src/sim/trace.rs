@@ -85,7 +85,9 @@ fn received(from: usize, message: &Message) -> (&'static str, String) {
         Message::Proposal(proposed) => {
             let proposal = &proposed.proposal;
             let again = if proposal.valid_round.is_some() { ", again" } else { "" };
-            let (height, round, value) = (proposal.height, proposal.round, proposal.value.short());
+            let height = proposal.height;
+            let round = proposal.round;
+            let value = proposal.value.short();
             ("proposal", format!("height {height} round {round} {value}{again} from {from}"))
         }
         Message::Vote(vote) => {

@@ -199,7 +199,8 @@ impl World {
     fn step(&mut self, node: usize, incoming: Incoming) -> Result<bool, Violation> {
         let now = self.nodes[node].clock(self.now);
         let State::Up(replica) = &mut self.nodes[node].state else { return Ok(false) };
-        let (mut out, height) = (Vec::new(), replica.head().height);
+        let mut out = Vec::new();
+        let height = replica.head().height;
         replica.step(now, incoming, &mut out);
         if replica.store().has_failed() {
             self.crash(node);
@@ -223,7 +224,8 @@ impl World {
         let trust_empty = mem::take(&mut self.nodes[node].never_signed);
         let config = Config { trust_empty, ..self.config(node) };
         let disk = Disk::new(store, self.nodes[node].crash_point.clone());
-        let (now, mut out) = (self.nodes[node].clock(self.now), Vec::new());
+        let now = self.nodes[node].clock(self.now);
+        let mut out = Vec::new();
         let replica = Replica::open_in(self.surroundings(node), config, disk, now, &mut out)
             .map_err(|_| Violation::Open { node })?;
         let has_failed = replica.store().has_failed();

@@ -83,7 +83,8 @@ impl Buyer {
     async fn connect(&self, names: &Names) -> Result<(Client, Market, AccountId), ApiError> {
         let global = names.global();
         let client = global.access.connect(&lookup::address(global)?).await?;
-        let (status, output) = (client.status().await?, Output::from(global));
+        let status = client.status().await?;
+        let output = Output::from(global);
         let key = names.key(&names.as_ed25519(&signing::key_name(self.key.clone(), &status, output)?))?;
         let payer = key.account();
         names.require_trusted(&status)?;
@@ -158,7 +159,8 @@ impl Ask {
         let global = names.global();
         block_on(async {
             let (client, market, payer) = self.buyer.connect(names).await?;
-            let (output, subnets) = (Output::from(global), market.subnets(&self.subnets).await?);
+            let output = Output::from(global);
+            let subnets = market.subnets(&self.subnets).await?;
             let has_no_gap =
                 subnets[0].1 == "text" && self.input.as_ref().is_some_and(|one| !one.contains(GAP));
             if has_no_gap && has_only_word_counters(&client, subnets[0].0, names).await? {
@@ -229,8 +231,8 @@ impl Ask {
             };
             let challenge = challenge.map_err(|error| ApiError::invalid(error, "Correct the input."))?;
             let order = Order::new::<Tour>(&netuid.to_string(), &challenge);
-            let (purchases, places) =
-                (market.buy(&order).await?, order.challenge.parse().unwrap_or_default());
+            let purchases = market.buy(&order).await?;
+            let places = order.challenge.parse().unwrap_or_default();
             let best = purchases.iter().filter_map(|purchase| round_trip(purchase, &challenge)).min();
             report.trip = best.map(|(length, order)| Trip { places, order, length, challenge });
             report.purchases.extend(purchases);
@@ -302,7 +304,8 @@ impl Effect {
         purchases: &[Purchase],
         wait_from: Option<u64>,
     ) -> Result<(), ApiError> {
-        let (netuid, subnet) = (self.netuid, client.subnet(self.netuid).await?);
+        let netuid = self.netuid;
+        let subnet = client.subnet(self.netuid).await?;
         let paid: Vec<_> =
             purchases.iter().filter(|one| one.netuid == netuid && !one.price.is_zero()).collect();
         let fee = client.channel(&Channel { payer, payee: payer, netuid }).await?.fee;
@@ -313,7 +316,8 @@ impl Effect {
 
         let Some(start) = wait_from else { return Ok(()) };
         let mut payees: BTreeSet<AccountId> = paid.iter().map(|purchase| purchase.hotkey).collect();
-        let (mut blocks, mut alpha) = (client.blocks(Some(start + 1)).await?, 0);
+        let mut blocks = client.blocks(Some(start + 1)).await?;
+        let mut alpha = 0;
         while let Some(block) = blocks.message().await?
             && block.height <= subnet.height + 2 * u64::from(subnet.tempo)
         {
@@ -322,7 +326,8 @@ impl Effect {
                 alpha += payment.alpha;
             }
             if payees.is_empty() {
-                (self.alpha, self.collected_at) = (alpha, Some(block.height));
+                self.alpha = alpha;
+                self.collected_at = Some(block.height);
                 break;
             }
         }
@@ -374,7 +379,8 @@ impl Report {
             lines.push(output::wrap("trip       ", 11, &text).trim_end().to_owned());
         }
         for Effect { name, paid, alpha, alpha_price, collected_at, .. } in &self.subnets {
-            let (alpha, price) = (amount(*alpha), amount(*alpha_price));
+            let alpha = amount(*alpha);
+            let price = amount(*alpha_price);
             let effect = match collected_at {
                 Some(block) => format!("by block {block} the miners collected it and bought {alpha} α"),
                 None => format!("the miners will collect it, and buy about {alpha} α at {price} τ"),

@@ -37,7 +37,8 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), ApiError> {
-    let (names, Arguments { account, since, until, last }) = (&session.names, arguments);
+    let names = &session.names;
+    let Arguments { account, since, until, last } = arguments;
     let mut accounts = vec![names.account(&account)?];
     accounts.extend(names.find_account(&format!("{account}.cold")).filter(|coldkey| *coldkey != accounts[0]));
     let calls =
@@ -58,7 +59,8 @@ pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), 
 
 /// The connections and requests of the program that has this hotkey, if the nodes count them.
 async fn connection(names: &Names, hotkey: &AccountId) -> Option<Traffic> {
-    let (record, address) = (lookup::record(names.global())?, hotkey.to_string());
+    let record = lookup::record(names.global())?;
+    let address = hotkey.to_string();
     let neuron = record.neurons.iter().find(|neuron| neuron.hotkey == address)?;
     traffic(&record).await.into_iter().find(|traffic| traffic.name == neuron.name)
 }
@@ -112,9 +114,10 @@ fn text(calls: &Calls, accounts: &[AccountId], since: u64, names: &Names) -> Str
         .text("CALL", call)
         .text("RESULT", result)
         .text("ARGUMENTS", |row| brief(&row.arguments, names));
-    let mut text = match calls.calls.is_empty() {
-        true => format!("No calls of {whose}.\n"),
-        false => format!("Calls of {whose}, up to block {}\n{table}\n", calls.height),
+    let mut text = if calls.calls.is_empty() {
+        format!("No calls of {whose}.\n")
+    } else {
+        format!("Calls of {whose}, up to block {}\n{table}\n", calls.height)
     };
     let errors =
         BTreeMap::from_iter(calls.calls.iter().flat_map(|row| &row.error).map(|one| (&one.name, one)));

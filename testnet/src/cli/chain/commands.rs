@@ -311,10 +311,8 @@ pub(crate) fn add_to(mut line: Command, commands: &[ChainCommand], names: &Names
 /// name and aliases, and the earlier words are the names of the groups.
 fn insert(parent: Command, name: &str, command: &Command) -> Command {
     if let Some((group, name)) = name.split_once(' ') {
-        let enter = |child: Command| match child.get_name() == group {
-            true => insert(child, name, command),
-            false => child,
-        };
+        let enter =
+            |child: Command| if child.get_name() == group { insert(child, name, command) } else { child };
         return parent.mut_subcommands(enter);
     }
     let names: Vec<String> = name.split('|').map(str::to_owned).collect();

@@ -134,7 +134,8 @@ fn transfers(state: &dyn StateRead, Done { actor, call, names, .. }: &Done) -> V
     };
     let owner = ledger_stakes::owner(state, to).filter(|owner| owner != to);
     let mut remarks = Vec::from_iter(owner.map(|owner| {
-        let (to, owner) = (names.show(to), names.show(&owner));
+        let to = names.show(to);
+let owner = names.show(&owner);
         format!("{to} is a hotkey. The TAO is in its own balance: it is not staked, and not with its coldkey {owner}")
     }));
     if matches!(call, Call::TransferAll { .. }) {

@@ -163,7 +163,8 @@ impl Explain {
         let global = names.global();
         let node = || Node::connect(names, self.block);
         let paid = |netuid, neuron: Option<&str>| node()?.after_first_epoch(netuid, neuron);
-        let (term, mut what) = (self.term.join(" "), self.what);
+        let term = self.term.join(" ");
+        let mut what = self.what;
         if what.is_none() {
             what = terms::topic_of_name(&term, names)?;
         }
@@ -217,7 +218,8 @@ pub(crate) fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<
     let raw = client.raw_block(block)?;
     let network = Network { genesis: raw.committed.block.header.genesis, branch: 0 };
     let record = Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events };
-    let (before, after) = (client.state_after(block.saturating_sub(1)), client.state_after(block));
+    let before = client.state_after(block.saturating_sub(1));
+    let after = client.state_after(block);
     let trace = explain::trace(&network, &before, &after, &record);
     // A failed read of the state also makes `trace` fail. Check for read errors first, so that the user sees the real
     // cause.
@@ -284,9 +286,10 @@ impl Node {
     /// Connects to the node, and warns if its version differs from the version of this program.
     fn connect(names: &Names, block: Option<u64>) -> Result<Node, CliError> {
         let global = names.global();
-        let (client, output) =
-            (BlockingClient::connect(&address(global)?, &global.access)?, Output::from(global));
-        let (status, own) = (client.ask(Client::status)?, env!("CARGO_PKG_VERSION"));
+        let client = BlockingClient::connect(&address(global)?, &global.access)?;
+        let output = Output::from(global);
+        let status = client.ask(Client::status)?;
+        let own = env!("CARGO_PKG_VERSION");
         if status.version != own {
             let versions =
                 format!("the node has version {}, but this program has version {own}", status.version);
@@ -358,7 +361,8 @@ impl Node {
         let (_, last) = self.last_epoch(self.names.netuid(netuid), pair.epoch.mechanism)?;
         let epoch = &last.epoch;
         let neuron = |hotkey: Option<AccountId>| {
-            let (hotkey, netuid) = (hotkey.unwrap_or_default(), epoch.netuid);
+            let hotkey = hotkey.unwrap_or_default();
+            let netuid = epoch.netuid;
             let (uid, swap) = self.uid_in(epoch, hotkey)?.ok_or_else(|| {
                 let name = self.names.of(&hotkey.to_string());
                 let message = format!("{name} had no UID in the last epoch of subnet {netuid}");
@@ -367,7 +371,8 @@ impl Node {
             swap.into_iter().for_each(|swap| self.output.note(format!("note: {swap}")));
             Ok::<_, CliError>(&epoch.neurons[uid])
         };
-        let (validator, miner) = (neuron(validator)?, neuron(miner)?);
+        let validator = neuron(validator)?;
+        let miner = neuron(miner)?;
         let (since, shortfalls) = self.pay((epoch.netuid, self.height), Some(&last), |pay| {
             let own = |neuron: &Neuron, role| {
                 pay.of_neuron(neuron.uid).into_iter().filter(move |one| one.role == role)
@@ -417,8 +422,8 @@ impl Node {
         let (uid, taken_over) = self.find_in_epoch(&last.epoch, &subnet, key)?;
         let all = if self.is_past { Vec::new() } else { self.ask_validators(netuid, None) };
         let scores: Vec<_> = all.iter().filter(|(_, score)| score.hotkey == hotkey).cloned().collect();
-        let (rating, why_zero) =
-            (scores.first().and_then(|(_, own)| screens::rating(&all, own.uid)), screens::why_zero(&scores));
+        let rating = scores.first().and_then(|(_, own)| screens::rating(&all, own.uid));
+        let why_zero = screens::why_zero(&scores);
         let (summary, shortfalls) = self.pay((netuid, self.height), Some(&last), |pay| {
             let pay = pay.with_score(uid, why_zero.as_deref());
             (pay.summary(uid), pay.of_neuron(uid))
@@ -426,14 +431,16 @@ impl Node {
         let is_rating_told = why_zero.is_some_and(|cause| summary.contains(&cause));
         let mut explained = last.epoch;
         explained.neurons[uid].summary = Vec::from_iter(taken_over.into_iter().chain([summary])).join(" ");
-        let (neuron, (change, about_change)) = (&explained.neurons[uid], self.change_of_pay(&explained, uid));
+        let neuron = &explained.neurons[uid];
+        let (change, about_change) = self.change_of_pay(&explained, uid);
         let payments: Vec<_> =
             explained.payments.iter().filter(|paid| paid.uid == Some(neuron.uid)).collect();
         let ignored = explained.neurons.iter().flat_map(|voter| {
             let own = voter.ignored.iter().filter(|one| one.uid == neuron.uid);
             own.map(|one| json!({ "validator": voter.name, "weight": one.weight, "because": one.because }))
         });
-        let (hotkey, until) = (hotkey.unwrap_or_default(), self.is_past.then_some(self.height));
+        let hotkey = hotkey.unwrap_or_default();
+        let until = self.is_past.then_some(self.height);
         let refusal = self.client.ask(|client| calls::first_refusal(&self.names, client, hotkey, until));
         let unknown = |error: &_| self.output.warn(format!("its refused calls are unknown: {error}"));
         let (refusal, about_refusal) = refusal.inspect_err(unknown).ok().flatten().unzip();
@@ -529,7 +536,8 @@ impl Node {
             let locked = collateral::collateral(state, &coldkey, &names);
             (explained, baskets::shares(state, &coldkey), locked, pay::of_coldkey(state, coldkey))
         })?;
-        let ((shortfalls, told), mut json) = (self.shortfalls(&earning), json!(explained));
+        let (shortfalls, told) = self.shortfalls(&earning);
+        let mut json = json!(explained);
         json["shortfalls"] = json!(shortfalls);
         json["baskets"] = serde_json::json!(shares);
         json["collateral"] = serde_json::json!(locked);

@@ -65,7 +65,8 @@ MINED         what all miners earned in the epoch
 REGISTRATION  the cost of registering a neuron";
 
 pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiError> {
-    let (client, mut screen) = (&session.client, session.output.screen());
+    let client = &session.client;
+    let mut screen = session.output.screen();
     let (netuid, hotkey) = match &wanted.neuron {
         Some(text) => {
             let (netuid, hotkey) = session.names.neuron(client, wanted.netuid, text).await?;
@@ -75,7 +76,8 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     };
     let netuid = session.names.netuid(netuid);
     let now = client.subnet(netuid).await?;
-    let (mut rows, mut block) = (Vec::new(), now.last_epoch_block);
+    let mut rows = Vec::new();
+    let mut block = now.last_epoch_block;
     for _ in 0..wanted.epochs {
         if block <= now.registered_at {
             break;
@@ -117,13 +119,16 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     market_note::print(note, session.output);
     let epochs: Vec<_> = rows.iter().map(object).collect();
     let value = json!({ "netuid": netuid, "hotkey": hotkey, "epochs": epochs, "note": note });
-    session.output.result(&value, || match wanted.csv {
-        true => csv(&rows),
-        false => format!(
-            "{of}subnet {}, after each epoch\n{}\n{legend}\n{withheld}",
-            numbered(netuid, &now.name),
-            table(&rows)
-        ),
+    session.output.result(&value, || {
+        if wanted.csv {
+            csv(&rows)
+        } else {
+            format!(
+                "{of}subnet {}, after each epoch\n{}\n{legend}\n{withheld}",
+                numbered(netuid, &now.name),
+                table(&rows)
+            )
+        }
     });
     Ok(())
 }

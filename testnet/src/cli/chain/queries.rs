@@ -225,7 +225,8 @@ struct Block {
 }
 
 async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
-    let (client, text) = (&session.client, wanted.block.unwrap_or_default());
+    let client = &session.client;
+    let text = wanted.block.unwrap_or_default();
     let mut block = match (taonet_subnets::values::count(&text), Hash::from_hex(&text)) {
         _ if text.is_empty() => client.last_block().await,
         (Ok(height), _) => {
@@ -403,7 +404,8 @@ async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
 
 async fn baskets(session: &Session, (): ()) -> Result<(), ApiError> {
     let subnets = session.client.subnets().await?;
-    let (height, note) = (subnets.height, MarketNote::of(&subnets.subnets).about_all());
+    let height = subnets.height;
+    let note = MarketNote::of(&subnets.subnets).about_all();
     let read = |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::baskets(state));
     let Some(all) = session.read_at(Some(height), read).await? else {
         let remedy =

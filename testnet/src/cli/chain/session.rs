@@ -84,7 +84,8 @@ impl Session {
         height: Option<u64>,
         read: impl FnOnce(&dyn StateRead, u64) -> T + Send + 'static,
     ) -> Result<T, ApiError> {
-        let (address, access) = (self.client.address().to_owned(), self.names.global().access.clone());
+        let address = self.client.address().to_owned();
+        let access = self.names.global().access.clone();
         let done = tokio::task::spawn_blocking(move || {
             let client = BlockingClient::connect(&address, &access)?;
             let height = height.map_or_else(|| client.ask(Client::status).map(|status| status.height), Ok)?;

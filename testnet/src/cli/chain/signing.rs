@@ -329,14 +329,17 @@ impl Session {
     /// Warns if the trades in these events lose more than [`NOTABLE_LOSS`] compared with the current prices. Returns
     /// `true` if they do.
     async fn warn_of_price_impact(&self, events: &[Event]) -> Result<bool, ApiError> {
-        let (mut lost, mut spent, mut sold) = (0.0, 0.0, 0.0);
+        let mut lost = 0.0;
+        let mut spent = 0.0;
+        let mut sold = 0.0;
         for event in events {
             let netuid = event.netuid.and_then(|netuid| u16::try_from(netuid).ok());
             let Some(((tao, alpha), netuid)) = screens::traded(&screens::fields(event)).zip(netuid) else {
                 continue;
             };
             let price = self.client.subnet(netuid).await?.pool.unwrap_or_default().price;
-            let (tao, worth) = (tao as f64 / 1e9, alpha as f64 / 1e9 * price as f64 / 1e9);
+            let tao = tao as f64 / 1e9;
+            let worth = alpha as f64 / 1e9 * price as f64 / 1e9;
             lost += (tao - worth).abs();
             if event.name == "StakeAdded" { spent += tao } else { sold += worth }
         }

@@ -245,7 +245,8 @@ impl Goal {
             }
             Goal::Epoch { number } => {
                 let subnet = client.subnet(netuid).await?;
-                let (epoch, block) = (subnet.epochs, subnet.last_epoch_block);
+                let epoch = subnet.epochs;
+                let block = subnet.last_epoch_block;
                 let text = format!("epoch {epoch} ran in block {block}");
                 let has_run = epoch >= *number.get_or_insert(epoch + 1);
                 if !has_run {

@@ -79,13 +79,15 @@ fn create(name: &str, from: Option<&str>, names: &Names) -> Result<NamedKey, Api
             file => files::read(Path::new(&file)).map_err(|error| system(&file, &error))?,
         },
     };
-    let (file, text) = (folder().join(name), format!("{}\n", secret.trim()));
+    let file = folder().join(name);
+    let text = format!("{}\n", secret.trim());
     let saved = fs::create_dir_all(folder()).and_then(|()| files::create(&file, text.as_bytes(), 0o600));
     saved.map_err(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
-            let hint = match fs::metadata(&file).is_ok_and(|about| about.len() == 0) {
-                true => format!("Its file is empty. Remove {}, and try again.", file.display()),
-                false => "Choose another name. Keys are never overwritten.".to_owned(),
+            let hint = if fs::metadata(&file).is_ok_and(|about| about.len() == 0) {
+                format!("Its file is empty. Remove {}, and try again.", file.display())
+            } else {
+                "Choose another name. Keys are never overwritten.".to_owned()
             };
             ApiError::new(Code::AlreadyExists, "KeyExists", format!("the key `{name}` already exists"), &hint)
         }

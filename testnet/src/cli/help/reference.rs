@@ -93,9 +93,8 @@ fn item(arg: &Arg) -> String {
     let short = arg.get_short().map(|short| format!("-{short}, ")).unwrap_or_default();
     let mut text = plain(&arg.get_long_help().or(arg.get_help()).unwrap_or_default().to_string());
     if arg.get_action().takes_values() {
-        let list = |label: &str, words: Vec<String>| match words.is_empty() {
-            true => String::new(),
-            false => format!(" ({label}: `{}`)", words.join("`, `")),
+        let list = |label: &str, words: Vec<String>| {
+            if words.is_empty() { String::new() } else { format!(" ({label}: `{}`)", words.join("`, `")) }
         };
         let choices = arg.get_possible_values();
         let choices = choices.iter().filter(|one| !one.is_hide_set());
@@ -175,7 +174,8 @@ fn section(line: &Command, name: &str, others: &[&str]) -> String {
 
 #[test]
 fn the_page_of_commands_is_current() {
-    let (line, commands) = (built(), chain_commands());
+    let line = built();
+    let commands = chain_commands();
     let repeats: Vec<&str> = repeats(&commands).collect();
     let mut page =
         "# Commands\n\n`taonet COMMAND --help` prints the same. [Values](values.md) has the forms of \
@@ -225,7 +225,8 @@ fn variables_in(folder: &Path, found: &mut Vec<String>) {
 
 #[test]
 fn the_page_of_variables_and_exit_codes_is_current_and_has_every_variable() {
-    let (line, mut options) = (built(), BTreeMap::new());
+    let line = built();
+    let mut options = BTreeMap::new();
     for top in line.get_subcommands() {
         walk(top.get_name(), top, &mut |name, command| {
             for arg in command.get_arguments().filter(|arg| arg.get_env().is_some()) {

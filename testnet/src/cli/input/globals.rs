@@ -29,7 +29,8 @@ const OF_NONE: &str =
 
 /// Applies the rules to the command that was typed.
 pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global, CliError> {
-    let (mut global, name) = (global.clone(), matches.subcommand_name().unwrap_or_default());
+    let mut global = global.clone();
+    let name = matches.subcommand_name().unwrap_or_default();
     let is_typed = |option: &str| matches.value_source(option) == Some(ValueSource::CommandLine);
     let is_in = |list: &str| list.split(' ').any(|one| one == name);
     let has = |option| matches.subcommand().is_some_and(|(_, own)| own.contains_id(option));

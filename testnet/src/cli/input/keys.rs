@@ -56,7 +56,8 @@ pub(crate) fn list() -> Result<(Vec<NamedKey>, Vec<ApiError>), ApiError> {
         Err(error) => return Err(system(folder().display(), &error)),
     };
     files.sort();
-    let (mut keys, mut unreadable) = (Vec::new(), Vec::new());
+    let mut keys = Vec::new();
+    let mut unreadable = Vec::new();
     for file in &files {
         if let Some(name) = file.file_name().and_then(|name| name.to_str()).filter(|name| is_name(name)) {
             match config::load_account(file) {

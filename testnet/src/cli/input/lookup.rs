@@ -104,9 +104,10 @@ fn address_in(record: &Record) -> Result<String, ApiError> {
     if let Some(node) = others.find(|node| accepts_connections(&node.rpc)) {
         return Ok(node.rpc.clone());
     }
-    let (name, state, hint) = match record.nodes.iter().any(|node| is_paused(&node)) {
-        true => ("NetworkPaused", "paused", "Resume it with `taonet net resume all`.".to_owned()),
-        false => ("NetworkDown", "not running", record.how_to_resume()),
+    let (name, state, hint) = if record.nodes.iter().any(|node| is_paused(&node)) {
+        ("NetworkPaused", "paused", "Resume it with `taonet net resume all`.".to_owned())
+    } else {
+        ("NetworkDown", "not running", record.how_to_resume())
     };
     Err(ApiError::new(Code::NotFound, name, format!("{} is {state}", record.id), &hint))
 }
@@ -291,7 +292,8 @@ pub(crate) mod tests {
         let listen = || TcpListener::bind("127.0.0.1:0").expect("a port");
         let address =
             |listener: &TcpListener| format!("http://{}", listener.local_addr().expect("an address"));
-        let (first, second) = (listen(), listen());
+        let first = listen();
+        let second = listen();
         let global = Global { rpc: vec!["http://127.0.0.1:1".into(), address(&first)], ..Global::default() };
         assert_eq!(super::address(&global), Ok(address(&first)));
 

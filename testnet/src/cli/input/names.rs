@@ -137,7 +137,8 @@ impl Names {
 
     /// Finds the first account that `is_wanted` accepts. If there is none, reads the names again (rule 4).
     fn search(&self, is_wanted: impl Fn(&Name) -> bool) -> Option<Name> {
-        let (global, mut known) = (self.0.global.get()?, self.known());
+        let global = self.0.global.get()?;
+        let mut known = self.known();
         let found = known.find(&is_wanted);
         if found.is_some() || known.read_at.is_some_and(|at| at.elapsed().as_secs() == 0) {
             return found;
@@ -329,12 +330,11 @@ impl Names {
     /// The account of a key. Its file need not have the secret.
     fn account_of_key(&self, text: &str) -> Result<AccountId, ApiError> {
         let place = if is_secret(text) { text.to_owned() } else { self.locate(text)? };
-        match is_secret(&place) {
-            true => self.read_key(&place).map(|key| key.account()),
-            false => {
-                self.check_file(Path::new(&place))?;
-                config::load_account(Path::new(&place)).map_err(keys::bad_file)
-            }
+        if is_secret(&place) {
+            self.read_key(&place).map(|key| key.account())
+        } else {
+            self.check_file(Path::new(&place))?;
+            config::load_account(Path::new(&place)).map_err(keys::bad_file)
         }
     }
 
@@ -351,11 +351,10 @@ impl Names {
 
     fn no_uid(&self, name: &str, netuid: u16) -> ApiError {
         let sentence = format!("{name} has no UID on subnet {netuid}");
-        let cause = match known::is_only_of_tour(self.global(), name) {
-            true => {
-                format!("{name} is a miner of `taonet up --subnets tour`, and does not run on this network")
-            }
-            false => format!("Register it, or check whether it was removed: `taonet explain removal {name}`"),
+        let cause = if known::is_only_of_tour(self.global(), name) {
+            format!("{name} is a miner of `taonet up --subnets tour`, and does not run on this network")
+        } else {
+            format!("Register it, or check whether it was removed: `taonet explain removal {name}`")
         };
         let remedy = format!("{cause}. `taonet subnets show -u {netuid}` lists the subnet's neurons.");
         ApiError { sentence, remedy, ..CallError::HotKeyNotRegisteredInSubNet.into() }

@@ -40,7 +40,8 @@ pub(crate) fn included(name: &str, text: &str, folder: &Path) -> Result<String, 
 
 /// An error is a sentence and a remedy.
 fn read(value: &str, folder: &Path, subnet: &str) -> Result<Questions, (String, String)> {
-    let (file, correct) = (folder.join(value), "Correct the questions; see `taonet validator --help`.");
+    let file = folder.join(value);
+    let correct = "Correct the questions; see `taonet validator --help`.";
     if !is_like_path(value) && !file.is_file() {
         let read = Questions::read(value, Path::new(""), subnet);
         return read.map_err(|error| (format!("invalid questions: {error}"), correct.to_owned()));

@@ -53,7 +53,8 @@ fn lenient(arg: Arg) -> Arg {
     let is_empty =
         |name: &OsStr| name != NEVER_UNSET && env::var_os(name).is_some_and(|value| value.is_empty());
     let arg = if arg.get_env().is_some_and(is_empty) { arg.env(None) } else { arg };
-    let (kind, is_list) = (arg.get_value_parser().type_id(), arg.get_value_delimiter().is_some());
+    let kind = arg.get_value_parser().type_id();
+    let is_list = arg.get_value_delimiter().is_some();
     let is_free_text =
         arg.is_positional() && (kind == TypeId::of::<String>() || kind == TypeId::of::<PathBuf>());
     let arg =

@@ -46,7 +46,8 @@ pub(crate) fn replace<E>(
     let mut all = Vec::new();
     collect(&root, "", &mut all);
     all.sort_by_key(|found| found.span.start);
-    let (mut changed, mut copied) = (String::new(), 0);
+    let mut changed = String::new();
+    let mut copied = 0;
     for found in &all {
         let Some(value) = change(found)? else { continue };
         // A string of JSON is one of TOML too.

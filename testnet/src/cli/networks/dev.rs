@@ -89,7 +89,8 @@ fn production(name: &str) -> Result<Production, &'static str> {
 
 impl Dev {
     pub(crate) fn run(self, global: &Global, names: &Names) -> Outcome {
-        let (mut record, output) = (find(global.network.as_deref())?, Output::from(global));
+        let mut record = find(global.network.as_deref())?;
+        let output = Output::from(global);
         let mut screen = output.screen();
         let (value, text) = block_on(async {
             let (turn, time_control) = match self.work() {
@@ -140,7 +141,8 @@ impl Dev {
                     mine(time_control, turn, warp.until(names), !warp.no_mint, with_neurons, screen).await?;
                 if warp.length.until_halving {
                     let emission = time_control.client().economy().await?.block_emission;
-                    let (now, before) = (amount(emission), amount(2 * emission));
+                    let now = amount(emission);
+                    let before = amount(2 * emission);
                     value["block_emission"] = emission.into();
                     text += &format!(
                         "\nthe halving has happened: a block now mints {now} τ instead of {before} τ"
@@ -178,9 +180,10 @@ impl Dev {
                     .number("BLOCK", |one| one.height)
                     .text("ROOT", |one| prefix(&one.state_root))
                     .number("PENDING TRANSACTIONS", |one| one.transactions);
-                let text = match all.is_empty() {
-                    true => "no checkpoints; make one with: taonet dev checkpoint NAME".to_owned(),
-                    false => table.to_string(),
+                let text = if all.is_empty() {
+                    "no checkpoints; make one with: taonet dev checkpoint NAME".to_owned()
+                } else {
+                    table.to_string()
                 };
                 Ok((json!(all), text))
             }
@@ -308,14 +311,18 @@ async fn mine(
         screen.line(format!("{absent}; it will catch up on the mined blocks later. {}", absent.remedy()));
     }
     let rate = |seconds: f64| mined.blocks as f64 / seconds.max(0.001);
-    let (blocks, height, nodes) = (mined.blocks, mined.height, time_control.count());
+    let blocks = mined.blocks;
+    let height = mined.height;
+    let nodes = time_control.count();
     let value = json!({
         "blocks": blocks, "height": height, "hash": mined.hash, "state_root": mined.state_root,
         "timestamp_ms": mined.timestamp_ms, "nodes": nodes, "minted": minted,
         "mined_s": mined_s, "everywhere_s": all_s,
         "mined_per_s": rate(mined_s), "everywhere_per_s": rate(all_s),
     });
-    let (all, blocks, nodes) = (rate(all_s), counted(blocks, "block"), counted(nodes as u64, "node"));
+    let all = rate(all_s);
+    let blocks = counted(blocks, "block");
+    let nodes = counted(nodes as u64, "node");
     let text = format!("{blocks}, now at {height} on {nodes} in {all_s:.1} s: {all:.0} blocks a second");
     Ok((value, text))
 }
@@ -338,7 +345,9 @@ async fn blocks(
         })
     });
     let lines = nodes.iter().map(|(name, control)| {
-        let (mode, height, branch) = (mode_name(control.production()), control.height, control.branch);
+        let mode = mode_name(control.production());
+        let height = control.height;
+        let branch = control.branch;
         let ahead = control.offset_ms as f64 / 1_000.0;
         format!("{name}  {mode:<8}  block {height:<8}  clock {ahead:+.1} s  branch {branch}")
     });
@@ -416,7 +425,8 @@ impl Goal {
         record: &Record,
         mut show: impl FnMut(&Mined, Option<&str>),
     ) -> Result<Mined, ApiError> {
-        let (mut blocks, mut made) = (self.blocks.max(1), 0);
+        let mut blocks = self.blocks.max(1);
+        let mut made = 0;
         loop {
             let with_earlier = |mined: &Mined| Mined { blocks: made + mined.blocks, ..mined.clone() };
             let show = |mined: &Mined, waiting: Option<&str>| show(&with_earlier(mined), waiting);
@@ -426,7 +436,8 @@ impl Goal {
             if subnet.epochs >= wanted {
                 return Ok(mined);
             }
-            (blocks, made) = (blocks_of_epochs(&subnet, wanted - subnet.epochs)?, mined.blocks);
+            blocks = blocks_of_epochs(&subnet, wanted - subnet.epochs)?;
+            made = mined.blocks;
         }
     }
 
@@ -450,7 +461,8 @@ impl Goal {
             }
             Until::Halving(_) => {
                 let economy = client.economy().await?;
-                let (missing, emission) = (missing(economy.issuance), economy.block_emission.max(1));
+                let missing = missing(economy.issuance);
+                let emission = economy.block_emission.max(1);
                 let blocks = missing / emission;
                 if may_mint && blocks > MANY {
                     let minted = missing - LAST * emission;
@@ -474,7 +486,9 @@ impl Goal {
     fn progress(&self, mined: &Mined, seconds: f64) -> String {
         let speed = mined.blocks as f64 / seconds.max(0.001);
         let left = duration(self.blocks.saturating_sub(mined.blocks) as f64 / speed.max(0.001));
-        let (height, blocks, all) = (mined.height, mined.blocks, self.blocks.max(mined.blocks));
+        let height = mined.height;
+        let blocks = mined.blocks;
+        let all = self.blocks.max(mined.blocks);
         format!(" block {height} · {blocks} of {all} mined · {speed:.0} blocks a second · {left} left")
     }
 }
@@ -489,7 +503,8 @@ fn missing(issued: u64) -> u64 {
 async fn mint(time_control: &TimeControl, amount: u64) -> Result<(), ApiError> {
     let key =
         |uri| Keypair::from_uri(uri).map_err(|error| ApiError::invalid(error, "This is a bug: report it."));
-    let (signer, account) = (key(DEV_ACCOUNTS[0])?, key(HOLDER)?.account());
+    let signer = key(DEV_ACCOUNTS[0])?;
+    let account = key(HOLDER)?.account();
     let call = Call::DevFund { account, amount: Tao::new(amount) };
     time_control.client().signer(signer).submit(call).await.map(drop)
 }

@@ -83,7 +83,8 @@ impl DrillCommand {
         }
         let subject = self.subject()?;
         // A drill takes minutes, so it shows its progress also with --json.
-        let (name, mut screen) = (subject.name.clone(), Screen::new(output.quiet));
+        let name = subject.name.clone();
+        let mut screen = Screen::new(output.quiet);
         screen.line(format!(" drilling {name}; each row gets a new network, and long sleeps are shortened"));
         let Some(findings) = block_on(self.watch(subject, rows, &mut screen))? else {
             return Ok(EXIT_INTERRUPTED.into());
@@ -123,7 +124,8 @@ impl DrillCommand {
             (Some(name), _) => (all.iter().find(|one| one.name == *name))
                 .ok_or_else(|| wrong(format!("there is no validator {name} with a program"), &hint)),
         }?;
-        let (name, netuid) = (validator.name.clone(), validator.netuid);
+        let name = validator.name.clone();
+        let netuid = validator.netuid;
         miners.retain(|one| one.role != VALIDATOR && one.netuid == netuid && !one.is_idle());
         let axons = if miners.is_empty() { OnceLock::from(0) } else { OnceLock::new() };
         Ok(Subject { name, netuid, timeout: self.timeout, options, axons })
@@ -137,12 +139,16 @@ impl DrillCommand {
         screen: &mut Screen,
     ) -> Result<Option<Vec<Finding>>, CliError> {
         let cores = thread::available_parallelism().map_or(1, NonZero::get);
-        let (jobs, all) = (self.jobs.map_or(JOBS_PER_CORE * cores, NonZero::get), rows.len());
-        let (mut signals, mut signal) = (Signals::listen()?, None);
-        let ((cancel, is_cancelled), (show, mut events)) = (watch::channel(false), mpsc::unbounded_channel());
+        let jobs = self.jobs.map_or(JOBS_PER_CORE * cores, NonZero::get);
+        let all = rows.len();
+        let mut signals = Signals::listen()?;
+        let mut signal = None;
+        let (cancel, is_cancelled) = watch::channel(false);
+        let (show, mut events) = mpsc::unbounded_channel();
         let drill = Drill::new(subject, is_cancelled, move |event| drop(show.send(event)));
         let work = thread::spawn(move || drill.run(&rows, jobs));
-        let (mut running, mut done) = (BTreeMap::new(), 0);
+        let mut running = BTreeMap::new();
+        let mut done = 0;
         let mut seconds = tokio::time::interval(Duration::from_secs(1));
         loop {
             tokio::select! {
@@ -194,8 +200,9 @@ impl DrillCommand {
         let with = |verdict| {
             Vec::from_iter(findings.iter().filter(|one| one.result == verdict).map(|one| &*one.name))
         };
-        let (passed, failed, not_tried) =
-            (with(Verdict::Passed), with(Verdict::Failed), with(Verdict::NotTried));
+        let passed = with(Verdict::Passed);
+        let failed = with(Verdict::Failed);
+        let not_tried = with(Verdict::NotTried);
         text += &format!("\n{}", wrap("", 0, NOT_COVERED));
         text += &format!("{} passed, {} failed, {} not tried", passed.len(), failed.len(), not_tried.len());
         if let Some(row) = failed.first() {

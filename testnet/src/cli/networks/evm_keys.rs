@@ -24,6 +24,7 @@ pub(super) fn lines(record: &Record) -> String {
     let Some(evm) = access(record) else { return String::new() };
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let [first, second] = [0, 1].map(|index| text(&evm["accounts"][index]["key"]));
-    let (url, id) = (text(&evm["url"]), &evm["chain_id"]);
+    let url = text(&evm["url"]);
+    let id = &evm["chain_id"];
     format!("\n\nEVM {url}   chain id {id}, and two funded keys:\n  {first}\n  {second}")
 }

@@ -54,7 +54,8 @@ fn rate(text: &str) -> Result<f64, &'static str> {
 }
 
 fn length(text: &str) -> Result<std::time::Duration, String> {
-    let (length, limit) = (spellings::seconds(text), limits::MAX_LOAD_SECONDS);
+    let length = spellings::seconds(text);
+    let limit = limits::MAX_LOAD_SECONDS;
     let length = length.map_err(|error| error.to_string())?;
     (length.as_secs() <= limit).then_some(length).ok_or_else(|| format!("it is not in 0..={limit} seconds"))
 }
@@ -62,7 +63,8 @@ fn length(text: &str) -> Result<std::time::Duration, String> {
 impl Load {
     /// Sends the transactions and prints the report. The exit code is 1 if blocks were late during a flood.
     pub(crate) fn run(self, names: &Names) -> Outcome {
-        let (global, netuid) = (names.global(), names.netuid(None));
+        let global = names.global();
+        let netuid = names.netuid(None);
         if let Some(count) = self.flood {
             load::check_count(count).map_err(|error| CliError { error, exit_code: output::EXIT_USAGE })?;
         }
@@ -137,7 +139,8 @@ impl Load {
 
 /// The status line after each block.
 fn status(arrival: &Arrival, pending: usize) -> String {
-    let (height, count) = (arrival.height, arrival.waits.len());
+    let height = arrival.height;
+    let count = arrival.waits.len();
     let latency = arrival.waits.iter().sum::<f64>() / count.max(1) as f64;
     format!(" block {height}   {count} transactions   latency {latency:.2} s   {pending} pending")
 }

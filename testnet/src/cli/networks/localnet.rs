@@ -88,11 +88,13 @@ impl Localnet {
 
 /// Prints a line for each block, as a Substrate node does.
 async fn follow(node: &Node, is_new: bool, output: Output) -> Result<Infallible, ApiError> {
-    let (mut client, mut from) = (node.client.clone(), is_new.then_some(1));
+    let mut client = node.client.clone();
+    let mut from = is_new.then_some(1);
     loop {
         if let Ok(mut blocks) = client.blocks(from.take()).await {
             while let Ok(Some(block)) = blocks.message().await {
-                let (height, hash) = (block.height, block.hash);
+                let height = block.height;
+                let hash = block.hash;
                 output.line(&json!({ "imported": height, "hash": hash }), || {
                     format!("Imported #{height} ({hash})")
                 });

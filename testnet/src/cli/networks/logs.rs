@@ -107,7 +107,8 @@ impl Shown<'_> {
 
     /// Prints the last `lines` of each log, and says which logs have more.
     fn begin(&mut self, record: &Record, lines: usize, follows: bool) -> Result<(), CliError> {
-        let (opened, mut longer) = (self.open_new(record)?, Vec::new());
+        let opened = self.open_new(record)?;
+        let mut longer = Vec::new();
         for name in self.wanted.iter().filter(|wanted| opened.iter().all(|(name, _)| name != *wanted)) {
             self.output.warn(format!("note: {name} has no log; it has not been started"));
         }

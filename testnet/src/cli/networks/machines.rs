@@ -92,7 +92,8 @@ impl Start {
     }
 
     async fn exec(self, global: &Global) -> Result<Infallible, CliError> {
-        let (home, mut screen) = (Home::find(), Output::from(global).screen());
+        let home = Home::find();
+        let mut screen = Output::from(global).screen();
         let name = self.name.as_deref().unwrap_or(GUEST);
         let access = Access { insecure: self.insecure, ..global.access.clone() };
         let failed = |error: io::Error| match error.kind() {
@@ -116,7 +117,8 @@ impl Start {
         }
         let file = self.setup.unwrap_or_default();
         let (options, _) = network_file(&file, self.workdir)?;
-        let (file, member) = (file.canonicalize().unwrap_or(file), (name, self.port.unwrap_or(0)));
+        let file = file.canonicalize().unwrap_or(file);
+        let member = (name, self.port.unwrap_or(0));
         if origins.is_some() && options.neuron_names().iter().any(|neuron| neuron == name) {
             return Err(CliError::usage("--rpc-cors is an option of nodes", "Leave it out."));
         }

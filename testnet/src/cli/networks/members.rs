@@ -91,7 +91,8 @@ impl Members {
 
 impl Add {
     async fn node(&self, record: &mut Record, output: Output) -> Result<(), CliError> {
-        let (mut screen, added) = (output.screen(), record.add_node(self.name.as_deref()));
+        let mut screen = output.screen();
+        let added = record.add_node(self.name.as_deref());
         let node =
             telling(&mut screen, " starting the node, and waiting until it follows the chain", added).await?;
         let name = &node.name;
@@ -104,7 +105,8 @@ impl Add {
         }
         let status = node.connect().await?.status().await?;
         let has_seat = self.authority || status.authorities.iter().any(|one| one.account == node.authority);
-        let (height, role) = (status.height, if has_seat { "authority" } else { "node" });
+        let height = status.height;
+        let role = if has_seat { "authority" } else { "node" };
         let value = json!({ "id": record.id, "name": name, "role": role, "rpc": node.rpc, "height": height });
         let what = if has_seat { "an authority" } else { "a node that follows the authorities" };
         output.result(&value, || format!("added: {name}, {what}, at block {height}; RPC {}", node.rpc));
@@ -117,9 +119,13 @@ impl Add {
         }
         let mut new = NewNeuron::miner(self.name.unwrap_or_default());
         new.program = self.run.map(|command| (command, self.workdir.unwrap_or_else(|| ".".into())));
-        (new.is_validator, new.netuid, new.sdk, new.no_wait) =
-            (self.validator, self.netuid, self.sdk, self.no_wait);
-        (new.policy, new.coldkey, new.stake) = (self.policy, self.coldkey, self.stake);
+        new.is_validator = self.validator;
+        new.netuid = self.netuid;
+        new.sdk = self.sdk;
+        new.no_wait = self.no_wait;
+        new.policy = self.policy;
+        new.coldkey = self.coldkey;
+        new.stake = self.stake;
         new.replaces = self.replace;
         let mut screen = output.screen();
         screen.status(&format!(" registering {}, and waiting until it works", new.name));
@@ -148,11 +154,12 @@ async fn telling<T>(screen: &mut Screen, what: &str, work: impl Future<Output = 
 
 fn describe(added: &AddedNeuron, record: &Record) -> String {
     let AddedNeuron { name, role, netuid, uid, .. } = added;
-    let replaced = added.replaced.as_ref().map(|old| match record.member_names().any(|name| name == old) {
-        true => {
+    let replaced = added.replaced.as_ref().map(|old| {
+        if record.member_names().any(|name| name == old) {
             format!("it replaced {old}, which stays in the network without a UID: taonet net remove {old}")
+        } else {
+            format!("it replaced {old}")
         }
-        false => format!("it replaced {old}"),
     });
     let lines = [
         Some(format!("added: {name}, {role} with UID {uid} on subnet {netuid}")),
@@ -171,7 +178,8 @@ async fn remove(record: &mut Record, names: &[String], output: Output) -> Result
     let endpoint = |record: &Record| {
         record.nodes.iter().find(|node| node.substrate.is_some()).map(|one| one.name.clone())
     };
-    let (before, mut screen) = (endpoint(record), output.screen());
+    let before = endpoint(record);
+    let mut screen = output.screen();
     if let Some(warning) = will_stop(record, |now| now.without_seats(&names)).await {
         output.warn(warning);
     }
@@ -213,7 +221,8 @@ fn warn_of_closed_address(record: &Record, old: Option<SocketAddrV4>, output: Ou
     if let Some(old) = old.filter(|old| !open.contains(old))
         && let Some(new) = open.first()
     {
-        let (old, new) = (listen::for_others(old), listen::for_others(*new));
+        let old = listen::for_others(old);
+        let new = listen::for_others(*new);
         output.warn(format!("warning: the shared address {old} is closed now. Tell the others:"));
         output.warn(format!("  RPC   http://{new}\n  Join  taonet start --join {new}"));
     }

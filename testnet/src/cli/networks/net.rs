@@ -150,7 +150,8 @@ impl Processes {
     /// Runs `taonet kill`, `pause`, `resume` or `restart`. Here `all` includes the neurons, whereas in `taonet net` it
     /// means only the nodes.
     pub(crate) fn run(self, global: &Global) -> Outcome {
-        let (record, command) = (find_only(global.network.as_deref())?, Net::Processes(self));
+        let record = find_only(global.network.as_deref())?;
+        let command = Net::Processes(self);
         block_on(command.execute(record, Output::from(global), true)).map(|()| ExitCode::SUCCESS)
     }
 
@@ -198,11 +199,15 @@ impl Net {
             Net::Heal { names, all } => heal(&mut record, names, all, output).await?,
             Net::Link(link) => change(&mut record, link, output).await?,
         };
-        let (faults, health) = (read(&record)?, Health::of(&record).await);
-        let (quorum, productions, statuses) = (health.quorum(), Productions(health.modes()), health.statuses);
+        let faults = read(&record)?;
+        let health = Health::of(&record).await;
+        let quorum = health.quorum();
+        let productions = Productions(health.modes());
+        let statuses = health.statuses;
         let mut value = as_json(&record, &faults, &statuses, quorum, &done);
         value["blocks"] = json!(productions.common().map(mode_name));
-        let (traffic, replaced) = (neuron_links::traffic(&record).await, record.replaced().await);
+        let traffic = neuron_links::traffic(&record).await;
+        let replaced = record.replaced().await;
         (value["neurons"], value["replaced"]) = (json!(traffic), json!(replaced));
         output.result(&value, || {
             let all = || show(&record, &faults, &statuses) + &neuron_faults::show(&traffic, &replaced);
@@ -334,7 +339,8 @@ async fn change(record: &mut Record, args: LinkArgs, output: Output) -> Result<S
     }
     // Muting both directions would be a cut.
     let one_way = args.one_way || status == Some(LinkStatus::Mute);
-    let (from, to) = (select(record, &[args.from])?, select(record, &[args.to])?);
+    let from = select(record, &[args.from])?;
+    let to = select(record, &[args.to])?;
     if from.iter().all(|one| to == [*one]) {
         let hint = "Name two nodes: taonet net link n0 n1 --cut";
         return Err(CliError::new("a node has no link with itself", hint));
@@ -380,7 +386,8 @@ fn links(record: &Record, faults: &Faults) -> Vec<String> {
             return None;
         }
         let arrow = if both { "↔" } else { "→" };
-        let (from, to) = (&record.nodes.get(from)?.name, &record.nodes.get(to)?.name);
+        let from = &record.nodes.get(from)?.name;
+        let to = &record.nodes.get(to)?.name;
         Some(format!("{from} {arrow} {to}  {}", describe(&link)))
     };
     faults.faulty_links().filter_map(line).collect()
@@ -394,7 +401,8 @@ fn as_json(
     done: &str,
 ) -> Value {
     let node = |(node, status): (&NodeRecord, &Option<Status>)| {
-        let (height, peers) = (status.as_ref().map(|s| s.height), status.as_ref().map(|s| s.peers));
+        let height = status.as_ref().map(|s| s.height);
+        let peers = status.as_ref().map(|s| s.peers);
         json!({ "name": node.name, "state": NodeState::of(node.process).name(), "process": node.process,
             "height": height, "peers": peers })
     };

@@ -84,14 +84,16 @@ impl Page {
 
 /// The address of a network's page, with its token. Starts the server if it is not running yet.
 pub(crate) fn address(record: &Record) -> Result<String, ApiError> {
-    let (folder, token) = (record.dir.join(FOLDER), hex::encode(&entropy()?[..16]));
+    let folder = record.dir.join(FOLDER);
+    let token = hex::encode(&entropy()?[..16]);
     let start = || {
         fs::create_dir_all(&folder)?;
         files::check_own_folder(&folder)?;
         // The lock prevents two concurrent commands from each starting a server.
         let lock = File::open(&folder)?;
         lock.lock()?;
-        let (log, file) = (folder.join("log"), folder.join("url"));
+        let log = folder.join("log");
+        let file = folder.join("url");
         if log.exists() && Writers::any_in(&folder) {
             return files::read_own(&file);
         }
@@ -138,7 +140,8 @@ async fn serve(record: Record) -> Outcome {
             (_, "/api/view") => &views,
             _ => &commands,
         });
-        let (permit, live) = (queue.acquire_owned().await, Arc::clone(&live));
+        let permit = queue.acquire_owned().await;
+        let live = Arc::clone(&live);
         // Move the permit into the task, because the task keeps running even if the client disconnects.
         let work = spawn_blocking(move || {
             let _permit = permit;
@@ -151,7 +154,8 @@ async fn serve(record: Record) -> Outcome {
 }
 
 fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
-    let (netuid, block) = (number(request, "netuid"), |name| number(request, name));
+    let netuid = number(request, "netuid");
+    let block = |name| number(request, name);
     Ok(match (request.method.as_str(), request.path.as_str()) {
         ("GET", "/api/network") => encoded(&live.network()),
         ("GET", "/api/blocks") => encoded(&live.blocks(netuid?, block("from")?, block("to")?)?),

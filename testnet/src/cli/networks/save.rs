@@ -35,7 +35,9 @@ impl Save {
         (value["id"], value["file"]) = (json!(record.id), json!(file));
         let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some() && !neuron.is_idle());
         Output::from(global).result(&value, || {
-            let (height, root, size) = (written.height, prefix(&written.state_root), written.bytes.div_ceil(1_000));
+            let height = written.height;
+let root = prefix(&written.state_root);
+let size = written.bytes.div_ceil(1_000);
             let programs = if has_programs { " --setup NETWORK-FILE" } else { "" };
             format!(
                 "{file}: {} at block {height}, root {root}…, {size} kB; without pending transactions and checkpoints\n\

@@ -57,17 +57,20 @@ pub(crate) fn list(output: Output) -> Outcome {
         json!({ "id": record.id, "state": state(record), "preset": record.preset, "dir": dir, "rpc": rpc,
             "substrate": substrate(record), "neurons": record.neurons.len() })
     };
-    output.result(&records.iter().map(json).collect::<Vec<_>>(), || match records.is_empty() {
-        true => format!("no networks in {}; start one with: taonet up", home.path().display()),
-        false => Table::new(&records)
-            .text("NETWORK", |record| &record.id)
-            .text("STATE", state)
-            .text("PRESET", |record| &record.preset)
-            .number("NODES", |record| record.nodes.len())
-            .number("NEURONS", |record| record.neurons.len())
-            .text("RPC", |record| record.nodes.first().map_or("", |node| &node.rpc))
-            .text("SDK", |record| substrate(record).unwrap_or("-"))
-            .to_string(),
+    output.result(&records.iter().map(json).collect::<Vec<_>>(), || {
+        if records.is_empty() {
+            format!("no networks in {}; start one with: taonet up", home.path().display())
+        } else {
+            Table::new(&records)
+                .text("NETWORK", |record| &record.id)
+                .text("STATE", state)
+                .text("PRESET", |record| &record.preset)
+                .number("NODES", |record| record.nodes.len())
+                .number("NEURONS", |record| record.neurons.len())
+                .text("RPC", |record| record.nodes.first().map_or("", |node| &node.rpc))
+                .text("SDK", |record| substrate(record).unwrap_or("-"))
+                .to_string()
+        }
     });
     Ok(ExitCode::SUCCESS)
 }
@@ -94,9 +97,12 @@ fn accounts_heading(record: &Record) -> &'static str {
 impl Accounts {
     pub(crate) fn run(self, global: &Global) -> Outcome {
         let record = find(self.id.as_deref().or(global.network.as_deref()))?;
-        let line = |account: &AccountRecord| match self.seeds {
-            true => format!("{}\n            seed 0x{}", account_line(account), account.seed),
-            false => account_line(account),
+        let line = |account: &AccountRecord| {
+            if self.seeds {
+                format!("{}\n            seed 0x{}", account_line(account), account.seed)
+            } else {
+                account_line(account)
+            }
         };
         Output::from(global).result(&record.accounts, || {
             let lines: Vec<String> = record.accounts.iter().map(line).collect();
@@ -147,7 +153,9 @@ impl Status {
         };
         let (verdict, health) =
             block_on(verdict::settled(look, |health| &health.seen, Output::from(global)))?;
-        let (quorum, productions, states) = (health.quorum(), Productions(health.modes()), health.states());
+        let quorum = health.quorum();
+        let productions = Productions(health.modes());
+        let states = health.states();
         let Health { record, statuses, .. } = health;
         let members = block_on(async { Ok(Members::of(&record, &statuses).await) })?;
         let processor = block_on(async { Ok(Processor::of(&record, &statuses, &productions).await) })?;
@@ -156,7 +164,8 @@ impl Status {
             Vec::from_iter(nodes.map(|((node, state), status)| (node, state, status.unwrap_or_default())));
         let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
-        let (runtime, revision) = (record.runtime().map(|runtime| runtime.number), record.revision());
+        let runtime = record.runtime().map(|runtime| runtime.number);
+        let revision = record.revision();
         let value = json!({ "id": record.id, "reach": quorum,
             "blocks": productions.common().map(mode_name),
             "nodes": nodes.iter().map(|node| node_json(node, &members)).collect::<Vec<_>>(),
@@ -181,7 +190,8 @@ impl Status {
                 .text("METHOD", |neuron| method(neuron).unwrap_or("-"))
                 .number("RSS", |neuron| megabytes(resident_bytes(neuron)))
                 .text("HOTKEY", |neuron| &neuron.hotkey);
-            let (id, genesis) = (&record.id, prefix(&record.genesis));
+            let id = &record.id;
+            let genesis = prefix(&record.genesis);
             let blocks = why_no_blocks(None, &productions) + &processor.line() + &verdict::text(&verdict);
             let why_no_blocks = members.notes(&record, &verdict, blocks);
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();

@@ -248,7 +248,9 @@ impl Up {
         if let (Some(fork), Some(setup)) = (&options.fork, &options.setup) {
             fork::announce(fork, setup, screen);
         }
-        let (home, names, mut ready_s) = (Home::find(), options.subnet_names(), 0.0);
+        let home = Home::find();
+        let names = options.subnet_names();
+        let mut ready_s = 0.0;
         let nodes_agree = |screen: &Screen| {
             ready_s = screen.seconds();
             if options.is_localnet() && !output.json {
@@ -258,8 +260,10 @@ impl Up {
         };
         let origin = self.origin(None)?;
         let production = self.production().unwrap_or(Production::Interval);
-        let (name, syncs, runtime, opening) =
-            (self.named(&origin), self.syncs(), self.runtime, self.opening());
+        let name = self.named(&origin);
+        let syncs = self.syncs();
+        let runtime = self.runtime;
+        let opening = self.opening();
         let is_dtao = self.dtao;
         let new = NewNetwork {
             runtime,
@@ -316,13 +320,15 @@ impl Up {
         screen: &mut Screen,
         output: Output,
     ) -> Outcome {
-        let (page, detach) = (super::page::address(&network.record)?, self.detach || !network.is_owned());
+        let page = super::page::address(&network.record)?;
+        let detach = self.detach || !network.is_owned();
         self.is_up.set(true);
         screen.line(format!("\n See it live: {}\n", screen.bold(&page)));
         self.introduce(&network.record, start, detach, screen);
         listen::introduce(&network.record, screen);
         others::introduce(&network.record, screen)?;
-        let (height, hash) = (network.agreement.height, &network.agreement.hash);
+        let height = network.agreement.height;
+        let hash = &network.agreement.hash;
         let value = json!({ "ready_s": start.ready_s, "height": height, "hash": hash, "page": page,
             "resumed": start.resumed, "listen": network.record.visitors_addresses().first(),
             "runtime": network.record.runtime().map(|runtime| runtime.number),
@@ -440,12 +446,13 @@ impl Up {
         }
         let of_tour = plan::Options::default().neuron_names();
         let runs_on_tour = !self.run.is_empty() && self.run.iter().all(|(name, _)| of_tour.contains(name));
-        match (self.bare || runs_on_tour) && !self.dtao
+        if (self.bare || runs_on_tour) && !self.dtao
             || self.fork.is_some()
             || self.preset != plan::Preset::Dev
         {
-            true => vec![TOUR.to_owned()],
-            false => ["text", "hear", "see"].map(str::to_owned).into(),
+            vec![TOUR.to_owned()]
+        } else {
+            ["text", "hear", "see"].map(str::to_owned).into()
         }
     }
 }

@@ -56,7 +56,9 @@ pub(crate) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
         }
     }
     let names: Vec<&str> = record.nodes.iter().map(|node| node.name.as_str()).collect();
-    let (program, id, dir) = (program(), &record.id, record.dir.display());
+    let program = program();
+    let id = &record.id;
+    let dir = record.dir.display();
     let hint = format!(
         "The folder {dir} is kept: {program} up --name {id} resumes it, and {program} down {id} removes it."
     );
@@ -91,7 +93,8 @@ impl Watch<'_> {
     fn report_processes(&mut self) {
         if self.record.find_members() {
             self.ended.clear();
-            let (nodes, neurons) = (self.record.nodes.len(), self.record.neurons.len());
+            let nodes = self.record.nodes.len();
+            let neurons = self.record.neurons.len();
             self.screen.line(format!(" ✔ the network has changed; nodes: {nodes}, neurons: {neurons}"));
         }
         self.record.find_restarted();
@@ -166,7 +169,8 @@ impl Watch<'_> {
             }
             subnets.push(subnet);
         }
-        let (height, subnet) = (block.height, subnets.swap_remove(0));
+        let height = block.height;
+        let subnet = subnets.swap_remove(0);
         self.height = height;
         let line = status_line(height, &subnet, self.running().count(), self.record);
         self.screen.status(&line);

@@ -127,7 +127,8 @@ impl Compare {
             return Err(CliError::usage("a fork has no backend and no seed", "Leave out --on and --seed."));
         }
         let fork = block_on(fork::open(&self.what, self.netuid, screen, output))?;
-        let (variants, epochs) = (self.variants(fork.genesis.runtime())?, self.epochs.unwrap_or(EPOCHS));
+        let variants = self.variants(fork.genesis.runtime())?;
+        let epochs = self.epochs.unwrap_or(EPOCHS);
         let compared =
             compare::fork(&fork.genesis, fork.netuid, epochs, &variants, &mut progress(&variants, screen));
         Ok((compared.map_err(|error| self.cannot_run(&error))?, Vec::new()))
@@ -204,13 +205,12 @@ fn ends(whose: &str, rows: &[Row]) -> String {
     let rising = rows.iter().take(SHOWN).filter(|row| row.has_changed() && row.change > 0);
     let falling = rows[rows.len() - SHOWN..].iter().filter(|row| row.has_changed() && row.change < 0);
     let shown: Vec<Row> = rising.chain(falling).cloned().collect();
-    let (others, same) = (rows.len() - shown.len(), rows.iter().filter(|row| !row.has_changed()).count());
-    match shown.is_empty() {
-        true => format!("All {others} are unchanged.\n"),
-        false => format!(
-            "{}{others} more, {same} of them unchanged: see --report or --json\n",
-            table(whose, &shown)
-        ),
+    let others = rows.len() - shown.len();
+    let same = rows.iter().filter(|row| !row.has_changed()).count();
+    if shown.is_empty() {
+        format!("All {others} are unchanged.\n")
+    } else {
+        format!("{}{others} more, {same} of them unchanged: see --report or --json\n", table(whose, &shown))
     }
 }
 

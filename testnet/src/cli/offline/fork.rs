@@ -89,7 +89,8 @@ async fn download<T>(
     let shared = RefCell::new(&mut *screen);
     let progress = &mut |now: &Progress| {
         let mut screen = shared.borrow_mut();
-        let (done, wanted) = (now.done as u64, now.wanted as u64);
+        let done = now.done as u64;
+        let wanted = now.wanted as u64;
         if let Some((wait, reason)) = &now.waiting {
             screen.line(format!(" waiting {:.1} s: {reason}", wait.as_secs_f64()));
         }
@@ -97,7 +98,9 @@ async fn download<T>(
         if wanted <= 1 {
             return;
         }
-        let (bar, done, wanted) = (bar(done, wanted), grouped(done), grouped(wanted));
+        let bar = bar(done, wanted);
+        let done = grouped(done);
+        let wanted = grouped(wanted);
         let left = duration(now.left.as_secs_f64());
         screen.long_progress(&format!(
             " subnet {netuid} {bar} {done} of {wanted} values found so far, {left} left"
@@ -138,7 +141,8 @@ async fn read(
         }
         _ => {}
     }
-    let (height, runtime) = (grouped(genesis.height), genesis.runtime().number);
+    let height = grouped(genesis.height);
+    let runtime = genesis.runtime().number;
     screen.done("fork", format!("subnet {netuid} after block {height}, under runtime {runtime}"));
     Ok(genesis)
 }
@@ -191,9 +195,10 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
             let key = line.trim_start_matches([' ', '[']).split([' ', '=', '.', ']']).next();
             matches!(key, Some("network" | "subnet" | "schema"))
         };
-        let hint = match text.lines().any(is_of_setup) && !text.contains("\nsudo") {
-            true => "This is a network file or a scenario: pass it to --setup.",
-            false => "Correct the file, or fork the subnet again.",
+        let hint = if text.lines().any(is_of_setup) && !text.contains("\nsudo") {
+            "This is a network file or a scenario: pass it to --setup."
+        } else {
+            "Correct the file, or fork the subnet again."
         };
         CliError::new(format!("{file}: {error}"), hint)
     })
@@ -226,7 +231,8 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
         );
         return Vec::from_iter((genesis.height > 0).then_some(unknown));
     };
-    let (theirs, latest) = (record.source_runtime, Runtime::LATEST.number);
+    let theirs = record.source_runtime;
+    let latest = Runtime::LATEST.number;
     let mut all = Vec::new();
     let is_newer = theirs > latest.into() && !Runtime::LATEST.has_rules_of(theirs);
     if !genesis.runtime().has_rules_of(theirs) {

@@ -49,7 +49,8 @@ impl Init {
         if self.python {
             return self.python(output);
         }
-        let (name, origin) = (self.name()?, self.origin()?);
+        let name = self.name()?;
+        let origin = self.origin()?;
         if let Dependency::Checkout(checkout) = &origin
             && !self.offline
         {
@@ -94,7 +95,8 @@ impl Init {
     }
 
     fn python(&self, output: Output) -> Outcome {
-        let (name, folder) = (self.name()?, self.folder.display());
+        let name = self.name()?;
+        let folder = self.folder.display();
         let skeleton = if self.sdk { init::sdk_skeleton(&name) } else { init::python_skeleton(&name) };
         let files = init::write(&self.folder, skeleton)?;
         output.screen().done("subnet", format!("{name}, {} files", files.len()));

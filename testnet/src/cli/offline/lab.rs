@@ -96,7 +96,8 @@ impl Lab {
         let answer = answer(&question, map.threads, &progress);
         if let Ok(mut screen) = screen.lock() {
             let cells = question.kappas.len() * question.cabals.len() * question.agreements.len();
-            let (trials, seconds) = (question.trials as usize * cells, screen.seconds());
+            let trials = question.trials as usize * cells;
+            let seconds = screen.seconds();
             screen.line(format!(" {trials} trials in {seconds:.1} s"));
         }
         print_map(&answer, map.out.as_deref(), output)?;

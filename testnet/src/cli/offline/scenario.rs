@@ -195,7 +195,8 @@ struct Finished {
 impl Run {
     fn run(self, output: Output) -> Outcome {
         let mut screen = output.screen();
-        let (mut all, mut unwritten) = (Vec::new(), None);
+        let mut all = Vec::new();
+        let mut unwritten = None;
         for job in self.jobs()? {
             let finished = self.execute(&job, &mut screen);
             screen.end_status();
@@ -223,9 +224,10 @@ impl Run {
         }
         let as_expected =
             |one: &Finished| one.result.as_ref().is_ok_and(|report| report.held() != self.broken);
-        Ok(match all.iter().any(|one| one.result.is_err()) {
-            true => ExitCode::from(EXIT_USAGE),
-            false => failure_if(!all.iter().all(as_expected)),
+        Ok(if all.iter().any(|one| one.result.is_err()) {
+            ExitCode::from(EXIT_USAGE)
+        } else {
+            failure_if(!all.iter().all(as_expected))
         })
     }
 
@@ -246,7 +248,8 @@ impl Run {
             checked.scenario.on = self.on.unwrap_or(checked.scenario.on);
             if let Some(runtime) = self.runtime {
                 let setup = checked.scenario.setup().with_runtime(runtime);
-                (checked.scenario.network, checked.scenario.subnets) = (setup.network, setup.subnets);
+                checked.scenario.network = setup.network;
+                checked.scenario.subnets = setup.subnets;
             }
             jobs.push(Job { source, checked });
         }
@@ -257,7 +260,8 @@ impl Run {
     }
 
     fn execute(&self, job: &Job, screen: &mut Screen) -> Finished {
-        let (checked, started) = (&job.checked, Instant::now());
+        let checked = &job.checked;
+        let started = Instant::now();
         let name = checked.scenario.name.get_ref().clone();
         let mut progress = |height: u64| {
             if height.is_multiple_of(10) {
@@ -273,7 +277,8 @@ impl Run {
                 break result.map_err(|error| error.to_string());
             }
         };
-        let (file, about) = (job.source.name.clone(), checked.scenario.about.clone());
+        let file = job.source.name.clone();
+        let about = checked.scenario.about.clone();
         Finished { file, about, seconds: started.elapsed().as_secs_f64(), result, name }
     }
 
@@ -289,7 +294,8 @@ impl Run {
             (false, true) => ('✔', "fails as expected"),
             (false, false) => ('✘', "FAILED"),
         };
-        let (backend, height) = (report.layer.to_string(), report.height);
+        let backend = report.layer.to_string();
+        let height = report.height;
         let root: String = report.root.to_string().chars().take(8).collect();
         let mut text = format!(
             "{mark} {name:<30} {word:<7} {backend:<9} {height:>5} blocks {seconds:>7.2}s  root {root}\n{report}"
@@ -347,7 +353,8 @@ impl Run {
     /// The command that repeats this run of a scenario.
     fn again(&self, file: &str, report: &Report) -> String {
         let broken = if self.broken { " --broken" } else { "" };
-        let (program, file) = (program(), quoted(file));
+        let program = program();
+        let file = quoted(file);
         let runtime =
             self.runtime.map(|runtime| format!(" --runtime {}", runtime.number)).unwrap_or_default();
         format!("{program} scenario run {file} --on {} --seed {}{runtime}{broken}", report.layer, report.seed)
@@ -441,7 +448,8 @@ fn cannot_write(path: &Path, error: &io::Error) -> String {
 pub(crate) fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
     let page = expect_serialized(serde_json::to_string(&Page::new(&checked.scenario, report)));
     write(folder, "report.html", &html(&page))?;
-    let (note, mut json) = (note(&report.recording), json!(report));
+    let note = note(&report.recording);
+    let mut json = json!(report);
     json["note"] = note.into();
     write(folder, "report.json", &format!("{json:#}\n"))?;
     // A table of its own, so that the others keep their columns.

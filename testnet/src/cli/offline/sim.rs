@@ -159,7 +159,8 @@ impl Storms {
         });
         let mut screen = screen.into_inner().unwrap_or_else(PoisonError::into_inner);
         screen.end_status();
-        let (report, seconds) = (report.map_err(|failed| error(&failed, output)), screen.seconds());
+        let report = report.map_err(|failed| error(&failed, output));
+        let seconds = screen.seconds();
         let Some(shard) = self.shard else {
             print(&report?, seconds, output);
             return Ok(ExitCode::SUCCESS);
@@ -264,7 +265,8 @@ fn run_all(
     threads: Option<usize>,
     progress: &(dyn Fn(&Report) + Sync),
 ) -> Result<Report, Violation> {
-    let (next, sum) = (AtomicUsize::new(0), Mutex::new((Report::default(), None::<(u64, Violation)>)));
+    let next = AtomicUsize::new(0);
+    let sum = Mutex::new((Report::default(), None::<(u64, Violation)>));
     // Each thread runs the next unstarted storm, until all storms are started or a storm has failed.
     let work = || {
         while let Some(storm) = storms.get(next.fetch_add(1, Relaxed)) {

@@ -60,7 +60,8 @@ impl Display for CliError {
         f.write_str(&for_stderr("try:   ", remedy))?;
         match paid {
             Some(paid) => {
-                let (fee, height) = (exact(paid.fee), grouped(paid.height));
+                let fee = exact(paid.fee);
+                let height = grouped(paid.height);
                 writeln!(f, "paid:  {fee} τ, the fee in block {height}; taonet query tx {}", paid.id)
             }
             None => Ok(()),
@@ -288,7 +289,8 @@ pub(crate) struct Signals {
 impl Signals {
     pub(crate) fn listen() -> Result<Signals, CliError> {
         let listen = || {
-            let (interrupt, terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+            let interrupt = signal(SignalKind::interrupt())?;
+            let terminate = signal(SignalKind::terminate())?;
             Ok(Signals { interrupt, terminate, hangup: hangup::listen()? })
         };
         listen().map_err(|error: io::Error| system("cannot watch for signals", &error).into())

@@ -17,7 +17,8 @@ static HAS_FAILED: AtomicBool = AtomicBool::new(false);
 
 /// Prints a text with a final newline. Returns `false` if nothing more can be printed.
 pub(crate) fn print(text: &str) -> bool {
-    let (mut out, end) = (io::stdout().lock(), if text.ends_with('\n') { "" } else { "\n" });
+    let mut out = io::stdout().lock();
+    let end = if text.ends_with('\n') { "" } else { "\n" };
     // After a failure, later results would leave a gap in the output.
     !has_failed() && is_written(write!(out, "{text}{end}").and_then(|()| out.flush()))
 }

@@ -51,7 +51,8 @@ impl CommandLines {
         if !self.serves(&matches) {
             return None;
         }
-        let (global, names) = (Global::from_arg_matches(&matches).ok()?, &Names::new(&words));
+        let global = Global::from_arg_matches(&matches).ok()?;
+        let names = &Names::new(&words);
         output::IS_QUIET.store(global.quiet, Ordering::Relaxed);
         names.use_network(&global);
         if self.placeholder.take_unresolved() {

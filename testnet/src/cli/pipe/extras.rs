@@ -40,8 +40,8 @@ pub(super) fn read(state: &dyn StateRead, netuid: u16) -> Extras {
     for (coldkey, hotkey, entry) in collateral::of_subnet(state, netuid) {
         if stakes::owner(state, &hotkey) == Some(coldkey) {
             let extra = all.entry(hotkey).or_default();
-            (extra.collateral, extra.collateral_to_earn) =
-                (whole(entry.locked.units()), whole(to_earn(&entry)));
+            extra.collateral = whole(entry.locked.units());
+            extra.collateral_to_earn = whole(to_earn(&entry));
         }
     }
     all
@@ -60,7 +60,8 @@ pub(super) fn commitments(state: &dyn StateRead, netuid: u16) -> BTreeMap<Accoun
         all.insert(hotkey, Commitment { block: opened.committed, data, sealed_until: None, revealed });
     }
     for (hotkey, stored) in identities::commitments(state, netuid) {
-        let (shown, mut data) = (all.entry(hotkey).or_default(), String::new());
+        let shown = all.entry(hotkey).or_default();
+        let mut data = String::new();
         for field in &stored.fields {
             match field {
                 Field::Raw(bytes) | Field::BigRaw(bytes) => data += &hex::encode(bytes),
@@ -74,7 +75,8 @@ pub(super) fn commitments(state: &dyn StateRead, netuid: u16) -> BTreeMap<Accoun
         if shown.block == stored.block {
             data += &shown.data;
         }
-        (shown.block, shown.data) = (stored.block, data);
+        shown.block = stored.block;
+        shown.data = data;
     }
     all
 }

@@ -143,7 +143,8 @@ impl Validator {
             return None;
         }
         let Some(role) = &mut self.role else {
-            (self.asked_for, self.round) = (subnet.next_epoch, Some((0, Vec::new())));
+            self.asked_for = subnet.next_epoch;
+            self.round = Some((0, Vec::new()));
             return None;
         };
         if role.policy().asks() {
@@ -167,7 +168,9 @@ impl Validator {
     }
 
     fn step(&mut self, event: ValidatorEvent<Quality>) -> Option<Vote> {
-        let (role, mut actions, mut vote) = (self.role.as_mut()?, Vec::new(), None);
+        let role = self.role.as_mut()?;
+        let mut actions = Vec::new();
+        let mut vote = None;
         role.step(event, &mut actions);
         for action in actions {
             match action {
@@ -197,7 +200,8 @@ pub(super) fn weights_call(
     hotkey: AccountId,
     weights: Weights,
 ) -> Call {
-    let (rules, clock) = (Rules::read(sim.state(), netuid), query::epoch_info(sim.state(), netuid));
+    let rules = Rules::read(sim.state(), netuid);
+    let clock = query::epoch_info(sim.state(), netuid);
     let tempo = clock.map_or(0, |clock| clock.tempo.into());
     let next_epoch = clock.and_then(|clock| clock.next_block).unwrap_or(u64::MAX);
     let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };

@@ -60,7 +60,8 @@ impl Node {
     }
 
     pub(super) fn get(&mut self, get: &Get) -> Answer {
-        let (was_connected, names) = (self.client.is_some(), &self.names.clone());
+        let was_connected = self.client.is_some();
+        let names = &self.names.clone();
         match self.with(|client| get.from(client, names)) {
             Err(_) if was_connected && self.client.is_none() => self.with(|client| get.from(client, names)),
             answer => answer,
@@ -125,7 +126,8 @@ impl Node {
                 let call = command.plan(&session, arguments, origin).await?.call;
                 names.require_trusted(&status)?;
                 confirm(names.global().yes, call.name(), &status)?;
-                let (before, signer) = (client.prepare(&origin).await?, client.signer(key));
+                let before = client.prepare(&origin).await?;
+                let signer = client.signer(key);
                 let submitted = signer.submit(call.clone()).await?;
                 let executed = client.wait_for_transaction(&submitted.id, submitted.wait_until);
                 let executed = stalled::needing_blocks(names.global(), client, executed);
@@ -215,7 +217,8 @@ impl Chain for BlockingClient {
         let genesis = Genesis::from_toml(&self.ask(Client::genesis)?.toml);
         let first =
             genesis.map_err(|error| ApiError::invalid(error, "Use the node's version of taonet."))?.height;
-        let (mut results, start) = (Results::default(), self.state_after(first));
+        let mut results = Results::default();
+        let start = self.state_after(first);
         results.add_genesis(&start, netuid);
         start.finish().map_err(|error| match error.code {
             Code::NotFound => ApiError::not_found(
@@ -247,7 +250,8 @@ impl Chain for BlockingClient {
             Ok::<_, ApiError>(((after.into(), payout(self, netuid, block)?), earlier.last_epoch_block))
         };
         let now = self.ask(|client| client.subnet(netuid))?;
-        let (mut all, mut block) = (Vec::new(), now.last_epoch_block);
+        let mut all = Vec::new();
+        let mut block = now.last_epoch_block;
         while all.len() < epochs && block > now.registered_at {
             let (epoch, earlier) = match read(block) {
                 // The node no longer has that state.

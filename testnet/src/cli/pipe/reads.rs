@@ -163,13 +163,16 @@ impl OfState {
 pub(super) fn advice(state: &dyn StateRead, record: &Record, id: &Hash) -> Option<String> {
     let mut all = record.block.transactions.iter().zip(&record.receipts);
     let (sent, receipt) = all.find(|(_, receipt)| receipt.transaction == *id)?;
-    let (height, error) = (record.block.header.height, receipt.result.err()?);
+    let height = record.block.header.height;
+    let error = receipt.result.err()?;
     Some(explain::error::advice(state, height, &sent.body.signer, &sent.body.call, error))
 }
 
 fn stake_rows(state: &dyn StateRead, subnet: &SubnetInfo, names: &Names) -> Vec<Value> {
-    let (netuid, price) = (subnet.netuid, whole(subnet.pool.price.rao));
-    let (note, mut rows) = (worth::note(state, netuid).unwrap_or_default(), Vec::new());
+    let netuid = subnet.netuid;
+    let price = whole(subnet.pool.price.rao);
+    let note = worth::note(state, netuid).unwrap_or_default();
+    let mut rows = Vec::new();
     let locked = collateral::of_subnet(state, netuid);
     for (hotkey, _) in stakes::share_pools(state, netuid) {
         for (coldkey, alpha) in stakes::stakers(state, netuid, &hotkey) {

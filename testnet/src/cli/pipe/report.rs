@@ -35,9 +35,13 @@ impl Run {
     pub(super) fn page(self, about: String, setup: &NetworkSpec) -> Result<String, HarnessError> {
         let Run { layer, height, root, recording } = self;
         let mut scenario = scenario::read("schema = 1\nname = \"test\"\ntime.until.blocks = 1")?.scenario;
-        (scenario.about, scenario.subnets) = (about, setup.subnets.clone());
-        let (findings, trace, logs) = (Vec::new(), Vec::new(), Vec::new());
-        let (name, seed) = (if layer == BackendKind::Sim { "sim" } else { "network" }, setup.seed);
+        scenario.about = about;
+        scenario.subnets = setup.subnets.clone();
+        let findings = Vec::new();
+        let trace = Vec::new();
+        let logs = Vec::new();
+        let name = if layer == BackendKind::Sim { "sim" } else { "network" };
+        let seed = setup.seed;
         let report =
             Report { scenario: name.to_owned(), layer, seed, height, root, findings, recording, trace, logs };
         serde_json::to_string(&Page::new(&scenario, &report)).map_err(HarnessError::backend)
@@ -47,7 +51,9 @@ impl Run {
 /// The report of the last blocks of a node.
 pub(super) fn of_node(client: &BlockingClient, names: &Names, about: String) -> Result<String, ApiError> {
     let global = names.global();
-    let (status, names, mut recording) = (client.ask(Client::status)?, names.all(), Recording::default());
+    let status = client.ask(Client::status)?;
+    let names = names.all();
+    let mut recording = Recording::default();
     for height in status.height.saturating_sub(BLOCKS) + 1..=status.height {
         match record_block(client, height, &names, &mut recording) {
             // The node no longer has that block or its state.
@@ -72,7 +78,8 @@ fn record_block(
     names: &explain::Names,
     recording: &mut Recording,
 ) -> Result<(), ApiError> {
-    let (events, state) = (client.raw_block(height)?.events, client.state_after(height));
+    let events = client.raw_block(height)?.events;
+    let state = client.state_after(height);
     let subnets = query::subnets(&state);
     state.finish()?;
     recording.add_marks(marks(height, &events, &|account| names.of(account)));

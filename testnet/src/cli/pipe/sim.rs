@@ -193,7 +193,8 @@ fn neurons(setup: &NetworkSpec) -> Vec<(u16, &str, &str, &str)> {
 impl Simulation {
     /// Starts the network, and gives its keys the names that they have on a network of processes.
     pub(super) fn new(mut setup: NetworkSpec, names: &Names) -> Result<Simulation, ApiError> {
-        let (sellers, mut coldkeys) = (setup.take_sellers(), BTreeMap::new());
+        let sellers = setup.take_sellers();
+        let mut coldkeys = BTreeMap::new();
         let first = Sim::new(setup, &BTreeMap::new()).map_err(of_harness)?;
         for (_, name, owner, _) in neurons(first.setup()) {
             names.learn(name, &uri(name, KeyName::Hot)?)?;
@@ -280,7 +281,8 @@ impl Simulation {
                 Value::Null
             }
             Control::Register { netuid, coldkey, hotkey } => {
-                let (key, hotkey) = (self.names.key(&coldkey)?, self.names.account(&hotkey)?);
+                let key = self.names.key(&coldkey)?;
+                let hotkey = self.names.account(&hotkey)?;
                 for account in [key.account(), hotkey] {
                     let shown = self.names.show(&account);
                     let name = shown.trim_end_matches(".cold");
@@ -296,7 +298,8 @@ impl Simulation {
                 json!(now.send(key, call)?)
             }
             Control::SetWeights { netuid, hotkey, scores } => {
-                let (key, weights) = (self.names.key(&hotkey)?, functions::scaled(&scores));
+                let key = self.names.key(&hotkey)?;
+                let weights = functions::scaled(&scores);
                 let call = functions::weights_call(&now.sim, &self.genesis, netuid, key.account(), weights);
                 json!(now.send(key, call)?)
             }
@@ -372,7 +375,8 @@ impl Simulation {
                 now.make_block()?;
                 continue;
             }
-            let (mut changed, mut stakes) = (BTreeMap::new(), BTreeMap::new());
+            let mut changed = BTreeMap::new();
+            let mut stakes = BTreeMap::new();
             for netuid in BTreeSet::from_iter(asked.iter().map(|one| one.2)) {
                 let all = query::metagraph(now.sim.state(), netuid).unwrap_or_default();
                 let serves = |one: &query::NeuronInfo| one.axon.as_ref().and_then(roles::address).is_some();
@@ -392,7 +396,8 @@ impl Simulation {
 
     /// The HTML report of all blocks so far (rule 3).
     pub(super) fn report(&self, about: String) -> Result<String, HarnessError> {
-        let (mut sim, mut recording) = (self.first.clone(), Recording::default());
+        let mut sim = self.first.clone();
+        let mut recording = Recording::default();
         let mut steps = self.now.journal.iter().peekable();
         loop {
             let mut actions = Vec::new();
@@ -464,7 +469,8 @@ impl World {
             ));
         }
         let payouts = self.sim.run_block_with_payouts();
-        let (height, events) = (self.sim.height(), self.sim.last_events());
+        let height = self.sim.height();
+        let events = self.sim.last_events();
         self.must_serve |= events.iter().any(|event| matches!(event, Event::NeuronRegistered { .. }));
         self.events.extend((!events.is_empty()).then(|| (height, events.into())));
         let sales: Vec<_> =
@@ -488,7 +494,9 @@ impl World {
 
     /// Keeps the epoch of the last block, and returns the sales that follow it.
     fn add_epoch(&mut self, netuid: u16, payout: Payout) -> Vec<(AccountId, Call)> {
-        let (state, height, mut sales) = (self.sim.state(), self.sim.height(), Vec::new());
+        let state = self.sim.state();
+        let height = self.sim.height();
+        let mut sales = Vec::new();
         self.results.add_epoch(netuid, &payout);
         if let Some(sellers) = self.sellers.as_mut().filter(|sellers| sellers.netuid == netuid) {
             sellers.earn(state, &payout);
@@ -530,7 +538,8 @@ impl World {
             }
             outcome => outcome.map_err(of_harness)?,
         };
-        let (who, height) = ("the sender".to_owned(), self.sim.height());
+        let who = "the sender".to_owned();
+        let height = self.sim.height();
         let done = done.ok_or_else(|| of_harness(HarnessError::NotExecuted { who, height }))?;
         let events = done.events.iter().map(reads::named);
         let events: Vec<_> = events.map(|(name, fields)| json!({ "name": name, "fields": fields })).collect();

@@ -129,7 +129,8 @@ async fn reverted(node: &Node, branch: u32, height: u64) -> Result<Control, ApiE
             Ok(control) if control.branch >= branch && control.height >= height => return Ok(control),
             _ if node.record.is_running() => pause_since(begun).await,
             _ => {
-                let (name, log) = (&node.record.name, node.record.log.display());
+                let name = &node.record.name;
+                let log = node.record.log.display();
                 let sentence = format!("{name} ended during the revert");
                 let remedy =
                     format!("Read {log}, run `taonet net restart {name}`, and revert all nodes again.");

@@ -87,7 +87,8 @@ impl TimeControl {
         let all = self.produce(Production::Manual, 0).await?;
         self.need_one_branch(&all).await?;
         let heights = || all.iter().map(|control| control.height);
-        let (lowest, highest) = (heights().min().unwrap_or(0), heights().max().unwrap_or(0));
+        let lowest = heights().min().unwrap_or(0);
+        let highest = heights().max().unwrap_or(0);
         if lowest < highest {
             self.check_links().await?;
         }
@@ -140,15 +141,17 @@ impl TimeControl {
         let outlook = if mode == Production::Manual { None } else { Outlook::of(&record).await };
         let is_away = |id: AccountId| self.nodes.iter().all(|node| node.record.authority != id.to_string());
         let away = |outlook: Outlook<'_>| {
-            let (authorities, seen) = (&outlook.authorities, &outlook.seen);
+            let authorities = &outlook.authorities;
+            let seen = &outlook.seen;
             let exists = |id: &AccountId| {
                 seen.was_asked(id) || seen.nodes.iter().any(|node| node.connected.contains(id))
             };
             Quorum::count(authorities.iter().map(|seat| (seat.power, exists(&seat.id) && is_away(seat.id))))
         };
-        match outlook.map(away).is_some_and(|away| away.suffices()) {
-            true => refuse(&self.absent, "and could make other blocks without the running nodes"),
-            false => Ok(()),
+        if outlook.map(away).is_some_and(|away| away.suffices()) {
+            refuse(&self.absent, "and could make other blocks without the running nodes")
+        } else {
+            Ok(())
         }
     }
 

@@ -123,8 +123,9 @@ impl Pace {
 
     /// Waits until the next block may come. Returns how many blocks may come early; 0 after a slot.
     pub(crate) async fn wait(&mut self, client: &Client, record: &Record) -> Result<u64, ApiError> {
-        let (started, mut needs, mut look) =
-            (*self.began.insert(Instant::now()), Vec::new(), Look::new(client));
+        let started = *self.began.insert(Instant::now());
+        let mut needs = Vec::new();
+        let mut look = Look::new(client);
         for neuron in record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running) {
             let facts = look.at(neuron, None).await?;
             let may_sleep =
@@ -211,7 +212,8 @@ impl Pace {
     }
 
     fn computes(&mut self, neuron: &NeuronRecord) -> bool {
-        let (now, earlier) = (Instant::now(), self.ticks.entry(neuron.name.clone()).or_default());
+        let now = Instant::now();
+        let earlier = self.ticks.entry(neuron.name.clone()).or_default();
         let Some(ticks) = neuron.process.and_then(|wrapper| wrapper.ticks_of_sleeping_program()) else {
             earlier.clear();
             return true;
@@ -244,7 +246,8 @@ pub(crate) async fn during<T>(
     let Ok(mut control) = TimeControl::of(record).await else { return work.await };
     // Repeated weights would look like the validators' own.
     control.validators.clear();
-    let (holding, is_done) = (control.will_release(Production::Interval), tokio::sync::Notify::new());
+    let holding = control.will_release(Production::Interval);
+    let is_done = tokio::sync::Notify::new();
     let mine = async || {
         let mut pace = Pace::default();
         holding.as_ref().map_err(ApiError::clone)?;
@@ -285,7 +288,8 @@ impl TimeControl {
         blocks: u64,
         mut progress: impl FnMut(&Mined, Option<&str>),
     ) -> Result<Mined, ApiError> {
-        let (mut mined, mut record) = (Mined::default(), record.clone());
+        let mut mined = Mined::default();
+        let mut record = record.clone();
         let mut pace = (blocks > LAST_BLOCKS && has_sdk_programs(&record)).then(Pace::before_waiting_epochs);
         let slot = Duration::from_millis(if pace.is_some() { 0 } else { record.slot_ms });
         let mut said = BTreeSet::new();
@@ -333,7 +337,8 @@ mod tests {
             (970, 50, 0, true, false, 0),
             (971, 50, 0, true, false, 720),
         ] {
-            let (last_epoch, next_epoch) = (100, Some(200));
+            let last_epoch = 100;
+            let next_epoch = Some(200);
             let chain =
                 OnChain { height, tempo: 100, last_epoch, next_epoch, last_update, ..OnChain::default() };
             assert_eq!(spare(&chain, rate_limit, only_polls, epochs_wait), left, "{height} {last_update}");

@@ -183,7 +183,8 @@ fn connect(record: &Record) -> Result<BlockingClient, ApiError> {
 
 /// Counts the new epochs and sells, if blocks are made in this way.
 fn sell(record: &Record, production: Production) -> Result<(), ApiError> {
-    let (client, folder) = (connect(record)?, record.dir.join(FOLDER));
+    let client = connect(record)?;
+    let folder = record.dir.join(FOLDER);
     let _lock = fs::File::open(&folder).and_then(|lock| lock.lock().map(|()| lock)).map_err(failed)?;
     let mut saved = Saved::read(&folder).map_err(failed)?;
     let now = client.ask(Client::control)?;
@@ -216,7 +217,8 @@ fn count(
     since: u64,
     mut height: u64,
 ) -> Result<bool, ApiError> {
-    let (netuid, last) = (sellers.netuid, height);
+    let netuid = sellers.netuid;
+    let last = height;
     let mut walk_back = || loop {
         let at = height;
         let block = client.ask(|client| async move { client.at(at).subnet(netuid).await })?.last_epoch_block;
@@ -294,8 +296,8 @@ mod tests {
             (false, true, [0, 70, 70]),
             (true, true, [0, 0, 70]),
         ] {
-            let (fault, folder) =
-                (Fault { is_taken, ends_the_connection }, tempfile::tempdir().expect("a folder"));
+            let fault = Fault { is_taken, ends_the_connection };
+            let folder = tempfile::tempdir().expect("a folder");
             let node = FaultyNode { fault, is_down: Cell::new(false), taken: RefCell::default() };
             // As release 0.3.0 wrote it.
             let file =

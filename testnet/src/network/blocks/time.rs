@@ -133,7 +133,8 @@ pub struct TimeControl {
 impl TimeControl {
     /// Connects to the nodes of a network. Fails if no node answers, or if the network is not a development network.
     pub async fn of(record: &Record) -> Result<TimeControl, ApiError> {
-        let (mut nodes, mut absent) = (Vec::new(), Vec::new());
+        let mut nodes = Vec::new();
+        let mut absent = Vec::new();
         let answers = record.ask_all(|client| async move { client.control().await.map(|_| client) }).await;
         for (node, answer) in record.nodes.iter().zip(answers) {
             match answer {
@@ -149,9 +150,10 @@ impl TimeControl {
             return Ok(TimeControl { nodes, absent, validators, turn: Weak::new() });
         }
         let sentence = format!("no node of {} answers: {}", record.id, list(&absent));
-        let remedy = match absent.iter().any(|absent| absent.state != NodeState::Ended) {
-            true => remedies(&absent),
-            false => record.how_to_resume(),
+        let remedy = if absent.iter().any(|absent| absent.state != NodeState::Ended) {
+            remedies(&absent)
+        } else {
+            record.how_to_resume()
         };
         Err(ApiError::not_found(sentence, &remedy))
     }

@@ -173,7 +173,8 @@ impl Faults {
 
 /// Describes the faults of a link: `latency 40 ms ± 10 ms, loss 1 %`.
 pub(crate) fn describe(link: &Link) -> String {
-    let (latency, jitter) = (link.latency_ms, link.jitter_ms);
+    let latency = link.latency_ms;
+    let jitter = link.jitter_ms;
     let parts = [
         (link.status != LinkStatus::Open).then(|| status_name(link.status).to_owned()),
         (latency + jitter > 0).then(|| format!("latency {latency} ms ± {jitter} ms")),
@@ -237,8 +238,8 @@ impl Quorum {
 /// Prints `2 of 4 authorities reachable, 3 needed`. If the authorities have different powers, prints percentages too.
 impl fmt::Display for Quorum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (reached, all) =
-            ((self.authorities, self.power.into()), (self.all_authorities, self.all_power.into()));
+        let reached = (self.authorities, self.power.into());
+        let all = (self.all_authorities, self.all_power.into());
         f.write_str(&taonet_node::health::describe_quorum(reached, all))
     }
 }

@@ -58,7 +58,8 @@ impl NeuronChange {
         faults.jitter_ms = jitter_ms.map_or(faults.jitter_ms, short);
         faults.loss_ppm = loss_ppm.unwrap_or(faults.loss_ppm);
         if let Some((limit, period_ms)) = self.limit {
-            (faults.limit, faults.period_ms) = (Some(limit), short(period_ms));
+            faults.limit = Some(limit);
+            faults.period_ms = short(period_ms);
         }
         faults.kept_states = self.kept_states.or(faults.kept_states);
         faults.upgrades.extend(self.upgrade.then_some(height + 1));
@@ -95,9 +96,10 @@ fn cannot_apply(neuron: &NeuronRecord, why: &str, remedy: &str) -> ApiError {
 pub(crate) fn position(record: &Record, name: &str) -> Result<usize, ApiError> {
     record.neurons.iter().position(|neuron| neuron.name == name).ok_or_else(|| {
         let known: Vec<&str> = record.neurons.iter().map(|neuron| neuron.name.as_str()).collect();
-        let remedy = match known.is_empty() {
-            true => "Add one with `taonet net add`.".to_owned(),
-            false => format!("Name one of: {}", known.join(" ")),
+        let remedy = if known.is_empty() {
+            "Add one with `taonet net add`.".to_owned()
+        } else {
+            format!("Name one of: {}", known.join(" "))
         };
         ApiError::not_found(format!("{} has no neuron {name}", record.id), &remedy)
     })
@@ -110,7 +112,8 @@ pub(crate) async fn change(record: &Record, name: &str, change: &NeuronChange) -
     change.check(neuron)?;
     let _lock = ports::lock(record).await?;
     let Some(mut own) = OwnLink::of(neuron) else { return Err(without_ports(record, neuron).await) };
-    let (client, reports) = (first_running(record).await?, Reports::ask(record).await);
+    let client = first_running(record).await?;
+    let reports = Reports::ask(record).await;
     check_reach(&client, neuron, &reports, change).await?;
     change.apply(&mut own.faults, client.status().await.map_err(request_failure)?.height);
     neuron_links::check(&own.faults)?;

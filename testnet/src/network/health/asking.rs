@@ -76,7 +76,8 @@ impl Record {
         question: impl FnOnce(Client) -> F + Clone + Send + 'static,
     ) -> Vec<Result<T, ApiError>> {
         let ask = |node: &NodeRecord| {
-            let (node, question) = (node.clone(), question.clone());
+            let node = node.clone();
+            let question = question.clone();
             async move { node.ask(question).await }
         };
         in_order(Vec::from_iter(self.nodes.iter().map(ask))).await

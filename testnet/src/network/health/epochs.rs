@@ -131,7 +131,9 @@ pub async fn until(
 ) -> Result<Report, ApiError> {
     let first = &nodes[0];
     let failed = |error: ApiError| first.record.failure(format!("cannot read the subnet: {error}"));
-    let (mut before, mut height, mut last) = (Vec::new(), 0, epoch);
+    let mut before = Vec::new();
+    let mut height = 0;
+    let mut last = epoch;
     let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some());
     for netuid in record.netuids() {
         before.push((netuid, first.client.subnet(netuid).await.map_err(failed)?));
@@ -246,7 +248,8 @@ fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
     if subnet.tao_injected + subnet.tao_bought == 0 {
         problems.push("the emission neither added TAO to the pool nor bought alpha".to_owned());
     }
-    let (found, expected) = (different.len(), if record.preset == plan::FILE { 1 } else { 2 });
+    let found = different.len();
+    let expected = if record.preset == plan::FILE { 1 } else { 2 };
     if found < expected {
         problems.push(format!(
             "the miners have {found} distinct non-zero incentives; expected at least {expected}"
@@ -272,7 +275,8 @@ impl fmt::Display for Report {
         writeln!(f, "{} was up in {:.2} s", self.id, self.ready_s)?;
         for node in &self.nodes {
             let start = |hash: &str| hash.get(..8).unwrap_or_default().to_owned();
-            let (hash, root) = (start(&node.hash), start(&node.state_root));
+            let hash = start(&node.hash);
+            let root = start(&node.state_root);
             let memory = node.rss_bytes / 1_000_000;
             writeln!(
                 f,
@@ -287,9 +291,10 @@ impl fmt::Display for Report {
             let matters =
                 |one: &&Neuron| self.names.contains_key(&one.hotkey) || one.incentive + one.dividends > 0;
             for neuron in subnet.metagraph.iter().filter(matters) {
-                let (incentive, dividends) =
-                    (f64::from(neuron.incentive) / 65_535.0, f64::from(neuron.dividends) / 65_535.0);
-                let (uid, name) = (neuron.uid, self.names.get(&neuron.hotkey).unwrap_or(&neuron.hotkey));
+                let incentive = f64::from(neuron.incentive) / 65_535.0;
+                let dividends = f64::from(neuron.dividends) / 65_535.0;
+                let uid = neuron.uid;
+                let name = self.names.get(&neuron.hotkey).unwrap_or(&neuron.hotkey);
                 writeln!(f, "  uid {uid}  incentive {incentive:.4}  dividends {dividends:.4}  {name}")?;
             }
         }

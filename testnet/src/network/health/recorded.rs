@@ -150,7 +150,8 @@ pub(super) fn suspended_command(record: &Record) -> Option<Problem> {
 pub(super) fn neuron_problem(neuron: &NeuronRecord, seen: &Seen) -> Option<Problem> {
     let state = state::Facts { may_crash: false, ..state::Facts::of(neuron) }.state();
     if let Some(trouble) = trouble::of(neuron).filter(|_| [State::Dead, State::Silent].contains(&state)) {
-        let (name, role) = (&neuron.name, &neuron.role);
+        let name = &neuron.name;
+        let role = &neuron.role;
         let sentence = format!("the {role} {name} runs, but {}", trouble.sentence());
         return Some(Problem::lasting("NeuronDead", sentence, seen.command(&format!("restart {name}"))));
     }
@@ -160,7 +161,8 @@ pub(super) fn neuron_problem(neuron: &NeuronRecord, seen: &Seen) -> Option<Probl
         NodeState::Paused => ("is paused", "resume"),
         NodeState::Running | NodeState::Ended => ("does not run", "restart"),
     };
-    let (name, role) = (&neuron.name, &neuron.role);
+    let name = &neuron.name;
+    let role = &neuron.role;
     let remedy = seen.command(&format!("{verb} {name}"));
     Some(Problem::lasting("NeuronDown", format!("the {role} {name} {what}"), remedy))
 }

@@ -79,7 +79,8 @@ impl NewNeuron {
     /// The record that a network file with only this neuron gives.
     fn described(&self, subnet: &str) -> Result<NeuronRecord, String> {
         let command = self.program.as_ref().map(|(command, _)| command.clone());
-        let (coldkey, sdk) = (self.coldkey.clone(), self.sdk.then_some(true));
+        let coldkey = self.coldkey.clone();
+        let sdk = self.sdk.then_some(true);
         let wrong = |error: taonet_subnets::Error| error.to_string();
         let subnet = if self.is_validator {
             let plain = ValidatorSpec::new(&self.name, 0);
@@ -205,7 +206,9 @@ impl Record {
         let owner =
             of_preset.and_then(|one| DEV_ACCOUNTS.into_iter().find(|uri| account(uri) == one.coldkey));
         if let Some(owner) = owner {
-            (neuron.hotkey, neuron.uri, neuron.coldkey_uri) = (account(&uri), uri, owner.to_owned());
+            neuron.hotkey = account(&uri);
+            neuron.uri = uri;
+            neuron.coldkey_uri = owner.to_owned();
         }
         // A policy names other neurons by the hotkeys that a network file would give them.
         for other in &self.neurons {
@@ -263,11 +266,10 @@ impl Chain {
         new: &NewNeuron,
         before: &Metagraph,
     ) -> Result<AddedNeuron, ApiError> {
-        let (netuid, hotkey) = (neuron.netuid, neuron.account()?);
-        let (coldkey, subnet) = (
-            signing_key(&neuron.coldkey_uri, neuron.sdk_coldkey)?,
-            before.subnet.clone().unwrap_or_default(),
-        );
+        let netuid = neuron.netuid;
+        let hotkey = neuron.account()?;
+        let coldkey = signing_key(&neuron.coldkey_uri, neuron.sdk_coldkey)?;
+        let subnet = before.subnet.clone().unwrap_or_default();
         let registers = before.neurons.iter().all(|one| one.hotkey != neuron.hotkey);
         let stake =
             new.stake.unwrap_or(if registers && neuron.role == VALIDATOR { STAKE } else { Tao::ZERO });

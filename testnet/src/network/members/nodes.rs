@@ -302,7 +302,9 @@ impl Chain {
         own: &Standing,
     ) -> Result<(), ApiError> {
         let key = signing_key(&node.uri, false)?;
-        let (hotkey, mut calls, mut amount) = (key.account(), Vec::new(), Tao::ZERO);
+        let hotkey = key.account();
+        let mut calls = Vec::new();
+        let mut amount = Tao::ZERO;
         if wanted {
             let weakest =
                 now.accounts.iter().filter(|one| one.power > 0).map(|one| one.stake).min().unwrap_or(0);
@@ -318,7 +320,8 @@ impl Chain {
 
     /// Makes a call of governance. On a development network, Alice can do that in the name of any account.
     async fn govern(&self, call: Call) -> Result<(), ApiError> {
-        let (governance, alice) = (self.client.governance().await?, self.alice()?);
+        let governance = self.client.governance().await?;
+        let alice = self.alice()?;
         let account = parse(&governance.account)?;
         let call = match Inner::new(call.clone()) {
             _ if account == alice.account() => call,

@@ -95,7 +95,8 @@ impl Record {
     pub(crate) async fn give_uid_back(&self, name: &str) -> Result<Option<Replaced>, ApiError> {
         let neuron = &self.neurons[position(self, name)?];
         let Some(replaced) = Replaced::of(self, neuron).await? else { return Ok(None) };
-        let (chain, netuid) = (Chain::of(self).await?, neuron.netuid);
+        let chain = Chain::of(self).await?;
+        let netuid = neuron.netuid;
         let coldkey = signing_key(&neuron.coldkey_uri, neuron.sdk_coldkey)?;
         chain.fund(&[(coldkey.account(), Tao::new(chain.client.subnet(netuid).await?.burn))]).await?;
         let call = Call::DevRegisterAt { netuid, uid: replaced.uid, hotkey: neuron.account()? };

@@ -26,7 +26,8 @@ pub(super) fn apply(genesis: &mut Genesis) {
     // Otherwise the moving price of a young subnet is slower still.
     genesis.new_subnet.insert("ema_price_halving".to_owned(), 0.into());
     for (tenths, subnet) in (FIRST_PRICE..).zip(&mut genesis.subnets) {
-        (subnet.tao, subnet.alpha) = (POOL, Alpha::new(POOL.units() * 10 / tenths));
+        subnet.tao = POOL;
+        subnet.alpha = Alpha::new(POOL.units() * 10 / tenths);
     }
     for stake in &mut genesis.root.stakes {
         stake.tao = stake.tao.saturating_mul(ROOT_FACTOR);

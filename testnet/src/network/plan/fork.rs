@@ -103,7 +103,8 @@ impl Fork {
         programs: &BTreeMap<String, String>,
         setup: Option<&NetworkSpec>,
     ) -> Result<Vec<NeuronRecord>, String> {
-        let (mut all, mut places) = (Vec::new(), Vec::new());
+        let mut all = Vec::new();
+        let mut places = Vec::new();
         if let Some(setup) = setup {
             (all, places) = (neurons::of_setup(setup, false)?, self.places(setup)?);
             all.iter_mut().for_each(|neuron| neuron.netuid = self.netuid);
@@ -156,7 +157,8 @@ impl Fork {
             let Some(real) = place.or(neuron.name.parse().ok()).and_then(|uid| self.copied().get(uid)) else {
                 continue;
             };
-            let (hotkey, coldkey) = (account(&neuron.uri)?, account(&neuron.coldkey_uri)?);
+            let hotkey = account(&neuron.uri)?;
+            let coldkey = account(&neuron.coldkey_uri)?;
             let old = sdk::Keys { hot: real.hotkey, cold: real.coldkey };
             sdk::change_keys(&mut genesis, &[(old, sdk::Keys { hot: hotkey, cold: coldkey })]);
             accounts.push(GenesisAccount { account: coldkey, balance: Tao::whole(1_000) });

@@ -23,7 +23,8 @@ pub(crate) fn write(
     ports: &mut Ports,
 ) -> io::Result<NodeRecord> {
     let mut reserve = |port| ports.reserve(port).map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
-    let (p2p, rpc) = (reserve(0)?, reserve(0)?);
+    let p2p = reserve(0)?;
+    let rpc = reserve(0)?;
     let substrate = sdk_port.map(reserve).transpose()?;
     let planned =
         PlannedNode { name: name.to_owned(), uri: uri.to_owned(), key: key(uri)?, p2p, rpc, substrate };
@@ -36,7 +37,8 @@ pub(crate) fn write(
 pub(crate) fn copy_credentials(rpc: &mut RpcSettings, from: &Path, to: &Path) -> io::Result<()> {
     let tls = rpc.tls.iter_mut().flat_map(|tls| [&mut tls.certificate, &mut tls.key]);
     for path in rpc.token.iter_mut().chain(tls) {
-        let (old, new) = (from.join(&path), to.join(&path));
+        let old = from.join(&path);
+        let new = to.join(&path);
         if path.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
             && old.is_file()
         {
@@ -53,11 +55,13 @@ impl NodeRecord {
     /// Gives a new node the first token and the first certificate that one of the others has.
     pub(crate) fn inherit_credentials(&self, others: &[NodeRecord]) -> io::Result<()> {
         for other in others {
-            let (own, mut theirs) = (self.settings()?.rpc, other.settings()?.rpc);
+            let own = self.settings()?.rpc;
+            let mut theirs = other.settings()?.rpc;
             theirs.token.take_if(|_| own.token.is_some());
             theirs.tls.take_if(|_| own.tls.is_some());
             copy_credentials(&mut theirs, &other.dir, &self.dir)?;
-            let (token, tls) = (own.token.or(theirs.token), own.tls.or(theirs.tls));
+            let token = own.token.or(theirs.token);
+            let tls = own.tls.or(theirs.tls);
             self.change_settings(|file| (file.rpc.token, file.rpc.tls) = (token, tls))?;
         }
         Ok(())
@@ -97,22 +101,28 @@ pub(crate) fn move_to_free_ports(
     sdk_port: Option<u16>,
     ports: &mut Ports,
 ) -> io::Result<()> {
-    let (mut gone, mut endpoints) = (Vec::new(), 0);
+    let mut gone = Vec::new();
+    let mut endpoints = 0;
     for node in nodes.iter_mut() {
         let mut file = node.settings()?;
-        let mut free = |old: SocketAddr, wanted: u16| match old.ip() == Ipv4Addr::LOCALHOST {
-            true => ports.reserve(wanted).map(|port| SocketAddr::new(old.ip(), port)),
-            false => Ok(old),
+        let mut free = |old: SocketAddr, wanted: u16| {
+            if old.ip() == Ipv4Addr::LOCALHOST {
+                ports.reserve(wanted).map(|port| SocketAddr::new(old.ip(), port))
+            } else {
+                Ok(old)
+            }
         };
         let rpc = free(file.rpc.address, file.rpc.address.port())?;
         if rpc != file.rpc.address {
-            (file.rpc.address, node.rpc, node.metrics) =
-                (rpc, format!("http://{rpc}"), format!("http://{rpc}/metrics"));
+            file.rpc.address = rpc;
+            node.rpc = format!("http://{rpc}");
+            node.metrics = format!("http://{rpc}/metrics");
         }
         if let Some(old) = file.rpc.substrate {
             let wanted = sdk_port.map(|port| if port == 0 { 0 } else { port.saturating_add(endpoints) });
             let new = free(old, wanted.unwrap_or(old.port()))?;
-            (file.rpc.substrate, node.substrate) = (Some(new), Some(format!("ws://{new}")));
+            file.rpc.substrate = Some(new);
+            node.substrate = Some(format!("ws://{new}"));
             endpoints += 1;
         }
         for listen in &mut file.p2p.listen {

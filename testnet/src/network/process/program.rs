@@ -53,7 +53,8 @@ impl Process {
 
 /// The processes of rule 1.
 fn started_by(wrapper: u32, all: &BTreeMap<u32, Stat>) -> Vec<(u32, Stat)> {
-    let (mut family, mut found) = (BTreeSet::from([u64::from(wrapper)]), Vec::new());
+    let mut family = BTreeSet::from([u64::from(wrapper)]);
+    let mut found = Vec::new();
     loop {
         let known = found.len();
         for (&pid, stat) in all {

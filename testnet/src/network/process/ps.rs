@@ -75,7 +75,9 @@ fn ticks(time: &str) -> Option<u64> {
 /// Reads the output of `lsof`. The first letter of a line says what the line holds: a PID, an access mode, or a file
 /// name.
 fn files_of_lsof(output: &str) -> Vec<(PathBuf, u32)> {
-    let (mut all, mut pid, mut writes) = (Vec::new(), None, false);
+    let mut all = Vec::new();
+    let mut pid = None;
+    let mut writes = false;
     for field in output.lines().filter_map(|line| line.split_at_checked(1)) {
         match field {
             ("p", number) => pid = number.parse().ok(),
@@ -110,7 +112,8 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let log = folder.path().join("log");
         let child = Process::start(Command::new("tail").args(["-f", "/dev/null"]), &log).expect("tail runs");
-        let (own, paused) = (std::process::id(), child.pause());
+        let own = std::process::id();
+        let paused = child.pause();
         let found = stats(&[own, child.pid]);
         assert!(child.kill() && paused);
         assert_eq!((found.len(), found[&child.pid].state), (2, 'T'));

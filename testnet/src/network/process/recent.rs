@@ -71,7 +71,9 @@ mod tests {
         let child =
             Process::start(Command::new("tail").args(["-f", "/dev/null"]), log.path()).expect("it runs");
         let mut state = || list.stat(child.pid).map(|stat| stat.state);
-        let (new, is_paused, listed) = (state(), child.pause(), state());
+        let new = state();
+        let is_paused = child.pause();
+        let listed = state();
         assert!(child.kill() && is_paused);
         assert!(new.is_some() && listed == new && new != Some('T'), "`ps` must not be asked again");
         assert_eq!(state(), Some('Z'));

@@ -77,7 +77,8 @@ impl Programs {
 }
 
 fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, String> {
-    let (name, is_built_in) = (&old.name, new.program.is_none());
+    let name = &old.name;
+    let is_built_in = new.program.is_none();
     if is_built_in && old.sdk == Some(true) {
         return Err(format!("{name} is registered with keys of the SDK, which a built-in neuron cannot use"));
     }

@@ -51,7 +51,8 @@ impl From<ApiError> for Diagnosis {
 
 /// Builds the error for a neuron that failed a check. The remedy is addressed to the author of the neuron's program.
 pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Diagnosis {
-    let (refused, log) = (refused(neuron), output(neuron, SEARCHED_LINES));
+    let refused = refused(neuron);
+    let log = output(neuron, SEARCHED_LINES);
     let trouble = trouble::of(neuron);
     let mut text = trouble.iter().fold(check.to_string(), |text, trouble| format!("{text}; {trouble}"));
     let mut section = |title: &str, lines: &[String]| {
@@ -114,7 +115,8 @@ fn last(lines: &[String], count: usize) -> &[String] {
 /// The neuron's refused transactions, oldest first, and each kind once.
 fn refused(neuron: &NeuronRecord) -> Vec<String> {
     let network = neuron.network().ok();
-    let (coldkey, mut all) = (neuron.coldkey().unwrap_or_default(), Vec::<String>::new());
+    let coldkey = neuron.coldkey().unwrap_or_default();
+    let mut all = Vec::<String>::new();
     for line in
         network.iter().flat_map(|network| &network.nodes).flat_map(|node| tail(&node.log, SEARCHED_LINES))
     {

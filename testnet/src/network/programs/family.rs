@@ -70,7 +70,8 @@ impl Family {
                 none => break none.is_ok(),
             };
             if pid == self.shell {
-                (self.status, self.has_failed) = (Some(status), !status.success());
+                self.status = Some(status);
+                self.has_failed = !status.success();
             } else if !self.has_failed && status.signal() != Some(Signal::TERM.as_raw()) {
                 self.status = self.status.and(Some(status));
             }

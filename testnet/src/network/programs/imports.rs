@@ -25,7 +25,9 @@ pub(super) fn directly(command: &str, folder: &Path) -> bool {
 /// Whether a command reaches the SDK through shell scripts, or through the program's other Python files. A program that
 /// reads `TAONET_KEY_FILE` itself does not count, because that file has another form with the SDK's keys.
 pub(super) fn indirectly(command: &str, folder: &Path) -> bool {
-    let (mut next, mut seen, mut is_found) = (named_by(command, folder), BTreeSet::new(), false);
+    let mut next = named_by(command, folder);
+    let mut seen = BTreeSet::new();
+    let mut is_found = false;
     let scripts = next.iter().filter_map(|file| file.parent().map(Path::to_owned));
     let roots: BTreeSet<PathBuf> = scripts.chain([folder.into(), folder.join("src")]).collect();
     while let Some(file) = next.pop().filter(|_| seen.len() < MAX_FILES) {
@@ -75,7 +77,8 @@ fn imported(line: &str) -> Vec<String> {
 
 /// The files below `root` that Python runs for a module and its packages.
 fn of_module(name: &str, root: &Path) -> Vec<PathBuf> {
-    let (mut path, mut all) = (root.to_owned(), Vec::new());
+    let mut path = root.to_owned();
+    let mut all = Vec::new();
     for part in name.split('.').filter(|part| !part.is_empty()) {
         path.push(part);
         all.extend([path.with_extension("py"), path.join("__init__.py")]);

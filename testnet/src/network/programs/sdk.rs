@@ -85,7 +85,8 @@ pub(crate) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result
     let plain = BTreeMap::from_iter(plain);
     for one in all.iter().filter(|one| one.sdk == Some(true)) {
         if let Some(other) = plain.get(&one.uri) {
-            let (one, other) = (&one.name, &other.name);
+            let one = &one.name;
+            let other = &other.name;
             return Err(format!(
                 "{one} uses the official SDK and {other} does not, so they cannot share a hotkey"
             ));
@@ -100,7 +101,8 @@ pub(crate) fn add_to(
     neurons: &[NeuronRecord],
     in_scenario: bool,
 ) -> Result<(), taonet_chain::Error> {
-    let (mut copies, mut changes) = (Vec::new(), Vec::new());
+    let mut copies = Vec::new();
+    let mut changes = Vec::new();
     if !in_scenario {
         for uri in DEV_ACCOUNTS {
             copies.push((account(uri)?, key::of_uri(uri, true)?.account));

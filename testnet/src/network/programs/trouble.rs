@@ -266,7 +266,9 @@ pub(super) fn watch(dir: Option<&Path>) -> impl Future<Output = Infallible> {
 /// The first `earlier` bytes of the log belong to earlier runs.
 async fn keep_report(dir: &Path, earlier: u64) -> Infallible {
     let mut seen = (earlier, None);
-    let (mut suspected, mut reported, mut signs) = (None::<Trouble>, None, Signs::default());
+    let mut suspected = None::<Trouble>;
+    let mut reported = None;
+    let mut signs = Signs::default();
     let report = &dir.join(REPORT);
     loop {
         sleep(Duration::from_secs(1) / LOOKS_PER_SECOND).await;
@@ -278,7 +280,8 @@ async fn keep_report(dir: &Path, earlier: u64) -> Infallible {
             if is_another {
                 signs = Signs::default();
             }
-            (seen, suspected) = (now, new);
+            seen = now;
+            suspected = new;
         }
         let found = match &suspected {
             Some(trouble) if signs.confirm(trouble.kind, dir).await => Some(trouble.clone()),

@@ -97,7 +97,8 @@ pub(crate) fn is_opened_by(command: &str, folder: &Path) -> bool {
 /// Waits until the undecided programs among these have come to rest, or have opened their wallets (rule 4).
 pub(crate) async fn settle(neurons: &[NeuronRecord]) {
     let undecided = neurons.iter().filter(|one| cfg!(target_os = "linux") && one.is_marked(UNDECIDED));
-    let (mut busy, started) = (Vec::from_iter(undecided.map(|one| (one, 0))), Instant::now());
+    let mut busy = Vec::from_iter(undecided.map(|one| (one, 0)));
+    let started = Instant::now();
     while !busy.is_empty() && started.elapsed() < SETTLE_TIME {
         sleep(LOOK_INTERVAL).await;
         busy.retain_mut(|(one, looks)| {

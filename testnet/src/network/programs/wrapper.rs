@@ -101,7 +101,8 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         () = received(hangup) => return Ok(None),
         () = received(kill) => return Ok(None),
     }
-    let (mut watch, home) = (dir.and_then(Watch::start), dir.map(user_home::of).filter(|home| home.is_dir()));
+    let mut watch = dir.and_then(Watch::start);
+    let home = dir.map(user_home::of).filter(|home| home.is_dir());
     let mut troubles = Box::pin(trouble::watch(dir));
     let mut shell = Command::new("sh");
     shell

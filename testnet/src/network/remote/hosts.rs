@@ -186,7 +186,8 @@ async fn existing<'a>(
 /// Writes the genesis, and returns the record of the network.
 async fn record(home: &Home, options: &Options, hosts: &[String], access: &Access) -> io::Result<Record> {
     if hosts.len() != usize::from(options.node_count()) {
-        let (nodes, hosts) = (options.node_count(), hosts.len());
+        let nodes = options.node_count();
+        let hosts = hosts.len();
         return Err(invalid(format!(
             "the file has `authorities = {nodes}`, but --hosts lists {hosts} hosts"
         )));
@@ -204,7 +205,8 @@ async fn record(home: &Home, options: &Options, hosts: &[String], access: &Acces
     // Several nodes and neurons may start on this computer at the same time.
     files::write(&dir.join("genesis.toml"), genesis.to_toml().as_bytes())?;
     let node = |(index, host): (u16, &String)| {
-        let (name, uri) = (format!("n{index}"), DevOptions::authority_uri(index));
+        let name = format!("n{index}");
+        let uri = DevOptions::authority_uri(index);
         let authority = plan::key(&uri)?.account();
         Ok(NodeRecord {
             process: None,
@@ -247,7 +249,8 @@ async fn node_command(
     let last = last_folder(home, &node.name).filter(|last| *last != node.dir);
     if let Some(old) = last.as_deref().and_then(Path::parent) {
         let which = if node.dir.join(KEY).exists() { "an earlier" } else { "a new" };
-        let (new, old) = (record.dir.display(), old.display());
+        let new = record.dir.display();
+        let old = old.display();
         screen.line(format!(
             "the network file now describes {which} chain, in {new}; the last one stays in {old}"
         ));

@@ -151,7 +151,8 @@ fn write_once(dir: &Path, name: &str, ip: Ipv4Addr) -> io::Result<()> {
         let is_free = !ip.is_loopback() && TcpListener::bind((at, usual)).is_ok();
         ports.reserve(if is_free { usual } else { 0 }).map(|port| SocketAddr::from((at, port)))
     };
-    let (address, substrate) = (free(Ipv4Addr::LOCALHOST, RPC_PORT)?, free(Ipv4Addr::LOCALHOST, sdk::PORT)?);
+    let address = free(Ipv4Addr::LOCALHOST, RPC_PORT)?;
+    let substrate = free(Ipv4Addr::LOCALHOST, sdk::PORT)?;
     let file = NodeFile {
         name: name.to_owned(),
         p2p: P2pSettings { listen: vec![Address::tcp(free(ip, P2P_PORT)?).to_string()], peers: Vec::new() },

@@ -125,7 +125,8 @@ impl Manifests {
     }
 
     fn neuron(&self, neuron: &NeuronRecord, hosts: &str) -> Result<Value, String> {
-        let (name, port) = (self.name_of(&neuron.name), format!("--port={AXON_PORT}"));
+        let name = self.name_of(&neuron.name);
+        let port = format!("--port={AXON_PORT}");
         let (image, limits) = match (&neuron.program, &self.programs_image) {
             (None, _) => (&self.image, ("500m", "256Mi")),
             (Some(_), Some(image)) => (image, ("1", "2Gi")),
@@ -291,7 +292,8 @@ mod tests {
         assert_eq!(budget["minAvailable"], 2);
         let wanted = budget["selector"]["matchLabels"].as_object().expect("labels");
         for one in all.iter().filter(|one| one["kind"] == "Deployment") {
-            let (pod, is_node) = (&one["spec"]["template"], one["metadata"]["name"] != "lab-a");
+            let pod = &one["spec"]["template"];
+            let is_node = one["metadata"]["name"] != "lab-a";
             assert_eq!(wanted.iter().all(|(key, value)| pod["metadata"]["labels"][key] == *value), is_node);
             let spread = &pod["spec"]["topologySpreadConstraints"][0];
             assert_eq!(spread["labelSelector"] == budget["selector"], is_node);

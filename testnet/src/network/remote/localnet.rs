@@ -84,7 +84,8 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         Some(last) if choices.continues => (last, None),
         last => {
             last.map(|last| remove_folder(&last.dir)).transpose().map_err(unwritable)?;
-            let (preset, slot_ms) = (Preset::Localnet, Some(slot_ms));
+            let preset = Preset::Localnet;
+            let slot_ms = Some(slot_ms);
             let options = Options { preset, slot_ms, nodes: 1, sdk_port: 0, ..Options::default() };
             let genesis = Genesis::localnet_image(ID.to_owned(), 1, options.slot_ms.unwrap_or_default());
             let mut genesis = genesis
@@ -118,7 +119,8 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         mode_set_at: None,
     };
     let record = &mut network.record;
-    let (is_new, addresses) = (unfinished.is_some(), addresses(choices));
+    let is_new = unfinished.is_some();
+    let addresses = addresses(choices);
     node::set_arguments(&record.nodes[0].dir, &arguments(&addresses, choices)).map_err(unwritable)?;
     record.nodes[0].substrate = Some(format!("ws://{}:{}", Ipv4Addr::LOCALHOST, choices.port));
     let started = node::start(record, &record.nodes[0]);

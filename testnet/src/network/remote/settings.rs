@@ -46,7 +46,8 @@ pub(super) fn write(
     hosts: &[String],
     last: Option<&Path>,
 ) -> io::Result<NodeFile> {
-    let (node, ip) = (&record.nodes[index], own_ip(&hosts[index]));
+    let node = &record.nodes[index];
+    let ip = own_ip(&hosts[index]);
     let stored = load(&node.dir)?;
     let (mut file, source) = match (&stored, last) {
         (Some(file), _) => (file.clone(), node.dir.as_path()),
@@ -55,9 +56,8 @@ pub(super) fn write(
     };
     let old_members = Team::load(source).ok().flatten().unwrap_or_default().members;
     let old_ip = old_members.get(index).and_then(|member| member.host.parse().ok());
-    let moved = |old: SocketAddr| match Some(old.ip()) == old_ip || !is_here(old.ip()) {
-        true => SocketAddr::new(ip, old.port()),
-        false => old,
+    let moved = |old: SocketAddr| {
+        if Some(old.ip()) == old_ip || !is_here(old.ip()) { SocketAddr::new(ip, old.port()) } else { old }
     };
     (file.rpc.address, file.rpc.substrate) = (moved(file.rpc.address), file.rpc.substrate.map(moved));
     for text in &mut file.p2p.listen {
@@ -90,7 +90,8 @@ pub(super) fn write(
 
 fn new(name: &str, ip: IpAddr) -> NodeFile {
     let at = |port| SocketAddr::new(ip, port);
-    let (address, substrate) = (at(RPC_PORT), Some(at(sdk::PORT)));
+    let address = at(RPC_PORT);
+    let substrate = Some(at(sdk::PORT));
     NodeFile {
         name: name.to_owned(),
         genesis: "../genesis.toml".into(),

@@ -66,7 +66,8 @@ fn account(uri: &str) -> Option<AccountId> {
 
 /// The name that the file in a network's folder has for an account. No key is derived, so this is always quick.
 pub(crate) fn stored_name(dir: &Path, account: &AccountId) -> Option<String> {
-    let (text, key) = (files::read_own(&dir.join(FILE)).ok()?, hex::encode(account.0));
+    let text = files::read_own(&dir.join(FILE)).ok()?;
+    let key = hex::encode(account.0);
     text.lines().filter_map(Named::parse).find(|one| one.key == key).map(|one| one.name.to_owned())
 }
 

@@ -68,14 +68,16 @@ impl Record {
             self.nodes.iter().partition(|node| leaving.contains(&node.name.as_str()));
         let Some((last, owner)) = furthest(leave).await else { return Ok(()) };
         let can_get_it = owner.is_running() && stay.iter().any(|node| node.is_running());
-        let (mut reached, mut since) = (None, Instant::now());
+        let mut reached = None;
+        let mut since = Instant::now();
         loop {
             let now = furthest(stay.clone()).await.map(|(place, _)| place);
             if now >= Some(last) {
                 return Ok(());
             }
             if now > reached {
-                (reached, since) = (now, Instant::now());
+                reached = now;
+                since = Instant::now();
             }
             if !can_get_it || since.elapsed() > CATCH_UP_TIME {
                 return Err(only_copy(owner, last, &stay));

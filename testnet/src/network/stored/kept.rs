@@ -204,7 +204,9 @@ impl Running {
             // It may have crashed without ever having a name.
             record.keep().map_err(unwritable)?;
         }
-        let (nodes, agreement, was_running) = (Vec::new(), Block::default(), record.is_running());
+        let nodes = Vec::new();
+        let agreement = Block::default();
+        let was_running = record.is_running();
         if !was_running {
             syncs::set(&record.dir, syncs).map_err(unwritable)?;
         } else if syncs::of(&record.dir) != syncs {
@@ -214,9 +216,10 @@ impl Running {
                 record.id
             ));
         }
-        let mut network = match was_running {
-            true => Running { record, nodes, agreement, lock: None, keep_folder: true, mode_set_at: None },
-            false => Running::own(record, options, true)?,
+        let mut network = if was_running {
+            Running { record, nodes, agreement, lock: None, keep_folder: true, mode_set_at: None }
+        } else {
+            Running::own(record, options, true)?
         };
         network.start_ended_nodes(&turn, screen).await?;
         crate::network::programs::sleeps::store(&network.record, options.setup.as_ref())?;
@@ -279,13 +282,16 @@ impl Running {
         for Node { client, .. } in &self.nodes {
             let status = client.status().await?;
             if status.height >= self.agreement.height {
-                let (height, hash, state_root) = (status.height, status.hash, status.state_root);
+                let height = status.height;
+                let hash = status.hash;
+                let state_root = status.state_root;
                 self.agreement = Block { height, hash, state_root, ..Block::default() };
             }
         }
         let has_faults =
             Faults::read(&self.record).is_ok_and(|faults| faults.faulty_links().next().is_some());
-        let (all, height) = (self.record.nodes.len(), self.agreement.height);
+        let all = self.record.nodes.len();
+        let height = self.agreement.height;
         let is_split = Health::of(&self.record).await.missed_revert.is_some();
         if let Some(held) = Held::read(&self.record.dir).filter(Held::is_abandoned)
             && !is_split

@@ -107,7 +107,8 @@ impl SavedNeuron {
             timeout_ms,
             ..
         } = neuron.clone();
-        let (is_built_in, is_awaited) = (neuron.program.is_none(), !neuron.is_marked(NOT_AWAITED));
+        let is_built_in = neuron.program.is_none();
+        let is_awaited = !neuron.is_marked(NOT_AWAITED);
         let questions = assignment::questions(neuron)?;
         Ok(SavedNeuron {
             name,
@@ -174,7 +175,8 @@ impl Record {
     pub async fn save(&mut self, file: &Path) -> Result<Written, ApiError> {
         self.read_again()?;
         Health::of(self).await.missed_revert.map_or(Ok(()), Err)?;
-        let (source, held) = (self.source(|_| true).await?, Held::read(&self.dir));
+        let source = self.source(|_| true).await?;
+        let held = Held::read(&self.dir);
         let mut saved = self.read_chain(&source, Saved::of_database)?;
         match held.or_else(|| Held::read(&self.dir)).map(|held| held.mode) {
             Some(proto::Production::Interval) => saved.control.production = Production::Interval,
@@ -210,7 +212,8 @@ impl Record {
             names: self.read_names().map_err(unwritable)?,
         };
         saved.description = serde_json::to_string(&description).map_err(unwritable)?;
-        let (height, state_root) = (saved.head.height, saved.head.state_root.to_string());
+        let height = saved.head.height;
+        let state_root = saved.head.state_root.to_string();
         let dependence = self.dependence(&saved.head.authorities);
         Ok(Written { bytes: saved.write(file)?, height, state_root, dependence })
     }
@@ -280,10 +283,11 @@ impl StateFile {
         if genesis.is_dev() {
             saved.control.offset_ms = saved.control.offset_ms.max(behind.try_into().unwrap_or_default());
         }
-        let (mut nodes, mut sdk_port) = (Vec::new(), options.sdk_port);
+        let mut nodes = Vec::new();
+        let mut sdk_port = options.sdk_port;
         for one in &description.nodes {
-            let (port, archive) =
-                (one.has_endpoint.then_some(sdk_port), description.archive || options.archive);
+            let port = one.has_endpoint.then_some(sdk_port);
+            let archive = description.archive || options.archive;
             sdk_port = sdk_port.saturating_add(u16::from(one.has_endpoint && sdk_port != 0));
             let node =
                 plan::nodes::write(dir, &one.name, &one.uri, port, archive, ports).map_err(unwritable)?;
@@ -357,7 +361,8 @@ impl Running {
         if let Production::Manual { horizon } = &mut file.saved.control.production {
             *horizon = 0;
         }
-        let (height, writer) = (file.saved.head.height, file.description.writer.clone());
+        let height = file.saved.head.height;
+        let writer = file.description.writer.clone();
         let (dir, lock) = home.create_locked(&id).map_err(|error| network::planning_error(home, &error))?;
         let mut ports = Ports::default();
         let made = Named::write_origin(name, &dir)

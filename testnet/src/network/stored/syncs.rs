@@ -48,7 +48,8 @@ pub(crate) fn sync_folder(network: &Path, dir: &Path) -> io::Result<()> {
 fn sync_contents(dir: &Path) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
-        let (path, kind) = (entry.path(), entry.file_type()?);
+        let path = entry.path();
+        let kind = entry.file_type()?;
         if kind.is_dir() {
             unless_forbidden(sync_contents(&path))?;
         }

@@ -66,7 +66,9 @@ impl Turn {
         let path = dir.join(HOLDER);
         // It is open only for reading, because a process that writes into the folder counts as a part of the network.
         let file = File::open(&path).or_else(|_| files::append(&path).and_then(|_| File::open(&path)));
-        let (file, begun, mut said) = (file.map_err(unwritable)?, Instant::now(), String::new());
+        let file = file.map_err(unwritable)?;
+        let begun = Instant::now();
+        let mut said = String::new();
         loop {
             match file.try_lock() {
                 Ok(()) => break,

@@ -65,7 +65,8 @@ impl Awaited {
     async fn ask_chain(&mut self, record: &Record) -> Result<(), ApiError> {
         let runs = |process| NodeState::of(process) == NodeState::Running;
         let Some(node) = record.nodes.iter().find(|node| runs(node.process)) else { return Ok(()) };
-        let (client, mut others) = (node.connect().await?, Vec::new());
+        let client = node.connect().await?;
+        let mut others = Vec::new();
         let mut all =
             Vec::from_iter(record.neurons.iter().filter(|one| one.is_awaited() && runs(one.process)));
         // Axons come first, because validators need them.

@@ -34,7 +34,8 @@ pub(crate) async fn why(client: &Client, validator: &NeuronRecord) -> Result<Opt
     };
     let commits = parameter(client, netuid, "commit_reveal_enabled").await? == 1;
     let calls = if commits {
-        let (round, version) = (subnet.height.saturating_add(subnet.tempo.into()), COMMIT_REVEAL_VERSION);
+        let round = subnet.height.saturating_add(subnet.tempo.into());
+        let version = COMMIT_REVEAL_VERSION;
         vec![
             Call::CommitWeights { netuid, mechanism: 0, hash: Hash::default() },
             Call::CommitTimelockedWeights { netuid, mechanism: 0, commit: vec![0], round, version },
@@ -105,8 +106,8 @@ pub(crate) async fn warnings(client: &Client, record: &Record) -> Result<Vec<Str
         record.neurons.iter().filter(|one| one.role == VALIDATOR && one.program.is_some() && !one.is_idle())
     {
         let netuid = one.netuid;
-        let (tempo, limit) =
-            (client.subnet(netuid).await?.tempo, parameter(client, netuid, RATE_LIMIT).await?);
+        let tempo = client.subnet(netuid).await?.tempo;
+        let limit = parameter(client, netuid, RATE_LIMIT).await?;
         let too_short = format!(
             "subnet {netuid} has a tempo of {tempo}, but validators must wait {limit} blocks between their weights, \
              so epochs will run without new weights; to change that, set {RATE_LIMIT} = 0"

@@ -80,7 +80,8 @@ impl<'c> Look<'c> {
     /// The facts about a neuron, except for its pending transactions and what hinders it. After a restart, `nonce` is
     /// that of its next transaction at that time.
     pub(crate) async fn at(&mut self, neuron: &NeuronRecord, nonce: Option<u64>) -> Result<Facts, ApiError> {
-        let (mut facts, client) = (Facts::of(neuron), self.client);
+        let mut facts = Facts::of(neuron);
+        let client = self.client;
         if neuron.is_idle() || facts.is_validator && !facts.is_custom {
             return Ok(facts);
         }
@@ -90,7 +91,8 @@ impl<'c> Look<'c> {
         let Metagraph { subnet, neurons } = &self.metagraphs[&neuron.netuid];
         let own = neurons.iter().find(|one| one.hotkey == neuron.hotkey);
         let Some((subnet, own)) = subnet.as_ref().zip(own) else { return Ok(facts) };
-        let (mut chain, is_finished) = (OnChain::of(subnet, own), facts.life == Life::Finished);
+        let mut chain = OnChain::of(subnet, own);
+        let is_finished = facts.life == Life::Finished;
         if facts.is_custom && (is_finished || !facts.is_validator && !chain.has_axon) {
             let coldkey = is_finished.then(|| neuron.coldkey()).flatten();
             let accounts = Vec::from_iter([neuron.account()?].into_iter().chain(coldkey));

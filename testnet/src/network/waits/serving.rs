@@ -27,9 +27,12 @@ pub(crate) async fn start(node: &Node, record: &Record, held_back: Vec<HeldBack>
     let all = record.neurons.iter().filter(|one| !has_offline_times(one)).map(|one| Pending::new(one, None));
     let works = async {
         let works = in_order(&node.client, record, all.collect(), held_back).await;
-        works.map_err(|failure| match node.record.is_running() {
-            true => failure,
-            false => node.record.failure("the node stopped before the neurons were ready").into(),
+        works.map_err(|failure| {
+            if node.record.is_running() {
+                failure
+            } else {
+                node.record.failure("the node stopped before the neurons were ready").into()
+            }
         })?;
         wallet::settle(&record.neurons).await;
         Ok(())
@@ -80,7 +83,8 @@ async fn in_order(
     pending: Vec<Pending>,
     mut held_back: Vec<HeldBack>,
 ) -> Result<(), Diagnosis> {
-    let (limit, record) = (waits::time_limit(record, Goal::Miners)?, &mut record.clone());
+    let limit = waits::time_limit(record, Goal::Miners)?;
+    let record = &mut record.clone();
     if !held_back.is_empty() {
         let release = |late: &[Pending], _: Option<&str>| {
             held_back.retain(|held| late.iter().any(|one| one.netuid == held.netuid));

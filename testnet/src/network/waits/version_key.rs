@@ -58,7 +58,8 @@ pub(crate) async fn is_outdated(
         return Ok(newest.is_some_and(|call| version(call).unwrap_or(0) < needed));
     }
     let last = async {
-        let (accounts, block) = (vec![validator.account()?], own.last_update);
+        let accounts = vec![validator.account()?];
+        let block = own.last_update;
         let sent =
             Wanted { accounts, since: block, until: Some(block), last: MAX_CALLS }.at_node(client).await?;
         let mut executed = sent.calls.iter().filter(|call| call.counted_in == Some(block));

@@ -12,7 +12,8 @@ impl Miner<Change> for Greedy {
     fn forward(&mut self, challenge: &Challenge) -> Answer {
         let mut coins = challenge.coins.clone();
         coins.sort_unstable();
-        let (mut answer, mut left) = (Answer::new(), challenge.amount);
+        let mut answer = Answer::new();
+let mut left = challenge.amount;
         for coin in coins.into_iter().rev() {
             answer.extend(std::iter::repeat_n(coin, left / coin));
             left %= coin;
@@ -38,7 +39,8 @@ impl Miner<Change> for Thorough {
                 .min();
             fewest.push(best.expect("the coin of 1 always fits"));
         }
-        let (mut answer, mut left) = (Answer::new(), challenge.amount);
+        let mut answer = Answer::new();
+let mut left = challenge.amount;
         while left > 0 {
             let (_, coin) = fewest[left];
             answer.push(coin);

@@ -174,9 +174,10 @@ impl Storm<'_> {
         let said = String::from_iter(said.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(700));
         let fate = if signalled { format!("{:?}, ", command.fate) } else { String::new() };
         self.diary.push(format!("{line}  # {fate}{status}, {:.1?}; {said}", command.begun.elapsed()));
-        match hangs || err.contains("panicked") {
-            true => Err(format!("`{line}` hangs or panics")),
-            false => Ok(Ended { line, succeeded: status.success(), result }),
+        if hangs || err.contains("panicked") {
+            Err(format!("`{line}` hangs or panics"))
+        } else {
+            Ok(Ended { line, succeeded: status.success(), result })
         }
     }
 

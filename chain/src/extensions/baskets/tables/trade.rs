@@ -78,7 +78,8 @@ fn prepare(
     events.extend(settle(state, hotkey));
     let basket = BASKETS.read(state, hotkey);
     let shares = Some(owed(state, hotkey, coldkey).min(basket.shares)).filter(|shares| *shares > 0)?;
-    let (mut all, least) = (holdings(state, hotkey), threshold(state));
+    let mut all = holdings(state, hotkey);
+    let least = threshold(state);
     let small = Vec::from_iter(all.iter().filter(|one| one.netuid != ROOT && one.value < least).copied());
     if !small.is_empty() {
         small.iter().for_each(|one| events.extend(cash_in(state, hotkey, one.netuid)));
@@ -110,7 +111,8 @@ pub(crate) fn claim(
 ) -> Result<(Tao, Vec<Event>), CallError> {
     let mut events = Vec::new();
     let plan = prepare(state, hotkey, coldkey, &mut events);
-    let (basket, least) = (BASKETS.read(state, hotkey), threshold(state));
+    let basket = BASKETS.read(state, hotkey);
+    let least = threshold(state);
     let pays = |plan: &Plan| plan.sold.iter().any(|one| !basket.part(one.value, plan.shares).is_zero());
     let Some(plan) = plan.filter(|plan| plan.payout >= least && pays(plan)) else {
         return Ok((Tao::ZERO, events));
@@ -131,9 +133,11 @@ pub(crate) fn claim(
     stakes::increase(state, ROOT, hotkey, coldkey, Alpha::new(tao.units()));
     follow_stake(state, hotkey, coldkey, tao.units().into());
     raise_watermark(state, hotkey, coldkey, plan.shares.into());
-    let (shares, redeemed) = (basket.shares.saturating_sub(plan.shares), basket.redeemed.saturating_add(tao));
+    let shares = basket.shares.saturating_sub(plan.shares);
+    let redeemed = basket.redeemed.saturating_add(tao);
     BASKETS.put(state, hotkey, &Basket { shares, redeemed, ..basket });
-    let (hotkey, coldkey) = (*hotkey, *coldkey);
+    let hotkey = *hotkey;
+    let coldkey = *coldkey;
     if let holdings @ 1.. = u32::try_from(plan.dust.len()).unwrap_or(u32::MAX) {
         events.push(Event::BasketClaimDustSkipped { hotkey, coldkey, holdings, tao: plan.forfeited });
     }
@@ -143,7 +147,8 @@ pub(crate) fn claim(
 
 /// Sells a whole holding for cash. If the TAO cannot be paid, the holding stays.
 pub(super) fn cash_in(state: &mut Overlay<'_>, hotkey: &AccountId, netuid: u16) -> Vec<Event> {
-    let (alpha, mut events) = (stakes::stake(state, netuid, hotkey, &ESCROW), Vec::new());
+    let alpha = stakes::stake(state, netuid, hotkey, &ESCROW);
+    let mut events = Vec::new();
     match state.attempt(|state| sell(state, hotkey, netuid, alpha, &mut events)) {
         Ok(Tao::ZERO) | Err(_) => {}
         Ok(tao) => events.push(Event::BasketHoldingConverted { hotkey: *hotkey, netuid, tao }),
@@ -163,7 +168,8 @@ fn sell(
         return Ok(Tao::ZERO);
     }
     stakes::decrease(state, netuid, hotkey, &ESCROW, amount);
-    let (mut sold, mut tao) = (Alpha::ZERO, Tao::ZERO);
+    let mut sold = Alpha::ZERO;
+    let mut tao = Tao::ZERO;
     subnets::update(state, netuid, |subnet| {
         (sold, tao) = sell_to(&mut subnet.pool, amount);
         subnet.alpha_out = subnet.alpha_out.saturating_sub(sold);
@@ -190,8 +196,11 @@ pub(crate) fn buy_shares(
 ) -> Result<Event, CallError> {
     let mut before = holdings(state, hotkey);
     before.retain(|one| !one.value.is_zero());
-    let (mut basket, worth) = (BASKETS.read(state, hotkey), value(&before));
-    let (mut left, mut after, mut most) = (tao, Tao::ZERO, u64::MAX);
+    let mut basket = BASKETS.read(state, hotkey);
+    let worth = value(&before);
+    let mut left = tao;
+    let mut after = Tao::ZERO;
+    let mut most = u64::MAX;
     for (later, one) in (0..before.len()).rev().zip(&before) {
         let part =
             if later == 0 { left } else { Tao::new(scaled(tao.units(), one.value.units(), worth.units())) };

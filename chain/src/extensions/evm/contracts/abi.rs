@@ -63,7 +63,8 @@ impl<'a> Arguments<'a> {
     /// must not have more items than the input has words.
     fn rows(&mut self) -> Option<Vec<Vec<u16>>> {
         let (length, rows) = self.list()?;
-        let (mut left, mut rows) = (rows.len() / 32, Arguments::new(rows));
+        let mut left = rows.len() / 32;
+        let mut rows = Arguments::new(rows);
         let row = |_| {
             let row = rows.items()?;
             left = left.checked_sub(row.len())?;
@@ -228,7 +229,8 @@ fn part<T: Output>(value: T) -> (bool, Vec<u8>) {
 fn sequence(parts: Vec<(bool, Vec<u8>)>) -> Vec<u8> {
     let start: usize =
         parts.iter().map(|(is_dynamic, bytes)| if *is_dynamic { 32 } else { bytes.len() }).sum();
-    let (mut head, mut tail) = (Vec::new(), Vec::new());
+    let mut head = Vec::new();
+    let mut tail = Vec::new();
     for (is_dynamic, bytes) in parts {
         if is_dynamic {
             head.extend(((start + tail.len()) as u64).encode());

@@ -222,16 +222,18 @@ impl<'a, 'b> Backend<'a, 'b> {
     }
 
     fn code_info(&self, address: H160) -> Option<(u64, Hash)> {
-        match self.is_ledger_precompile(address) {
-            true => Some((1, keccak(&PRECOMPILE_CODE))),
-            false => contracts::code_info(self.state, Address(address.0)),
+        if self.is_ledger_precompile(address) {
+            Some((1, keccak(&PRECOMPILE_CODE)))
+        } else {
+            contracts::code_info(self.state, Address(address.0))
         }
     }
 }
 
 impl RuntimeEnvironment for Backend<'_, '_> {
     fn block_hash(&self, number: U256) -> H256 {
-        let (block, number) = (&self.environment.block, number.try_into().unwrap_or(u64::MAX));
+        let block = &self.environment.block;
+        let number = number.try_into().unwrap_or(u64::MAX);
         // A real block stores its parent's hash before any transaction runs, but a simulation does not. So the parent's
         // hash is taken from the block context.
         let parent = (block.number.checked_sub(1) == Some(number)).then_some(block.parent_hash);
@@ -272,9 +274,10 @@ impl RuntimeEnvironment for Backend<'_, '_> {
 impl RuntimeBaseBackend for Backend<'_, '_> {
     fn balance(&self, address: H160) -> U256 {
         let balance = accounts::balance(self.state, &Address(address.0).account());
-        match self.rules.is_ethereum {
-            true => balance.saturating_sub(EXISTENTIAL_DEPOSIT).units().into(),
-            false => wei(balance).into(),
+        if self.rules.is_ethereum {
+            balance.saturating_sub(EXISTENTIAL_DEPOSIT).units().into()
+        } else {
+            wei(balance).into()
         }
     }
     fn code_size(&self, address: H160) -> U256 {

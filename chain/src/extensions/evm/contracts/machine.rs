@@ -85,7 +85,8 @@ pub(super) fn run(
     let cached = Cached { state, values: RefCell::default() };
     let mut inner = Overlay::new(&cached).recording(state.is_recording());
     let execution = run_with_rules(&mut inner, environment, rules, message, gas_limit - of_bytes);
-    let (movements, changes) = (inner.take_movements(), inner.into_writes());
+    let movements = inner.take_movements();
+    let changes = inner.into_writes();
     state.apply(changes);
     state.record(movements);
     Execution {
@@ -143,7 +144,9 @@ pub fn run_with_rules(
     };
     let resolver = EtableResolver::new(&Precompiles, &Instructions);
     let invoker = standard::Invoker::new(&resolver);
-    let (mut to, mut output, mut used) = (message.to.unwrap_or_default(), Vec::new(), gas_limit);
+    let mut to = message.to.unwrap_or_default();
+    let mut output = Vec::new();
+    let mut used = gas_limit;
     backend.sender = Some(arguments.caller);
     let started = invoker.new_transact(arguments, &mut backend);
     backend.sender = None;
@@ -157,8 +160,8 @@ pub fn run_with_rules(
         }
         invoker.finalize_transact(&invoke, exit, &mut backend)
     });
-    let (part, all) =
-        ((used.min(gas_limit), rules.reservoir - backend.rules.reservoir), (gas_limit, rules.reservoir));
+    let part = (used.min(gas_limit), rules.reservoir - backend.rules.reservoir);
+    let all = (gas_limit, rules.reservoir);
     let (result, (execution_gas, of_reservoir)) = match result {
         Ok(_) => (Ok(()), part),
         Err(ExitError::Reverted) => (Err(CallError::ContractReverted), part),

@@ -190,7 +190,8 @@ fn word(bytes: &[u8]) -> Vec<u8> {
 fn ecrecover(input: &[u8]) -> Option<Address> {
     let padded: Vec<u8> = input.iter().copied().chain([0; 128]).take(128).collect();
     let mut arguments = Arguments::new(&padded);
-    let (hash, v): (Hash, u8) = (arguments.read().ok()?, arguments.read().ok()?);
+    let hash: Hash = arguments.read().ok()?;
+    let v: u8 = arguments.read().ok()?;
     if matches!(v, 27 | 28) { recover(hash, padded.get(64..)?, v == 28) } else { None }
 }
 
@@ -206,15 +207,18 @@ fn call(
     // The cost of a native call assumes that the call fits into a transaction. A `u16` list item takes 2 bytes in a
     // transaction but 32 bytes in Solidity's encoding, so the input may be 16 times as long.
     ensure(input.len() <= 16 * MAX_TRANSACTION_BYTES, CallError::InvalidPrecompileCall)?;
-    let (arguments, context) = (&mut Arguments::new(arguments), frame.runtime.context.clone());
+    let arguments = &mut Arguments::new(arguments);
+    let context = frame.runtime.context.clone();
     let is_direct = precompile_number(context.address) == Some(precompile) && !frame.gasometer.is_static;
     ensure(is_direct || matches!(body, Body::Read(_)), CallError::IndirectPrecompileCall)?;
     let mut caller = Caller { address: Address(context.caller.0), gas: &mut frame.gasometer, backend };
     match body {
         Body::Read(read) => {
-            let (Backend { state, environment, .. }, limit) = (&*caller.backend, caller.gas.gas64());
+            let Backend { state, environment, .. } = &*caller.backend;
+            let limit = caller.gas.gas64();
             let state = Metered { state: *state, environment: *environment, used: Cell::new(0), limit };
-            let (output, used) = (read(&state, arguments), state.used.get());
+            let output = read(&state, arguments);
+            let used = state.used.get();
             caller.pay(used).and(output)
         }
         Body::Write(build) => caller
@@ -294,7 +298,8 @@ impl Caller<'_, '_, '_> {
         if matches!(call, Call::AnnounceColdkeySwap { .. }) {
             contracts::code_info(self.backend.state, origin).ok_or(CallError::OnlyForContracts)?;
         }
-        let (block, left) = (&self.backend.environment.block, self.gas.gas64() / GAS_PER_COST);
+        let block = &self.backend.environment.block;
+        let left = self.gas.gas64() / GAS_PER_COST;
         let entries = count_entries(self.backend.state, block, &origin.account(), call, left);
         self.pay(entries.unwrap_or(u64::MAX).saturating_mul(GAS_PER_COST))
     }

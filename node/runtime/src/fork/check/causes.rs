@@ -95,9 +95,10 @@ fn own_rounding(replay: &Replay, pay: &Compared) -> Option<String> {
 
 fn other_runtime(replay: &Replay, theirs: u32) -> Option<String> {
     let own = added_params::runtime(&replay.after);
-    let (age, remedy) = match theirs > Runtime::LATEST.number.into() {
-        true => ("a newer runtime", " Update taonet."),
-        false => ("another runtime", ""),
+    let (age, remedy) = if theirs > Runtime::LATEST.number.into() {
+        ("a newer runtime", " Update taonet.")
+    } else {
+        ("another runtime", "")
     };
     let number = own.number;
     (!own.has_rules_of(theirs))

@@ -82,7 +82,9 @@ pub(super) fn at_epoch(
     (netuid, block): (u16, u64),
     committed: &[Committed],
 ) -> (Vec<Commits>, BTreeSet<u16>) {
-    let (mut all, mut erased, count) = (Vec::new(), BTreeSet::new(), neurons::count(state, netuid));
+    let mut all = Vec::new();
+    let mut erased = BTreeSet::new();
+    let count = neurons::count(state, netuid);
     let mut is_erased = |uid: u16| {
         let is_replaced =
             usize::from(uid) < count && chain.get::<u64>("BlockAtRegistration", &(netuid, uid)) == block;
@@ -97,7 +99,8 @@ pub(super) fn at_epoch(
         };
         let left = Vec::from_iter(due.iter().filter(is_left).map(time));
         let revealed = (left.len() < due.len() && !is_erased(uid)).then(|| {
-            let (old, mut new) = (epochs::weights(state, index, uid), row(chain, "Weights", index, uid));
+            let old = epochs::weights(state, index, uid);
+            let mut new = row(chain, "Weights", index, uid);
             for (target, weight) in new.iter_mut().filter(|(target, _)| is_erased(*target)) {
                 *weight = old.iter().find(|one| one.0 == *target).map_or(0, |one| one.1);
             }

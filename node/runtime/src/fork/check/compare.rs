@@ -97,7 +97,8 @@ pub(super) fn all(chain: &Source, replay: &Replay, earlier: &Earlier) -> Check {
 /// The UIDs whose results the source still has; an error if it has none that belong to the fork's.
 fn kept_uids(chain: &Source, replay: &Replay, check: &mut Check) -> Result<Vec<u16>, &'static str> {
     let Replay { netuid, block, after } = replay;
-    let (own, theirs) = (neurons::count(after, *netuid), chain.get::<u16>("SubnetworkN", netuid));
+    let own = neurons::count(after, *netuid);
+    let theirs = chain.get::<u16>("SubnetworkN", netuid);
     if epochs_ran(replay) != Some(*block) {
         return Err("the fork has run no epoch in that block, although the source has");
     }
@@ -208,15 +209,17 @@ fn add_bonds(
 
 fn of_subnets(chain: &Source, replay: &Replay, earlier: &Earlier, check: &mut Check) {
     let kind = |(what, ..): OfSubnet| Compared::new(what, Effect::Pool);
-    let (mut kinds, mut reserves) = (EMISSION.map(kind), kind(RESERVE));
+    let mut kinds = EMISSION.map(kind);
+    let mut reserves = kind(RESERVE);
     // By what was not compared, and why.
     let mut skipped: BTreeMap<(&str, &str), Vec<u16>> = BTreeMap::new();
     let mut skip = |what, why, netuid| skipped.entry((what, why)).or_default().push(netuid);
     earlier.left_out.iter().for_each(|netuid| skip("emission", "the fork has no such market", *netuid));
     for (netuid, own) in subnets::states(&replay.after).into_iter().filter(|(netuid, _)| *netuid != ROOT) {
-        let (stored, of) = (emission(chain, netuid), || format!("subnet {netuid}"));
-        let (volume, reserve) =
-            (optional::<u128>(chain, "SubnetVolume", netuid), optional(chain, RESERVE.1, netuid));
+        let stored = emission(chain, netuid);
+        let of = || format!("subnet {netuid}");
+        let volume = optional::<u128>(chain, "SubnetVolume", netuid);
+        let reserve = optional(chain, RESERVE.1, netuid);
         if optional(chain, "NetworksAdded", netuid) == Some(false) {
             skip("emission", "a transaction in that block has dissolved it", netuid);
             continue;

@@ -104,8 +104,9 @@ impl NewerRules {
                 StepEvent::Divided { netuid, split, root_baseline, burned, recycled } => {
                     let [burn, recycle, owner, validator, miner] =
                         split.parts().map(|part| ratio(part, WHOLE));
-                    let (root_baseline, burned, recycled) =
-                        (wide_decimal(root_baseline), burned.units(), recycled.units());
+                    let root_baseline = wide_decimal(root_baseline);
+                    let burned = burned.units();
+                    let recycled = recycled.units();
                     rules.splits.push(SplitEffect {
                         netuid,
                         burn,
@@ -138,8 +139,10 @@ impl NewerRules {
 }
 
 fn gate_effect(trace: &BlockTrace, gate: &Gate, bar: U64F64) -> GateEffect {
-    let (mut rule, mut minted) = (ShareRule::default(), Default::default());
-    let (mut candidates, mut offers) = (Vec::new(), Vec::new());
+    let mut rule = ShareRule::default();
+    let mut minted = Default::default();
+    let mut candidates = Vec::new();
+    let mut offers = Vec::new();
     for event in &trace.step_events {
         match event {
             StepEvent::Minted(tao) => minted = *tao,
@@ -152,7 +155,8 @@ fn gate_effect(trace: &BlockTrace, gate: &Gate, bar: U64F64) -> GateEffect {
         }
     }
     let before = emission::shares(rule, &candidates);
-    let (after, ungated) = (gate.pass(bar, &before), emission::emissions(rule, minted, &candidates));
+    let after = gate.pass(bar, &before);
+    let ungated = emission::emissions(rule, minted, &candidates);
     let rao = |amount: U96F32| i64::try_from(amount.to_u64()).unwrap_or(i64::MAX);
     let subnet = |(index, &(netuid, offered)): (usize, &(u16, U96F32))| Gated {
         netuid,

@@ -55,7 +55,8 @@ pub fn alpha_halvings(state: &dyn StateRead, height: u64) -> Vec<AlphaHalving> {
         let threshold = threshold(halvings(issuance) + 1);
         let growth = alpha_issuance(&next, netuid).units().saturating_sub(issuance);
         let blocks = (growth > 0).then(|| threshold.saturating_sub(issuance).div_ceil(growth));
-        let (name, emission) = (identities::subnet_name(state, netuid), alpha_per_block(state, netuid));
+        let name = identities::subnet_name(state, netuid);
+        let emission = alpha_per_block(state, netuid);
         AlphaHalving { netuid, name, issuance, emission, threshold, blocks }
     };
     subnets::netuids(state).into_iter().filter(|netuid| *netuid != ROOT).map(one).collect()

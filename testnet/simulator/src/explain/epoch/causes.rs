@@ -73,7 +73,8 @@ impl<'e> Causes<'e> {
     pub(super) fn shortfall(&self, who: Participant) -> Option<Shortfall> {
         let is_unpaid = self.paid(who) == 0;
         let causes = if is_unpaid { self.why_nothing(who) } else { self.why_little(who) };
-        let (netuid, name) = (self.epoch.netuid, self.names.of(&who.hotkey));
+        let netuid = self.epoch.netuid;
+        let name = self.names.of(&who.hotkey);
         (!causes.is_empty()).then(|| Shortfall {
             netuid,
             role: who.role,
@@ -144,7 +145,9 @@ impl<'e> Causes<'e> {
 
     /// What a neuron earned in each role, with its shortfalls.
     pub(super) fn summary(&self, neuron: &Neuron, shortfalls: &[Shortfall]) -> String {
-        let (epoch, name, mut sentences) = (self.epoch, &neuron.name, Vec::new());
+        let epoch = self.epoch;
+        let name = &neuron.name;
+        let mut sentences = Vec::new();
         for role in self.roles(neuron) {
             let paid = self.paid(role.with(self.hotkey(neuron)));
             if paid > 0 && role == Role::Miner {
@@ -183,7 +186,8 @@ impl<'e> Causes<'e> {
 
     /// The alpha that a participant has received. For a staker, it is that of all stakers of its hotkey.
     fn paid(&self, who: Participant) -> u64 {
-        let (epoch, neuron) = (self.epoch, self.neuron(who.hotkey));
+        let epoch = self.epoch;
+        let neuron = self.neuron(who.hotkey);
         let sum = |reasons: &[&str]| {
             let address = neuron.map_or_else(|| who.hotkey.to_string(), |neuron| neuron.hotkey.clone());
             let is_own = |paid: &&Paid| paid.hotkey == address && reasons.contains(&paid.reason);
@@ -202,7 +206,8 @@ impl<'e> Causes<'e> {
 
     /// Rule 1.
     fn why_nothing(&self, who: Participant) -> Vec<String> {
-        let (name, neuron) = (self.names.of(&who.hotkey), self.neuron(who.hotkey));
+        let name = self.names.of(&who.hotkey);
+        let neuron = self.neuron(who.hotkey);
         if self.is_late(who) {
             return vec![format!("the stake came after the epoch in block {}", grouped(self.epoch.block))];
         }
@@ -236,9 +241,10 @@ impl<'e> Causes<'e> {
         });
         if causes.is_empty() {
             let is_unfunded = self.epoch.mechanisms.get(self.epoch.mechanism) == Some(&0);
-            causes.push(match is_unfunded {
-                true => "the subnet gives this mechanism no alpha".into(),
-                false => "its share is less than one unit".into(),
+            causes.push(if is_unfunded {
+                "the subnet gives this mechanism no alpha".into()
+            } else {
+                "its share is less than one unit".into()
             });
         }
         causes
@@ -246,7 +252,8 @@ impl<'e> Causes<'e> {
 
     /// Why the epoch had no alpha for a role. It is empty if there was some.
     fn why_role_is_unpaid(&self, role: Role) -> Vec<String> {
-        let (pending, is_root) = (self.epoch.pending, role == Role::RootStaker);
+        let pending = self.epoch.pending;
+        let is_root = role == Role::RootStaker;
         let unmined = if self.epoch.neurons.iter().all(|one| one.mined == 0) { pending.miners } else { 0 };
         let set_aside = match role {
             Role::Miner => pending.miners,
@@ -326,8 +333,10 @@ impl<'e> Causes<'e> {
 
     /// What all who have a role lose. A fraction that is not a number passes no comparison, and so is left out.
     fn losses_of_role(&self, role: Role) -> Losses {
-        let (epoch, split) = (self.epoch, emission::split(self.before, self.epoch.netuid));
-        let ((whom, part), (_, usual)) = (part_of(role, split), part_of(role, Split::DEFAULT));
+        let epoch = self.epoch;
+        let split = emission::split(self.before, self.epoch.netuid);
+        let (whom, part) = part_of(role, split);
+        let (_, usual) = part_of(role, Split::DEFAULT);
         let emitted = self.blocks as f64 * alpha_per_block(self.before, epoch.netuid) as f64;
         // The validators' part also depends on root, so the miners' part tells how many blocks have emitted.
         let filled = match role {
@@ -376,7 +385,8 @@ impl<'e> Causes<'e> {
 
     /// What the stake with a hotkey loses against that with the best validator; `None` if its yield is not low.
     fn losses_of_stake(&self, who: Participant) -> Option<Losses> {
-        let (epoch, address) = (self.epoch, who.hotkey.to_string());
+        let epoch = self.epoch;
+        let address = who.hotkey.to_string();
         let own = epoch.earned.iter().find(|one| one.hotkey == address)?;
         let with_usual = |of: fn(&EarnedBy) -> (f64, u64)| {
             let paid = epoch.earned.iter().map(of).filter(|(alpha, _)| *alpha > 0.0);
@@ -384,10 +394,8 @@ impl<'e> Causes<'e> {
                 paid.fold((0.0, 0.0), |sum, (alpha, stake)| (sum.0 + alpha, sum.1 + stake as f64));
             (of(own).0, of(own).1 as f64 * alpha / f64::max(stake, 1.0))
         };
-        let (here, root) = (
-            with_usual(|one| (one.for_alpha, one.alpha_stake)),
-            with_usual(|one| (one.for_root, one.root_stake)),
-        );
+        let here = with_usual(|one| (one.for_alpha, one.alpha_stake));
+        let root = with_usual(|one| (one.for_root, one.root_stake));
         let (got, usual) = match who.role {
             Role::Staker => here,
             Role::RootStaker => root,
@@ -406,15 +414,17 @@ impl<'e> Causes<'e> {
     }
 
     fn losses_of_votes(&self, neuron: &Neuron) -> Losses {
-        let (epoch, name) = (self.epoch, &neuron.name);
+        let epoch = self.epoch;
+        let name = &neuron.name;
         let best_by = |value: &dyn Fn(&Neuron) -> f64| {
             let all = epoch.neurons.iter().filter(|one| one.stake_share > 1e-6);
             all.max_by(|a, b| value(a).total_cmp(&value(b))).unwrap_or(neuron)
         };
-        let (here, overall) =
-            (|one: &Neuron| one.dividends / one.stake_share, |one: &Neuron| ratio(one.validated, one.stake));
+        let here = |one: &Neuron| one.dividends / one.stake_share;
+        let overall = |one: &Neuron| ratio(one.validated, one.stake);
         let best = best_by(&here);
-        let (left, trusted) = (here(neuron) / here(best), neuron.validator_trust / best.validator_trust);
+        let left = here(neuron) / here(best);
+        let trusted = neuron.validator_trust / best.validator_trust;
         let mut losses = match self.why_silent(neuron) {
             Some(cause) => vec![(
                 if neuron.stake_share > 0.0 { left } else { USUAL },

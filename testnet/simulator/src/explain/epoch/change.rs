@@ -189,7 +189,8 @@ impl<'t> Run<'t> {
 
     /// Takes one group of inputs from `earlier`, which has the same UIDs (rule 2).
     fn take_from(&mut self, earlier: &mut Run<'t>, kind: Kind) {
-        let (own, old) = (&mut self.ran, &earlier.ran);
+        let own = &mut self.ran;
+        let old = &earlier.ran;
         let ballots = own.ballots.iter_mut().zip(&old.ballots).flat_map(|(own, old)| own.iter_mut().zip(old));
         match kind {
             Kind::Emission => {
@@ -272,7 +273,9 @@ impl<'a> Pair<'a> {
         let both = [(earlier, old), (later, uid)];
         let [was_paid, is_paid] = both.map(|(of, uid)| i128::from(!of.epoch.is_withheld(uid)));
         let received = |[mined, validated]: [i128; 2]| mined * is_paid + validated;
-        let (mut effects, mut run, mut aligned) = (BTreeMap::new(), later.run.clone(), self.aligned());
+        let mut effects = BTreeMap::new();
+        let mut run = later.run.clone();
+        let mut aligned = self.aligned();
         let mut last = received(run.earnings(uid));
         for kind in [Kind::Emission, Kind::Weights, Kind::Bonds, Kind::Stakes, Kind::Parameters] {
             run.take_from(&mut aligned, kind);

@@ -144,7 +144,9 @@ fn add_step_event(event: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &
         }
         StepEvent::Shared { netuid, child, parents, kept, recycled } if *netuid == epoch.netuid => {
             let parents = parents.iter().map(|(parent, part)| (names.of(parent), part.units())).collect();
-            let (name, kept, recycled) = (names.of(child), kept.units(), recycled.units());
+            let name = names.of(child);
+            let kept = kept.units();
+            let recycled = recycled.units();
             epoch.shared.push(ChildDividends { uid: uid(child), name, parents, kept, recycled });
         }
         StepEvent::Recycled { netuid, amount } if *netuid == epoch.netuid => {
@@ -238,7 +240,8 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
     let is_relative = steps.rows.contains_key(&Step::BondsDeltaNorm);
     let targets =
         steps.row(if is_relative { Step::BondsDeltaNorm } else { Step::WeightsForBonds }, validator);
-    let (rate, own_rates) = (steps.scalar(Step::BondsAlpha), steps.row(Step::Alphas, validator));
+    let rate = steps.scalar(Step::BondsAlpha);
+    let own_rates = steps.row(Step::Alphas, validator);
     all.map(|(uid, weight)| Weight {
         uid,
         weight,
@@ -264,7 +267,8 @@ fn add_unpaid(epoch: &mut Epoch, idle: u64, pays_half: bool) -> Result<(), Harne
     let precision = whole >> 20;
     let max_dust = (epoch.neurons.len() + epoch.payments.len()) as u64 + 2 + precision;
     let Some(dust) = whole.checked_sub(parts.iter().sum()).filter(|dust| *dust <= max_dust) else {
-        let (netuid, block) = (epoch.netuid, epoch.block);
+        let netuid = epoch.netuid;
+        let block = epoch.block;
         return adds_up(
             format!("the alpha paid by the epoch of subnet {netuid} in block {block}"),
             &parts,
@@ -296,8 +300,8 @@ fn unearned(epoch: &Epoch, idle: u64, pays_half: bool) -> Vec<Unearned> {
     // What miners have got beyond their part was not left over.
     let beyond = if pays_half { epoch.mined_beyond() } else { 0 };
     let from_validators = if nobody(|earned| earned.for_alpha) { beyond.min(for_validators) } else { 0 };
-    let (for_validators, root) =
-        (for_validators - from_validators, root.saturating_sub(beyond - from_validators));
+    let for_validators = for_validators - from_validators;
+    let root = root.saturating_sub(beyond - from_validators);
     let parts = [
         (epoch.sums.owner == 0, owner, NO_OWNER),
         (true, above_half, ABOVE_HALF),

@@ -141,10 +141,13 @@ impl<'s> Pay<'s> {
 
     /// Says so if a weight that did not count in the last epoch counts in the next one.
     pub fn weight_since(&self, validator: usize, miner: usize) -> Option<String> {
-        let (last, next) = (self.last?, self.next().ok()??);
-        let (from, to) = (successor(&last, validator, &next)?, successor(&last, miner, &next)?);
+        let last = self.last?;
+        let next = self.next().ok()??;
+        let from = successor(&last, validator, &next)?;
+        let to = successor(&last, miner, &next)?;
         (!last.epoch.neurons[validator].counts_for(miner) && from.counts_for(miner)).then(|| {
-            let (weight, block) = (from.weight_for(miner).weight, grouped(next.epoch.block));
+            let weight = from.weight_for(miner).weight;
+            let block = grouped(next.epoch.block);
             format!(
                 "That has changed since: {} gives {} {weight:.4}, which counts in block {block}.",
                 from.name, to.name
@@ -170,7 +173,8 @@ impl<'s> Pay<'s> {
 
     /// How the next epoch differs from the last one for a participant.
     fn changes(&self, mut who: Participant, found: &Shortfall, next: &Causes<'_>) -> Vec<String> {
-        let (block, mut sentences) = (grouped(next.epoch.block), Vec::new());
+        let block = grouped(next.epoch.block);
+        let mut sentences = Vec::new();
         if let (Role::Miner | Role::Validator, Some(last)) = (who.role, &self.last)
             && let Some(neuron) = last.neuron(who.hotkey).and_then(|old| successor(last, old.uid, next))
         {

@@ -105,7 +105,8 @@ impl Causes<'_> {
 
     /// To whom a hotkey lends stake weight, if it has any to lend. The sentence lacks its subject.
     pub(super) fn lending(&self, hotkey: AccountId) -> Option<String> {
-        let (state, netuid) = (self.before, self.epoch.netuid);
+        let state = self.before;
+        let netuid = self.epoch.netuid;
         let children = children::counted_children(state, netuid, &hotkey);
         let has_stake = || {
             stakes::hotkey_total(state, netuid, &hotkey).units() > 0
@@ -121,7 +122,9 @@ impl Causes<'_> {
 
     /// Says so if a hotkey that the neuron has replaced still has more stake than the neuron.
     fn left_behind(&self, neuron: &Neuron) -> Option<String> {
-        let (state, netuid, hotkey) = (self.before, self.epoch.netuid, self.hotkey(neuron));
+        let state = self.before;
+        let netuid = self.epoch.netuid;
+        let hotkey = self.hotkey(neuron);
         let lineage = |of: &AccountId| records::hotkey_lineage(state, netuid, of);
         let line = std::iter::successors(lineage(&hotkey).root, |old| lineage(old).successor);
         let earlier = line.take(MAX_LINEAGE).take_while(|old| *old != hotkey);
@@ -134,7 +137,9 @@ impl Causes<'_> {
 
     /// Why a neuron has less stake weight than it seems to have.
     fn why_little_stake(&self, neuron: &Neuron) -> Option<String> {
-        let (state, netuid, hotkey) = (self.before, self.epoch.netuid, self.hotkey(neuron));
+        let state = self.before;
+        let netuid = self.epoch.netuid;
+        let hotkey = self.hotkey(neuron);
         let lends = self.lending(hotkey).map(|lends| format!("it {lends}"));
         lends.or_else(|| self.left_behind(neuron)).or_else(|| {
             let counted = children::counted_parents(state, netuid, &hotkey);
@@ -149,7 +154,8 @@ impl Causes<'_> {
 
     /// The first cause for which a neuron does not vote (rule 3); `None` if it votes.
     fn why_no_vote(&self, neuron: &Neuron) -> Option<String> {
-        let (lack, threshold) = (no_vote(self.epoch, neuron)?, self.ran.subnet.params.stake_threshold);
+        let lack = no_vote(self.epoch, neuron)?;
+        let threshold = self.ran.subnet.params.stake_threshold;
         if self.epoch.is_null() || neuron.permit && neuron.stake_share > 0.0 {
             return Some(lack);
         }
@@ -168,7 +174,8 @@ impl Causes<'_> {
                 .neurons
                 .iter()
                 .filter(|one| (one.stake_share, one.uid) > (neuron.stake_share, neuron.uid));
-            let (seats, place) = (self.epoch.rules.seats, ahead.count() + 1);
+            let seats = self.epoch.rules.seats;
+            let place = ahead.count() + 1;
             format!(
                 "{lack}: only the {seats} largest stakes get one (max_allowed_validators), and it is in place {place}"
             )
@@ -207,7 +214,8 @@ impl Causes<'_> {
 
     /// Why a neuron's own weights and stake earn no share of the dividends.
     fn why_no_share(&self, neuron: &Neuron) -> Option<String> {
-        let (epoch, kappa) = (self.epoch, percent(self.epoch.rules.kappa));
+        let epoch = self.epoch;
+        let kappa = percent(self.epoch.rules.kappa);
         Some(if neuron.dividends > 0.0 || neuron.validated > 0 {
             return None;
         } else if epoch.is_null() {
@@ -244,7 +252,8 @@ impl Causes<'_> {
         } else if neuron.incentive > 0.0 || neuron.consensus > 0.0 {
             return None;
         } else if neuron.support > 0.0 {
-            let (support, kappa) = (percent(neuron.support), percent(epoch.rules.kappa));
+            let support = percent(neuron.support);
+            let kappa = percent(epoch.rules.kappa);
             let cause = self.missing_validator(neuron, |one| one.vote > 0.0).unwrap_or_default();
             format!("it is rated by only {support} of the voting stake, and κ = {kappa} is needed{cause}")
         } else if let Some(voter) = self.largest_with_zero(neuron) {

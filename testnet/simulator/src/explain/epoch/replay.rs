@@ -36,7 +36,8 @@ impl<'a> Replay<'a> {
         let took = trace.step_events.iter().find_map(|event| match event {
             StepEvent::Took { netuid, pending } if *netuid == ran.netuid => {
                 rounding = emission::rounding(before, ran.netuid, pending);
-                let (miners, validators) = (pending.server.units(), pending.validator.units());
+                let miners = pending.server.units();
+                let validators = pending.validator.units();
                 Some(Budgets { miners, validators, root: pending.root.units() })
             }
             _ => None,
@@ -61,7 +62,8 @@ impl<'a> Replay<'a> {
     pub(super) fn combined(&self, only: Option<usize>) -> Combined {
         let EpochRun { subnet, ballots, split, block, emission, .. } = self.ran;
         if self.is_null {
-            let (budgets, split) = (self.budgets.unwrap_or(Budgets::halves(*emission)), split.as_deref());
+            let budgets = self.budgets.unwrap_or(Budgets::halves(*emission));
+            let split = split.as_deref();
             let Some(only) = only else { return null::epochs(subnet, ballots, split, *block, budgets) };
             let parts = budgets.by_mechanism(u8::try_from(ballots.len()).unwrap_or(u8::MAX), split);
             return null::epochs(subnet, &ballots[only..=only], None, *block, parts[only]);
@@ -114,7 +116,8 @@ impl<'a> Replay<'a> {
 
     /// Takes the budgets of another epoch, and the rounding that follows from them.
     pub(super) const fn fund_like(&mut self, other: &Replay<'_>) {
-        (self.budgets, self.rounding) = (other.budgets, other.rounding);
+        self.budgets = other.budgets;
+        self.rounding = other.rounding;
     }
 
     /// For each mechanism, the consensus of the epoch before.

@@ -53,7 +53,8 @@ pub struct Shortfall {
 impl Shortfall {
     /// The shortfall in sentences. `name` stands for the hotkey.
     pub fn told_of(&self, name: &str) -> String {
-        let (netuid, how) = (self.netuid, self.how_much());
+        let netuid = self.netuid;
+        let how = self.how_much();
         let what = match (self.role, self.is_unpaid) {
             (Role::Miner, _) => format!("{name} mined {how}"),
             (Role::Validator, true) => format!("{name} earned no dividends"),
@@ -78,10 +79,7 @@ impl Shortfall {
 
 /// Why a subnet emits no alpha, with the remedy; `None` if it emits.
 pub fn why_no_alpha(netuid: u16, is_started: bool, emits: bool) -> Option<String> {
-    (!emits && netuid != ROOT).then(|| match is_started {
-        true => format!(
+    (!emits && netuid != ROOT).then(|| if is_started { format!(
             "registration is off: sudo can run `taonet hparams set registration_allowed true --netuid {netuid}`"
-        ),
-        false => format!("it is not started: its owner can run `taonet subnets start -u {netuid}`"),
-    })
+        ) } else { format!("it is not started: its owner can run `taonet subnets start -u {netuid}`") })
 }

@@ -9,11 +9,13 @@ const VISIBLE: u64 = 50_000;
 /// The text about a change of pay.
 pub fn change(change: &Change) -> String {
     let mut page = Page::new(false);
-    let (block, pay, earlier) =
-        (grouped(change.earlier_block), amount(change.pay), amount(change.earlier_pay));
-    page.line(&match pay == earlier {
-        true => format!("Its pay of {pay} α is the same as in the epoch before, in block {block}"),
-        false => format!("Its pay went from {earlier} α in the epoch of block {block} to {pay} α"),
+    let block = grouped(change.earlier_block);
+    let pay = amount(change.pay);
+    let earlier = amount(change.earlier_pay);
+    page.line(&if pay == earlier {
+        format!("Its pay of {pay} α is the same as in the epoch before, in block {block}")
+    } else {
+        format!("Its pay went from {earlier} α in the epoch of block {block} to {pay} α")
     });
     for cause in change.causes.iter().filter(|cause| cause.effect.unsigned_abs() >= VISIBLE) {
         let sign = if cause.effect < 0 { '−' } else { '+' };

@@ -13,7 +13,8 @@ pub fn drift(drift: &Drift) -> String {
         std::cmp::Ordering::Less => format!("fell by {change}"),
         _ => format!("rose by {change}"),
     };
-    let (from, to) = (grouped(*from), grouped(*to));
+    let from = grouped(*from);
+    let to = grouped(*to);
     let subnet = crate::explain::numbered(netuid, name);
     page.line(&format!("The price on subnet {subnet} {moved} from block {from} to block {to}."));
     step!(

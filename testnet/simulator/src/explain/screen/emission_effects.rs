@@ -5,7 +5,8 @@ use crate::explain::emission::{Emission, GateEffect, Gated, SplitEffect, Waiting
 
 /// Where the bar is, and what each subnet gains or loses.
 pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
-    let (bar, next) = (percent(gate.bar), grouped(gate.next_bar_in_block));
+    let bar = percent(gate.bar);
+    let next = grouped(gate.next_bar_in_block);
     let chosen = match gate.rank {
         0 => format!("the share at which the largest subnets together reached {}", percent(gate.quantile)),
         rank if usize::from(rank) > gate.subnets.len() => {
@@ -54,6 +55,7 @@ pub(super) fn split(page: &mut Page, split: &SplitEffect) {
 
 /// The liquidity that has not entered a pool yet.
 pub(super) fn reservoir(page: &mut Page, waiting: &Waiting) {
-    let (tao, alpha) = (exact(waiting.tao), exact(waiting.alpha));
+    let tao = exact(waiting.tao);
+    let alpha = exact(waiting.alpha);
     step!(page, "", "← {tao} τ and {alpha} α wait in the reservoir: the pool's weights cannot take more");
 }

@@ -40,12 +40,14 @@ pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
 
 pub(super) fn header(page: &mut Page, epoch: &Epoch) {
     let Epoch { index, netuid, name, mechanism, mechanisms, .. } = epoch;
-    let (since, block, total) = (grouped(epoch.since), grouped(epoch.block), exact(epoch.pending.total()));
+    let since = grouped(epoch.since);
+    let block = grouped(epoch.block);
+    let total = exact(epoch.pending.total());
     let subnet = crate::explain::numbered(netuid, name);
     page.line(&format!("Epoch {index} of subnet {subnet} (blocks {since}–{block}), {total} α to pay"));
     if mechanisms.len() > 1 {
-        let (count, part) =
-            (mechanisms.len(), exact(mechanisms.get(*mechanism).copied().unwrap_or_default()));
+        let count = mechanisms.len();
+        let part = exact(mechanisms.get(*mechanism).copied().unwrap_or_default());
         page.line(&format!(
             "Weights and shares are shown for mechanism {mechanism} of {count} (--mechanism), which pays {part} α"
         ));
@@ -53,7 +55,8 @@ pub(super) fn header(page: &mut Page, epoch: &Epoch) {
 }
 
 fn footer(page: &mut Page, epoch: &Epoch) {
-    let (block, entries) = (grouped(epoch.block), grouped(epoch.entries_checked as u64));
+    let block = grouped(epoch.block);
+    let entries = grouped(epoch.entries_checked as u64);
     page.line("");
     page.line(&format!(
         "✔ block {block} executed again: {entries} state entries and {} events and receipts match the chain's",
@@ -95,7 +98,8 @@ fn stake(page: &mut Page, epoch: &Epoch) {
     }
     let rules = &epoch.rules;
     page.formula(&format!("stake = α + {:.4} × τ on root, as a share of the total", rules.tao_weight));
-    let (seats, cutoff) = (rules.seats, rules.activity_cutoff);
+    let seats = rules.seats;
+    let cutoff = rules.activity_cutoff;
     page.formula(&format!(
         "a voter needs one of {seats} permits, and weights that are at most {cutoff} blocks old"
     ));
@@ -184,7 +188,9 @@ fn shared(shared: &ChildDividends) -> String {
     let parents: Vec<String> =
         shared.parents.iter().map(|(name, part)| format!("{} α to {name}", exact(*part))).collect();
     let recycled = (shared.recycled > 0).then(|| format!("; ck_burn recycles {} α", exact(shared.recycled)));
-    let (name, kept, recycled) = (&shared.name, exact(shared.kept), recycled.unwrap_or_default());
+    let name = &shared.name;
+    let kept = exact(shared.kept);
+    let recycled = recycled.unwrap_or_default();
     format!(
         "{name} votes with lent stake, so it passes on dividends: {}; it keeps {kept} α (the dividends for its own \
          stake, plus its childkey take){recycled}",
@@ -209,12 +215,12 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
     page.list_or(" 3 consensus", rated().map(|one| entry(one, one.consensus)), "nobody is rated");
     let kappa = percent(epoch.rules.kappa);
     for neuron in rated().filter(|neuron| neuron.consensus < VISIBLE).take(5) {
-        let (name, support) = (&neuron.name, percent(neuron.support));
-        match neuron.consensus > 0.0 {
-            true => {
-                step!(page, "", "← {name} has enough stake behind it, but only for a weight below 0.0001");
-            }
-            false => step!(page, "", "← {name} has only {support} of the stake behind it; κ = {kappa}"),
+        let name = &neuron.name;
+        let support = percent(neuron.support);
+        if neuron.consensus > 0.0 {
+            step!(page, "", "← {name} has enough stake behind it, but only for a weight below 0.0001");
+        } else {
+            step!(page, "", "← {name} has only {support} of the stake behind it; κ = {kappa}")
         }
     }
     page.formula(&format!("the highest weight that at least κ = {kappa} of the voting stake supports"));
@@ -229,9 +235,10 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
 fn incentive(page: &mut Page, epoch: &Epoch) {
     let earning = epoch.neurons.iter().filter(|neuron| neuron.incentive > 0.0);
     let entries = earning.map(|neuron| entry(neuron, neuron.incentive));
-    let none = match epoch.validators_get_miners_part() {
-        true => "nobody earns: validators get the miners' part too",
-        false => "nobody earns in this mechanism",
+    let none = if epoch.validators_get_miners_part() {
+        "nobody earns: validators get the miners' part too"
+    } else {
+        "nobody earns in this mechanism"
     };
     page.list_or(" 5 incentive", entries, none);
     page.formula("rank = Σ stake × clipped weight; incentive = rank / sum of all ranks");
@@ -240,9 +247,10 @@ fn incentive(page: &mut Page, epoch: &Epoch) {
 /// The bonds, and the dividends that follow from them.
 fn bonds(page: &mut Page, epoch: &Epoch) {
     let rules = &epoch.rules;
-    let rate = match rules.liquid {
-        true => "each with its own rate (liquid alpha)".to_owned(),
-        false => format!("moving average rate {}", share(rules.bond_rate)),
+    let rate = if rules.liquid {
+        "each with its own rate (liquid alpha)".to_owned()
+    } else {
+        format!("moving average rate {}", share(rules.bond_rate))
     };
     let kind = if rules.bond_formula == 2 { "absolute" } else { "relative" };
     step!(page, " 6 bonds", "{kind} bonds, {rate}; each validator's share of a neuron's bonds:");
@@ -251,9 +259,10 @@ fn bonds(page: &mut Page, epoch: &Epoch) {
     page.formula(&format!("bond = rate × (weight − {penalty} of its clipped part) + (1 − rate) × old bond"));
     let earning = epoch.neurons.iter().filter(|neuron| neuron.dividends > 0.0);
     let entries = earning.map(|neuron| entry(neuron, neuron.dividends));
-    let none = match epoch.neurons.iter().any(|neuron| neuron.incentive > 0.0) {
-        true => "nobody has a bond in a neuron that earned, so this mechanism pays no dividends",
-        false => "nobody has a bond in a neuron that earned, so validators are paid by stake",
+    let none = if epoch.neurons.iter().any(|neuron| neuron.incentive > 0.0) {
+        "nobody has a bond in a neuron that earned, so this mechanism pays no dividends"
+    } else {
+        "nobody has a bond in a neuron that earned, so validators are paid by stake"
     };
     page.list_or(" 7 dividends", entries, none);
     page.formula(match rules.bond_formula {
@@ -399,8 +408,10 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
 }
 
 fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
-    let (alpha, tao) = (exact(neuron.alpha_stake), exact(neuron.tao_stake));
-    let (stake, part) = (exact(neuron.stake), percent(neuron.stake_share));
+    let alpha = exact(neuron.alpha_stake);
+    let tao = exact(neuron.tao_stake);
+    let stake = exact(neuron.stake);
+    let part = percent(neuron.stake_share);
     step!(page, " 1 stake", "{alpha} α here and {tao} τ on root count as {stake} α: {part} of all stake");
     page.formula(&format!("stake = α + {:.4} × τ on root", epoch.rules.tao_weight));
     if epoch.shared.iter().flat_map(|child| &child.parents).any(|(parent, _)| *parent == neuron.name) {
@@ -456,10 +467,12 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
     };
     let rows: Vec<_> = voters.iter().take(16).map(row).collect();
     page.table(INDENT, ["VOTER", "WEIGHT", "STAKE", "SO FAR", "", "CLIPPED", "RANK"], &rows);
-    let (consensus, kappa) = (share(neuron.consensus), percent(kappa));
+    let consensus = share(neuron.consensus);
+    let kappa = percent(kappa);
     step!(page, "", "consensus {consensus}: the highest weight with κ = {kappa} of the stake behind it");
     let ranks: f64 = epoch.neurons.iter().map(|neuron| neuron.rank).sum();
-    let (incentive, rank) = (share(neuron.incentive), share(neuron.rank));
+    let incentive = share(neuron.incentive);
+    let rank = share(neuron.rank);
     step!(page, "", "incentive {incentive} = rank {rank} / all ranks {}", share(ranks));
     page.formula("rank = Σ stake × clipped weight");
 }

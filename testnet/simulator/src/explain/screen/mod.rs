@@ -118,7 +118,8 @@ impl Page {
         for word in text.split(' ') {
             if !is_empty && length(&line) + 1 + length(word) > WIDTH {
                 self.push(&line);
-                (line, is_empty) = (" ".repeat(indent), true);
+                line = " ".repeat(indent);
+                is_empty = true;
             }
             if !is_empty {
                 line.push(' ');
@@ -339,7 +340,8 @@ pub fn price(price: &Price) -> String {
     let (verb, give, get) =
         if price.side == "buy" { ("Buying with", "τ", "α") } else { ("Selling", "α", "τ") };
     let mut page = Page::new(false);
-    let (amount, height) = (exact(price.amount), grouped(price.height));
+    let amount = exact(price.amount);
+    let height = grouped(price.height);
     let subnet = format!("subnet {}", crate::explain::numbered(price.netuid, &price.name));
     page.line(&format!("{verb} {amount} {give} on {subnet}, on the state after block {height}"));
     if price.fixed {
@@ -361,7 +363,8 @@ pub fn price(price: &Price) -> String {
     if !price.fixed {
         let most = price.most.map_or_else(|| "nothing".into(), |most| format!("{} {give}", exact(most)));
         step!(page, " limits", "{most} can be traded until the price is {} τ", price.limit);
-        let (largest, min_stake) = (exact(price.largest), exact(price.min_stake));
+        let largest = exact(price.largest);
+        let min_stake = exact(price.min_stake);
         step!(
             page,
             "",
@@ -372,14 +375,16 @@ pub fn price(price: &Price) -> String {
 }
 
 fn outcome(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str) {
-    let (fee, fee_rate) = (exact(trade.fee), percent(price.fee_rate));
+    let fee = exact(trade.fee);
+    let fee_rate = percent(price.fee_rate);
     step!(page, " 4 fee", "{fee} {give} ({fee_rate}) for the author of the block");
     step!(page, " 5 in", "{} {give}: {} of the reserve", exact(trade.paid_in), percent(trade.input_share));
     let out = exact(trade.paid_out);
     if price.fixed {
         step!(page, " 6 out", "{out} {get}");
     } else {
-        let (at_old_price, lost) = (exact(trade.at_old_price), percent(trade.slippage));
+        let at_old_price = exact(trade.at_old_price);
+        let lost = percent(trade.slippage);
         step!(
             page,
             " 6 out",

@@ -136,7 +136,9 @@ fn begin(epoch: &Epoch, formulas: bool, answer: &str) -> Page {
 
 /// The text about the weight of a validator for a miner.
 pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -> String {
-    let (from, to, cell) = (&validator.name, &miner.name, validator.weight_for(miner.uid));
+    let from = &validator.name;
+    let to = &miner.name;
+    let cell = validator.weight_for(miner.uid);
     let [weight, clipped, lost] = [cell.weight, cell.clipped, cell.weight - cell.clipped].map(share);
     let counts = validator.counts_for(miner.uid);
     let answer = match counts {
@@ -188,7 +190,9 @@ pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -
     if epoch.is_null() {
         return begin(epoch, formulas, "Null consensus has no bonds: dividends follow stake alone.").finish();
     }
-    let (from, to, cell) = (&validator.name, &miner.name, validator.weight_for(miner.uid));
+    let from = &validator.name;
+    let to = &miner.name;
+    let cell = validator.weight_for(miner.uid);
     let earns = |cell: &Weight| cell.bond * epoch.neurons.get(cell.uid).map_or(0.0, |rated| rated.incentive);
     let all_earn = validator.weights.iter().fold(0.0, |sum, cell| sum + earns(cell));
     let holds = format!("{from} holds {} of the bonds with {to}", percent(cell.bond));
@@ -210,7 +214,8 @@ pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -
     not_counted(&mut page, epoch, [validator].into_iter(), Some(miner.uid));
     let by_stake =
         if epoch.rules.bond_formula == 2 { "" } else { ", times stake, normalized over all validators" };
-    let (penalty, lost) = (percent(epoch.rules.bond_penalty), share(cell.weight - cell.clipped));
+    let penalty = percent(epoch.rules.bond_penalty);
+    let lost = share(cell.weight - cell.clipped);
     step!(
         page,
         " 2 target",
@@ -234,7 +239,8 @@ pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -
 
 /// The text about one kind of payment.
 pub fn payment(epoch: &Epoch, kind: &PaymentKind) -> String {
-    let (sum, pending) = ((kind.sum)(&epoch.sums), epoch.pending);
+    let sum = (kind.sum)(&epoch.sums);
+    let pending = epoch.pending;
     let part = percent(ratio(sum, pending.total()));
     let mut page = begin(
         epoch,

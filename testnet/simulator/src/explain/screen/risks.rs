@@ -14,7 +14,8 @@ const MAX_PAST: usize = 8;
 
 /// The text about a stake. `blocks` are the first and the last block whose events are known.
 pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
-    let (mut page, name) = (Page::new(false), &stake.name);
+    let mut page = Page::new(false);
+    let name = &stake.name;
     page.line(&format!("Stake of {name} after block {}", grouped(blocks.1)));
     if stake.subnets.is_empty() {
         page.step(
@@ -27,7 +28,8 @@ pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
         position(&mut page, one, (!stake.complete).then_some(blocks.0));
     }
     for (netuid, block, paid) in &stake.dissolved {
-        let (when, paid) = (grouped(*block), amount(*paid));
+        let when = grouped(*block);
+        let paid = amount(*paid);
         step!(page, " dissolved", "subnet {netuid} in block {when}, where {name} had paid {paid} τ");
         let command = format!("taonet wallet balance {name} --block {block}");
         step!(page, "", "the TAO in its pool was divided among the holders: {command}");
@@ -41,7 +43,8 @@ fn signed(units: i64) -> String {
 }
 
 fn trade(trade: &StakeChange) -> String {
-    let (alpha, tao) = (amount(trade.alpha), amount(trade.tao));
+    let alpha = amount(trade.alpha);
+    let tao = amount(trade.tao);
     let price = trade.tao as f64 / trade.alpha.max(1) as f64;
     let what = match trade.kind {
         Kind::Bought => format!("bought {alpha} α for {tao} τ, at {price:.4} τ"),
@@ -84,7 +87,8 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
     let at_most = if known_from.is_some() { "at most " } else { "" };
     let has_percent = one.paid > one.gain.unsigned_abs() / 10 && known_from.is_none();
     let percent = has_percent.then(|| format!(" ({:+.2} %)", one.gain as f64 * 100.0 / one.paid as f64));
-    let (gain, percent) = (signed(one.gain), percent.unwrap_or_default());
+    let gain = signed(one.gain);
+    let percent = percent.unwrap_or_default();
     step!(page, " result", "{at_most}{gain} τ{percent}, which is the sum of");
     let parts = [
         (one.from_rewards, format!("rewards{older}: {} α", signed(one.rewards_alpha))),
@@ -97,7 +101,8 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
         step!(page, "", "{:>width$} τ from {cause}", signed(*gain));
     }
     if !one.trades.is_empty() {
-        let (bought, sold) = (amount(one.others_bought), amount(one.others_sold));
+        let bought = amount(one.others_bought);
+        let sold = amount(one.others_sold);
         page.step(" price", "every purchase raises the price, and every sale lowers it");
         step!(page, "", "since the first trade, others bought for {bought} τ and sold for {sold} τ");
         one.largest.iter().for_each(|one| page.step("", &trade(one)));
@@ -119,7 +124,8 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
 /// The text about removals. If `of` gives the hotkey and the name of a neuron, the text begins with that neuron's risk
 /// of removal. `blocks` are the first and the last block whose events are known.
 pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &str)>) -> String {
-    let (mut page, netuid) = (Page::new(false), removal.netuid);
+    let mut page = Page::new(false);
+    let netuid = removal.netuid;
     if let Some((hotkey, name)) = of {
         page.line(&neuron_standing(removal, hotkey, name));
         page.line("");
@@ -198,7 +204,9 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
 }
 
 fn removed(one: &Removed, netuid: u16) -> String {
-    let (Removed { number, name, .. }, block, score) = (one, grouped(one.block), exact(one.score));
+    let Removed { number, name, .. } = one;
+    let block = grouped(one.block);
+    let score = exact(one.score);
     let own = if netuid == ROOT { format!("stake of {score} τ") } else { format!("emission of {score} α") };
     match (one.hotkey, &one.replaced_by) {
         (Some(_), Some(by)) => format!(
@@ -215,7 +223,8 @@ fn removed(one: &Removed, netuid: u16) -> String {
 }
 
 fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &str) {
-    let (taken, slots) = (order.candidates.len(), order.slots);
+    let taken = order.candidates.len();
+    let slots = order.slots;
     let next = match order.candidates.first().filter(|first| first.protected_by.is_none()) {
         _ if taken < slots => {
             format!(
@@ -252,7 +261,9 @@ pub fn halving(halving: &Halving) -> String {
     let mut page = Page::new(false);
     let Halving { issuance, threshold, blocks, now, after } = halving;
     page.line("The next halving: a block mints half as much TAO");
-    let (issuance, threshold, blocks) = (amount(*issuance), amount(*threshold), grouped(*blocks));
+    let issuance = amount(*issuance);
+    let threshold = amount(*threshold);
+    let blocks = grouped(*blocks);
     step!(page, " when", "once {threshold} τ exist, in about {blocks} blocks; now {issuance} τ exist");
     page.step(" effect", "the emission of the next block, without and with the halving:");
     let alpha =

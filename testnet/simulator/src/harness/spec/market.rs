@@ -349,7 +349,8 @@ impl Prices {
 
     /// The sum of the stand-ins' prices at which the subnet gets `share`.
     fn others_for(&self, share: f64) -> Option<f64> {
-        let (mut low, mut high) = (self.own / 2.0, 2.0 * self.own / share);
+        let mut low = self.own / 2.0;
+        let mut high = 2.0 * self.own / share;
         if self.share(low) < share {
             return None;
         }

@@ -172,7 +172,8 @@ impl TryFrom<SubnetTable> for SubnetSpec {
     type Error = WrongKey;
 
     fn try_from(table: SubnetTable) -> Result<SubnetSpec, WrongKey> {
-        let (tao, alpha) = (table.tao.map(|tao| tao.0), table.alpha.map(|alpha| alpha.0));
+        let tao = table.tao.map(|tao| tao.0);
+        let alpha = table.alpha.map(|alpha| alpha.0);
         let SubnetTable { questions, tempo, shares_per_unit, params, .. } = table;
         let usual = SubnetSpec::named(table.name);
         let mut subnet = SubnetSpec {
@@ -193,7 +194,9 @@ impl TryFrom<SubnetTable> for SubnetSpec {
             table.validators
         {
             for (name, uid) in numbered(&name, uid, count) {
-                let (coldkey, policy, command) = (coldkey.clone(), policy.clone(), command.clone());
+                let coldkey = coldkey.clone();
+                let policy = policy.clone();
+                let command = command.clone();
                 subnet = uid.into_iter().fold(subnet, |subnet, uid| subnet.uid(&name, uid));
                 subnet.validators.push(ValidatorSpec { name, stake, root, coldkey, policy, command, sdk });
             }
@@ -201,7 +204,9 @@ impl TryFrom<SubnetTable> for SubnetSpec {
         for MinerTable { name, count, uid, stake, coldkey, policy, joins, command, sdk, wait } in table.miners
         {
             for (name, uid) in numbered(&name, uid, count) {
-                let (coldkey, policy, command) = (coldkey.clone(), policy.clone(), command.clone());
+                let coldkey = coldkey.clone();
+                let policy = policy.clone();
+                let command = command.clone();
                 subnet = uid.into_iter().fold(subnet, |subnet, uid| subnet.uid(&name, uid));
                 if wait == Some(false) {
                     subnet = subnet.not_waiting_for(&name);

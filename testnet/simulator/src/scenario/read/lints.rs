@@ -113,7 +113,8 @@ fn clashes_where(text: &str, is_wanted: fn(&str, &str) -> bool) -> Vec<HarnessEr
     };
     let mut found = Vec::new();
     for (index, subnet) in items(file.get("subnet")) {
-        let (path, name) = (format!("subnet.{index}"), name_of(subnet));
+        let path = format!("subnet.{index}");
+        let name = name_of(subnet);
         let netuid = number(subnet.get("netuid")).unwrap_or(index + 1);
         if name.parse::<u16>().is_ok_and(|number| usize::from(number) != netuid) {
             found.extend(clash(path.clone(), name, "the subnet with that netuid"));
@@ -132,7 +133,8 @@ fn clashes_where(text: &str, is_wanted: fn(&str, &str) -> bool) -> Vec<HarnessEr
 pub fn remarks(text: &str) -> Vec<HarnessError> {
     let file: Table = text.parse().unwrap_or_default();
     let accounts = items(file.get("account")).map(|(index, account)| (format!("account.{index}"), account));
-    let (mut participants, mut found) = (accounts.collect::<Vec<_>>(), Vec::new());
+    let mut participants = accounts.collect::<Vec<_>>();
+    let mut found = Vec::new();
     for (index, subnet) in items(file.get("subnet")) {
         found.extend(
             on_subnet(subnet).into_iter().map(|(path, text)| (format!("subnet.{index}.{path}"), text)),
@@ -159,7 +161,8 @@ pub fn remarks(text: &str) -> Vec<HarnessError> {
 }
 
 fn on_subnet(subnet: &Value) -> Vec<Found> {
-    let (name, mut found) = (name_of(subnet), Vec::new());
+    let name = name_of(subnet);
+    let mut found = Vec::new();
     let words = name.split(|one: char| !one.is_alphanumeric()).filter(|word| !word.is_empty());
     let plain = words.collect::<Vec<_>>().join("-").to_lowercase();
     if name.is_empty() || name.trim() != name || name.starts_with('-') || name.contains('+') {
@@ -181,7 +184,8 @@ fn on_subnet(subnet: &Value) -> Vec<Found> {
         ));
     }
     for key in ["tempo", "netuid"] {
-        let (own, param) = (subnet.get(key), subnet.get("params").and_then(|params| params.get(key)));
+        let own = subnet.get(key);
+        let param = subnet.get("params").and_then(|params| params.get(key));
         if let Some((own, param)) = own.zip(param).filter(|_| number(own) != number(param)) {
             let sentence =
                 format!("{key} = {param} under `params` is ignored, because the subnet has {key} = {own}");

@@ -51,7 +51,9 @@ fn after_quotes(text: &str, start: usize) -> usize {
 /// The path in the file for a path that has the index of a neuron. An entry with a `count` stands for several neurons.
 fn as_written(text: &str, path: &str) -> Option<String> {
     let ["subnet", subnet, role, neuron, key] = path.split('.').collect::<Vec<_>>()[..] else { return None };
-    let (file, neuron, mut end) = (text.parse::<Table>().ok()?, neuron.parse::<usize>().ok()?, 0);
+    let file = text.parse::<Table>().ok()?;
+    let neuron = neuron.parse::<usize>().ok()?;
+    let mut end = 0;
     let entries = file.get("subnet")?.get(subnet.parse::<usize>().ok()?)?.get(role)?.as_array()?;
     let entry = entries.iter().position(|entry| {
         end += number(entry.get("count")).unwrap_or(1);
@@ -73,7 +75,8 @@ pub(super) fn of_action_error(text: &str, index: usize, names: &Names<'_>, error
         };
         errors.iter().any(|result| result.as_ref().err() == Some(&error))
     };
-    let (file, path) = (text.parse::<Table>().unwrap_or_default(), format!("at.{index}.do"));
+    let file = text.parse::<Table>().unwrap_or_default();
+    let path = format!("at.{index}.do");
     let action = file.get("at").and_then(|all| all.get(index)?.get("do"));
     Invalid(action.and_then(|action| find(action, &path, &is_cause)).unwrap_or(At::Value(path)), error)
 }
@@ -116,9 +119,12 @@ pub(super) fn of_genesis_error(setup: &NetworkSpec, Refusal { error, key }: &Ref
 /// The path of the first key that has this participant as its value.
 fn first_use(setup: &NetworkSpec, wanted: &str) -> Option<String> {
     let in_subnet = |(index, subnet): (usize, &SubnetSpec)| {
-        let of_neuron = subnet.entries().find_map(|(name, coldkey, path)| match name == wanted {
-            true => Some(format!("{path}.name")),
-            false => (coldkey == Some(wanted)).then(|| format!("{path}.coldkey")),
+        let of_neuron = subnet.entries().find_map(|(name, coldkey, path)| {
+            if name == wanted {
+                Some(format!("{path}.name"))
+            } else {
+                (coldkey == Some(wanted)).then(|| format!("{path}.coldkey"))
+            }
         });
         let key = of_neuron.or_else(|| (subnet.owner == wanted).then(|| "owner".to_owned()))?;
         Some(format!("subnet.{index}.{key}"))
@@ -303,7 +309,8 @@ mod tests {
 
     #[test]
     fn an_error_stays_short_whatever_the_file_has() {
-        let (word, words) = ("ü".repeat(20_000), "x y ".repeat(5_000));
+        let word = "ü".repeat(20_000);
+        let words = "x y ".repeat(5_000);
         let accounts: String = (0..300).map(|at| format!("[[account]]\nname = 'a{at}'\n")).collect();
         let table = [
             format!("owner = '{word}' # here"),

@@ -9,7 +9,9 @@ use taonet_subnets::{
 
 /// A random call and its signer. Two accounts take part, each with two hotkeys. The first account is the sudo key.
 pub(super) fn draw<'a>(load: &'a Load, random: &mut Random, head: &Head) -> Option<(&'a Keypair, Call)> {
-    let (sudo, miner, netuid) = (load.clients.first()?, random.pick(load.clients.get(..2)?)?, DEV_NETUID);
+    let sudo = load.clients.first()?;
+    let miner = random.pick(load.clients.get(..2)?)?;
+    let netuid = DEV_NETUID;
     let mut hotkey = miner.account();
     hotkey.0[0] ^= 1 + random.below(2) as u8;
     let set = |param, value| (sudo, Call::SetParam { netuid: Some(netuid), param, value });

@@ -60,7 +60,8 @@ impl Storm {
     /// A storm of several hours with the block times of the public network.
     pub fn hours(seed: u64, nodes: u16, hours: u64) -> Storm {
         let duration_ms = hours.saturating_mul(HOUR_MS);
-        let (timing, consensus) = (Timing::MAINNET, ConsensusMode::Authority);
+        let timing = Timing::MAINNET;
+        let consensus = ConsensusMode::Authority;
         Storm { seed, nodes, duration_ms, timing, consensus, trace: trace::LINES }
     }
 
@@ -262,7 +263,8 @@ impl Plan {
         };
         let may_leave = pick(random, &|power| byzantine * 3 < total - power);
         let late = pick(random, &|power| (byzantine + power) * 3 < total);
-        (self.may_leave, self.late) = (may_leave, late);
+        self.may_leave = may_leave;
+        self.late = late;
     }
 
     /// Picks some authorities that together have less than a third of the power. Each of them becomes Byzantine or gets
@@ -397,7 +399,8 @@ pub fn submit(
 ) -> Result<(), Violation> {
     let Some(replica) = world.replica(node) else { return Ok(()) };
     let signer = client.account();
-    let (nonce, height) = (accounts::nonce(replica.store(), &signer), replica.head().height);
+    let nonce = accounts::nonce(replica.store(), &signer);
+    let height = replica.head().height;
     let genesis = world.network().genesis;
     let body = Body { signer, nonce, genesis, valid_from: 0, valid_until: height + validity, tip, call };
     world.submit(node, Transaction::sign(client, body))

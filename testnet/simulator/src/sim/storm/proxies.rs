@@ -11,17 +11,26 @@ use taonet_subnets::amount::Tao;
 /// A random call and its signer. Only three accounts take part, so that a call often finds the grant or the
 /// announcement that it needs. The first of them is the sudo key.
 pub(super) fn draw<'a>(load: &'a Load, random: &mut Random) -> Option<(&'a Keypair, Call)> {
-    let (few, netuid) = (load.clients.get(..3)?, DEV_NETUID);
-    let (owner, agent, hotkey) = (random.pick(few)?, random.pick(few)?, random.pick(&load.hotkeys)?);
-    let (real, delegate) = (owner.account(), agent.account());
+    let few = load.clients.get(..3)?;
+    let netuid = DEV_NETUID;
+    let owner = random.pick(few)?;
+    let agent = random.pick(few)?;
+    let hotkey = random.pick(&load.hotkeys)?;
+    let real = owner.account();
+    let delegate = agent.account();
     let proxy_type = *random.pick(&[ProxyType::Any, ProxyType::Staking])?;
-    let (delay, amount) = (2 * random.below(2) as u32, Tao::whole(1));
-    let inner = match random.chance(70) {
-        true => Call::AddStake { hotkey: load.hotkeys.first()?.account(), netuid, amount },
-        false => Call::Transfer { to: delegate, amount },
+    let delay = 2 * random.below(2) as u32;
+    let amount = Tao::whole(1);
+    let inner = if random.chance(70) {
+        Call::AddStake { hotkey: load.hotkeys.first()?.account(), netuid, amount }
+    } else {
+        Call::Transfer { to: delegate, amount }
     };
-    let (call_hash, call, force_proxy_type) = (call_hash(&inner), Inner::new(inner)?, None);
-    let (netuids, spawner) = (vec![netuid, 9], real);
+    let call_hash = call_hash(&inner);
+    let call = Inner::new(inner)?;
+    let force_proxy_type = None;
+    let netuids = vec![netuid, 9];
+    let spawner = real;
     Some(match random.below(24) {
         0..=2 => (owner, Call::AddProxy { delegate, proxy_type, delay }),
         3..=6 => (agent, Call::Proxy { real, force_proxy_type, call }),

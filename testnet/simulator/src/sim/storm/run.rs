@@ -88,7 +88,8 @@ impl Run {
         let plan = Plan::draw(storm, &mut random);
         let mut options = Options::calm(plan.authorities).observers(plan.observers).powers(&plan.powers);
         options = options.timing(storm.timing).gossip(plan.gossip).history(plan.history);
-        (options.trace, options.late) = (storm.trace, plan.late.into_iter().collect());
+        options.trace = storm.trace;
+        options.late = plan.late.into_iter().collect();
         options.twins.clone_from(&plan.twins);
         options.genesis = options.genesis.with_runtime(storm.runtime()).with_revision(Revision::LATEST);
         if plan.by_stake {
@@ -96,8 +97,10 @@ impl Run {
         }
         let mut world = World::shared(options, storm.seed, &plan.colleagues)?;
         plan.apply(&mut world);
-        let (end, timing) = (world.now() + storm.duration_ms, storm.timing);
-        let (twins, byzantine) = (plan.twins.len() as u64, plan.byzantine.len() as u64);
+        let end = world.now() + storm.duration_ms;
+        let timing = storm.timing;
+        let twins = plan.twins.len() as u64;
+        let byzantine = plan.byzantine.len() as u64;
         let report = Report { runs: 1, twins, byzantine, ..Report::default() };
         let faults = Faults {
             twins: (plan.nodes_without_twins()..).zip(plan.twins.iter().copied()).collect(),
@@ -316,7 +319,8 @@ const MAX_TIMEOUTS: Time = 60;
 /// nodes, and checks that the quorum decides.
 fn start_late_authority(run: &mut Run) -> Result<(), Violation> {
     let Some(late) = run.plan.late else { return Ok(()) };
-    let (height, at_most_ms) = (run.random.between(1, 4), MAX_TIMEOUTS * run.timing.max_timeout_ms);
+    let height = run.random.between(1, 4);
+    let at_most_ms = MAX_TIMEOUTS * run.timing.max_timeout_ms;
     if !run.world.run_until(at_most_ms, |world| world.highest() >= height)? {
         return Err(Violation::Stuck { height: run.world.highest() + 1, round: 0 });
     }

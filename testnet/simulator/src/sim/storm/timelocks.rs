@@ -10,8 +10,10 @@ use taonet_subnets::yuma::submission::WeightsPayload;
 
 /// A random call with its signer. Some rounds come too late, and some weights name a UID that does not exist.
 pub(super) fn draw<'a>(load: &'a Load, random: &mut Random, height: u64) -> Option<(&'a Keypair, Call)> {
-    let (validator, round) = (random.pick(&load.hotkeys)?, height + random.below(50));
-    let (hotkey, uids) = (Some(validator.account().0), vec![random.below(10) as u16]);
+    let validator = random.pick(&load.hotkeys)?;
+    let round = height + random.below(50);
+    let hotkey = Some(validator.account().0);
+    let uids = vec![random.below(10) as u16];
     let sealed =
         drand::seal(&[1; 32], &WeightsPayload { hotkey, uids, values: vec![1], version_key: 0 }.encode())?;
     Some(match random.below(3) {
@@ -27,7 +29,8 @@ pub(super) fn draw<'a>(load: &'a Load, random: &mut Random, height: u64) -> Opti
             },
         ),
         _ => {
-            let (mechanism, version) = (0, COMMIT_REVEAL_VERSION);
+            let mechanism = 0;
+            let version = COMMIT_REVEAL_VERSION;
             (
                 validator,
                 Call::CommitTimelockedWeights { netuid: NETUID, mechanism, commit: sealed, round, version },

@@ -217,8 +217,9 @@ fn draw_loss(link: &Link, random: &mut Random) -> bool {
 
 fn draw_delay(link: &Link, random: &mut Random) -> Time {
     let delay = link.latency_ms + random.between(0, link.jitter_ms);
-    match random.chance(link.reorder_percent) {
-        true => delay + random.between(0, (link.latency_ms + link.jitter_ms) * MAX_HOLD),
-        false => delay,
+    if random.chance(link.reorder_percent) {
+        delay + random.between(0, (link.latency_ms + link.jitter_ms) * MAX_HOLD)
+    } else {
+        delay
     }
 }

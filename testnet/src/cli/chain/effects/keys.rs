@@ -26,7 +26,8 @@ fn numbers(netuids: impl IntoIterator<Item = u16>) -> String {
 /// What a coldkey has besides its free balance.
 pub(super) fn holdings(state: &dyn StateRead, coldkey: &AccountId) -> Option<String> {
     let staked = numbers(query::account(state, coldkey).stakes.iter().map(|stake| stake.netuid));
-    let (reserved, grants) = (accounts::reserved(state, coldkey), proxies::grants(state, coldkey).len());
+    let reserved = accounts::reserved(state, coldkey);
+    let grants = proxies::grants(state, coldkey).len();
     listed([
         (!staked.is_empty(), format!("stake on the subnets {staked}")),
         (!reserved.is_zero(), format!("{} τ in deposits", amount(reserved.units()))),

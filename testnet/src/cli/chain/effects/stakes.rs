@@ -23,12 +23,15 @@ fn sum(done: &Done, event: &str, field: &str) -> u64 {
 /// The remarks that the events alone give.
 pub(super) fn of_trade(done: &Done) -> Vec<String> {
     use Call::*;
-    let (spent, bought) = (sum(done, "StakeAdded", "tao_in"), sum(done, "StakeAdded", "alpha_out"));
+    let spent = sum(done, "StakeAdded", "tao_in");
+    let bought = sum(done, "StakeAdded", "alpha_out");
     let sold = sum(done, "StakeRemoved", "alpha_in").saturating_add(sum(done, "StakeRemoved", "fee"));
-    let (got, mut remarks) = (sum(done, "StakeRemoved", "tao_out"), Vec::new());
+    let got = sum(done, "StakeRemoved", "tao_out");
+    let mut remarks = Vec::new();
     let price = |tao: u64, alpha: u64| tao as f64 / alpha.max(1) as f64;
     let flow = done.call.stake_flow();
-    let (kind, limit) = (flow.map(|flow| flow.kind), flow.and_then(|flow| flow.limit));
+    let kind = flow.map(|flow| flow.kind);
+    let limit = flow.and_then(|flow| flow.limit);
     let beyond = match kind.zip(limit.map(|limit| limit.price as f64)) {
         Some((Kind::Buy | Kind::BuyAndBurn, limit)) => {
             Some(price(spent, bought)).filter(|price| price * 1e9 > limit)
@@ -81,7 +84,8 @@ pub(super) fn before(state: &dyn StateRead, done: &Done) -> Vec<String> {
     else {
         return Vec::new();
     };
-    let (stake, asked) = (stakes::stake(state, netuid, hotkey, &done.actor).units(), asked.units());
+    let stake = stakes::stake(state, netuid, hotkey, &done.actor).units();
+    let asked = asked.units();
     // Without any stake before the block, it came from an earlier transaction of the block.
     let is_short = stake > 0 && stake.saturating_add(ROUNDING) < asked && asked != u64::MAX;
     Vec::from_iter(
@@ -95,7 +99,8 @@ fn idle(state: &dyn StateRead, done: &Done, hotkey: AccountId, netuid: u16) -> O
     if neurons::uid(state, netuid, &hotkey).is_some() {
         return None;
     }
-    let (role, names) = (if netuid == ROOT { Role::RootStaker } else { Role::Staker }, done.names.all());
+    let role = if netuid == ROOT { Role::RootStaker } else { Role::Staker };
+    let names = done.names.all();
     let places = of_stakers(state, hotkey).into_iter();
     let places = places.filter(|(_, all)| all.iter().any(|who| who.role == role)).map(|(on, _)| on);
     let pay = |on| Pay::new(on, None, (state, done.executed.height), &names).foreseen(role.with(hotkey));

@@ -57,7 +57,8 @@ impl Swap {
         );
         let take_locks = (Call::SetRejectLockedAlpha { enabled: false }, "taonet lock reject off".to_owned());
         let has_fees = !params::settings(state).limits.fee_per_cost.is_zero();
-        let (cannot_pay, mut last) = (has_fees && accounts::spendable(state, &self.new).is_zero(), error);
+        let cannot_pay = has_fees && accounts::spendable(state, &self.new).is_zero();
+        let mut last = error;
         for consent in [vec![accept.clone()], vec![take_locks.clone()], vec![accept, take_locks]] {
             let (calls, commands): (Vec<Call>, _) = consent.into_iter().unzip();
             match self.failure(state, height, &calls) {
@@ -86,7 +87,8 @@ impl Swap {
 
     /// Applies rules 2 and 3.
     pub(crate) fn check(self, outlook: Outlook, names: &Names) -> Result<(), ApiError> {
-        let (old, new) = (names.show(&self.old), names.show(&self.new));
+        let old = names.show(&self.old);
+        let new = names.show(&self.new);
         match outlook {
             Outlook::Clear => Ok(()),
             Outlook::NeedsConsent(error, commands) => {

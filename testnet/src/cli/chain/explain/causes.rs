@@ -22,7 +22,8 @@ impl Node {
         last: Option<&Executed<'_>>,
         ask: impl FnOnce(Pay<'_>) -> T,
     ) -> Result<T, CliError> {
-        let (now, names) = (self.client.state_after(height), self.names.all());
+        let now = self.client.state_after(height);
+        let names = self.names.all();
         let parts = last.map(|last| (&last.epoch, &last.trace, &last.before as &dyn StateRead));
         let value = ask(Pay::new(netuid, parts, (&now, height), &names));
         last.map_or(Ok(()), |last| last.before.finish())?;

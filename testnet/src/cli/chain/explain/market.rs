@@ -35,7 +35,8 @@ fn no_subnet(netuid: u16) -> CliError {
 
 impl Node {
     pub(super) fn price(&self, trade: &OneTrade) -> Result<(), CliError> {
-        let (netuid, limit) = (self.names.netuid(trade.netuid), trade.limit.map(Tao::units));
+        let netuid = self.names.netuid(trade.netuid);
+        let limit = trade.limit.map(Tao::units);
         let order = match (trade.buy, trade.sell) {
             (Some(tao), _) => Order::Buy(tao.units()),
             (None, Some(alpha)) => Order::Sell(alpha.units()),
@@ -59,7 +60,8 @@ impl Node {
         })?;
         let explained = explained.ok_or_else(|| no_subnet(netuid))?;
         let note = self.client.ask(async |client| MarketNote::read(&client.at(self.height)).await)?;
-        let (note, mut json) = (note.about(netuid.into()), serde_json::json!(explained));
+        let note = note.about(netuid.into());
+        let mut json = serde_json::json!(explained);
         json["note"] = note.into();
         market_note::print(note, self.output);
         self.output.result(&json, || screen::drift(&explained));
@@ -67,12 +69,14 @@ impl Node {
     }
 
     pub(super) fn stakers(&self, hotkey: &str) -> Result<(), CliError> {
-        let (hotkey, names) = (self.names.account(hotkey)?, self.names.all());
+        let hotkey = self.names.account(hotkey)?;
+        let names = self.names.all();
         let all = self.read(|state| stakers(state, &hotkey, &names))?;
         let (_, told) = self.shortfalls(&self.read(|state| pay::of_stakers(state, hotkey))?);
-        self.output.result(&all, || match all.is_empty() {
-            true => format!("nobody stakes with {}", names.of(&hotkey)),
-            false => {
+        self.output.result(&all, || {
+            if all.is_empty() {
+                format!("nobody stakes with {}", names.of(&hotkey))
+            } else {
                 Table::new(&all)
                     .number("NETUID", |one| one.netuid)
                     .address("COLDKEY", &self.names, |one| &one.coldkey)

@@ -53,14 +53,18 @@ impl Node {
         if let Some(uid) = uid(hotkey) {
             return Ok(Some((uid, None)));
         }
-        let (mut earlier, mut since) = (hotkey, None);
+        let mut earlier = hotkey;
+        let mut since = None;
         for swap in self.swaps(epoch.netuid)?.into_iter().take_while(|swap| swap.block >= epoch.block) {
             if swap.new == earlier {
-                (earlier, since) = (swap.old, since.or(Some(swap.block)));
+                earlier = swap.old;
+                since = since.or(Some(swap.block));
             }
         }
         Ok(uid(earlier).zip(since).map(|(uid, block)| {
-            let (new, old, block) = (self.name(&hotkey), self.name(&earlier), grouped(block));
+            let new = self.name(&hotkey);
+let old = self.name(&earlier);
+let block = grouped(block);
             let sentence = format!(
                 "{new} took over the UID of {old} by a swap in block {block}. The last epoch came before that, and \
                  still names {old}."
@@ -76,7 +80,9 @@ impl Node {
         subnet: &proto::Subnet,
         hotkey: AccountId,
     ) -> Result<(usize, Option<String>), CliError> {
-        let (netuid, name, address) = (epoch.netuid, self.name(&hotkey), hotkey.to_string());
+        let netuid = epoch.netuid;
+        let name = self.name(&hotkey);
+        let address = hotkey.to_string();
         let is_registered =
             self.client.ask(async |client| self.names.uid(&client.at(self.height), netuid, &address).await);
         let swapped = self.swapped_away(netuid, hotkey)?;
@@ -113,7 +119,8 @@ impl Node {
             }
             _ => None,
         });
-        let (netuid, names) = (self.names.netuid(netuid.or(left.map(|(on, _)| on))), self.names.all());
+        let netuid = self.names.netuid(netuid.or(left.map(|(on, _)| on)));
+        let names = self.names.all();
         let explained = self.read(|state| removal::removal(state, self.height, netuid, &events, &names))?;
         let name = of.map(|hotkey| names.of(&hotkey));
         let swapped = of.map(|hotkey| self.swapped_away(netuid, hotkey)).transpose()?.flatten();
@@ -163,7 +170,8 @@ impl Node {
             None => (Value::Null, String::new()),
             Some(Ok(change)) => (json!(change), format!("\n{}", screen::change(&change))),
             Some(Err(error)) => {
-                let (block, cause) = (grouped(later.since.saturating_sub(1)), error.error.sentence);
+                let block = grouped(later.since.saturating_sub(1));
+                let cause = error.error.sentence;
                 let text = format!("\nThe change since the epoch of block {block} is unknown:\n  {cause}\n");
                 (json!({ "unknown": cause }), text)
             }
@@ -171,7 +179,8 @@ impl Node {
     }
 
     fn compare(&self, later: &Epoch, uid: usize) -> Result<Change, CliError> {
-        let (netuid, names) = (later.netuid, self.names.all());
+        let netuid = later.netuid;
+        let names = self.names.all();
         let (before, trace) = execute(&self.client, later.block)?;
         let (old_state, old_trace) = execute(&self.client, later.since.saturating_sub(1))?;
         // The two epochs can have other numbers of mechanisms.

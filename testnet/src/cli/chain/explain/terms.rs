@@ -98,7 +98,8 @@ pub(crate) fn instead_of_topic(arguments: &[OsString]) -> Option<ExitCode> {
     let global = Global::from_arg_matches(&matches).ok()?;
     let words = Vec::from_iter(matches.subcommand()?.1.get_many::<String>("term")?.map(String::as_str));
     topics().find_subcommand(words[0])?;
-    let (term, output) = (words.join(" "), Output::from(&global));
+    let term = words.join(" ");
+    let output = Output::from(&global);
     let is_spelled = |name: &str| name.split([' ', '_', '-']).count() == words.len();
     meanings(&term).iter().find(|one| one.term.split(", ").any(is_spelled))?;
     if words.len() == 1 && topics().try_get_matches_from(&words).is_ok() {
@@ -117,7 +118,8 @@ pub(super) fn topic_of_name(name: &str, names: &Names) -> Result<Option<Topic>, 
         return Ok(None);
     }
     if names.find_account(name).is_some() {
-        let (name, epoch) = (name.to_owned(), OneEpoch::default());
+        let name = name.to_owned();
+        let epoch = OneEpoch::default();
         return Ok(Some(match Node::connect(names, None)?.find(None, Some(&name))? {
             (Some(_), _) => Topic::Neuron { neuron: name, epoch },
             (None, _) => Topic::Stake { account: Some(name) },

@@ -120,7 +120,8 @@ async fn hotkeys(client: &Client, height: Option<u64>, netuid: u16) -> Option<BT
         let client = height.map_or_else(|| client.clone(), |height| client.at(height));
         Some(client.metagraph(netuid).await.ok()?.neurons)
     };
-    let (before, after) = (neurons(height.map(|one| one.saturating_sub(1))).await?, neurons(height).await?);
+    let before = neurons(height.map(|one| one.saturating_sub(1))).await?;
+    let after = neurons(height).await?;
     let kept = before.into_iter().zip(after).filter(|(before, after)| before.hotkey == after.hotkey);
     Some(kept.map(|(neuron, _)| (neuron.uid.into(), neuron.hotkey)).collect())
 }
@@ -143,7 +144,8 @@ fn earnings(fields: &Map<String, Value>, names: &Names) -> Option<String> {
 fn token_transfer(log: &Map<String, Value>) -> Option<String> {
     let [kind, from, to] = log.get("topics")?.as_array()?.as_slice() else { return None };
     let units = u128::from_str_radix(log.get("data")?.as_str()?.strip_prefix("0x")?, 16).ok()?;
-    let (from, to) = (from.as_str()?.get(24..)?, to.as_str()?.get(24..)?);
+    let from = from.as_str()?.get(24..)?;
+    let to = to.as_str()?.get(24..)?;
     let is_transfer = *kind == keccak(b"Transfer(address,address,uint256)").to_string();
     is_transfer.then(|| format!("reports a transfer of {units} token units from 0x{from} to 0x{to}"))
 }

@@ -27,7 +27,8 @@ pub(crate) fn governance(answer: &proto::Governance, names: &Names) -> String {
     } else if let Some(successor) = &answer.successor {
         lines = lines.add("offered to", successor);
     }
-    let (voice, needed) = (amount(answer.voice), amount(answer.needed_voice));
+    let voice = amount(answer.voice);
+    let needed = amount(answer.needed_voice);
     let needed = (!answer.holders_govern).then(|| format!("; the holders need {needed} τ to take over"));
     let lines = lines
         .add("voice", format!("{voice} τ{}", needed.unwrap_or_default()))
@@ -67,22 +68,19 @@ pub(crate) fn safe_mode_notice(until: u64) -> String {
 pub(crate) fn safe_mode(answer: &proto::Governance, names: &Names) -> String {
     let lines = Fields::new(names).add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
     let lines = with_governance(lines, answer, names);
-    match answer.guardian.is_some() && answer.next_safe_mode > answer.height + 1 {
-        true => {
-            lines
-                .add(
-                    "",
-                    format!("can start safe mode again in {}", later(answer.next_safe_mode, answer.height)),
-                )
-                .0
-        }
-        false => lines.0,
+    if answer.guardian.is_some() && answer.next_safe_mode > answer.height + 1 {
+        lines
+            .add("", format!("can start safe mode again in {}", later(answer.next_safe_mode, answer.height)))
+            .0
+    } else {
+        lines.0
     }
 }
 
 pub(crate) fn proposal(answer: &proto::Proposal, names: &Names) -> String {
     let one = answer.summary.clone().unwrap_or_default();
-    let (count, now) = (later(one.ends_at, answer.height), if one.passing { "passes" } else { "fails" });
+    let count = later(one.ends_at, answer.height);
+    let now = if one.passing { "passes" } else { "fails" };
     let status = match one.status.as_str() {
         "voting" => format!("voting: it currently {now}; the first vote count is in {count}"),
         "waiting" => format!("waiting: it currently {now}; the final vote count is in {count}"),

@@ -127,7 +127,9 @@ pub(crate) fn economy(economy: &proto::Economy, names: &Names) -> String {
 }
 
 pub(crate) fn channel(channel: &proto::Channel, _: &Names) -> String {
-    let (account, balance, collected) = (&channel.account, exact(channel.balance), exact(channel.collected));
+    let account = &channel.account;
+    let balance = exact(channel.balance);
+    let collected = exact(channel.collected);
     let closing = channel
         .closes_at
         .map(|block| format!("\nclosing    the payer can withdraw in block {block} or later"));
@@ -138,11 +140,13 @@ pub(crate) fn channel(channel: &proto::Channel, _: &Names) -> String {
 }
 
 pub(crate) fn authorities(answer: &proto::Authorities, names: &Names) -> String {
-    let mode = match answer.mode == answer.next_mode {
-        true => answer.mode.clone(),
-        false => format!("{} (changes to {} in the next era)", answer.mode, answer.next_mode),
+    let mode = if answer.mode == answer.next_mode {
+        answer.mode.clone()
+    } else {
+        format!("{} (changes to {} in the next era)", answer.mode, answer.next_mode)
     };
-    let (last, left) = (grouped(answer.last_block), answer.last_block.saturating_sub(answer.height));
+    let last = grouped(answer.last_block);
+    let left = answer.last_block.saturating_sub(answer.height);
     let lines = Fields::new(names)
         .add("mode", mode)
         .add("era", format_args!("{}, from block {}", answer.era, grouped(answer.first_block)))

@@ -58,10 +58,14 @@ fn pool(subnet: &proto::Subnet) -> proto::Pool {
 pub(crate) fn subnet(metagraph: &proto::Metagraph, names: &Names) -> String {
     let Some(subnet) = &metagraph.subnet else { return String::new() };
     let owner = if subnet.owner.is_empty() { "nobody" } else { &subnet.owner };
-    let (pool, last) = (pool(subnet), subnet.last_block.unwrap_or_default());
-    let (price, moving_price) = (amount(pool.price), amount(pool.moving_price));
-    let (tao_in, alpha_in) = (amount(last.tao_in), amount(last.alpha_in));
-    let (bought, alpha_out) = (amount(last.bought), amount(last.alpha_out));
+    let pool = pool(subnet);
+    let last = subnet.last_block.unwrap_or_default();
+    let price = amount(pool.price);
+    let moving_price = amount(pool.moving_price);
+    let tao_in = amount(last.tao_in);
+    let alpha_in = amount(last.alpha_in);
+    let bought = amount(last.bought);
+    let alpha_out = amount(last.alpha_out);
     let lines = Fields::new(names)
         .add("subnet", format_args!("{} {}", subnet.netuid, name(subnet)))
         .add("owner", owner)
@@ -184,9 +188,10 @@ pub(crate) fn weights((weights, neurons): &(proto::Weights, Vec<proto::Neuron>),
             &row.uids.iter().zip(&row.values).map(part).collect::<String>(),
         )
     };
-    match weights.rows.is_empty() {
-        true => "no weights; `taonet weights commits` lists weights that are not revealed yet".into(),
-        false => weights.rows.iter().map(line).collect(),
+    if weights.rows.is_empty() {
+        "no weights; `taonet weights commits` lists weights that are not revealed yet".into()
+    } else {
+        weights.rows.iter().map(line).collect()
     }
 }
 
@@ -196,7 +201,8 @@ pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String
     let of = |uid| scores.iter().map(|(_, miner)| miner).filter(move |miner| miner.uid == uid);
     let mean = |uid| of(uid).map(|miner| miner.score).sum::<f64>() / of(uid).count() as f64;
     let last = of(uid).max_by(|a, b| a.last_score.total_cmp(&b.last_score))?;
-    let (own, best) = (mean(uid), scores.iter().map(|(_, miner)| mean(miner.uid)).fold(0.0, f64::max));
+    let own = mean(uid);
+    let best = scores.iter().map(|(_, miner)| mean(miner.uid)).fold(0.0, f64::max);
     let rank = match own {
         _ if own < best => format!(", and the best miner's score is {best:.4}"),
         0.0 => String::new(),
@@ -208,9 +214,10 @@ pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String
 
 /// Why a miner's last answers scored 0.
 fn verdict(score: &MinerScore) -> String {
-    match score.why.contains("baseline") {
-        true => "its answers were no better than those of the subnet's simplest method".into(),
-        false => printable(&score.why),
+    if score.why.contains("baseline") {
+        "its answers were no better than those of the subnet's simplest method".into()
+    } else {
+        printable(&score.why)
     }
 }
 
@@ -292,12 +299,14 @@ pub(crate) fn parameters(answer: &proto::Parameters, names: &Names) -> String {
 
 pub(crate) fn price(subnet: &proto::Subnet, _: &Names) -> String {
     let pool = pool(subnet);
-    let (price, moving_price) = (amount(pool.price), amount(pool.moving_price));
+    let price = amount(pool.price);
+    let moving_price = amount(pool.moving_price);
     format!("1 α of subnet {} = {price} τ   (moving {moving_price} τ)", subnet.netuid)
 }
 
 pub(crate) fn lock_cost(economy: &proto::Economy, _: &Names) -> String {
-    let (cost, block) = (exact(economy.lock_cost), grouped(economy.height + 1));
+    let cost = exact(economy.lock_cost);
+    let block = grouped(economy.height + 1);
     format!("a new subnet costs {cost} τ in block {block}")
 }
 

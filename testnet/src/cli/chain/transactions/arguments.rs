@@ -99,7 +99,8 @@ pub(super) fn divide(parts: &[Fraction], whole: u16) -> Option<Vec<u16>> {
     let mut left = whole.saturating_sub(shares.iter().fold(0, |sum, share| sum.saturating_add(*share)));
     for (share, _) in shares.iter_mut().zip(parts).filter(|(_, part)| part.0 > 0) {
         let more = left.min(1);
-        (*share, left) = (share.saturating_add(more), left.saturating_sub(more));
+        *share = share.saturating_add(more);
+        left = left.saturating_sub(more);
     }
     Some(shares)
 }

@@ -66,7 +66,8 @@ struct Add {
 }
 
 async fn add(session: &Session, Add { on, amount, limit }: Add, signer: AccountId) -> Plan {
-    let (netuid, hotkey) = (on.subnet.netuid(), on.hotkey.or(signer, &session.names)?);
+    let netuid = on.subnet.netuid();
+    let hotkey = on.hotkey.or(signer, &session.names)?;
     let price =
         move |state: &dyn StateRead, _| subnets::state_of(state, netuid).unwrap_or_default().pool.price();
     let limit = match limit {
@@ -110,10 +111,13 @@ pub(super) async fn register_by_work(
     threads: Option<NonZeroUsize>,
     coldkey: AccountId,
 ) -> Plan {
-    let (netuid, hotkey) = (on.subnet.netuid(), on.hotkey.or(coldkey, &session.names)?);
+    let netuid = on.subnet.netuid();
+    let hotkey = on.hotkey.or(coldkey, &session.names)?;
     let difficulty = session.read(move |state, _| difficulty(state, netuid, &hotkey)).await??;
     let found = solve(session, Sealer::Current { netuid, hotkey, coldkey }, difficulty, threads).await?;
-    let (work_block, nonce, work) = (found.block_number, found.nonce, Hash(found.seal));
+    let work_block = found.block_number;
+    let nonce = found.nonce;
+    let work = Hash(found.seal);
     Ok(Call::PowRegister { netuid, work_block, nonce, work, hotkey }.into())
 }
 

@@ -299,7 +299,8 @@ async fn list(session: &Session, of: Account) -> Result<(), ApiError> {
         let table = if all.proxies.is_empty() { "no proxies\n".into() } else { table.to_string() };
         let announced = all.announcements.iter().map(|one| {
             let [delegate, real] = [one.delegate, one.real].map(|account| account.to_string());
-            let (delegate, real) = (session.names.of(&delegate), session.names.of(&real));
+            let delegate = session.names.of(&delegate);
+            let real = session.names.of(&real);
             format!(
                 "\n{delegate} announced a call for {real} in block {}:\n  {}\n",
                 one.height, one.call_hash

@@ -77,7 +77,8 @@ async fn read(client: &Client, netuid: u16) -> Result<Split, ApiError> {
     if netuid == 0 {
         return Err(CallError::EmissionWeightsNotSettableOnRoot.into());
     }
-    let (network, subnet) = (client.parameters(None).await?, client.parameters(Some(netuid)).await?);
+    let network = client.parameters(None).await?;
+    let subnet = client.parameters(Some(netuid)).await?;
     let value = |of: &Parameters, name: &str| {
         let text = &of.parameters.iter().find(|param| param.name == name)?.value;
         u64::try_from(Param::by_name(name)?.parse(text)?).ok()

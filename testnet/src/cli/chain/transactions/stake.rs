@@ -283,10 +283,12 @@ struct TransferStake {
 }
 
 fn transfer_stake(to: TransferStake, signer: AccountId, names: &Names) -> Result<Call, ApiError> {
-    let (destination_coldkey, hotkey) =
-        (names.account(&to.destination_coldkey)?, to.hotkey.or(signer, names)?);
-    let (origin_netuid, destination_netuid) = (to.route.origin_netuid, to.route.destination_netuid());
-    let (amount, min_received) = (to.route.amount, to.route.min_received());
+    let destination_coldkey = names.account(&to.destination_coldkey)?;
+    let hotkey = to.hotkey.or(signer, names)?;
+    let origin_netuid = to.route.origin_netuid;
+    let destination_netuid = to.route.destination_netuid();
+    let amount = to.route.amount;
+    let min_received = to.route.min_received();
     Ok(match to.destination_hotkey {
         None => Call::TransferStake {
             destination_coldkey,
@@ -340,7 +342,8 @@ struct MoveStakeLimit {
 fn move_stake_limit(to: MoveStakeLimit, signer: AccountId, names: &Names) -> Result<Call, ApiError> {
     let MoveStakeLimit { origin_netuid, destination_netuid, amount, allow_partial, .. } = to;
     let origin_hotkey = account_or(to.origin_hotkey.as_ref(), signer, names)?;
-    let (destination_hotkey, limit) = (names.account(&to.destination_hotkey)?, to.limit.units());
+    let destination_hotkey = names.account(&to.destination_hotkey)?;
+    let limit = to.limit.units();
     Ok(Call::MoveStakeLimit {
         origin_hotkey,
         destination_hotkey,
@@ -527,7 +530,8 @@ struct Children {
 }
 
 fn set_children(to: Children, signer: AccountId, names: &Names) -> Result<Call, ApiError> {
-    let (children, proportions) = (to.children.len(), to.proportions.len());
+    let children = to.children.len();
+    let proportions = to.proportions.len();
     if children != proportions {
         let sentence = format!("got {children} children but {proportions} proportions");
         return Err(ApiError::invalid(sentence, "Give one proportion for each child."));

@@ -230,7 +230,8 @@ impl Register {
     /// Builds the call. `price` is the current registration price, which serves as the limit if the user gave none. A
     /// limit is needed because other registrations can raise the price a hundredfold within the same block.
     pub(super) fn at(&self, signer: AccountId, price: Tao, names: &Names) -> Result<Call, ApiError> {
-        let (netuid, hotkey) = (self.on.subnet.netuid(), self.on.hotkey.or(signer, names)?);
+        let netuid = self.on.subnet.netuid();
+        let hotkey = self.on.hotkey.or(signer, names)?;
         Ok(match self.limit {
             // Registration on root has no price (registration.md section 6).
             None if netuid == ROOT => Call::RootRegister { hotkey },
@@ -272,7 +273,8 @@ impl RegisterPow {
         names: &Names,
     ) -> Result<Call, ApiError> {
         let Solution { block_number, nonce, seal } = *solution;
-        let (netuid, coldkey) = (self.subnet.netuid(), account_or(self.coldkey.as_ref(), signer, names)?);
+        let netuid = self.subnet.netuid();
+        let coldkey = account_or(self.coldkey.as_ref(), signer, names)?;
         Ok(Call::Register { netuid, block_number, nonce, work: Hash(seal), coldkey })
     }
 }

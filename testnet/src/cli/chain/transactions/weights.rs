@@ -145,8 +145,10 @@ impl Weights {
     }
 
     pub(super) fn into_call(self) -> Result<Call, ApiError> {
-        let (netuid, uids, values, version_key) =
-            (self.subnet.netuid(), self.uids()?, self.values()?, self.version_key);
+        let netuid = self.subnet.netuid();
+        let uids = self.uids()?;
+        let values = self.values()?;
+        let version_key = self.version_key;
         Ok(match self.mechanism {
             None => Call::SetWeights { netuid, uids, values, version_key },
             Some(mechanism) => Call::SetMechanismWeights { netuid, mechanism, uids, values, version_key },
@@ -162,7 +164,8 @@ impl Weights {
 
     /// Scales the scores so that the highest becomes 65,535.
     fn values(&self) -> Result<Vec<u16>, ApiError> {
-        let (uids, weights) = (self.uids.len(), self.weights.len());
+        let uids = self.uids.len();
+        let weights = self.weights.len();
         if uids != weights {
             let sentence = format!("got {uids} UIDs but {weights} weights");
             return Err(ApiError::invalid(sentence, "Give one weight for each UID."));
@@ -195,12 +198,15 @@ pub(super) struct Secret {
 
 impl Secret {
     pub(super) fn new(weights: &Weights, signer: AccountId, salt: Vec<u16>) -> Result<Secret, ApiError> {
-        let (netuid, mechanism) = (weights.subnet.netuid(), weights.mechanism.unwrap_or_default());
+        let netuid = weights.subnet.netuid();
+        let mechanism = weights.mechanism.unwrap_or_default();
         let storage_index = storage_index(mechanism, netuid).ok_or_else(|| {
             let hint = "List the mechanisms with `taonet subnets mechanisms show NETUID`.";
             ApiError::invalid(format!("subnet {netuid} cannot have a mechanism {mechanism}"), hint)
         })?;
-        let (uids, values, version_key) = (weights.uids()?, weights.values()?, weights.version_key);
+        let uids = weights.uids()?;
+        let values = weights.values()?;
+        let version_key = weights.version_key;
         let commitment = Commitment {
             hotkey: &signer.0,
             storage_index,
@@ -209,7 +215,8 @@ impl Secret {
             salt: &salt,
             version_key,
         };
-        let (hash, hotkey) = (Hash(commitment.hash()), signer.to_string());
+        let hash = Hash(commitment.hash());
+        let hotkey = signer.to_string();
         Ok(Secret { hash, hotkey, netuid, mechanism, uids, values, salt, version_key })
     }
 
@@ -230,8 +237,8 @@ impl Secret {
 
     /// Checks whether the chain would accept these weights now. If not, returns the chain's error.
     async fn refusal(&self, session: &Session, signer: AccountId) -> Result<Option<ApiError>, ApiError> {
-        let (mechanism, reveal) =
-            (Mechanism { netuid: self.netuid, number: self.mechanism }, self.clone().into_reveal());
+        let mechanism = Mechanism { netuid: self.netuid, number: self.mechanism };
+        let reveal = self.clone().into_reveal();
         let checked =
             session.read(move |state, height| check_revealed(state, height + 1, &signer, mechanism, &reveal));
         let Err(error) = checked.await? else { return Ok(None) };
@@ -326,7 +333,8 @@ impl RevealArgs {
 }
 
 async fn reveal(session: &Session, mut args: RevealArgs, signer: AccountId) -> Plan {
-    let (netuid, mechanism) = (args.subnet.netuid(), args.mechanism);
+    let netuid = args.subnet.netuid();
+    let mechanism = args.mechanism;
     find_uids(session, netuid, &mut args.uids).await?;
     if let Some(secret) = args.secret(signer) {
         return Ok(secret?.into_call().into());
@@ -403,12 +411,13 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
             ApiError::new(Code::TooEarly, "RevealTooEarly", sentence, hint)
         }
         None if !commits.timelocked.is_empty() => {
-            let (sentence, hint) =
-                ("the hotkey's open commits are time-locked", "Nothing to do: the chain reveals them.");
+            let sentence = "the hotkey's open commits are time-locked";
+            let hint = "Nothing to do: the chain reveals them.";
             ApiError::new(Code::NotFound, "NoWeightsCommitFound", sentence, hint)
         }
         None if !commits.by_hash.is_empty() => {
-            let (last, now) = (commits.by_hash.iter().map(reveal_epoch).max().unwrap_or(0), commits.epoch);
+            let last = commits.by_hash.iter().map(reveal_epoch).max().unwrap_or(0);
+            let now = commits.epoch;
             let sentence =
                 format!("the last commit could be revealed only in epoch {last}; the current epoch is {now}");
             let remedy = "Commit again, or use `taonet weights set`, which needs no reveal.".into();
@@ -440,8 +449,9 @@ impl Timelocked {
         round: u64,
         entropy: &[u8; 32],
     ) -> Result<Call, ApiError> {
-        let (uids, values, round) =
-            (self.weights.uids()?, self.weights.values()?, self.round.unwrap_or(round));
+        let uids = self.weights.uids()?;
+        let values = self.weights.values()?;
+        let round = self.round.unwrap_or(round);
         let Weights { subnet, mechanism, version_key, .. } = self.weights;
         let payload = WeightsPayload { hotkey: Some(signer.0), uids, values, version_key }.encode();
         Ok(Call::CommitTimelockedWeights {
@@ -455,7 +465,8 @@ impl Timelocked {
 }
 
 async fn commit_timelocked(session: &Session, mut args: Timelocked, signer: AccountId) -> Plan {
-    let (client, netuid) = (&session.client, args.weights.subnet.netuid());
+    let client = &session.client;
+    let netuid = args.weights.subnet.netuid();
     args.weights.prepare_commit(session, signer).await?;
     let genesis = Hash::from_hex(&client.status().await?.genesis).unwrap_or_default();
     let subnet = client.subnet(netuid).await?;

@@ -90,7 +90,8 @@ impl Solver {
             stop: AtomicBool::new(false),
         });
         let start = |_| {
-            let (shared, sender) = (Arc::clone(&shared), sender.clone());
+            let shared = Arc::clone(&shared);
+            let sender = sender.clone();
             thread::spawn(move || search(&shared, &sender))
         };
         let threads = (0..threads.max(1)).map(start).collect();
@@ -149,7 +150,8 @@ pub(super) async fn solve(
     let mut head = last.height;
     let first_nonce = u64::from_le_bytes(*keys::entropy()?.first_chunk().unwrap_or(&[0; 8]));
     let mut solver = Solver::start(puzzle(last.height, &last.hash), first_nonce, threads);
-    let (started, mut screen) = (Instant::now(), session.output.screen());
+    let started = Instant::now();
+    let mut screen = session.output.screen();
     let mut tick = tokio::time::interval_at(tokio::time::Instant::now() + PROGRESS, PROGRESS);
     let solution = loop {
         tokio::select! {
@@ -167,7 +169,8 @@ pub(super) async fn solve(
             }
         }
     };
-    let (block, seconds) = (solution.block_number, started.elapsed().as_secs_f64());
+    let block = solution.block_number;
+    let seconds = started.elapsed().as_secs_f64();
     screen.line(format!("solved on block {block} after {} hashes in {seconds:.1} s", solver.tried()));
     Ok(solution)
 }
@@ -175,9 +178,10 @@ pub(super) async fn solve(
 /// Formats the hash rate and the expected time. The difficulty is the average number of hashes per solution.
 fn progress(tried: u64, elapsed: Duration, difficulty: u64, threads: usize, head: u64) -> String {
     let rate = tried as f64 / elapsed.as_secs_f64().max(1e-3);
-    let expected = match rate > 0.0 {
-        true => format!("expected time {:.0} s", difficulty as f64 / rate),
-        false => "starting".into(),
+    let expected = if rate > 0.0 {
+        format!("expected time {:.0} s", difficulty as f64 / rate)
+    } else {
+        "starting".into()
     };
     format!("block {head}: {:.2} million hashes a second on {threads} threads, {expected}", rate / 1e6)
 }

@@ -132,8 +132,9 @@ pub(super) fn is_only_of_tour(global: &Global, name: &str) -> bool {
 /// All names, as the table that explanations use.
 pub(crate) fn table(global: &Global, words: &[String]) -> explain::Names {
     let Lines { first, network, last, .. } = Lines::read(global, words);
-    let (text, mut taken, mut table) =
-        ([first, network, last].concat(), HashSet::new(), explain::Names::default());
+    let text = [first, network, last].concat();
+    let mut taken = HashSet::new();
+    let mut table = explain::Names::default();
     let all = Vec::from_iter(text.lines().filter_map(Named::parse).filter(|one| taken.insert(one.name)));
     all.iter().rev().for_each(|one| table.add(one.account(), one.name));
     table

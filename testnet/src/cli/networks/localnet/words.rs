@@ -24,7 +24,9 @@ pub(super) fn mark_ignored<Own: Args>(words: Vec<OsString>) -> Vec<OsString> {
         [Global::augment_args(Command::new("taonet")), Own::augment_args(Command::new("localnet"))];
     grammars.iter_mut().for_each(Command::build);
     let known = Vec::from_iter(grammars.iter().flat_map(Command::get_arguments));
-    let (mut options, mut others, mut rest) = (Vec::<&[OsString]>::new(), Vec::new(), &words[1..]);
+    let mut options = Vec::<&[OsString]>::new();
+    let mut others = Vec::new();
+    let mut rest = &words[1..];
     while let Some(word) = rest.first() {
         let length = known.iter().find_map(|option| length_of(option, &word.to_string_lossy()));
         let length = length.filter(|length| !lists_origins(&rest[..rest.len().min(*length)]));

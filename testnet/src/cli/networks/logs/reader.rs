@@ -53,7 +53,9 @@ pub(super) struct Reader {
 impl Reader {
     /// Opens a log at the beginning of its stream.
     pub(super) fn open(path: &Path) -> io::Result<Reader> {
-        let (file, last_bytes, line) = (File::open(path)?, Vec::new(), Vec::new());
+        let file = File::open(path)?;
+        let last_bytes = Vec::new();
+        let line = Vec::new();
         Ok(Reader { path: path.into(), file, start: 0, position: 0, last_bytes, line, waited: 0 })
     }
 
@@ -66,7 +68,10 @@ impl Reader {
 
     /// Goes to the last `count` lines. Returns how many lines the log has.
     pub(super) fn skip_to_last(&mut self, count: usize) -> io::Result<usize> {
-        let (end, mut starts, mut all, mut is_at_start) = (self.end()?, VecDeque::new(), 0, true);
+        let end = self.end()?;
+        let mut starts = VecDeque::new();
+        let mut all = 0;
+        let mut is_at_start = true;
         while self.position < end {
             let bytes = self.next_bytes(&mut Vec::new())?;
             if bytes.is_empty() {
@@ -154,7 +159,8 @@ impl Reader {
     }
 
     fn next_bytes_locked(&mut self, before: &mut Vec<Item>) -> io::Result<Vec<u8>> {
-        let (start, is_removed) = (log_file::start(&self.path), self.is_removed());
+        let start = log_file::start(&self.path);
+        let is_removed = self.is_removed();
         if !is_removed {
             self.start = self.start.max(start);
         }
@@ -260,7 +266,8 @@ mod tests {
 
     #[test]
     fn a_line_is_whole_however_it_is_written() {
-        let (log, long) = (Log::new(), "x".repeat(3 << 20));
+        let log = Log::new();
+        let long = "x".repeat(3 << 20);
         let mut reader = log.reader();
         log.write(b"one\r\n\nsplit \xcf");
         assert_eq!(read(&mut reader), ["one", ""]);

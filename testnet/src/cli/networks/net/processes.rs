@@ -69,7 +69,9 @@ impl Action {
         {
             screen.line(warning);
         }
-        let (mut done, mut failed, mut starting) = (Vec::new(), None, Vec::new());
+        let mut done = Vec::new();
+        let mut failed = None;
+        let mut starting = Vec::new();
         let is_lost = |index: &usize| {
             self == Action::Restart && record.nodes.get(*index).is_some_and(NodeRecord::has_lost_database)
         };

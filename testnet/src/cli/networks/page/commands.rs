@@ -96,7 +96,8 @@ pub(super) fn for_network<'c>(command: &'c mut Command, record: &Record) -> &'c 
 /// Runs a command line such as `dev mine 1`, which omits the leading `taonet`.
 pub(super) fn run(live: &Live, line: &str) -> Result<Printed, ApiError> {
     check(line, live.is_dev())?;
-    let (record, failed) = (live.record(), |error| system("the command did not finish", &error));
+    let record = live.record();
+    let failed = |error| system("the command did not finish", &error);
     let mut command = taonet(&record).map_err(failed)?;
     for_network(&mut command, &record).args(line.split(' '));
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());

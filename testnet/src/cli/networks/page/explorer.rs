@@ -54,7 +54,9 @@ pub(super) fn view(live: &Live, path: &str) -> Result<View, ApiError> {
     if path.len() > MAX_PATH {
         return Err(ApiError::invalid("the text is too long", &format!("Use at most {MAX_PATH} bytes.")));
     }
-    let (record, names, node) = (live.record(), Names::new(&[]), live.client()?);
+    let record = live.record();
+    let names = Names::new(&[]);
+    let node = live.client()?;
     names.use_network(&Global { network: Some(record.id.clone()), ..Global::default() });
     node.ask(async |client| {
         let explorer = Explorer { client, record, names, start: None };

@@ -72,7 +72,8 @@ impl View {
         let old = std::mem::replace(&mut self.seen, seen);
         let is_same = (old.netuid, old.network.branch) == (self.seen.netuid, self.seen.network.branch);
         if is_same && old.chosen.is_some() {
-            (self.seen.epochs, self.seen.chosen) = (old.epochs, old.chosen);
+            self.seen.epochs = old.epochs;
+            self.seen.chosen = old.chosen;
         } else {
             self.step = None;
         }
@@ -102,16 +103,19 @@ impl View {
             Some(_) => "Neurons",
         };
         self.tab = TABS.iter().position(|tab| tab.0 == name).unwrap_or_default();
-        (self.step, self.cursor) = (Some((step, None)), (0, 0));
+        self.step = Some((step, None));
+        self.cursor = (0, 0);
         self.move_epoch(0);
     }
 
     pub(super) fn follow(&mut self) {
-        (self.step, self.seen.chosen) = (None, None);
+        self.step = None;
+        self.seen.chosen = None;
     }
 
     fn story_lines(&self) -> Option<Vec<Line>> {
-        let (Story { steps, answers, .. }, (step, answer)) = (self.story()?, self.step?);
+        let Story { steps, answers, .. } = self.story()?;
+        let (step, answer) = self.step?;
         let (_, title, mut texts) = steps.get(step)?.clone();
         let mut keys = "Enter next  ← back  Esc close";
         if step + 1 == steps.len() {
@@ -172,13 +176,17 @@ impl View {
             _ => KEYS,
         }));
         let footer = self.story_lines().unwrap_or(footer);
-        let tab = |(index, (name, _)): (usize, &Tab)| match index == self.tab {
-            true => format!("[{}:{name}] ", index + 1),
-            false => format!("{}:{name} ", index + 1),
+        let tab = |(index, (name, _)): (usize, &Tab)| {
+            if index == self.tab {
+                format!("[{}:{name}] ", index + 1)
+            } else {
+                format!("{}:{name} ", index + 1)
+            }
         };
         let mut lines = header(&self.seen);
         lines.push(plain(format!("─ {:─<width$}", TABS.iter().enumerate().map(tab).collect::<String>())));
-        let (room, body) = (height.saturating_sub(lines.len() + footer.len()), self.body());
+        let room = height.saturating_sub(lines.len() + footer.len());
+        let body = self.body();
         let chosen = (0..body.len()).filter(|at| body[*at].command.is_some()).take(self.cursor.1 + 1).last();
         let cell = chosen.and_then(|at| body[at].cell);
         let left = cell.map_or(self.cursor.0, |cell| cell.saturating_sub((width / COLUMN).saturating_sub(2)));
@@ -190,7 +198,8 @@ impl View {
         let visible = body.into_iter().enumerate().filter(|(at, _)| *at < fixed || *at >= first + fixed);
         lines.extend(visible.map(|(at, line)| {
             let sign = (Some(at) == chosen).then(|| cell.map_or(0, |cell| (cell - left + 1) * COLUMN));
-            let (start, rest) = (line.text.chars().take(fixed * COLUMN), line.text.chars());
+            let start = line.text.chars().take(fixed * COLUMN);
+            let rest = line.text.chars();
             let letters = [' '].into_iter().chain(start).chain(rest.skip((fixed + column) * COLUMN));
             let text =
                 letters.enumerate().map(|(at, letter)| if Some(at) == sign { '›' } else { letter }).collect();
@@ -217,7 +226,8 @@ impl View {
 }
 
 fn colored(text: &str) -> String {
-    let (mut codes, mut current) = (String::new(), color::Reset.fg_str());
+    let mut codes = String::new();
+    let mut current = color::Reset.fg_str();
     for letter in text.chars() {
         let color = match letter {
             '●' | '✔' => color::Green.fg_str(),
@@ -297,12 +307,11 @@ impl Overview {
     pub(super) fn explain_command(&self, topic: &str, neurons: &[&NeuronRecord]) -> Option<String> {
         let ran = self.past().last()?.block;
         let is_last = self.subnet().is_some_and(|subnet| subnet.last_epoch == ran);
-        let word = |neuron: &&NeuronRecord| match is_last {
-            true => format!(" {}", self.key_of(neuron)),
-            false => format!(" {}", neuron.uid),
+        let word = |neuron: &&NeuronRecord| {
+            if is_last { format!(" {}", self.key_of(neuron)) } else { format!(" {}", neuron.uid) }
         };
-        let (neurons, block) =
-            (String::from_iter(neurons.iter().map(word)), if is_last { self.network.height } else { ran });
+        let neurons = String::from_iter(neurons.iter().map(word));
+        let block = if is_last { self.network.height } else { ran };
         Some(format!("explain {topic}{neurons} --netuid {} --block {block}", self.netuid))
     }
 
@@ -373,7 +382,8 @@ fn light(is_on: bool) -> char {
 fn header(seen: &Overview) -> Vec<Line> {
     let Network { id, height, nodes, links, production, slot_ms, problem, problems, .. } = &seen.network;
     let lights: String = nodes.iter().map(|node| light(node.state == "running")).collect();
-    let (open, all) = (links.iter().filter(|link| link.state == "open").count(), links.len());
+    let open = links.iter().filter(|link| link.state == "open").count();
+    let all = links.len();
     let block = grouped(*height);
     let mut lines =
         vec![heading(format!("taonet {id}   block {block}   nodes {lights}   links {open}/{all}"))];
@@ -390,7 +400,8 @@ fn header(seen: &Overview) -> Vec<Line> {
             seen.past().last().map_or("no epoch".to_owned(), |epoch| format!("epoch {}", epoch.index));
         lines.push(plain(format!("subnet {netuid} {}   {epoch}, {next}", shorten(name, 20, false))));
         let prices = || seen.prices.iter().map(|(_, price)| *price);
-        let (low, high) = (prices().fold(*price, f64::min), prices().fold(*price, f64::max));
+        let low = prices().fold(*price, f64::min);
+        let high = prices().fold(*price, f64::max);
         let past: String =
             prices().map(|price| level((price - low) / (high - low).max(high / 100.0))).collect();
         lines.push(plain(format!("price  {price:.4} τ  {past}")));
@@ -410,7 +421,8 @@ fn neurons(seen: &Overview) -> Vec<Line> {
     let mut miners = seen.miners();
     miners.sort_by(|a, b| b.mined.total_cmp(&a.mined));
     let mut lines = vec![heading(format!("MINER       METHOD       EARNED(α)  {:20}  BY EPOCH", ""))];
-    let (earned, trusted) = (seen.history(|one| one.mined), seen.history(|one| one.validator_trust));
+    let earned = seen.history(|one| one.mined);
+    let trusted = seen.history(|one| one.validator_trust);
     for miner in &miners {
         let method = seen.network.participants.get(&miner.name).and_then(|one| one.method.as_deref());
         let method = cell(if miner.withheld { "(withheld)" } else { method.unwrap_or_default() });
@@ -419,7 +431,8 @@ fn neurons(seen: &Overview) -> Vec<Line> {
     }
     lines.extend([plain(""), heading("VALIDATOR   VOTE            VTRUST")]);
     for validator in seen.validators() {
-        let (vote, trust) = (cell(&format!("{:.1} %", validator.vote * 100.0)), validator.validator_trust);
+        let vote = cell(&format!("{:.1} %", validator.vote * 100.0));
+        let trust = validator.validator_trust;
         lines.push(
             seen.row(validator, &format!("{vote}{trust:10.4}  {}  {}", bar(trust), trusted(validator))),
         );
@@ -431,9 +444,10 @@ fn neurons(seen: &Overview) -> Vec<Line> {
 }
 
 fn matrix(seen: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
-    let (topic, legend) = match of_bonds {
-        true => ("bond", "Each validator's share of all bonds to a miner."),
-        false => ("weight", "How validators rate miners. 0.50>0.20 means 0.50 was clipped to 0.20."),
+    let (topic, legend) = if of_bonds {
+        ("bond", "Each validator's share of all bonds to a miner.")
+    } else {
+        ("weight", "How validators rate miners. 0.50>0.20 means 0.50 was clipped to 0.20.")
     };
     let cells = seen.past().last().into_iter().flat_map(|epoch| &epoch.cells);
     let cells: BTreeMap<_, _> = cells
@@ -441,14 +455,16 @@ fn matrix(seen: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
             ((from, to), if of_bonds { (bond, bond) } else { (weight, clipped) })
         })
         .collect();
-    let (miners, high) = (seen.miners(), cells.values().map(|cell| cell.0).fold(0.0, f32::max));
+    let miners = seen.miners();
+    let high = cells.values().map(|cell| cell.0).fold(0.0, f32::max);
     let mut lines =
         vec![heading(cell("") + &miners.iter().map(|miner| cell(&miner.name)).collect::<String>())];
     for validator in seen.validators() {
         let entry = |miner: &&NeuronRecord| {
             let (value, kept) = cells.get(&(validator.uid, miner.uid)).copied().unwrap_or_default();
             let shade = ['·', '░', '▒', '▓', '█'][((value / high * 4.0).ceil() as usize).min(4)];
-            let (value, kept) = (format!("{value:.2}"), format!("{kept:.2}"));
+            let value = format!("{value:.2}");
+            let kept = format!("{kept:.2}");
             cell(&if value == kept { format!("{shade} {value}") } else { format!("{shade} {value}>{kept}") })
         };
         let column = column.min(miners.len().saturating_sub(1));
@@ -540,7 +556,8 @@ pub(super) mod tests {
     pub(crate) fn view() -> View {
         let neuron =
             |uid| NeuronRecord { uid, name: format!("m{uid}"), mined: uid as f64, ..Default::default() };
-        let (neurons, cells) = ((0..256).map(neuron).collect(), vec![(0, 255, 1.0, 0.25, 0.5)]);
+        let neurons = (0..256).map(neuron).collect();
+        let cells = vec![(0, 255, 1.0, 0.25, 0.5)];
         let network = Network {
             subnets: vec![Subnet { netuid: 1, name: "\x1b]0;x\x07\u{9b}2J".into(), ..Subnet::default() }],
             nodes: vec![Node { name: "n0".into(), state: "running", height: 20 }],

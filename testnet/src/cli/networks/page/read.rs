@@ -217,7 +217,8 @@ impl Live {
         };
         let stopping = verdict.problems.iter().find(|problem| problem.stops_blocks());
         network.problem = stopping.map(|problem| problem.sentence.clone());
-        (network.well, network.problems) = (verdict.is_well(), verdict.problems);
+        network.well = verdict.is_well();
+        network.problems = verdict.problems;
         let heights = reached.iter().map(|one| Some(one.as_ref()?.status.height));
         if let Err(error) = highest(&record, heights).and_then(|client| read_chain(&client, &mut network)) {
             network.problem = Some(error.sentence);
@@ -244,7 +245,8 @@ impl Live {
             let remedy = format!("Ask for 1 to {MAX_BLOCKS} blocks.");
             return Err(ApiError::invalid(format!("cannot read the blocks {from} to {to}"), &remedy));
         }
-        let (client, names) = (self.client()?, LazyCell::new(|| self.names()));
+        let client = self.client()?;
+        let names = LazyCell::new(|| self.names());
         let mut all = Blocks::default();
         for height in from.max(1)..=to {
             let raw = match client.raw_block(height) {
@@ -291,8 +293,8 @@ impl Live {
 
     /// The neurons that have a permit, or all neurons while none has one.
     pub(super) fn validators(&self, netuid: u16) -> Result<Vec<Validator>, ApiError> {
-        let (mut neurons, names) =
-            (self.client()?.ask(|client| client.metagraph(netuid))?.neurons, self.names());
+        let mut neurons = self.client()?.ask(|client| client.metagraph(netuid))?.neurons;
+        let names = self.names();
         if neurons.iter().any(validates) {
             neurons.retain(validates);
         }
@@ -354,7 +356,8 @@ fn block_marks(
 async fn look(record: &Record) -> (Verdict, Vec<&'static str>, Vec<Option<Reached>>) {
     let links = record.ask_all(|client| async move { client.links().await });
     let (mut health, links) = tokio::join!(Health::of(record), links);
-    let (verdict, states) = (health.judge().await, health.states());
+    let verdict = health.judge().await;
+    let states = health.states();
     // Only the nodes of a development network can simulate link faults.
     let reached = |(status, faults): (Option<_>, Result<_, _>)| {
         Some(Reached { status: status?, faults: faults.unwrap_or_default() })
@@ -377,7 +380,8 @@ fn highest(record: &Record, heights: impl Iterator<Item = Option<u64>>) -> Resul
 /// has cut or muted it.
 fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usize) -> LinkRow {
     let ends = [(from, to), (to, from)].map(|(own, other)| {
-        let (own, peer) = (reached[own].as_ref()?, &nodes[other].authority);
+        let own = reached[own].as_ref()?;
+        let peer = &nodes[other].authority;
         Some((own.faults.link(&peer.parse().ok()?), own.status.connected.contains(peer)))
     });
     let has = |status| ends.iter().flatten().any(|(faults, _)| faults.status == status);
@@ -394,7 +398,8 @@ fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usiz
 fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiError> {
     if network.dev {
         let control = client.ask(Client::control)?;
-        (network.branch, network.production) = (control.branch, mode_name(control.production()));
+        network.branch = control.branch;
+        network.production = mode_name(control.production());
         network.checkpoints = client.ask(Client::checkpoints)?.into_iter().map(|one| one.name).collect();
     }
     let all = client.ask(Client::subnets)?;
@@ -425,7 +430,8 @@ fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiE
     let governance = client.ask(Client::governance)?;
     network.holders_govern = governance.holders_govern;
     network.proposals = governance.proposals.into_iter().map(proposal).collect();
-    (network.height, network.subnets) = (all.height, all.subnets.into_iter().filter_map(subnet).collect());
+    network.height = all.height;
+    network.subnets = all.subnets.into_iter().filter_map(subnet).collect();
     Ok(())
 }
 

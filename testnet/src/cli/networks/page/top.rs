@@ -90,7 +90,8 @@ impl Top {
 fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
     let before = std::mem::replace(&mut seen.network, live.network());
     let Some(subnet) = seen.subnet().or(seen.network.subnets.first()).cloned() else { return Ok(()) };
-    let (netuid, height) = (subnet.netuid, seen.network.height);
+    let netuid = subnet.netuid;
+    let height = seen.network.height;
     let is_far = height.abs_diff(before.height) > MAX_BLOCKS;
     if is_far || netuid != seen.netuid || before.branch != seen.network.branch {
         *seen = Overview { netuid, network: seen.network.clone(), ..Overview::default() };
@@ -106,7 +107,8 @@ fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
         append(&mut seen.prices, new.prices, KEPT_PRICES);
         append(&mut seen.marks, new.marks, KEPT_MARKS);
     }
-    let (mut block, mut new) = (subnet.last_epoch, Vec::new());
+    let mut block = subnet.last_epoch;
+    let mut new = Vec::new();
     while block > seen.epochs.last().map_or(0, |epoch| epoch.block) && new.len() < KEPT_EPOCHS {
         match live.epoch(netuid, block) {
             Err(error) if error.code == Code::NotFound => break,
@@ -139,9 +141,12 @@ fn keep_polling(live: &Live, mut seen: Overview, chosen: &Receiver<u16>, message
 }
 
 fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
-    let ((sender, messages), (choose, chosen)) = (sync_channel(16), channel());
+    let (sender, messages) = sync_channel(16);
+    let (choose, chosen) = channel();
     let mut terminal = HideCursor::from(io::stdout().into_raw_mode()?.into_alternate_screen()?);
-    let (keys, signals, polls) = (sender.clone(), sender.clone(), sender.clone());
+    let keys = sender.clone();
+    let signals = sender.clone();
+    let polls = sender.clone();
     thread::spawn(move || {
         let pressed = io::stdin().keys().map_while(Result::ok).map(Update::Key);
         pressed.chain([Update::End]).all(|message| keys.send(message).is_ok())
@@ -149,7 +154,8 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
     thread::spawn(move || {
         block_on(async { Ok(Signals::listen()?.next().await) }).map(|_| signals.send(Update::End))
     });
-    let (polled, seen) = (Arc::clone(live), view.seen.clone());
+    let polled = Arc::clone(live);
+    let seen = view.seen.clone();
     thread::spawn(move || keep_polling(&polled, seen, &chosen, &polls));
     let has_colors = taonet_node::telemetry::wants_color();
     let mut running = Vec::new();
@@ -171,7 +177,8 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
                     }
                     view.show_result(&command, "…");
                     running.push(command.clone());
-                    let (live, sender) = (Arc::clone(live), sender.clone());
+                    let live = Arc::clone(live);
+                    let sender = sender.clone();
                     thread::spawn(move || {
                         let text = commands::run(&live, &command)
                             .map_or_else(|error| error.sentence, |done| done.text);
@@ -182,7 +189,8 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
             },
         }
         let (width, height) = termion::terminal_size().ok().filter(|size| size.0 > 0).unwrap_or((80, 24));
-        (view.width, view.height) = (width.into(), height.into());
+        view.width = width.into();
+        view.height = height.into();
         terminal.write_all(view.screen(has_colors).as_bytes())?;
         terminal.flush()?;
     }
@@ -225,7 +233,8 @@ fn press(view: &mut View, key: Key) -> Option<KeyAction> {
         (Key::Char('l'), _) => view.follow(),
         (Key::Char('\t'), _) => (view.tab, view.cursor) = ((view.tab + 1) % TABS.len(), (0, 0)),
         (Key::Char(digit @ '1'..='8'), _) => {
-            (view.tab, view.cursor) = (digit as usize - '1' as usize, (0, 0));
+            view.tab = digit as usize - '1' as usize;
+            view.cursor = (0, 0);
         }
         (Key::Char(letter @ ('[' | ']')), _) => {
             let subnets = &view.seen.network.subnets;
@@ -267,9 +276,11 @@ fn command(seen: &Overview, key: char) -> Option<String> {
         'h' => "net heal".to_owned(),
         's' => format!("dev set-param {netuid} kappa 60%"),
         't' | 'T' => {
-            let (verb, first) = (if key == 't' { "add" } else { "remove" }, *seen.validators().first()?);
+            let verb = if key == 't' { "add" } else { "remove" };
+            let first = *seen.validators().first()?;
             let hotkey = seen.key_of(first);
-            let (trader, order) = (&network.trader, format!("-H {hotkey} -u {netuid} --amount 100"));
+            let trader = &network.trader;
+            let order = format!("-H {hotkey} -u {netuid} --amount 100");
             match network.production {
                 "manual" => format!("dev impersonate {trader} -- {verb}-stake {order}"),
                 _ => format!("stake {verb} -k {trader} {order}"),

@@ -32,7 +32,8 @@ pub(super) fn show(global: &Global) -> Outcome {
             .number("HEIGHT", |(_, node)| node.height)
             .text("BLOCK", |(_, node)| node.hash.short())
             .number("PEERS", |(_, node)| node.connected.len());
-        let (addresses, genesis) = (global.rpc.join(" "), genesis.short());
+        let addresses = global.rpc.join(" ");
+        let genesis = genesis.short();
         format!(
             "network at {addresses}   genesis {genesis}…   blocks {mode}\n{table}{}",
             verdict::text(&verdict)
@@ -51,7 +52,8 @@ async fn look(global: &Global) -> Result<(Verdict, Seen), CliError> {
         global.rpc.iter().map(|address| ask(global.access.clone(), address.clone())),
     ))
     .await;
-    let (mut seen, mut errors) = (Seen::default(), Vec::new());
+    let mut seen = Seen::default();
+    let mut errors = Vec::new();
     for (address, answer) in global.rpc.iter().zip(answers) {
         match answer {
             Ok(part) => seen.add(part),

@@ -27,8 +27,10 @@ pub(super) async fn settled<View>(
     seen_in: impl Fn(&View) -> &Seen,
     output: Output,
 ) -> Result<(Verdict, View), CliError> {
-    let (began, mut screen) = (Instant::now(), output.screen());
-    let (mut unwell_since, mut awaited) = (began, None::<Vec<(AccountId, u64)>>);
+    let began = Instant::now();
+    let mut screen = output.screen();
+    let mut unwell_since = began;
+    let mut awaited = None::<Vec<(AccountId, u64)>>;
     loop {
         let (mut verdict, view) = look().await.inspect_err(|_| screen.end_status())?;
         let seen = seen_in(&view);

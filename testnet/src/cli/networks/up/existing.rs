@@ -146,7 +146,8 @@ impl Up {
 
     /// Rule 1. Returns whether the network is known to come from the file of `--setup`.
     fn check_resume(&self, record: &Record) -> Result<bool, CliError> {
-        let (id, is_running) = (&record.id, record.is_running());
+        let id = &record.id;
+        let is_running = record.is_running();
         let refuse = |why: String| {
             let hint =
                 format!("Leave the option out, choose another name, or start afresh: taonet down {id}");
@@ -164,7 +165,8 @@ impl Up {
         let is_typed =
             |option: &&str| self.has(option) && (*option != "blocks" || wanted.contains_key(*option));
         for option in FIXED.into_iter().chain(["blocks"]).filter(is_typed) {
-            let (value, old) = (wanted.get(option), stored.get(option));
+            let value = wanted.get(option);
+            let old = stored.get(option);
             let present = now.iter().find(|(name, _)| *name == option).map(|(_, value)| value);
             if value == old || present.is_some() && value == present {
                 continue;
@@ -242,7 +244,8 @@ impl Up {
 
     pub(super) async fn resume(&self, record: Record, screen: &mut Screen, output: Output) -> Outcome {
         let is_from_file = self.check_resume(&record)?;
-        let (mut options, was_running) = (self.programs()?, record.is_running());
+        let mut options = self.programs()?;
+        let was_running = record.is_running();
         options.setup = if self.bare { None } else { options.setup };
         self.share_again(&record)?;
         self.dir.get_or_init(|| record.dir.clone());
@@ -296,9 +299,11 @@ impl Up {
                 "Leave out --bare, or --setup and --run.",
             ));
         }
-        let (options, origin) = (self.programs()?, self.origin(Some(&file))?);
+        let options = self.programs()?;
+        let origin = self.origin(Some(&file))?;
         self.check_ports(1)?;
-        let (home, name) = (Home::find(), self.named(&origin));
+        let home = Home::find();
+        let name = self.named(&origin);
         let network =
             Running::restore(&home, file, name, &options, self.syncs(), self.opening(), screen).await?;
         self.remember(&network.record)?;

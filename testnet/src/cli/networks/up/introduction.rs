@@ -23,9 +23,10 @@ impl Up {
             Some(Production::Manual) => format!(" Blocks   manually: {program} dev mine 1\n"),
             _ => format!(" Blocks   every {} ms\n", record.slot_ms),
         });
-        let subnet = match record.neurons.is_empty() && self.fork.is_none() {
-            true => "subnets list".to_owned(),
-            false => format!("subnets show -u {}", start.netuid),
+        let subnet = if record.neurons.is_empty() && self.fork.is_none() {
+            "subnets list".to_owned()
+        } else {
+            format!("subnets show -u {}", start.netuid)
         };
         let seller = start.subnets.iter().find(|name| BuiltIn::named(name).is_some() && !self.bare);
         let commands = [

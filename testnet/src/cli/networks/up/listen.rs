@@ -62,7 +62,8 @@ impl Up {
             }
             _ => return Ok(()),
         };
-        let (id, remedy) = (&record.id, format!("Stop it first: taonet down --keep {}", record.id));
+        let id = &record.id;
+        let remedy = format!("Stop it first: taonet down --keep {}", record.id);
         Err(CliError::usage(format!("{id} is running, and {differs}"), &remedy))
     }
 }
@@ -94,7 +95,8 @@ pub(super) fn introduce(record: &Record, screen: &mut Screen) {
         return;
     };
     let host = host_for_others(*first.ip());
-    let (port, genesis) = (first.port(), record.genesis.get(..8).unwrap_or_default());
+    let port = first.port();
+    let genesis = record.genesis.get(..8).unwrap_or_default();
     screen.line(format!(" Shared   on the ports {lowest} to {} of {host}; genesis {genesis}", highest + 1));
     screen.line(format!("          RPC   http://{host}:{port}"));
     if let Some((_, port)) = substrate(record).and_then(|url| url.rsplit_once(':')) {

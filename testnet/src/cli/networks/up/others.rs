@@ -20,9 +20,10 @@ pub(super) fn introduce(started: &Record, screen: &mut Screen) -> Result<(), Cli
     let others = all.iter().filter(|other| other.id != started.id && other.is_running());
     let others = Vec::from_iter(others.map(|other| other.id.as_str()));
     let Some(first) = others.first() else { return Ok(()) };
-    let choice = match is_chosen {
-        true => "In this folder, commands use the new network, unless --network names another.".to_owned(),
-        false => format!("So add --network {} to your commands.", started.id),
+    let choice = if is_chosen {
+        "In this folder, commands use the new network, unless --network names another.".to_owned()
+    } else {
+        format!("So add --network {} to your commands.", started.id)
     };
     let note = format!(" Also running: {}. {choice}", others.join(", "));
     screen.line(wrapped(&note, NARROW + 1, 1).join("\n"));

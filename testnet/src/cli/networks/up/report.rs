@@ -25,7 +25,8 @@ const MAX_REASONS: usize = 8;
 pub(super) async fn print(report: &Report, record: &Record, output: Output) -> ExitCode {
     let mut reasons = Vec::new();
     if !report.problems.is_empty() {
-        let (record, height) = (record.clone(), report.nodes.first().map_or(0, |node| node.height));
+        let record = record.clone();
+        let height = report.nodes.first().map_or(0, |node| node.height);
         match spawn_blocking(move || why_unpaid(&record, height)).await {
             Ok(Ok(found)) => reasons = found,
             Ok(Err(error)) => output.note(format!("the last epoch cannot be explained: {}", error.error)),
@@ -53,7 +54,8 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
 fn why_unpaid(record: &Record, height: u64) -> Result<Vec<String>, CliError> {
     let (address, access) = record.nodes[0].api_access();
     let client = BlockingClient::connect(&address, &access)?;
-    let (mut names, mut reasons) = (Names::default(), Vec::new());
+    let mut names = Names::default();
+    let mut reasons = Vec::new();
     record.neurons.iter().for_each(|one| names.add(one.hotkey.parse().ok(), &one.name));
     for netuid in record.netuids() {
         let subnet = client.ask(async |client| client.at(height).subnet(netuid).await)?;

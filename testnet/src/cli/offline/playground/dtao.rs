@@ -58,7 +58,8 @@ pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
 fn genesis(inputs: &mut Inputs<'_>) -> Result<Genesis, ApiError> {
     let mut genesis = Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST);
     let usual = genesis.subnets.remove(0);
-    let (hotkey, coldkey) = (usual.neurons[0].hotkey, genesis.sudo);
+    let hotkey = usual.neurons[0].hotkey;
+    let coldkey = genesis.sudo;
     let tao = Tao::whole(inputs.number("pool", 10_000, 2_000..=50_000)?);
     for (netuid, (name, price)) in (TRADED..).zip([("a", 0.4), ("b", 0.3), ("c", 0.2)]) {
         let price: f64 = inputs.number(name, price, 0.05..=1.0)?;
@@ -97,7 +98,8 @@ fn run(genesis: &Genesis, buy: Tao, sell: Alpha) -> Result<Value, ApiError> {
                 Event::StakeRemoved { tao_out, .. } => (whole(tao_out.units()), paid * price),
                 _ => return None,
             };
-            let (slippage, pool) = (1.0 - got / at_old_price, point(pool(&state)));
+            let slippage = 1.0 - got / at_old_price;
+let pool = point(pool(&state));
             Some(json!({ "paid": paid, "got": got, "at_old_price": at_old_price, "slippage": slippage, "pool": pool }))
         }))
     };
@@ -125,8 +127,10 @@ fn emitted(subnet: u16, events: &[StepEvent]) -> Emitted {
                 emitted.alpha_out = whole(terms.alpha_out.to_u64());
             }
             StepEvent::Placed { netuid, tao_in, alpha_in, spent, bought, .. } if *netuid == subnet => {
-                (emitted.tao_in, emitted.alpha_in) = (whole(tao_in.units()), whole(alpha_in.units()));
-                (emitted.spent, emitted.bought) = (whole(spent.units()), whole(bought.units()));
+                emitted.tao_in = whole(tao_in.units());
+                emitted.alpha_in = whole(alpha_in.units());
+                emitted.spent = whole(spent.units());
+                emitted.bought = whole(bought.units());
             }
             _ => (),
         }

@@ -34,7 +34,8 @@ impl<'a> Inputs<'a> {
     where
         T: Copy + Display + FromStr + Into<Value> + PartialOrd,
     {
-        let (min, max) = (*range.start(), *range.end());
+        let min = *range.start();
+        let max = *range.end();
         let value = match self.unread.remove(name) {
             None => default,
             Some(text) => text.parse::<T>().ok().filter(|value| range.contains(value)).ok_or_else(|| {

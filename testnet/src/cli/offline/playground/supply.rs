@@ -30,7 +30,8 @@ pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
 
 /// The start and each halving after it, if `recycled` percent of each block's TAO are recycled.
 fn schedule(mut issued: Tao, recycled: u64) -> Vec<Value> {
-    let (mut rows, mut block) = (Vec::new(), 0_u64);
+    let mut rows = Vec::new();
+    let mut block = 0_u64;
     loop {
         let emission = block_emission(issued);
         rows.push(json!({
@@ -45,7 +46,8 @@ fn schedule(mut issued: Tao, recycled: u64) -> Vec<Value> {
         }
         let kept = Tao::new(emission.units() - emission.units() * recycled / 100);
         let after = |blocks: u64| issued.saturating_add(kept.saturating_mul(blocks));
-        let (mut too_few, mut enough) = (0, MAX_SUPPLY);
+        let mut too_few = 0;
+        let mut enough = MAX_SUPPLY;
         while too_few + 1 < enough {
             let middle = u64::midpoint(too_few, enough);
             if block_emission(after(middle)) == emission {
@@ -54,6 +56,7 @@ fn schedule(mut issued: Tao, recycled: u64) -> Vec<Value> {
                 enough = middle;
             }
         }
-        (issued, block) = (after(enough), block + enough);
+        issued = after(enough);
+        block = block + enough;
     }
 }

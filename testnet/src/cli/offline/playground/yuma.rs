@@ -115,7 +115,8 @@ impl Setup {
         };
         let mut ballots: [Ballot; 3] = Default::default();
         let run = |number: u64| {
-            let (block, mut weights) = (number * u64::from(subnet.params.tempo), self.weights);
+            let block = number * u64::from(subnet.params.tempo);
+            let mut weights = self.weights;
             if number <= self.late {
                 weights[BEN][GOOD] = 0;
             }

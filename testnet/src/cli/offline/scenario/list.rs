@@ -27,7 +27,8 @@ struct Entry {
 }
 
 pub(super) fn list(output: Output) -> ExitCode {
-    let (mut entries, mut group) = (Vec::new(), "");
+    let mut entries = Vec::new();
+    let mut group = "";
     for &(name, file) in library() {
         group = GROUPS.iter().find(|(_, first)| *first == name).map_or(group, |&(title, _)| title);
         let scenario = read(file).map(|checked| checked.scenario);

@@ -45,12 +45,14 @@ impl Reports {
 
     /// The running node to which a neuron has sent most. If it has sent nothing, the one that it will ask first.
     pub(super) fn most_used<'r>(&self, record: &'r Record, index: usize) -> Option<&'r str> {
-        let (neuron, count) = (&record.neurons[index], record.nodes.len());
+        let neuron = &record.neurons[index];
+        let count = record.nodes.len();
         let of_sdk = sdk_node(record).filter(|_| neuron.sdk == Some(true)).map(|(name, _)| name);
         let ranks = record.nodes.iter().enumerate().filter_map(|(place, node)| {
             let (_, link) =
                 self.links.iter().find(|(at, link)| *at == node.name && link.name == neuron.name)?;
-            let (seen, name) = (link.traffic?, node.name.as_str());
+            let seen = link.traffic?;
+            let name = node.name.as_str();
             let turn = (place + count - index % count) % count;
             Some((seen.calls, seen.requests, of_sdk == Some(name), count - turn, name))
         });
@@ -59,7 +61,8 @@ impl Reports {
 }
 
 fn add(one: NeuronTraffic, other: NeuronTraffic) -> NeuronTraffic {
-    let (hits, more) = (one.hits.unwrap_or_default(), other.hits.unwrap_or_default());
+    let hits = one.hits.unwrap_or_default();
+    let more = other.hits.unwrap_or_default();
     NeuronTraffic {
         connections: one.connections + other.connections,
         open_connections: one.open_connections + other.open_connections,

@@ -39,14 +39,16 @@ functions! { state, value, caller;
 
 /// The mass and the conviction of all locks for a hotkey. Locks for the owner's hotkey have sums of their own.
 fn sum(state: &Metered<'_>, netuid: u16, hotkey: &AccountId) -> Result<(Alpha, u128), CallError> {
-    let (mut mass, mut conviction, terms) = (Alpha::ZERO, 0u128, locks::terms(state, netuid, hotkey, false));
+    let mut mass = Alpha::ZERO;
+    let mut conviction = 0u128;
+    let terms = locks::terms(state, netuid, hotkey, false);
     for (owner, perpetual) in [(false, false), (false, true), (true, false), (true, true)] {
         let lock = locks::lock_sum(state, netuid, (!owner).then_some(hotkey), perpetual);
         let Some(lock) = lock.filter(|_| terms.owner || !owner) else { continue };
         state.pay(QUOTE_GAS)?;
         let lock = lock.rolled(state.environment.block.number, &LockTerms { owner, perpetual, ..terms });
-        (mass, conviction) =
-            (mass.saturating_add(lock.mass), conviction.saturating_add(lock.conviction.to_bits()));
+        mass = mass.saturating_add(lock.mass);
+        conviction = conviction.saturating_add(lock.conviction.to_bits());
     }
     Ok((mass, conviction))
 }

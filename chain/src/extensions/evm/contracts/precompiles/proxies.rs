@@ -87,7 +87,8 @@ fn proxy_call(caller: &mut Caller<'_, '_, '_>, encoded: &[u8]) -> Result<(), Cal
     let request = Request::decode(encoded, unknown).ok_or(CallError::UndecodableCall)?;
     let Request::Proxy(call, ..) = &request else { return Err(CallError::UndecodableCall) };
     caller.pay_for(caller.address, call)?;
-    let (backend, signer) = (&mut *caller.backend, caller.address.account());
+    let backend = &mut *caller.backend;
+    let signer = caller.address.account();
     let events = origins::dispatch(backend.state, &backend.environment.block, &signer, 0, &request)?;
     if let Some(crate::Event::ProxyExecuted { error: Some(error), .. }) = events.last() {
         return Err(*error);

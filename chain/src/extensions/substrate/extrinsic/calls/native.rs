@@ -237,7 +237,8 @@ fn setter(call: &Call) -> Option<Vec<u8>> {
 /// The call `Ethereum.transact`, whose argument is a `TransactionV3`.
 pub(crate) fn transact(nonce: u64, message: &Message, signature: &Signature) -> Vec<u8> {
     let u256 = |low: u128| [low, 0];
-    let (nonce, price) = (u256(nonce.into()), u256(message.max_fee));
+    let nonce = u256(nonce.into());
+    let price = u256(message.max_fee);
     let action = message.to.map_or(TransactionAction::Create, |to| TransactionAction::Call(H160(to.0)));
     let common = (price, u256(message.gas_limit.into()), action, u256(message.value), &message.input);
     let typed = (each(&message.access_list, |(address, keys)| (address.0, keys)), message.y_parity);

@@ -75,7 +75,8 @@ pub(super) fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, Error> {
 
 /// What these keys and values change, in their order.
 pub(crate) fn writes(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Vec<Write>, Error> {
-    let (mut all, drand) = (Vec::new(), xxhash_128("Drand"));
+    let mut all = Vec::new();
+    let drand = xxhash_128("Drand");
     for (key, value) in items.iter().filter(|(key, _)| !key.starts_with(&drand)) {
         let (start, rest) = key.split_at(key.len().min(32));
         let (name, content) = ITEMS.get(start).ok_or_else(|| Error::StorageKey(hex::encode(start)))?;

@@ -76,16 +76,20 @@ impl Pair<'_> {
             split.then(|| "the subnet's split of its alpha has changed (taonet subnets split)".to_owned());
         let root = (earlier.recycles_root != later.recycles_root
             && (later.recycles_root || later.epoch.pending.root > 0))
-            .then(|| match later.recycles_root {
-                true => "the moving prices sum to at most 1 now, so root's part is recycled".to_owned(),
-                false => "root's part is not recycled now, as it was in the epoch before".to_owned(),
+            .then(|| {
+                if later.recycles_root {
+                    "the moving prices sum to at most 1 now, so root's part is recycled".to_owned()
+                } else {
+                    "root's part is not recycled now, as it was in the epoch before".to_owned()
+                }
             });
         let known = Vec::from_iter(halving.into_iter().chain(split).chain(root));
         if !known.is_empty() {
             return known.join("; ");
         }
         let [old, new] = [earlier, later].map(|of| {
-            let (pending, blocks) = (of.epoch.pending, u64::try_from(of.blocks()).unwrap_or(1));
+            let pending = of.epoch.pending;
+            let blocks = u64::try_from(of.blocks()).unwrap_or(1);
             [pending.total(), pending.root].map(|alpha| amount(alpha / blocks))
         });
         format!(
@@ -130,7 +134,8 @@ impl Pair<'_> {
         };
         let (now, was) =
             self.both().filter(|pair| moved(pair) >= NOTABLE).max_by(|a, b| moved(a).total_cmp(&moved(b)))?;
-        let (name, [share, old_share]) = (&now.name, [now, was].map(|one| percent(one.stake_share)));
+        let name = &now.name;
+        let [share, old_share] = [now, was].map(|one| percent(one.stake_share));
         Some(match (was.permit, now.permit) {
             (false, true) => format!("{name} has got a permit"),
             (true, false) => format!("{name} has lost its permit"),
@@ -140,7 +145,8 @@ impl Pair<'_> {
     }
 
     fn parameters(&self) -> String {
-        let (Inputs { params: old, .. }, Inputs { params: new, .. }) = (self.earlier, self.later);
+        let Inputs { params: old, .. } = self.earlier;
+        let Inputs { params: new, .. } = self.later;
         let changed = old.iter().zip(new).filter(|(old, new)| old.1 != new.1);
         let changed = changed.map(|((param, old), (_, new))| {
             format!("{param} is {} instead of {}", param.display(*new), param.display(*old))

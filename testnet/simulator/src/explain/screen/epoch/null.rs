@@ -41,14 +41,12 @@ pub(super) fn steps(page: &mut Page, epoch: &Epoch) {
 /// Shows how a miner's incentive follows from the leader's weight.
 pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neuron) {
     let Some(leader) = leader(epoch) else { return };
-    let (name, incentive) = (&leader.name, share(neuron.incentive));
-    match leader.rates_anybody() {
-        true => step!(page, label, "incentive {incentive}: its share of the weights of the leader {name}"),
-        false => step!(
-            page,
-            label,
-            "incentive {incentive}: no weight of {name} counts, so all UIDs get equal parts"
-        ),
+    let name = &leader.name;
+    let incentive = share(neuron.incentive);
+    if leader.rates_anybody() {
+        step!(page, label, "incentive {incentive}: its share of the weights of the leader {name}")
+    } else {
+        step!(page, label, "incentive {incentive}: no weight of {name} counts, so all UIDs get equal parts")
     }
 }
 

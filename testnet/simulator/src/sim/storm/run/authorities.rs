@@ -67,7 +67,8 @@ fn replace(run: &mut Run) -> Result<(), Violation> {
     let next = world.highest() + 2;
     let removed = world.checks().agreement.authorities().proposer(&world.network().genesis, next, 0);
     let equal = random.chance(50);
-    let (mut byzantine, mut authorities) = (0, Vec::new());
+    let mut byzantine = 0;
+    let mut authorities = Vec::new();
     for node in 0..plan.nodes_without_twins() {
         let id = world.id(node);
         if removed != Some(id) && random.chance(85) {

@@ -44,7 +44,8 @@ impl Explorer<'_> {
             stakes.footer = stakes.footer + " What a hotkey earns belongs to its coldkey and to its stakers.";
         }
         if !account.stakes.is_empty() {
-            let (title, command) = ("What these stakes earn".to_owned(), format!("explain stake {id}"));
+            let title = "What these stakes earn".to_owned();
+            let command = format!("explain stake {id}");
             stakes.footer = stakes.footer + " What they earn:" + Why { title, command, answer: None };
         }
         let mut sections = vec![fields, stakes];
@@ -88,9 +89,10 @@ impl Explorer<'_> {
     }
 
     async fn call(&self, row: &Row) -> Result<Vec<Text>, ApiError> {
-        let (block, mut call) = match row.is_in_block() {
-            true => (to_block(row.block), to_transaction(&row.call, &row.transaction)),
-            false => (text(grouped(row.block)), text(&row.call)),
+        let (block, mut call) = if row.is_in_block() {
+            (to_block(row.block), to_transaction(&row.call, &row.transaction))
+        } else {
+            (text(grouped(row.block)), text(&row.call))
         };
         if !row.within.is_empty() {
             call = call + " in " + row.within.join(", ").as_str();

@@ -47,7 +47,8 @@ impl Explorer<'_> {
     pub(super) async fn blocks(&self) -> Result<View, ApiError> {
         let newest = self.client.status().await?.height;
         let last = self.start_of("Blocks").map_or(newest, |last| last.min(newest));
-        let (before, mut rows) = (last.saturating_sub(LISTED), Vec::new());
+        let before = last.saturating_sub(LISTED);
+        let mut rows = Vec::new();
         let from = |label, last: u64| link(label, format!("blocks?blocks={last}")) + " ";
         let mut older =
             if before > 0 { from("Older blocks", before) } else { text("The chain begins here.") };
@@ -57,7 +58,8 @@ impl Explorer<'_> {
                 break;
             };
             let events = block.events.iter().filter(|event| !screens::is_empty_claim(event)).count();
-            let (time, proposer) = (text(date(block.timestamp_ms)), self.to_account(&block.proposer));
+            let time = text(date(block.timestamp_ms));
+            let proposer = self.to_account(&block.proposer);
             rows.push(vec![to_block(height), time, proposer, text(block.transactions.len()), text(events)]);
         }
         let newer =
@@ -76,7 +78,8 @@ impl Explorer<'_> {
                 return Err(ApiError::invalid(sentence, "Use a height, or 64 hex digits."));
             }
         };
-        let (height, newest) = (block.height, self.client.status().await?.height);
+        let height = block.height;
+        let newest = self.client.status().await?.height;
         let signers = block.signers.iter().fold(Text::default(), |all, one| all + self.to_account(one) + " ");
         let fields = Section::fields([
             ("Time", Some(text(date(block.timestamp_ms)))),
@@ -87,7 +90,8 @@ impl Explorer<'_> {
             ("Signed by", Some(signers)),
             ("State root", Some(text(&block.state_root))),
         ]);
-        let (path, columns) = (format!("block/{height}"), &["Transaction", "Signer", "Call", "Result"]);
+        let path = format!("block/{height}");
+        let columns = &["Transaction", "Signer", "Call", "Result"];
         let transactions = self.table((&path, "Transactions"), columns, &block.transactions, |one| {
             let id = to_transaction(&shorten(&one.id, 13, true), &one.id);
             vec![id, self.to_account(&one.signer), text(&one.call), result_of(one, "")]
@@ -129,7 +133,8 @@ impl Explorer<'_> {
         if !is_about_it || !self.has_state(height).await? {
             return Ok(String::new());
         }
-        let (name, block) = (self.name(address), grouped(height));
+        let name = self.name(address);
+        let block = grouped(height);
         Ok(match self.client.at(height.saturating_sub(1)).account(&self.account_of(address)?).await {
             Ok(account) => format!("\nBefore block {block}, {name} had {} τ.", exact(account.balance)),
             Err(error) => format!("\nThe balance of that time is unknown: {}.", error.sentence),

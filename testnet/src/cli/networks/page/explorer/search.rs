@@ -54,7 +54,8 @@ impl Match {
 impl Explorer<'_> {
     /// The view of what the text names, or a list if it names several things.
     pub(super) async fn search(&self, wanted: &str) -> Result<View, ApiError> {
-        let (subnets, lowercase) = (self.client.subnets().await?.subnets, wanted.to_lowercase());
+        let subnets = self.client.subnets().await?.subnets;
+        let lowercase = wanted.to_lowercase();
         let (mut matches, mut missing) = self.exactly(wanted).await?;
         matches.extend(subnets.iter().filter(|one| one.name.to_lowercase() == lowercase).map(Match::subnet));
         let mut title = format!("Everything with the name {wanted}");
@@ -93,7 +94,8 @@ impl Explorer<'_> {
 
     /// The account, block or transaction that the whole text names, and the error for the case that there is none.
     async fn exactly(&self, wanted: &str) -> Result<(Vec<Match>, Option<ApiError>), ApiError> {
-        let (account, mut matches) = (self.account_of(wanted), Vec::new());
+        let account = self.account_of(wanted);
+        let mut matches = Vec::new();
         let mut missing = account.as_ref().err().cloned();
         matches.extend(account.ok().map(|one| Match::Account(format!("The account {wanted}"), one)));
         if let Ok(height) = count(wanted) {
@@ -114,7 +116,8 @@ impl Explorer<'_> {
 
     /// The user's keys and the network's accounts whose names fit, each once, in the order of the alphabet.
     fn accounts_named(&self, fits: impl Fn(&str) -> bool) -> Result<Vec<Match>, ApiError> {
-        let ((own, _), lines) = (keys::list()?, self.record.named_accounts());
+        let (own, _) = keys::list()?;
+        let lines = self.record.named_accounts();
         let own = own.iter().map(|key| (key.name.as_str(), key.account.parse().ok()));
         let neurons = self.record.neurons.iter().map(|one| (one.name.as_str(), one.hotkey.parse().ok()));
         let others = lines.lines().filter_map(Named::parse).map(|one| (one.name, one.account()));
@@ -126,7 +129,8 @@ impl Explorer<'_> {
 
     /// The newest blocks and their transactions whose hashes begin with these digits.
     async fn hashes_from(&self, digits: &str) -> Result<Vec<Match>, ApiError> {
-        let (newest, mut matches) = (self.client.status().await?.height, Vec::new());
+        let newest = self.client.status().await?.height;
+        let mut matches = Vec::new();
         for height in (newest.saturating_sub(SEARCHED_BLOCKS) + 1..=newest).rev() {
             let Some(raw) = found(self.client.raw_block(height).await)? else { break };
             if raw.committed.block.id().to_string().starts_with(digits) {

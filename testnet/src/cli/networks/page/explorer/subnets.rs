@@ -30,11 +30,12 @@ fn has_had_epoch(subnet: &proto::Subnet) -> bool {
 
 impl Explorer<'_> {
     pub(super) async fn subnets(&self) -> Result<View, ApiError> {
-        let (all, path) = (self.client.subnets().await?.subnets, "subnets".to_owned());
+        let all = self.client.subnets().await?.subnets;
+        let path = "subnets".to_owned();
         let columns = &["Subnet", "Name", "Owner", "Price", "New TAO in a block", "Neurons"];
         let table = self.table((&path, "Subnets"), columns, &all, |one| {
-            let (owner, price) =
-                (self.owner(one).unwrap_or_default(), one.pool.as_ref().map_or(0, |pool| pool.price));
+            let owner = self.owner(one).unwrap_or_default();
+            let price = one.pool.as_ref().map_or(0, |pool| pool.price);
             vec![to_subnet(one.netuid), text(&one.name), owner, tao(price), new_tao(one), text(one.neurons)]
         });
         let sections = vec![Section { title: "", ..table }];
@@ -61,7 +62,8 @@ impl Explorer<'_> {
         let pool = subnet.pool.as_ref().filter(|_| netuid != 0);
         let why = |title: &str, command| Why { title: title.to_owned(), command, answer: None };
         let price = why("Why the price moves", format!("explain price --netuid {netuid}"));
-        let (last, now) = (subnet.last_epoch_block, subnet.height);
+        let last = subnet.last_epoch_block;
+        let now = subnet.height;
         let epoch = why("How this epoch paid", format!("explain epoch --netuid {netuid} --block {now}"));
         let stopped = screens::why_no_emission(&subnet).join("; ");
         let fields = Section::fields([
@@ -99,7 +101,8 @@ impl Explorer<'_> {
             let remedy = format!("Use a UID below {}.", metagraph.neurons.len());
             return Err(ApiError::not_found(format!("subnet {netuid} has no UID {uid}"), &remedy));
         };
-        let (name, last) = (self.name(&one.hotkey), subnet.last_epoch_block);
+        let name = self.name(&one.hotkey);
+        let last = subnet.last_epoch_block;
         let command = format!("explain neuron {uid} --netuid {netuid} --block {}", subnet.height);
         let why = Why { title: format!("Why {name} earns this"), command, answer: None };
         let note =

@@ -96,17 +96,21 @@ impl Section {
 /// a link counts as one.
 pub(super) fn linked(sentence: &str, limit: usize, link_of: impl Fn(&str) -> Option<Text>) -> Text {
     let is_separator = |letter: char| !letter.is_ascii_alphanumeric();
-    let (mut all, mut left) = (Text::default(), limit);
+    let mut all = Text::default();
+    let mut left = limit;
     for part in sentence.split_inclusive(is_separator) {
         let word = part.trim_end_matches(is_separator);
         let mut rest = part;
         if let Some(link) = link_of(word).filter(|_| left > 0) {
-            (all, rest, left) = (all + link, &part[word.len()..], left - 1);
+            all = all + link;
+            rest = &part[word.len()..];
+            left = left - 1;
         }
         if let Some((end, _)) = rest.char_indices().nth(left) {
             return all + &rest[..end] + "…";
         }
-        (all, left) = (all + rest, left - rest.chars().count());
+        all = all + rest;
+        left = left - rest.chars().count();
     }
     all
 }
