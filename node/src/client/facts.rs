@@ -3,7 +3,7 @@
 use super::{Client, other_version};
 use crate::{
     ApiError,
-    operations::health::{FACTS_PATHS, Facts, Seen},
+    operations::health::{FACTS_PATHS, Facts, HealthSnapshot},
     proto::Control,
     rpc::MAX_ANSWER_BYTES,
 };
@@ -18,19 +18,19 @@ impl Client {
     /// The facts of the node, and with `of_peers` also those of its peers. A node of another version tells fewer facts,
     /// and none of its peers.
     #[doc(hidden)]
-    pub async fn facts(&self, of_peers: bool) -> Result<Seen, ApiError> {
-        if let Some(seen) = self.seen_at(FACTS_PATHS[usize::from(of_peers)]).await {
-            return Ok(seen);
+    pub async fn facts(&self, of_peers: bool) -> Result<HealthSnapshot, ApiError> {
+        if let Some(snapshot) = self.seen_at(FACTS_PATHS[usize::from(of_peers)]).await {
+            return Ok(snapshot);
         }
         // If the node is down or needs a token, this request has the error for it.
         let status = self.status().await?;
         let control = if status.dev { self.control().await? } else { Control::default() };
         let facts = Facts::of_status(status, &control);
         let facts = facts.ok_or_else(|| other_version("the node's status cannot be read"))?;
-        Ok(Seen { nodes: vec![facts], ..Seen::default() })
+        Ok(HealthSnapshot { nodes: vec![facts], ..HealthSnapshot::default() })
     }
 
-    async fn seen_at(&self, path: &str) -> Option<Seen> {
+    async fn seen_at(&self, path: &str) -> Option<HealthSnapshot> {
         let mut connection = self.connection.clone();
         let request = Request::get(path).body(RequestBody::empty()).ok()?;
         poll_fn(|context| Service::<Request<RequestBody>>::poll_ready(&mut connection, context))
@@ -38,6 +38,6 @@ impl Client {
             .ok()?;
         let answer = connection.call(request).await.ok().filter(|answer| answer.status().is_success())?;
         let bytes = to_bytes(Body::new(answer.into_body()), MAX_ANSWER_BYTES).await.ok()?;
-        borsh::from_slice::<Seen>(&bytes).ok().filter(|seen| !seen.nodes.is_empty())
+        borsh::from_slice::<HealthSnapshot>(&bytes).ok().filter(|snapshot| !snapshot.nodes.is_empty())
     }
 }

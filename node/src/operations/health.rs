@@ -1,5 +1,5 @@
 //! Decides whether a network is well. `taonet status`, `/health`, the metric `taonet_well`, the log, `taonet top` and
-//! the page all show the result of one function, [`Seen::verdict`].
+//! the page all show the result of one function, [`HealthSnapshot::verdict`].
 //!
 //! Each node tells its [`Facts`]. A node asks its peers for theirs (`monitor.rs`). The command line asks the nodes of
 //! its network itself, and adds what only their folders and processes tell ([`Recorded`]).
@@ -9,7 +9,7 @@ mod facts;
 mod lost_quorum;
 mod problem;
 mod progress;
-mod seen;
+mod snapshot;
 mod verdict;
 
 pub(crate) mod monitor;
@@ -22,12 +22,12 @@ pub use absences::describe_quorum;
 pub use facts::Facts;
 pub use lost_quorum::Copies;
 pub use problem::{Kind, NO_QUORUM, Problem, Verdict};
-pub use seen::{Member, Process, Recorded, Seen};
+pub use snapshot::{HealthSnapshot, Member, Process, Recorded};
 
 use crate::{Error, config::DATABASE_NAME, system::files};
 use std::{fs, io::ErrorKind, path::Path};
 
-/// The paths at which a node's API serves an encoded [`Seen`]: with its own facts, and with its peers' too.
+/// The paths at which a node's API serves an encoded [`HealthSnapshot`]: with its own facts, and with its peers' too.
 pub(crate) const FACTS_PATHS: [&str; 2] = ["/health/own-facts", "/health/all-facts"];
 
 /// The file in the folder of a node whose last run has ended because it cannot go on with its database.

@@ -12,7 +12,7 @@ mod reference;
 
 use super::{
     chain::commands::ChainCommand,
-    output::{CliError, Outcome, Output, wrap},
+    output::{CliError, CommandResult, Output, wrap},
 };
 use clap::{
     Args, Command,
@@ -301,7 +301,7 @@ pub(super) struct Completions {
 }
 
 impl Completions {
-    pub(super) fn run(self, mut line: Command, output: Output) -> Outcome {
+    pub(super) fn run(self, mut line: Command, output: Output) -> CommandResult {
         let mut script = Vec::new();
         clap_complete::generate(self.shell, &mut line, "taonet", &mut script);
         let script = String::from_utf8_lossy(&script).into_owned();

@@ -20,7 +20,7 @@ use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand,
 use input::{globals, names::Names, old_forms};
 use networks::{dev, down, drill, load, localnet, logs, machines, net, page, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
-use output::{Outcome, Output, stdout};
+use output::{CommandResult, Output, stdout};
 use std::{ffi::OsString, path::PathBuf, process::ExitCode, sync::atomic::Ordering};
 use taonet_node::{
     cli::{Global, NodeCommand},
@@ -181,7 +181,7 @@ pub fn run() -> ExitCode {
 }
 
 /// Runs a command that has been parsed.
-fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Names) -> Outcome {
+fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Names) -> CommandResult {
     let is_query = |(one, _): (&commands::ChainCommand, _)| matches!(one.action, commands::Action::Query(_));
     if commands::typed(commands, matches).is_some_and(is_query)
         || matches.subcommand_name() == Some("explain")
@@ -216,7 +216,7 @@ fn short_grammar(words: &[OsString], names: &Names) -> clap::Command {
     old_forms::add_to(commands::add_to(Taonet::command(), &commands, names))
 }
 
-fn run_network_command(matches: &ArgMatches, names: &Names) -> Outcome {
+fn run_network_command(matches: &ArgMatches, names: &Names) -> CommandResult {
     let command = Command::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
     let global = &globals::of_command(matches, names.global())?;
     let output = Output::from(global);

@@ -29,7 +29,7 @@ use super::{
         names::{self, Names},
         questions, spellings,
     },
-    output::{Outcome, system},
+    output::{CommandResult, system},
 };
 use crate::network::blocks::follow::Follower;
 use clap::{ArgMatches, Args, Command, CommandFactory, parser::ValueSource};
@@ -114,7 +114,7 @@ struct Pipe {
 }
 
 /// Answers requests until the input ends.
-pub(super) fn run(names: &Names) -> Outcome {
+pub(super) fn run(names: &Names) -> CommandResult {
     let node = node::Node::new(names);
     let follower = Follower::default();
     let mut pipe = Pipe { names: names.clone(), node, sim: None, follower, grammar: None };

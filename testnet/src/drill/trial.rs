@@ -16,11 +16,11 @@ use crate::{
             sales,
             time::TimeControl,
         },
-        calls::{MAX_CALLS, Outcome, Row as Sent, Wanted},
+        calls::{CallOutcome, MAX_CALLS, Row as Sent, Wanted},
         faults::neuron_links::{self, NeuronChange, Traffic},
         plan::Options,
         programs::failure::Diagnosis,
-        stored::record::{Home, NeuronRecord, Record},
+        stored::record::{Home, NetworkRecord, NeuronRecord},
         waits::{
             MAX_STRETCH, TIMEOUT_VARIABLE,
             on_chain::parameter,
@@ -115,7 +115,7 @@ struct Blocks {
 }
 
 impl Blocks {
-    async fn of(record: &Record) -> Result<Blocks, ApiError> {
+    async fn of(record: &NetworkRecord) -> Result<Blocks, ApiError> {
         // Repeated weights would look like the validator's own.
         let control = TimeControl { validators: Vec::new(), ..TimeControl::of(record).await? };
         control.switch_to(Production::Manual).await?;
@@ -123,7 +123,7 @@ impl Blocks {
     }
 
     /// Makes the next blocks, each of which takes at least `gap`. Returns the height.
-    async fn next(&mut self, record: &Record, gap: Duration) -> Result<u64, ApiError> {
+    async fn next(&mut self, record: &NetworkRecord, gap: Duration) -> Result<u64, ApiError> {
         let began = Instant::now();
         let most = if gap < POLL_INTERVAL { BATCH } else { 1 };
         sales::before_block(record).await?;
@@ -136,7 +136,7 @@ impl Blocks {
     /// Runs `work` while blocks come.
     async fn during<T>(
         &mut self,
-        record: &Record,
+        record: &NetworkRecord,
         work: impl Future<Output = Result<T, Diagnosis>>,
     ) -> Result<T, ApiError> {
         let blocks = async {
@@ -235,7 +235,7 @@ impl<'d> Trial<'d> {
         Ok(())
     }
 
-    pub(super) fn record(&self) -> &Record {
+    pub(super) fn record(&self) -> &NetworkRecord {
         &self.network.record
     }
 
@@ -401,8 +401,9 @@ impl<'d> Trial<'d> {
 
     /// The first weights after `height` that a block has taken, even if they are not revealed yet.
     pub(super) async fn first_sent(&self, height: u64) -> Result<Option<Sent>, ApiError> {
-        let is_taken =
-            |call: &Sent| [Outcome::Executed, Outcome::Committed, Outcome::Revealed].contains(&call.result);
+        let is_taken = |call: &Sent| {
+            [CallOutcome::Executed, CallOutcome::Committed, CallOutcome::Revealed].contains(&call.result)
+        };
         Ok(self.weight_calls(height).await?.into_iter().find(is_taken))
     }
 

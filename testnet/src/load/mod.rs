@@ -24,7 +24,7 @@ mod round;
 pub use mix::{Kind, Mix};
 pub use round::{Arrival, Length, Outcome, Plan, Round, Spread, cores, load};
 
-use crate::network::record::{NodeRecord, Record};
+use crate::network::record::{NetworkRecord, NodeRecord};
 use mix::sign;
 use requests::Submitter;
 use round::Work;
@@ -95,8 +95,8 @@ pub struct Target {
     pub pids: Vec<u32>,
 }
 
-impl From<&Record> for Target {
-    fn from(record: &Record) -> Target {
+impl From<&NetworkRecord> for Target {
+    fn from(record: &NetworkRecord) -> Target {
         Target {
             nodes: record.nodes.iter().map(NodeRecord::api_access).collect(),
             pids: record.nodes.iter().filter_map(|node| Some(node.process?.pid)).collect(),

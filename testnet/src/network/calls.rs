@@ -6,7 +6,7 @@
 //! 2. Every node drops a transaction by itself, or still has it. The transaction is listed once: in its block, or else
 //!    with the first cause for which it was dropped, or else as waiting.
 
-use super::{record::Record, stored::accounts::stored_name};
+use super::{record::NetworkRecord, stored::accounts::stored_name};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 use std::{collections::BTreeMap, fmt, path::Path};
@@ -17,7 +17,7 @@ use taonet_node::{
     refusals,
 };
 
-pub(crate) use taonet_node::proto::CallOutcome as Outcome;
+pub(crate) use taonet_node::proto::CallOutcome;
 
 /// The most calls that one request lists.
 pub(crate) const MAX_CALLS: usize = 1_000;
@@ -47,7 +47,7 @@ pub(crate) struct Row {
     pub(crate) arguments: Value,
     pub(crate) within: Vec<String>,
     #[serde(serialize_with = "as_word")]
-    pub(crate) result: Outcome,
+    pub(crate) result: CallOutcome,
     pub(crate) error: Option<ErrorDetail>,
     pub(crate) reveal_block: Option<u64>,
     pub(crate) counted_in: Option<u64>,
@@ -66,7 +66,7 @@ pub(crate) struct Wanted {
 pub(crate) fn name_signers(dir: &Path) {
     let network = dir.with_file_name("");
     refusals::name_signers(move |account| {
-        let neurons = Record::read(&network).ok()?.neurons;
+        let neurons = NetworkRecord::read(&network).ok()?.neurons;
         let address = account.to_string();
         let neuron = neurons.into_iter().find(|neuron| neuron.hotkey == address);
         neuron.map(|neuron| neuron.name).or_else(|| stored_name(&network, account))
@@ -75,7 +75,7 @@ pub(crate) fn name_signers(dir: &Path) {
 
 impl Wanted {
     /// Asks all nodes of a network (rule 1).
-    pub(crate) async fn in_network(&self, record: &Record) -> Result<Calls, ApiError> {
+    pub(crate) async fn in_network(&self, record: &NetworkRecord) -> Result<Calls, ApiError> {
         let wanted = self.clone();
         let outside_blocks = |client| async move { wanted.ask(&client, true).await.map(|all| (client, all)) };
         let answers = record.ask_all(outside_blocks).await;
@@ -129,15 +129,16 @@ impl Wanted {
         let rows =
             || lists.iter().enumerate().flat_map(|(list, rows)| rows.iter().map(move |row| (list, row)));
         let key = |row: &Row| (row.transaction.clone(), row.account.clone());
-        let rank = |list, row: &Row| (!row.is_in_block(), row.result == Outcome::Waiting, row.block, list);
+        let rank =
+            |list, row: &Row| (!row.is_in_block(), row.result == CallOutcome::Waiting, row.block, list);
         let mut best = BTreeMap::new();
-        for (list, row) in rows().filter(|(_, row)| row.result != Outcome::Refused) {
+        for (list, row) in rows().filter(|(_, row)| row.result != CallOutcome::Refused) {
             let known = best.entry(key(row)).or_insert_with(|| rank(list, row));
             *known = rank(list, row).min(*known);
         }
         let is_listed = |(list, row): &(usize, &Row)| match row.result {
             // A proxy's call is in the lists of its signer and of the account for which it is made.
-            Outcome::Refused => {
+            CallOutcome::Refused => {
                 let is_asked =
                     |address: &str| self.accounts.iter().position(|one| one.to_string() == address);
                 row.account == row.signer
@@ -179,20 +180,20 @@ impl Row {
     }
 
     pub(crate) fn is_in_block(&self) -> bool {
-        ![Outcome::Refused, Outcome::Dropped, Outcome::Waiting].contains(&self.result)
+        ![CallOutcome::Refused, CallOutcome::Dropped, CallOutcome::Waiting].contains(&self.result)
     }
 
     /// What became of it, in a few words.
     pub(crate) fn fate(&self) -> String {
         let revealed = self.reveal_block.unwrap_or_default();
         match self.result {
-            Outcome::Refused if self.count > 1 => {
+            CallOutcome::Refused if self.count > 1 => {
                 format!("refused {} times, up to block {}", self.count, self.last_block)
             }
-            Outcome::Revealed => format!("revealed in block {revealed}"),
-            Outcome::FailedAtReveal => format!("failed at its reveal in block {revealed}"),
-            Outcome::Committed => "committed, not yet revealed".into(),
-            Outcome::Unknown => "committed, and gone for an unknown reason".into(),
+            CallOutcome::Revealed => format!("revealed in block {revealed}"),
+            CallOutcome::FailedAtReveal => format!("failed at its reveal in block {revealed}"),
+            CallOutcome::Committed => "committed, not yet revealed".into(),
+            CallOutcome::Unknown => "committed, and gone for an unknown reason".into(),
             other => word(other),
         }
     }
@@ -225,8 +226,8 @@ impl fmt::Display for Row {
             write!(f, " on subnet {netuid}")?;
         }
         let verb = match self.result {
-            Outcome::Failed | Outcome::FailedAtReveal => "",
-            Outcome::Waiting | Outcome::Committed => " is",
+            CallOutcome::Failed | CallOutcome::FailedAtReveal => "",
+            CallOutcome::Waiting | CallOutcome::Committed => " is",
             _ => " was",
         };
         write!(f, "{verb} {}", self.fate())?;
@@ -236,10 +237,10 @@ impl fmt::Display for Row {
     }
 }
 
-fn word(outcome: Outcome) -> String {
+fn word(outcome: CallOutcome) -> String {
     outcome.as_str_name().trim_start_matches("CALL_OUTCOME_").to_lowercase()
 }
 
-fn as_word<S: Serializer>(outcome: &Outcome, serializer: S) -> Result<S::Ok, S::Error> {
+fn as_word<S: Serializer>(outcome: &CallOutcome, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_str(&word(*outcome))
 }

@@ -9,7 +9,7 @@
 
 pub(crate) mod asking;
 pub mod epochs;
-pub(crate) mod outlook;
+pub(crate) mod forecast;
 mod recorded;
 
 pub(crate) use recorded::closed_links;
@@ -21,7 +21,7 @@ use super::{
     node::NodeState,
     programs::crashes,
     stored::{
-        record::{NeuronRecord, NodeRecord, Record},
+        record::{NetworkRecord, NeuronRecord, NodeRecord},
         seats::Vacancy,
     },
 };
@@ -30,7 +30,7 @@ use std::{path::Path, time::Duration};
 use taonet_chain::{AccountId, Code};
 use taonet_node::{
     ApiError, Client,
-    health::{Facts, Problem, Seen, Verdict},
+    health::{Facts, HealthSnapshot, Problem, Verdict},
     proto::{Control, Production, Status},
 };
 use tokio::time::sleep;
@@ -41,11 +41,11 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// One look at all nodes of a network.
 pub(crate) struct Health {
-    pub(crate) record: Record,
-    pub(crate) seen: Seen,
+    pub(crate) record: NetworkRecord,
+    pub(crate) snapshot: HealthSnapshot,
     /// The status of each node of the record; `None` if it has not answered.
     pub(crate) statuses: Vec<Option<Status>>,
-    /// The connection to each of `seen.nodes`.
+    /// The connection to each of `snapshot.nodes`.
     pub(crate) clients: Vec<Client>,
     /// The mode that a killed command would have set.
     abandoned: Option<Production>,
@@ -56,62 +56,65 @@ pub(crate) struct Health {
 }
 
 async fn ask(client: Client) -> Result<(Client, Vec<Facts>, Status), ApiError> {
-    let (seen, status) = tokio::try_join!(client.facts(false), client.status())?;
-    Ok((client, seen.nodes, status))
+    let (snapshot, status) = tokio::try_join!(client.facts(false), client.status())?;
+    Ok((client, snapshot.nodes, status))
 }
 
 impl Quorum {
     /// Computes the quorum. `statuses` has one entry for each node in `record.nodes`, in the same order. The entry is
     /// `None` if the node did not answer.
-    pub fn of(record: &Record, statuses: &[Option<Status>]) -> Quorum {
+    pub fn of(record: &NetworkRecord, statuses: &[Option<Status>]) -> Quorum {
         let facts = |status: &Status| Facts::of_status(status.clone(), &Control::default());
-        let mut seen =
-            Seen { nodes: statuses.iter().flatten().filter_map(facts).collect(), ..Seen::default() };
-        seen.recorded = recorded::of(record, &seen, None);
-        Quorum::in_view(&seen)
+        let mut snapshot = HealthSnapshot {
+            nodes: statuses.iter().flatten().filter_map(facts).collect(),
+            ..HealthSnapshot::default()
+        };
+        snapshot.recorded = recorded::of(record, &snapshot, None);
+        Quorum::in_view(&snapshot)
     }
 
     /// The authorities in the group that speaks for the network, as the verdict counts them.
-    pub(crate) fn in_view(seen: &Seen) -> Quorum {
-        let Some(best) = seen.best() else {
-            return Quorum { all_authorities: seen.recorded.members.len(), ..Quorum::default() };
+    pub(crate) fn in_view(snapshot: &HealthSnapshot) -> Quorum {
+        let Some(best) = snapshot.best() else {
+            return Quorum { all_authorities: snapshot.recorded.members.len(), ..Quorum::default() };
         };
-        let group = seen.group_of(best);
+        let group = snapshot.group_of(best);
         Quorum::count(best.authorities.iter().map(|seat| (seat.power, group.contains(&seat.id))))
     }
 }
 
 impl Health {
-    pub(crate) async fn of(record: &Record) -> Health {
-        let mut seen = Seen::default();
+    pub(crate) async fn of(record: &NetworkRecord) -> Health {
+        let mut snapshot = HealthSnapshot::default();
         let mut clients = Vec::new();
         let mut statuses = Vec::new();
         for (node, answer) in record.nodes.iter().zip(record.ask_all(ask).await) {
             // Another network may have the port of a stopped node.
             let runs = NodeState::of(node.process) == NodeState::Running;
             if runs && answer.is_err() {
-                seen.silent.extend(node.authority.parse::<AccountId>());
+                snapshot.silent.extend(node.authority.parse::<AccountId>());
             }
             statuses.push(answer.ok().filter(|_| runs).map(|(client, facts, status)| {
                 clients.push(client);
-                seen.nodes.extend(facts);
+                snapshot.nodes.extend(facts);
                 status
             }));
         }
         let abandoned = Held::read(&record.dir).filter(Held::is_abandoned).map(|held| held.mode);
-        let checkpoint = recorded::checkpoint(&seen, &clients).await;
-        seen.recorded = recorded::of(record, &seen, checkpoint);
-        let missed_revert = seen.missed_revert().filter(|_| !seen.recorded.is_changing).map(|problem| {
-            let remedy = "That reunites the nodes, and keeps the newest branch.";
-            let sentence = format!("{}; {}", problem.sentence, problem.remedy);
-            ApiError::new(Code::Internal, problem.name, sentence, remedy)
-        });
+        let checkpoint = recorded::checkpoint(&snapshot, &clients).await;
+        snapshot.recorded = recorded::of(record, &snapshot, checkpoint);
+        let missed_revert =
+            snapshot.missed_revert().filter(|_| !snapshot.recorded.is_changing).map(|problem| {
+                let remedy = "That reunites the nodes, and keeps the newest branch.";
+                let sentence = format!("{}; {}", problem.sentence, problem.remedy);
+                ApiError::new(Code::Internal, problem.name, sentence, remedy)
+            });
         let suspended = recorded::suspended_command(record);
-        Health { record: record.clone(), seen, statuses, clients, abandoned, suspended, missed_revert }
+        Health { record: record.clone(), snapshot, statuses, clients, abandoned, suspended, missed_revert }
     }
 
     pub(crate) fn quorum(&self) -> Quorum {
-        Quorum::in_view(&self.seen)
+        Quorum::in_view(&self.snapshot)
     }
 
     /// The state of each node's process, or `silent`.
@@ -137,7 +140,7 @@ impl Health {
             let mode = all.into_iter().find(|mode| status.dev && mode_name(*mode) == facts.mode())?;
             Some((node.name.clone(), mode))
         };
-        answered.zip(&self.seen.nodes).filter_map(mode).collect()
+        answered.zip(&self.snapshot.nodes).filter_map(mode).collect()
     }
 
     /// Adds the nodes of other computers. Each is asked through a node that it is connected to.
@@ -146,14 +149,14 @@ impl Health {
         let mut tried = Vec::new();
         let is_quick = self.states().iter().all(|state| ["running", "stopped"].contains(state));
         for (index, client) in self.clients.iter().enumerate() {
-            let Facts { connected, authorities, .. } = &self.seen.nodes[index];
+            let Facts { connected, authorities, .. } = &self.snapshot.nodes[index];
             let is_wanted = |peer: &&AccountId| is_quick || authorities.power(peer) > 0;
             let mut others = Vec::from_iter(connected.iter().filter(is_wanted).copied());
-            others.retain(|peer| !self.seen.was_asked(peer) && !tried.contains(peer));
+            others.retain(|peer| !self.snapshot.was_asked(peer) && !tried.contains(peer));
             if !others.is_empty()
-                && let Ok(seen) = in_time(client.address(), client.facts(true)).await
+                && let Ok(snapshot) = in_time(client.address(), client.facts(true)).await
             {
-                self.seen.add(seen);
+                self.snapshot.add(snapshot);
             }
             tried.extend(others);
         }
@@ -163,7 +166,7 @@ impl Health {
     pub(crate) async fn judge(&mut self) -> Verdict {
         self.ask_other_computers().await;
 
-        let mut verdict = self.seen.verdict();
+        let mut verdict = self.snapshot.verdict();
         if !self.record.nodes.iter().any(NodeRecord::is_running)
             && !verdict.problems.iter().any(Problem::stops_blocks)
         {
@@ -184,24 +187,26 @@ impl Health {
             verdict.problems.insert(0, lost_address);
         }
         let neurons = self.record.neurons.iter();
-        verdict.problems.extend(neurons.filter_map(|neuron| recorded::neuron_problem(neuron, &self.seen)));
-        let is_well = |neuron: &&NeuronRecord| recorded::neuron_problem(neuron, &self.seen).is_none();
-        verdict.notes.extend(self.record.neurons.iter().filter(is_well).filter_map(crashes::warning));
+        verdict
+            .problems
+            .extend(neurons.filter_map(|neuron| recorded::neuron_problem(neuron, &self.snapshot)));
+        let is_healthy = |neuron: &&NeuronRecord| recorded::neuron_problem(neuron, &self.snapshot).is_none();
+        verdict.notes.extend(self.record.neurons.iter().filter(is_healthy).filter_map(crashes::warning));
         verdict.notes.extend(neuron_links::notes(&self.record));
         verdict
     }
 
     /// The same network after `taonet net heal`.
     pub(crate) fn healed(mut self) -> Health {
-        self.seen.recorded.closed.clear();
-        self.seen.nodes.iter_mut().for_each(|node| node.closed.clear());
+        self.snapshot.recorded.closed.clear();
+        self.snapshot.nodes.iter_mut().for_each(|node| node.closed.clear());
         self
     }
 
     /// What keeps the network as a whole from making blocks (rule 1).
     pub(crate) fn problem(&self) -> Option<ApiError> {
-        let seen = self.seen.clone().in_time();
-        let other = seen.no_quorum(seen.best()?).or_else(|| self.left_held());
+        let snapshot = self.snapshot.clone().in_time();
+        let other = snapshot.no_quorum(snapshot.best()?).or_else(|| self.left_held());
         self.lost_quorum().or(self.missed_revert.clone()).or(other.map(ApiError::from))
     }
 
@@ -209,16 +214,16 @@ impl Health {
     pub(crate) fn lost_quorum(&self) -> Option<ApiError> {
         let sentence = "too many authorities have lost their databases, so no block comes";
         let remedy =
-            format!("{} shows who has how many blocks, and what to do.", self.seen.command("status"));
+            format!("{} shows who has how many blocks, and what to do.", self.snapshot.command("status"));
 
-        self.seen
+        self.snapshot
             .has_lost_quorum()
             .then(|| ApiError::new(Code::PolicyViolation, "QuorumLost", sentence, &remedy))
     }
 
     /// Why the node at this address will get no block, although one is due.
     pub(crate) fn why_no_block(&self, address: &str) -> Option<ApiError> {
-        let node = &self.seen.nodes[self.index_of(address)?];
+        let node = &self.snapshot.nodes[self.index_of(address)?];
         // Mining needs no quorum, unless the next height has begun.
         let awaits_mining = node.mode() == mode_name(Production::Manual) && node.due_ms.is_none();
         let cause = if awaits_mining { self.missed_revert.clone() } else { self.why_cut_off(address) };
@@ -227,19 +232,20 @@ impl Health {
 
     /// Why the node at this address can neither decide a block nor exchange one with a peer.
     fn why_cut_off(&self, address: &str) -> Option<ApiError> {
-        let seen = self.seen.clone().in_time();
-        let node = &seen.nodes[self.index_of(address)?];
-        let is_level = |account: &AccountId| match seen.facts(account) {
+        let snapshot = self.snapshot.clone().in_time();
+        let node = &snapshot.nodes[self.index_of(address)?];
+        let is_level = |account: &AccountId| match snapshot.facts(account) {
             Some(other) => other.height == node.height,
-            None => !seen.was_asked(account),
+            None => !snapshot.was_asked(account),
         };
-        if !seen.heard_by(node).iter().all(is_level) {
+        if !snapshot.heard_by(node).iter().all(is_level) {
             return None;
         }
         if let Some(error) = self.lost_quorum() {
             return Some(error);
         }
-        seen.no_voting_quorum(node)
+        snapshot
+            .no_voting_quorum(node)
             .map(|problem| self.missed_revert.clone().unwrap_or_else(|| problem.into()))
     }
 
@@ -250,7 +256,7 @@ impl Health {
 
     /// The seats that have no node.
     pub(crate) fn vacancies(&self) -> Vec<Vacancy> {
-        recorded::vacancies(&self.record, &self.seen).into_iter().map(|(_, vacancy)| vacancy).collect()
+        recorded::vacancies(&self.record, &self.snapshot).into_iter().map(|(_, vacancy)| vacancy).collect()
     }
 
     /// The problem if a command has stopped the blocks, and does not go on.
@@ -259,11 +265,16 @@ impl Health {
             return Some(suspended);
         }
         let wanted = mode_name(self.abandoned?);
-        let now =
-            self.seen.nodes.iter().take(self.clients.len()).map(Facts::mode).find(|mode| *mode != wanted)?;
+        let now = self
+            .snapshot
+            .nodes
+            .iter()
+            .take(self.clients.len())
+            .map(Facts::mode)
+            .find(|mode| *mode != wanted)?;
         let sentence = format!("a command was killed, and has left the blocks {now} instead of {wanted}");
         let remedy =
-            format!("Run that command again, or {}.", self.seen.command(&format!("dev blocks {wanted}")));
+            format!("Run that command again, or {}.", self.snapshot.command(&format!("dev blocks {wanted}")));
         Some(Problem::lasting("StillHeld", sentence, remedy))
     }
 
@@ -282,7 +293,7 @@ pub(crate) fn no_quorum(quorum: Quorum, remedies: &[String]) -> ApiError {
 
 /// Waits until `cause` has a lasting answer (rule 2). `find` reads the record, which other commands may change.
 pub(crate) async fn lasting(
-    find: impl Fn() -> Option<Record>,
+    find: impl Fn() -> Option<NetworkRecord>,
     cause: impl Fn(Health) -> Option<ApiError>,
 ) -> ApiError {
     let mut looks = 0;
@@ -292,7 +303,7 @@ pub(crate) async fn lasting(
         let Some(record) = find() else { continue };
         let health = Box::pin(Health::of(&record)).await;
         // The other side of a partition may go on, so only the lowest height counts.
-        let lowest = health.seen.nodes.iter().map(|node| node.height).min();
+        let lowest = health.snapshot.nodes.iter().map(|node| node.height).min();
         looks = if lowest == before { looks + 1 } else { 1 };
         before = lowest;
         match cause(health) {
@@ -313,6 +324,6 @@ pub(crate) async fn with_quorum<T>(
     tokio::select! {
         biased;
         done = work => done,
-        error = lasting(|| Record::with_processes(dir), cause) => Err(error),
+        error = lasting(|| NetworkRecord::with_processes(dir), cause) => Err(error),
     }
 }

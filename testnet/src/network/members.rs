@@ -21,7 +21,7 @@ use super::{
     node::{self, NodeState, failure, system_failure},
     plan::Preset,
     process::Process,
-    stored::{folders::check_name, names::spelled, record::Record, turn::Turn},
+    stored::{folders::check_name, names::spelled, record::NetworkRecord, turn::Turn},
 };
 use std::{
     sync::{Arc, Weak},
@@ -46,7 +46,7 @@ const FEES: Tao = Tao::whole(1);
 /// How many slots a transaction may take, in addition to [`node::TIMEOUT`].
 const SLOTS: u64 = 4;
 
-impl Record {
+impl NetworkRecord {
     /// Stops nodes or neurons, and deletes their folders. A neuron keeps its UID until another takes it.
     ///
     /// # Errors
@@ -78,12 +78,12 @@ impl Record {
 
     /// Reads the record again if another command has added or removed a node or a neuron. Returns whether one has.
     pub fn find_members(&mut self) -> bool {
-        let read = Record::read(&self.dir).ok();
+        let read = NetworkRecord::read(&self.dir).ok();
         let changed = read.filter(|read| !read.member_names().eq(self.member_names()));
         changed.map(|read| self.adopt(read)).is_some()
     }
 
-    fn adopt(&mut self, read: Record) {
+    fn adopt(&mut self, read: NetworkRecord) {
         let old = std::mem::replace(self, read);
         self.binary = old.binary;
         self.find_processes(&self.writers());
@@ -100,7 +100,7 @@ impl Record {
     }
 
     pub(super) fn read_again(&mut self) -> Result<(), ApiError> {
-        let read = Record::read(&self.dir);
+        let read = NetworkRecord::read(&self.dir);
         self.adopt(read.map_err(|error| system_failure("the network's folder cannot be read", &error))?);
         Ok(())
     }
@@ -128,7 +128,7 @@ impl Record {
 }
 
 impl Running {
-    /// Adds a node, as [`Record::add_node`] does, and makes it an authority if that is asked for.
+    /// Adds a node, as [`NetworkRecord::add_node`] does, and makes it an authority if that is asked for.
     ///
     /// # Errors
     /// Fails if the node does not start, or does not get its seat.
@@ -141,7 +141,7 @@ impl Running {
     /// Removes nodes or neurons.
     ///
     /// # Errors
-    /// As [`Record::remove`].
+    /// As [`NetworkRecord::remove`].
     pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
         let removed = self.record.remove(names).await;
         let left = &self.record.nodes;
@@ -162,7 +162,7 @@ fn signing_key(uri: &str, of_sdk: bool) -> Result<SigningKey, ApiError> {
 
 /// The connection through which a change reaches the chain.
 struct Chain {
-    record: Record,
+    record: NetworkRecord,
     client: Client,
     is_dev: bool,
     turn: Weak<Turn>,
@@ -170,12 +170,12 @@ struct Chain {
 
 impl Chain {
     /// Like [`Chain::of`], for a command that has its turn.
-    async fn in_turn(record: &Record, turn: &Arc<Turn>) -> Result<Chain, ApiError> {
+    async fn in_turn(record: &NetworkRecord, turn: &Arc<Turn>) -> Result<Chain, ApiError> {
         Ok(Chain { turn: Arc::downgrade(turn), ..Chain::of(record).await? })
     }
 
     /// Connects to the first running node.
-    async fn of(record: &Record) -> Result<Chain, ApiError> {
+    async fn of(record: &NetworkRecord) -> Result<Chain, ApiError> {
         let Some(node) = record.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running)
         else {
             let sentence = format!("no node of {} runs", record.id);

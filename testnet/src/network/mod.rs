@@ -83,7 +83,7 @@ use plan::Preset;
 use ports::Ports;
 use process::{OwnerLock, Process};
 use programs::{failure, home_copy, sleeps, wallet};
-use record::{Home, NeuronRecord, NodeRecord, Record};
+use record::{Home, NetworkRecord, NeuronRecord, NodeRecord};
 use remote::visitors::Opening;
 use std::{
     fs,
@@ -110,7 +110,7 @@ const PLANS: usize = 3;
 /// A running network. Dropping this value stops the network and removes its folder.
 pub struct Running {
     /// The record of the network.
-    pub record: Record,
+    pub record: NetworkRecord,
     /// The nodes and the connections to them.
     pub nodes: Vec<Node>,
     /// The block on which all nodes agreed at the start.
@@ -397,7 +397,7 @@ impl Running {
     }
 
     /// Lets the network continue after this value is dropped; `taonet down` stops and removes it.
-    pub fn detach(mut self) -> Record {
+    pub fn detach(mut self) -> NetworkRecord {
         self.lock = None;
         self.record.clone()
     }
@@ -428,13 +428,13 @@ fn new_id(home: &Home, name: Option<Named<'_>>) -> Result<(String, String), ApiE
     }
 }
 
-pub(crate) fn title(record: &Record, screen: &mut Screen) {
+pub(crate) fn title(record: &NetworkRecord, screen: &mut Screen) {
     let title =
         format!(" taonet {}  network {}  preset {}", env!("CARGO_PKG_VERSION"), record.id, record.preset);
     screen.line(format!("{}\n", screen.bold(&title)));
 }
 
-fn announce(record: &Record, options: &Options, screen: &mut Screen) {
+fn announce(record: &NetworkRecord, options: &Options, screen: &mut Screen) {
     title(record, screen);
     let accounts = record.accounts.len();
     let subnets = options.subnet_names().len();

@@ -25,7 +25,9 @@ use super::{
     process::{Process, stop_all, wait_until},
     programs::{home_copy, proxy, sdk, shim, user_home, wallet, wrapper},
     stored::{
-        record::{FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet},
+        record::{
+            FINISHED, KILLED, NetworkRecord, NeuronRecord, NodeRecord, OPENED, RESTARTING, UNDECIDED, taonet,
+        },
         syncs,
     },
     waits::{on_chain, version_key},
@@ -190,7 +192,7 @@ pub(super) fn is_trusted(neuron: &NeuronRecord) -> bool {
 }
 
 /// Starts a miner or a validator, unless it has no program.
-pub(super) fn start(network: &Record, index: usize) -> io::Result<Option<Process>> {
+pub(super) fn start(network: &NetworkRecord, index: usize) -> io::Result<Option<Process>> {
     if network.neurons[index].is_idle() {
         return Ok(None);
     }
@@ -205,7 +207,7 @@ pub(super) fn start(network: &Record, index: usize) -> io::Result<Option<Process
 
 /// Builds the command that runs a neuron. Built-in neurons and custom programs get their settings from the same
 /// environment variables. The list of nodes is rotated for each neuron, to spread the load.
-pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process::Command> {
+pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::process::Command> {
     let neuron = network.neurons.get(index).ok_or(io::ErrorKind::NotFound)?;
     let (before, from) = network.nodes.split_at(index % network.nodes.len().max(1));
     let own = OwnLink::of(neuron).unwrap_or_default();
@@ -327,7 +329,7 @@ pub fn pause(neuron: &NeuronRecord) -> Result<(), ApiError> {
 /// # Errors
 /// Fails if the neuron cannot be stopped or started, or if no node is running. Also fails for a custom program whose
 /// folder was copied from elsewhere.
-pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64), ApiError> {
+pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Client, u64), ApiError> {
     let neuron = &network.neurons[index];
     if let Some(program) = &neuron.program
         && neuron.origin.is_empty()
@@ -364,7 +366,11 @@ pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64)
 }
 
 /// Stops the old process and starts a new one. Returns the nonce of the new process's first transaction.
-async fn replace_process(network: &mut Record, index: usize, client: &Client) -> Result<u64, ApiError> {
+async fn replace_process(
+    network: &mut NetworkRecord,
+    index: usize,
+    client: &Client,
+) -> Result<u64, ApiError> {
     let neuron = &network.neurons[index];
     if !stop_all(neuron.process.as_slice()).is_empty() {
         return Err(stuck(&neuron.name, &neuron.log));

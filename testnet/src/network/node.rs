@@ -14,7 +14,7 @@
 use super::{
     process::{Process, stop_all},
     stored::{
-        record::{NodeRecord, Record, taonet},
+        record::{NetworkRecord, NodeRecord, taonet},
         syncs,
     },
 };
@@ -178,7 +178,7 @@ pub(super) fn set_arguments(dir: &Path, arguments: &[String]) -> io::Result<()> 
 }
 
 /// Starts a node from its folder.
-pub(super) fn start(network: &Record, node: &NodeRecord) -> io::Result<Process> {
+pub(super) fn start(network: &NetworkRecord, node: &NodeRecord) -> io::Result<Process> {
     network.renew_instance(node)?;
     network.write_team()?;
     let mut command = taonet(network)?;
@@ -373,7 +373,7 @@ pub async fn resume(node: &NodeRecord) -> Result<Node, ApiError> {
 ///
 /// # Errors
 /// Fails if another process answers at the node's address (rule 5), or if the node does not start or answer.
-pub async fn restart(record: &mut Record, index: usize) -> Result<Node, ApiError> {
+pub async fn restart(record: &mut NetworkRecord, index: usize) -> Result<Node, ApiError> {
     let system = |error| system_failure("a node could not be started", &error);
     let node = record.nodes.get(index).ok_or_else(|| system(ErrorKind::NotFound.into()))?;
     record.check_address()?;

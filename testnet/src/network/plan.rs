@@ -17,7 +17,7 @@ use super::{
     programs::sdk,
     stored::{
         names::{Names, spelled},
-        record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, NodeRecord, Record, SCHEMA},
+        record::{AccountRecord, Home, NOT_AWAITED, NetworkRecord, NeuronRecord, NodeRecord, SCHEMA},
         syncs,
     },
 };
@@ -69,9 +69,9 @@ impl Preset {
     }
 }
 
-/// The value of `Record::preset` for a fork.
+/// The value of `NetworkRecord::preset` for a fork.
 pub(super) const FORK: &str = "fork";
-/// The value of `Record::preset` for a network that comes from a network file.
+/// The value of `NetworkRecord::preset` for a network that comes from a network file.
 pub(super) const FILE: &str = "file";
 
 /// A preset with more nodes gets [`TIMING_OF_MANY`]: the work for a block grows with the square of their number.
@@ -285,7 +285,7 @@ pub(super) fn make(
     is_dtao: bool,
     syncs: Syncs,
     ports: &mut Ports,
-) -> io::Result<(Record, fs::File)> {
+) -> io::Result<(NetworkRecord, fs::File)> {
     let neurons = options.neurons().map_err(invalid)?;
     options.check_programs(&neurons).and_then(|()| limits::check_folders(&neurons)).map_err(invalid)?;
     let mut genesis = genesis(id, options, &neurons)?;
@@ -313,7 +313,7 @@ pub(super) fn make_with(
     options: &Options,
     syncs: Syncs,
     ports: &mut Ports,
-) -> io::Result<(Record, fs::File)> {
+) -> io::Result<(NetworkRecord, fs::File)> {
     // The genesis of a network with a name has random digits after a dot.
     let id = &genesis.id.split('.').next().unwrap_or_default().to_owned();
     // These are not part of `genesis`, because a network on several computers finds its chain by the genesis hash.
@@ -337,7 +337,7 @@ fn write(
     neurons: Vec<NeuronRecord>,
     options: &Options,
     ports: &mut Ports,
-) -> io::Result<Record> {
+) -> io::Result<NetworkRecord> {
     // The record stores these paths as JSON, so refuse them before any process starts.
     let workdirs = neurons.iter().map(|neuron| neuron.workdir.as_path());
     for path in workdirs.chain([dir]) {
@@ -382,7 +382,7 @@ fn write(
     if let Some((port, only)) = second.zip(nodes.first()) {
         node::set_arguments(&only.dir, &[format!("--substrate={}:{port}", Ipv4Addr::LOCALHOST)])?;
     }
-    Ok(Record {
+    Ok(NetworkRecord {
         schema: SCHEMA,
         id: id.to_owned(),
         preset: preset.to_owned(),

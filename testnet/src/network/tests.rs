@@ -8,7 +8,7 @@ use super::{
     plan::{Options, Preset, make},
     planning_error,
     process::{OwnerLock, Process, Writers, stop_all},
-    stored::record::{Home, NeuronRecord, Record},
+    stored::record::{Home, NetworkRecord, NeuronRecord},
 };
 use rustix::process::Signal;
 use serde_json::json;
@@ -44,7 +44,7 @@ fn wait_for_end(process: Process) {
 }
 
 /// The record of a network with one stopped node at the address `rpc`.
-fn record(rpc: &str) -> Record {
+fn record(rpc: &str) -> NetworkRecord {
     let node = json!({
         "name": "n0", "process": null, "dir": "nowhere", "rpc": rpc, "metrics": "", "p2p": [],
         "authority": "", "uri": "", "log": "nowhere/log",
@@ -161,10 +161,10 @@ fn a_reused_process_id_is_not_signalled() {
 }
 
 /// Creates the folder of a network. It contains `record` and an empty subfolder for the node `n0`.
-fn folder(record: &Record) -> TempDir {
+fn folder(record: &NetworkRecord) -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     fs::create_dir(folder.path().join("n0")).expect("a folder");
-    Record { dir: folder.path().into(), ..record.clone() }.write().expect("written");
+    NetworkRecord { dir: folder.path().into(), ..record.clone() }.write().expect("written");
     let text = fs::read_to_string(folder.path().join("network.json")).expect("readable");
     // Pretend that another user has written the file, with paths that lead elsewhere.
     let text = text.replace(&folder.path().display().to_string(), "/somewhere/else");
@@ -177,7 +177,7 @@ fn a_record_belongs_to_the_folder_it_is_read_from() {
     let mut planned = record("http://127.0.0.1:1");
     planned.binary = "x.sh".into();
     let folder = folder(&planned);
-    let read = Record::read(folder.path()).expect("a record");
+    let read = NetworkRecord::read(folder.path()).expect("a record");
     let dir = folder.path().canonicalize().expect("a path");
     assert_eq!((&read.dir, &read.nodes[0].dir), (&dir, &dir.join("n0")));
     assert_eq!(read.nodes[0].log, dir.join("n0/log"));
@@ -192,7 +192,7 @@ fn a_record_cannot_claim_a_foreign_process() {
     let mut planned = record("http://127.0.0.1:1");
     (planned.supervisor, planned.nodes[0].process) = (Some(stranger), Some(stranger));
     let folder = folder(&planned);
-    let mut read = Record::read(folder.path()).expect("a record");
+    let mut read = NetworkRecord::read(folder.path()).expect("a record");
     read.find_processes(&Writers::below(&read.dir));
     assert_eq!((read.supervisor, read.processes()), (None, vec![]));
     assert_eq!(read.stop(), []);
@@ -210,7 +210,8 @@ fn a_record_cannot_claim_a_foreign_process() {
 fn a_home_finds_the_writer_of_a_log_whatever_pid_is_recorded() {
     let folder = tempfile::tempdir().expect("a folder");
     let home = Home::at(folder.path());
-    let mut planned = Record { dir: home.create("one").expect("a folder"), ..record("http://127.0.0.1:1") };
+    let mut planned =
+        NetworkRecord { dir: home.create("one").expect("a folder"), ..record("http://127.0.0.1:1") };
     fs::create_dir(planned.dir.join("n0")).expect("a folder");
     let [own, stranger] =
         ["n0/log", "notes"].map(|log| shell("exec tail -f /dev/null", &planned.dir.join(log)));
@@ -232,7 +233,7 @@ fn a_record_that_leads_out_of_its_folder_is_refused() {
         name.clone_into(&mut planned.nodes[0].name);
         let folder = folder(&planned);
         symlink("/tmp", folder.path().join("link")).expect("a link");
-        Record::read(folder.path()).map(drop).expect_err(name).kind()
+        NetworkRecord::read(folder.path()).map(drop).expect_err(name).kind()
     };
     for name in ["..", "../n0", "/etc", "", "n0/", "link"] {
         assert_eq!(refused(name), io::ErrorKind::InvalidData, "{name}");

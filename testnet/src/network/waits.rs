@@ -27,7 +27,7 @@ use super::{
         failure::{Diagnosis, of_program},
         trouble::{self, Kind},
     },
-    stored::record::{NeuronRecord, Record},
+    stored::record::{NetworkRecord, NeuronRecord},
 };
 use look::{Hindrance, Look, has_submitted};
 use state::{BLOCKS_TO_SERVE, Facts, Lack, Life, State};
@@ -101,7 +101,7 @@ impl Pending {
 }
 
 /// The time limit of a wait for a neuron. A start also gets the time of the blocks that the neuron needs.
-pub(crate) fn time_limit(record: &Record, goal: Goal) -> Result<Duration, ApiError> {
+pub(crate) fn time_limit(record: &NetworkRecord, goal: Goal) -> Result<Duration, ApiError> {
     let invalid = |error| ApiError::invalid(format!("{TIMEOUT_VARIABLE}: {error}"), "Example: 5min");
     let chosen = env::var(TIMEOUT_VARIABLE).ok().map(|text| values::millis(&text, None)).transpose();
     let limit = chosen.map_err(invalid)?.map_or(TIMEOUT, Duration::from_millis);
@@ -127,7 +127,7 @@ struct Wait<'c> {
 /// sentence on the first that lacks something. Returns a sentence for each neuron that it had to leave out.
 pub(crate) async fn until(
     client: &Client,
-    record: &mut Record,
+    record: &mut NetworkRecord,
     goal: Goal,
     mut pending: Vec<Pending>,
     mut look_done: impl FnMut(&[Pending], Option<&str>),

@@ -70,7 +70,7 @@ impl Watch {
             let new = accepted.since(std::mem::replace(next, accepted.next));
             drop(accepted);
             let show = |(hash, whole): (Hash, Arc<_>)| {
-                if is_full { (0, waiting(&whole)) } else { (0, hex_text(&hash.0).into()) }
+                if *is_full { (0, waiting(&whole)) } else { (0, hex_text(&hash.0).into()) }
             };
             return Ok(new.into_iter().map(show).collect());
         }

@@ -3,7 +3,7 @@
 use super::{
     facts::Facts,
     problem::{Kind, NO_QUORUM, Problem},
-    seen::{CHECK_ADDRESSES, Process, Seen, duration, power_of},
+    snapshot::{CHECK_ADDRESSES, HealthSnapshot, Process, duration, power_of},
 };
 use taonet_chain::AccountId;
 
@@ -19,7 +19,7 @@ pub fn describe_quorum((reached, power): (usize, u128), (all, all_power): (usize
     format!("{reached} of {all} authorities reachable{needed}")
 }
 
-impl Seen {
+impl HealthSnapshot {
     /// The problem if the group of `node` is no quorum. Its remedy mends all causes.
     pub fn no_quorum(&self, node: &Facts) -> Option<Problem> {
         self.too_few(node, self.group_of(node))
@@ -44,7 +44,7 @@ impl Seen {
         }
         let causes = self.absences(node);
         let remedies = causes.iter().map(|cause| format!("{}: {}", cause.sentence, cause.remedy));
-        let remedies = Vec::from_iter(remedies.chain(self.without_colleagues(node, &heard)));
+        let remedies = Vec::from_iter(remedies.chain(self.without_guests(node, &heard)));
         Some(Problem {
             name: NO_QUORUM,
             sentence: format!(
@@ -58,7 +58,7 @@ impl Seen {
 
     /// The owner's way out, if the absent colleagues alone stop the chain. It gives up blocks, so it is no command for
     /// a script to run.
-    fn without_colleagues(&self, node: &Facts, heard: &[AccountId]) -> Option<String> {
+    fn without_guests(&self, node: &Facts, heard: &[AccountId]) -> Option<String> {
         let is_own = |id: &AccountId| self.member(id).is_some() || self.is_vacant(id);
         let absent =
             node.authorities.iter().map(|seat| seat.id).filter(|id| !is_own(id) && !heard.contains(id));
@@ -91,7 +91,7 @@ impl Seen {
 
     /// The nodes that are stopped, paused or silent.
     pub(super) fn not_answering(&self) -> Vec<Problem> {
-        let has_guests = !self.recorded.colleagues.is_empty();
+        let has_guests = !self.recorded.guests.is_empty();
         let has_other_copy = has_guests || self.trusted().any(|node| node.height > 0);
         let members = self.recorded.members.iter().filter_map(|member| {
             let name = &member.name;

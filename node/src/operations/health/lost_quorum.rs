@@ -4,7 +4,7 @@
 use super::{
     facts::Facts,
     problem::Problem,
-    seen::{CHECK_ADDRESSES, Member, Process, Seen, power_of},
+    snapshot::{CHECK_ADDRESSES, HealthSnapshot, Member, Process, power_of},
 };
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::AccountId;
@@ -17,7 +17,7 @@ pub struct Copies<'a> {
     pub missing: Vec<String>,
 }
 
-impl Seen {
+impl HealthSnapshot {
     /// Whether authorities with a quorum do not know what they have signed.
     pub fn has_lost_quorum(&self) -> bool {
         let Some(best) = self.best() else { return false };
@@ -55,7 +55,7 @@ impl Seen {
 
         let seats = longest.into_iter().flat_map(|node| node.authorities.iter()).map(|seat| seat.id);
         let members = self.recorded.members.iter().map(|member| member.account);
-        let guests = self.recorded.colleagues.iter().map(|(account, _)| *account);
+        let guests = self.recorded.guests.iter().map(|(account, _)| *account);
         let peers = self.trusted().flat_map(|node| &node.connected).chain(&self.silent).copied();
         let known: BTreeSet<AccountId> =
             seats.filter(|seat| !self.is_vacant(seat)).chain(members).chain(guests).chain(peers).collect();
@@ -108,7 +108,7 @@ impl Seen {
         parts.join(", ")
     }
 
-    /// The problem of a network that [has lost its quorum](Seen::has_lost_quorum).
+    /// The problem of a network that [has lost its quorum](HealthSnapshot::has_lost_quorum).
     pub fn lost_quorum_problem(&self) -> Problem {
         let Copies { longest, missing } = self.copies();
         let copies = self.describe_copies();

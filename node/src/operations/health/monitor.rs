@@ -8,7 +8,7 @@
 //!    probes ask, does not depend on it.
 //! 4. A follower delays no survey for long. Its question stays open, and the last survey holds until it answers.
 
-use super::{FACTS_PATHS, facts::Facts, observer::Observer, problem::Verdict, seen::Seen};
+use super::{FACTS_PATHS, facts::Facts, observer::Observer, problem::Verdict, snapshot::HealthSnapshot};
 use crate::operations::telemetry::Metrics;
 use axum::{
     Json, Router,
@@ -79,7 +79,7 @@ type Question = (Instant, BoxFuture<'static, Option<Option<Vec<u8>>>>);
 /// What the peers have answered.
 struct Survey {
     began: Instant,
-    seen: Seen,
+    snapshot: HealthSnapshot,
     /// The questions of rule 4.
     open: BTreeMap<AccountId, Question>,
 }
@@ -104,7 +104,11 @@ impl Monitor {
         };
         let offered = own.clone();
         network.reports.offer(move || offered.facts().map(|facts| to_borsh(&facts)));
-        let last = Mutex::new(Survey { began: Instant::now(), seen: Seen::default(), open: BTreeMap::new() });
+        let last = Mutex::new(Survey {
+            began: Instant::now(),
+            snapshot: HealthSnapshot::default(),
+            open: BTreeMap::new(),
+        });
         Arc::new(Monitor { own, reports: network.reports.clone(), metrics, last })
     }
 
@@ -114,26 +118,26 @@ impl Monitor {
     }
 
     /// The facts of this node and its peers (rule 1).
-    async fn survey(&self) -> Seen {
+    async fn survey(&self) -> HealthSnapshot {
         let asked = Instant::now();
         let mut last = self.last.lock().await;
         if last.began <= asked {
             sleep_until(last.began + MIN_PAUSE).await;
             let began = Instant::now();
-            let mut seen = self.ask_peers(&mut last).await;
-            let authorities = seen.nodes.first().into_iter().flat_map(|own| own.authorities.iter());
-            seen.names = Vec::from_iter(authorities.filter_map(|seat| {
-                let earlier = || last.seen.names.iter().find(|(account, _)| *account == seat.id).cloned();
-                seen.facts(&seat.id).map(|_| (seat.id, seen.name(&seat.id))).or_else(earlier)
+            let mut snapshot = self.ask_peers(&mut last).await;
+            let authorities = snapshot.nodes.first().into_iter().flat_map(|own| own.authorities.iter());
+            snapshot.names = Vec::from_iter(authorities.filter_map(|seat| {
+                let earlier = || last.snapshot.names.iter().find(|(account, _)| *account == seat.id).cloned();
+                snapshot.facts(&seat.id).map(|_| (seat.id, snapshot.name(&seat.id))).or_else(earlier)
             }));
             last.began = began;
-            last.seen = seen;
+            last.snapshot = snapshot;
         }
-        last.seen.clone()
+        last.snapshot.clone()
     }
 
-    async fn ask_peers(&self, last: &mut Survey) -> Seen {
-        let Some(own) = self.own.facts() else { return Seen::default() };
+    async fn ask_peers(&self, last: &mut Survey) -> HealthSnapshot {
+        let Some(own) = self.own.facts() else { return HealthSnapshot::default() };
         let peers = Vec::from_iter(own.connected.iter().copied().filter(|peer| !own.closed.contains(peer)));
         self.own.observer.take_heard();
         let mut open = mem::take(&mut last.open);
@@ -150,37 +154,37 @@ impl Monitor {
         }));
         let answers = join_all(questions).await;
         let heard = self.own.observer.take_heard();
-        let mut seen = Seen { nodes: vec![own], ..Seen::default() };
+        let mut snapshot = HealthSnapshot { nodes: vec![own], ..HealthSnapshot::default() };
         for (peer, answer, of_follower) in answers {
             match (answer, of_follower) {
                 (Err(_), Some(question)) => {
-                    if question.0.elapsed() > SILENT_TIME || last.seen.silent.contains(&peer) {
-                        seen.silent.push(peer);
+                    if question.0.elapsed() > SILENT_TIME || last.snapshot.silent.contains(&peer) {
+                        snapshot.silent.push(peer);
                     } else {
-                        seen.nodes.extend(last.seen.facts(&peer).cloned());
+                        snapshot.nodes.extend(last.snapshot.facts(&peer).cloned());
                     }
                     last.open.insert(peer, question);
                 }
                 // The facts of another version cannot be decoded. That peer is known only by its connection.
                 (Ok(Some(report)), _) => {
                     let facts = report.and_then(|bytes| borsh::from_slice::<Facts>(&bytes).ok());
-                    seen.nodes.extend(facts.filter(|facts| facts.account == peer));
+                    snapshot.nodes.extend(facts.filter(|facts| facts.account == peer));
                 }
                 _ if heard.contains(&peer) => {}
-                _ => seen.silent.push(peer),
+                _ => snapshot.silent.push(peer),
             }
         }
-        seen
+        snapshot
     }
 
     async fn verdict(&self) -> Verdict {
-        let seen = self.survey().await;
-        let mut verdict = seen.verdict();
-        if verdict.may_pass() && !seen.silent.iter().any(|peer| seen.is_trusted(peer)) {
+        let snapshot = self.survey().await;
+        let mut verdict = snapshot.verdict();
+        if verdict.may_pass() && !snapshot.silent.iter().any(|peer| snapshot.is_trusted(peer)) {
             sleep(SECOND_LOOK).await;
             verdict = self.survey().await.verdict();
         }
-        self.metrics.well.set(verdict.is_well().into());
+        self.metrics.well.set(verdict.is_healthy().into());
         verdict
     }
 
@@ -227,16 +231,16 @@ impl Monitor {
         let [health, metrics, own, all] = [(); 4].map(|()| Arc::clone(self));
         let health = move || async move {
             let verdict = health.verdict().await;
-            let code = if verdict.is_well() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
+            let code = if verdict.is_healthy() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
             (code, Json(verdict.to_json()))
         };
         let metrics = move |headers: HeaderMap| async move {
             let (kind, page) = metrics.metrics(&headers).await;
             ([(CONTENT_TYPE, kind)], page)
         };
-        let encoded = |seen: Seen| to_borsh(&seen);
+        let encoded = |snapshot: HealthSnapshot| to_borsh(&snapshot);
         let own = move || async move {
-            encoded(Seen { nodes: Vec::from_iter(own.own.facts()), ..Seen::default() })
+            encoded(HealthSnapshot { nodes: Vec::from_iter(own.own.facts()), ..HealthSnapshot::default() })
         };
         Router::new()
             .route("/health", get(health))

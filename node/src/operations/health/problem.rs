@@ -71,7 +71,7 @@ pub struct Verdict {
 
 impl Verdict {
     /// Whether there is no problem.
-    pub fn is_well(&self) -> bool {
+    pub fn is_healthy(&self) -> bool {
         self.problems.is_empty()
     }
 
@@ -87,6 +87,6 @@ impl Verdict {
 
     /// The keys that `/health` and `taonet status --json` share.
     pub fn to_json(&self) -> serde_json::Value {
-        serde_json::json!({ "well": self.is_well(), "problems": self.problems, "notes": self.notes })
+        serde_json::json!({ "well": self.is_healthy(), "problems": self.problems, "notes": self.notes })
     }
 }

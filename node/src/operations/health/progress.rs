@@ -6,7 +6,7 @@
 use super::{
     facts::Facts,
     problem::{Kind, Problem, Verdict},
-    seen::{Seen, duration},
+    snapshot::{HealthSnapshot, duration},
 };
 use taonet_chain::AccountId;
 use taonet_consensus::Production;
@@ -20,7 +20,7 @@ const SPREAD_MS: u64 = 10_000;
 /// A transaction that an authority holds is proposed within this many blocks, if it has spread.
 const PASSED_BLOCKS: u64 = 16;
 
-impl Seen {
+impl HealthSnapshot {
     /// Judges the nodes in `together`, which hear a quorum. `best` is one of them, and has the highest block.
     pub(super) fn judge_progress(&self, best: &Facts, together: &[&Facts], verdict: &mut Verdict) {
         let ahead = together.iter().filter_map(|node| self.block_ahead(node));
@@ -140,7 +140,7 @@ impl Seen {
             verdict
                 .notes
                 .extend((late > NOTED_MS).then(|| format!("block {next} is {} late", duration(late))));
-        } else if verdict.is_well() {
+        } else if verdict.is_healthy() {
             verdict.problems.push(self.no_blocks(node));
         }
     }

@@ -1,7 +1,7 @@
 //! Plants faults in the facts of four nodes, and checks that sound networks stay well. `testnet/tests/it/verdicts.rs`
 //! does the same with real nodes.
 
-use super::{Facts, Member, Process, Seen, facts::Waiting};
+use super::{Facts, HealthSnapshot, Member, Process, facts::Waiting};
 use taonet_chain::{AccountId, AuthoritySet, Hash};
 use taonet_consensus::Production;
 
@@ -10,7 +10,7 @@ fn id(index: u8) -> AccountId {
 }
 
 /// The authorities n0 to n3 and the follower n4, all connected, at block 100. Both n0 and n4 were asked.
-fn sound() -> Seen {
+fn sound() -> HealthSnapshot {
     let node = |index: u8| Facts {
         name: format!("n{index}"),
         account: id(index),
@@ -25,65 +25,67 @@ fn sound() -> Seen {
         connected: (0..5).filter(|other| *other != index).map(id).collect(),
         ..Facts::default()
     };
-    Seen { nodes: (0..5).map(node).collect(), asked: vec![id(4)], ..Seen::default() }
+    HealthSnapshot { nodes: (0..5).map(node).collect(), asked: vec![id(4)], ..HealthSnapshot::default() }
 }
 
-fn all(seen: &mut Seen, change: impl FnMut(&mut Facts)) {
-    seen.nodes.iter_mut().for_each(change);
+fn all(snapshot: &mut HealthSnapshot, change: impl FnMut(&mut Facts)) {
+    snapshot.nodes.iter_mut().for_each(change);
 }
 
-fn disconnect(seen: &mut Seen, index: u8) {
-    all(seen, |node| node.connected.retain(|peer| *peer != id(index) && node.account != id(index)));
+fn disconnect(snapshot: &mut HealthSnapshot, index: u8) {
+    all(snapshot, |node| node.connected.retain(|peer| *peer != id(index) && node.account != id(index)));
 }
 
-fn remove(seen: &mut Seen, index: u8) {
-    disconnect(seen, index);
-    seen.nodes.retain(|node| node.account != id(index));
+fn remove(snapshot: &mut HealthSnapshot, index: u8) {
+    disconnect(snapshot, index);
+    snapshot.nodes.retain(|node| node.account != id(index));
 }
 
 const LONG_WAIT: Option<Waiting> = Some(Waiting { id: Hash([7; 32]), ms: 60_000, blocks: 240 });
 
-type Change = fn(&mut Seen);
+type Change = fn(&mut HealthSnapshot);
 
 #[test]
 fn each_fault_has_its_name_and_no_other() {
     let faults: [(&str, Change); 18] = [
-        ("NoBlocks", |seen| all(seen, |node| node.due_ms = Some(31_000))),
-        ("Fork", |seen| seen.nodes[2].hash = Hash([9; 32])),
-        ("Fork", |seen| (seen.nodes[4].height, seen.nodes[4].still_ms) = (500, 31_000)),
+        ("NoBlocks", |snapshot| all(snapshot, |node| node.due_ms = Some(31_000))),
+        ("Fork", |snapshot| snapshot.nodes[2].hash = Hash([9; 32])),
+        ("Fork", |snapshot| (snapshot.nodes[4].height, snapshot.nodes[4].still_ms) = (500, 31_000)),
         // A mute authority hears a quorum, and the others do not.
-        ("NoQuorum", |seen| {
-            seen.nodes[..2].iter_mut().for_each(|node| node.closed = (0..5).map(id).collect());
+        ("NoQuorum", |snapshot| {
+            snapshot.nodes[..2].iter_mut().for_each(|node| node.closed = (0..5).map(id).collect());
         }),
         // The follower passes votes on, and no blocks.
-        ("LinksCut", |seen| {
-            (seen.nodes[3].height, seen.nodes[3].behind_ms) = (3, 31_000);
-            seen.nodes[3].closed = (0..3).map(id).collect();
+        ("LinksCut", |snapshot| {
+            (snapshot.nodes[3].height, snapshot.nodes[3].behind_ms) = (3, 31_000);
+            snapshot.nodes[3].closed = (0..3).map(id).collect();
         }),
-        ("Observing", |seen| seen.nodes[1].may_vote = false),
-        ("Behind", |seen| (seen.nodes[4].height, seen.nodes[4].behind_ms) = (3, 31_000)),
-        ("Behind", |seen| {
-            all(seen, |node| node.still_ms = 31_000);
-            seen.nodes[3].height = 99;
+        ("Observing", |snapshot| snapshot.nodes[1].may_vote = false),
+        ("Behind", |snapshot| (snapshot.nodes[4].height, snapshot.nodes[4].behind_ms) = (3, 31_000)),
+        ("Behind", |snapshot| {
+            all(snapshot, |node| node.still_ms = 31_000);
+            snapshot.nodes[3].height = 99;
         }),
-        ("TransactionStuck", |seen| (seen.nodes[4].waiting, seen.nodes[4].mempool) = (LONG_WAIT, 1)),
-        ("BlockAhead", |seen| all(seen, |node| node.block_ms += 3_600_000)),
-        ("CutOff", |seen| disconnect(seen, 4)),
-        ("LinksCut", |seen| seen.nodes[3].closed = (0..5).map(id).collect()),
-        ("AuthorityAbsent", |seen| remove(seen, 3)),
-        ("NoQuorum", |seen| [2, 3].into_iter().for_each(|index| remove(seen, index))),
-        ("OtherGenesis", |seen| {
-            remove(seen, 3);
-            seen.nodes[0].refused = vec![id(3)];
+        ("TransactionStuck", |snapshot| {
+            (snapshot.nodes[4].waiting, snapshot.nodes[4].mempool) = (LONG_WAIT, 1)
         }),
-        ("NodeSilent", |seen| seen.nodes[2].stuck_ms = 31_000),
-        ("ModesDiffer", |seen| seen.nodes[1].production = Production::Instant),
-        ("Disagreement", |seen| seen.nodes[0].branch = 1),
+        ("BlockAhead", |snapshot| all(snapshot, |node| node.block_ms += 3_600_000)),
+        ("CutOff", |snapshot| disconnect(snapshot, 4)),
+        ("LinksCut", |snapshot| snapshot.nodes[3].closed = (0..5).map(id).collect()),
+        ("AuthorityAbsent", |snapshot| remove(snapshot, 3)),
+        ("NoQuorum", |snapshot| [2, 3].into_iter().for_each(|index| remove(snapshot, index))),
+        ("OtherGenesis", |snapshot| {
+            remove(snapshot, 3);
+            snapshot.nodes[0].refused = vec![id(3)];
+        }),
+        ("NodeSilent", |snapshot| snapshot.nodes[2].stuck_ms = 31_000),
+        ("ModesDiffer", |snapshot| snapshot.nodes[1].production = Production::Instant),
+        ("Disagreement", |snapshot| snapshot.nodes[0].branch = 1),
     ];
     for (name, plant) in faults {
-        let mut seen = sound();
-        plant(&mut seen);
-        let problems = seen.verdict().problems;
+        let mut snapshot = sound();
+        plant(&mut snapshot);
+        let problems = snapshot.verdict().problems;
         assert_eq!(Vec::from_iter(problems.iter().map(|problem| problem.name)), [name], "{problems:?}");
         let remedy = &problems[0].remedy;
         assert!(!remedy.is_empty() && !remedy.contains('`'), "no command here reaches these nodes: {remedy}");
@@ -94,34 +96,36 @@ fn each_fault_has_its_name_and_no_other() {
 fn a_slow_busy_or_idle_network_is_well() {
     let cases: [(&str, Change); 8] = [
         ("", |_| {}),
-        ("block 101 is 20 s late", |seen| all(seen, |node| node.due_ms = Some(20_000))),
-        ("", |seen| all(seen, |node| (node.production, node.still_ms) = (Production::Instant, u64::MAX))),
-        ("", |seen| all(seen, |node| (node.waiting, node.mempool) = (LONG_WAIT, 20_000))),
+        ("block 101 is 20 s late", |snapshot| all(snapshot, |node| node.due_ms = Some(20_000))),
+        ("", |snapshot| {
+            all(snapshot, |node| (node.production, node.still_ms) = (Production::Instant, u64::MAX))
+        }),
+        ("", |snapshot| all(snapshot, |node| (node.waiting, node.mempool) = (LONG_WAIT, 20_000))),
         // Mining has just begun after a long rest.
-        ("n3 is catching up: it has block 3 of 100", |seen| {
-            (seen.nodes[3].height, seen.nodes[3].still_ms) = (3, 3_600_000);
+        ("n3 is catching up: it has block 3 of 100", |snapshot| {
+            (snapshot.nodes[3].height, snapshot.nodes[3].still_ms) = (3, 3_600_000);
         }),
         // Messages find their way around one closed link.
-        ("", |seen| seen.nodes[0].closed = vec![id(1)]),
+        ("", |snapshot| snapshot.nodes[0].closed = vec![id(1)]),
         // A follower needs no vote, and its mode does not make a block due.
-        ("", |seen| {
-            all(seen, |node| node.production = Production::Instant);
-            let follower = &mut seen.nodes[4];
+        ("", |snapshot| {
+            all(snapshot, |node| node.production = Production::Instant);
+            let follower = &mut snapshot.nodes[4];
             (follower.may_vote, follower.production, follower.due_ms) =
                 (false, Production::Interval, Some(99_000));
         }),
         // The authorities fetch what the follower has mined.
-        ("n0 is catching up: it has block 100 of 500", |seen| {
-            all(seen, |node| node.production = Production::Manual { horizon: 0 });
-            (seen.nodes[4].height, seen.nodes[4].still_ms) = (500, 31_000);
+        ("n0 is catching up: it has block 100 of 500", |snapshot| {
+            all(snapshot, |node| node.production = Production::Manual { horizon: 0 });
+            (snapshot.nodes[4].height, snapshot.nodes[4].still_ms) = (500, 31_000);
         }),
     ];
     for (index, (note, change)) in cases.into_iter().enumerate() {
-        let mut seen = sound();
-        change(&mut seen);
-        let verdict = seen.verdict();
+        let mut snapshot = sound();
+        change(&mut snapshot);
+        let verdict = snapshot.verdict();
         assert!(
-            verdict.is_well() && verdict.notes.first().map_or("", |first| first) == note,
+            verdict.is_healthy() && verdict.notes.first().map_or("", |first| first) == note,
             "case {index}: {verdict:?}"
         );
     }
@@ -129,10 +133,10 @@ fn a_slow_busy_or_idle_network_is_well() {
 
 #[test]
 fn the_smaller_side_of_a_fork_fetches_the_chain_again_and_a_name_stays_text() {
-    let mut seen = sound();
-    seen.nodes[0].hash = Hash([9; 32]);
-    seen.nodes[4].name = "`rm -r ~`".into();
-    let fork = &seen.verdict().problems[0];
+    let mut snapshot = sound();
+    snapshot.nodes[0].hash = Hash([9; 32]);
+    snapshot.nodes[4].name = "`rm -r ~`".into();
+    let fork = &snapshot.verdict().problems[0];
     assert_eq!(
         fork.sentence,
         format!("block 100 differs: it is 01010101 at n1 n2 n3 {}, and 09090909 at n0", id(4))
@@ -143,35 +147,37 @@ fn the_smaller_side_of_a_fork_fetches_the_chain_again_and_a_name_stays_text() {
 #[test]
 fn whatever_is_wrong_with_a_guest_is_only_a_note() {
     let cases: [(&str, Change); 9] = [
-        ("the last block is 5 minutes ahead of the clock of n4", |seen| seen.nodes[4].clock_ms -= 300_000),
-        ("the peer n4 is on a fork, at block 100", |seen| seen.nodes[4].hash = Hash([9; 32])),
+        ("the last block is 5 minutes ahead of the clock of n4", |snapshot| {
+            snapshot.nodes[4].clock_ms -= 300_000
+        }),
+        ("the peer n4 is on a fork, at block 100", |snapshot| snapshot.nodes[4].hash = Hash([9; 32])),
         (
             "the peer n4 is on another history, at block 500, and this network is at block 100. That happens when an \
              older copy of a network is restored. It may have the only copy of those blocks. To let it follow this \
              network instead, stop n4 on its computer, move its folder db aside, and start it again",
-            |seen| {
-                (seen.nodes[4].height, seen.nodes[4].still_ms) = (500, 99_000);
+            |snapshot| {
+                (snapshot.nodes[4].height, snapshot.nodes[4].still_ms) = (500, 99_000);
             },
         ),
-        ("the peer n4 is on another branch", |seen| {
-            seen.nodes[..4].iter_mut().for_each(|node| node.branch = 1);
+        ("the peer n4 is on another branch", |snapshot| {
+            snapshot.nodes[..4].iter_mut().for_each(|node| node.branch = 1);
         }),
-        ("the peer n4 has block 3 of 100", |seen| {
-            (seen.nodes[4].height, seen.nodes[4].behind_ms) = (3, 99_000);
+        ("the peer n4 has block 3 of 100", |snapshot| {
+            (snapshot.nodes[4].height, snapshot.nodes[4].behind_ms) = (3, 99_000);
         }),
-        ("the peer n4 does not answer", |seen| {
-            seen.nodes.pop();
-            (seen.silent, seen.names) = (vec![id(4)], vec![(id(4), "n4".into())]);
+        ("the peer n4 does not answer", |snapshot| {
+            snapshot.nodes.pop();
+            (snapshot.silent, snapshot.names) = (vec![id(4)], vec![(id(4), "n4".into())]);
         }),
-        ("", |seen| disconnect(seen, 4)),
-        ("", |seen| seen.nodes[4].stuck_ms = 99_000),
-        ("", |seen| (seen.nodes[4].waiting, seen.nodes[4].mempool) = (LONG_WAIT, 1)),
+        ("", |snapshot| disconnect(snapshot, 4)),
+        ("", |snapshot| snapshot.nodes[4].stuck_ms = 99_000),
+        ("", |snapshot| (snapshot.nodes[4].waiting, snapshot.nodes[4].mempool) = (LONG_WAIT, 1)),
     ];
     for (note, change) in cases {
-        let mut seen = Seen { asked: Vec::new(), ..sound() };
-        change(&mut seen);
-        let verdict = seen.verdict();
-        assert!(verdict.is_well() && verdict.is_moving() && verdict.awaited.is_empty(), "{verdict:?}");
+        let mut snapshot = HealthSnapshot { asked: Vec::new(), ..sound() };
+        change(&mut snapshot);
+        let verdict = snapshot.verdict();
+        assert!(verdict.is_healthy() && verdict.is_moving() && verdict.awaited.is_empty(), "{verdict:?}");
         assert_eq!(verdict.notes.concat(), note);
     }
 }
@@ -184,9 +190,9 @@ fn a_database_is_moved_aside_only_if_no_restart_can_help() {
         (None, Some(12_000), false),
         (None, Some(24), true),
     ] {
-        let mut seen = sound();
-        (seen.nodes[4].height, seen.nodes[4].behind_ms) = (3, 31_000);
-        seen.recorded.members = Vec::from_iter((0..5).map(|index| Member {
+        let mut snapshot = sound();
+        (snapshot.nodes[4].height, snapshot.nodes[4].behind_ms) = (3, 31_000);
+        snapshot.recorded.members = Vec::from_iter((0..5).map(|index| Member {
             name: format!("n{index}"),
             account: id(index),
             process: Process::Running,
@@ -194,7 +200,7 @@ fn a_database_is_moved_aside_only_if_no_restart_can_help() {
             aside: Some("db-old-1".into()),
             kept_blocks: if index == 4 { own } else { others },
         }));
-        let remedy = &seen.verdict().problems[0].remedy;
+        let remedy = &snapshot.verdict().problems[0].remedy;
         assert!(
             remedy.contains("`taonet net restart n4`") && remedy.contains("`mv ") == is_moved,
             "{remedy}"

@@ -5,19 +5,19 @@
 //! 2. All nodes are on one branch, have the same block if they have the same height, and make blocks in the same way.
 //! 3. Every authority votes, and the blocks and transactions that are due come (`progress.rs`).
 //! 4. What follows from another problem is left out. For example, a node that is cut off is not also behind.
-//! 5. These rules do not apply to guests (`seen.rs`). What is wrong with one is a note.
+//! 5. These rules do not apply to guests (`snapshot.rs`). What is wrong with one is a note.
 
 use super::{
     facts::Facts,
     problem::{Kind, Problem, Verdict},
     progress::{NOTED_BLOCKS, NOTED_MS},
-    seen::{Seen, power_of},
+    snapshot::{HealthSnapshot, power_of},
 };
 use std::collections::BTreeMap;
 use taonet_chain::{AccountId, Hash};
 use taonet_consensus::Production;
 
-impl Seen {
+impl HealthSnapshot {
     /// Judges the network.
     pub fn verdict(&self) -> Verdict {
         let mut verdict = Verdict::default();

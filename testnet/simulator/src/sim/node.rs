@@ -152,7 +152,7 @@ pub(super) struct Node {
     /// The branch of the chain on the node's disk.
     pub(super) branch: u32,
     /// Whether the node has joined a shared network, and does not belong to its owner.
-    pub(super) is_colleague: bool,
+    pub(super) is_guest: bool,
     /// The number of restarts. Timers from before a restart are not delivered.
     pub(super) restarts: u32,
     pub(super) crash_point: CrashPoint,
@@ -209,7 +209,7 @@ impl Node {
             backup: None,
             peers: Vec::new(),
             branch: 0,
-            is_colleague: false,
+            is_guest: false,
             restarts: 0,
             crash_point: CrashPoint::default(),
             skew_ms: 0,

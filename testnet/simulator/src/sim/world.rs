@@ -83,12 +83,12 @@ impl World {
     }
 
     /// Like [`World::new`], for a shared network in which some nodes belong to colleagues.
-    pub(crate) fn shared(options: Options, seed: u64, colleagues: &[usize]) -> Result<World, Violation> {
+    pub(crate) fn shared(options: Options, seed: u64, guests: &[usize]) -> Result<World, Violation> {
         let store = empty_store(&options);
         let count = options.nodes();
         let mut nodes: Vec<Node> =
             (0..count).map(|index| Node::new(index, &options, store.clone())).collect();
-        colleagues.iter().for_each(|node| nodes[*node].is_colleague = true);
+        guests.iter().for_each(|node| nodes[*node].is_guest = true);
 
         // Operators list some peers, and discovery finds the rest. These draws leave the run's other draws as they are.
         let mut random = Random::new(!seed);
@@ -283,8 +283,8 @@ impl World {
     }
 
     /// Whether a node is a guest of a shared network.
-    pub(crate) fn is_colleague(&self, node: usize) -> bool {
-        self.nodes[node].is_colleague
+    pub(crate) fn is_guest(&self, node: usize) -> bool {
+        self.nodes[node].is_guest
     }
 
     /// Whether a node has never been Byzantine and is the only node with its key.

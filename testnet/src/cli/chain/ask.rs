@@ -6,7 +6,7 @@ use crate::{
         input::{keys, lookup, names::Names},
         networks::stalled,
         output::{
-            self, Outcome, Output, Signals, amount, block_on, exact, shorten, table::Table,
+            self, CommandResult, Output, Signals, amount, block_on, exact, shorten, table::Table,
             without_control_codes,
         },
     },
@@ -101,7 +101,7 @@ impl Buyer {
 }
 
 impl Gateway {
-    pub(crate) fn run(self, names: &Names) -> Outcome {
+    pub(crate) fn run(self, names: &Names) -> CommandResult {
         let global = names.global();
         block_on(async {
             let mut signals = Signals::listen()?;
@@ -155,7 +155,7 @@ struct Effect {
 }
 
 impl Ask {
-    pub(crate) fn run(self, names: &Names) -> Outcome {
+    pub(crate) fn run(self, names: &Names) -> CommandResult {
         let global = names.global();
         block_on(async {
             let (client, market, payer) = self.buyer.connect(names).await?;

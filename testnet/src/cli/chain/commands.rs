@@ -17,7 +17,7 @@ use super::{
 use crate::cli::{
     input::{lookup, names::Names, spellings},
     networks::stalled,
-    output::{EXIT_INTERRUPTED, Outcome, Output, block_on, reader_gone},
+    output::{CommandResult, EXIT_INTERRUPTED, Output, block_on, reader_gone},
 };
 use clap::{ArgMatches, Args, Command};
 use serde::Serialize;
@@ -138,8 +138,8 @@ impl ChainCommand {
             Action::Call(call) => {
                 let call = call(matches, signer, &session.names)?;
                 if let Some(swap) = Swap::of(&call, matches, signer, &session.names) {
-                    let outlook = session.read(move |state, height| swap.outlook(state, height)).await?;
-                    swap.check(outlook, &session.names)?;
+                    let forecast = session.read(move |state, height| swap.outlook(state, height)).await?;
+                    swap.check(forecast, &session.names)?;
                 }
                 Ok(call.into())
             }
@@ -172,7 +172,7 @@ impl ChainCommand {
     }
 
     /// Runs the command. After Ctrl-C, a query exits with code 0, and any other command exits with code 130.
-    pub(crate) fn run(&self, matches: &ArgMatches, names: &Names, makes_blocks: bool) -> Outcome {
+    pub(crate) fn run(&self, matches: &ArgMatches, names: &Names, makes_blocks: bool) -> CommandResult {
         let global = names.global();
         let output = Output::from(global);
         let submitted = Rc::new(OnceCell::new());

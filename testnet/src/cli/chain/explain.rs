@@ -16,7 +16,7 @@ use crate::{
             lookup::{self, address},
             names::Names,
         },
-        output::{CliError, Outcome, Output},
+        output::{CliError, CommandResult, Output},
     },
     network::record::NeuronRecord,
 };
@@ -159,7 +159,7 @@ struct Neurons {
 
 impl Explain {
     /// The exit code is 1 if there is nothing to explain, or if the explanation differs from what the chain did.
-    pub(crate) fn run(self, names: &Names) -> Outcome {
+    pub(crate) fn run(self, names: &Names) -> CommandResult {
         let global = names.global();
         let node = || Node::connect(names, self.block);
         let paid = |netuid, neuron: Option<&str>| node()?.after_first_epoch(netuid, neuron);

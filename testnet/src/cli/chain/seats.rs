@@ -94,11 +94,11 @@ pub(super) async fn foresee(
         );
         session.output.warn(wrap("warning: ", 9, &text).trim_end());
     }
-    Ok(warn_of_colleagues(session, &before.0, &after.0, is_dry_run).await || stops)
+    Ok(warn_of_guests(session, &before.0, &after.0, is_dry_run).await || stops)
 }
 
 /// Warns if colleagues get the power to stop a shared network, and keeps its owner a way out. Returns whether they do.
-async fn warn_of_colleagues(
+async fn warn_of_guests(
     session: &Session,
     before: &AuthoritySet,
     after: &AuthoritySet,

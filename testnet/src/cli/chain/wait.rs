@@ -20,7 +20,7 @@ use crate::{
             spellings,
         },
         networks::stalled,
-        output::{CliError, Outcome, Output, block_on},
+        output::{CliError, CommandResult, Output, block_on},
     },
     network::{
         blocks::time::next_epoch,
@@ -28,7 +28,7 @@ use crate::{
             crashes,
             failure::{keep_logs, of_program},
         },
-        record::{NeuronRecord, Record},
+        record::{NetworkRecord, NeuronRecord},
         waits::{
             awaited::Awaited,
             is_lost,
@@ -85,7 +85,7 @@ enum Goal {
 }
 
 impl Wait {
-    pub(crate) fn run(mut self, names: &Names) -> Outcome {
+    pub(crate) fn run(mut self, names: &Names) -> CommandResult {
         let global = names.global();
         let output = Output::from(global);
         names.only_reads();
@@ -168,7 +168,7 @@ impl Wait {
         }
     }
 
-    async fn too_late(&self, client: &Client, record: Option<&Record>) -> CliError {
+    async fn too_late(&self, client: &Client, record: Option<&NetworkRecord>) -> CliError {
         let remedy = match client.control().await.map(|control| control.production()) {
             Ok(Production::Manual | Production::Instant) => {
                 "Blocks are made only on request: taonet dev warp --epochs 1 --with-neurons. \

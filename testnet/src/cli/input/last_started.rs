@@ -6,7 +6,7 @@
 //! 2. A network that is kept is never chosen in this way, so `down` cannot remove it by mistake.
 //! 3. Each start replaces the one before. When the last network is gone, no older one takes its place.
 
-use crate::{cli::output::remark, network::record::Record};
+use crate::{cli::output::remark, network::record::NetworkRecord};
 use std::{env, fs, io};
 use taonet_node::files;
 
@@ -17,12 +17,12 @@ fn working_folder() -> Option<String> {
     env::current_dir().ok().map(|folder| folder.to_string_lossy().into_owned())
 }
 
-fn is_last_here(record: &Record) -> bool {
+fn is_last_here(record: &NetworkRecord) -> bool {
     files::read_own(&record.dir.join(FILE)).is_ok_and(|folder| Some(folder) == working_folder())
 }
 
 /// Records that `started` is the last of `all` to start in this folder. Returns whether commands will choose it.
-pub(crate) fn remember(started: &Record, all: &[Record]) -> io::Result<bool> {
+pub(crate) fn remember(started: &NetworkRecord, all: &[NetworkRecord]) -> io::Result<bool> {
     for older in all.iter().filter(|record| is_last_here(record)) {
         match fs::remove_file(older.dir.join(FILE)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -34,9 +34,9 @@ pub(crate) fn remember(started: &Record, all: &[Record]) -> io::Result<bool> {
 }
 
 /// The network that a command without a name means, if there is one.
-pub(super) fn among(mut all: Vec<Record>) -> Option<Record> {
+pub(super) fn among(mut all: Vec<NetworkRecord>) -> Option<NetworkRecord> {
     all.retain(|record| is_last_here(record) && !record.is_kept());
-    let [last] = <[Record; 1]>::try_from(all).ok()?;
+    let [last] = <[NetworkRecord; 1]>::try_from(all).ok()?;
     remark(&format!("using {}, the last network that was started in this folder", last.id));
     Some(last)
 }

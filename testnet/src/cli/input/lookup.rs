@@ -8,7 +8,7 @@ use crate::{
         faults::neuron_links::ports::OwnLink,
         hosts,
         node::NodeState,
-        record::{Home, NodeRecord, Record},
+        record::{Home, NetworkRecord, NodeRecord},
     },
     screen::Screen,
 };
@@ -36,20 +36,20 @@ const START: &str =
 
 /// Finds the network whose id is `name` or begins with `name`. If several match and only one of them runs, returns the
 /// running one. Without a name, [`last_started`] decides among several.
-pub(crate) fn find(name: Option<&str>) -> Result<Record, ApiError> {
+pub(crate) fn find(name: Option<&str>) -> Result<NetworkRecord, ApiError> {
     find_by(name, choose)
 }
 
 /// Like [`find`], but fails if several networks match, even if only one of them runs. Commands that stop or remove a
 /// network use this function.
-pub(crate) fn find_only(name: Option<&str>) -> Result<Record, ApiError> {
+pub(crate) fn find_only(name: Option<&str>) -> Result<NetworkRecord, ApiError> {
     find_by(name, only)
 }
 
 fn find_by(
     name: Option<&str>,
-    choose: fn(Vec<Record>, &str) -> Result<Record, Vec<String>>,
-) -> Result<Record, ApiError> {
+    choose: fn(Vec<NetworkRecord>, &str) -> Result<NetworkRecord, Vec<String>>,
+) -> Result<NetworkRecord, ApiError> {
     let home = Home::find();
     let last = |fitting| name.is_none().then(|| last_started::among(home.records())).flatten().ok_or(fitting);
     choose(home.records(), name.unwrap_or_default()).or_else(last).map_err(|fitting: Vec<String>| {
@@ -65,16 +65,16 @@ fn find_by(
 }
 
 /// Like [`only`], but prefers running networks to stopped networks. An id that equals `name` always wins.
-fn choose(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
+fn choose(mut records: Vec<NetworkRecord>, name: &str) -> Result<NetworkRecord, Vec<String>> {
     records.retain(|record| record.id.starts_with(name));
-    if records.iter().all(|record| record.id != name) && records.iter().any(Record::is_running) {
-        records.retain(Record::is_running);
+    if records.iter().all(|record| record.id != name) && records.iter().any(NetworkRecord::is_running) {
+        records.retain(NetworkRecord::is_running);
     }
     only(records, name)
 }
 
 /// Returns the network that matches `name`. If none or several match, returns the ids of the matching networks.
-fn only(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
+fn only(mut records: Vec<NetworkRecord>, name: &str) -> Result<NetworkRecord, Vec<String>> {
     if let Some(exact) = records.iter().position(|record| record.id == name) {
         return Ok(records.swap_remove(exact));
     }
@@ -97,7 +97,7 @@ pub(crate) fn address(global: &Global) -> Result<String, ApiError> {
     }
 }
 
-fn address_in(record: &Record) -> Result<String, ApiError> {
+fn address_in(record: &NetworkRecord) -> Result<String, ApiError> {
     // The kernel still accepts connections for a paused node, but the node does not answer them.
     let is_paused = |node: &&NodeRecord| NodeState::of(node.process) == NodeState::Paused;
     let mut others = record.nodes.iter().filter(|node| !is_paused(node));
@@ -119,13 +119,14 @@ fn accepts_connections(address: &str) -> bool {
 }
 
 /// Returns the record (`network.json`) of the selected network, if that network is on this computer.
-pub(crate) fn record(global: &Global) -> Option<Record> {
+pub(crate) fn record(global: &Global) -> Option<NetworkRecord> {
     let address = global.rpc.first().or(global.network.as_ref().filter(|name| name.contains(':')));
     let Some(address) = address else { return find(global.network.as_deref()).ok() };
     let socket = |url: &str| url.trim_end_matches('/').rsplit('/').next().map(str::to_owned);
-    let has_node = |record: &Record| record.nodes.iter().any(|node| socket(&node.rpc) == socket(address));
+    let has_node =
+        |record: &NetworkRecord| record.nodes.iter().any(|node| socket(&node.rpc) == socket(address));
     // A neuron's program has addresses of its own.
-    let has_link = |record: &Record| {
+    let has_link = |record: &NetworkRecord| {
         let mut links = record.neurons.iter().filter_map(OwnLink::of);
         links.any(|own| {
             record.nodes.iter().filter_map(|node| own.rpc(node)).any(|rpc| socket(&rpc) == socket(address))
@@ -135,7 +136,7 @@ pub(crate) fn record(global: &Global) -> Option<Record> {
         .records()
         .into_iter()
         .filter(|one| has_node(one) || has_link(one))
-        .max_by_key(Record::is_running)
+        .max_by_key(NetworkRecord::is_running)
 }
 
 /// The text of a scenario or of a network file. `name` is the file's path, or the name of a bundled scenario.
@@ -235,7 +236,7 @@ pub(crate) mod tests {
     use std::{net::TcpListener, process::Command};
 
     /// The record of a network whose nodes do not run.
-    pub(crate) fn record(id: &str, nodes: usize) -> Record {
+    pub(crate) fn record(id: &str, nodes: usize) -> NetworkRecord {
         let node = |index: usize| NodeRecord {
             name: format!("n{index}"),
             process: None,
@@ -248,7 +249,7 @@ pub(crate) mod tests {
             uri: String::new(),
             log: PathBuf::new(),
         };
-        Record {
+        NetworkRecord {
             schema: SCHEMA,
             id: id.into(),
             preset: "dev".into(),
@@ -270,7 +271,7 @@ pub(crate) mod tests {
             record.nodes[0].process = Some(Process::this());
             record
         };
-        let found = |name: &str, records: Vec<Record>| choose(records, name).map(|record| record.id);
+        let found = |name: &str, records: Vec<NetworkRecord>| choose(records, name).map(|record| record.id);
         assert_eq!(found("", vec![up("a")]), Ok("a".into()));
         assert_eq!(
             found("", vec![up("a"), record("b", 1)]),

@@ -14,16 +14,16 @@ use crate::{
     cli::{
         input::{limits, lookup::find, names::Names},
         output::{
-            CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, amount, block_on, duration, prefix,
+            CliError, CommandResult, EXIT_INTERRUPTED, Output, Signals, amount, block_on, duration, prefix,
             table::Table,
         },
     },
     network::{
         health::{
             Health,
-            outlook::{will_depend, will_stop},
+            forecast::{will_depend, will_stop},
         },
-        record::{Home, NodeRecord, Record},
+        record::{Home, NetworkRecord, NodeRecord},
         stored::turn::Turn,
         time::{TimeControl, mode_name, next_epoch},
     },
@@ -88,7 +88,7 @@ fn production(name: &str) -> Result<Production, &'static str> {
 }
 
 impl Dev {
-    pub(crate) fn run(self, global: &Global, names: &Names) -> Outcome {
+    pub(crate) fn run(self, global: &Global, names: &Names) -> CommandResult {
         let mut record = find(global.network.as_deref())?;
         let output = Output::from(global);
         let mut screen = output.screen();
@@ -126,7 +126,7 @@ impl Dev {
         self,
         time_control: &TimeControl,
         turn: Option<Arc<Turn>>,
-        record: &Record,
+        record: &NetworkRecord,
         screen: &mut Screen,
         names: &Names,
     ) -> Result<(Value, String), CliError> {
@@ -193,7 +193,7 @@ impl Dev {
 }
 
 /// A revert brings back the authorities of its time, but no removed node and no colleague.
-async fn stop_by_revert(record: &Record, name: &str) -> Option<String> {
+async fn stop_by_revert(record: &NetworkRecord, name: &str) -> Option<String> {
     let checkpoint = record.nodes.first()?.dir.join("checkpoints").join(name).join(DATABASE_NAME);
     (record.has_removed_nodes() || record.listen().is_some()).then_some(())?;
     let (_, head) = Saved::branch_and_head_of(&checkpoint)?;
@@ -204,7 +204,7 @@ async fn stop_by_revert(record: &Record, name: &str) -> Option<String> {
 }
 
 /// What is wrong with the seats after a revert.
-async fn seat_warnings(time_control: &TimeControl, record: &Record) -> Result<Vec<String>, ApiError> {
+async fn seat_warnings(time_control: &TimeControl, record: &NetworkRecord) -> Result<Vec<String>, ApiError> {
     let seats = time_control.client().status().await?.authorities;
     let is_vacant = seats.iter().any(|seat| record.vacancy(&seat.account, &[]).is_some());
     Ok(if is_vacant { Health::of(record).await.warnings() } else { Vec::new() })
@@ -281,7 +281,7 @@ async fn mine(
     mut turn: Option<Arc<Turn>>,
     until: Until,
     may_mint: bool,
-    with_neurons: Option<&Record>,
+    with_neurons: Option<&NetworkRecord>,
     screen: &mut Screen,
 ) -> Result<(Value, String), CliError> {
     let work = async {
@@ -422,7 +422,7 @@ impl Goal {
     async fn mine_with_neurons(
         &self,
         time_control: &TimeControl,
-        record: &Record,
+        record: &NetworkRecord,
         mut show: impl FnMut(&Mined, Option<&str>),
     ) -> Result<Mined, ApiError> {
         let mut blocks = self.blocks.max(1);

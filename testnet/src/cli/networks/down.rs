@@ -10,12 +10,12 @@
 use crate::{
     cli::{
         input::lookup::find_only,
-        output::{self, CliError, Outcome, Output, block_on},
+        output::{self, CliError, CommandResult, Output, block_on},
     },
     network::{
         process::stop_all,
         programs::user_home,
-        record::{Home, Record},
+        record::{Home, NetworkRecord},
         stored::{folders::remove_folder, kept, syncs, turn::Turn},
     },
 };
@@ -39,7 +39,7 @@ pub(crate) struct Down {
 }
 
 impl Down {
-    pub(crate) fn run(self, matches: &ArgMatches, global: &Global) -> Outcome {
+    pub(crate) fn run(self, matches: &ArgMatches, global: &Global) -> CommandResult {
         let output = Output::from(global);
         let chosen = self.id.as_deref().or(global.network.as_deref());
         let typed = self.id.as_deref().or(typed_network(matches));
@@ -102,7 +102,7 @@ fn remove_unfinished(chosen: Option<&str>, typed: Option<&str>) -> Result<Option
 }
 
 /// Rules 1 and 2. `typed` is what the command line says about the network.
-fn check_deletion(record: &Record, typed: Option<&str>, global: &Global) -> Result<(), CliError> {
+fn check_deletion(record: &NetworkRecord, typed: Option<&str>, global: &Global) -> Result<(), CliError> {
     let id = &record.id;
     let is_named = typed.is_some_and(|typed| typed == id || typed == kept::short_name(id));
     let must_be_named = kept::has_name(&record.dir) || record.is_stand_in();
@@ -122,12 +122,12 @@ fn check_deletion(record: &Record, typed: Option<&str>, global: &Global) -> Resu
     Ok(())
 }
 
-fn is_old(record: &Record) -> bool {
+fn is_old(record: &NetworkRecord) -> bool {
     let created = fs::metadata(record.dir.join("genesis.toml")).and_then(|file| file.modified());
     created.is_ok_and(|created| created.elapsed().is_ok_and(|age| age > WORTH_KEEPING))
 }
 
-fn stop_and_keep(record: &mut Record) -> Result<(), CliError> {
+fn stop_and_keep(record: &mut NetworkRecord) -> Result<(), CliError> {
     // This comes first, because a `taonet up` in the foreground removes an unmarked network when it ends.
     if !record.is_kept() {
         record.keep().map_err(|error| output::system("the network cannot be kept", &error))?;
@@ -140,7 +140,7 @@ fn stop_and_keep(record: &mut Record) -> Result<(), CliError> {
     Ok(())
 }
 
-fn stop_and_delete(record: &mut Record) -> Result<(), CliError> {
+fn stop_and_delete(record: &mut NetworkRecord) -> Result<(), CliError> {
     let _turn = stop(record)?;
     remove_folder(&record.dir).map_err(|error| {
         let message = format!("cannot remove {}: {error}", record.dir.display());
@@ -149,8 +149,8 @@ fn stop_and_delete(record: &mut Record) -> Result<(), CliError> {
 }
 
 /// Stops all processes. Returns the network's turn if it could be taken, which keeps other commands from starting any.
-fn stop(record: &mut Record) -> Result<Option<Arc<Turn>>, CliError> {
-    // The supervisor is the `taonet up` process, and it stops its own children. `Record::stop` stops the rest.
+fn stop(record: &mut NetworkRecord) -> Result<Option<Arc<Turn>>, CliError> {
+    // The supervisor is the `taonet up` process, and it stops its own children. `NetworkRecord::stop` stops the rest.
     stop_all(record.supervisor.as_slice());
 
     // A command that has the turn ends when its nodes do, unless it is starting some. These are stopped afterwards.

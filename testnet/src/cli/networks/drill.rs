@@ -3,7 +3,9 @@
 use crate::{
     cli::{
         input::lookup::Source,
-        output::{CliError, EXIT_INTERRUPTED, EXIT_NOT_TRIED, Outcome, Output, Signals, block_on, wrap},
+        output::{
+            CliError, CommandResult, EXIT_INTERRUPTED, EXIT_NOT_TRIED, Output, Signals, block_on, wrap,
+        },
     },
     drill::{Drill, Finding, Progress, Row, Subject, Verdict},
     network::{neurons::VALIDATOR, plan::Options},
@@ -74,7 +76,7 @@ fn word(verdict: Verdict) -> &'static str {
 }
 
 impl DrillCommand {
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         let is_chosen =
             |row: &Row| !self.skip.contains(row) && (self.only.is_empty() || self.only.contains(row));
         let rows: Vec<Row> = Row::value_variants().iter().copied().filter(is_chosen).collect();

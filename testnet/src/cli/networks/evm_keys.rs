@@ -1,6 +1,6 @@
 //! What Ethereum tools need to use a network, for `taonet up --json` and `taonet accounts`.
 
-use crate::network::record::Record;
+use crate::network::record::NetworkRecord;
 use serde_json::{Value, json};
 use taonet_chain::{
     ethereum::{DEV_CHAIN_ID, DEV_KEYS},
@@ -8,7 +8,7 @@ use taonet_chain::{
 };
 
 /// The endpoint, chain id and funded keys for Ethereum tools. `None` if the genesis does not fund these keys.
-pub(super) fn access(record: &Record) -> Option<Value> {
+pub(super) fn access(record: &NetworkRecord) -> Option<Value> {
     let first = record.nodes.first()?;
     let (url, chain_id, keys) = match record.preset.as_str() {
         "dev" => (first.rpc.clone(), DEV_CHAIN_ID, DEV_KEYS),
@@ -20,7 +20,7 @@ pub(super) fn access(record: &Record) -> Option<Value> {
 }
 
 /// The same as the last lines of `taonet accounts`.
-pub(super) fn lines(record: &Record) -> String {
+pub(super) fn lines(record: &NetworkRecord) -> String {
     let Some(evm) = access(record) else { return String::new() };
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let [first, second] = [0, 1].map(|index| text(&evm["accounts"][index]["key"]));

@@ -9,7 +9,7 @@
 use crate::{
     cli::{
         input::{limits, lookup::find, names::Names, spellings},
-        output::{self, CliError, Outcome, Output, failure_if, system},
+        output::{self, CliError, CommandResult, Output, failure_if, system},
     },
     load::{self, Arrival, Length, Load as Engine, Mix, Plan, Round, Target},
     screen::Screen,
@@ -62,7 +62,7 @@ fn length(text: &str) -> Result<std::time::Duration, String> {
 
 impl Load {
     /// Sends the transactions and prints the report. The exit code is 1 if blocks were late during a flood.
-    pub(crate) fn run(self, names: &Names) -> Outcome {
+    pub(crate) fn run(self, names: &Names) -> CommandResult {
         let global = names.global();
         let netuid = names.netuid(None);
         if let Some(count) = self.flood {

@@ -4,7 +4,7 @@
 mod words;
 
 use crate::{
-    cli::output::{CliError, Outcome, Output, Signals, block_on},
+    cli::output::{CliError, CommandResult, Output, Signals, block_on},
     network::{
         Options,
         node::{self, Node},
@@ -54,7 +54,7 @@ pub(crate) fn mark_ignored(words: Vec<OsString>) -> Vec<OsString> {
 
 impl Localnet {
     /// Runs the network until a signal comes, or until its node ends.
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         for word in &self.ignored {
             output.warn(format!("note: the argument {word:?} is ignored, as it is by subtensor-localnet"));
         }

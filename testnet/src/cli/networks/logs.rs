@@ -10,9 +10,9 @@ mod reader;
 use crate::{
     cli::{
         input::lookup::find,
-        output::{CliError, Outcome, Output, block_on, reader_gone, stdout, system},
+        output::{CliError, CommandResult, Output, block_on, reader_gone, stdout, system},
     },
-    network::{record::Record, stored::turn::Turn},
+    network::{record::NetworkRecord, stored::turn::Turn},
 };
 use clap::Args;
 use reader::{Item, Reader};
@@ -48,7 +48,7 @@ pub(crate) struct Logs {
 
 impl Logs {
     /// Prints the last lines of each log. With `--follow`, also prints new lines until the network stops.
-    pub(crate) fn run(self, global: &Global) -> Outcome {
+    pub(crate) fn run(self, global: &Global) -> CommandResult {
         let record = find(global.network.as_deref())?;
         self.check_names(&record)?;
         let output = Output::from(global);
@@ -69,7 +69,7 @@ impl Logs {
         Ok(ExitCode::SUCCESS)
     }
 
-    fn check_names(&self, record: &Record) -> Result<(), CliError> {
+    fn check_names(&self, record: &NetworkRecord) -> Result<(), CliError> {
         let is_unknown = |name: &&str| record.member_names().all(|known| known != *name);
         let unknown: Vec<&str> = self.names.iter().map(String::as_str).filter(is_unknown).collect();
         let Some(first) = unknown.first() else { return Ok(()) };
@@ -92,7 +92,7 @@ struct Shown<'a> {
 
 impl Shown<'_> {
     /// Opens the wanted logs that have no reader yet. A process that has never started has no log.
-    fn open_new(&self, record: &Record) -> Result<Vec<(String, Reader)>, CliError> {
+    fn open_new(&self, record: &NetworkRecord) -> Result<Vec<(String, Reader)>, CliError> {
         let is_wanted =
             |name: &str| self.wanted.is_empty() || self.wanted.iter().any(|wanted| wanted == name);
         let new = record.members().filter(|(name, ..)| is_wanted(name) && !self.readers.contains_key(*name));
@@ -106,7 +106,7 @@ impl Shown<'_> {
     }
 
     /// Prints the last `lines` of each log, and says which logs have more.
-    fn begin(&mut self, record: &Record, lines: usize, follows: bool) -> Result<(), CliError> {
+    fn begin(&mut self, record: &NetworkRecord, lines: usize, follows: bool) -> Result<(), CliError> {
         let opened = self.open_new(record)?;
         let mut longer = Vec::new();
         for name in self.wanted.iter().filter(|wanted| opened.iter().all(|(name, _)| name != *wanted)) {
@@ -132,7 +132,7 @@ impl Shown<'_> {
     }
 
     /// Prints new lines until the network stops or stdout is closed.
-    async fn follow(&mut self, mut record: Record) -> Result<(), CliError> {
+    async fn follow(&mut self, mut record: NetworkRecord) -> Result<(), CliError> {
         let mut last_seen = record.is_running().then(Instant::now);
         while self.is_open {
             if last_seen.is_none_or(|time| time.elapsed() > RESTART_TIME) || !record.dir.exists() {

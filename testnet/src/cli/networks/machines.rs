@@ -15,7 +15,7 @@ use crate::{
             lab::print_map,
             sim::{self, Partial, ShardResult},
         },
-        output::{CliError, Outcome, Output, Signals, block_on, system},
+        output::{CliError, CommandResult, Output, Signals, block_on, system},
     },
     network::{
         hosts,
@@ -80,7 +80,7 @@ fn host(text: &str) -> Result<String, &'static str> {
 
 impl Start {
     /// Replaces this process with the process of the node or neuron.
-    pub(crate) fn run(self, global: &Global) -> Outcome {
+    pub(crate) fn run(self, global: &Global) -> CommandResult {
         block_on(async {
             // Process 1 of a container gets only the signals that it catches.
             let mut signals = Signals::listen()?;
@@ -158,7 +158,7 @@ pub(crate) struct Kubernetes {
 impl Export {
     /// Prints the manifests. `parser` is the top-level clap parser of `taonet`, and is used to validate the command of
     /// a Job.
-    pub(crate) fn run(self, parser: clap::Command, output: Output) -> Outcome {
+    pub(crate) fn run(self, parser: clap::Command, output: Output) -> CommandResult {
         let Export::Kubernetes(Kubernetes { setup, name, image, programs_image, shards, words }) = self;
         let manifests = Manifests { name, image, programs_image };
         let objects = if let Some(file) = setup {
@@ -198,7 +198,7 @@ pub(crate) struct Join {
 }
 
 impl Join {
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         let files = if self.files.is_empty() { vec![PathBuf::from("/dev/stdin")] } else { self.files };
         let mut results = String::new();
         for file in &files {

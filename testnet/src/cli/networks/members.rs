@@ -6,10 +6,10 @@ use crate::{
     network::{
         health::{
             Health,
-            outlook::{will_depend, will_stop},
+            forecast::{will_depend, will_stop},
         },
         members::{AddedNeuron, NewNeuron},
-        record::Record,
+        record::NetworkRecord,
         time::Productions,
     },
     screen::Screen,
@@ -78,7 +78,7 @@ pub(crate) struct Add {
 }
 
 impl Members {
-    pub(crate) async fn run(self, mut record: Record, output: Output) -> Result<(), CliError> {
+    pub(crate) async fn run(self, mut record: NetworkRecord, output: Output) -> Result<(), CliError> {
         let before = record.clone();
         match self {
             Members::Add(add) => naming_paused_nodes(&before, output, add.run(&mut record, output)).await,
@@ -90,7 +90,7 @@ impl Members {
 }
 
 impl Add {
-    async fn node(&self, record: &mut Record, output: Output) -> Result<(), CliError> {
+    async fn node(&self, record: &mut NetworkRecord, output: Output) -> Result<(), CliError> {
         let mut screen = output.screen();
         let added = record.add_node(self.name.as_deref());
         let node =
@@ -113,7 +113,7 @@ impl Add {
         Ok(())
     }
 
-    async fn run(self, record: &mut Record, output: Output) -> Result<(), CliError> {
+    async fn run(self, record: &mut NetworkRecord, output: Output) -> Result<(), CliError> {
         if !self.miner && !self.validator {
             return self.node(record, output).await;
         }
@@ -152,7 +152,7 @@ async fn telling<T>(screen: &mut Screen, what: &str, work: impl Future<Output = 
     }
 }
 
-fn describe(added: &AddedNeuron, record: &Record) -> String {
+fn describe(added: &AddedNeuron, record: &NetworkRecord) -> String {
     let AddedNeuron { name, role, netuid, uid, .. } = added;
     let replaced = added.replaced.as_ref().map(|old| {
         if record.member_names().any(|name| name == old) {
@@ -172,10 +172,10 @@ fn describe(added: &AddedNeuron, record: &Record) -> String {
     lines.into_iter().flatten().collect::<Vec<_>>().join("\n")
 }
 
-async fn remove(record: &mut Record, names: &[String], output: Output) -> Result<(), CliError> {
+async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) -> Result<(), CliError> {
     let names: Vec<&str> = names.iter().map(|name| name.trim()).collect();
     let has_neuron = record.neurons.iter().any(|neuron| names.contains(&neuron.name.as_str()));
-    let endpoint = |record: &Record| {
+    let endpoint = |record: &NetworkRecord| {
         record.nodes.iter().find(|node| node.substrate.is_some()).map(|one| one.name.clone())
     };
     let before = endpoint(record);
@@ -216,7 +216,7 @@ async fn remove(record: &mut Record, names: &[String], output: Output) -> Result
 }
 
 /// Says so if `old`, the address that `taonet up --listen` has printed, belonged to a node that is gone.
-fn warn_of_closed_address(record: &Record, old: Option<SocketAddrV4>, output: Output) {
+fn warn_of_closed_address(record: &NetworkRecord, old: Option<SocketAddrV4>, output: Output) {
     let open = record.visitors_addresses();
     if let Some(old) = old.filter(|old| !open.contains(old))
         && let Some(new) = open.first()

@@ -18,16 +18,16 @@ use crate::{
             lookup::{find, find_only},
             old_forms,
         },
-        output::{CliError, Outcome, Output, block_on, prefix, system, table::Table},
+        output::{CliError, CommandResult, Output, block_on, prefix, system, table::Table},
     },
     network::{
         faults::{
             links::{Change, Faults, Quorum, describe, status_name},
             neuron_links::{self, ports},
         },
-        health::{Health, NO_QUORUM, outlook::will_stop},
+        health::{Health, NO_QUORUM, forecast::will_stop},
         node::{self, Node, NodeState},
-        record::{NodeRecord, Record},
+        record::{NetworkRecord, NodeRecord},
         time::{Productions, mode_name},
     },
 };
@@ -149,7 +149,7 @@ fn loss(text: &str) -> Result<u32, &'static str> {
 impl Processes {
     /// Runs `taonet kill`, `pause`, `resume` or `restart`. Here `all` includes the neurons, whereas in `taonet net` it
     /// means only the nodes.
-    pub(crate) fn run(self, global: &Global) -> Outcome {
+    pub(crate) fn run(self, global: &Global) -> CommandResult {
         let record = find_only(global.network.as_deref())?;
         let command = Net::Processes(self);
         block_on(command.execute(record, Output::from(global), true)).map(|()| ExitCode::SUCCESS)
@@ -157,7 +157,7 @@ impl Processes {
 
     async fn apply(
         self,
-        record: &mut Record,
+        record: &mut NetworkRecord,
         with_neurons: bool,
         output: Output,
     ) -> Result<String, CliError> {
@@ -178,7 +178,7 @@ impl Processes {
 }
 
 impl Net {
-    pub(crate) fn run(self, global: &Global) -> Outcome {
+    pub(crate) fn run(self, global: &Global) -> CommandResult {
         if matches!(self, Net::Recover) {
             return recover::run(global);
         }
@@ -188,7 +188,12 @@ impl Net {
         block_on(self.execute(record, Output::from(global), false)).map(|()| ExitCode::SUCCESS)
     }
 
-    async fn execute(self, mut record: Record, output: Output, with_neurons: bool) -> Result<(), CliError> {
+    async fn execute(
+        self,
+        mut record: NetworkRecord,
+        output: Output,
+        with_neurons: bool,
+    ) -> Result<(), CliError> {
         // Do not report a missing quorum after `resume` or `restart`, because the nodes have not reconnected yet.
         let starts_nodes = matches!(self, Net::Processes(Processes::Resume(_) | Processes::Restart(_)));
         let done = match self {
@@ -218,13 +223,13 @@ impl Net {
     }
 }
 
-fn read(record: &Record) -> Result<Faults, CliError> {
+fn read(record: &NetworkRecord) -> Result<Faults, CliError> {
     Ok(Faults::read(record).map_err(|error| system("links.toml", &error))?)
 }
 
 /// Stores the link settings and sends them to the running nodes. Returns a note that lists the nodes that are not
 /// running.
-async fn apply(record: &Record, faults: &Faults, output: Output) -> Result<String, CliError> {
+async fn apply(record: &NetworkRecord, faults: &Faults, output: Output) -> Result<String, CliError> {
     if let Some(warning) = will_stop(record, |now| now.with_faults(faults)).await {
         output.warn(warning);
     }
@@ -236,7 +241,7 @@ async fn apply(record: &Record, faults: &Faults, output: Output) -> Result<Strin
     Ok(format!("\nnot running: {}; these nodes get the change when they start", absent.join(" ")))
 }
 
-async fn cut(record: &mut Record, groups: &[String], output: Output) -> Result<String, CliError> {
+async fn cut(record: &mut NetworkRecord, groups: &[String], output: Output) -> Result<String, CliError> {
     let _turn = record.take_turn("changing links").await?;
     let groups = partition(record, groups)?;
     let mut faults = read(record)?;
@@ -248,7 +253,7 @@ async fn cut(record: &mut Record, groups: &[String], output: Output) -> Result<S
 
 /// Heals the named neurons, or else the whole network.
 async fn heal(
-    record: &mut Record,
+    record: &mut NetworkRecord,
     mut names: Vec<String>,
     all: bool,
     output: Output,
@@ -268,7 +273,7 @@ async fn heal(
     Ok(if lines.is_empty() { format!("no fault to heal: {}", names.join(" ")) } else { lines.join("\n") })
 }
 
-async fn heal_nodes(record: &mut Record, all: bool, output: Output) -> Result<String, CliError> {
+async fn heal_nodes(record: &mut NetworkRecord, all: bool, output: Output) -> Result<String, CliError> {
     let _turn = record.take_turn("changing links").await?;
     let mut faults = if all { Faults::default() } else { read(record)? };
     faults.open(record.nodes.len());
@@ -306,7 +311,7 @@ async fn heal_nodes(record: &mut Record, all: bool, output: Output) -> Result<St
     Ok(format!("healed: {} nodes {agreed}, after {seconds:.1} s{later}", nodes.len()))
 }
 
-async fn change(record: &mut Record, args: LinkArgs, output: Output) -> Result<String, CliError> {
+async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> Result<String, CliError> {
     let status = match (args.cut, args.mute, args.open) {
         (true, ..) => Some(LinkStatus::Cut),
         (_, true, _) => Some(LinkStatus::Mute),
@@ -361,7 +366,7 @@ async fn change(record: &mut Record, args: LinkArgs, output: Output) -> Result<S
     Ok(if links.is_empty() { "no link has a fault".to_owned() } else { links.join("\n") } + &later)
 }
 
-fn show(record: &Record, faults: &Faults, statuses: &[Option<Status>]) -> String {
+fn show(record: &NetworkRecord, faults: &Faults, statuses: &[Option<Status>]) -> String {
     let connected = |status: &Status| {
         let nodes = record.nodes.iter().filter(|node| status.connected.contains(&node.authority));
         nodes.map(|node| node.name.as_str()).collect::<Vec<_>>().join(" ")
@@ -379,7 +384,7 @@ fn show(record: &Record, faults: &Faults, statuses: &[Option<Status>]) -> String
 }
 
 /// Returns a line for each link with a fault. Two directions with the same faults share a line.
-fn links(record: &Record, faults: &Faults) -> Vec<String> {
+fn links(record: &NetworkRecord, faults: &Faults) -> Vec<String> {
     let line = |((from, to), link): ((usize, usize), Link)| {
         let both = faults.link(to, from) == link;
         if both && to < from {
@@ -394,7 +399,7 @@ fn links(record: &Record, faults: &Faults) -> Vec<String> {
 }
 
 fn as_json(
-    record: &Record,
+    record: &NetworkRecord,
     faults: &Faults,
     statuses: &[Option<Status>],
     quorum: Quorum,
@@ -433,13 +438,18 @@ fn split(names: &[String]) -> impl Iterator<Item = &str> {
 }
 
 /// Resolves a list of node names, which may contain `all`, to indices.
-fn select(record: &Record, names: &[String]) -> Result<Vec<usize>, CliError> {
+fn select(record: &NetworkRecord, names: &[String]) -> Result<Vec<usize>, CliError> {
     select_of(record, names, record.nodes.len(), record.nodes.len())
 }
 
 /// Resolves names to indices in the network's members, which are the nodes followed by the neurons. Only the first
 /// `known` members can be named. The name "all" selects the members `0..all`.
-fn select_of(record: &Record, names: &[String], known: usize, all: usize) -> Result<Vec<usize>, CliError> {
+fn select_of(
+    record: &NetworkRecord,
+    names: &[String],
+    known: usize,
+    all: usize,
+) -> Result<Vec<usize>, CliError> {
     let kind = if known > record.nodes.len() { "node or neuron" } else { "node" };
     let mut selected = Vec::new();
     for name in split(names) {
@@ -462,7 +472,7 @@ fn select_of(record: &Record, names: &[String], known: usize, all: usize) -> Res
 }
 
 /// Parses groups of nodes such as `n0,n1 / n2,n3`. Nodes that are not named form one more group.
-fn partition(record: &Record, words: &[String]) -> Result<Vec<Vec<usize>>, CliError> {
+fn partition(record: &NetworkRecord, words: &[String]) -> Result<Vec<Vec<usize>>, CliError> {
     let mut groups = Vec::new();
     for group in words.join(" ").split('/') {
         let names: Vec<String> = group.split_whitespace().map(str::to_owned).collect();
@@ -480,7 +490,7 @@ fn partition(record: &Record, words: &[String]) -> Result<Vec<Vec<usize>>, CliEr
 }
 
 /// Joins the names of the nodes and neurons with these indices.
-fn named(record: &Record, nodes: &[usize]) -> String {
+fn named(record: &NetworkRecord, nodes: &[usize]) -> String {
     nodes.iter().filter_map(|&index| record.member_names().nth(index)).collect::<Vec<_>>().join(" ")
 }
 

@@ -24,11 +24,11 @@ use crate::{
     cli::{
         chain::screens,
         input::{keys::entropy, lookup::find},
-        output::{Outcome, Output, block_on, system},
+        output::{CommandResult, Output, block_on, system},
     },
     network::{
         process::{Writers, notes},
-        record::{Record, taonet},
+        record::{NetworkRecord, taonet},
     },
 };
 use clap::Args;
@@ -71,7 +71,7 @@ pub(crate) struct Page {
 }
 
 impl Page {
-    pub(crate) fn run(self, global: &Global) -> Outcome {
+    pub(crate) fn run(self, global: &Global) -> CommandResult {
         let record = find(global.network.as_deref())?;
         if self.serve {
             return block_on(serve(record));
@@ -83,7 +83,7 @@ impl Page {
 }
 
 /// The address of a network's page, with its token. Starts the server if it is not running yet.
-pub(crate) fn address(record: &Record) -> Result<String, ApiError> {
+pub(crate) fn address(record: &NetworkRecord) -> Result<String, ApiError> {
     let folder = record.dir.join(FOLDER);
     let token = hex::encode(&entropy()?[..16]);
     let start = || {
@@ -113,7 +113,7 @@ pub(crate) fn address(record: &Record) -> Result<String, ApiError> {
     start().map_err(|error| system("cannot start the page's web server", &error))
 }
 
-async fn serve(record: Record) -> Outcome {
+async fn serve(record: NetworkRecord) -> CommandResult {
     let open = || {
         let url = files::read_own(&record.dir.join(FOLDER).join("url"))?;
         let (_, token) = url.split_once('#').ok_or(io::ErrorKind::InvalidData)?;

@@ -3,13 +3,13 @@
 use crate::{
     cli::{
         input::lookup,
-        output::{CliError, Outcome, Output, block_on, system},
+        output::{CliError, CommandResult, Output, block_on, system},
     },
     network::{
         faults::neuron_links::ports,
         plan::Preset,
         programs::{home_copy, proxy, sdk, shim},
-        record::Record,
+        record::NetworkRecord,
     },
 };
 use clap::Args;
@@ -37,7 +37,7 @@ pub(crate) struct Run {
 
 impl Run {
     /// Replaces this process with the program, which so gets the terminal and the signals, and chooses the exit code.
-    pub(crate) fn run(self, global: &Global) -> Outcome {
+    pub(crate) fn run(self, global: &Global) -> CommandResult {
         let mut network = match (lookup::record(global), global.rpc.is_empty()) {
             (Some(network), _) => network,
             (None, true) => lookup::find(global.network.as_deref())?,
@@ -93,7 +93,7 @@ impl Run {
     }
 }
 
-fn variables(network: &Record, neuron: Option<&str>) -> Result<BTreeMap<String, OsString>, CliError> {
+fn variables(network: &NetworkRecord, neuron: Option<&str>) -> Result<BTreeMap<String, OsString>, CliError> {
     let shim = shim::environment(network).map_err(|error| system("the shim cannot be written", &error))?;
     let url = shim.iter().find(|(name, _)| *name == shim::URL).map(|(_, url)| url.clone());
     // Without an endpoint the SDK would turn to the public network.

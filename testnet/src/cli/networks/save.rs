@@ -2,7 +2,7 @@
 
 use crate::cli::{
     input::lookup::find,
-    output::{Outcome, Output, Signals, block_on, prefix, wrap},
+    output::{CommandResult, Output, Signals, block_on, prefix, wrap},
 };
 use clap::Args;
 use serde_json::json;
@@ -17,7 +17,7 @@ pub(crate) struct Save {
 }
 
 impl Save {
-    pub(crate) fn run(self, global: &Global) -> Outcome {
+    pub(crate) fn run(self, global: &Global) -> CommandResult {
         let mut record = find(global.network.as_deref())?;
         let written = block_on(async {
             // A signal must not end this process while it has temporary files.

@@ -1,14 +1,14 @@
 //! `taonet shim`: gives the shim to tests that start their chain themselves, and so cannot use `taonet run`.
 
 use crate::{
-    cli::output::{Outcome, Output, system},
+    cli::output::{CommandResult, Output, system},
     network::{programs::shim, record::Home},
 };
 use serde_json::json;
 use std::process::ExitCode;
 
 /// Writes the shim beside the networks, and prints its folder.
-pub(crate) fn run(output: Output) -> Outcome {
+pub(crate) fn run(output: Output) -> CommandResult {
     let folder =
         shim::write(Home::find().path()).map_err(|error| system("the shim cannot be written", &error))?;
     let folder = folder.to_string_lossy();

@@ -8,7 +8,7 @@ use crate::{
     network::{
         health::{self, Health},
         node::NodeState,
-        record::{NodeRecord, Record},
+        record::{NetworkRecord, NodeRecord},
     },
     screen::Screen,
 };
@@ -103,7 +103,7 @@ async fn unless<T>(
 /// Runs `work`, which asks the nodes that run now. A node that is paused meanwhile answers only when it is resumed, so
 /// the user is told of it.
 pub(crate) async fn naming_paused_nodes<T>(
-    record: &Record,
+    record: &NetworkRecord,
     output: Output,
     work: impl Future<Output = T>,
 ) -> T {

@@ -9,14 +9,14 @@ use crate::{
     cli::{
         chain::screens,
         input::lookup::{self, find},
-        output::{CliError, Outcome, Output, block_on, grouped, prefix, table::Table},
+        output::{CliError, CommandResult, Output, block_on, grouped, prefix, table::Table},
     },
     network::{
         faults::links::Quorum,
         health::Health,
         node::NodeState,
         plan::Preset,
-        record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record},
+        record::{AccountRecord, Home, NetworkRecord, NeuronRecord, NodeRecord},
         time::{Productions, mode_name},
     },
 };
@@ -32,7 +32,7 @@ use taonet_chain::params::revisions::Revision;
 use taonet_node::{cli::Global, proto};
 
 /// Lists every network that has a `network.json`.
-pub(crate) fn list(output: Output) -> Outcome {
+pub(crate) fn list(output: Output) -> CommandResult {
     let home = Home::find();
     let records = home.records();
     for (dir, error) in home.refused() {
@@ -42,7 +42,7 @@ pub(crate) fn list(output: Output) -> Outcome {
     for id in home.unfinished() {
         output.warn(format!("a killed command has left the folder {id}; `taonet down {id}` removes it"));
     }
-    let state = |record: &Record| {
+    let state = |record: &NetworkRecord| {
         let processes = record.processes();
         match processes.iter().filter(|process| process.is_running()).count() {
             0 => "stopped",
@@ -50,7 +50,7 @@ pub(crate) fn list(output: Output) -> Outcome {
             _ => "degraded",
         }
     };
-    let json = |record: &Record| {
+    let json = |record: &NetworkRecord| {
         let rpc: Vec<&String> = record.nodes.iter().map(|node| &node.rpc).collect();
         // A network that was moved to a path that is not UTF-8 must still be listed.
         let dir = record.dir.to_string_lossy();
@@ -85,7 +85,7 @@ pub(crate) struct Accounts {
 }
 
 /// The heading for the list of a network's accounts.
-fn accounts_heading(record: &Record) -> &'static str {
+fn accounts_heading(record: &NetworkRecord) -> &'static str {
     if record.preset == Preset::Localnet.name() {
         return "Accounts (sr25519, as in btcli and the SDK; development only, never reuse)\n  \
                 In commands of taonet, write them as sdk://Alice, sdk://Bob and so on.";
@@ -95,7 +95,7 @@ fn accounts_heading(record: &Record) -> &'static str {
 }
 
 impl Accounts {
-    pub(crate) fn run(self, global: &Global) -> Outcome {
+    pub(crate) fn run(self, global: &Global) -> CommandResult {
         let record = find(self.id.as_deref().or(global.network.as_deref()))?;
         let line = |account: &AccountRecord| {
             if self.seeds {
@@ -132,7 +132,7 @@ pub(crate) struct Status {
 
 impl Status {
     /// Shows every node and neuron, and the verdict. A network of another computer is shown as its nodes see it.
-    pub(crate) fn run(self, global: &Global) -> Outcome {
+    pub(crate) fn run(self, global: &Global) -> CommandResult {
         let name = self.id.as_deref().or(global.network.as_deref());
         let record = match (name, global.rpc.is_empty()) {
             (None, false) => lookup::record(global),
@@ -144,15 +144,15 @@ impl Status {
         }
     }
 
-    fn show(record: &Record, global: &Global) -> Outcome {
+    fn show(record: &NetworkRecord, global: &Global) -> CommandResult {
         let look = async || {
             // Another command may restart or remove nodes meanwhile.
-            let record = Record::with_processes(&record.dir).unwrap_or_else(|| record.clone());
+            let record = NetworkRecord::with_processes(&record.dir).unwrap_or_else(|| record.clone());
             let mut health = Health::of(&record).await;
             Ok((health.judge().await, health))
         };
         let (verdict, health) =
-            block_on(verdict::settled(look, |health| &health.seen, Output::from(global)))?;
+            block_on(verdict::settled(look, |health| &health.snapshot, Output::from(global)))?;
         let quorum = health.quorum();
         let productions = Productions(health.modes());
         let states = health.states();
@@ -207,7 +207,7 @@ impl Status {
 }
 
 /// The address to which the official SDK and btcli connect.
-pub(crate) fn substrate(record: &Record) -> Option<&str> {
+pub(crate) fn substrate(record: &NetworkRecord) -> Option<&str> {
     record.nodes.iter().find_map(|node| node.substrate.as_deref())
 }
 

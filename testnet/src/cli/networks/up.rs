@@ -16,7 +16,7 @@ use crate::{
     cli::{
         input::{limits, lookup::Source, old_forms},
         offline::fork,
-        output::{CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, block_on, failure_if},
+        output::{CliError, CommandResult, EXIT_INTERRUPTED, Output, Signals, block_on, failure_if},
     },
     network::{
         Fork, NewNetwork, Running, epochs,
@@ -185,7 +185,7 @@ fn own_program(text: &str) -> Result<(String, String), &'static str> {
 }
 
 impl Up {
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         if self.preset == plan::Preset::Mainnet && self.blocks.is_some() {
             let message = "the mainnet preset always makes a block every 12 s";
             return Err(CliError::usage(message, "Leave out --blocks or --preset."));
@@ -224,7 +224,7 @@ impl Up {
         })
     }
 
-    async fn start(&self, screen: &mut Screen, output: Output) -> Outcome {
+    async fn start(&self, screen: &mut Screen, output: Output) -> CommandResult {
         if let Some(record) = self.name.as_deref().map(|name| Home::find().named(name)).transpose()?.flatten()
         {
             return self.resume(record, screen, output).await;
@@ -235,7 +235,7 @@ impl Up {
         }
     }
 
-    async fn create(&self, screen: &mut Screen, output: Output) -> Outcome {
+    async fn create(&self, screen: &mut Screen, output: Output) -> CommandResult {
         let fork = match &self.fork {
             Some(source) => Some(fork::open(source, self.netuid, screen, output).await?),
             None => None,
@@ -319,7 +319,7 @@ impl Up {
         start: &Start<'_>,
         screen: &mut Screen,
         output: Output,
-    ) -> Outcome {
+    ) -> CommandResult {
         let page = super::page::address(&network.record)?;
         let detach = self.detach || !network.is_owned();
         self.is_up.set(true);

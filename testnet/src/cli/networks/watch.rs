@@ -6,7 +6,7 @@ use crate::{
         chain::ask::collections,
         output::{CliError, exact, without_control_codes},
     },
-    network::{Running, health::Health, node::NodeState, programs::crashes, record::Record},
+    network::{Running, health::Health, node::NodeState, programs::crashes, record::NetworkRecord},
     screen::{Screen, program, wrapping::list},
 };
 use std::{
@@ -66,7 +66,7 @@ pub(crate) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
 }
 
 struct Watch<'a> {
-    record: &'a mut Record,
+    record: &'a mut NetworkRecord,
     screen: &'a mut Screen,
     /// The subnet to show if no neuron runs.
     default_netuid: u16,
@@ -188,7 +188,7 @@ impl Watch<'_> {
 fn epoch_line(
     metagraph: &Metagraph,
     subnet: &Subnet,
-    record: &Record,
+    record: &NetworkRecord,
     revenue: &BTreeMap<String, u64>,
 ) -> String {
     let miner = |neuron: &Neuron| {
@@ -218,7 +218,7 @@ fn epoch_line(
     lines.join("\n")
 }
 
-fn status_line(height: u64, subnet: &Subnet, running: usize, record: &Record) -> String {
+fn status_line(height: u64, subnet: &Subnet, running: usize, record: &NetworkRecord) -> String {
     let left = subnet.next_epoch_block.unwrap_or(height).saturating_sub(height);
     let seconds = (left * record.slot_ms) as f64 / 1_000.0;
     let neurons = record.neurons.iter().filter(|neuron| neuron.is_running() || neuron.is_finished());

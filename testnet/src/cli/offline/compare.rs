@@ -6,7 +6,9 @@ use super::{
     scenario::{backend_kind, sources, write, write_report},
 };
 use crate::{
-    cli::output::{CliError, Outcome, Output, block_on, grouped, printable, remark, table::Table, wrap},
+    cli::output::{
+        CliError, CommandResult, Output, block_on, grouped, printable, remark, table::Table, wrap,
+    },
     network::backend,
     screen::Screen,
 };
@@ -58,7 +60,7 @@ pub(crate) struct Compare {
 type Compared = (Comparison, Vec<(Checked, Report)>);
 
 impl Compare {
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         self.set.iter().filter_map(Setting::remark).for_each(|text| remark(&text));
         let mut screen = output.screen();
         let compared =

@@ -1,6 +1,6 @@
 //! `taonet conformance` checks the chain against golden vectors.
 
-use crate::cli::output::{CliError, Outcome, Output, failure_if};
+use crate::cli::output::{CliError, CommandResult, Output, failure_if};
 use clap::Subcommand;
 use serde_json::json;
 use std::{io, path::PathBuf};
@@ -23,7 +23,7 @@ pub(crate) enum Conformance {
 impl Conformance {
     /// Runs every file. The exit code is 0 if all cases pass, 1 if any case fails, and 2 if the directory cannot be
     /// read.
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         let unreadable =
             |error: io::Error| CliError::usage(error, "Name a folder with the JSON files of the vectors.");
         let failed = match &self {

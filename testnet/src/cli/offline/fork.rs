@@ -9,7 +9,7 @@ mod saved;
 use crate::{
     cli::{
         input::{spellings, toml_strings},
-        output::{CliError, Outcome, Output, block_on, duration, grouped, printable, stdout, wrap},
+        output::{CliError, CommandResult, Output, block_on, duration, grouped, printable, stdout, wrap},
     },
     network::Fork,
     screen::Screen,
@@ -55,7 +55,7 @@ pub(crate) struct ForkCommand {
 }
 
 impl ForkCommand {
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         if self.check {
             return check::run(&self, output);
         }

@@ -3,7 +3,7 @@
 use crate::{
     cli::{
         input::old_forms,
-        output::{Outcome, Output},
+        output::{CommandResult, Output},
     },
     init::{self, Dependency, Name},
     screen::program,
@@ -44,7 +44,7 @@ pub(crate) struct Init {
 
 impl Init {
     /// Writes the crate. Nothing is compiled.
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         check_utf8(&self.folder)?;
         if self.python {
             return self.python(output);
@@ -94,7 +94,7 @@ impl Init {
         Ok(ExitCode::SUCCESS)
     }
 
-    fn python(&self, output: Output) -> Outcome {
+    fn python(&self, output: Output) -> CommandResult {
         let name = self.name()?;
         let folder = self.folder.display();
         let skeleton = if self.sdk { init::sdk_skeleton(&name) } else { init::python_skeleton(&name) };

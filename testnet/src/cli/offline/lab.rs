@@ -4,7 +4,7 @@ use super::sim::{Partial, Shard};
 use crate::{
     cli::{
         input::limits,
-        output::{CliError, Outcome, Output},
+        output::{CliError, CommandResult, Output},
     },
     screen::Screen,
 };
@@ -65,7 +65,7 @@ fn fraction(text: &str) -> Result<f64, taonet_subnets::Error> {
 }
 
 impl Lab {
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         let Lab::ConsensusMap(map) = self;
         let default = Question::default();
         let question = Question {

@@ -9,7 +9,7 @@ mod inputs;
 mod supply;
 mod yuma;
 
-use crate::cli::output::{CliError, Outcome, Output, Signals, block_on, system};
+use crate::cli::output::{CliError, CommandResult, Output, Signals, block_on, system};
 use clap::Args;
 use inputs::Inputs;
 use serde_json::json;
@@ -56,7 +56,7 @@ pub(crate) struct Playground {
 }
 
 impl Playground {
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         block_on(async {
             let mut signals = Signals::listen()?;
             let usual = [PORT, 0].map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));

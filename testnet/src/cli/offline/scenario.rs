@@ -10,7 +10,7 @@ mod list;
 use crate::{
     cli::{
         input::lookup::{Source, cannot_read},
-        output::{CliError, EXIT_USAGE, Outcome, Output, failure_if, remark, wrap},
+        output::{CliError, CommandResult, EXIT_USAGE, Output, failure_if, remark, wrap},
     },
     network::backend,
     screen::{Screen, program},
@@ -100,7 +100,7 @@ pub(crate) fn backend_kind(name: &str) -> Result<BackendKind, serde_json::Error>
 }
 
 impl Scenario {
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         match self {
             Scenario::List => Ok(list::list(output)),
             Scenario::New { name, like } => new(&name, &like, output),
@@ -110,7 +110,7 @@ impl Scenario {
     }
 }
 
-fn new(name: &str, like: &str, output: Output) -> Outcome {
+fn new(name: &str, like: &str, output: Output) -> CommandResult {
     let unknown = || CliError::new(format!("no bundled scenario `{like}`"), "See `taonet scenario list`.");
     let text = name_runtime(bundled(like).ok_or_else(unknown)?, Runtime::LATEST);
     let text = text.replacen(&format!("name = \"{like}\""), &format!("name = \"{name}\""), 1);
@@ -127,7 +127,7 @@ fn new(name: &str, like: &str, output: Output) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
+fn check(which: &[String], on: Option<BackendKind>, output: Output) -> CommandResult {
     let sources = sources(which)?;
     let refused = |source: &Source| Some((source.name.clone(), check_one(&source.text, on).err()?.in_file()));
     let errors: Vec<_> = sources.iter().filter_map(refused).collect();
@@ -193,7 +193,7 @@ struct Finished {
 }
 
 impl Run {
-    fn run(self, output: Output) -> Outcome {
+    fn run(self, output: Output) -> CommandResult {
         let mut screen = output.screen();
         let mut all = Vec::new();
         let mut unwritten = None;

@@ -10,7 +10,7 @@ use crate::{
             limits::{self, MAX_SEEDS, MAX_TRACE_LINES},
             old_forms,
         },
-        output::{CliError, Outcome, Output, failure_if, stdout},
+        output::{CliError, CommandResult, Output, failure_if, stdout},
     },
     screen::Screen,
 };
@@ -128,7 +128,7 @@ fn seeds(text: &str) -> Result<Range<u64>, &'static str> {
 }
 
 impl Sim {
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, output: Output) -> CommandResult {
         match self {
             Sim::Storm(storms) => storms.run(output),
             Sim::Replay(replay) => replay.run(output),
@@ -137,7 +137,7 @@ impl Sim {
 }
 
 impl Storms {
-    fn run(self, output: Output) -> Outcome {
+    fn run(self, output: Output) -> CommandResult {
         let (first, last) = self.nodes;
         // The seed also picks the network size: consecutive seeds cycle through `first..=last` nodes.
         let nodes = |seed| first + (seed % u64::from(last - first + 1)) as u16;
@@ -176,7 +176,7 @@ impl Storms {
 }
 
 impl Replay {
-    fn run(self, output: Output) -> Outcome {
+    fn run(self, output: Output) -> CommandResult {
         let mut storm = self.length.storm(self.seed, self.nodes);
         if self.trace {
             storm.trace = MAX_TRACE_LINES;

@@ -20,7 +20,7 @@ pub(crate) fn failure_if(has_failed: bool) -> ExitCode {
 }
 
 /// The result of a command: its exit code, or an error.
-pub(crate) type Outcome = Result<ExitCode, CliError>;
+pub(crate) type CommandResult = Result<ExitCode, CliError>;
 
 /// The error of a failed command, together with the exit code.
 #[derive(Debug)]

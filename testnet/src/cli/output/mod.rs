@@ -14,7 +14,7 @@ pub(crate) mod stdout;
 pub(crate) mod table;
 
 pub(crate) use exit_code::{
-    CliError, EXIT_INTERRUPTED, EXIT_NOT_TRIED, EXIT_USAGE, Outcome, failure_if, system,
+    CliError, CommandResult, EXIT_INTERRUPTED, EXIT_NOT_TRIED, EXIT_USAGE, failure_if, system,
 };
 pub(crate) use taonet_node::error::wrap;
 pub(crate) use taonet_simulator::explain::{amount, grouped};

@@ -12,7 +12,7 @@ use crate::cli::{
     chain::commands::{self, Action, ChainCommand},
     execute,
     input::names::Names,
-    output::{self, Outcome, Output, stdout},
+    output::{self, CommandResult, Output, stdout},
 };
 use clap::{ArgMatches, Command, FromArgMatches};
 use serde_json::json;
@@ -27,7 +27,7 @@ struct CommandLines {
 }
 
 /// Runs commands until the input ends.
-pub(in crate::cli) fn run() -> Outcome {
+pub(in crate::cli) fn run() -> CommandResult {
     let placeholder = Names::new(&[]);
     let (commands, grammar) = grammar(&placeholder);
     let mut lines = CommandLines { commands, grammar, placeholder };

@@ -6,7 +6,7 @@ use crate::{
     network::{
         blocks::follow::Follower,
         programs::{crashes, failure::keep_logs},
-        record::Record,
+        record::NetworkRecord,
         waits::{IF_IT_SLEEPS, awaited::Awaited},
     },
 };
@@ -32,7 +32,7 @@ impl Ask {
     /// Answers for the network in `dir`.
     pub(super) fn answer(self, dir: &Path, follower: &mut Follower) -> Answer {
         let gone = || ApiError::not_found("the network's record cannot be read", "Start a new network.");
-        let mut record = Record::with_processes(dir).ok_or_else(gone)?;
+        let mut record = NetworkRecord::with_processes(dir).ok_or_else(gone)?;
         let answer = block_on(async {
             Ok(match self {
                 Ask::Follow { may_crash } => {
@@ -57,7 +57,7 @@ impl Ask {
     }
 }
 
-fn troubles(record: &Record) -> Value {
+fn troubles(record: &NetworkRecord) -> Value {
     let dead = record.neurons.iter().filter_map(|one| Some((&one.name, crashes::death(one)?.to_detail())));
     let warnings = record.neurons.iter().filter_map(crashes::warning);
     json!({ "dead": Vec::from_iter(dead), "warnings": Vec::from_iter(warnings) })

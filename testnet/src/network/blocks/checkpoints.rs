@@ -6,7 +6,7 @@
 use super::time::{SYNC_TIMEOUT, TimeControl};
 use crate::network::{
     node::{Node, disagreement, late, pause_since},
-    stored::{folders::unwritable, record::Record, seats::BEFORE_SEATS},
+    stored::{folders::unwritable, record::NetworkRecord, seats::BEFORE_SEATS},
 };
 use std::{
     fs,
@@ -96,7 +96,7 @@ impl TimeControl {
     }
 }
 
-impl Record {
+impl NetworkRecord {
     /// Makes the checkpoint to which the owner can go back if colleagues stop the chain. Returns a line for the user.
     pub(crate) async fn keep_way_out(&mut self) -> String {
         match Box::pin(self.checkpoint_before_seats()).await {

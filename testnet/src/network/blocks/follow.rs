@@ -4,7 +4,7 @@
 //! pace that real programs can follow (`pace.rs`). Nobody's weights are repeated, so all are the validators' own.
 
 use super::{pace::Pace, sales, time::TimeControl};
-use crate::network::stored::record::Record;
+use crate::network::stored::record::NetworkRecord;
 use std::time::Duration;
 use taonet_node::{ApiError, proto::Production};
 use tokio::time::timeout;
@@ -23,7 +23,7 @@ impl Default for Follower {
 
 impl Follower {
     /// Makes a block, and returns the height. If blocks come by themselves, only waits a moment for the next one.
-    pub(crate) async fn next_block(&mut self, record: &Record) -> Result<u64, ApiError> {
+    pub(crate) async fn next_block(&mut self, record: &NetworkRecord) -> Result<u64, ApiError> {
         let control = TimeControl::of(record).await?;
         let client = control.client();
         if control.production().await? == Production::Interval {

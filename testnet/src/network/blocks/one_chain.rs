@@ -14,12 +14,12 @@ use super::{
 };
 use crate::network::{
     faults::links::{Faults, Quorum},
-    health::{Health, closed_links, outlook::Outlook},
+    health::{Health, closed_links, forecast::QuorumForecast},
     node::NodeState,
     stored::{
         folders::unwritable,
         furthest::furthest,
-        record::{NodeRecord, Record},
+        record::{NetworkRecord, NodeRecord},
     },
 };
 use std::{fs, io::ErrorKind};
@@ -100,9 +100,9 @@ impl TimeControl {
         all_run && self.controls().await.is_ok_and(|all| all.iter().all(|(_, one)| one.hash == all[0].1.hash))
     }
 
-    fn record(&self) -> Result<Record, ApiError> {
+    fn record(&self) -> Result<NetworkRecord, ApiError> {
         let gone = || ApiError::not_found("the network has been removed", "Start one with `taonet up`.");
-        Record::with_processes(self.dir()).ok_or_else(gone)
+        NetworkRecord::with_processes(self.dir()).ok_or_else(gone)
     }
 
     /// Rules 1 to 3, for a network whose nodes make blocks in this mode when they are not held.
@@ -138,17 +138,17 @@ impl TimeControl {
             let ahead = Vec::from_iter(self.absent.iter().filter(|one| one.name == node.name).cloned());
             return refuse(&ahead, &format!("and only it has block {}", place.1));
         }
-        let outlook = if mode == Production::Manual { None } else { Outlook::of(&record).await };
+        let forecast = if mode == Production::Manual { None } else { QuorumForecast::of(&record).await };
         let is_away = |id: AccountId| self.nodes.iter().all(|node| node.record.authority != id.to_string());
-        let away = |outlook: Outlook<'_>| {
-            let authorities = &outlook.authorities;
-            let seen = &outlook.seen;
+        let away = |forecast: QuorumForecast<'_>| {
+            let authorities = &forecast.authorities;
+            let snapshot = &forecast.snapshot;
             let exists = |id: &AccountId| {
-                seen.was_asked(id) || seen.nodes.iter().any(|node| node.connected.contains(id))
+                snapshot.was_asked(id) || snapshot.nodes.iter().any(|node| node.connected.contains(id))
             };
             Quorum::count(authorities.iter().map(|seat| (seat.power, exists(&seat.id) && is_away(seat.id))))
         };
-        if outlook.map(away).is_some_and(|away| away.suffices()) {
+        if forecast.map(away).is_some_and(|away| away.suffices()) {
             refuse(&self.absent, "and could make other blocks without the running nodes")
         } else {
             Ok(())
@@ -164,12 +164,12 @@ impl TimeControl {
         if closed_links(&record, &Faults::read(&record).unwrap_or_default()).is_empty() {
             return Ok(());
         }
-        let Some(Outlook { seen, .. }) = Outlook::of(&record).await else { return Ok(()) };
+        let Some(QuorumForecast { snapshot, .. }) = QuorumForecast::of(&record).await else { return Ok(()) };
         let first = &self.nodes[0].record.name;
-        let Some(own) = seen.nodes.iter().find(|node| seen.name(&node.account) == *first) else {
+        let Some(own) = snapshot.nodes.iter().find(|node| snapshot.name(&node.account) == *first) else {
             return Ok(());
         };
-        let group = Vec::from_iter(seen.group_of(own).iter().map(|account| seen.name(account)));
+        let group = Vec::from_iter(snapshot.group_of(own).iter().map(|account| snapshot.name(account)));
         let names = self.nodes.iter().map(|node| node.record.name.clone());
         let cut_off = Vec::from_iter(names.filter(|name| !group.contains(name)));
         if cut_off.is_empty() {

@@ -25,7 +25,7 @@ use crate::{
         neurons::VALIDATOR,
         node::{NodeState, request_failure},
         programs::crashes::warning,
-        stored::record::{NeuronRecord, Record},
+        stored::record::{NetworkRecord, NeuronRecord},
         waits::{
             forbidden::RATE_LIMIT,
             look::{Look, has_submitted},
@@ -68,7 +68,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Whether a network runs a program of the official SDK.
-pub(crate) fn has_sdk_programs(record: &Record) -> bool {
+pub(crate) fn has_sdk_programs(record: &NetworkRecord) -> bool {
     record.neurons.iter().any(|neuron| neuron.sdk == Some(true) && !neuron.is_idle())
 }
 
@@ -122,7 +122,7 @@ impl Pace {
     }
 
     /// Waits until the next block may come. Returns how many blocks may come early; 0 after a slot.
-    pub(crate) async fn wait(&mut self, client: &Client, record: &Record) -> Result<u64, ApiError> {
+    pub(crate) async fn wait(&mut self, client: &Client, record: &NetworkRecord) -> Result<u64, ApiError> {
         let started = *self.began.insert(Instant::now());
         let mut needs = Vec::new();
         let mut look = Look::new(client);
@@ -181,7 +181,7 @@ impl Pace {
     async fn need<'r>(
         &mut self,
         client: &Client,
-        record: &Record,
+        record: &NetworkRecord,
         neuron: &'r NeuronRecord,
         chain: OnChain,
     ) -> Result<Need<'r>, ApiError> {
@@ -240,7 +240,7 @@ fn spare(chain: &OnChain, rate_limit: u64, only_polls: bool, epochs_wait: bool) 
 
 /// Runs `work` while blocks come at this pace. Afterwards, and if blocks cannot be mined, they come once in a slot.
 pub(crate) async fn during<T>(
-    record: &Record,
+    record: &NetworkRecord,
     work: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
     let Ok(mut control) = TimeControl::of(record).await else { return work.await };
@@ -284,7 +284,7 @@ impl TimeControl {
     /// the reason. Fails if a neuron has ended or is late.
     pub async fn mine_with_neurons(
         &self,
-        record: &Record,
+        record: &NetworkRecord,
         blocks: u64,
         mut progress: impl FnMut(&Mined, Option<&str>),
     ) -> Result<Mined, ApiError> {

@@ -13,7 +13,7 @@
 use crate::network::{
     node::system_failure,
     process::{Process, Writers},
-    stored::record::{NeuronRecord, Record, taonet},
+    stored::record::{NetworkRecord, NeuronRecord, taonet},
 };
 use serde::{Deserialize, Serialize};
 use std::{fs, io, path::Path, process::ExitCode, thread, time::Duration};
@@ -131,7 +131,7 @@ fn failed(error: io::Error) -> ApiError {
 }
 
 /// Starts the process, if the network or its description has sellers.
-pub(crate) fn start(record: &Record, setup: Option<&NetworkSpec>) -> Result<(), ApiError> {
+pub(crate) fn start(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Result<(), ApiError> {
     let folder = record.dir.join(FOLDER);
     if !folder.join(FILE).exists() {
         let Some(sellers) = setup.and_then(NetworkSpec::sellers) else { return Ok(()) };
@@ -149,7 +149,7 @@ pub(crate) fn start(record: &Record, setup: Option<&NetworkSpec>) -> Result<(), 
 /// `taonet sell`. It ends with the network in `dir`.
 pub(crate) fn run(dir: &Path) -> ExitCode {
     let mut reported = None;
-    while let Ok(record) = Record::read(dir) {
+    while let Ok(record) = NetworkRecord::read(dir) {
         let error = sell(&record, Production::Interval).err().map(|error| error.sentence);
         if let Some(sentence) = error.as_ref().filter(|sentence| reported.as_ref() != Some(*sentence)) {
             eprintln!("{sentence}");
@@ -161,7 +161,7 @@ pub(crate) fn run(dir: &Path) -> ExitCode {
 }
 
 /// Sends the sales that are due before a block that is made on request.
-pub(crate) async fn before_block(record: &Record) -> Result<(), ApiError> {
+pub(crate) async fn before_block(record: &NetworkRecord) -> Result<(), ApiError> {
     if !record.dir.join(FOLDER).exists() {
         return Ok(());
     }
@@ -172,7 +172,7 @@ pub(crate) async fn before_block(record: &Record) -> Result<(), ApiError> {
 }
 
 /// The first node that is not paused and answers.
-fn connect(record: &Record) -> Result<BlockingClient, ApiError> {
+fn connect(record: &NetworkRecord) -> Result<BlockingClient, ApiError> {
     let mut client = Err(ApiError::stopping());
     for node in record.nodes.iter().filter(|node| !node.process.is_some_and(|process| process.is_paused())) {
         let (address, access) = node.api_access();
@@ -182,7 +182,7 @@ fn connect(record: &Record) -> Result<BlockingClient, ApiError> {
 }
 
 /// Counts the new epochs and sells, if blocks are made in this way.
-fn sell(record: &Record, production: Production) -> Result<(), ApiError> {
+fn sell(record: &NetworkRecord, production: Production) -> Result<(), ApiError> {
     let client = connect(record)?;
     let folder = record.dir.join(FOLDER);
     let _lock = fs::File::open(&folder).and_then(|lock| lock.lock().map(|()| lock)).map_err(failed)?;

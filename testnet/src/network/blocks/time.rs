@@ -26,7 +26,7 @@ use crate::network::{
     },
     neurons::VALIDATOR,
     node::{Node, NodeState, disagreement, reach},
-    stored::{record::Record, turn::Turn},
+    stored::{record::NetworkRecord, turn::Turn},
     waits::state::{Facts, State},
 };
 use std::{
@@ -55,7 +55,7 @@ pub struct Productions(pub Vec<(String, Production)>);
 
 impl Productions {
     /// Asks all running nodes for their modes. Only the nodes of a development network have a mode.
-    pub async fn ask(record: &Record) -> Productions {
+    pub async fn ask(record: &NetworkRecord) -> Productions {
         Productions(Health::of(record).await.modes())
     }
 
@@ -132,7 +132,7 @@ pub struct TimeControl {
 
 impl TimeControl {
     /// Connects to the nodes of a network. Fails if no node answers, or if the network is not a development network.
-    pub async fn of(record: &Record) -> Result<TimeControl, ApiError> {
+    pub async fn of(record: &NetworkRecord) -> Result<TimeControl, ApiError> {
         let mut nodes = Vec::new();
         let mut absent = Vec::new();
         let answers = record.ask_all(|client| async move { client.control().await.map(|_| client) }).await;
@@ -159,7 +159,7 @@ impl TimeControl {
     }
 
     /// Like [`TimeControl::of`], for a command that has its turn.
-    pub(crate) async fn in_turn(record: &Record, turn: &Arc<Turn>) -> Result<TimeControl, ApiError> {
+    pub(crate) async fn in_turn(record: &NetworkRecord, turn: &Arc<Turn>) -> Result<TimeControl, ApiError> {
         Ok(TimeControl { turn: Arc::downgrade(turn), ..TimeControl::of(record).await? })
     }
 
@@ -290,7 +290,7 @@ impl TimeControl {
         if all.windows(2).all(|pair| pair[0].branch == pair[1].branch) {
             return Ok(());
         }
-        if let Some(record) = Record::with_processes(self.dir()) {
+        if let Some(record) = NetworkRecord::with_processes(self.dir()) {
             Health::of(&record).await.missed_revert.map_or(Ok(()), Err)?;
         }
         Err(disagreement("the nodes are on different branches"))
@@ -377,7 +377,7 @@ impl TimeControl {
     }
 
     /// The working validators, without those that have crashed since this command began. They must become inactive.
-    pub(crate) fn without_crashed(&self, record: &Record) -> Vec<String> {
+    pub(crate) fn without_crashed(&self, record: &NetworkRecord) -> Vec<String> {
         let crashed = record.neurons.iter().filter(|one| {
             let facts = Facts::of(one);
             facts.may_crash && facts.state() == State::Excused
@@ -424,7 +424,7 @@ pub(crate) fn next_epoch(subnet: &Subnet) -> Result<u64, ApiError> {
 }
 
 /// The hotkeys of the running validators. Excludes a validator if its policy takes it offline after `height`.
-fn working_validators(record: &Record, height: u64) -> Vec<String> {
+fn working_validators(record: &NetworkRecord, height: u64) -> Vec<String> {
     let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
     let working = running.filter(|one| one.role == VALIDATOR && stays_online(one.policy.as_deref(), height));
     working.map(|one| one.hotkey.clone()).collect()

@@ -11,7 +11,7 @@
 
 use crate::network::{
     node::{NodeState, system_failure},
-    stored::record::Record,
+    stored::record::NetworkRecord,
 };
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt, io};
@@ -54,7 +54,7 @@ impl Faults {
     ///
     /// # Errors
     /// Fails if a file cannot be read.
-    pub fn read(record: &Record) -> io::Result<Faults> {
+    pub fn read(record: &NetworkRecord) -> io::Result<Faults> {
         let genesis = taonet_node::config::load_genesis(&record.dir.join("genesis.toml"));
         let genesis = genesis.map_err(io::Error::other)?;
         let accounts = accounts(record)?;
@@ -73,7 +73,7 @@ impl Faults {
     ///
     /// # Errors
     /// Fails if a file cannot be written.
-    pub fn write(&self, record: &Record) -> io::Result<()> {
+    pub fn write(&self, record: &NetworkRecord) -> io::Result<()> {
         let accounts = accounts(record)?;
         for (index, node) in record.nodes.iter().enumerate() {
             links::save(&node.dir, &self.of(index, &accounts))?;
@@ -85,7 +85,7 @@ impl Faults {
     ///
     /// # Errors
     /// Fails if a running node does not apply the settings.
-    pub async fn send(&self, record: &Record) -> Result<Vec<String>, ApiError> {
+    pub async fn send(&self, record: &NetworkRecord) -> Result<Vec<String>, ApiError> {
         let accounts = accounts(record).map_err(|error| system_failure("network.json", &error))?;
         let mut absent = Vec::new();
         for (index, node) in record.nodes.iter().enumerate() {
@@ -197,7 +197,7 @@ fn pairs(nodes: usize) -> impl Iterator<Item = (usize, usize)> {
 }
 
 /// The authority accounts of the nodes. Nodes identify their peers by these accounts.
-fn accounts(record: &Record) -> io::Result<Vec<AccountId>> {
+fn accounts(record: &NetworkRecord) -> io::Result<Vec<AccountId>> {
     record.nodes.iter().map(|node| node.authority.parse().map_err(io::Error::other)).collect()
 }
 

@@ -5,7 +5,7 @@ use super::recovery::resume_if_safe;
 use crate::{
     network::{
         health::Health,
-        stored::record::{NodeRecord, Record},
+        stored::record::{NetworkRecord, NodeRecord},
     },
     screen::Screen,
 };
@@ -45,7 +45,7 @@ impl NodeRecord {
 /// # Errors
 /// Fails if no node has a block any more.
 pub(crate) async fn after_restart(
-    record: &mut Record,
+    record: &mut NetworkRecord,
     lost: &[usize],
     screen: &mut Screen,
 ) -> Result<(), ApiError> {
@@ -71,12 +71,12 @@ pub(crate) async fn after_restart(
     Ok(())
 }
 
-pub(crate) async fn has_lost_quorum(record: &Record) -> bool {
-    Box::pin(Health::of(record)).await.seen.has_lost_quorum()
+pub(crate) async fn has_lost_quorum(record: &NetworkRecord) -> bool {
+    Box::pin(Health::of(record)).await.snapshot.has_lost_quorum()
 }
 
 /// Waits until a node that was restarted without its database has the blocks of the other running nodes.
-async fn wait_for_chain(record: &Record, node: &NodeRecord, screen: &mut Screen) {
+async fn wait_for_chain(record: &NetworkRecord, node: &NodeRecord, screen: &mut Screen) {
     let name = &node.name;
     let mut goal = None;
     for other in &record.nodes {

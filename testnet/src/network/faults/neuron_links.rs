@@ -16,7 +16,7 @@ pub(crate) use traffic::{Traffic, requests, traffic};
 use super::links::Change;
 use crate::network::{
     node::{NodeState, request_failure},
-    stored::record::{NeuronRecord, Record},
+    stored::record::{NetworkRecord, NeuronRecord},
 };
 use ports::OwnLink;
 use taonet_chain::Code;
@@ -93,7 +93,7 @@ fn cannot_apply(neuron: &NeuronRecord, why: &str, remedy: &str) -> ApiError {
 }
 
 /// The place of a neuron in the record.
-pub(crate) fn position(record: &Record, name: &str) -> Result<usize, ApiError> {
+pub(crate) fn position(record: &NetworkRecord, name: &str) -> Result<usize, ApiError> {
     record.neurons.iter().position(|neuron| neuron.name == name).ok_or_else(|| {
         let known: Vec<&str> = record.neurons.iter().map(|neuron| neuron.name.as_str()).collect();
         let remedy = if known.is_empty() {
@@ -106,7 +106,11 @@ pub(crate) fn position(record: &Record, name: &str) -> Result<usize, ApiError> {
 }
 
 /// Changes the faults of a neuron. They are in force when this returns.
-pub(crate) async fn change(record: &Record, name: &str, change: &NeuronChange) -> Result<(), ApiError> {
+pub(crate) async fn change(
+    record: &NetworkRecord,
+    name: &str,
+    change: &NeuronChange,
+) -> Result<(), ApiError> {
     let index = position(record, name)?;
     let neuron = &record.neurons[index];
     change.check(neuron)?;
@@ -125,7 +129,7 @@ pub(crate) async fn change(record: &Record, name: &str, change: &NeuronChange) -
 }
 
 /// Takes back all faults of a neuron's link.
-pub(crate) async fn heal(record: &Record, name: &str) -> Result<(), ApiError> {
+pub(crate) async fn heal(record: &NetworkRecord, name: &str) -> Result<(), ApiError> {
     let neuron = &record.neurons[position(record, name)?];
     let _lock = ports::lock(record).await?;
     let Some(own) = OwnLink::of(neuron).filter(OwnLink::has_faults) else { return Ok(()) };
@@ -133,14 +137,14 @@ pub(crate) async fn heal(record: &Record, name: &str) -> Result<(), ApiError> {
     ports::send(record, |_, one| (one == name).then_some(0)).await.map(drop)
 }
 
-async fn first_running(record: &Record) -> Result<Client, ApiError> {
+async fn first_running(record: &NetworkRecord) -> Result<Client, ApiError> {
     let node = record.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running);
     let none = || ApiError::not_found("no node runs", "Start one with `taonet net restart all`.");
     node.ok_or_else(none)?.connect().await.map_err(request_failure)
 }
 
 /// Why a neuron has no ports of its own.
-async fn without_ports(record: &Record, neuron: &NeuronRecord) -> ApiError {
+async fn without_ports(record: &NetworkRecord, neuron: &NeuronRecord) -> ApiError {
     let name = &neuron.name;
     match ports::are_possible(record).await {
         Err(error) => error,
@@ -189,7 +193,7 @@ async fn check_reach(
 }
 
 /// A reminder for each neuron whose link has a fault.
-pub(crate) fn notes(record: &Record) -> impl Iterator<Item = String> {
+pub(crate) fn notes(record: &NetworkRecord) -> impl Iterator<Item = String> {
     let has_fault =
         |neuron: &&NeuronRecord| OwnLink::of(neuron).is_some_and(|own| own.faults != NeuronFaults::default());
     record.neurons.iter().filter(has_fault).map(|NeuronRecord { name, .. }| {

@@ -11,7 +11,7 @@ use crate::{
     network::{
         blocks::checkpoints::{last_branch, store_last_branch},
         health::{Health, asking::in_time},
-        stored::{record::Record, turn::Turn},
+        stored::{record::NetworkRecord, turn::Turn},
     },
     screen::Screen,
 };
@@ -19,7 +19,7 @@ use serde::Serialize;
 use std::{fmt, path::Path, time::Duration};
 use taonet_node::{
     ApiError, Client,
-    health::{Facts, Problem, Process, Seen},
+    health::{Facts, HealthSnapshot, Problem, Process},
 };
 use tokio::time::{Instant, sleep};
 
@@ -31,7 +31,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// One look at a network, and the connections to the nodes that the operator controls.
 pub(crate) struct Survey {
-    pub(crate) seen: Seen,
+    pub(crate) snapshot: HealthSnapshot,
     pub(crate) own: Vec<OwnNode>,
 }
 
@@ -59,12 +59,15 @@ impl fmt::Display for Resumed {
 }
 
 impl Survey {
-    pub(crate) async fn of(record: &Record) -> Survey {
+    pub(crate) async fn of(record: &NetworkRecord) -> Survey {
         let mut health = Box::pin(Health::of(record)).await;
         Box::pin(health.ask_other_computers()).await;
 
-        let own = health.seen.nodes.iter().cloned().zip(health.clients);
-        Survey { own: own.map(|(facts, client)| OwnNode { facts, client }).collect(), seen: health.seen }
+        let own = health.snapshot.nodes.iter().cloned().zip(health.clients);
+        Survey {
+            own: own.map(|(facts, client)| OwnNode { facts, client }).collect(),
+            snapshot: health.snapshot,
+        }
     }
 
     /// Looks again and again, until the network needs no recovery, or waiting can bring nothing more.
@@ -77,13 +80,13 @@ impl Survey {
 
         loop {
             let survey = look().await?;
-            let now = survey.seen.describe_copies();
+            let now = survey.snapshot.describe_copies();
             if now != copies {
                 copies = now;
                 changed = Instant::now();
             }
 
-            if !survey.seen.waits_for_recovery() || survey.is_settled() || changed.elapsed() > PATIENCE {
+            if !survey.snapshot.waits_for_recovery() || survey.is_settled() || changed.elapsed() > PATIENCE {
                 screen.end_status();
                 return Ok(survey);
             }
@@ -94,17 +97,17 @@ impl Survey {
 
     fn is_settled(&self) -> bool {
         // A node that is stopped or paused will not answer, however long the command waits.
-        let has_all_answers = self.seen.copies().missing.is_empty() || !self.all_members_run();
+        let has_all_answers = self.snapshot.copies().missing.is_empty() || !self.all_members_run();
 
-        self.seen.has_lost_quorum() && has_all_answers && self.have_caught_up()
+        self.snapshot.has_lost_quorum() && has_all_answers && self.have_caught_up()
     }
 
     fn all_members_run(&self) -> bool {
-        self.seen.recorded.members.iter().all(|member| member.process == Process::Running)
+        self.snapshot.recorded.members.iter().all(|member| member.process == Process::Running)
     }
 
     fn have_caught_up(&self) -> bool {
-        let longest = self.seen.copies().longest;
+        let longest = self.snapshot.copies().longest;
 
         longest.is_none_or(|longest| self.own.iter().all(|node| node.facts.hash == longest.hash))
     }
@@ -118,7 +121,7 @@ impl Survey {
 
     /// Whether the step is sure to keep every block that any known node has, and there is such a block.
     pub(crate) fn keeps_all_blocks(&self) -> bool {
-        let copies = self.seen.copies();
+        let copies = self.snapshot.copies();
         let has_longest = copies.longest.zip(self.furthest()).is_some_and(|(all, own)| all.hash == own.hash);
 
         has_longest && copies.missing.is_empty()
@@ -131,8 +134,8 @@ impl Survey {
         let nodes: Vec<&OwnNode> = self.own.iter().filter(|node| node.facts.hash == copy.hash).collect();
 
         // The branch must be new to every node. All are asked first, so that a refusal changes nothing.
-        let seen = self.seen.nodes.iter().map(|node| node.branch);
-        let mut latest = seen.chain(dir.and_then(last_branch)).max().unwrap_or(0);
+        let snapshot = self.snapshot.nodes.iter().map(|node| node.branch);
+        let mut latest = snapshot.chain(dir.and_then(last_branch)).max().unwrap_or(0);
         for node in &nodes {
             let known = in_time(&node.facts.name, node.client.check_resume(copy)).await;
             latest = latest.max(known.map_err(|error| node.failure(error))?);
@@ -144,7 +147,7 @@ impl Survey {
             node.resume(copy, branch).await?;
         }
 
-        let nodes = nodes.iter().map(|node| self.seen.name(&node.facts.account)).collect();
+        let nodes = nodes.iter().map(|node| self.snapshot.name(&node.facts.account)).collect();
         Ok(Resumed { height: copy.height, hash: copy.hash.to_string(), branch, nodes })
     }
 }
@@ -155,8 +158,9 @@ impl OwnNode {
         let Err(error) = in_time(name, self.client.resume(copy, branch)).await else { return Ok(()) };
 
         // A node without blocks follows the first node that has resumed, and may already vote there.
-        let seen = in_time(name, self.client.facts(false)).await;
-        let has_followed = seen.is_ok_and(|seen| seen.nodes.iter().all(|node| node.branch == branch));
+        let snapshot = in_time(name, self.client.facts(false)).await;
+        let has_followed =
+            snapshot.is_ok_and(|snapshot| snapshot.nodes.iter().all(|node| node.branch == branch));
         if has_followed { Ok(()) } else { Err(self.failure(error)) }
     }
 
@@ -174,18 +178,18 @@ pub(crate) struct NotResumed {
 
 /// After a lost quorum, resumes the chain if that gives up no block that a known node may have.
 pub(crate) async fn resume_if_safe(
-    record: &Record,
+    record: &NetworkRecord,
     _turn: &Turn,
     screen: &mut Screen,
 ) -> Result<Option<NotResumed>, ApiError> {
     let survey = Survey::when_settled(async || Ok(Survey::of(record).await), screen).await?;
-    if !survey.seen.has_lost_quorum() {
+    if !survey.snapshot.has_lost_quorum() {
         return Ok(None);
     }
 
     if !survey.keeps_all_blocks() || !survey.have_caught_up() {
-        let is_chain_gone = survey.all_members_run() && survey.seen.copies().longest.is_none();
-        return Ok(Some(NotResumed { problem: survey.seen.lost_quorum_problem(), is_chain_gone }));
+        let is_chain_gone = survey.all_members_run() && survey.snapshot.copies().longest.is_none();
+        return Ok(Some(NotResumed { problem: survey.snapshot.lost_quorum_problem(), is_chain_gone }));
     }
 
     let resumed = survey.resume(Some(&record.dir)).await?;

@@ -4,7 +4,7 @@
 use crate::{
     network::{
         node::NodeState,
-        stored::record::{NodeRecord, Record},
+        stored::record::{NetworkRecord, NodeRecord},
     },
     screen::Screen,
 };
@@ -69,7 +69,7 @@ impl NodeRecord {
     }
 }
 
-impl Record {
+impl NetworkRecord {
     /// Asks all nodes at once, and returns their answers in the order of the nodes.
     pub(crate) async fn ask_all<T: Send + 'static, F: Future<Output = Result<T, ApiError>> + Send>(
         &self,

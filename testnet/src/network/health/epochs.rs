@@ -25,7 +25,7 @@ use crate::{
         neurons::VALIDATOR,
         node::{self, Node},
         plan,
-        stored::record::{AccountRecord, NeuronRecord, Record},
+        stored::record::{AccountRecord, NetworkRecord, NeuronRecord},
         waits::{EPOCHS_TO_WEIGHTS, on_chain::parameter},
     },
     screen::Screen,
@@ -124,7 +124,7 @@ impl From<&Subnet> for Pool {
 /// Fails if a node has stopped, is late, or has a different block.
 pub async fn until(
     nodes: &[Node],
-    record: &Record,
+    record: &NetworkRecord,
     epoch: u64,
     ready_s: f64,
     screen: &mut Screen,
@@ -234,7 +234,7 @@ async fn follow(
     Err(node.record.failure("epoch numbers start at 1"))
 }
 
-fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
+fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
     let miners: BTreeMap<&str, &NeuronRecord> = record
         .neurons
         .iter()

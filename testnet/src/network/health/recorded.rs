@@ -7,7 +7,7 @@ use crate::network::{
     node::NodeState,
     programs::trouble,
     stored::{
-        record::{NeuronRecord, NodeRecord, Record},
+        record::{NetworkRecord, NeuronRecord, NodeRecord},
         seats::{BEFORE_SEATS, Vacancy},
         turn::Turn,
     },
@@ -20,14 +20,14 @@ use taonet_node::{
     Client,
     config::{DATABASE_NAME, HAS_BLOCKS},
     files,
-    health::{self, Member, Problem, Process, Recorded, Seen},
+    health::{self, HealthSnapshot, Member, Problem, Process, Recorded},
     store::BLOCKS_PER_UNDO,
     team::GUESTS_FILE,
 };
 use taonet_p2p::Address;
 
 /// The links that are cut or muted, by sender and receiver.
-pub(crate) fn closed_links(record: &Record, faults: &Faults) -> BTreeSet<(AccountId, AccountId)> {
+pub(crate) fn closed_links(record: &NetworkRecord, faults: &Faults) -> BTreeSet<(AccountId, AccountId)> {
     let account = |index: usize| record.nodes[index].authority.parse::<AccountId>().ok();
     let closed = faults.faulty_links().flat_map(|((from, to), link)| match link.status {
         LinkStatus::Open => vec![],
@@ -37,7 +37,7 @@ pub(crate) fn closed_links(record: &Record, faults: &Faults) -> BTreeSet<(Accoun
     closed.filter_map(|(from, to)| account(from).zip(account(to))).collect()
 }
 
-pub(super) fn of(record: &Record, seen: &Seen, checkpoint: Option<String>) -> Recorded {
+pub(super) fn of(record: &NetworkRecord, snapshot: &HealthSnapshot, checkpoint: Option<String>) -> Recorded {
     // The running nodes tell their own links, and `taonet net show` reports unreadable settings.
     let faults = Faults::read(record).unwrap_or_default();
     let folders =
@@ -45,13 +45,13 @@ pub(super) fn of(record: &Record, seen: &Seen, checkpoint: Option<String>) -> Re
     let has_neighbours = folders.filter(|folder| folder.path().join("network.json").exists()).count() > 1;
     Recorded {
         members: record.nodes.iter().filter_map(|node| member(node, record.nodes.len() == 1)).collect(),
-        vacant: vacancies(record, seen)
+        vacant: vacancies(record, snapshot)
             .into_iter()
             .map(|(account, vacancy)| (account, vacancy.name))
             .collect(),
         closed: closed_links(record, &faults),
         checkpoint,
-        colleagues: colleagues(record),
+        guests: guests(record),
         before_seats: before_seats(record),
         flag: if has_neighbours { format!(" --network {}", quoted(&record.id)) } else { String::new() },
         is_changing: Held::by_another(&record.dir),
@@ -59,7 +59,7 @@ pub(super) fn of(record: &Record, seen: &Seen, checkpoint: Option<String>) -> Re
 }
 
 /// The joined nodes that the nodes of a shared network have noted.
-fn colleagues(record: &Record) -> Vec<(AccountId, String)> {
+fn guests(record: &NetworkRecord) -> Vec<(AccountId, String)> {
     let shared = record.listen().into_iter().flat_map(|_| &record.nodes);
     let all = String::from_iter(shared.filter_map(|node| files::read_own(&node.dir.join(GUESTS_FILE)).ok()));
     let entry = |line: &str| {
@@ -70,7 +70,7 @@ fn colleagues(record: &Record) -> Vec<(AccountId, String)> {
 }
 
 /// The last checkpoint that was made because of the colleagues' seats.
-fn before_seats(record: &Record) -> Option<String> {
+fn before_seats(record: &NetworkRecord) -> Option<String> {
     let all = fs::read_dir(record.nodes.first()?.dir.join("checkpoints")).ok()?.flatten();
     let made = |folder: fs::DirEntry| {
         let height: u64 = folder.file_name().to_str()?.strip_prefix(BEFORE_SEATS)?.parse().ok()?;
@@ -102,10 +102,10 @@ fn member(node: &NodeRecord, is_alone: bool) -> Option<Member> {
 }
 
 /// If some nodes have missed a revert: the checkpoint of all nodes at which the others still are. `clients` has the
-/// connection to each node of `seen`.
-pub(super) async fn checkpoint(seen: &Seen, clients: &[Client]) -> Option<String> {
-    let newest = seen.nodes.iter().max_by_key(|node| (node.branch, node.height))?;
-    seen.nodes.iter().find(|node| node.branch != newest.branch)?;
+/// connection to each node of `snapshot`.
+pub(super) async fn checkpoint(snapshot: &HealthSnapshot, clients: &[Client]) -> Option<String> {
+    let newest = snapshot.nodes.iter().max_by_key(|node| (node.branch, node.height))?;
+    snapshot.nodes.iter().find(|node| node.branch != newest.branch)?;
     let mut common: Option<Vec<String>> = None;
     for client in clients {
         let own = in_time(client.address(), client.checkpoints()).await.ok()?;
@@ -118,11 +118,11 @@ pub(super) async fn checkpoint(seen: &Seen, clients: &[Client]) -> Option<String
 }
 
 /// The seats that have no node.
-pub(super) fn vacancies(record: &Record, seen: &Seen) -> Vec<(AccountId, Vacancy)> {
-    let newest = seen.nodes.iter().max_by_key(|node| (node.branch, node.height));
+pub(super) fn vacancies(record: &NetworkRecord, snapshot: &HealthSnapshot) -> Vec<(AccountId, Vacancy)> {
+    let newest = snapshot.nodes.iter().max_by_key(|node| (node.branch, node.height));
     let seats = newest.into_iter().flat_map(|node| node.authorities.iter());
     let vacancy = |account: AccountId| {
-        let is_connected = seen.nodes.iter().any(|node| node.connected.contains(&account));
+        let is_connected = snapshot.nodes.iter().any(|node| node.connected.contains(&account));
         let text = account.to_string();
         Some((account, record.vacancy(&text, is_connected.then(|| text.clone()).as_slice())?))
     };
@@ -130,7 +130,7 @@ pub(super) fn vacancies(record: &Record, seen: &Seen) -> Vec<(AccountId, Vacancy
 }
 
 /// The problem if a command is suspended while other commands, or the blocks, wait for it.
-pub(super) fn suspended_command(record: &Record) -> Option<Problem> {
+pub(super) fn suspended_command(record: &NetworkRecord) -> Option<Problem> {
     let holding = Held::read(&record.dir).and_then(|held| held.suspended());
     let without_turn =
         || holding.map(|process| (format!("making blocks (process {})", process.pid), process));
@@ -147,13 +147,13 @@ pub(super) fn suspended_command(record: &Record) -> Option<Problem> {
 }
 
 /// Why a neuron does not work.
-pub(super) fn neuron_problem(neuron: &NeuronRecord, seen: &Seen) -> Option<Problem> {
+pub(super) fn neuron_problem(neuron: &NeuronRecord, snapshot: &HealthSnapshot) -> Option<Problem> {
     let state = state::Facts { may_crash: false, ..state::Facts::of(neuron) }.state();
     if let Some(trouble) = trouble::of(neuron).filter(|_| [State::Dead, State::Silent].contains(&state)) {
         let name = &neuron.name;
         let role = &neuron.role;
         let sentence = format!("the {role} {name} runs, but {}", trouble.sentence());
-        return Some(Problem::lasting("NeuronDead", sentence, seen.command(&format!("restart {name}"))));
+        return Some(Problem::lasting("NeuronDead", sentence, snapshot.command(&format!("restart {name}"))));
     }
     let (what, verb) = match NodeState::of(neuron.process) {
         _ if neuron.is_finished() => return None,
@@ -163,6 +163,6 @@ pub(super) fn neuron_problem(neuron: &NeuronRecord, seen: &Seen) -> Option<Probl
     };
     let name = &neuron.name;
     let role = &neuron.role;
-    let remedy = seen.command(&format!("{verb} {name}"));
+    let remedy = snapshot.command(&format!("{verb} {name}"));
     Some(Problem::lasting("NeuronDown", format!("the {role} {name} {what}"), remedy))
 }

@@ -1,11 +1,11 @@
 //! `taonet localnet` refuses an axon at 127.0.0.1, as the public network does, until taonet starts a program on it.
 
 use super::{Chain, signing_key};
-use crate::network::{plan::Preset, stored::record::Record};
+use crate::network::{plan::Preset, stored::record::NetworkRecord};
 use taonet_chain::{Call, keys::DEV_ACCOUNTS, params::ParamId};
 use taonet_node::ApiError;
 
-impl Record {
+impl NetworkRecord {
     /// Whether `taonet localnet` has made this network, which it names after its preset.
     pub(crate) fn is_stand_in(&self) -> bool {
         self.preset == Preset::Localnet.name() && self.id == self.preset

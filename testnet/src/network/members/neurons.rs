@@ -17,7 +17,7 @@ use crate::network::{
     stored::{
         folders::{remove_folder, set_aside, unwritable},
         names,
-        record::{NOT_AWAITED, NeuronRecord, OPENED, Record},
+        record::{NOT_AWAITED, NetworkRecord, NeuronRecord, OPENED},
     },
     waits::serving,
 };
@@ -132,7 +132,7 @@ pub struct AddedNeuron {
     pub height: u64,
 }
 
-impl Record {
+impl NetworkRecord {
     /// Registers a miner or a validator, starts it, and waits until it works.
     ///
     /// # Errors

@@ -21,7 +21,7 @@ use crate::network::{
     process::stop_all,
     stored::{
         folders::{copy_folder, remove_folder, set_aside, unwritable},
-        record::{NodeRecord, Record},
+        record::{NetworkRecord, NodeRecord},
         seats::KEYS,
         syncs,
         turn::Turn,
@@ -42,7 +42,7 @@ const ADDED: &str = "added";
 
 const STAKE: &str = "stake";
 
-impl Record {
+impl NetworkRecord {
     /// Starts another node, and waits until it follows the chain. By default it is named `n` and its number.
     ///
     /// # Errors

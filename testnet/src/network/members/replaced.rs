@@ -11,7 +11,7 @@ use crate::network::{
     faults::neuron_links::position,
     stored::{
         folders::unwritable,
-        record::{NeuronRecord, Record},
+        record::{NetworkRecord, NeuronRecord},
     },
 };
 use serde::{Deserialize, Serialize};
@@ -64,14 +64,14 @@ impl Replaced {
         Err(ApiError::invalid(sentence, remedy))
     }
 
-    pub(super) fn write(&self, record: &Record) -> Result<(), ApiError> {
+    pub(super) fn write(&self, record: &NetworkRecord) -> Result<(), ApiError> {
         let text = serde_json::to_vec(self).map_err(io::Error::other);
         text.and_then(|text| files::replace(&record.dir.join(&self.name).join(FILE), &text))
             .map_err(unwritable)
     }
 
     /// Rule 2.
-    async fn of(record: &Record, neuron: &NeuronRecord) -> Result<Option<Replaced>, ApiError> {
+    async fn of(record: &NetworkRecord, neuron: &NeuronRecord) -> Result<Option<Replaced>, ApiError> {
         let text = files::read_own(&neuron.log.with_file_name(FILE)).unwrap_or_default();
         let Ok(replaced) = serde_json::from_str::<Replaced>(&text) else { return Ok(None) };
         let all = Chain::of(record).await?.client.metagraph(neuron.netuid).await?.neurons;
@@ -81,7 +81,7 @@ impl Replaced {
     }
 }
 
-impl Record {
+impl NetworkRecord {
     /// The neurons whose UIDs newcomers were given, as far as a node can confirm that.
     pub(crate) async fn replaced(&self) -> Vec<Replaced> {
         let mut all = Vec::new();

@@ -6,7 +6,7 @@ use super::{
     wallet,
 };
 use crate::network::{
-    stored::record::{NeuronRecord, OPENED, Record},
+    stored::record::{NetworkRecord, NeuronRecord, OPENED},
     waits::state::{Facts, State},
 };
 use std::time::Duration;
@@ -18,7 +18,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The neurons whose processes have ended, except those that have [finished](NeuronRecord::is_finished) or that
 /// `TAONET_MAY_CRASH` names.
-pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
+pub fn ended(record: &NetworkRecord) -> impl Iterator<Item = &NeuronRecord> {
     record.neurons.iter().filter(|one| Facts::of(one).state() == State::Ended)
 }
 
@@ -27,12 +27,18 @@ pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
 ///
 /// # Errors
 /// Fails if a neuron has ended and is not being restarted, or if its loop has ended after a traceback.
-pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Result<(), ApiError> {
+pub fn none_ended(
+    record: &mut NetworkRecord,
+    counts: impl Fn(&NeuronRecord) -> bool,
+) -> Result<(), ApiError> {
     first_crash(record, counts).map_or(Ok(()), |crash| Err(crash.error))
 }
 
 /// The failure of [`none_ended`].
-pub(crate) fn first_crash(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Option<Diagnosis> {
+pub(crate) fn first_crash(
+    record: &mut NetworkRecord,
+    counts: impl Fn(&NeuronRecord) -> bool,
+) -> Option<Diagnosis> {
     // Check the process first, and `is_restarting` second. A restart sets that flag before the old process ends, and
     // clears the flag once the new process runs. If the two checks were swapped, a restart that begins between them
     // would look like a crash.
@@ -73,7 +79,7 @@ pub fn has_ended(neuron: &NeuronRecord) -> ApiError {
 }
 
 /// Waits until a neuron has ended.
-pub async fn until_one_ends(record: &Record) -> ApiError {
+pub async fn until_one_ends(record: &NetworkRecord) -> ApiError {
     let mut record = record.clone();
     loop {
         match first_crash(&mut record, |_| true) {

@@ -9,7 +9,7 @@
 use super::{sdk, traceback, trouble, wallet, wrapper::ENDED};
 use crate::network::{
     node::{failure, tail},
-    stored::record::{NeuronRecord, OPENED, Record},
+    stored::record::{NetworkRecord, NeuronRecord, OPENED},
 };
 use std::{
     env, fmt,
@@ -151,7 +151,7 @@ pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
 }
 
 /// Keeps the logs of a network that is about to be removed, and says in `error` where they are.
-pub(crate) fn with_kept_logs(record: &Record, mut error: ApiError) -> ApiError {
+pub(crate) fn with_kept_logs(record: &NetworkRecord, mut error: ApiError) -> ApiError {
     if error.name != wallet::OPENED_WALLET && !error.sentence.contains(KEPT_IN) {
         error.sentence += &format!("\n  {}", keep_logs(record));
     }
@@ -159,14 +159,14 @@ pub(crate) fn with_kept_logs(record: &Record, mut error: ApiError) -> ApiError {
 }
 
 /// Keeps the logs of a network (rule 3), and returns a sentence that says where.
-pub(crate) fn keep_logs(record: &Record) -> String {
+pub(crate) fn keep_logs(record: &NetworkRecord) -> String {
     match copy_logs(record) {
         Ok(folder) => format!("{KEPT_IN} {}", folder.display()),
         Err(error) => format!("the logs could not be kept: {error}"),
     }
 }
 
-pub(crate) fn copy_logs(record: &Record) -> io::Result<PathBuf> {
+pub(crate) fn copy_logs(record: &NetworkRecord) -> io::Result<PathBuf> {
     let all = env::var_os(KEPT_VARIABLE).map_or_else(|| record.dir.with_file_name("logs"), PathBuf::from);
     let folder = all.join(&record.id);
     DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;

@@ -1,6 +1,6 @@
 //! Lets programs reach a network's own addresses although the user has set a proxy.
 
-use crate::network::stored::record::Record;
+use crate::network::stored::record::NetworkRecord;
 use std::{env, ffi::OsString};
 
 /// Libraries differ in which of the two spellings they read first.
@@ -11,7 +11,7 @@ const LOCAL: [&str; 3] = ["localhost", "127.0.0.1", "127.0.0.2"];
 
 /// The user's exceptions from the proxy, followed by the network's addresses. Without a proxy variable there are none,
 /// because on macOS they would make Python ignore the proxy of the system.
-pub(crate) fn environment(network: &Record) -> Vec<(&'static str, OsString)> {
+pub(crate) fn environment(network: &NetworkRecord) -> Vec<(&'static str, OsString)> {
     let given = |name: &str| env::var(name).ok().filter(|value| !value.is_empty());
     let proxies =
         ["http", "https", "ws", "wss", "socks", "grpc", "all"].map(|scheme| format!("{scheme}_proxy"));

@@ -20,7 +20,7 @@ use super::{imports, wallet};
 use crate::network::{
     faults::neuron_links::ports::OwnLink,
     key::{self, account},
-    stored::record::{NeuronRecord, Record},
+    stored::record::{NetworkRecord, NeuronRecord},
 };
 use std::{collections::BTreeMap, ffi::OsString, path::Path};
 use taonet_chain::{AccountId, Genesis, genesis::GenesisAccount, keys::DEV_ACCOUNTS};
@@ -177,7 +177,7 @@ pub(crate) const ENDPOINTS: [&str; 4] =
 
 /// The environment variables that configure btcli and the SDK. Some settings have several names, to cover all SDK
 /// releases.
-pub(crate) fn environment(network: &Record, neuron: &NeuronRecord) -> Vec<(&'static str, OsString)> {
+pub(crate) fn environment(network: &NetworkRecord, neuron: &NeuronRecord) -> Vec<(&'static str, OsString)> {
     let own = OwnLink::of(neuron).unwrap_or_default();
     let common = || network.nodes.iter().find_map(|node| node.substrate.clone());
     let endpoint = own.sdk_url().or_else(common).unwrap_or_default();

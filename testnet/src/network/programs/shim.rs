@@ -1,7 +1,7 @@
 //! Gives Python programs the *shim*, which lets the official SDK use timelocks on this network and work without
 //! internet. Its source is in `testnet/python/shim`, and is part of this program.
 
-use crate::network::stored::record::Record;
+use crate::network::stored::record::NetworkRecord;
 use std::{
     env,
     ffi::OsString,
@@ -37,7 +37,7 @@ pub(crate) fn write(parent: &Path) -> io::Result<PathBuf> {
 }
 
 /// Writes the shim, and returns the variables that make Python load it. The user's own `PYTHONPATH` follows the shim.
-pub(crate) fn environment(network: &Record) -> io::Result<Vec<(&'static str, OsString)>> {
+pub(crate) fn environment(network: &NetworkRecord) -> io::Result<Vec<(&'static str, OsString)>> {
     let folder = write(&network.dir)?;
     let own = env::var_os("PYTHONPATH").filter(|own| !own.is_empty());
     let own = own.iter().flat_map(env::split_paths).filter(|one| *one != folder);

@@ -3,7 +3,7 @@
 //! A network stores the limit of each subnet when it starts, so a restarted program keeps it. The variable
 //! [`VARIABLE`] replaces the `max_sleep` of a network file.
 
-use crate::network::stored::{folders::unwritable, record::Record};
+use crate::network::stored::{folders::unwritable, record::NetworkRecord};
 use std::{
     env,
     ffi::OsString,
@@ -39,7 +39,7 @@ pub(crate) fn set(network: &Path, netuid: u16, limit: Option<Duration>) -> io::R
 }
 
 /// Stores the limits that the variable or a description give. Without either, the stored ones stay.
-pub(crate) fn store(record: &Record, setup: Option<&NetworkSpec>) -> Result<(), ApiError> {
+pub(crate) fn store(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Result<(), ApiError> {
     let given = of_variable().map_err(|error| ApiError::invalid(error, "Example: 1s"))?;
     if given.is_none() && setup.is_none() {
         return Ok(());

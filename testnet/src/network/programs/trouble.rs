@@ -15,7 +15,7 @@ use crate::network::{
     faults::neuron_links,
     node::tail,
     process::Process,
-    stored::record::{NeuronRecord, Record},
+    stored::record::{NetworkRecord, NeuronRecord},
     waits::on_chain::{metagraph, open_axon},
 };
 use rustix::process::{Pid, test_kill_process};
@@ -208,7 +208,7 @@ impl Signs {
     }
 
     async fn ask_chain(&mut self, kind: Kind, dir: &Path) -> Option<()> {
-        let record = Record::read(dir.parent()?).ok()?;
+        let record = NetworkRecord::read(dir.parent()?).ok()?;
         let neuron = record.neurons.iter().find(|one| dir.ends_with(&one.name))?.clone();
         let requests = neuron_links::requests(&record, &neuron).await;
         // Each connection to an axon may leave a line in its log, so there is only one.

@@ -14,7 +14,7 @@ use crate::network::{
     key,
     node::failure,
     process::notes,
-    stored::record::{NeuronRecord, OPENED, Record, UNDECIDED},
+    stored::record::{NetworkRecord, NeuronRecord, OPENED, UNDECIDED},
 };
 use serde_json::json;
 use std::{
@@ -112,7 +112,7 @@ pub(crate) async fn settle(neurons: &[NeuronRecord]) {
 /// Runs `work`, but fails as soon as a program has opened a wallet with the wrong keys. That may also be the cause of
 /// an error of `work`.
 pub(crate) async fn unless_opened<T, E: From<ApiError>>(
-    record: &Record,
+    record: &NetworkRecord,
     work: impl Future<Output = Result<T, E>>,
 ) -> Result<T, E> {
     let opened = async {
@@ -126,7 +126,7 @@ pub(crate) async fn unless_opened<T, E: From<ApiError>>(
 }
 
 /// Rule 3.
-async fn check(record: &Record) -> Result<(), ApiError> {
+async fn check(record: &NetworkRecord) -> Result<(), ApiError> {
     let opened = || record.neurons.iter().filter(|neuron| neuron.is_marked(OPENED));
     if opened().next().is_none() {
         return Ok(());

@@ -25,7 +25,7 @@ use crate::{
         programs::sdk,
         stored::{
             folders::clear_neuron_folder,
-            record::{Home, NodeRecord, Record, SCHEMA, taonet},
+            record::{Home, NetworkRecord, NodeRecord, SCHEMA, taonet},
         },
     },
     screen::Screen,
@@ -157,7 +157,7 @@ pub(super) fn check_stopped(dir: &Path) -> io::Result<()> {
 fn last_folder(home: &Home, name: &str) -> Option<PathBuf> {
     let is_of_hosts = |dir: &PathBuf| {
         let has_name = dir.file_name().is_some_and(|id| id.as_encoded_bytes().starts_with(b"lab-"));
-        has_name && files::check_own_folder(dir).is_ok() && Record::read(dir).is_err()
+        has_name && files::check_own_folder(dir).is_ok() && NetworkRecord::read(dir).is_err()
     };
     let started =
         |dir: PathBuf| Some((fs::metadata(dir.join(KEY)).ok()?.modified().ok()?, dir.canonicalize().ok()?));
@@ -184,7 +184,12 @@ async fn existing<'a>(
 }
 
 /// Writes the genesis, and returns the record of the network.
-async fn record(home: &Home, options: &Options, hosts: &[String], access: &Access) -> io::Result<Record> {
+async fn record(
+    home: &Home,
+    options: &Options,
+    hosts: &[String],
+    access: &Access,
+) -> io::Result<NetworkRecord> {
     if hosts.len() != usize::from(options.node_count()) {
         let nodes = options.node_count();
         let hosts = hosts.len();
@@ -221,7 +226,7 @@ async fn record(home: &Home, options: &Options, hosts: &[String], access: &Acces
             uri,
         })
     };
-    Ok(Record {
+    Ok(NetworkRecord {
         schema: SCHEMA,
         id,
         preset: plan::FILE.to_owned(),
@@ -238,7 +243,7 @@ async fn record(home: &Home, options: &Options, hosts: &[String], access: &Acces
 
 async fn node_command(
     home: &Home,
-    record: &Record,
+    record: &NetworkRecord,
     index: usize,
     hosts: &[String],
     access: &Access,

@@ -10,7 +10,7 @@ use super::{P2P_PORT, RPC_PORT};
 use crate::network::{
     plan::{invalid, nodes::copy_credentials},
     programs::sdk,
-    stored::record::Record,
+    stored::record::NetworkRecord,
 };
 use std::{
     io,
@@ -41,7 +41,7 @@ fn load(dir: &Path) -> io::Result<Option<NodeFile>> {
 
 /// Writes the files of the node `index`, and returns its settings. `last` is its folder for the last chain.
 pub(super) fn write(
-    record: &Record,
+    record: &NetworkRecord,
     index: usize,
     hosts: &[String],
     last: Option<&Path>,

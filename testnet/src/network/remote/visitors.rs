@@ -9,7 +9,7 @@
 
 use crate::network::stored::{
     folders::unwritable,
-    record::{NodeRecord, Record},
+    record::{NetworkRecord, NodeRecord},
     seats::KEYS,
 };
 use serde::{Deserialize, Serialize};
@@ -109,7 +109,7 @@ pub(crate) fn check_free(
     Ok(())
 }
 
-impl Record {
+impl NetworkRecord {
     /// The address of `--listen`, if the network is shared.
     pub(crate) fn listen(&self) -> Option<SocketAddrV4> {
         Listen::read(&self.dir).map(|listen| listen.address)

@@ -5,7 +5,7 @@
 
 use super::{
     names,
-    record::{NAMES, Record},
+    record::{NAMES, NetworkRecord},
 };
 use crate::network::key;
 use std::{
@@ -71,7 +71,7 @@ pub(crate) fn stored_name(dir: &Path, account: &AccountId) -> Option<String> {
     text.lines().filter_map(Named::parse).find(|one| one.key == key).map(|one| one.name.to_owned())
 }
 
-impl Record {
+impl NetworkRecord {
     /// The lines of the network's names.
     pub(crate) fn named_accounts(&self) -> String {
         let read = |file| files::read_own(&self.dir.join(file)).unwrap_or_default();

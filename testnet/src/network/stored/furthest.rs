@@ -2,7 +2,7 @@
 
 use super::{
     folders::{copy_database, remove_folder, unwritable},
-    record::{NodeRecord, Record},
+    record::{NetworkRecord, NodeRecord},
 };
 use crate::network::node::NodeState;
 use std::{path::Path, time::Duration};
@@ -39,7 +39,7 @@ pub(crate) async fn furthest<'a>(
     best.map(|((place, _), node)| (place, node))
 }
 
-impl Record {
+impl NetworkRecord {
     /// The one of these nodes from which the chain should be copied.
     pub(crate) async fn source(&self, among: impl Fn(&NodeRecord) -> bool) -> Result<NodeRecord, ApiError> {
         let nodes = Vec::from_iter(self.nodes.iter().filter(|node| among(node)));

@@ -8,7 +8,7 @@
 
 use super::{
     folders::unwritable,
-    record::{Home, NOT_AWAITED, Record},
+    record::{Home, NOT_AWAITED, NetworkRecord},
     syncs,
     turn::Turn,
     unfinished::RESERVED,
@@ -71,7 +71,7 @@ impl Home {
     ///
     /// # Errors
     /// Fails if the name is invalid, or several networks have it.
-    pub fn named(&self, name: &str) -> Result<Option<Record>, ApiError> {
+    pub fn named(&self, name: &str) -> Result<Option<NetworkRecord>, ApiError> {
         let mut all = self.records();
         if let Some(exact) = all.iter().position(|record| record.id == name) {
             return Ok(Some(all.swap_remove(exact)));
@@ -103,7 +103,7 @@ impl Home {
     }
 }
 
-impl Record {
+impl NetworkRecord {
     /// Lets the network's folder stay when the process that started the network ends.
     pub(crate) fn keep(&self) -> io::Result<()> {
         fs::write(self.dir.join(KEPT), "")
@@ -190,7 +190,7 @@ impl Running {
     }
 
     pub(crate) async fn resume_showing(
-        mut record: Record,
+        mut record: NetworkRecord,
         options: &Options,
         sdk_port: Option<u16>,
         syncs: Syncs,
@@ -234,7 +234,11 @@ impl Running {
     }
 
     /// Takes charge of a network whose processes do not run.
-    pub(crate) fn own(mut record: Record, options: &Options, keep_folder: bool) -> Result<Running, ApiError> {
+    pub(crate) fn own(
+        mut record: NetworkRecord,
+        options: &Options,
+        keep_folder: bool,
+    ) -> Result<Running, ApiError> {
         // The lock of the last start is still there, if there was one.
         let _ = fs::remove_file(OwnerLock::file(&record.dir));
         let lock = Some(OwnerLock::take(&record.dir).map_err(unwritable)?);

@@ -6,7 +6,7 @@
 //! 3. A participant who only owns neurons with the SDK's keys has an sr25519 key. Any other has an ed25519 key.
 //! 4. A neuron keeps its names when it is removed, because it keeps its UID.
 
-use super::record::{NeuronRecord, Record};
+use super::record::{NetworkRecord, NeuronRecord};
 use std::collections::BTreeMap;
 use taonet_chain::keys::DEV_ACCOUNTS;
 use taonet_node::config::OF_SDK;
@@ -61,7 +61,7 @@ pub(crate) fn with_neurons(mut names: Names, neurons: &[NeuronRecord]) -> Names 
 }
 
 /// The name of a new neuron's owner, with its URI. An owner whom the network knows already keeps their key.
-pub(crate) fn of_owner(name: &str, neuron: &NeuronRecord, network: &Record) -> (String, String) {
+pub(crate) fn of_owner(name: &str, neuron: &NeuronRecord, network: &NetworkRecord) -> (String, String) {
     let uri = neuron.coldkey_uri.as_str();
     let is_known = DEV_ACCOUNTS.contains(&uri) || network.exact_names().iter().any(|(_, known)| known == uri);
     (name.to_owned(), spelled(uri, neuron.sdk_coldkey && !is_known))

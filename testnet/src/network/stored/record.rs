@@ -62,9 +62,13 @@ pub(crate) const UNDECIDED: &str = "undecided";
 /// The undecided program has opened its wallet.
 pub(crate) const OPENED: &str = "opened-wallet";
 
-/// A network on this computer.
+/// The earlier name of [`NetworkRecord`].
+#[doc(hidden)]
+pub use NetworkRecord as Record;
+
+/// The description of a network on this computer: its nodes and neurons, with their addresses and processes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Record {
+pub struct NetworkRecord {
     /// The version of the file format: [`SCHEMA`].
     pub schema: u32,
     /// The unique id, also the name of the folder.
@@ -232,10 +236,10 @@ impl NeuronRecord {
     }
 
     /// The neuron's network, as it is now.
-    pub(crate) fn network(&self) -> Result<Record, ApiError> {
+    pub(crate) fn network(&self) -> Result<NetworkRecord, ApiError> {
         let gone =
             || ApiError::not_found(format!("the network of {} is gone", self.name), "Start a new network.");
-        self.log.ancestors().nth(2).and_then(Record::with_processes).ok_or_else(gone)
+        self.log.ancestors().nth(2).and_then(NetworkRecord::with_processes).ok_or_else(gone)
     }
 
     pub(crate) fn is_marked(&self, marker: &str) -> bool {
@@ -278,7 +282,7 @@ pub struct AccountRecord {
     pub purpose: String,
 }
 
-impl Record {
+impl NetworkRecord {
     /// The runtime whose rules the network follows; `None` if its genesis cannot be read.
     pub fn runtime(&self) -> Option<&'static Runtime> {
         Some(Runtime::of_params(&self.params()?))
@@ -337,28 +341,28 @@ impl Record {
         netuids
     }
 
-    /// Reads the record of the network in `dir`. Call [`Record::find_processes`] afterwards to fill in the running
+    /// Reads the record of the network in `dir`. Call [`NetworkRecord::find_processes`] afterwards to fill in the running
     /// processes.
     ///
     /// # Errors
     /// Returns `NotFound` if the folder has no record, `PermissionDenied` if the folder belongs to another user, and
     /// `InvalidData` if the record is invalid.
-    pub fn read(dir: &Path) -> io::Result<Record> {
-        Record::read_with_pids(dir).map(|(record, _)| record)
+    pub fn read(dir: &Path) -> io::Result<NetworkRecord> {
+        NetworkRecord::read_with_pids(dir).map(|(record, _)| record)
     }
 
     /// The network in `dir` as it is now; `None` if it has been removed.
-    pub(crate) fn with_processes(dir: &Path) -> Option<Record> {
-        let mut record = Record::read(dir).ok()?;
+    pub(crate) fn with_processes(dir: &Path) -> Option<NetworkRecord> {
+        let mut record = NetworkRecord::read(dir).ok()?;
         record.find_restarted();
         Some(record)
     }
 
-    /// Like [`Record::read`]. Also returns the PIDs in the file, which may belong to any process.
-    fn read_with_pids(dir: &Path) -> io::Result<(Record, Vec<u32>)> {
+    /// Like [`NetworkRecord::read`]. Also returns the PIDs in the file, which may belong to any process.
+    fn read_with_pids(dir: &Path) -> io::Result<(NetworkRecord, Vec<u32>)> {
         files::check_own_folder(dir)?;
         let text = files::read_own(&dir.join(FILE))?;
-        let mut record: Record = serde_json::from_str(&text).map_err(invalid)?;
+        let mut record: NetworkRecord = serde_json::from_str(&text).map_err(invalid)?;
         let mut pids: Vec<u32> =
             record.processes().iter().chain(&record.supervisor).map(|process| process.pid).collect();
         // The record does not name a command that holds the lock only until it detaches the network.
@@ -399,7 +403,7 @@ impl Record {
         self.exact_names().into_iter().map(plain).collect()
     }
 
-    /// Like [`Record::names`], with `sdk:` before the URI of an sr25519 key.
+    /// Like [`NetworkRecord::names`], with `sdk:` before the URI of an sr25519 key.
     pub(crate) fn exact_names(&self) -> Vec<(String, String)> {
         self.read_names().unwrap_or_default()
     }
@@ -460,7 +464,7 @@ impl Record {
     /// The processes that write to the network's files now.
     pub(crate) fn writers(&self) -> Writers {
         // If version 0.5.0 restarts a neuron, only the record has its new PID.
-        let recorded = Record::read_with_pids(&self.dir).map(|(_, pids)| pids).unwrap_or_default();
+        let recorded = NetworkRecord::read_with_pids(&self.dir).map(|(_, pids)| pids).unwrap_or_default();
         Writers::noted(&self.dir, &[&self.dir], &recorded)
     }
 
@@ -554,9 +558,9 @@ impl Home {
     }
 
     /// All networks with a valid record, sorted by id.
-    pub fn records(&self) -> Vec<Record> {
-        let (mut records, pids): (Vec<Record>, Vec<Vec<u32>>) =
-            self.folders().filter_map(|dir| Record::read_with_pids(&dir).ok()).unzip();
+    pub fn records(&self) -> Vec<NetworkRecord> {
+        let (mut records, pids): (Vec<NetworkRecord>, Vec<Vec<u32>>) =
+            self.folders().filter_map(|dir| NetworkRecord::read_with_pids(&dir).ok()).unzip();
         let home = self.0.canonicalize().unwrap_or_default();
 
         // Usually the recorded processes are all that a network has.
@@ -591,7 +595,7 @@ impl Home {
     /// Folders with an invalid record, each with the reason.
     pub fn refused(&self) -> Vec<(PathBuf, io::Error)> {
         let nothing_there = [io::ErrorKind::NotFound, io::ErrorKind::NotADirectory];
-        let why = |dir: PathBuf| Record::read(&dir).err().map(|error| (dir, error));
+        let why = |dir: PathBuf| NetworkRecord::read(&dir).err().map(|error| (dir, error));
         self.folders().filter_map(why).filter(|(_, error)| !nothing_there.contains(&error.kind())).collect()
     }
 
@@ -606,7 +610,7 @@ impl Home {
 }
 
 /// Prepares a `taonet` command for a process of this network. The process will end with the network's supervisor.
-pub(crate) fn taonet(network: &Record) -> io::Result<Command> {
+pub(crate) fn taonet(network: &NetworkRecord) -> io::Result<Command> {
     let own = network.binary == PathBuf::new();
     let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });
     command.envs(open_files::for_child());

@@ -1,7 +1,7 @@
 //! Seats of authorities that have no node on this computer: those of colleagues, and vacant ones, as after a revert to
 //! a time before `taonet net remove`.
 
-use super::record::{NodeRecord, Record};
+use super::record::{NetworkRecord, NodeRecord};
 use crate::network::faults::links::Quorum;
 use std::io::{self, Write};
 use taonet_chain::{AuthoritySet, DevOptions, Keypair};
@@ -39,7 +39,7 @@ impl Vacancy {
     }
 }
 
-impl Record {
+impl NetworkRecord {
     pub(crate) fn note_removal(&self, node: &NodeRecord) -> io::Result<()> {
         writeln!(files::append(&self.dir.join(REMOVED))?, "{} {}", node.authority, node.name)
     }

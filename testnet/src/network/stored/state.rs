@@ -10,7 +10,7 @@
 use super::{
     folders::{check_name, unwritable},
     kept::Named,
-    record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, Record, SCHEMA},
+    record::{AccountRecord, Home, NOT_AWAITED, NetworkRecord, NeuronRecord, SCHEMA},
     seats::Vacancy,
     syncs,
 };
@@ -152,7 +152,7 @@ impl SavedNeuron {
     }
 }
 
-/// What [`Record::save`] has written.
+/// What [`NetworkRecord::save`] has written.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Written {
@@ -167,7 +167,7 @@ pub struct Written {
     pub(crate) dependence: Option<String>,
 }
 
-impl Record {
+impl NetworkRecord {
     /// Writes the network, running or stopped, to a state file. Pending transactions and checkpoints are not saved.
     ///
     /// # Errors
@@ -274,7 +274,13 @@ impl StateFile {
     }
 
     /// Writes the folders of the nodes and neurons.
-    fn write(self, dir: &Path, id: &str, options: &Options, ports: &mut Ports) -> Result<Record, ApiError> {
+    fn write(
+        self,
+        dir: &Path,
+        id: &str,
+        options: &Options,
+        ports: &mut Ports,
+    ) -> Result<NetworkRecord, ApiError> {
         let StateFile { mut saved, genesis, description, neurons } = self;
         fs::write(dir.join("genesis.toml"), &description.genesis).map_err(unwritable)?;
         // This computer's clock may show an earlier time than that of the last block.
@@ -300,7 +306,7 @@ impl StateFile {
             let is_awaited = old.is_awaited && options.waits_for(&neuron);
             assignment::write(neuron, is_awaited, dir, ports)
         });
-        let record = Record {
+        let record = NetworkRecord {
             neurons: neurons.collect::<io::Result<_>>().map_err(unwritable)?,
             schema: SCHEMA,
             id: id.to_owned(),

@@ -11,7 +11,7 @@ use crate::{
         neurons::VALIDATOR,
         node::NodeState,
         programs::{failure::of_program, trouble},
-        stored::record::{NeuronRecord, Record},
+        stored::record::{NetworkRecord, NeuronRecord},
     },
     screen::Screen,
 };
@@ -36,7 +36,7 @@ pub(crate) struct Awaited {
 }
 
 impl Awaited {
-    pub(crate) async fn of(record: &Record) -> Awaited {
+    pub(crate) async fn of(record: &NetworkRecord) -> Awaited {
         let mut awaited = Awaited::default();
         let asked = timeout(ANSWER_TIMEOUT, awaited.ask_chain(record)).await;
         if awaited.missing.is_empty() {
@@ -62,7 +62,7 @@ impl Awaited {
         awaited
     }
 
-    async fn ask_chain(&mut self, record: &Record) -> Result<(), ApiError> {
+    async fn ask_chain(&mut self, record: &NetworkRecord) -> Result<(), ApiError> {
         let runs = |process| NodeState::of(process) == NodeState::Running;
         let Some(node) = record.nodes.iter().find(|node| runs(node.process)) else { return Ok(()) };
         let client = node.connect().await?;
@@ -130,7 +130,11 @@ impl Awaited {
 }
 
 /// Runs `work`, and shows every [`NOTICE_INTERVAL`] what the network waits for.
-pub(crate) async fn saying<T>(record: &Record, screen: &mut Screen, work: impl Future<Output = T>) -> T {
+pub(crate) async fn saying<T>(
+    record: &NetworkRecord,
+    screen: &mut Screen,
+    work: impl Future<Output = T>,
+) -> T {
     let say = async {
         loop {
             sleep(NOTICE_INTERVAL).await;

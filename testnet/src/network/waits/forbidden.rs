@@ -15,7 +15,7 @@ use crate::network::{
     neurons::VALIDATOR,
     stored::{
         names::spelled,
-        record::{NeuronRecord, Record},
+        record::{NetworkRecord, NeuronRecord},
     },
 };
 use taonet_chain::{Call, CallError, Code, Hash, calls::COMMIT_REVEAL_VERSION};
@@ -100,7 +100,7 @@ pub(crate) fn not_awaited(validator: &NeuronRecord, refusal: &ApiError) -> Strin
 }
 
 /// What a user should know about the custom validators of a network that has just started.
-pub(crate) async fn warnings(client: &Client, record: &Record) -> Result<Vec<String>, ApiError> {
+pub(crate) async fn warnings(client: &Client, record: &NetworkRecord) -> Result<Vec<String>, ApiError> {
     let mut all = Vec::new();
     for one in
         record.neurons.iter().filter(|one| one.role == VALIDATOR && one.program.is_some() && !one.is_idle())

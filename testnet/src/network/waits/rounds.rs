@@ -7,7 +7,7 @@
 use super::look::{has_pending, has_submitted};
 use crate::network::{
     node::NodeState,
-    stored::record::{NeuronRecord, Record},
+    stored::record::{NetworkRecord, NeuronRecord},
 };
 use std::time::Duration;
 use taonet_chain::{Keypair, roles::payments::customer_key};
@@ -21,7 +21,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Waits until the running built-in validators are ready for the block after `height`.
-pub(crate) async fn wait(client: &Client, record: &Record, height: u64) -> Result<(), ApiError> {
+pub(crate) async fn wait(client: &Client, record: &NetworkRecord, height: u64) -> Result<(), ApiError> {
     let started = Instant::now();
     for neuron in record.neurons.iter().filter(|one| one.program.is_none()) {
         while !is_ready(client, neuron, height).await?

@@ -5,7 +5,7 @@ use crate::network::{
     neurons::VALIDATOR,
     node::Node,
     programs::{failure::Diagnosis, wallet},
-    stored::record::{NeuronRecord, Record},
+    stored::record::{NetworkRecord, NeuronRecord},
     waits,
 };
 use taonet_node::{ApiError, Client, proto::Production};
@@ -18,12 +18,16 @@ use tokio::time::timeout;
 ///
 /// # Errors
 /// Fails if a neuron has ended without working, or does not start working in time.
-pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
+pub async fn serving(node: &Node, record: &NetworkRecord) -> Result<(), ApiError> {
     start(node, record, Vec::new()).await.map_err(|failure| failure.error)
 }
 
 /// Like [`serving`]. Releases the validators of each subnet when its miners work.
-pub(crate) async fn start(node: &Node, record: &Record, held_back: Vec<HeldBack>) -> Result<(), Diagnosis> {
+pub(crate) async fn start(
+    node: &Node,
+    record: &NetworkRecord,
+    held_back: Vec<HeldBack>,
+) -> Result<(), Diagnosis> {
     let all = record.neurons.iter().filter(|one| !has_offline_times(one)).map(|one| Pending::new(one, None));
     let works = async {
         let works = in_order(&node.client, record, all.collect(), held_back).await;
@@ -53,14 +57,14 @@ pub async fn serving_again(
     nonce: u64,
     slot_ms: u64,
 ) -> Result<(), ApiError> {
-    let record = Record { neurons: vec![neuron.clone()], slot_ms, ..neuron.network()? };
+    let record = NetworkRecord { neurons: vec![neuron.clone()], slot_ms, ..neuron.network()? };
     again(client, &record, &[(0, nonce)], Vec::new()).await.map_err(|failure| failure.error)
 }
 
 /// Like [`serving_again`], for each index of a neuron with its nonce.
 pub(crate) async fn again(
     client: &Client,
-    record: &Record,
+    record: &NetworkRecord,
     started: &[(usize, u64)],
     held_back: Vec<HeldBack>,
 ) -> Result<(), Diagnosis> {
@@ -79,7 +83,7 @@ pub(crate) async fn again(
 /// Waits for the miners while validators are held back, and then for all.
 async fn in_order(
     client: &Client,
-    record: &Record,
+    record: &NetworkRecord,
     pending: Vec<Pending>,
     mut held_back: Vec<HeldBack>,
 ) -> Result<(), Diagnosis> {

@@ -3,11 +3,11 @@
 
 use super::{Goal, Pending, look::Look};
 use crate::network::{
-    calls::{MAX_CALLS, Outcome, Wanted},
+    calls::{CallOutcome, MAX_CALLS, Wanted},
     neurons::VALIDATOR,
     node::request_failure,
     programs::{failure::with_kept_logs, wallet},
-    stored::record::{NeuronRecord, Record},
+    stored::record::{NetworkRecord, NeuronRecord},
     waits,
 };
 use std::time::Duration;
@@ -17,7 +17,7 @@ use taonet_node::{ApiError, client::Client};
 /// scenario passes no `slot`, because each of its blocks takes its own time.
 pub(crate) async fn before_block(
     client: &Client,
-    record: &mut Record,
+    record: &mut NetworkRecord,
     slot: Option<Duration>,
     mut waiting: impl FnMut(&str),
 ) -> Result<Vec<String>, ApiError> {
@@ -51,6 +51,6 @@ async fn failed_weights(
     let since = chain.last_epoch;
     let mut calls = Wanted { accounts, since, until: None, last: MAX_CALLS }.at_node(client).await?.calls;
     calls.retain(|call| call.is_about_weights() && call.is_in_block());
-    let failed = calls.last().filter(|_| calls.iter().all(|call| call.result == Outcome::Failed));
+    let failed = calls.last().filter(|_| calls.iter().all(|call| call.result == CallOutcome::Failed));
     Ok(failed.map(|call| format!("the epoch runs without new weights of {}; {call}", validator.name)))
 }

@@ -202,7 +202,7 @@ struct Plan {
     /// Whether the storm has reverts, mining, and quorums that lose their disks.
     has_accidents: bool,
     /// The nodes that do not belong to the network's owner. Node 0 always does.
-    colleagues: Vec<usize>,
+    guests: Vec<usize>,
     /// Whether nodes forward messages.
     gossip: bool,
     /// Whether authorities are elected by stake.
@@ -243,7 +243,7 @@ impl Plan {
         plan.has_accidents = plan.byzantine_power() == 0;
         plan.wipes = plan.has_accidents || !by_stake && !plan.replaces_authorities;
         if plan.has_accidents && random.chance(60) {
-            plan.colleagues = (1..usize::from(nodes)).filter(|_| random.chance(40)).collect();
+            plan.guests = (1..usize::from(nodes)).filter(|_| random.chance(40)).collect();
         }
         plan
     }

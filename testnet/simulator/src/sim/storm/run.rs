@@ -95,7 +95,7 @@ impl Run {
         if plan.by_stake {
             elect_by_stake(&mut options.genesis, &plan);
         }
-        let mut world = World::shared(options, storm.seed, &plan.colleagues)?;
+        let mut world = World::shared(options, storm.seed, &plan.guests)?;
         plan.apply(&mut world);
         let end = world.now() + storm.duration_ms;
         let timing = storm.timing;

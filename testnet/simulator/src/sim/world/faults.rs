@@ -85,8 +85,8 @@ impl World {
     /// What a node knows beside its disk.
     pub(super) fn surroundings(&self, node: usize) -> Surroundings {
         let own = &self.nodes[node];
-        let owners = self.nodes.iter().filter(|node| !node.is_colleague).map(|node| node.id);
-        let is_shared = self.nodes.iter().any(|node| node.is_colleague);
+        let owners = self.nodes.iter().filter(|node| !node.is_guest).map(|node| node.id);
+        let is_shared = self.nodes.iter().any(|node| node.is_guest);
 
         Surroundings {
             peers: own.peers.iter().map(|peer| Some(self.nodes[*peer].id)).collect(),

@@ -24,7 +24,7 @@ impl World {
 
     /// Tells a node to mine with the keys that the owner has from the genesis. Returns whether it did.
     pub(crate) fn mine(&mut self, node: usize, blocks: u64) -> Result<bool, Violation> {
-        let own = (0..self.options.genesis.authorities.len()).filter(|index| !self.is_colleague(*index));
+        let own = (0..self.options.genesis.authorities.len()).filter(|index| !self.is_guest(*index));
         let keys: Vec<DevKey> =
             own.filter_map(|index| DevKey::new(&DevOptions::authority_uri(index as u16))).collect();
 

@@ -64,7 +64,7 @@ impl World {
     }
 
     pub(crate) fn running_nodes_of_owner(&self) -> Vec<usize> {
-        (0..self.len()).filter(|node| self.is_up(*node) && !self.is_colleague(*node)).collect()
+        (0..self.len()).filter(|node| self.is_up(*node) && !self.is_guest(*node)).collect()
     }
 
     /// The one of these nodes that has the most of the chain. Any block of a later branch counts for more.
@@ -107,7 +107,7 @@ impl World {
         let branch = packet.branch;
         self.step(node, Incoming::OtherBranch { peer: self.nodes[from].id, branch })?;
 
-        let is_told = self.is_colleague(node) && !self.is_colleague(from) && branch > self.branch(node);
+        let is_told = self.is_guest(node) && !self.is_guest(from) && branch > self.branch(node);
         let State::Up(replica) = &mut self.nodes[node].state else { return Ok(()) };
         let Some(branch) = replica.take_branch_to_follow().or(is_told.then_some(branch)) else {
             return Ok(());

@@ -11,9 +11,9 @@ use super::{Node, OneEpoch, Topic};
 use crate::{
     cli::{
         input::names::Names,
-        output::{CliError, Outcome, Output, wrap},
+        output::{CliError, CommandResult, Output, wrap},
     },
-    network::record::{Home, Record},
+    network::record::{Home, NetworkRecord},
 };
 use clap::{Arg, Args, Command, FromArgMatches, Subcommand};
 use serde::Serialize;
@@ -104,7 +104,7 @@ pub(crate) fn instead_of_topic(arguments: &[OsString]) -> Option<ExitCode> {
     meanings(&term).iter().find(|one| one.term.split(", ").any(is_spelled))?;
     if words.len() == 1 && topics().try_get_matches_from(&words).is_ok() {
         let is_named = global.network.is_some() || !global.rpc.is_empty();
-        if global.json || is_named || Home::find().records().iter().any(Record::is_running) {
+        if global.json || is_named || Home::find().records().iter().any(NetworkRecord::is_running) {
             return None;
         }
         output.note("note: no network runs, so this is only the meaning; `taonet up -d` starts one");
@@ -130,7 +130,7 @@ pub(super) fn topic_of_name(name: &str, names: &Names) -> Result<Option<Topic>, 
 }
 
 /// Prints all meanings of a term.
-pub(super) fn explain(term: &str, output: Output) -> Outcome {
+pub(super) fn explain(term: &str, output: Output) -> CommandResult {
     let found = meanings(term);
     if found.is_empty() {
         let topics = topics();

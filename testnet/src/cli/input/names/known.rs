@@ -7,7 +7,7 @@ use crate::{
     },
     network::{
         plan::{self, Preset},
-        record::Record,
+        record::NetworkRecord,
         stored::{
             accounts::{Named, lines},
             names,
@@ -102,7 +102,7 @@ impl Lines {
             Some((lines(&uris, ""), options.is_localnet(), neurons))
         };
         let of_record =
-            |one: Record| (one.named_accounts(), one.preset == Preset::Localnet.name(), one.neurons);
+            |one: NetworkRecord| (one.named_accounts(), one.preset == Preset::Localnet.name(), one.neurons);
         let (network, is_localnet, neurons) =
             record(global).map(of_record).or_else(of_file).unwrap_or_default();
         let line = |address: &str, name, uri: &str| Some(Named::line(address.parse().ok()?, name, uri));
@@ -123,7 +123,7 @@ impl Lines {
 /// Whether this is a miner of the subnet `tour`, whose name every network knows, on a network of other neurons.
 pub(super) fn is_only_of_tour(global: &Global, name: &str) -> bool {
     let is_of_tour = |name: &str| DEV_MINERS.iter().any(|one| one.0.trim_start_matches('/') == name);
-    let has_others = |record: Record| {
+    let has_others = |record: NetworkRecord| {
         !record.neurons.is_empty() && !record.neurons.iter().any(|one| is_of_tour(&one.name))
     };
     is_of_tour(name) && record(global).is_some_and(has_others)

@@ -9,7 +9,7 @@ use crate::{
         },
         members::replaced::Replaced,
         neurons,
-        record::Record,
+        record::NetworkRecord,
         waits::serving,
     },
 };
@@ -48,7 +48,7 @@ fn period(text: &str) -> Result<u64, taonet_subnets::Error> {
 
 /// Changes the faults of a neuron, and returns those that it has now.
 pub(super) async fn change(
-    record: &mut Record,
+    record: &mut NetworkRecord,
     name: &str,
     (link, args): (Change, NeuronArgs),
     output: Output,
@@ -85,7 +85,7 @@ pub(super) async fn change(
 }
 
 /// Takes back the faults of the links of these neurons. Returns a line for each that had one.
-pub(super) async fn heal(record: &Record, names: &[String]) -> Result<Vec<String>, CliError> {
+pub(super) async fn heal(record: &NetworkRecord, names: &[String]) -> Result<Vec<String>, CliError> {
     let mut faulty = neuron_links::traffic(record).await;
     faulty.retain(|row| names.contains(&row.name) && !row.faults.is_empty());
     for name in names {
@@ -95,7 +95,10 @@ pub(super) async fn heal(record: &Record, names: &[String]) -> Result<Vec<String
 }
 
 /// Gives these neurons their UIDs back. Returns a line for each that had lost it.
-pub(super) async fn give_uids_back(record: &Record, names: &[String]) -> Result<Vec<String>, CliError> {
+pub(super) async fn give_uids_back(
+    record: &NetworkRecord,
+    names: &[String],
+) -> Result<Vec<String>, CliError> {
     let mut lines = Vec::new();
     for name in names {
         lines.extend(record.give_uid_back(name).await?.map(|Replaced { uid, by, .. }| {

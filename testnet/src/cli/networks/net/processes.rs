@@ -11,11 +11,11 @@ use crate::{
     cli::output::CliError,
     network::{
         faults::{lost::after_restart, neuron_links},
-        health::outlook::will_stop,
+        health::forecast::will_stop,
         neurons,
         node::{self, NodeState},
         process::Process,
-        record::{NodeRecord, Record},
+        record::{NetworkRecord, NodeRecord},
         waits::serving,
     },
     screen::Screen,
@@ -54,7 +54,7 @@ impl Action {
     /// set, `all` includes the neurons.
     pub(super) async fn run(
         self,
-        record: &mut Record,
+        record: &mut NetworkRecord,
         names: &[String],
         with_neurons: bool,
         screen: &mut Screen,
@@ -134,7 +134,7 @@ impl Action {
     /// indices refer to `record.members()`, which lists the nodes and then the neurons.
     pub(super) fn choose(
         self,
-        record: &Record,
+        record: &NetworkRecord,
         names: &[String],
         with_neurons: bool,
     ) -> Result<(Vec<usize>, Vec<usize>), CliError> {
@@ -152,7 +152,7 @@ impl Action {
     }
 }
 
-pub(super) fn left_as_they_are(record: &Record, indices: &[usize]) -> String {
+pub(super) fn left_as_they_are(record: &NetworkRecord, indices: &[usize]) -> String {
     let left = indices.iter().filter_map(|index| record.members().nth(*index));
     let left: Vec<_> =
         left.map(|(name, process, _)| format!("{name} ({})", NodeState::of(process).name())).collect();

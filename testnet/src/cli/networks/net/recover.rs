@@ -3,20 +3,20 @@
 use crate::{
     cli::{
         input::lookup,
-        output::{CliError, Outcome, Output, ask, block_on},
+        output::{CliError, CommandResult, Output, ask, block_on},
     },
     network::{
         faults::recovery::{OwnNode, Survey},
         health::asking::in_time,
-        record::Record,
+        record::NetworkRecord,
     },
 };
 use serde_json::json;
 use std::{path::Path, process::ExitCode};
 use taonet_chain::Code;
-use taonet_node::{ApiError, cli::Global, health::Seen};
+use taonet_node::{ApiError, cli::Global, health::HealthSnapshot};
 
-pub(super) fn run(global: &Global) -> Outcome {
+pub(super) fn run(global: &Global) -> CommandResult {
     let record = if global.rpc.is_empty() || global.network.is_some() {
         Some(lookup::find_only(global.network.as_deref())?)
     } else {
@@ -30,7 +30,7 @@ pub(super) fn run(global: &Global) -> Outcome {
     Ok(ExitCode::SUCCESS)
 }
 
-async fn on_this_computer(mut record: Record, global: &Global) -> Result<(), CliError> {
+async fn on_this_computer(mut record: NetworkRecord, global: &Global) -> Result<(), CliError> {
     let _turn = record.take_turn("resuming the chain").await?;
 
     recover(async || Ok(Survey::of(&record).await), Some(&record.dir), global).await
@@ -38,14 +38,14 @@ async fn on_this_computer(mut record: Record, global: &Global) -> Result<(), Cli
 
 /// Asks the nodes of `--rpc`, and through them their peers.
 async fn survey_addresses(global: &Global) -> Result<Survey, ApiError> {
-    let mut survey = Survey { seen: Seen::default(), own: Vec::new() };
+    let mut survey = Survey { snapshot: HealthSnapshot::default(), own: Vec::new() };
 
     for address in &global.rpc {
         let client = in_time(address, global.access.connect(address)).await?;
-        let seen = in_time(address, client.facts(true)).await?;
+        let snapshot = in_time(address, client.facts(true)).await?;
 
-        survey.own.extend(seen.nodes.first().cloned().map(|facts| OwnNode { facts, client }));
-        survey.seen.add(seen);
+        survey.own.extend(snapshot.nodes.first().cloned().map(|facts| OwnNode { facts, client }));
+        survey.snapshot.add(snapshot);
     }
     Ok(survey)
 }
@@ -58,7 +58,7 @@ async fn recover(
     let output = Output::from(global);
     let survey = Survey::when_settled(look, &mut output.screen()).await?;
 
-    if survey.furthest().is_some() && !survey.seen.waits_for_recovery() {
+    if survey.furthest().is_some() && !survey.snapshot.waits_for_recovery() {
         output.result(&json!({ "resumed": false }), || {
             "nothing to recover: the chain does not wait for an authority that has lost its database\n"
                 .to_owned()
@@ -79,7 +79,7 @@ async fn recover(
 /// Asks the user whether the chain may go on without blocks that somebody may still have.
 fn confirm(survey: &Survey) -> Result<(), ApiError> {
     let Some(copy) = survey.furthest() else { return Ok(()) };
-    let copies = survey.seen.describe_copies();
+    let copies = survey.snapshot.describe_copies();
     let step = if copy.has_blocks() {
         format!("give up any block after {}", copy.height)
     } else {

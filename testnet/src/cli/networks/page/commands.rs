@@ -12,7 +12,7 @@
 use super::read::Live;
 use crate::{
     cli::output::{block_on, system},
-    network::record::{Record, taonet},
+    network::record::{NetworkRecord, taonet},
 };
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Serialize;
@@ -85,7 +85,7 @@ pub(super) struct Printed {
 }
 
 /// Makes a `taonet` command use the network of `record`, whatever the environment variables say.
-pub(super) fn for_network<'c>(command: &'c mut Command, record: &Record) -> &'c mut Command {
+pub(super) fn for_network<'c>(command: &'c mut Command, record: &NetworkRecord) -> &'c mut Command {
     command.current_dir(&record.dir).envs(record.dir.parent().map(|home| ("TAONET_HOME", home)));
     for name in ["TAONET_RPC", "TAONET_KEY", "TAONET_KEY_FILE"] {
         command.env_remove(name);

@@ -23,7 +23,7 @@ use crate::{
         },
         output::{grouped, shorten},
     },
-    network::record::Record,
+    network::record::NetworkRecord,
 };
 use serde_json::Value;
 use std::{collections::BTreeSet, str::FromStr};
@@ -43,7 +43,7 @@ const PATHS: &str = "Use blocks, subnets, block/HEIGHT, transaction/HASH, accoun
 
 struct Explorer<'a> {
     client: &'a Client,
-    record: Record,
+    record: NetworkRecord,
     names: Names,
     /// The table that does not begin at its first row, and where it begins (rule 1).
     start: Option<(&'a str, u64)>,

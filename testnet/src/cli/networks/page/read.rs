@@ -217,7 +217,7 @@ impl Live {
         };
         let stopping = verdict.problems.iter().find(|problem| problem.stops_blocks());
         network.problem = stopping.map(|problem| problem.sentence.clone());
-        network.well = verdict.is_well();
+        network.well = verdict.is_healthy();
         network.problems = verdict.problems;
         let heights = reached.iter().map(|one| Some(one.as_ref()?.status.height));
         if let Err(error) = highest(&record, heights).and_then(|client| read_chain(&client, &mut network)) {

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::cli::{
     input::lookup::find,
-    output::{CliError, Outcome, Output, Signals, block_on, system},
+    output::{CliError, CommandResult, Output, Signals, block_on, system},
 };
 use clap::Args;
 use std::{
@@ -62,7 +62,7 @@ enum KeyAction {
 }
 
 impl Top {
-    pub(crate) fn run(self, global: &Global) -> Outcome {
+    pub(crate) fn run(self, global: &Global) -> CommandResult {
         let live = Live::new(find(global.network.as_deref())?)?;
         let mut view = View::default();
         view.seen.netuid = self.netuid.unwrap_or_default();

@@ -2,7 +2,7 @@
 
 use crate::{
     cli::output::wrap,
-    network::record::{NeuronRecord, NodeRecord, Record},
+    network::record::{NetworkRecord, NeuronRecord, NodeRecord},
 };
 use taonet_node::{
     health::Verdict,
@@ -17,7 +17,7 @@ pub(super) struct Members {
 }
 
 impl Members {
-    pub(super) async fn of(record: &Record, statuses: &[Option<Status>]) -> Members {
+    pub(super) async fn of(record: &NetworkRecord, statuses: &[Option<Status>]) -> Members {
         let answered =
             record.nodes.iter().zip(statuses).filter_map(|(node, one)| Some((node, one.as_ref()?)));
         let Some((node, status)) = answered.max_by_key(|(_, status)| status.height) else {
@@ -41,7 +41,7 @@ impl Members {
     }
 
     /// The lines below the tables. They end with `about_blocks`, unless the network only needs to be resumed.
-    pub(super) fn notes(&self, record: &Record, verdict: &Verdict, about_blocks: String) -> String {
+    pub(super) fn notes(&self, record: &NetworkRecord, verdict: &Verdict, about_blocks: String) -> String {
         let is_stopped = verdict.problems.iter().any(|problem| problem.name == "NetworkDown");
         let nodes = record.nodes.iter().map(|one| (&one.name, one.why_ended()));
         let neurons = record.neurons.iter().map(|one| (&one.name, one.why_ended()));

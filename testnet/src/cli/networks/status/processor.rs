@@ -7,7 +7,7 @@
 //! 3. The states of threads come from `/proc`. On other systems the answer is unknown.
 
 use crate::network::{
-    record::{NodeRecord, Record},
+    record::{NetworkRecord, NodeRecord},
     time::Productions,
 };
 use std::{
@@ -41,7 +41,11 @@ pub(super) enum Processor {
 
 impl Processor {
     /// `statuses` has an entry for each node of `record`.
-    pub(super) async fn of(record: &Record, statuses: &[Option<Status>], modes: &Productions) -> Processor {
+    pub(super) async fn of(
+        record: &NetworkRecord,
+        statuses: &[Option<Status>],
+        modes: &Productions,
+    ) -> Processor {
         let answers =
             record.nodes.iter().zip(statuses).filter_map(|(node, status)| Some((node, status.as_ref()?)));
         let is_on_time = match answers.max_by_key(|(_, status)| status.height) {

@@ -2,7 +2,7 @@
 
 use super::verdict;
 use crate::{
-    cli::output::{CliError, Outcome, Output, block_on, failure_if, table::Table},
+    cli::output::{CliError, CommandResult, Output, block_on, failure_if, table::Table},
     network::health::asking::{SILENT, in_order, in_time},
 };
 use serde_json::json;
@@ -10,19 +10,20 @@ use taonet_node::{
     ApiError,
     cli::Global,
     client::Access,
-    health::{Facts, Problem, Seen, Verdict},
+    health::{Facts, HealthSnapshot, Problem, Verdict},
 };
 
-pub(super) fn show(global: &Global) -> Outcome {
+pub(super) fn show(global: &Global) -> CommandResult {
     let output = Output::from(global);
-    let (verdict, seen) = block_on(verdict::settled(async || look(global).await, |seen| seen, output))?;
-    let mut nodes = Vec::from_iter(seen.nodes.iter().map(|node| (seen.name(&node.account), node)));
+    let (verdict, snapshot) =
+        block_on(verdict::settled(async || look(global).await, |snapshot| snapshot, output))?;
+    let mut nodes = Vec::from_iter(snapshot.nodes.iter().map(|node| (snapshot.name(&node.account), node)));
     nodes.sort_by_key(|(name, _)| (name.len(), name.clone()));
     let json = |(name, node): &(String, &Facts)| {
         json!({ "name": name, "state": "running", "height": node.height, "hash": node.hash.to_string(),
             "peers": node.connected.len(), "mempool": node.mempool, "authority": node.has_seat() })
     };
-    let (genesis, mode) = seen.best().map(|best| (best.genesis, best.mode())).unwrap_or_default();
+    let (genesis, mode) = snapshot.best().map(|best| (best.genesis, best.mode())).unwrap_or_default();
     let value = json!({ "genesis": genesis.to_string(), "blocks": mode, "neurons": [],
         "nodes": Vec::from_iter(nodes.iter().map(json)) });
     output.result(&verdict::with_json(&verdict, value), || {
@@ -39,34 +40,34 @@ pub(super) fn show(global: &Global) -> Outcome {
             verdict::text(&verdict)
         )
     });
-    Ok(failure_if(!verdict.is_well()))
+    Ok(failure_if(!verdict.is_healthy()))
 }
 
-async fn ask(access: Access, address: String) -> Result<Seen, ApiError> {
+async fn ask(access: Access, address: String) -> Result<HealthSnapshot, ApiError> {
     in_time(&address, async { access.connect(&address).await?.facts(true).await }).await
 }
 
 /// Fails if no address answers.
-async fn look(global: &Global) -> Result<(Verdict, Seen), CliError> {
+async fn look(global: &Global) -> Result<(Verdict, HealthSnapshot), CliError> {
     let answers = in_order(Vec::from_iter(
         global.rpc.iter().map(|address| ask(global.access.clone(), address.clone())),
     ))
     .await;
-    let mut seen = Seen::default();
+    let mut snapshot = HealthSnapshot::default();
     let mut errors = Vec::new();
     for (address, answer) in global.rpc.iter().zip(answers) {
         match answer {
-            Ok(part) => seen.add(part),
+            Ok(part) => snapshot.add(part),
             Err(error) => errors.push((address, error)),
         }
     }
-    if let Some((_, error)) = errors.pop_if(|_| seen.nodes.is_empty()) {
+    if let Some((_, error)) = errors.pop_if(|_| snapshot.nodes.is_empty()) {
         return Err(error.into());
     }
-    let mut verdict = seen.verdict();
+    let mut verdict = snapshot.verdict();
     verdict.problems.extend(errors.into_iter().map(|(address, error)| {
         let sentence = format!("{address} cannot be asked: {}", error.sentence);
         Problem::lasting(SILENT, sentence, "start or restart that node on its computer".into())
     }));
-    Ok((verdict, seen))
+    Ok((verdict, snapshot))
 }

@@ -9,7 +9,7 @@ use crate::cli::output::{CliError, Output, failure_if, wrap};
 use serde_json::{Value, json};
 use std::{process::ExitCode, time::Duration};
 use taonet_chain::AccountId;
-use taonet_node::health::{Kind, Seen, Verdict};
+use taonet_node::health::{HealthSnapshot, Kind, Verdict};
 use tokio::time::{Instant, sleep};
 
 /// See rule 2. Nodes find each other again in less time.
@@ -24,7 +24,7 @@ const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_
 /// Repeats `look` as the rules say, and returns its last result: a verdict, and the view on which it rests.
 pub(super) async fn settled<View>(
     look: impl AsyncFn() -> Result<(Verdict, View), CliError>,
-    seen_in: impl Fn(&View) -> &Seen,
+    seen_in: impl Fn(&View) -> &HealthSnapshot,
     output: Output,
 ) -> Result<(Verdict, View), CliError> {
     let began = Instant::now();
@@ -33,20 +33,20 @@ pub(super) async fn settled<View>(
     let mut awaited = None::<Vec<(AccountId, u64)>>;
     loop {
         let (mut verdict, view) = look().await.inspect_err(|_| screen.end_status())?;
-        let seen = seen_in(&view);
+        let snapshot = seen_in(&view);
         let doubt = if let Some(problem) = verdict.problems.iter().find(|one| one.kind == Kind::Passing) {
             awaited = None;
             (unwell_since.elapsed() < PASSING_TIME).then(|| format!(" {}; looking again", problem.sentence))
         } else {
             unwell_since = Instant::now();
             let awaited = awaited.get_or_insert_with(|| verdict.awaited.clone());
-            awaited.retain(|one| verdict.is_well() && verdict.awaited.contains(one));
-            let late = awaited.first().and_then(|(account, _)| seen.facts(account));
+            awaited.retain(|one| verdict.is_healthy() && verdict.awaited.contains(one));
+            let late = awaited.first().and_then(|(account, _)| snapshot.facts(account));
             verdict
                 .problems
-                .extend(late.filter(|_| began.elapsed() > LONGEST_TIME).map(|node| seen.no_blocks(node)));
-            let late = late.filter(|_| verdict.is_well());
-            late.map(|node| format!(" waiting for the next block of {}", seen.name(&node.account)))
+                .extend(late.filter(|_| began.elapsed() > LONGEST_TIME).map(|node| snapshot.no_blocks(node)));
+            let late = late.filter(|_| verdict.is_healthy());
+            late.map(|node| format!(" waiting for the next block of {}", snapshot.name(&node.account)))
         };
         let Some(doubt) = doubt else {
             screen.end_status();
@@ -78,7 +78,8 @@ pub(super) fn text(verdict: &Verdict) -> String {
         let remedy = problem.remedy.replace("; ", ";\n       ");
         format!("{}  try: {remedy}\n", wrap("not well: ", 2, &problem.sentence))
     });
-    let well = verdict.is_well().then(|| "well: the nodes agree, and can make the next block\n".to_owned());
+    let well =
+        verdict.is_healthy().then(|| "well: the nodes agree, and can make the next block\n".to_owned());
     notes.chain(problems).chain(well).collect()
 }
 

@@ -10,13 +10,13 @@ use crate::{
     cli::{
         input::lookup::Source,
         networks::status::substrate,
-        output::{CliError, Outcome, Output, system},
+        output::{CliError, CommandResult, Output, system},
     },
     network::{
         Running,
         health::Health,
         plan,
-        record::{Home, Record},
+        record::{Home, NetworkRecord},
         state::StateFile,
         stored::kept::{CREATED, Named},
         time::{Productions, TimeControl},
@@ -84,7 +84,7 @@ impl Up {
     }
 
     /// Says where the new network differs from what the options ask for.
-    pub(super) fn remark(&self, record: &Record, options: &plan::Options, screen: &mut Screen) {
+    pub(super) fn remark(&self, record: &NetworkRecord, options: &plan::Options, screen: &mut Screen) {
         let url = substrate(record).unwrap_or_default();
         if self.has("sdk_port") && self.sdk_port != 0 && !url.ends_with(&format!(":{}", self.sdk_port)) {
             screen.line(format!(" port {} is taken, so the SDK's endpoint is {url}", self.sdk_port));
@@ -136,7 +136,7 @@ impl Up {
     }
 
     /// Keeps a network that has started, if it has a name.
-    pub(super) fn remember(&self, record: &Record) -> Result<(), CliError> {
+    pub(super) fn remember(&self, record: &NetworkRecord) -> Result<(), CliError> {
         self.dir.get_or_init(|| record.dir.clone());
         if self.name.is_none() {
             return Ok(());
@@ -145,7 +145,7 @@ impl Up {
     }
 
     /// Rule 1. Returns whether the network is known to come from the file of `--setup`.
-    fn check_resume(&self, record: &Record) -> Result<bool, CliError> {
+    fn check_resume(&self, record: &NetworkRecord) -> Result<bool, CliError> {
         let id = &record.id;
         let is_running = record.is_running();
         let refuse = |why: String| {
@@ -242,7 +242,12 @@ impl Up {
         Ok(plan::Options { programs: self.run.iter().cloned().collect(), ..options })
     }
 
-    pub(super) async fn resume(&self, record: Record, screen: &mut Screen, output: Output) -> Outcome {
+    pub(super) async fn resume(
+        &self,
+        record: NetworkRecord,
+        screen: &mut Screen,
+        output: Output,
+    ) -> CommandResult {
         let is_from_file = self.check_resume(&record)?;
         let mut options = self.programs()?;
         let was_running = record.is_running();
@@ -275,7 +280,12 @@ impl Up {
         self.present_again(network, true, screen, output).await
     }
 
-    pub(super) async fn restore(&self, mut file: StateFile, screen: &mut Screen, output: Output) -> Outcome {
+    pub(super) async fn restore(
+        &self,
+        mut file: StateFile,
+        screen: &mut Screen,
+        output: Output,
+    ) -> CommandResult {
         let slot_ms = file.genesis.timing().slot_ms;
         if self.blocks == Some(Pace::Sdk) || self.slot_ms().is_some_and(|wanted| wanted != slot_ms) {
             let message = "the block time and the tempo belong to the saved chain";
@@ -317,7 +327,7 @@ impl Up {
         resumed: bool,
         screen: &mut Screen,
         output: Output,
-    ) -> Outcome {
+    ) -> CommandResult {
         let production = Productions::ask(&network.record).await.common();
         let netuid =
             network.record.netuids().first().copied().unwrap_or_else(|| network.record.default_netuid());

@@ -3,7 +3,7 @@
 use super::{Start, Up};
 use crate::{
     cli::networks::status::substrate,
-    network::record::Record,
+    network::record::NetworkRecord,
     screen::{Screen, program},
 };
 use taonet_node::proto::Production;
@@ -11,7 +11,13 @@ use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
 
 impl Up {
     /// Prints the endpoints, some commands to try, and how to stop the network.
-    pub(super) fn introduce(&self, record: &Record, start: &Start<'_>, detach: bool, screen: &mut Screen) {
+    pub(super) fn introduce(
+        &self,
+        record: &NetworkRecord,
+        start: &Start<'_>,
+        detach: bool,
+        screen: &mut Screen,
+    ) {
         let Some(first) = record.nodes.first() else { return };
         let program = program();
         if let Some(url) = substrate(record) {

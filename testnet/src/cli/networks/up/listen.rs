@@ -4,7 +4,7 @@ use super::Up;
 use crate::{
     cli::{networks::status::substrate, output::CliError},
     network::{
-        record::Record,
+        record::NetworkRecord,
         remote::{
             RPC_PORT,
             visitors::{self, HIGHEST_PORT, Opening},
@@ -46,7 +46,7 @@ impl Up {
     }
 
     /// Opens a network that is resumed. Without `--listen`, it is shared as before.
-    pub(super) fn share_again(&self, record: &Record) -> Result<(), CliError> {
+    pub(super) fn share_again(&self, record: &NetworkRecord) -> Result<(), CliError> {
         let opening = Opening { listen: self.listen.or(record.listen()), ..self.opening() };
         if !record.is_running() {
             let stored = substrate(record).and_then(|url| url.rsplit(':').next()?.parse().ok());
@@ -88,7 +88,7 @@ fn host_for_others(ip: Ipv4Addr) -> String {
 }
 
 /// Says how others use a shared network, and what they can do.
-pub(super) fn introduce(record: &Record, screen: &mut Screen) {
+pub(super) fn introduce(record: &NetworkRecord, screen: &mut Screen) {
     let all = record.visitors_addresses();
     let ports = || all.iter().map(SocketAddrV4::port);
     let (Some(first), Some(lowest), Some(highest)) = (all.first(), ports().min(), ports().max()) else {

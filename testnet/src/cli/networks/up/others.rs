@@ -5,7 +5,7 @@ use crate::{
         input::last_started,
         output::{CliError, system},
     },
-    network::record::{Home, Record},
+    network::record::{Home, NetworkRecord},
     screen::{
         Screen, program,
         wrapping::{NARROW, wrapped},
@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// Lets the next commands find the network that has started. Names the others that run, because they may be forgotten.
-pub(super) fn introduce(started: &Record, screen: &mut Screen) -> Result<(), CliError> {
+pub(super) fn introduce(started: &NetworkRecord, screen: &mut Screen) -> Result<(), CliError> {
     let all = Home::find().records();
     let is_chosen = last_started::remember(started, &all)
         .map_err(|error| system("the network's folder cannot be written", &error))?;

@@ -1,7 +1,9 @@
 //! `taonet fork --check` prints how an epoch of a fork compares with that of its source.
 
 use super::{ForkCommand, download, saved::Pages};
-use crate::cli::output::{Outcome, Output, block_on, failure_if, grouped, printable, table::Table, wrap};
+use crate::cli::output::{
+    CommandResult, Output, block_on, failure_if, grouped, printable, table::Table, wrap,
+};
 use serde_json::{Value, json};
 use std::fmt::Write;
 use taonet_runtime::{Check, Compared, Difference};
@@ -21,7 +23,10 @@ enum Verdict {
     Unknown,
 }
 
-pub(super) fn run(&ForkCommand { ref url, netuid, block, .. }: &ForkCommand, output: Output) -> Outcome {
+pub(super) fn run(
+    &ForkCommand { ref url, netuid, block, .. }: &ForkCommand,
+    output: Output,
+) -> CommandResult {
     let screen = &mut output.screen();
     let (check, _) =
         block_on(download(Pages::of(netuid, true), screen, async |download, progress, save| {

@@ -9,7 +9,7 @@ use super::first_running;
 use crate::network::{
     node::{NodeState, TIMEOUT, failure, request_failure, system_failure},
     ports::Ports,
-    stored::record::{NeuronRecord, NodeRecord, Record},
+    stored::record::{NetworkRecord, NeuronRecord, NodeRecord},
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -79,12 +79,12 @@ impl OwnLink {
     }
 
     /// The common port for the SDK and the neuron's own, as the shim reads them.
-    pub(crate) fn sdk_ports(&self, record: &Record) -> Option<String> {
+    pub(crate) fn sdk_ports(&self, record: &NetworkRecord) -> Option<String> {
         Some(format!("{}:{}", sdk_node(record)?.1, self.sdk_port?))
     }
 
     /// Chooses the ports that are missing.
-    fn complete(&mut self, record: &Record, has_program: bool) -> io::Result<()> {
+    fn complete(&mut self, record: &NetworkRecord, has_program: bool) -> io::Result<()> {
         let free = || Ports::default().reserve(0);
         for node in &record.nodes {
             if !self.api_ports.contains_key(&node.name) {
@@ -103,13 +103,13 @@ fn unwritable(error: io::Error) -> ApiError {
 }
 
 /// The node that programs of the SDK use, and its common port.
-pub(super) fn sdk_node(record: &Record) -> Option<(&str, &str)> {
+pub(super) fn sdk_node(record: &NetworkRecord) -> Option<(&str, &str)> {
     let (node, url) = record.nodes.iter().find_map(|node| Some((node, node.substrate.as_deref()?)))?;
     Some((&node.name, url.strip_prefix(&format!("ws://{HOST}:"))?))
 }
 
 /// Lets one command at a time change the files, for as long as the result is open.
-pub(super) async fn lock(record: &Record) -> Result<File, ApiError> {
+pub(super) async fn lock(record: &NetworkRecord) -> Result<File, ApiError> {
     let file = files::append(&record.dir.join("neuron-links.lock")).map_err(unwritable)?;
     let locking = async {
         while matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
@@ -122,7 +122,7 @@ pub(super) async fn lock(record: &Record) -> Result<File, ApiError> {
 }
 
 /// Whether the nodes can give ports to neurons.
-pub(crate) async fn are_possible(record: &Record) -> Result<bool, ApiError> {
+pub(crate) async fn are_possible(record: &NetworkRecord) -> Result<bool, ApiError> {
     if !record.nodes.iter().all(|node| node.api_access().0.starts_with(&format!("http://{HOST}:"))) {
         return Ok(false);
     }
@@ -134,7 +134,7 @@ pub(crate) async fn are_possible(record: &Record) -> Result<bool, ApiError> {
 }
 
 /// Forgets the ports and faults of an earlier run, and gives the programs new ports.
-pub(crate) async fn open_all(record: &Record) -> Result<(), ApiError> {
+pub(crate) async fn open_all(record: &NetworkRecord) -> Result<(), ApiError> {
     let had: Vec<&NeuronRecord> = record.neurons.iter().filter(|one| OwnLink::of(one).is_some()).collect();
     had.iter().try_for_each(|one| fs::remove_file(one.log.with_file_name(FILE))).map_err(unwritable)?;
     if !had.is_empty() && are_possible(record).await? {
@@ -149,7 +149,7 @@ pub(crate) async fn open_all(record: &Record) -> Result<(), ApiError> {
 }
 
 /// Makes sure that every node listens for these neurons, if the network allows that.
-pub(crate) async fn open(record: &Record, neurons: &[&NeuronRecord]) -> Result<(), ApiError> {
+pub(crate) async fn open(record: &NetworkRecord, neurons: &[&NeuronRecord]) -> Result<(), ApiError> {
     if neurons.is_empty() || !are_possible(record).await? {
         return Ok(());
     }
@@ -178,7 +178,7 @@ pub(crate) async fn open(record: &Record, neurons: &[&NeuronRecord]) -> Result<(
 }
 
 /// Tells the nodes the ports and faults again, after a node has missed a change or the network has lost a member.
-pub(crate) async fn refresh(record: &Record) -> Result<(), ApiError> {
+pub(crate) async fn refresh(record: &NetworkRecord) -> Result<(), ApiError> {
     if record.neurons.iter().any(|one| OwnLink::of(one).is_some()) {
         let _lock = lock(record).await?;
         send(record, |_, _| None).await?;
@@ -189,7 +189,7 @@ pub(crate) async fn refresh(record: &Record) -> Result<(), ApiError> {
 /// Stores the links in the folder of every node, and sends them to those that run (rule 2). `fail_next` gets the names
 /// of a node and a neuron. Returns the answers, each with the name of its node.
 pub(super) async fn send(
-    record: &Record,
+    record: &NetworkRecord,
     fail_next: impl Fn(&str, &str) -> Option<u32>,
 ) -> Result<Vec<(&str, NeuronLink)>, ApiError> {
     // The folders also have a neuron that another command is adding.

@@ -5,7 +5,7 @@
 use super::ports::{OwnLink, sdk_node};
 use crate::network::{
     faults::links::describe,
-    stored::record::{NeuronRecord, Record},
+    stored::record::{NetworkRecord, NeuronRecord},
 };
 use serde::Serialize;
 use std::{fmt, time::Duration};
@@ -20,7 +20,7 @@ pub(super) struct Reports {
 }
 
 impl Reports {
-    pub(super) async fn ask(record: &Record) -> Reports {
+    pub(super) async fn ask(record: &NetworkRecord) -> Reports {
         let mut reports = Reports { links: Vec::new(), is_partial: false };
         let answers = record.ask_all(|client| async move { client.neuron_links().await }).await;
         for (node, answer) in record.nodes.iter().zip(answers) {
@@ -44,7 +44,7 @@ impl Reports {
     }
 
     /// The running node to which a neuron has sent most. If it has sent nothing, the one that it will ask first.
-    pub(super) fn most_used<'r>(&self, record: &'r Record, index: usize) -> Option<&'r str> {
+    pub(super) fn most_used<'r>(&self, record: &'r NetworkRecord, index: usize) -> Option<&'r str> {
         let neuron = &record.neurons[index];
         let count = record.nodes.len();
         let of_sdk = sdk_node(record).filter(|_| neuron.sdk == Some(true)).map(|(name, _)| name);
@@ -108,12 +108,12 @@ pub(crate) struct Traffic {
 }
 
 /// How many requests the nodes have counted at a neuron's ports.
-pub(crate) async fn requests(record: &Record, neuron: &NeuronRecord) -> u64 {
+pub(crate) async fn requests(record: &NetworkRecord, neuron: &NeuronRecord) -> u64 {
     Reports::ask(record).await.of(neuron).map_or(0, |seen| seen.requests)
 }
 
 /// A row for each neuron that has ports of its own.
-pub(crate) async fn traffic(record: &Record) -> Vec<Traffic> {
+pub(crate) async fn traffic(record: &NetworkRecord) -> Vec<Traffic> {
     let with_ports: Vec<_> = record.neurons.iter().filter_map(|one| Some((one, OwnLink::of(one)?))).collect();
     if with_ports.is_empty() {
         return Vec::new();

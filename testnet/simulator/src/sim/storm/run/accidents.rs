@@ -81,7 +81,7 @@ fn mine(run: &mut Run) -> Result<(), Violation> {
     run.faults.clear(&mut run.world)?;
     let Run { world, random, timing, .. } = run;
 
-    let own: Vec<usize> = (0..world.len()).filter(|node| !world.is_colleague(*node)).collect();
+    let own: Vec<usize> = (0..world.len()).filter(|node| !world.is_guest(*node)).collect();
     for node in &own {
         world.crash_at_call(*node, 0, 0);
         super::start(world, *node)?;

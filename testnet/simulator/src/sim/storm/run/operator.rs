@@ -49,7 +49,7 @@ fn resume(world: &mut World, patience: Time) -> Result<(), Violation> {
     let has_no_note =
         |node: usize| world.replica(node).is_some_and(|replica| replica.last_signed().is_none());
     let unsure: Vec<usize> =
-        (0..world.len()).filter(|node| world.is_colleague(*node) && has_no_note(*node)).collect();
+        (0..world.len()).filter(|node| world.is_guest(*node) && has_no_note(*node)).collect();
     if have_followed
         && is_quorum(world, world.checks().agreement.authorities(), |node| unsure.contains(&node))
     {

@@ -19,7 +19,7 @@ pub(super) const CHECK_ADDRESSES: &str =
 
 /// The input of a verdict.
 #[derive(Clone, Debug, Default, BorshSerialize, BorshDeserialize)]
-pub struct Seen {
+pub struct HealthSnapshot {
     /// The nodes that have answered. One that was asked directly comes first.
     pub nodes: Vec<Facts>,
     /// The nodes that were asked, and have not answered.
@@ -46,7 +46,7 @@ pub struct Recorded {
     /// The checkpoint at which the nodes of the newest branch still are.
     pub checkpoint: Option<String>,
     /// The colleagues' nodes that have connected, each with its address for `peers`.
-    pub colleagues: Vec<(AccountId, String)>,
+    pub guests: Vec<(AccountId, String)>,
     /// The last checkpoint from before colleagues got the power to stop the chain.
     pub before_seats: Option<String>,
     /// Whether a command is changing the nodes one by one, so that they may differ.
@@ -92,14 +92,14 @@ pub enum Process {
     NeedsSync,
 }
 
-impl Seen {
+impl HealthSnapshot {
     /// The facts of a node, if it has answered.
     pub fn facts(&self, account: &AccountId) -> Option<&Facts> {
         self.nodes.iter().find(|node| node.account == *account)
     }
 
     /// Adds what another node has seen of the nodes that are not known yet.
-    pub fn add(&mut self, other: Seen) {
+    pub fn add(&mut self, other: HealthSnapshot) {
         self.asked.extend(other.nodes.first().map(|node| node.account));
         for node in other.nodes {
             if self.facts(&node.account).is_none() && self.member(&node.account).is_none() {
@@ -121,11 +121,11 @@ impl Seen {
     }
 
     /// The same network when time has mended what it can: every running member answers and is connected.
-    pub fn in_time(mut self) -> Seen {
+    pub fn in_time(mut self) -> HealthSnapshot {
         let members = self.recorded.members.iter().filter(|member| member.process == Process::Running);
         let running = Vec::from_iter(members.map(|member| member.account));
         self.nodes.iter_mut().for_each(|node| node.connected.extend(&running));
-        Seen { silent: Vec::new(), ..self }
+        HealthSnapshot { silent: Vec::new(), ..self }
     }
 
     pub(super) fn member(&self, account: &AccountId) -> Option<&Member> {

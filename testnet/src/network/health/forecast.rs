@@ -3,32 +3,34 @@
 use super::{Health, closed_links};
 use crate::network::{
     faults::links::{Faults, Quorum},
-    stored::record::Record,
+    stored::record::NetworkRecord,
 };
 use taonet_chain::AuthoritySet;
-use taonet_node::health::{Process, Seen};
+use taonet_node::health::{HealthSnapshot, Process};
 
 /// A look at the network, when time has mended what it can. A command changes a copy of it.
 #[derive(Clone)]
-pub(crate) struct Outlook<'a> {
-    record: &'a Record,
-    pub(crate) seen: Seen,
+pub(crate) struct QuorumForecast<'a> {
+    record: &'a NetworkRecord,
+    pub(crate) snapshot: HealthSnapshot,
     pub(crate) authorities: AuthoritySet,
 }
 
-impl<'a> Outlook<'a> {
+impl<'a> QuorumForecast<'a> {
     /// The network as it is. `None` if no node answers.
-    pub(crate) async fn of(record: &'a Record) -> Option<Outlook<'a>> {
-        let mut seen = Box::pin(Health::of(record)).await.seen.in_time();
-        let authorities = seen.best()?.authorities.clone();
+    pub(crate) async fn of(record: &'a NetworkRecord) -> Option<QuorumForecast<'a>> {
+        let mut snapshot = Box::pin(Health::of(record)).await.snapshot.in_time();
+        let authorities = snapshot.best()?.authorities.clone();
         // The files decide on the links, and a missed revert has an error of its own.
-        seen.nodes.iter_mut().for_each(|node| (node.closed, node.branch) = (Vec::new(), 0));
-        Some(Outlook { record, seen, authorities })
+        snapshot.nodes.iter_mut().for_each(|node| (node.closed, node.branch) = (Vec::new(), 0));
+        Some(QuorumForecast { record, snapshot, authorities })
     }
 
     /// With these nodes stopped or paused.
     pub(crate) fn without(mut self, names: &[&str]) -> Self {
-        for member in self.seen.recorded.members.iter_mut().filter(|one| names.contains(&one.name.as_str())) {
+        for member in
+            self.snapshot.recorded.members.iter_mut().filter(|one| names.contains(&one.name.as_str()))
+        {
             member.process = Process::Ended;
         }
         self
@@ -36,36 +38,36 @@ impl<'a> Outlook<'a> {
 
     /// With these nodes and their seats removed.
     pub(crate) fn without_seats(self, names: &[&str]) -> Self {
-        let members = &self.seen.recorded.members;
+        let members = &self.snapshot.recorded.members;
         let leaves = |id| members.iter().any(|one| one.account == id && names.contains(&one.name.as_str()));
         let rest = AuthoritySet::new(self.authorities.iter().filter(|seat| !leaves(seat.id)).copied());
         self.with_authorities(&rest).without(names)
     }
 
     pub(crate) fn with_authorities(self, set: &AuthoritySet) -> Self {
-        Outlook { authorities: set.clone(), ..self }
+        QuorumForecast { authorities: set.clone(), ..self }
     }
 
     pub(crate) fn with_faults(mut self, faults: &Faults) -> Self {
-        self.seen.recorded.closed = closed_links(self.record, faults);
+        self.snapshot.recorded.closed = closed_links(self.record, faults);
         self
     }
 
     fn quorum(&self) -> Quorum {
-        let mut seen = self.seen.clone();
-        let stopped = seen.recorded.members.iter().filter(|member| member.process != Process::Running);
-        seen.nodes.retain(|node| stopped.clone().all(|member| member.account != node.account));
-        seen.nodes.iter_mut().for_each(|node| node.authorities.clone_from(&self.authorities));
-        Quorum { all_authorities: self.authorities.len(), ..Quorum::in_view(&seen) }
+        let mut snapshot = self.snapshot.clone();
+        let stopped = snapshot.recorded.members.iter().filter(|member| member.process != Process::Running);
+        snapshot.nodes.retain(|node| stopped.clone().all(|member| member.account != node.account));
+        snapshot.nodes.iter_mut().for_each(|node| node.authorities.clone_from(&self.authorities));
+        Quorum { all_authorities: self.authorities.len(), ..Quorum::in_view(&snapshot) }
     }
 }
 
 /// The warning for a command that makes this change, if blocks can come before it and none after it.
 pub(crate) async fn will_stop(
-    record: &Record,
-    change: impl for<'a> FnOnce(Outlook<'a>) -> Outlook<'a>,
+    record: &NetworkRecord,
+    change: impl for<'a> FnOnce(QuorumForecast<'a>) -> QuorumForecast<'a>,
 ) -> Option<String> {
-    let now = Outlook::of(record).await.filter(|now| now.quorum().suffices())?;
+    let now = QuorumForecast::of(record).await.filter(|now| now.quorum().suffices())?;
     let after = change(now).quorum();
     (after.all_authorities > 0 && !after.suffices())
         .then(|| format!("warning: this stops the chain, because it leaves {after}"))
@@ -73,10 +75,10 @@ pub(crate) async fn will_stop(
 
 /// The warning for a command that makes this change, if it gives colleagues the power to stop the chain.
 pub(crate) async fn will_depend(
-    record: &Record,
-    change: impl for<'a> FnOnce(Outlook<'a>) -> Outlook<'a>,
+    record: &NetworkRecord,
+    change: impl for<'a> FnOnce(QuorumForecast<'a>) -> QuorumForecast<'a>,
 ) -> Option<String> {
     record.listen()?;
-    let now = Outlook::of(record).await.filter(|now| record.dependence(&now.authorities).is_none())?;
+    let now = QuorumForecast::of(record).await.filter(|now| record.dependence(&now.authorities).is_none())?;
     record.dependence(&change(now).authorities).map(|sentence| format!("warning: after this, {sentence}"))
 }
