@@ -49,6 +49,10 @@ impl Storm<'_> {
             self.set_clock_right(her);
             return Ok(());
         }
+        // A `net remove` that was killed may leave the address of a node that will never answer again.
+        if sentence.contains("no answer from a peer in the node.toml") {
+            return self.run("net recover --yes", Fate::Awaited).map(drop);
+        }
         for part in remedy.split("; ").take_while(|part| !part.starts_with("only if")) {
             self.follow_words(part)?;
             for line in part.split('`').skip(1).step_by(2) {
