@@ -6,8 +6,8 @@
 //! 2. The mempool accepts a nonce that is up to [`MAX_NONCE_AHEAD`] above the signer's next nonce. A block executes
 //!    only the transaction with the next nonce.
 //! 3. A call without a fee is admitted only if it would succeed. Otherwise anybody could fill blocks with failing calls
-//!    for free. The same check applies to every call of a signer for whom an extension demands it. But the public
-//!    network's tools must see its failures, so a few of their calls may fail in each block (`predict_failure`).
+//!    for free. The same check applies to every call of a signer for whom an extension demands it. But Bittensor's
+//!    tools must see their calls fail, so a few of those may fail in each block (`predict_failure`).
 //! 4. A transaction that would not even fit into an empty block is rejected. Otherwise it would occupy the mempool
 //!    without ever paying a fee.
 
@@ -104,6 +104,7 @@ pub fn admit(
     if !transaction.verify() {
         return Err(InvalidTransaction::BadSignature);
     }
+
     admit_verified(state, height, transaction)
 }
 
@@ -121,7 +122,7 @@ pub fn admit_verified(
 }
 
 /// Runs the expensive checks of [`admit_verified`]. Returns the call's error, if the call has no fee and is admitted
-/// although it would fail (rule 3).
+/// although it would fail. Each block takes a few such calls of Bittensor's tools.
 ///
 /// # Errors
 /// The first check that fails.
@@ -132,6 +133,7 @@ pub fn predict_failure(
     transaction: &Transaction,
 ) -> Result<Option<CallError>, InvalidTransaction> {
     hooks::check_pool(state, height, transaction).map_err(InvalidTransaction::Call)?;
+
     match check_execution(state, height, &transaction.body) {
         Err(InvalidTransaction::Call(error)) if hooks::may_fail(state, height, transaction, error) => {
             Ok(Some(error))
@@ -163,34 +165,47 @@ pub(crate) fn check(
     max_ahead: u64,
 ) -> Result<Tao, InvalidTransaction> {
     let settings = params::settings(state);
+
+    // The signature covers the genesis hash, so a transaction cannot be replayed on another network.
     if body.genesis != settings.genesis {
         return Err(InvalidTransaction::WrongNetwork);
     }
     hooks::check_body(state, &settings, body)?;
+
+    // A transaction that fits into no block would wait for ever. Free calls may use only half of a block.
     let shares = if calls::is_free(state, &body.call) { 2 } else { 1 };
     if body.cost() > settings.limits.block_cost / shares {
         return Err(InvalidTransaction::Call(CallError::TooMuchForABlock));
     }
+
+    // A transaction is valid only for a range of heights, so its signer knows when it can no longer be executed.
     if height < body.valid_from {
         return Err(InvalidTransaction::NotYetValid(body.valid_from));
     }
     if height > body.valid_until {
         return Err(InvalidTransaction::Expired(body.valid_until));
     }
+
+    // The nonce counts the signer's transactions, so none of them can be executed twice.
     let next = accounts::nonce(state, &body.signer);
     match body.nonce.checked_sub(next) {
         None => return Err(InvalidTransaction::NonceUsed(next)),
         Some(ahead) if ahead > max_ahead => return Err(InvalidTransaction::NonceAhead(next)),
         Some(_) => {}
     }
+
+    // The signer must be able to pay. For a call that may pay out of a stake, `check_execution` decides that.
     let needed = due(state, &settings, body);
     let balance = accounts::balance(state, restrictions::payer(state, body));
     if balance < fee_in_tao(&settings, body).min(needed) {
         return Err(InvalidTransaction::CannotPayFee { needed, balance });
     }
+
+    // Last come the calls that only development networks have, and restrictions such as safe mode.
     calls::check_development(state, &body.call)
         .and_then(|()| restrictions::check_transaction(state, height, body, needed))
         .map_err(InvalidTransaction::Call)?;
+
     Ok(needed)
 }
 
@@ -199,25 +214,31 @@ pub(crate) fn check(
 /// Some calls, such as unstaking, can pay their fee out of the signer's stake. If the signer's balance is too low, this
 /// function checks that the stake can pay instead.
 ///
-/// If the call must succeed to be admitted (rule 3), this function also dry-runs it. The dry run is skipped unless the
-/// transaction has the signer's next nonce.
+/// A call without a fee must succeed to be admitted, so this function also dry-runs it. The dry run is skipped unless
+/// the transaction has the signer's next nonce.
 ///
 /// # Errors
 /// The first check that fails.
 pub fn check_execution(state: &dyn StateRead, height: u64, body: &Body) -> Result<(), InvalidTransaction> {
     let block = BlockContext { number: height, author: None, parent_hash: Default::default() };
+
+    // A call that takes stake costs more if it must go through many entries of the state.
     let mut needed = due(state, &params::settings(state), body);
     if body.call.stake_taken().is_some() {
         needed = with_entries(state, body, needed, cost_of_entries(state, &block, body));
     }
+
     let balance = accounts::balance(state, restrictions::payer(state, body));
     if balance < needed && stake_that_can_pay(state, height, body, needed.saturating_sub(body.tip)).is_none()
     {
         return Err(InvalidTransaction::CannotPayFee { needed, balance });
     }
+
+    // With a later nonce, the result would depend on transactions that have not been executed yet.
     if must_succeed(state, body) && body.nonce == accounts::nonce(state, &body.signer) {
         calls::try_call(state, &block, &body.signer, &body.call).map_err(InvalidTransaction::Call)?;
     }
+
     Ok(())
 }
 

@@ -89,8 +89,10 @@ impl Block {
     pub(crate) fn checked_ids(&self) -> Option<Vec<Hash>> {
         let ids: Vec<Hash> = self.transactions.iter().map(Transaction::id).collect();
         let evidence = marked(evidence_root(&self.evidence), self.header.has_substrate_hash());
-        let roots = (list_root(&ids), evidence);
-        (roots == (self.header.transactions_root, self.header.evidence_root)).then_some(ids)
+
+        let matches =
+            list_root(&ids) == self.header.transactions_root && evidence == self.header.evidence_root;
+        matches.then_some(ids)
     }
 }
 

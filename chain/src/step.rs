@@ -1,7 +1,7 @@
 //! The block step: what happens in every block before its transactions (economics.md section 3).
 //!
 //! If a subnet is being dissolved over several blocks, the step first continues that dissolution. Then, in this order:
-//! 1. The prices of registrations fall a little on every subnet, root included.
+//! 1. The cost of registering a neuron falls a little on every subnet, root included.
 //! 2. The TAO of the block is minted. The minted TAO that is not yet in any account is called the *credit*.
 //! 3. Timelocked weights that are due are decrypted (`timelocks`).
 //! 4. The credit is shared among the subnets. Each subnet's share is added to its pool as liquidity, or is used to buy
@@ -42,7 +42,7 @@ use crate::{
         epochs::{self as ledger_epochs, EpochFunction},
         issuance, params,
         registration::{burn_rule, forget_old_work},
-        subnets::{self, ROOT, SubnetState},
+        subnets::{self, Pending, ROOT, SubnetState},
     },
     old_rules,
     params::{NetworkParams, SubnetParams},
@@ -103,51 +103,82 @@ pub fn step_observed(
     let mut events = continue_dissolution(state);
     let network = params::network(state);
     let mut live = load(state);
+
+    // Each registration raises the cost of the next one, and the cost falls again with every block.
     lower_prices(state, &mut live, block.number);
     blocks::remember_parent(state, block.number, &block.parent_hash);
     if network.pow_registration {
         forget_old_work(state, block.number);
     }
+
+    // Mint the block's TAO. It belongs to nobody yet.
     let credit = issuance::mint_block(state, block_emission(issuance::issuance(state).total));
     observer.note(StepEvent::Minted(credit));
+
+    // Encrypted weights are opened first, so that an epoch in this block can use them.
     hurry_epochs(state, &mut live, |clock| clock.demand_if_overdue(block.number));
     events.extend(timelocks::open_weights(state, &live, &network, block.number));
-    let rest = coinbase::run(state, &mut live, &network, (block.number, credit), observer);
+
+    // The TAO goes into the subnets' pools, and each subnet sets new alpha aside. TAO that no subnet took is destroyed.
+    let rest = coinbase::run(state, &mut live, &network, block.number, credit, observer);
     issuance::destroy(state, rest);
     observer.note(StepEvent::Destroyed(rest));
+
+    // Once in a tempo, a subnet's epoch pays out all the alpha that it has set aside.
     hurry_epochs(state, &mut live, |clock| clock.limit_wait(block.number));
     let (due, decisions) = epochs::run_due_epochs(state, &mut live, &network, block.number);
     events.extend(decisions);
-    let has_epochs = !due.is_empty();
-    if has_epochs {
-        store(state, &live);
+    if !due.is_empty() {
+        events.extend(pay_out(state, &mut live, due, block.number, epoch, observer));
     }
-    for (netuid, pending) in due {
-        emission::count_owner_cut(state, netuid, pending.owner);
-        let pay =
-            |state: &mut Overlay<'_>| payout::run(state, netuid, pending, block.number, epoch, observer);
-        events.extend(ledger_epochs::with_budgets(state, netuid, &pending, pay));
-        // A payout changes only its own subnet.
-        if let Some(live) = live.iter_mut().find(|live| live.netuid == netuid) {
-            live.subnet = subnets::state_of(state, netuid).unwrap_or_default();
-        }
-    }
-    if has_epochs {
-        observer.after_epochs(state);
-    }
+
+    // The moving prices decide how the TAO of the next block is shared.
     update_moving_prices(state, &mut live, &network, block.number);
     store(state, &live);
-    // Find the subnets whose epoch was due in this block. Transactions can also set `last_epoch_block`, but no
+
+    // Changes of child keys take effect only at an epoch. Transactions can also set `last_epoch_block`, but no
     // transaction of this block has run yet.
-    let slots = live.iter().filter(|live| live.subnet.clock.last_epoch_block == block.number);
-    for netuid in slots.map(|live| live.netuid).filter(|netuid| *netuid != ROOT) {
-        events.extend(children::grant_requests(state, netuid, block.number));
+    for LoadedSubnet { netuid, subnet, .. } in &live {
+        if *netuid != ROOT && subnet.clock.last_epoch_block == block.number {
+            events.extend(children::grant_requests(state, *netuid, block.number));
+        }
     }
+
+    // Stakers on root earn dividends from every subnet. Each block settles a few of them.
     events.extend(match hooks::settle_root_dividends(state) {
         Some(settled) => settled,
         None => claim_automatically(state, &block.parent_hash, network.num_root_claims, observer),
     });
+
     events.extend(hooks::end_step(state, block));
+    events
+}
+
+/// Runs the epochs that are due. Each entry of `due` is a netuid, and the alpha that the subnet has set aside.
+fn pay_out(
+    state: &mut Overlay<'_>,
+    live: &mut [LoadedSubnet],
+    due: Vec<(u16, Pending)>,
+    block: u64,
+    epoch: &EpochFunction<'_>,
+    observer: &mut dyn StepObserver,
+) -> Vec<Event> {
+    // A payout works on the state, and not on the copies in memory.
+    store(state, live);
+
+    let mut events = Vec::new();
+    for (netuid, pending) in due {
+        emission::count_owner_cut(state, netuid, pending.owner);
+        let pay = |state: &mut Overlay<'_>| payout::run(state, netuid, pending, block, epoch, observer);
+        events.extend(ledger_epochs::with_budgets(state, netuid, &pending, pay));
+
+        // A payout changes only its own subnet, so only that one is loaded again.
+        if let Some(live) = live.iter_mut().find(|live| live.netuid == netuid) {
+            live.subnet = subnets::state_of(state, netuid).unwrap_or_default();
+        }
+    }
+
+    observer.after_epochs(state);
     events
 }
 
@@ -160,20 +191,25 @@ fn load(state: &dyn StateRead) -> Vec<LoadedSubnet> {
 }
 
 fn store(state: &mut Overlay<'_>, live: &[LoadedSubnet]) {
-    live.iter().for_each(|live| subnets::put_state(state, live.netuid, &live.subnet));
+    for LoadedSubnet { netuid, subnet, .. } in live {
+        subnets::put_state(state, *netuid, subnet);
+    }
 }
 
 /// Applies `rule` to the epoch counters of all subnets except root, if the runtime makes late epochs overdue.
 fn hurry_epochs(state: &dyn StateRead, live: &mut [LoadedSubnet], rule: impl Fn(&mut Counters)) {
-    let has_rule = added_params::runtime(state).overdue_after_tempo;
-    for LoadedSubnet { params, subnet, .. } in live.iter_mut().filter(|live| has_rule && live.netuid != ROOT)
-    {
+    if !added_params::runtime(state).overdue_after_tempo {
+        return;
+    }
+
+    for LoadedSubnet { params, subnet, .. } in live.iter_mut().filter(|live| live.netuid != ROOT) {
         let mut clock = subnet.clock.counters(params.tempo);
         rule(&mut clock);
         subnet.clock = clock.into();
     }
 }
 
+/// Moves each subnet's average price towards the price in its pool, and renews root's proportion of the subnet.
 fn update_moving_prices(
     state: &dyn StateRead,
     live: &mut [LoadedSubnet],
@@ -182,9 +218,12 @@ fn update_moving_prices(
 ) {
     let root_tao = root_tao(live);
     let weight = tao_weight(network.tao_weight);
+
+    // A reservoir holds liquidity that the pool could not take yet. Its alpha is issued all the same.
     let counts_reservoirs =
         added_params::runtime(state).reservoirs && !old_rules::block_step::ignores_reservoirs(state);
     let reservoirs = if counts_reservoirs { emission::reservoirs(state) } else { BTreeMap::new() };
+
     for LoadedSubnet { netuid, params, subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
         let averaging = Averaging {
             alpha: I96F32::from_bits(network.subnet_moving_alpha.into()),
@@ -193,6 +232,7 @@ fn update_moving_prices(
         let price = subnet.pool.price();
         let first = subnet.first_emission_block;
         subnet.moving_price = moving_price(subnet.moving_price, price, averaging, block, first);
+
         let waiting = reservoirs.get(netuid).map(|reservoir| reservoir.alpha).unwrap_or_default();
         let issued = subnet.alpha_issuance().saturating_add(waiting);
         subnet.root_proportion = root_proportion(root_tao, weight, issued);
@@ -210,12 +250,14 @@ fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) 
     // The new price equals `rule.decayed`. The decay factors are cached, because each takes a microsecond to compute,
     // and most subnets have the same half-life.
     let mut factors = BTreeMap::new();
+
     for LoadedSubnet { netuid, params, subnet, .. } in live {
         subnet.registrations.this_block = 0;
         if params.uses_intervals() && *netuid != ROOT {
             adjust_price(state, *netuid, params, subnet, block);
             continue;
         }
+
         hooks::lower_prices(state, *netuid, params, block);
         let rule = burn_rule(params);
         subnet.burn = match rule.half_life {
@@ -225,6 +267,7 @@ fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) 
             }
             _ => rule.decayed(subnet.burn, block),
         };
+
         // Root's registration counter is reset whenever root's epoch is due. That epoch becomes due in block 100 and
         // stays due, because it never runs. So the counter is reset in every later block too (matches subtensor).
         // Under runtime 495 it is reset once per tempo.
@@ -253,16 +296,19 @@ fn adjust_price(
     if block.checked_rem(u64::from(params.adjustment_interval)) != Some(0) {
         return;
     }
+
     let rule = IntervalRule {
         target: params.target_registrations,
         alpha: params.adjustment_alpha,
         burn: params.min_burn..=params.max_burn,
         difficulty: params.min_difficulty..=params.max_difficulty,
     };
+
     let registrations = std::mem::take(&mut subnet.registrations);
     let burns = registrations.this_interval.saturating_sub(registrations.works);
     let prices = Prices { burn: subnet.burn.units(), difficulty: params.difficulty };
     let next = rule.adjusted(prices, burns, registrations.works);
+
     subnet.burn = Tao::new(next.burn);
     if params.difficulty != next.difficulty {
         params.difficulty = next.difficulty;
@@ -285,16 +331,20 @@ fn claim_automatically(
     let indices = indices(&parent.0, count, claims::claimants(state));
     let drawn: Vec<AccountId> =
         indices.into_iter().filter_map(|index| claims::claimant(state, index)).collect();
+
     let mut events = Vec::new();
     let mut left = MAX_CLAIM_ENTRIES;
     for coldkey in drawn {
         if left == 0 {
             break;
         }
+
+        // The coldkey gets a part of the budget, and gives back what it has not used.
         let mut room = left.min(MAX_CLAIM_ENTRIES / 5);
         left = left.saturating_sub(room);
         let claimed = claims::claim(state, &coldkey, None, &mut room);
         left = left.saturating_add(room);
+
         if let Ok(paid) = claimed {
             events.push(claims::Claimed::event(coldkey, &paid));
             observer.note(StepEvent::Claimed { coldkey, paid });
@@ -303,6 +353,7 @@ fn claim_automatically(
             claims::leave_without_stake(state, &coldkey);
         }
     }
+
     claims::sweep(state);
     events
 }

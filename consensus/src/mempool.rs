@@ -142,9 +142,10 @@ impl Mempool {
         &self,
         account: Option<AccountId>,
     ) -> impl Iterator<Item = &Transaction> {
-        let later =
-            self.accounts.range((account.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
+        let start = account.map_or(Bound::Unbounded, Bound::Excluded);
+        let later = self.accounts.range((start, Bound::Unbounded));
         let earlier = account.into_iter().flat_map(|account| self.accounts.range(..=account));
+
         later.chain(earlier).flat_map(|(_, queue)| queue.entries.values()).map(|entry| &entry.transaction)
     }
 
@@ -207,23 +208,32 @@ impl Mempool {
         if self.known.contains(&entry.id) {
             return Err(Error::Known);
         }
+
+        // The cheap checks come first, so that spam costs this node little.
         check_body(state, height, &entry.transaction).map_err(Error::Invalid)?;
         self.check_gap(state, &entry)?;
         let is_preempting = entry.lasts(height) && preempts(state, &entry);
         self.check_account(state, height, &entry, is_preempting)?;
         entry.classify(state, height);
         self.check_tag(state, &entry)?;
-        let queue = self.accounts.get(&entry.account()).filter(|_| is_preempting);
-        let preempted = Vec::from_iter(queue.into_iter().flat_map(|queue| queue.entries.keys().copied()));
+
+        // A preempting transaction takes the place of all others of its account, so it needs no room of its own.
+        let preempted: Vec<u64> = match self.accounts.get(&entry.account()) {
+            Some(queue) if is_preempting => queue.entries.keys().copied().collect(),
+            _ => Vec::new(),
+        };
         if preempted.is_empty() {
             self.check_room(state, &entry)?;
         }
+
+        // The expensive checks: the signature, and whether a free call would fail.
         if !is_checked(&entry.id) && !entry.transaction.verify_with(&mut self.verifier) {
             return Err(Error::Invalid(InvalidTransaction::BadSignature));
         }
         if self.count_failure(state, height, &entry)? {
             entry.is_protected = false;
         }
+
         self.put_and_evict(state, entry, preempted)
     }
 
@@ -237,26 +247,39 @@ impl Mempool {
     ) -> Result<Hash, Error> {
         let id = entry.id;
         let account = entry.account();
-        let mut replaced =
-            Vec::from_iter(preempted.into_iter().filter_map(|nonce| self.remove(&account, nonce)));
+
+        let mut replaced = Vec::new();
+        for nonce in preempted {
+            replaced.extend(self.remove(&account, nonce));
+        }
         replaced.extend(self.put(state, entry));
+
+        // Evict from the account with the lowest rank until the pool is within its limits.
         let mut evicted = Vec::new();
         while self.len() > self.max_count || self.bytes > self.max_bytes {
             let Some(&Rank { account, last_nonce, .. }) = self.ranks.first() else { break };
             evicted.extend(self.remove(&account, last_nonce));
         }
+
+        // If that has evicted the new entry, put all others back.
         if !self.known.contains(&id) {
             for other in replaced.into_iter().chain(evicted).filter(|other| other.id != id) {
                 self.put(state, other);
             }
             return Err(Error::MempoolFull);
         }
-        replaced.into_iter().for_each(|other| self.dropped.add(other.transaction, Cause::Replaced));
-        evicted.into_iter().for_each(|other| self.dropped.add(other.transaction, Cause::Evicted));
+
+        for other in replaced {
+            self.dropped.add(other.transaction, Cause::Replaced);
+        }
+        for other in evicted {
+            self.dropped.add(other.transaction, Cause::Evicted);
+        }
         Ok(id)
     }
 
-    /// Runs the expensive checks of a new transaction. Returns whether rule 12 counts it.
+    /// Runs the expensive checks of a new transaction. Returns whether it is a free call that will fail, or that waits
+    /// behind such a one. The pool holds only a few of these (rule 12).
     fn count_failure(&mut self, state: &dyn StateRead, height: u64, entry: &Entry) -> Result<bool, Error> {
         let failure = predict_failure(state, height, &entry.transaction).map_err(Error::Invalid)?;
         let earlier = entry.nonce().checked_sub(1).and_then(|nonce| self.get(&entry.account(), nonce));
@@ -265,12 +288,14 @@ impl Mempool {
         if failure.is_none() && !is_behind {
             return Ok(false);
         }
+
         self.failing.retain(|id| self.known.contains(id));
         if self.failing.len() >= MAX_FAILING {
             return Err(
                 failure.map_or(Error::MempoolFull, |error| Error::Invalid(InvalidTransaction::Call(error)))
             );
         }
+
         self.failing.insert(entry.id);
         Ok(true)
     }
@@ -282,15 +307,21 @@ impl Mempool {
         Selection { pool: self, state, height, next, last: None, stale: Vec::new() }
     }
 
+    /// An account's transaction with this nonce, with its priority for the block at `height`. `position` counts the
+    /// account's transactions that the block has taken already.
     fn next(&self, account: &AccountId, nonce: u64, position: u64, height: u64) -> Option<Next> {
         let queue = self.accounts.get(account)?;
         let Entry { tip_per_kib, is_protected, arrived, .. } = *queue.entries.get(&nonce)?;
+
+        // A protected call that has missed blocks goes ahead of the transactions with tips (rule 8).
         let since = arrived.max(queue.settled);
         let overdue =
             if is_protected && position == 0 { height.saturating_sub(since).saturating_sub(1) } else { 0 };
+
         // Treat an arrival at `height` like an arrival at `height - 1`. The difference between the two only reflects
         // how early this node committed the last block.
         let waits_since = Reverse(since.min(height.saturating_sub(1)));
+
         Some(Next {
             overdue,
             tip_per_kib,
@@ -325,8 +356,11 @@ impl Mempool {
     /// Updates the pool after a block was committed. `settled` holds the block's transactions. Removes waiting
     /// transactions whose nonce is now used, and transactions that expire before `height`.
     pub fn settle<'t>(&mut self, settled: impl IntoIterator<Item = &'t Transaction>, height: u64) {
-        let settled: BTreeMap<_, _> =
-            settled.into_iter().map(|one| ((one.body.signer, one.body.nonce), one)).collect();
+        let settled: BTreeMap<_, _> = settled
+            .into_iter()
+            .map(|transaction| ((transaction.body.signer, transaction.body.nonce), transaction))
+            .collect();
+
         // An account's nonces ascend. The last insertion into the map is therefore the highest nonce.
         let last: BTreeMap<_, _> = settled.keys().copied().collect();
         for (account, nonce) in last {
@@ -335,6 +369,8 @@ impl Mempool {
                 queue.settled = height;
                 queue.entries.extract_if(..=nonce, |_, _| true).collect()
             });
+
+            // If the block has used a nonce for another transaction than ours, ours was replaced.
             for (nonce, entry) in used {
                 self.uncount(&entry);
                 if settled.get(&(account, nonce)).is_none_or(|executed| **executed != entry.transaction) {
@@ -342,12 +378,15 @@ impl Mempool {
                 }
             }
         }
+
+        // Search for expired transactions only if there can be any.
         if self.first_expiry < height {
             let waiting = self.transactions().map(|transaction| &transaction.body);
             let expired = waiting.filter(|body| body.valid_until < height);
             let cause = |until| Cause::Invalid(InvalidTransaction::Expired(until));
             let expired = expired.map(|body| (body.signer, body.nonce, cause(body.valid_until))).collect();
             self.discard(expired);
+
             let left = self.transactions().map(|transaction| transaction.body.valid_until);
             self.first_expiry = left.min().unwrap_or(u64::MAX);
         }
@@ -358,14 +397,17 @@ impl Mempool {
     /// Returns the valid transactions, so that the replica can broadcast them again.
     pub fn recheck(&mut self, state: &dyn StateRead, height: u64) -> Vec<Transaction> {
         let mut valid = Vec::new();
+        // "Nearly full" means seven eighths of either limit.
         if self.len() < self.max_count - self.max_count / 8
             && self.bytes < self.max_bytes - self.max_bytes / 8
         {
             return valid;
         }
+
         let ready = self.accounts.iter().filter(|(_, queue)| queue.entries.contains_key(&queue.next));
         let mut ready: Vec<_> = ready.map(|(account, queue)| (queue.checked, *account, queue.next)).collect();
         ready.sort_unstable();
+
         for (_, account, nonce) in ready.into_iter().take(MAX_RECHECKED) {
             self.change(account, |queue| queue.checked = height);
             let Some(Entry { transaction: first, .. }) = self.get(&account, nonce) else { continue };
@@ -390,11 +432,15 @@ impl Mempool {
 
     /// Refuses a transaction whose tag another one has (rule 13).
     fn check_tag(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), Error> {
-        let (Some(tag), own) = (entry.tag, (entry.account(), entry.nonce())) else { return Ok(()) };
+        let Some(tag) = entry.tag else { return Ok(()) };
+        let own = (entry.account(), entry.nonce());
+
+        // A transaction is ready if it waits behind no nonce gap.
         let is_ready = |(account, nonce)| nonce <= self.next_nonce(state, &account);
         let holders =
             self.tags.range((tag, AccountId([0; 32]), 0)..=(tag, AccountId([u8::MAX; 32]), u64::MAX));
         let mut others = holders.map(|&(_, account, nonce)| (account, nonce)).filter(|other| *other != own);
+
         if is_ready(own) && others.any(is_ready) { Err(Error::Conflict) } else { Ok(()) }
     }
 
@@ -408,11 +454,15 @@ impl Mempool {
         is_preempting: bool,
     ) -> Result<(), Error> {
         let Some(queue) = self.accounts.get(&entry.account()) else { return Ok(()) };
+
         let has_place = match queue.entries.get(&entry.nonce()) {
+            // A transaction that expires soon replaces no other.
             Some(_) if !entry.lasts(height) => false,
+            // A preempting transaction gives way only to a better one of its kind.
             Some(replaced) if preempts(state, replaced) && !(is_preempting && entry.outranks(replaced)) => {
                 false
             }
+            // The account's other transactions will be dropped, so their fees do not count.
             _ if is_preempting => return Ok(()),
             Some(replaced) => entry.outbids(replaced),
             None => queue.entries.len() < MAX_PER_ACCOUNT,
@@ -420,6 +470,8 @@ impl Mempool {
         if !has_place {
             return Err(Error::AccountFull);
         }
+
+        // Add up the fees of all of the account's transactions that the same payer pays for.
         let payer = taonet_chain::calls::payer(state, &entry.transaction.body);
         let settings = settings(state);
         let balance = accounts::balance(state, payer);
@@ -444,10 +496,13 @@ impl Mempool {
         if count <= self.max_count && bytes <= self.max_bytes {
             return Ok(());
         }
+
+        // The pool is full. Find the rank that the account would have with this transaction.
         let waiting =
             self.accounts.get(&entry.account()).into_iter().flat_map(|queue| queue.entries.values());
         let others = waiting.filter(|other| other.nonce() != entry.nonce());
         let rank = Rank::of(accounts::nonce(state, &entry.account()), others.chain([entry]));
+
         let gives_way = |lowest: &Rank| rank.is_some_and(|rank| lowest.gives_way_to(&rank));
         if self.ranks.first().is_some_and(gives_way) { Ok(()) } else { Err(Error::MempoolFull) }
     }
@@ -456,10 +511,12 @@ impl Mempool {
     fn put(&mut self, state: &dyn StateRead, entry: Entry) -> Option<Entry> {
         let account = entry.account();
         let replaced = self.remove(&account, entry.nonce());
+
         self.known.insert(entry.id);
         self.tags.extend(entry.tag.map(|tag| (tag, account, entry.nonce())));
         self.bytes += entry.size;
         self.first_expiry = self.first_expiry.min(entry.transaction.body.valid_until);
+
         self.change(account, |queue| queue.insert(entry, accounts::nonce(state, &account)));
         replaced
     }
@@ -483,9 +540,11 @@ impl Mempool {
     /// Changes a queue and updates its rank.
     fn change<T>(&mut self, account: AccountId, change: impl FnOnce(&mut Queue) -> T) -> T {
         let queue = self.accounts.entry(account).or_default();
+
         if let Some(rank) = queue.rank {
             self.ranks.remove(&rank);
         }
+
         let result = change(queue);
         queue.rank = Rank::of(queue.next, queue.entries.values());
         match queue.rank {
@@ -541,6 +600,7 @@ impl Selection<'_> {
 
 impl Waiting for Selection<'_> {
     fn next(&mut self, was_taken: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction> {
+        // The account's next transaction is offered only if the block has taken the previous one.
         if let Some(Next { account, nonce, position, .. }) = self.last.take() {
             if was_taken {
                 let following = |next| self.pool.next(&account, next, position.0 + 1, self.height);
@@ -549,11 +609,14 @@ impl Waiting for Selection<'_> {
                 self.stale.push((account, nonce, Cause::LeftOut));
             }
         }
+
+        // Offer the best transaction that fits and is still valid.
         while let Some(next) = self.next.pop() {
             let Some(entry) = self.pool.get(&next.account, next.nonce) else { continue };
             if !may_fit(&entry.transaction) {
                 continue;
             }
+
             match admit_verified(self.state, self.height, &entry.transaction) {
                 Ok(()) | Err(InvalidTransaction::NonceAhead(_) | InvalidTransaction::NotYetValid(_)) => {
                     self.last = Some(next);

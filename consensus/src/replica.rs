@@ -143,25 +143,31 @@ impl<S: Store> Replica<S> {
             work_requested: false,
             outgoing: Vec::new(),
         };
+
+        // Replay what happened at this height before the node stopped, and then carry on from there.
         replica.follow_chain_clock();
         replica.current.entered = replica.now;
         replica.recover_from_wal(wal);
         replica.resume(out);
+
         Ok(replica)
     }
 
     /// Resumes normal operation after the log has been replayed.
     fn resume(&mut self, out: &mut Vec<Outgoing>) {
+        // The operator may name a block that the chain must contain. A database with another block is not used.
         if let Some((height, id)) = self.config.trust
             && self.chain.store.block(height).is_some_and(|stored| stored.block.id() != id)
         {
             return out.push(Outgoing::Halted { height, reason: taonet_chain::Error::NotTrusted });
         }
+
         self.rejoin();
         self.load_settings();
         self.await_start();
         self.settle();
         self.heartbeat();
+
         self.sync_wal_and_release(out);
     }
 
@@ -169,6 +175,8 @@ impl<S: Store> Replica<S> {
     pub fn step(&mut self, now: Time, incoming: Incoming, out: &mut Vec<Outgoing>) {
         self.advance_clock(now);
         self.executed = false;
+
+        // Handle the input. This only collects actions, and sends nothing yet.
         match incoming {
             Incoming::Wake(timer) => self.wake(timer),
             Incoming::Received { from, message } => {
@@ -182,22 +190,30 @@ impl<S: Store> Replica<S> {
             Incoming::Configured(peers) => self.surroundings.peers = peers,
             Incoming::OtherBranch { peer, branch } => self.on_other_branch(peer, branch),
         }
+
+        // The input may have led to a decision, or made this node the proposer.
         self.settle();
+
+        // A vote must be on the disk before anybody sees it. Otherwise the node could forget it in a crash, and
+        // sign a conflicting one.
         self.sync_wal_and_release(out);
     }
 
+    /// Handles a timer that an earlier step has requested.
     fn wake(&mut self, timer: Timer) {
         match timer {
             Timer::Work => {
                 self.work_requested = false;
                 self.work();
             }
+            // The time for the next block has come, unless the schedule has changed since the timer was set.
             Timer::Start { height } if height == self.height() => {
                 self.current.is_due = self.now >= self.slot();
                 if !self.current.is_due {
                     self.await_start();
                 }
             }
+            // A step of Tendermint has taken too long. If the proposal turns up after all, later timeouts get longer.
             Timer::Timeout { height, round, step } if height == self.height() => {
                 let agreement = &self.current.agreement;
                 if step == Step::Propose && (round, step) == (agreement.round(), agreement.step()) {
@@ -207,6 +223,7 @@ impl<S: Store> Replica<S> {
             }
             Timer::Heartbeat => self.heartbeat(),
             Timer::Response { peer } => self.answer_postponed(peer),
+            // These timers belong to a height that has ended.
             Timer::Start { .. } | Timer::Timeout { .. } => {}
         }
     }
@@ -215,6 +232,8 @@ impl<S: Store> Replica<S> {
     /// waits for the next step.
     fn settle(&mut self) {
         self.start_if_ready();
+
+        // Building a block can lead straight to a decision, as on a network with a single authority.
         loop {
             if let Some(value) = self.current.decision.take() {
                 self.commit(value);
@@ -224,6 +243,8 @@ impl<S: Store> Replica<S> {
                 break;
             }
         }
+
+        // If work is left, ask to be woken at once. Other inputs then get their turn in between.
         let has_work = self.current.to_build.is_some()
             || self.received.is_some()
             || !self.current.early_proposals.is_empty();
@@ -375,10 +396,12 @@ impl<S: Store> Chain<S> {
     /// The certified header at `height`. After a restore from a snapshot, the snapshot's header is available although
     /// its block is not stored.
     fn certified_header(&self, height: u64) -> Option<CertifiedHeader> {
-        let block = self.store.block(height).map(|block| (&block).into());
-        let change =
-            || self.store.last_authority_set_change(height).filter(|change| change.height() == height);
-        block.or_else(|| change().map(|change| change.certified))
+        if let Some(block) = self.store.block(height) {
+            return Some((&block).into());
+        }
+
+        let change = self.store.last_authority_set_change(height)?;
+        (change.height() == height).then_some(change.certified)
     }
 }
 

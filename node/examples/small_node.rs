@@ -62,18 +62,22 @@ struct Node {
 impl Node {
     /// Opens the database, or creates it with block 0, and connects to the peers.
     async fn start(options: Options) -> Result<Node> {
+        // All nodes of a network must begin with the same genesis. Its hash names the network in every signature.
         let genesis = match &options.genesis {
             Some(file) => taonet_node::config::load_genesis(file)?,
             None => Genesis::dev(DevOptions::default()).with_newest_revision(),
         };
         let network = Network { genesis: genesis.hash(), branch: 0 };
+
         // A key is a node's name among its peers, so each follower needs another one.
         let follower = format!("//follower//{}", std::process::id());
         let key = Keypair::from_uri(&options.authority.map_or(follower, DevOptions::authority_uri))?;
+
         let is_first_start = !options.dir.exists();
         std::fs::create_dir_all(&options.dir)?;
         let store = RocksStore::open(&options.dir.join("db"), &genesis, History::Archive)?;
 
+        // libp2p runs in a task of its own. We talk to it through two channels: commands and events.
         let p2p = taonet_p2p::Config {
             key: key.clone(),
             network,
@@ -85,6 +89,7 @@ impl Node {
         let p2p = taonet_p2p::spawn(p2p, &mut Registry::default()).await?;
         println!("listening on {}", p2p.listening[0].socket());
 
+        // The replica replays its log, and returns its first actions, such as a request to be woken.
         let config = taonet_consensus::Config {
             network,
             timing: genesis.timing(),
@@ -95,6 +100,7 @@ impl Node {
             trust: None,
             chunk_bytes: MAX_CHUNK_BYTES,
         };
+
         let mut actions = Vec::new();
         let replica = Replica::open(config, store, now(), &mut actions)?;
         let mut node = Node { replica, p2p, timers: BTreeSet::new() };
@@ -108,7 +114,7 @@ impl Node {
         Ok(node)
     }
 
-    /// Waits for a timer or for news from the network, and hands it to the replica. For ever.
+    /// The main loop. It waits for a timer or for news from the network, and hands that to the replica.
     async fn run(mut self) -> Result<()> {
         loop {
             let &(at, timer) = self.timers.first().expect("a replica always waits for its next heartbeat");
@@ -132,6 +138,7 @@ impl Node {
                     Event::Branch => continue,
                 },
             };
+
             self.step(incoming, gossip).await?;
         }
     }

@@ -131,6 +131,7 @@ pub(crate) fn spawn(parts: Parts) -> Result<Ended, Error> {
         // The receiver may be gone.
         let _ = ending.send(result);
     };
+
     let thread = thread::Builder::new().name("driver".into()).spawn(body);
     thread.map_err(|source| Error::System { doing: "start the driver's thread", source })?;
     Ok(ended)
@@ -153,6 +154,7 @@ pub(crate) fn panic_error(reason: Box<dyn Any + Send>) -> Error {
         Ok(error) => return *error,
         Err(reason) => reason,
     };
+
     let text = reason.downcast_ref::<String>().map(String::as_str);
     let text = text.or_else(|| reason.downcast_ref::<&str>().copied());
     Error::Internal(text.unwrap_or("a panic without a message").to_owned())
@@ -160,9 +162,11 @@ pub(crate) fn panic_error(reason: Box<dyn Any + Send>) -> Error {
 
 async fn run(parts: Parts) -> Result<(), Error> {
     let Parts { mut requests, progress, ready, mut stop, mut store, .. } = parts;
+    // Blocks that need no `fsync` are written in groups, when the driver is idle.
     store.group_commits();
     let mut clock = Clock::new();
     let (replica, out) = open_replica(parts.rejoin.surroundings(), &parts.replica, store, &mut clock)?;
+
     let mut driver = Driver {
         replica,
         config: parts.replica,
@@ -182,23 +186,29 @@ async fn run(parts: Parts) -> Result<(), Error> {
         transactions: Vec::new(),
         verdicts: Vec::new(),
     };
+
     driver.check_invariants()?;
     driver.check_lost_chain()?;
+
     // The network layer starts on branch 0.
     if driver.config.network.branch == 0 {
         driver.carry_out(out, Origin::Driver).await?;
     } else {
         driver.join_branch(out).await?;
     }
+
     // A client may ask for the node's state as soon as it is ready.
     driver.observe();
     // The receiver may be gone.
     let _ = ready.send(());
+
+    // A revert replaces the replica, so the loop is left for it and then entered again.
     let mut ended = driver.run(&mut requests, &mut stop).await;
     while let Some(reverting) = driver.reverting.take() {
         driver = driver.revert(reverting).await?;
         ended = driver.run(&mut requests, &mut stop).await;
     }
+
     driver.replica.store().flush();
     driver.network.stop().await;
     ended
@@ -268,6 +278,8 @@ impl Driver {
     ) -> Result<(), Error> {
         while self.reverting.is_none() {
             self.observe();
+
+            // First a timer that is due. If there is none, mine a block if a client has asked for that.
             let timer = self.timers.due(self.clock.now());
             let mut is_busy = timer.is_some() || self.may_mine();
             match timer {
@@ -275,6 +287,8 @@ impl Driver {
                 None if is_busy => self.mine().await?,
                 None => {}
             }
+
+            // Then at most one network event and one client request, so that neither can starve the other.
             if let Some(event) = self.network.events.try_recv() {
                 is_busy = true;
                 self.handle_event(event).await?;
@@ -283,6 +297,8 @@ impl Driver {
                 is_busy = true;
                 self.handle_request(request).await?;
             }
+
+            // While there is work, go round again without waiting.
             if is_busy {
                 match stop.try_recv() {
                     Err(oneshot::error::TryRecvError::Empty) => continue,
@@ -292,6 +308,8 @@ impl Driver {
                     }
                 }
             }
+
+            // There is nothing to do: finish the batched work, and sleep until something happens.
             self.send_batch().await;
             self.flush();
             let pause = self.timers.pause(self.clock.now());
@@ -308,7 +326,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Renews the facts from which the network's health is judged.
+    /// Updates the data that the health check uses.
     fn observe(&mut self) {
         let now = self.clock.now();
 
@@ -324,6 +342,7 @@ impl Driver {
 
     async fn handle_event(&mut self, event: Event) -> Result<(), Error> {
         self.update_configured_peers().await?;
+
         match event {
             Event::Connected(node) => self.step(Incoming::Connected(node), Origin::Driver).await,
             Event::Disconnected(node) => self.step(Incoming::Disconnected(node), Origin::Driver).await,
@@ -370,30 +389,38 @@ impl Driver {
         Ok(())
     }
 
+    /// Passes one input to the replica, and carries out the actions that it returns.
     async fn step(&mut self, incoming: Incoming, origin: Origin) -> Result<(), Error> {
         let started = Instant::now();
         let mut out = Vec::new();
         self.replica.step(self.clock.now(), incoming, &mut out);
+
         let committed = out.iter().any(|outgoing| matches!(outgoing, Outgoing::Committed(_)));
         contained("measure a step", || self.metrics.observe_step(started.elapsed(), committed));
         if committed {
             self.check_invariants()?;
         }
+
         self.carry_out(out, origin).await
     }
 
     async fn carry_out(&mut self, out: Vec<Outgoing>, mut origin: Origin) -> Result<(), Error> {
+        // The note of the last signature is written before the signature leaves the node.
         self.record_last_signed()?;
 
         let next = self.replica.head().height.saturating_add(1);
         let dropped = self.replica.take_dropped();
         contained("note the dropped transactions", || self.refusals.dropped(next, dropped));
+
         let mut rejection = None;
         let mut halted = None;
+        // Verdicts wait for the next batch, except on gossip other than transactions: a vote or a proposal is not
+        // forwarded before its verdict.
         let mut is_urgent = !matches!(
             origin,
             Origin::Client(_) | Origin::Network(Lane::Transactions, _) | Origin::Network(_, None)
         );
+
         for outgoing in out {
             match outgoing {
                 // Without peers, the network would wake up only to drop the message.
@@ -430,14 +457,17 @@ impl Driver {
                 }
             }
         }
+
         if is_urgent || self.transactions.len() + self.verdicts.len() >= MAX_BATCH {
             self.send_batch().await;
         }
+
         if let Origin::Client(reply) = origin {
             // The client may have disconnected.
             let _ = reply.send(rejection.map_or(Ok(()), Err));
             self.metrics.refused.inc_by(u64::from(rejection.is_some()));
         }
+
         self.update_authorities().await;
         self.record_blocks();
         contained("log the recovery", || self.log_rejoining());

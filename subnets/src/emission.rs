@@ -124,13 +124,14 @@ pub fn emissions_by(shares: Vec<U64F64>, emission: Tao, candidates: &[Candidate]
 
 fn mining_shares(candidates: &[Candidate]) -> Vec<U64F64> {
     let prices = price_shares(candidates);
+
+    // A subnet whose owner keeps the miners' emissions gets a smaller share, in proportion to what was kept.
     let kept = |subnet: &Candidate| U64F64::ONE.sub(subnet.miner_burned.min(U96F32::ONE).convert());
     let weights: Vec<U64F64> =
         prices.iter().zip(candidates).map(|(price, subnet)| price.mul(kept(subnet))).collect();
-    match sum(weights.iter().copied()) {
-        U64F64::ZERO => prices,
-        _ => in_proportion(weights),
-    }
+
+    // If every owner keeps everything, only the prices count.
+    if sum(weights.iter().copied()) == U64F64::ZERO { prices } else { in_proportion(weights) }
 }
 
 /// Sets the shares of disabled subnets to 0, and scales the other shares so that they sum to 1.
@@ -138,6 +139,7 @@ fn without_disabled(shares: Vec<U64F64>, candidates: &[Candidate]) -> Vec<U64F64
     if candidates.iter().all(|candidate| candidate.emission_enabled) {
         return shares;
     }
+
     let enabled = shares.into_iter().zip(candidates);
     in_proportion(
         enabled.map(|(share, subnet)| if subnet.emission_enabled { share } else { U64F64::ZERO }).collect(),
@@ -222,6 +224,8 @@ pub fn terms(rule: InjectionRule, input: &TermsInput) -> Terms {
     let price: U96F32 = input.price.convert();
     let alpha_out = U96F32::from_int(input.alpha_emission.units());
     let block = U96F32::from_int(input.block_emission.units());
+
+    // To leave the price unchanged, the TAO must be matched by this much new alpha.
     let wanted = input.emission.div(price);
     let cap = match rule {
         InjectionRule::BlockEmission if price < input.emission.div(block) => block,
@@ -229,7 +233,11 @@ pub fn terms(rule: InjectionRule, input: &TermsInput) -> Terms {
         InjectionRule::AlphaEmission => alpha_out.min(block),
         InjectionRule::RootProportion => input.root_proportion.mul(alpha_out),
     };
-    let (alpha_in, tao_in) = if wanted > cap { (cap, cap.mul(price)) } else { (wanted, input.emission) };
+
+    // Beyond the cap, TAO finds no alpha to match it. That excess buys alpha from the pool, which raises the price.
+    let alpha_in = wanted.min(cap);
+    let tao_in = if wanted > cap { cap.mul(price) } else { input.emission };
+
     Terms { tao_in, alpha_in, alpha_out, excess: input.emission.sub(tao_in) }
 }
 
@@ -259,15 +267,25 @@ pub struct Accrual {
 pub fn accrue(emission: Alpha, owner_cut: Option<u16>, root_proportion: U96F32, root_sells: bool) -> Accrual {
     let half = U96F32::from_bits(1 << (U96F32::FRACTION_BITS - 1));
     let all = U96F32::from_int(emission.units());
+
     let owner = owner_cut.map_or(U96F32::ZERO, |cut| all.mul(fraction_of_u16(cut)));
     let rest = all.sub(owner);
+
+    // Miners get half of the rest; subtensor calls them servers. Validators share their half with those who have
+    // staked TAO on root, the subnet without an alpha of its own.
     let root = root_proportion.mul(rest).mul(half);
     let server = rest.mul(half);
     let validator = rest.sub(server).sub(root);
-    let [owner, server, validator, root] =
-        [owner, server, validator, root].map(|part| Alpha::new(part.to_u64()));
-    let (root, recycled) = if root_sells { (root, Alpha::ZERO) } else { (Alpha::ZERO, root) };
-    Accrual { owner, server, validator, root, recycled }
+
+    // While alpha is worth little, root's part is taken out of circulation instead of being paid.
+    let to_alpha = |part: U96F32| Alpha::new(part.to_u64());
+    Accrual {
+        owner: to_alpha(owner),
+        server: to_alpha(server),
+        validator: to_alpha(validator),
+        root: if root_sells { to_alpha(root) } else { Alpha::ZERO },
+        recycled: if root_sells { Alpha::ZERO } else { to_alpha(root) },
+    }
 }
 
 /// The default smoothing factor for the moving averages of TAO flows, in units of `1 / (2^63 - 1)`. It gives a
@@ -320,7 +338,7 @@ impl Default for FlowRule {
 /// positive user flows. Each subnet's share is proportional to its *claim*, `(net_flow - floor)^exponent`, where
 /// `floor = max(cutoff, min(lowest_net_flow, 0))`. A subnet whose net flow is below `floor` gets nothing.
 ///
-/// Deviation: the public network computed the power with only 32 fraction bits, so its shares have errors of up to
+/// Deviation: subtensor computed the power with only 32 fraction bits, so its shares have errors of up to
 /// `7 * 10^-4`. Here the error is at most 10^-18 of the largest claim. With the default exponent of 1, both
 /// computations give the same result.
 pub fn flow_shares(rule: FlowRule, averages: &[FlowAverages]) -> Vec<U64F64> {
@@ -328,6 +346,7 @@ pub fn flow_shares(rule: FlowRule, averages: &[FlowAverages]) -> Vec<U64F64> {
     let least = flows.iter().copied().min().unwrap_or(I64F64::ZERO).min(I64F64::ZERO);
     let floor = rule.cutoff.max(least);
     let claims: Vec<U64F64> = flows.into_iter().map(|flow| flow.sub(floor).convert()).collect();
+
     let largest = claims.iter().copied().max().unwrap_or(U64F64::ZERO);
     in_proportion(claims.into_iter().map(|claim| fractional_power(claim, largest, rule.exponent)).collect())
 }
@@ -336,6 +355,7 @@ fn net_flows(averages: &[FlowAverages]) -> Vec<I64F64> {
     let positive = |flows: fn(&FlowAverages) -> I64F64| {
         averages.iter().map(flows).fold(I64F64::ZERO, |sum, flow| sum.add(flow.max(I64F64::ZERO)))
     };
+
     let scale = positive(|flow| flow.user).div(positive(|flow| flow.protocol)).min(I64F64::ONE);
     let counted = |protocol: I64F64| if protocol > I64F64::ZERO { scale.mul(protocol) } else { protocol };
     averages.iter().map(|flow| flow.user.sub(counted(flow.protocol))).collect()

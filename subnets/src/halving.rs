@@ -26,6 +26,8 @@ pub fn alpha_emission(issued: Alpha) -> Alpha {
 /// The number of halvings so far, from 0 to 30, when `issued` base units have been issued.
 pub fn halvings(issued: u64) -> u32 {
     let remaining = MAX_SUPPLY.saturating_sub(issued);
+
+    // Each halving happens when the supply that is left to issue has halved again.
     (1..=HALVINGS).take_while(|halving| remaining <= MAX_SUPPLY >> halving).count() as u32
 }
 

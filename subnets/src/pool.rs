@@ -128,6 +128,8 @@ impl Pool {
         if self.mechanism == Mechanism::Stable {
             return U64F64::ONE;
         }
+
+        // With equal weights, this factor is 1, and the price is the ratio of the reserves.
         let weights = U64F64::from_ratio(self.quote_weight.base(), self.quote_weight.quote());
         weights.mul(U64F64::from_ratio(self.tao.units(), self.alpha.units()))
     }
@@ -147,14 +149,20 @@ impl Pool {
         if self.initialised {
             return false;
         }
+
         let alpha = U64F64::from_int(self.alpha.units());
         let fraction = U64F64::from_bits(price.to_bits() & u128::from(u64::MAX));
+
+        // The value of the alpha reserve at that price is computed in two parts, for the whole and the fractional
+        // price.
         // The result fits into 128 bits: it is a product of two `u64` values plus one more `u64`.
         let value = u128::from(price.to_u64()) * u128::from(self.alpha.units());
         let value = value.saturating_add(alpha.mul(fraction).to_u64().into());
+
         let Some(weight) = QuoteWeight::of_share(self.tao.units().into(), value) else {
             return false;
         };
+
         self.quote_weight = weight;
         self.initialised = true;
         true
@@ -169,12 +177,14 @@ impl Pool {
     /// and the old reserves (emission.md section 5).
     #[must_use = "a rejected injection must not be deposited"]
     pub fn reweigh(&mut self, tao: Tao, alpha: Alpha) -> bool {
-        let x = self.alpha.units();
-        let y = self.tao.units();
-        let base = weighted(self.quote_weight.base(), y, x, alpha.units());
-        let quote = weighted(self.quote_weight.quote(), x, y, tao.units());
+        let alpha_reserve = self.alpha.units();
+        let tao_reserve = self.tao.units();
+        let base = weighted(self.quote_weight.base(), tao_reserve, alpha_reserve, alpha.units());
+        let quote = weighted(self.quote_weight.quote(), alpha_reserve, tao_reserve, tao.units());
+
         let is_empty = base == 0 && quote == 0;
         let weight = if is_empty { Some(QuoteWeight::EQUAL) } else { QuoteWeight::of_share(quote, base) };
+
         self.quote_weight = weight.unwrap_or(self.quote_weight);
         weight.is_some()
     }
@@ -220,6 +230,8 @@ impl Pool {
     pub fn remaining_factor(&self, side: Side, net: u64) -> U64F64 {
         let [(reserve, weight_in), (_, weight_out)] = self.sides(side);
         let grown = reserve.saturating_add(net);
+
+        // The input grows one reserve, so the other must shrink to keep their weighted product constant.
         let power = scaled_power(reserve.into(), grown.into(), weight_in, weight_out).unwrap_or(0);
         U64F64::from_ratio(power.min(SCALE), SCALE)
     }
@@ -228,6 +240,8 @@ impl Pool {
     /// [`Pool::remaining_factor`] is rounded down, so the trader can get one unit more than the exact result.
     fn amount_out(&self, side: Side, net: u64) -> u64 {
         let [_, (reserve, _)] = self.sides(side);
+
+        // Whatever does not remain in the reserve goes to the trader.
         let share = U64F64::ONE.sub(self.remaining_factor(side, net));
         U64F64::from_int(reserve).mul(share).to_u64()
     }
@@ -241,6 +255,7 @@ impl Pool {
             Side::Buy => scaled_power(to, from, weight_out, SCALE),
             Side::Sell => scaled_power(from, to, weight_out, SCALE),
         };
+
         let growth = U64F64::from_ratio(power.unwrap_or(0), SCALE).sub(U64F64::ONE);
         U64F64::from_int(reserve).mul(growth).to_u64()
     }
@@ -289,6 +304,7 @@ pub fn moving_price(
 ) -> I96F32 {
     let age = block.saturating_sub(first_emission_block.unwrap_or(0).saturating_sub(1));
     let maturity = U64F64::from_ratio(age, i128::from(age) + i128::from(averaging.halving_blocks));
+
     let alpha = averaging.alpha.convert::<U64F64>().mul(maturity);
     let kept = U64F64::ONE.sub(alpha).mul(old.convert());
     alpha.mul(spot.min(U64F64::ONE)).add(kept).convert()

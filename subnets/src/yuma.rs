@@ -130,12 +130,16 @@ fn epoch_in_parts(
     weights_per_part: usize,
     trace: &mut dyn Trace,
 ) -> Output {
+    // There must be exactly one ballot for each neuron.
     let mut missing = vec![Ballot::default(); subnet.neurons.len().saturating_sub(ballots.len())];
     let mut ballots: Vec<_> = ballots.iter_mut().chain(&mut missing).take(subnet.neurons.len()).collect();
+
+    // Decide who votes and with how much stake, and take the weights that count.
     let voters = Voters::new(subnet, &ballots, block, trace);
     let (validators, stored) = Validators::new(subnet, &mut ballots, &voters, block, weights_per_part, trace);
     let parts = &validators.parts;
 
+    // First pass: find the consensus weight of each miner, clip the weights to it, and add them up by stake.
     let kappa = proportion_from_u16(subnet.params.kappa);
     let mut consensus = Vec::new();
     let mut incentive = Vec::new();
@@ -148,6 +152,8 @@ fn epoch_in_parts(
         incentive.extend(consensus::ranks(&weights, &medians, &validators.active_stake));
         consensus.extend(medians);
     }
+
+    // A miner's incentive is its share of all ranks.
     let validator_trust = validators.by_uid(trust);
     trace_consensus(&weights, kappa, &consensus, trace);
     trace.vector(Step::ValidatorTrust, &validator_trust);
@@ -155,6 +161,8 @@ fn epoch_in_parts(
     normalize(&mut incentive);
     trace.vector(Step::Incentive, &incentive);
 
+    // Second pass: move each validator's bonds towards its weights. Its dividends are its bonds times the
+    // incentives.
     let penalty = proportion_from_u16(subnet.params.bonds_penalty);
     trace.scalar(Step::BondsPenalty, penalty);
     let reference = liquid::reference(previous, &consensus);
@@ -170,15 +178,18 @@ fn epoch_in_parts(
     }
     let (bonds, dividends) = bonds.finish(trace);
     let dividends = validators.by_uid(dividends);
+
     // Only validators that have a permit after this epoch keep their bonds.
     for (uid, row) in validators.into_uids().zip(bonds).filter(|&(uid, _)| voters.new_permit[uid]) {
         ballots[uid].bonds = row;
     }
     trace.vector(Step::Dividends, &dividends);
 
+    // Turn the shares into amounts.
     let shares = shares(&incentive, &dividends, &voters, trace);
     let [server_emission, validator_emission, emission] =
         shares.map(|shares| shares.iter().map(|&share| pay(share, emission)).collect());
+
     Output {
         stake_weight: proportions(&voters.stake),
         consensus: proportions(&consensus),
@@ -220,6 +231,7 @@ fn shares(
 ) -> [Vec<I32F32>; 3] {
     let mut combined: Vec<I32F32> = incentive.iter().zip(dividends).map(|(i, &d)| i.add(d)).collect();
     let total = sum(&combined);
+
     let shares = if total == I32F32::ZERO {
         let nobody_votes = sum(&voters.active_stake) == I32F32::ZERO;
         let stake = if nobody_votes { &voters.stake } else { &voters.active_stake };
@@ -229,6 +241,7 @@ fn shares(
         let part = |values: &[I32F32]| values.iter().map(|value| value.div(total)).collect();
         [part(incentive), part(dividends), combined]
     };
+
     for (step, share) in
         [Step::ServerShare, Step::ValidatorShare, Step::CombinedShare].into_iter().zip(&shares)
     {

@@ -33,7 +33,7 @@ use taonet_subnets::fixed::I96F32;
 /// Executes `call` in the name of `origin`, completely or not at all, and returns its events.
 ///
 /// # Errors
-/// The error of the first check that fails. It is the same error as on the public network.
+/// The error of the first check that fails. It is the same error as on mainnet.
 pub fn dispatch(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -50,17 +50,22 @@ pub(crate) fn dispatch_as(
     caller: Origin<'_>,
     call: &Call,
 ) -> CallResult {
+    // These checks apply to many kinds of call, so they come before the call's own.
     check_development(state, call)?;
     restrictions::check_call(state, block.number, caller, call)?;
     weight_prechecks::check(state, block.number, caller.account, call)?;
     keys::check_room(state, caller.account, call)?;
+
+    // The call runs as an attempt. If it fails, or exceeds a limit of its account, all its writes are undone.
     restrictions::within_limits(state, block.number, (caller, call), |state| {
         let mut events = baskets::prepare(state, caller.account, call)?;
         let result = execute(state, block, caller, call);
         events.extend(result.map_err(|error| owner::name_missing_subnet(state, caller, call, error))?);
+
         if call.inner_calls().is_none() {
             suspension::review(state, &events);
         }
+
         Ok(events)
     })
 }
@@ -102,6 +107,7 @@ pub(crate) fn try_call(
     }
 }
 
+/// Hands a call to its function. `position` and `mechanism` only bundle arguments that many calls have.
 fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, call: &Call) -> CallResult {
     let now = block.number;
     let origin = caller.account;
@@ -109,6 +115,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         |hotkey: &AccountId, netuid: &u16| Position { coldkey: *origin, hotkey: *hotkey, netuid: *netuid };
     let mechanism = |netuid: &u16, number: &u8| Mechanism { netuid: *netuid, number: *number };
     let limit = || call.stake_flow().and_then(|flow| flow.limit);
+
     match call {
         Call::Transfer { to, amount } => transfer(state, origin, to, *amount),
 
@@ -417,14 +424,18 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
 
 fn transfer(state: &mut Overlay<'_>, origin: &AccountId, to: &AccountId, amount: Tao) -> CallResult {
     accounts::transfer(state, origin, to, amount)?;
+
+    // An account that has reserved deposits must keep some free balance.
     let is_emptied = !amount.is_zero() && accounts::balance(state, origin).is_zero();
     ensure(!is_emptied || accounts::reserved(state, origin).is_zero(), CallError::InsufficientBalance)?;
+
     Ok(vec![Event::Transfer { from: *origin, to: *to, amount }])
 }
 
 fn set_balance(state: &mut Overlay<'_>, caller: Origin<'_>, who: &AccountId, amount: Tao) -> CallResult {
     ensure_sudo(state, caller)?;
     ensure(!accounts::is_keyless(who), CallError::CannotUseSystemAccount)?;
+
     Ok(vec![Event::BalanceSet { who: *who, free: accounts::set_balance(state, who, amount)? }])
 }
 
@@ -440,7 +451,7 @@ pub(crate) fn batch_item(
     dispatch_as(state, block, caller, call)
 }
 
-/// Makes the calls of a batch. As on the public network, none of them may be a batch.
+/// Makes the calls of a batch. As on mainnet, none of them may be a batch.
 fn batch(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -461,6 +472,7 @@ pub(crate) fn run_batch(
 ) -> Result<(Vec<Event>, bool), CallError> {
     let mut events = Vec::new();
     let mut has_failed = false;
+
     for (index, result) in (0u32..).zip(results) {
         has_failed |= result.is_err();
         match (result, mode) {

@@ -1,4 +1,5 @@
-//! Setting weights, openly or by commit and reveal (yuma.md section 10).
+//! Setting weights, openly or by commit and reveal (yuma.md section 10). *Weights* are a validator's scores for the
+//! miners of a subnet. They decide the emissions of the next epoch.
 //!
 //! Rules for all weights:
 //! 1. Values are scaled so that the largest becomes 65,535. The *row* (a validator's list of weights) is stored in the
@@ -62,9 +63,11 @@ pub(super) fn set_weights(
     submission: Submission<'_>,
 ) -> CallResult {
     let netuid = mechanism.netuid;
+    // With commit-reveal, weights must stay hidden for a while, so that other validators cannot copy them.
     let is_subnet = netuid != ROOT && subnets::exists(state, netuid);
     let is_hidden = is_subnet && params::subnet(state, netuid).commit_reveal_enabled;
     ensure(!is_hidden, CallError::CommitRevealEnabled)?;
+
     check_and_store_weights(state, now, origin, mechanism, submission)
 }
 
@@ -78,13 +81,18 @@ pub(crate) fn check_and_store_weights(
 ) -> CallResult {
     let (index, uid) = check(state, now, hotkey, mechanism, submission)?;
     let Mechanism { netuid, number } = mechanism;
+
+    // Only the proportions matter, so the values are scaled up to use all 16 bits.
     let values =
         if is_null(state, netuid) { submission.values.to_vec() } else { max_upscale(submission.values) };
     let row: Row = submission.uids.iter().copied().zip(values).collect();
     epochs::set_weights(state, index, uid, &row);
+
+    // `last_update` says when the validator chose its weights. With commit-reveal, the commit has set it already.
     if !params::subnet(state, netuid).commit_reveal_enabled {
         epochs::set_last_update(state, index, uid, now);
     }
+
     Ok(vec![Event::WeightsSet { netuid, mechanism: number, uid }])
 }
 
@@ -111,9 +119,14 @@ fn check(
     submission: Submission<'_>,
 ) -> Result<(u16, u16), CallError> {
     let Submission { uids, values, version_key } = submission;
+
+    // Blocks from before a correction of these checks are replayed with the checks of their time.
     if let Some(old) = old_rules::weights::check(state, now, hotkey, mechanism, (uids, values), version_key) {
         return old;
     }
+
+    // The order of the checks is subtensor's, so a call with several faults gets the same error. First: is there
+    // such a subnet, and can the list fit it?
     let netuid = mechanism.netuid;
     let uid = neurons::uid(state, netuid, hotkey);
     if let Some(uid) = uid {
@@ -123,27 +136,36 @@ fn check(
     ensure(uids.len() == values.len(), CallError::WeightVecNotEqualSize)?;
     let index = epochs::existing(state, mechanism).ok_or(CallError::MechanismDoesNotExist)?;
     let rules = params::subnet(state, netuid);
-    let n = neurons::count(state, netuid);
-    ensure(uids.len() <= n, CallError::UidsLengthExceedUidsInSubNet)?;
+    let neuron_count = neurons::count(state, netuid);
+    ensure(uids.len() <= neuron_count, CallError::UidsLengthExceedUidsInSubNet)?;
     let most = null::most_weights(state, netuid);
     ensure(uids.len() <= most, CallError::TooManyWeightsForNullMechanism)?;
+
+    // May this hotkey set weights? It needs a UID on the subnet, and enough stake unless it is the owner's.
     let uid = uid.ok_or(CallError::HotKeyNotRegisteredInSubNet)?;
     let is_owner = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey) == Some(*hotkey);
     let has_stake =
         || children::stake_weight(state, netuid, hotkey) >= params::network(state).stake_threshold;
     ensure(is_owner || has_stake(), CallError::NotEnoughStakeToSetWeights)?;
+
+    // The owner raises the version key to shut out validators that run outdated code.
     ensure(version_key >= rules.weights_version_key, CallError::IncorrectWeightVersionKey)?;
     let has_waited = rules.commit_reveal_enabled || has_waited(state, mechanism, uid, now);
     ensure(has_waited, CallError::SettingWeightsTooFast)?;
+
+    // A permit goes to the neurons with the most stake. Without one, a neuron may only name itself.
     let is_self_weight = uids == [uid];
     let has_permit = is_self_weight || is_owner || epochs::has_permit(state, netuid, uid);
     ensure(has_permit, CallError::NeuronNoValidatorPermit)?;
+
+    // Is the list sound? It must name enough UIDs, each of them once, and all must exist.
     let distinct: BTreeSet<u16> = uids.iter().copied().collect();
     ensure(distinct.len() == uids.len(), CallError::DuplicateUids)?;
-    let exist = distinct.last().is_none_or(|&largest| usize::from(largest) < n);
+    let exist = distinct.last().is_none_or(|&largest| usize::from(largest) < neuron_count);
     ensure(exist, CallError::UidVecContainInvalidOne)?;
-    let least = n.min(most).min(usize::from(rules.min_allowed_weights));
+    let least = neuron_count.min(most).min(usize::from(rules.min_allowed_weights));
     ensure(is_self_weight || uids.len() >= least, CallError::WeightVecLengthIsLow)?;
+
     Ok((index, uid))
 }
 
@@ -166,9 +188,11 @@ pub(super) fn commit(
     let (index, uid) = check_commit(state, now, origin, mechanism, COMMIT_REVEAL_VERSION)?;
     let mut queue = Queue::read(state, now, origin, (netuid, index));
     ensure(queue.open.len() < MAX_OPEN_COMMITS, CallError::TooManyUnrevealedCommits)?;
+
     queue.open.push(HashCommit { hash: *hash, epoch: queue.epoch, block: now });
     commits::put_by_hash(state, index, origin, &queue.open);
     epochs::set_last_update(state, index, uid, now);
+
     Ok(vec![Event::WeightsCommitted { hotkey: *origin, netuid, mechanism: number, hash: *hash }])
 }
 
@@ -203,21 +227,25 @@ pub(super) fn commit_timelocked(
         CallError::CommitTooLong
     };
     let size = ensure(bytes.len() <= of_null.unwrap_or(MAX_SEALED_BYTES), too_long);
+
     let commit = check_commit(state, now, origin, mechanism, version);
     // Runtime 495 reports the size last, and 425 first.
     let (index, uid) =
         if is_strict { commit.and_then(|found| size.map(|()| found)) } else { size.and(commit) }?;
+
     let epoch = commits::now_epoch(state, netuid, now);
     null::forget_commit(state, netuid, (index, epoch), origin);
     let all = commits::timelocked(state, index, epoch);
-    let own = all.iter().filter(|one| one.hotkey == *origin).count();
+    let own = all.iter().filter(|commit| commit.hotkey == *origin).count();
     // The total needs its own limit: commits of deregistered hotkeys stay, so more than 256 hotkeys can have commits.
     let most = added_params::subnet(state, netuid).max_timelocked_commits;
     let has_room = own < usize::from(most) && all.len() < MAX_TIMELOCKED;
     ensure(has_room, CallError::TooManyUnrevealedCommits)?;
     timelocks::check_beacon(state, Ciphertext::read(bytes))?;
+
     commits::push_timelocked(state, (index, epoch), origin, (now, round), bytes);
     epochs::set_last_update(state, index, uid, now);
+
     let hash = Hash(sealed_hash(bytes));
     Ok(vec![Event::TimelockedWeightsCommitted { hotkey: *origin, netuid, mechanism: number, hash, round }])
 }
@@ -235,6 +263,7 @@ fn check_commit(
     let index = epochs::existing(state, mechanism).ok_or(CallError::MechanismDoesNotExist)?;
     ensure(params::subnet(state, netuid).commit_reveal_enabled, CallError::CommitRevealDisabled)?;
     ensure(version == COMMIT_REVEAL_VERSION, CallError::IncorrectCommitRevealVersion)?;
+
     let uid = neurons::uid(state, netuid, origin).ok_or(CallError::HotKeyNotRegisteredInSubNet)?;
     null::check_permit(state, netuid, uid)?;
     ensure(has_waited(state, mechanism, uid, now), CallError::CommittingWeightsTooFast)?;
@@ -252,6 +281,7 @@ pub(super) fn reveal(
     let Mechanism { netuid, number } = mechanism;
     ensure(params::subnet(state, netuid).commit_reveal_enabled, CallError::CommitRevealDisabled)?;
     let index = mechanism.index().ok_or(CallError::NoWeightsCommitFound)?;
+
     let mut queue = Queue::read(state, now, origin, (netuid, index));
     let hash = hash(origin, index, reveal);
     let position = match queue.position(&hash) {
@@ -259,9 +289,12 @@ pub(super) fn reveal(
         Err(_) if queue.open.is_empty() => Err(CallError::NoWeightsCommitFound),
         position => position,
     }?;
+
     queue.check_time(position)?;
+    // The hotkey's older commits are dropped together with this one.
     queue.open.drain(..=position);
     commits::put_by_hash(state, index, origin, &queue.open);
+
     let mut events = check_and_store_weights(state, now, origin, mechanism, submission(reveal))?;
     events.push(Event::WeightsRevealed { hotkey: *origin, netuid, mechanism: number, hash });
     Ok(events)
@@ -278,19 +311,23 @@ pub(super) fn batch_reveal(
     let mechanism = Mechanism { netuid, number: 0 };
     ensure(params::subnet(state, netuid).commit_reveal_enabled, CallError::CommitRevealDisabled)?;
     let index = mechanism.index().ok_or(CallError::NoWeightsCommitFound)?;
+
     let mut queue = Queue::read(state, now, origin, (netuid, index));
     let has_commits = !queue.open.is_empty() || !queue.expired.is_empty();
     ensure(has_commits, CallError::NoWeightsCommitFound)?;
+
     let hashes: Vec<Hash> = reveals.iter().map(|reveal| hash(origin, index, reveal)).collect();
     ensure(!hashes.iter().any(|hash| queue.expired.contains(hash)), CallError::ExpiredWeightCommit)?;
     for hash in &hashes {
         queue.check_time(queue.position(hash)?)?;
     }
+
     let mut events = Vec::new();
     for (reveal, hash) in reveals.iter().zip(&hashes) {
         queue.open.remove(queue.position(hash)?);
         events.extend(check_and_store_weights(state, now, origin, mechanism, submission(reveal))?);
     }
+
     commits::put_by_hash(state, index, origin, &queue.open);
     events.push(Event::WeightsBatchRevealed { hotkey: *origin, netuid, hashes });
     Ok(events)

@@ -34,6 +34,7 @@ use crate::{
 use std::cell::Cell;
 use taonet_subnets::amount::Tao;
 
+/// A block in the middle of its execution. All its writes go to `state`, which is an overlay on the parent's state.
 pub(super) struct Run<'a> {
     network: &'a Network,
     state: Overlay<'a>,
@@ -56,9 +57,11 @@ impl<'a> Run<'a> {
         timestamp_ms: u64,
     ) -> Run<'a> {
         let mut state = Overlay::new(state);
+
         // Check for a missed slot before processing evidence. The check needs the authority set of this height, and
         // evidence can remove an authority from the stored set.
         let missed = authorities::note_proposer(&mut state, &network.genesis, &block);
+
         let settings = params::settings(&state);
         Run {
             network,
@@ -83,6 +86,7 @@ impl<'a> Run<'a> {
         self.state.take_movements()
     }
 
+    /// Runs the block step, which mints and distributes the emissions before any transaction.
     pub(super) fn step(&mut self) {
         self.step_observed(&crate::ledger::epochs::run, &mut ());
     }
@@ -99,6 +103,7 @@ impl<'a> Run<'a> {
         Replay { changes: self.state.into_changes(), receipts: self.receipts, events: self.events }
     }
 
+    /// Computes the new state root. Nothing is stored yet, because the block may never be decided.
     pub(super) fn finish(self, tree: &Tree) -> Outcome {
         let authorities = authorities::authorities(&self.state);
         let changes = self.state.into_changes();
@@ -107,14 +112,27 @@ impl<'a> Run<'a> {
         Outcome { root, changes, delta, receipts: self.receipts, events: self.events, authorities }
     }
 
+    /// For the proposer: punishes the accused of all valid evidence, and returns that evidence.
     pub(super) fn keep_evidence(&mut self, all: Vec<Evidence>) -> Vec<Evidence> {
-        all.into_iter().filter(|evidence| self.evidence(evidence)).take(MAX_EVIDENCE).collect()
+        let mut kept = Vec::new();
+
+        for evidence in all {
+            if kept.len() == MAX_EVIDENCE {
+                break;
+            }
+            if self.evidence(&evidence) {
+                kept.push(evidence);
+            }
+        }
+        kept
     }
 
+    /// For a voter: punishes the accused of all evidence, and fails if any of it is invalid.
     pub(super) fn all_evidence(&mut self, all: &[Evidence]) -> Result<(), Error> {
         if all.len() > MAX_EVIDENCE {
             return Err(Error::BlockTooLarge);
         }
+
         match all.iter().position(|evidence| !self.evidence(evidence)) {
             Some(index) => Err(Error::Evidence(index)),
             None => Ok(()),
@@ -127,6 +145,7 @@ impl<'a> Run<'a> {
         let window = limits.evidence_window;
         let number = self.block.number;
         let is_valid = authorities::is_punishable(&self.state, self.network, window, number, evidence);
+
         if is_valid {
             self.events.push(authorities::punish(&mut self.state, &self.block, &limits, evidence));
         }
@@ -142,6 +161,7 @@ impl<'a> Run<'a> {
     ) -> Vec<Transaction> {
         let mut kept: Vec<Transaction> = Vec::new();
         kept.extend(first.into_iter().filter(|transaction| self.try_transaction(transaction)));
+
         let mut was_taken = true;
         // Once the block is nearly full, the loop stops at the first transaction that cannot be included.
         while let Some(transaction) = waiting.next(was_taken, &|next| {
@@ -167,6 +187,7 @@ impl<'a> Run<'a> {
         if fees::surely_pays_in_tao(&self.state, &self.settings, body) {
             return true;
         }
+
         let has_time = || self.fee_checks.get() <= self.settings.limits.block_cost;
         if has_time() {
             self.fee_checks.update(|sum| sum.saturating_add(calls::cost_of_fee_check(&self.state, body)));
@@ -201,15 +222,19 @@ impl<'a> Run<'a> {
 
     /// Executes a transaction that fits and whose signature is valid. An invalid transaction changes nothing.
     fn transaction(&mut self, transaction: &Transaction, id: Hash) -> Result<(), InvalidTransaction> {
+        // The checks of admission are repeated, because earlier transactions may have changed the state. In a
+        // block, the nonce may not be ahead at all.
         hooks::check_transaction(&self.state, self.block.number, transaction)?;
         let fee = admit::check(&self.state, self.block.number, &transaction.body, 0)?;
         let is_free = calls::is_free(&self.state, &transaction.body.call);
-        // An extension runs its own kind of transaction whole, with the nonce and the fee.
+
+        // An extension runs its own kind of transaction, such as Ethereum's, with the nonce and the fee.
         let now = (self.block, self.timestamp_ms);
         let ran = match hooks::run(&mut self.state, now, &mut self.space.budget, transaction, fee)? {
             Some(ran) => ran,
             None => self.pay_and_dispatch(transaction, fee)?,
         };
+
         self.space.add(transaction, ran.cost, is_free);
         self.record(id, ran);
         Ok(())
@@ -220,9 +245,12 @@ impl<'a> Run<'a> {
         let body = &transaction.body;
         let block = self.block;
         let position = self.receipts.len();
+
+        // The fee grows with the number of state entries that the call must go through.
         let entries = fees::cost_of_entries(&self.state, &block, body);
         let needed = fees::with_entries(&self.state, body, fee, entries);
         let must_succeed = admit::must_succeed(&self.state, body);
+
         // An error of the attempt makes the transaction invalid, and undoes the nonce and the fee.
         self.state.attempt(|state| {
             accounts::count_transaction(state, &body.signer);
@@ -235,6 +263,7 @@ impl<'a> Run<'a> {
                 result = require_success(state, block.number, body, entries, result)?;
             }
 
+            // The event of the fee stays even if the call has failed.
             let mut events = Vec::from_iter(fee_event);
             let result = result.map(|of_call| events.extend(of_call));
             Ok(Ran { result, events, fee, cost: body.cost().saturating_add(entries.units) })
@@ -247,6 +276,7 @@ impl<'a> Run<'a> {
         self.events.extend(events);
         let end = u32::try_from(self.events.len()).unwrap_or(u32::MAX);
         let event_count = end.saturating_sub(first_event);
+
         self.receipts.push(Receipt { transaction, result, fee, first_event, event_count });
         self.state.record([Movement::EndOfPart]);
     }
@@ -263,6 +293,7 @@ fn dispatch(
     if let Some(error) = entries.error {
         return Err(error);
     }
+
     calls::check_price_signed(state, &transaction.body)?;
     hooks::dispatch(state, block, transaction, position)
 }
@@ -281,6 +312,7 @@ fn require_success(
 ) -> Result<CallResult, InvalidTransaction> {
     let result =
         result.and_then(|events| restrictions::check_outcome(state, &body.call, &events).map(|()| events));
+
     match result {
         Ok(_) => {}
         Err(error) if entries.units == 0 => return Err(InvalidTransaction::Call(error)),

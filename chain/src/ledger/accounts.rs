@@ -42,10 +42,12 @@ pub const BALANCES_PREFIX: u8 = BALANCES.prefix();
 
 /// The keyless account of a subnet.
 pub fn subnet_account(netuid: u16) -> AccountId {
-    let [high, low] = netuid.to_be_bytes();
     let mut bytes = [0; 32];
-    let head = SUBNET_ACCOUNT_PREFIX.iter().copied().chain([high, low]);
-    bytes.iter_mut().zip(head).for_each(|(byte, value)| *byte = value);
+    let head = SUBNET_ACCOUNT_PREFIX.iter().copied().chain(netuid.to_be_bytes());
+    for (byte, value) in bytes.iter_mut().zip(head) {
+        *byte = value;
+    }
+
     AccountId(bytes)
 }
 
@@ -114,8 +116,12 @@ pub(crate) fn pretend(
     balance: Option<Tao>,
     nonce: Option<u64>,
 ) {
-    balance.inspect(|balance| BALANCES.put_or_remove(state, account, balance));
-    nonce.inspect(|nonce| NONCES.put_or_remove(state, account, nonce));
+    if let Some(balance) = balance {
+        BALANCES.put_or_remove(state, account, &balance);
+    }
+    if let Some(nonce) = nonce {
+        NONCES.put_or_remove(state, account, &nonce);
+    }
 }
 
 /// Removes the nonce of a destroyed contract. A contract has no key and never signed a transaction, so there is nothing
@@ -135,11 +141,14 @@ pub(crate) fn transfer(
     if amount.is_zero() {
         return Ok(());
     }
+
+    // Check both sides before anything is written.
     let left = balance(state, from).checked_sub(amount).ok_or(CallError::InsufficientBalance)?;
     if from == to {
         return Ok(());
     }
     let credited = credited(state, to, amount)?;
+
     settle(state, from, left);
     credit(state, to, credited, amount);
     state.record([Movement::Transfer { from: *from, to: *to, amount }]);
@@ -205,6 +214,7 @@ pub(crate) fn unreserve(state: &mut Overlay<'_>, who: &AccountId, amount: Tao) -
 pub(crate) fn set_balance(state: &mut Overlay<'_>, who: &AccountId, wanted: Tao) -> Result<Tao, CallError> {
     let old = balance(state, who);
     let new = if wanted < EXISTENTIAL_DEPOSIT { Tao::ZERO } else { wanted };
+
     if new > old {
         let more = new.saturating_sub(old);
         ensure(issuance::mint(state, more) == more, CallError::SupplyExhausted)?;
@@ -216,6 +226,7 @@ pub(crate) fn set_balance(state: &mut Overlay<'_>, who: &AccountId, wanted: Tao)
     Ok(new)
 }
 
+/// The balance that `to` would have after receiving `amount`. Fails if that is below the existential deposit.
 fn credited(state: &dyn StateRead, to: &AccountId, amount: Tao) -> Result<Tao, CallError> {
     let credited = balance(state, to).saturating_add(amount);
     if credited < EXISTENTIAL_DEPOSIT { Err(CallError::BelowMinimum) } else { Ok(credited) }

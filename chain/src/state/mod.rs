@@ -86,6 +86,7 @@ impl MemoryState {
     fn replace(&mut self, key: &[u8], value: Option<Vec<u8>>) -> Option<Vec<u8>> {
         let map = &mut self.0[map_of(key)];
         let Some(value) = value else { return map.remove(key) };
+
         match map.get_mut(key) {
             Some(old) => Some(std::mem::replace(old, value)),
             None => map.insert(key.to_vec(), value),
@@ -122,12 +123,14 @@ impl StateRead for MemoryState {
         let mut maps = self.0.iter().skip(map_of(from));
         let Some(map) = maps.next() else { return Box::new(empty()) };
         let entries = map.range::<[u8], _>((Included(from), Unbounded));
+
         if prefix.is_empty() {
             return Box::new(entries.chain(maps.flatten()).map(copied));
         }
         if map.is_empty() {
             return Box::new(empty());
         }
+
         let prefix = RawKey::from_slice(prefix);
         Box::new(entries.take_while(move |(key, _)| key.starts_with(&prefix)).map(copied))
     }
@@ -177,6 +180,7 @@ impl<'a> Overlay<'a> {
     }
 
     fn write(&mut self, key: Vec<u8>, value: Option<Vec<u8>>) {
+        // Only an open attempt may have to be undone, so only then is the old entry kept.
         if self.depth == 0 {
             self.changes.insert(key, value);
         } else {
@@ -221,12 +225,14 @@ impl<'a> Overlay<'a> {
         self.movements.iter_mut().for_each(|movements| movements.end(keeps));
         if !keeps {
             self.revert(mark);
+        // Outside all attempts, nothing can be undone any more.
         } else if self.depth == 0 {
             self.journal.clear();
         }
     }
 
     fn revert(&mut self, mark: usize) {
+        // Newest first, so that a key that was written twice gets back its oldest value.
         for (key, before) in self.journal.drain(mark..).rev() {
             match before {
                 Some(value) => self.changes.insert(key, value),
@@ -270,12 +276,17 @@ pub fn scan_changed<'a>(
 ) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + 'a> {
     let below = base.scan_from(prefix, from);
     let above = changes.range::<[u8], _>((Included(from), Unbounded));
+
+    // Most scans meet no change at all.
     if !above.clone().next().is_some_and(|(key, _)| key.starts_with(prefix)) {
         return below;
     }
+
+    // Both sides are sorted, so they are merged. A change hides the entry of the base with the same key.
     let prefix = RawKey::from_slice(prefix);
     let mut below = below.peekable();
     let mut above = above.take_while(move |(key, _)| key.starts_with(&prefix)).peekable();
+
     Box::new(std::iter::from_fn(move || {
         loop {
             let from_above = match (above.peek(), below.peek()) {
@@ -285,6 +296,7 @@ pub fn scan_changed<'a>(
             if !from_above {
                 return below.next();
             }
+
             let (key, value) = above.next()?;
             below.next_if(|(other, _)| other == key);
             if let Some(value) = value {

@@ -19,9 +19,9 @@
 //! 7. The owner's split divides the alpha.
 //!
 //! Two parameters select how the TAO is shared and how it is injected. Their older values make it possible to replay
-//! earlier blocks of the public network:
+//! earlier blocks of mainnet:
 //!
-//! | parameter | value | in force on the public network |
+//! | parameter | value | in force on mainnet |
 //! | --- | --- | --- |
 //! | `share_rule` | `price` | February to autumn 2025 |
 //! | | `flow` | November 2025 to June 2026 |
@@ -54,30 +54,36 @@ use taonet_subnets::{
     pool::{DEFAULT_BUY_LIMIT, Reservoir},
 };
 
-/// Distributes the block's TAO and each subnet's alpha; returns the rest of the credit.
+/// Distributes the block's new TAO, `credit`, and each subnet's new alpha. Returns the TAO that no subnet took.
 pub(super) fn run(
     state: &mut Overlay<'_>,
     live: &mut [LoadedSubnet],
     network: &NetworkParams,
-    (block, credit): (u64, Tao),
+    block: u64,
+    credit: Tao,
     observer: &mut dyn StepObserver,
 ) -> Tao {
     let runtime = added_params::runtime(state);
-    let root_tao = root_tao(live);
-    let weight = tao_weight(network.tao_weight);
-    let proportion = |issued: Alpha| root_proportion(root_tao, weight, issued);
     let mut reservoirs = emission::reservoirs(state);
     let share_rule = share_rule(network);
     let rule = injection_rule(network);
-    match share_rule {
-        ShareRule::Flow(_) => average_flows(state, live, network, block),
-        ShareRule::Price | ShareRule::PriceAndMiners => {}
+
+    // Root's proportion of a subnet falls as the subnet issues more alpha.
+    let root_tao = root_tao(live);
+    let weight = tao_weight(network.tao_weight);
+    let proportion = |issued: Alpha| root_proportion(root_tao, weight, issued);
+
+    // Share the TAO among the subnets. By default, the more a subnet's alpha is worth, the more it gets.
+    if matches!(share_rule, ShareRule::Flow(_)) {
+        average_flows(state, live, network, block);
     }
-    let candidates: Vec<Candidate> = live.iter().filter(|live| live.is_eligible()).map(candidate).collect();
+    let eligible = || live.iter().filter(|live| live.is_eligible());
+    let candidates: Vec<Candidate> = eligible().map(candidate).collect();
     observer.note(StepEvent::Ruled { shares: share_rule, injection: rule });
     let shares = pass_gate(state, block, shares(share_rule, &candidates), observer);
     let emissions = emissions_by(shares, credit, &candidates);
-    let eligible = || live.iter().filter(|live| live.is_eligible());
+
+    // Decide for each subnet how much of its TAO becomes liquidity, and how much buys alpha.
     let mut all_terms: Vec<Terms> = Vec::with_capacity(candidates.len());
     for ((live, emission), candidate) in eligible().zip(emissions).zip(&candidates) {
         let issued = issued(live, reservoirs.get(&live.netuid));
@@ -93,27 +99,33 @@ pub(super) fn run(
         all_terms.push(terms);
     }
 
+    // Put the TAO into the pools.
     let mut left = credit;
     for (live, terms) in live.iter_mut().filter(|live| live.is_eligible()).zip(&all_terms) {
         let reservoir = runtime.reservoirs.then(|| reservoirs.entry(live.netuid).or_default());
-        inject(state, live, (rule, terms), reservoir, &mut left, observer);
+        inject(state, live, rule, terms, reservoir, &mut left, observer);
     }
+
+    // Issue each subnet's alpha for its participants. They get it only at the next epoch.
     let root_sells = root_sells(&candidates);
     for (live, terms) in live.iter_mut().filter(|live| live.is_eligible()).zip(&all_terms) {
         let emission = Alpha::new(terms.alpha_out.to_u64());
         live.subnet.alpha_out = live.subnet.alpha_out.saturating_add(emission);
         live.subnet.last.alpha_out = emission;
+
+        // Runtime 495 lets the owner choose how that alpha is split. Before, the split was the same everywhere.
         let issued = issued(live, reservoirs.get(&live.netuid));
         let accrual = if runtime.owner_split {
             let split = emission::split(state, live.netuid);
             let proportion = proportion(issued.saturating_sub(split.recycled(emission)));
-            divide(state, live, split, (proportion, root_sells), observer)
+            divide(state, live, split, proportion, root_sells, observer)
         } else {
             let owner_cut = live.params.owner_cut_enabled.then_some(network.subnet_owner_cut);
             accrue(emission, owner_cut, proportion(issued), root_sells)
         };
         set_aside(live, accrual, observer);
     }
+
     left
 }
 
@@ -122,8 +134,8 @@ fn issued(live: &LoadedSubnet, reservoir: Option<&Reservoir>) -> Alpha {
     live.subnet.alpha_issuance().saturating_add(reservoir.map_or(Alpha::ZERO, |waiting| waiting.alpha))
 }
 
-/// More subnets than this emit on the public network, so a new one is never the bar there. On a smaller network its
-/// tiny share can be the bar, and the overflow of all the others would give it nearly all TAO.
+/// On mainnet, more subnets than this get emissions, so a new one is never the gate's bar there. On a smaller network
+/// its tiny share can be the bar, and the overflow of all the others would give it nearly all TAO.
 const MANY_SUBNETS: usize = 100;
 
 /// The shares behind the emission gate, if the runtime has one.
@@ -134,10 +146,12 @@ fn pass_gate(
     observer: &mut dyn StepObserver,
 ) -> Vec<U64F64> {
     let Some(gate) = emission::gate(state) else { return shares };
+
     let mut bar = gate.bar(emission::gate_bar(state), block, &shares);
     if shares.len() < MANY_SUBNETS && !old_rules::block_step::lets_gate_overflow(state) {
         bar = gate.bar_without_overflow(bar, &shares);
     }
+
     emission::set_gate_bar(state, bar);
     observer.note(StepEvent::Gated { gate, bar });
     gate.pass(bar, &shares)
@@ -184,11 +198,13 @@ fn candidate(live: &LoadedSubnet) -> Candidate {
     }
 }
 
-/// Puts a subnet's TAO and new alpha into its pool: by rule 6 if the runtime has reservoirs, otherwise by rule 3.
+/// Puts a subnet's TAO and new alpha into its pool. `left` is the part of the block's TAO that is not placed yet. From
+/// runtime 495 on, a subnet has a `reservoir`, in which liquidity waits while the pool cannot take it.
 fn inject(
     state: &mut Overlay<'_>,
     live: &mut LoadedSubnet,
-    (rule, terms): (InjectionRule, &Terms),
+    rule: InjectionRule,
+    terms: &Terms,
     reservoir: Option<&mut Reservoir>,
     left: &mut Tao,
     observer: &mut dyn StepObserver,
@@ -197,19 +213,27 @@ fn inject(
     let subnet = &mut live.subnet;
     let mut tao_in = Tao::new(terms.tao_in.to_u64());
     let mut alpha_in = Alpha::new(terms.alpha_in.to_u64());
+
+    // New liquidity must not move the price, so the pool's weights are adjusted for it. If that is impossible, the
+    // pool gets none.
     if reservoir.is_none() && !subnet.pool.reweigh(tao_in, alpha_in) {
         tao_in = Tao::ZERO;
         alpha_in = Alpha::ZERO;
     }
+
+    // The TAO that does not become liquidity buys alpha, while the reserves still have their old values.
     subnet.last.excess = Tao::ZERO;
     subnet.last.root_sold = Tao::ZERO;
     let excess = Tao::new(terms.excess.to_u64());
-    let (spent, bought, refused) = chain_buy(state, live, rule, (excess, reservoir.is_none()), left);
+    let Purchase { spent, bought, refused } = chain_buy(state, live, rule, excess, reservoir.is_none(), left);
+
+    // The TAO in a pool is held in the subnet's account.
     if !place(state, netuid, tao_in, left) {
         tao_in = Tao::ZERO;
     }
     observer.note(StepEvent::Placed { netuid, tao_in, alpha_in, spent, bought, refused });
 
+    // Only now do the reserves grow.
     let subnet = &mut live.subnet;
     match reservoir {
         None => subnet.pool.deposit(tao_in, alpha_in),
@@ -225,6 +249,8 @@ fn inject(
             }
         }
     }
+
+    // The rest is bookkeeping, for queries and for the share rule `flow`.
     subnet.last.tao_in = tao_in;
     subnet.last.alpha_in = alpha_in;
     if !tao_in.is_zero() {
@@ -234,44 +260,62 @@ fn inject(
     }
 }
 
-/// Buys alpha for the protocol; returns the spent TAO, the bought alpha, and the TAO that the pool refused to trade.
-/// With `keeps_refused`, that TAO goes to the subnet's account. Under the injection rule `block_emission`, the bought
-/// alpha is recycled.
+/// The result of the chain's own purchase of alpha.
+#[derive(Default)]
+struct Purchase {
+    spent: Tao,
+    bought: Alpha,
+    /// The TAO that the pool refused to trade.
+    refused: Tao,
+}
+
+/// Buys alpha for the protocol with the `excess` TAO. With `keeps_refused`, the subnet's account gets that TAO even if
+/// the pool refuses the trade.
 fn chain_buy(
     state: &mut Overlay<'_>,
     live: &mut LoadedSubnet,
     rule: InjectionRule,
-    (excess, keeps_refused): (Tao, bool),
+    excess: Tao,
+    keeps_refused: bool,
     left: &mut Tao,
-) -> (Tao, Alpha, Tao) {
+) -> Purchase {
     let subnet = &mut live.subnet;
-    let nothing = (Tao::ZERO, Alpha::ZERO, Tao::ZERO);
     if excess.is_zero() {
-        return nothing;
+        return Purchase::default();
     }
+
+    // Trade on a copy, because the pool may change only if the TAO reaches the subnet's account. There is no fee.
     let mut pool = subnet.pool;
     let trade = pool.buy(excess, DEFAULT_BUY_LIMIT, 0);
-    if trade.is_err() && !keeps_refused || !place(state, live.netuid, excess, left) {
-        return nothing;
+    if trade.is_err() && !keeps_refused {
+        return Purchase::default();
+    }
+    if !place(state, live.netuid, excess, left) {
+        return Purchase::default();
     }
     subnet.pool = pool;
-    let Ok(trade) = trade else { return (Tao::ZERO, Alpha::ZERO, excess) };
+    let Ok(trade) = trade else { return Purchase { refused: excess, ..Purchase::default() } };
+
+    // The protocol keeps the alpha. Only the oldest rule took it out of circulation.
     pools::count_buy(subnet, excess, trade.paid_out);
     if rule.keeps_bought_alpha() {
         subnet.protocol_alpha = subnet.protocol_alpha.saturating_add(trade.paid_out);
     } else {
         subnet.recycle(trade.paid_out);
     }
+
     subnet.last.excess = excess;
     subnet.totals.tao_bought = subnet.totals.tao_bought.saturating_add(excess);
     subnet.protocol_flow = subnet.protocol_flow.saturating_add(signed(excess));
     issuance::stake(state, excess);
-    (excess, trade.paid_out, Tao::ZERO)
+
+    Purchase { spent: excess, bought: trade.paid_out, refused: Tao::ZERO }
 }
 
 /// Moves TAO from the credit to a subnet's account; returns whether any was moved.
 fn place(state: &mut Overlay<'_>, netuid: u16, amount: Tao, left: &mut Tao) -> bool {
     let Some(rest) = left.checked_sub(amount).filter(|_| !amount.is_zero()) else { return false };
+
     let is_placed = accounts::deposit(state, &accounts::subnet_account(netuid), amount).is_ok();
     if is_placed {
         *left = rest;
@@ -284,12 +328,14 @@ fn divide(
     state: &mut Overlay<'_>,
     live: &mut LoadedSubnet,
     split: Split,
-    (root_proportion, root_sells): (U96F32, bool),
+    root_proportion: U96F32,
+    root_sells: bool,
     observer: &mut dyn StepObserver,
 ) -> Accrual {
     let root_baseline = root_baseline(root_proportion);
     let Divided { burned, recycled, accrual } =
         split.divide(live.subnet.last.alpha_out, root_baseline, root_sells);
+
     hooks::count_burned(state, live.netuid, burned);
     live.subnet.recycle(recycled);
     observer.note(StepEvent::Divided { netuid: live.netuid, split, root_baseline, burned, recycled });
@@ -300,11 +346,15 @@ fn divide(
 fn set_aside(live: &mut LoadedSubnet, accrual: Accrual, observer: &mut dyn StepObserver) {
     let subnet = &mut live.subnet;
     observer.note(StepEvent::SetAside { netuid: live.netuid, emission: subnet.last.alpha_out, accrual });
+
+    // The pending amounts grow block by block, until the epoch pays them out.
     let pending = &mut subnet.pending;
     pending.owner = pending.owner.saturating_add(accrual.owner);
     pending.server = pending.server.saturating_add(accrual.server);
     pending.validator = pending.validator.saturating_add(accrual.validator);
     pending.root = pending.root.saturating_add(accrual.root);
+
+    // To recycle alpha is to take it out of circulation, so that it can be emitted again.
     subnet.recycle(accrual.recycled);
 }
 

@@ -50,15 +50,19 @@ pub(super) fn run_due_epochs(
     let mut events = Vec::new();
     let mut epochs_run = 0;
     let (order, most) = turns(state, live, network, block);
+
     for place in order {
         let LoadedSubnet { netuid, params, subnet, .. } = &mut live[place];
         let netuid = *netuid;
+
+        // An epoch is due once its tempo has passed. It runs only while the block has room for another one.
         let mut clock = subnet.clock.counters(params.tempo);
         let blocks_since_last_step = clock.blocks_since_last_step.saturating_add(1);
         let is_due = Counters { blocks_since_last_step, ..clock }.due(block);
         let runs = is_due && epochs_run < most;
         // The hotkeys are read only if the epoch would run.
         let is_unique = !runs || hotkeys_are_unique(state, netuid);
+
         match clock.enter_block(block, &mut epochs_run, most, is_unique) {
             EpochDecision::Wait => {}
             EpochDecision::Deferred => {
@@ -71,12 +75,14 @@ pub(super) fn run_due_epochs(
                 events.extend(change_owner(state, netuid, lockable, block).unwrap_or_default());
             }
         }
+
         subnet.clock = clock.into();
     }
     (due, events)
 }
 
-/// The places in `live` in the order in which the subnets are checked, and how many epochs may run (rule 1).
+/// The indices of `live` in the order in which the subnets are checked, and how many epochs may run. A due epoch of
+/// Null consensus is so large that it comes first, and runs alone.
 fn turns(
     state: &dyn StateRead,
     live: &[LoadedSubnet],
@@ -87,6 +93,7 @@ fn turns(
     let is_due_null = |LoadedSubnet { netuid, params, subnet, .. }: &LoadedSubnet| {
         subnet.clock.counters(params.tempo).due(block) && null::is_null(state, *netuid)
     };
+
     let Some(first) = order.iter().position(|&place| is_due_null(&live[place])) else {
         return (order, network.max_epochs_per_block);
     };
@@ -104,6 +111,7 @@ pub(super) fn deferred(
     let mut deferred = BTreeSet::new();
     let mut epochs_run = 0;
     let (order, most) = turns(state, live, network, block);
+
     for LoadedSubnet { netuid, params, subnet, .. } in order.into_iter().map(|place| &live[place]) {
         if !subnet.clock.counters(params.tempo).due(block) {
             continue;
@@ -122,7 +130,7 @@ fn hotkeys_are_unique(state: &dyn StateRead, netuid: u16) -> bool {
     neurons::neurons(state, netuid).iter().all(|neuron| seen.insert(neuron.hotkey))
 }
 
-/// Finds the hotkey with the most conviction and makes its coldkey the subnet's owner, if rule 3 allows the change.
+/// Makes the coldkey of the hotkey with the most conviction the subnet's owner, if enough stake is locked.
 pub(super) fn change_owner(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -130,10 +138,13 @@ pub(super) fn change_owner(
     block: u64,
 ) -> Option<Vec<Event>> {
     let subnet = subnets::subnet(state, netuid)?;
+    // A young subnet cannot be taken over.
     let safe_until = subnet.registered_at.saturating_add(added_params::network(state).takeover_age);
     if lockable.is_zero() || block < safe_until {
         return None;
     }
+
+    // Conviction grows with the stake that is locked for a hotkey, and with the time for which it has been locked.
     let convictions = locks::convictions(state, netuid, block);
     let total = convictions.values().fold(U64F64::ZERO, |sum, conviction| sum.add(*conviction));
     let (hotkey, own) = convictions.into_iter().max_by_key(|(_, conviction)| *conviction)?;
@@ -146,17 +157,22 @@ pub(super) fn change_owner(
     let coldkey = stakes::owner(state, &hotkey).filter(|_| is_enough)?;
     let old_coldkey = subnet.owner?;
     let old_hotkey = subnet.owner_hotkey?;
+
     if coldkey == old_coldkey {
         return None;
     }
+
+    // The owner's hotkey must have a UID on its subnet.
     let mut events = Vec::new();
     if neurons::uid(state, netuid, &hotkey).is_none() {
         events = register_neuron(state, netuid, &hotkey, block).ok()?;
     }
+
     locks::swap_roles(state, netuid, &old_hotkey, &hotkey, block);
     events.extend(children::follow_owner(state, netuid, &old_hotkey, &hotkey));
     let subnet = Subnet { owner: Some(coldkey), owner_hotkey: Some(hotkey), ..subnet };
     subnets::put_subnet(state, netuid, &subnet);
+
     events.push(Event::SubnetOwnerChanged { netuid, old_coldkey, new_coldkey: coldkey });
     Some(events)
 }

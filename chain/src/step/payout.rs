@@ -1,5 +1,9 @@
 //! The epoch of a subnet and its payments (emission.md section 8).
 //!
+//! A participant has two keys: a *hotkey* does the work, and a *coldkey* owns it and gets its rewards. A miner's reward
+//! is its *incentive*, and a validator's is its *dividend*. Both arrive as *stake*: alpha that a coldkey holds with a
+//! hotkey.
+//!
 //! Rules, in the order of the payments:
 //! 1. The owner gets the owner's cut, as stake with the owner's hotkey.
 //! 2. A miner's coldkey gets the incentive as stake with the miner's hotkey, or with another hotkey that the coldkey
@@ -61,46 +65,50 @@ pub(super) fn run(
     epoch: &EpochFunction<'_>,
     observer: &mut dyn StepObserver,
 ) -> Vec<Event> {
+    // Yuma consensus turns the validators' weights into each neuron's earnings.
     observer.note(StepEvent::Took { netuid, pending });
     let earnings = epoch(state, netuid, block, pending.for_epoch());
     let mut events = Vec::from_iter(hooks::end_epoch(state, netuid, block));
-    let Shared { by_hotkey, taken, recycled } = share(state, netuid, &earnings, observer);
-    subnets::update(state, netuid, |subnet| {
-        subnet.recycle(recycled);
-        subnet.totals.recycled_and_paid = subnet.totals.recycled_and_paid.saturating_add(recycled);
-    });
-    if !recycled.is_zero() {
-        observer.note(StepEvent::Recycled { netuid, amount: recycled });
-    }
-    let dividends = dividends(state, netuid, &pending, &earnings, &by_hotkey, observer);
+
+    // A validator that has borrowed stake weight shares its dividend with the lenders. Most have borrowed none.
+    let shared = share(state, netuid, &earnings, observer);
+    recycle_shared(state, netuid, shared.recycled, observer);
+
+    // A validator has stakers on this subnet and on root, so its dividend is split between the two groups.
+    let dividends = dividends(state, netuid, &pending, &earnings, &shared.by_hotkey, observer);
     if runtime(state).baskets && dividends.values().all(|dividend| dividend.root.to_u64() == 0) {
         recycle_root_part(state, netuid, pending.root, observer);
     }
+
+    // Everybody is paid in stake.
     events.extend(pay_owner(state, netuid, pending.owner, block, observer));
     events.extend(pay_miners(state, netuid, &earnings, observer));
-    let childkey_fraction = |hotkey: &AccountId| match taken.get(hotkey).zip(by_hotkey.get(hotkey)) {
-        Some((taken, dividend)) => U96F32::from_ratio(taken.units(), *dividend),
-        None => U96F32::ZERO,
-    };
-    pay_validators(state, netuid, &dividends, childkey_fraction, observer);
-    let mut index = 0;
-    subnets::update(state, netuid, |subnet| {
-        subnet.clock.last_step_block = block;
-        subnet.totals.epochs = subnet.totals.epochs.saturating_add(1);
-        index = subnet.clock.epoch_index;
-    });
+    pay_validators(state, netuid, &dividends, |hotkey| shared.childkey_fraction(hotkey), observer);
+
+    let index = count_epoch(state, netuid, block);
     let amounts = earnings.iter().map(|earned| earned.incentive).collect();
     events.push(Event::IncentiveAlphaEmittedToMiners { netuid, amounts });
     events.push(Event::EpochRan { netuid, index, block });
     events
 }
 
-/// Dividends after they were shared with parents.
+/// Notes that an epoch has run, and returns its number.
+fn count_epoch(state: &mut Overlay<'_>, netuid: u16, block: u64) -> u64 {
+    let mut index = 0;
+    subnets::update(state, netuid, |subnet| {
+        subnet.clock.last_step_block = block;
+        subnet.totals.epochs = subnet.totals.epochs.saturating_add(1);
+        index = subnet.clock.epoch_index;
+    });
+    index
+}
+
+/// Dividends after they were shared with parents, the hotkeys that lend stake weight to a validator.
 #[derive(Debug, Default)]
 pub(super) struct Shared {
     /// The dividends of the subnet's hotkeys and of their parents.
     pub(super) by_hotkey: BTreeMap<AccountId, u64>,
-    /// The childkey takes in these dividends, if rule 7 applies.
+    /// The commissions that validators have taken from their parents, if these go to the validator's owner alone.
     pub(super) taken: BTreeMap<AccountId, Alpha>,
     /// The recycled alpha.
     pub(super) recycled: Alpha,
@@ -110,6 +118,26 @@ impl Shared {
     fn pay(&mut self, hotkey: AccountId, amount: u64) {
         let sum = self.by_hotkey.entry(hotkey).or_default();
         *sum = sum.saturating_add(amount);
+    }
+
+    /// The part of a hotkey's dividend that is a commission from its parents.
+    fn childkey_fraction(&self, hotkey: &AccountId) -> U96F32 {
+        match self.taken.get(hotkey).zip(self.by_hotkey.get(hotkey)) {
+            Some((taken, dividend)) => U96F32::from_ratio(taken.units(), *dividend),
+            None => U96F32::ZERO,
+        }
+    }
+}
+
+/// Counts a part of the shared dividends as recycled. As in subtensor, that alpha is paid all the same.
+fn recycle_shared(state: &mut Overlay<'_>, netuid: u16, amount: Alpha, observer: &mut dyn StepObserver) {
+    subnets::update(state, netuid, |subnet| {
+        subnet.recycle(amount);
+        subnet.totals.recycled_and_paid = subnet.totals.recycled_and_paid.saturating_add(amount);
+    });
+
+    if !amount.is_zero() {
+        observer.note(StepEvent::Recycled { netuid, amount });
     }
 }
 
@@ -121,19 +149,24 @@ pub(super) fn share(
     observer: &mut dyn StepObserver,
 ) -> Shared {
     let mut shared = Shared::default();
+
     for earned in earnings {
         let parents = children::counted_parents(state, netuid, &earned.hotkey);
         if earned.dividend > 0 && !parents.is_empty() {
             observer.note(share_one(state, netuid, earned, &parents, &mut shared));
             continue;
         }
+
         // There is no dividend or no parent, so nothing is shared and the stakes need not be read.
-        parents.iter().for_each(|(_, parent)| shared.pay(*parent, 0));
+        for (_, parent) in &parents {
+            shared.pay(*parent, 0);
+        }
         shared.pay(earned.hotkey, earned.dividend);
     }
     shared
 }
 
+/// Shares the dividend of one validator with its parents, in proportion to the stake that each has lent it.
 fn share_one(
     state: &dyn StateRead,
     netuid: u16,
@@ -145,6 +178,7 @@ fn share_one(
     let network = params::network(state);
     let tao_weight = tao_weight(network.tao_weight);
     let owner = stakes::owner(state, hotkey);
+
     let stake = |hotkey: &AccountId| HotkeyStake {
         alpha: stakes::hotkey_total(state, netuid, hotkey),
         root: root_stake(state, hotkey),
@@ -155,21 +189,27 @@ fn share_one(
         same_owner: stakes::owner(state, parent) == owner,
     };
     let parents: Vec<Parent> = links.iter().map(parent).collect();
+
+    // The validator's own part is its stake, without what it has lent on to children of its own.
     let lent: Vec<u64> =
         children::counted_children(state, netuid, hotkey).iter().map(|link| link.0).collect();
     let own = self_contribution(stake(hotkey), &lent, tao_weight);
+
+    // It also takes a commission from its parents' parts.
     let take = children::take(state, netuid, hotkey);
     let terms = ChildTerms { take, burn: network.ck_burn, tao_weight };
     let payout = share_with_parents(*dividend, own, &parents, &terms);
     if take > 0 && runtime(state).childkey_take_to_owner {
         shared.taken.insert(*hotkey, childkey_take(*dividend, own, &parents, &terms));
     }
+
     let parents: Vec<_> = links.iter().map(|(_, parent)| *parent).zip(payout.parents).collect();
     for (parent, paid) in &parents {
         shared.pay(*parent, paid.units());
     }
     shared.pay(*hotkey, payout.own.units());
     shared.recycled = shared.recycled.saturating_add(payout.recycled);
+
     StepEvent::Shared { netuid, child: *hotkey, parents, kept: payout.own, recycled: payout.recycled }
 }
 
@@ -194,9 +234,13 @@ fn dividends(
         Earned { dividend, stake }
     };
     let hotkeys: Vec<Earned> = by_hotkey.iter().map(earned).collect();
+
+    // If no miner has earned anything, the validators get the miners' alpha too.
     let incentives = earnings.iter().map(|earned| earned.incentive.units());
     let validators = validator_alpha(pending.server, pending.validator, incentives);
     let weight = tao_weight(params::network(state).tao_weight);
+
+    // From runtime 495 on, only validators with a UID on root share in root's alpha.
     let split = if runtime(state).baskets {
         let with_membership = |(earned, hotkey): (&Earned, &AccountId)| {
             (*earned, earned.dividend > 0 && neurons::uid(state, ROOT, hotkey).is_some())
@@ -206,6 +250,7 @@ fn dividends(
     } else {
         split_by_stake(validators, pending.root, weight, &hotkeys)
     };
+
     let all = by_hotkey.keys().zip(hotkeys).zip(&split);
     for ((hotkey, earned), dividends) in all.filter(|((_, earned), _)| earned.dividend > 0) {
         observer.note(StepEvent::Earned { netuid, hotkey: *hotkey, earned, dividends: *dividends });
@@ -213,7 +258,7 @@ fn dividends(
     by_hotkey.keys().copied().zip(split).collect()
 }
 
-/// Recycles the alpha that was set aside for root (rule 8).
+/// Recycles the alpha that was set aside for root, because no validator on root has earned any of it.
 fn recycle_root_part(state: &mut Overlay<'_>, netuid: u16, amount: Alpha, observer: &mut dyn StepObserver) {
     if !amount.is_zero() {
         subnets::update(state, netuid, |subnet| subnet.recycle(amount));
@@ -233,8 +278,10 @@ fn pay_owner(
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();
     let coldkey = subnet.owner?;
     let hotkey = subnet.owner_hotkey?;
+
     stakes::increase(state, netuid, &hotkey, &coldkey, amount);
     observer.note(StepEvent::Paid { netuid, payment: Payment::OwnerCut, hotkey: Some(hotkey), amount });
+
     if amount.is_zero() || !params::subnet(state, netuid).owner_cut_auto_lock {
         return None;
     }
@@ -258,13 +305,16 @@ fn pay_miners(
     let mut total = Alpha::ZERO;
     let mut events = Vec::new();
     let recycled = params::subnet(state, netuid).recycle_withheld;
+
     for (hotkey, incentive) in by_hotkey {
         total = total.saturating_add(incentive);
+
+        // An owner cannot profit by sending the emissions to miners of its own. Their incentive is withheld.
         let coldkey = stakes::owner(state, &hotkey);
         let is_owners = Some(hotkey) == subnet.owner_hotkey || coldkey.is_some() && coldkey == subnet.owner;
         let payment = match coldkey {
             Some(coldkey) if !is_owners => {
-                events.extend(pay_miner(state, netuid, (hotkey, coldkey), incentive));
+                events.extend(pay_miner(state, netuid, hotkey, coldkey, incentive));
                 Payment::Incentive
             }
             _ => {
@@ -272,8 +322,12 @@ fn pay_miners(
                 Payment::Withheld { recycled }
             }
         };
+
         observer.note(StepEvent::Paid { netuid, payment, hotkey: Some(hotkey), amount: incentive });
     }
+
+    // The withheld share lowers the subnet's part of the TAO in later blocks. The owner chooses whether the alpha
+    // is recycled, so that it can be emitted again, or burned for good.
     subnets::update(state, netuid, |subnet| {
         subnet.miner_burned = miner_burned(withheld.units(), total.units());
         if recycled {
@@ -286,24 +340,30 @@ fn pay_miners(
     events
 }
 
+/// Stakes a miner's incentive for the coldkey that owns it.
 fn pay_miner(
     state: &mut Overlay<'_>,
     netuid: u16,
-    (hotkey, owner): (AccountId, AccountId),
+    hotkey: AccountId,
+    owner: AccountId,
     incentive: Alpha,
 ) -> Option<Event> {
+    // On a subnet that demands collateral, a part of the incentive may have to stay with the miner's hotkey.
     let held = collateral::settle(state, netuid, &hotkey, incentive, incentive);
     pay_take(state, netuid, &hotkey, held);
     let incentive = incentive.saturating_sub(held);
     if incentive.is_zero() {
         return None;
     }
+
+    // The owner may have chosen another hotkey for its rewards, usually a validator's, where they earn dividends.
     let chosen = stakes::auto_stake(state, &owner, netuid);
     stakes::increase(state, netuid, &chosen.unwrap_or(hotkey), &owner, incentive);
     chosen.map(|destination| Event::AutoStakeAdded { netuid, destination, hotkey, owner, incentive })
 }
 
-/// Pays the dividends of all validators, then their root dividends. `childkey_fraction` gives the part of rule 7.
+/// Pays the dividends of all validators, then their root dividends. `childkey_fraction` gives the part of a dividend
+/// that is a commission from parents, and so is not shared with stakers.
 fn pay_validators(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -316,11 +376,16 @@ fn pay_validators(
             observer.note(StepEvent::Paid { netuid, payment, hotkey: Some(*hotkey), amount });
         }
     };
+
     let mut for_stakers = Vec::new();
     let mut for_root = Vec::new();
+
+    // The validator's owner keeps a commission, the *take*. The stakers get the rest.
     for (hotkey, dividend) in dividends {
         let (from_parents, shared) = split_childkey_take(dividend.alpha, childkey_fraction(hotkey));
         let (mut take, mut rest) = without_take(state, hotkey, shared);
+
+        // Without stakers, the rest would go to whoever stakes next. Newer rules give it to the owner.
         let has_stakers = rest.is_zero() || !stakes::share_pool(state, netuid, hotkey).denominator.is_zero();
         if !has_stakers
             && (runtime(state).owner_without_stakers
@@ -329,27 +394,34 @@ fn pay_validators(
             take = take.saturating_add(rest);
             rest = Alpha::ZERO;
         }
+
         pay_take(state, netuid, hotkey, take);
         stakes::distribute(state, netuid, hotkey, rest);
         pay_take(state, netuid, hotkey, from_parents);
         let own = take.saturating_add(from_parents);
         collateral::settle(state, netuid, hotkey, Alpha::new(dividend.alpha.to_u64()), own);
+
         paid(Payment::Take, hotkey, own);
         paid(Payment::Stakers, hotkey, rest);
         for_stakers.push((*hotkey, rest));
     }
+
+    // Root's stakers hold TAO, so their alpha cannot be added to their stake. It waits until they claim it.
     for (hotkey, dividend) in dividends {
         let (from_parents, shared) = split_childkey_take(dividend.root, childkey_fraction(hotkey));
         let (take, rest) = without_take(state, hotkey, shared);
         let take = take.saturating_add(from_parents);
         pay_take(state, netuid, hotkey, take);
         collateral::settle(state, netuid, hotkey, Alpha::new(dividend.root.to_u64()), take);
-        // Credit even an amount of 0, so that the hotkey gets a stored rate (rule 6).
+
+        // Credit even an amount of 0, so that every hotkey gets a stored rate, as in subtensor.
         claims::credit(state, netuid, hotkey, rest);
+
         paid(Payment::RootTake, hotkey, take);
         paid(Payment::RootStakers, hotkey, rest);
         for_root.push(rest);
     }
+
     hooks::record_dividends(state, netuid, for_stakers.into_iter().zip(for_root));
 }
 

@@ -1,4 +1,7 @@
 //! The height in progress: carries out what [`Agreement`] requests, and commits the decided block.
+//!
+//! [`Agreement`] knows only Tendermint's rules and the ids of blocks. This module gives it a body: it builds and
+//! executes the blocks, signs the votes, and sets the timers.
 
 use super::{
     Chain, Replica,
@@ -41,6 +44,7 @@ pub(super) struct CurrentHeight {
     pub(super) certificate: Option<Certificate>,
     /// The round for which a block must be built.
     pub(super) to_build: Option<u32>,
+    /// The block that the agreement has decided, until it is committed.
     pub(super) decision: Option<BlockId>,
 }
 
@@ -81,6 +85,7 @@ pub(super) struct Candidate {
 }
 
 impl<S: Store> Replica<S> {
+    /// Keeps a block without executing it, and returns its id.
     pub(super) fn keep_block(&mut self, block: Block) -> BlockId {
         let id = block.id();
         self.current.blocks.entry(id).or_insert(Candidate { block, result: None, checked: BTreeSet::new() });
@@ -92,24 +97,31 @@ impl<S: Store> Replica<S> {
     pub(super) fn feed(&mut self, input: Input) {
         let mut inputs = VecDeque::from([input]);
         let mut outputs = Vec::new();
+
         while let Some(input) = inputs.pop_front() {
             self.current.agreement.handle(input, &mut outputs);
             for output in outputs.drain(..) {
                 inputs.extend(self.apply(output));
             }
         }
+
+        // Forget the blocks that can no longer be proposed or decided.
         let wanted: Vec<BlockId> = self.current.agreement.blocks().chain(self.current.decision).collect();
         self.current.blocks.retain(|id, _| wanted.contains(id));
     }
 
+    /// Carries out one request of the agreement. If this node signs something, that is returned as the next input,
+    /// because a node counts its own vote like anybody else's.
     fn apply(&mut self, output: Output) -> Option<Input> {
         match output {
+            // Building is slow, so it waits for the end of the step.
             Output::Build { round } => self.current.to_build = Some(round),
             Output::Propose { round, value, justification } => {
                 let block = self.current.block(&value)?.clone();
                 let key = self.signing_key()?;
                 let place = (self.height(), round);
                 let proposal = Proposal::sign(key, &self.config.network, place, value, justification);
+
                 let proposed = ProposedBlock { proposal: proposal.clone(), block };
                 self.broadcast_after_wal_sync(Message::Proposal(Box::new(proposed)));
                 return Some(Input::Proposal(proposal, Validity::Valid));
@@ -118,6 +130,7 @@ impl<S: Store> Replica<S> {
                 let key = self.signing_key()?;
                 let place = (self.height(), round, kind);
                 let vote = Vote::sign(key, &self.config.network, place, value);
+
                 self.broadcast_after_wal_sync(Message::Vote(vote.clone()));
                 return Some(Input::Vote(vote));
             }
@@ -127,8 +140,10 @@ impl<S: Store> Replica<S> {
                 self.wake_at(at, Timer::Timeout { height: self.height(), round, step });
             }
             Output::Decide { value, .. } => self.current.decision = Some(value),
+            // An authority has signed two conflicting votes. A later block can punish it.
             Output::Equivocation(evidence) => self.add_evidence(*evidence),
         }
+
         None
     }
 
@@ -137,6 +152,7 @@ impl<S: Store> Replica<S> {
     pub(super) fn add_evidence(&mut self, evidence: Evidence) {
         let (authority, height) = evidence.accused();
         self.evidence.retain(|known| known.accused().0 != authority || known.accused().1 >= height);
+
         let is_known = self.evidence.iter().any(|known| known.accused().0 == authority);
         if !is_known && self.evidence.len() < MAX_AUTHORITIES {
             self.evidence.push(evidence);
@@ -157,6 +173,8 @@ impl<S: Store> Replica<S> {
     pub(super) fn build(&mut self) {
         let Some(round) = self.current.to_build.take() else { return };
         let agreement = &self.current.agreement;
+
+        // A block for a round that has passed would be of no use.
         if (round, Step::Propose) == (agreement.round(), agreement.step()) {
             let stamp = timing::stamp(&self.config.timing, self.chain.head.timestamp_ms, self.now);
             let block = self.build_block(self.me, stamp);
@@ -171,12 +189,17 @@ impl<S: Store> Replica<S> {
         let evidence = self.evidence.clone();
         let beacon = round_secret(&network.genesis, self.height());
         let draft = Draft { timestamp_ms, proposer, evidence, transactions: Vec::new(), beacon };
+
+        // The builder takes transactions from the mempool, best first, and reports those that have become invalid.
         let mut selection = self.mempool.offer(store, self.height());
         let (block, outcome) = execute::build_from(network, head, store, tree, draft, &mut selection);
         self.mempool.discard(selection.into_causes());
+
+        // Keep the outcome, so that the block need not be executed again when it is decided.
         let candidate =
             Candidate { block: block.clone(), result: Some(Ok(outcome)), checked: BTreeSet::new() };
         self.current.blocks.insert(block.id(), candidate);
+
         block
     }
 
@@ -184,6 +207,7 @@ impl<S: Store> Replica<S> {
     pub(super) fn check_block(&mut self, proposal: &Proposal, block: Block) -> Validity {
         let author = block.header.proposer;
         let timestamp = block.header.timestamp_ms;
+
         if let Err(reason) = self.execute(proposal.value, block) {
             self.outgoing.push(Outgoing::InvalidProposal { proposer: proposal.proposer, reason });
             Validity::Invalid
@@ -205,9 +229,13 @@ impl<S: Store> Replica<S> {
             self.executed = true;
             self.outcome_of(&block)
         });
+
+        // Execution has checked the signatures of the block's transactions. Remember those that have not arrived by
+        // gossip yet, so that they are not checked again when they do.
         let verdict = result.as_ref().map(drop).map_err(Clone::clone);
         let ids = result.iter().flat_map(|outcome| &outcome.receipts).map(|receipt| receipt.transaction);
         let checked = ids.filter(|id| !self.mempool.contains(id)).collect();
+
         self.current.blocks.insert(id, Candidate { block, result: Some(result), checked });
         verdict
     }
@@ -221,31 +249,42 @@ impl<S: Store> Replica<S> {
 
     /// Commits the decided block and enters the next height. This is the only caller of [`Store::commit`].
     pub(super) fn commit(&mut self, value: BlockId) {
+        // The certificate proves the decision with the precommits of a quorum. Either it came with the block from a
+        // peer, or this node has collected the votes itself.
         let received = self.current.certificate.take();
         let is_received = received.is_some();
         let certificate = received.or_else(|| self.current.agreement.certificate());
+
         let candidate = self.current.blocks.remove(&value);
         let (Some(Candidate { block, result, .. }), Some(certificate)) = (candidate, certificate) else {
             // The agreement decides a block only if this node has the block and a certificate, so this is a bug. The
             // height would never end, and nobody would know why.
             return self.halt(taonet_chain::Error::OtherBlock);
         };
+
+        // If the operator has named the block of this height, no other one is accepted.
         if self.config.trust.is_some_and(|(height, id)| height == self.height() && id != value) {
             return self.halt(taonet_chain::Error::NotTrusted);
         }
+
         // After a crash, the log restores the block but not its outcome, so the block is executed again.
         let outcome = match result.unwrap_or_else(|| self.outcome_of(&block)) {
             Ok(outcome) => outcome,
             Err(reason) => return self.halt(reason),
         };
+
+        // The block, the changes to the state and the next height's log are stored in one atomic write.
         let head = taonet_chain::next_head(&block, &outcome);
         let log = self.next_log();
         let block = CommittedBlock { block, certificate };
         self.chain.store.commit(&block, &outcome, &log);
+
         // A series of received or mined blocks is synced to disk only once, at the end. Blocks lost in a crash can be
         // requested or mined again.
         self.must_sync |= self.received.is_none() && !self.mining;
         self.has_unsynced_blocks = true;
+
+        // Bring the Merkle tree up to date, and tell the program that runs the replica.
         self.chain.tree.apply(outcome.delta);
         let committed = Arc::new(Committed {
             block,
@@ -255,6 +294,7 @@ impl<S: Store> Replica<S> {
             authorities: outcome.authorities,
         });
         self.outgoing.push(Outgoing::Committed(Arc::clone(&committed)));
+
         self.enter(head, log, Some(&committed.block.block), is_received);
     }
 
@@ -274,24 +314,34 @@ impl<S: Store> Replica<S> {
         is_received: bool,
     ) {
         self.chain.head = head;
+
+        // A height normally begins with an empty log. A node that is still recovering a lost log begins with a marker
+        // instead, and does not sign.
         let has_recovered = log.is_empty() && !self.has_whole_log();
         self.signing = if log.is_empty() { SigningState::Voting } else { SigningState::Lost };
         self.wal_checksum = LogChecksum::of(&log);
         self.backoff.on_new_height();
+
+        // Remove what the block has settled from the mempool and from the evidence.
         let height = self.chain.next_height();
         self.mempool.settle(settled.into_iter().flat_map(|block| &block.transactions), height);
         let waiting = self.mempool.recheck(&self.chain.store, height);
         self.outgoing.extend(waiting.into_iter().map(Message::Transaction).map(Outgoing::Broadcast));
         self.drop_evidence(settled.map_or(&[][..], |block| &block.evidence), height);
+
         if is_received {
             self.follow_chain_clock();
         }
+
+        // Every height has an agreement of its own, which begins in round 0.
         let agreement = self.chain.agreement(self.signing.may_sign().then_some(self.me));
         self.current = CurrentHeight::new(agreement, self.now);
         self.replay_wal(log);
         if has_recovered {
             self.announce_recovery();
         }
+
+        // Wait for the next block's time, and handle the messages of peers that got here first.
         if !self.mining {
             self.await_start();
         }

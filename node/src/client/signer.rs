@@ -72,6 +72,8 @@ impl Signer {
         let signer = self.account();
         let genesis =
             Hash::from_hex(&at.genesis).ok_or_else(|| other_version("the node's genesis hash is invalid"))?;
+
+        // The two exceptions of the module comment: the nonce, and the expiry.
         let freezes_itself =
             call == Call::DisputeColdkeySwap || call == Call::FreezeColdkey { coldkey: signer };
         let nonce = if freezes_itself { self.client.account(&signer).await?.nonce } else { at.nonce };
@@ -83,28 +85,35 @@ impl Signer {
             | Call::VetoProposal { .. } => u64::MAX,
             _ => at.height.saturating_add(VALIDITY_BLOCKS),
         };
+
         let body = Body { signer, nonce, genesis, valid_from: at.height, valid_until, tip: self.tip, call };
         Ok(self.key.sign(body))
     }
 
     /// Signs `call` and submits it.
     pub async fn submit(&self, call: Call) -> Result<Submitted, ApiError> {
-        let _one_by_one = self.submitting.lock().await;
+        let _submitting = self.submitting.lock().await;
+
         let mut signatures = 0;
         loop {
             let at = self.client.prepare(&self.account()).await?;
             let transaction = self.sign_at(&at, call.clone()).await?;
             signatures += 1;
+
             let error = match self.client.submit(&transaction).await {
                 Ok(id) => return Ok(Submitted { id, wait_until: at.height.saturating_add(VALIDITY_BLOCKS) }),
                 // The node may have taken the transaction before the connection was lost.
                 Err(error) if matches!(error.code, Code::Unknown | Code::Internal) => return Err(error),
                 Err(error) => error,
             };
+
+            // The node has refused it. Find out whether a revert was the cause.
             // Only a development network answers this, and only such a network can revert.
             if self.client.control().await.is_ok_and(|now| now.branch != at.branch) {
                 return Err(ApiError::reverted());
             }
+
+            // If blocks were mined in between, the transaction has expired, and is signed again.
             if error.name != "Expired" || signatures == MAX_SIGNATURES {
                 return Err(error);
             }

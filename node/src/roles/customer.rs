@@ -102,6 +102,7 @@ impl<'c, C: Chain> Customer<'c, C> {
             let subnet = suppliers.choose(&self.chain.names().await?, &order.subnet);
             self.buy(&Order { subnet, ..order.clone() }, 1, Some(buyer), budget, time).await
         };
+
         let purchases = timeout(time, buying).await.ok()?;
         let purchases = purchases.inspect_err(|error| tracing::warn!("cannot buy: {error}")).ok()?;
         purchases.into_iter().find_map(|purchase| Some(purchase.answer?.to_string()))
@@ -120,6 +121,8 @@ impl<'c, C: Chain> Customer<'c, C> {
         let subnet = self.chain.subnet(netuid).await?;
         let is_dev = self.chain.is_dev().await?;
         let question = Question::new(order.task, netuid, &order.challenge, time);
+
+        // Ask as many miners at once as answers are missing, the best first, until no miner is left.
         let miners = subnet.sellers(buyer).into_iter().filter(|miner| may_connect(miner, is_dev));
         let mut miners = miners.take(count + SPARE_MINERS);
         let mut purchases = Vec::new();
@@ -132,13 +135,17 @@ impl<'c, C: Chain> Customer<'c, C> {
             if more.is_empty() {
                 break;
             }
+
             answers += more.iter().filter(|purchase| purchase.answer.is_some()).count();
             paid = more.iter().fold(paid, |sum, purchase| sum.saturating_add(purchase.price));
             purchases.extend(more);
         }
+
         if answers > 0 {
             return Ok(purchases);
         }
+
+        // Nobody has answered. The error of the best miner is the most useful one.
         let reason = purchases
             .first()
             .and_then(|best| Some(format!("{}: {}", chain::name(&best.hotkey), best.error.as_ref()?)));
@@ -159,6 +166,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         purchase
     }
 
+    /// The steps of a purchase. What has been deposited and paid is written to `purchase`, even if a later step fails.
     async fn trade(
         &self,
         miner: &Neuron,
@@ -172,6 +180,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         if offer.price > limit {
             return Err(format!("its price of {} τ is above the limit of {limit} τ", offer.price));
         }
+
         let channel = Channel { payer: self.key.account(), payee: miner.hotkey, netuid: question.netuid };
         let view = self.chain.channel(channel).await.map_err(|error| error.to_string())?;
         if let Some(block) = view.closes_at {
@@ -179,6 +188,8 @@ impl<'c, C: Chain> Customer<'c, C> {
                 "the channel is closing; run `taonet channel close` again at block {block} or later"
             ));
         }
+
+        // The voucher raises the channel's total by the price. If the channel cannot cover that, deposit first.
         let body = json!(question).to_string();
         let voucher = view.pay(&self.key, offer.last.as_ref(), offer.price, body.as_bytes());
         let mut height = view.height;
@@ -188,10 +199,14 @@ impl<'c, C: Chain> Customer<'c, C> {
                 .map_err(|error| format!("{} cannot deposit into the channel: {error}", channel.payer))?;
             purchase.deposit = amount;
         }
+
+        // From here on the price counts as paid, because the miner may collect it.
         purchase.price = offer.price;
         purchase.voucher = Some(voucher);
         let payment = vec![(PAYMENT, encode_header(&Payment { voucher, height }))];
         let response = post(miner, payment, &body, question.timeout()).await?;
+
+        // Accept the answer only with the miner's signature.
         let reply = Reply::read(&response)?;
         let receipt = read_header::<Receipt>(response.headers(), RECEIPT);
         let receipt = receipt.filter(|receipt| receipt.verifies(&miner.hotkey, &voucher, response.body()));
@@ -210,6 +225,7 @@ fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiErr
         let sentence = format!("several subnets have the name `{}`", quoted(wanted));
         return Err(ApiError::invalid(sentence, "Use the netuid, which `taonet subnets list` shows."));
     }
+
     subnets.iter().find(fits).cloned().ok_or_else(|| {
         let names: Vec<String> = subnets.iter().take(16).map(|(_, name)| quoted(name)).collect();
         let remedy =
@@ -228,10 +244,14 @@ impl Suppliers {
     /// Chooses a subnet with this name, and returns its netuid as text. If no subnet has this name, returns the name
     /// unchanged. `subnets` must be sorted by age, the oldest first.
     fn choose(&mut self, subnets: &[(u16, String)], name: &str) -> String {
+        // The earlier choice wins if it still has the name. Otherwise the first, which is the oldest.
         let named = subnets.iter().filter(|subnet| subnet.1 == name).map(|subnet| subnet.0);
-        let chosen = named.min_by_key(|netuid| self.0.get(name) != Some(netuid));
-        self.0.extend(chosen.map(|netuid| (name.to_owned(), netuid)));
-        chosen.map_or_else(|| name.to_owned(), |netuid| netuid.to_string())
+        let Some(chosen) = named.min_by_key(|netuid| self.0.get(name) != Some(netuid)) else {
+            return name.to_owned();
+        };
+
+        self.0.insert(name.to_owned(), chosen);
+        chosen.to_string()
     }
 }
 
@@ -263,6 +283,7 @@ impl Market {
     /// also contain names, such as `see+hear`.
     pub async fn subnets(&self, list: &str) -> Result<Vec<(u16, String)>, ApiError> {
         let all = self.chain.names().await?;
+
         let mut found = Vec::new();
         for wanted in list.split('+') {
             let subnet = find(&all, wanted)?;
@@ -279,6 +300,7 @@ impl Market {
                     "Name it once.",
                 ));
             }
+
             found.push(subnet);
         }
         Ok(found)
@@ -301,29 +323,38 @@ impl Market {
         subnets: &[(u16, String)],
         questions: &[beliefs::Question],
     ) -> Result<(Vec<Belief>, Vec<Purchase>), ApiError> {
+        // Give each subnet its part of every question. A built-in subnet's input is checked before anything is paid.
         let mut orders = Vec::new();
         for (index, (netuid, name)) in subnets.iter().enumerate() {
-            let parts: Vec<_> = questions.iter().map(|one| one.part(index, subnets.len())).collect();
-            let check =
-                |part: &beliefs::Question| BuiltIn::named(name).map_or(Ok(()), |one| one.check(&part.input));
+            let parts: Vec<_> =
+                questions.iter().map(|question| question.part(index, subnets.len())).collect();
+            let check = |part: &beliefs::Question| match BuiltIn::named(name) {
+                Some(subnet) => subnet.check(&part.input),
+                None => Ok(()),
+            };
             parts.iter().try_for_each(check).map_err(|error| {
                 let remedy = format!("`taonet ask {name} --json` shows a valid input.");
                 ApiError::invalid(format!("invalid input for `{name}`: {error}"), &remedy)
             })?;
             orders.push(Order::new::<Beliefs>(&netuid.to_string(), &parts));
         }
+
         let purchases = try_join_all(orders.iter().map(|order| self.buy(order))).await?;
+
         let mut combined = vec![Belief::default(); questions.len()];
         for (index, purchases) in purchases.iter().enumerate() {
             // Add 1 to each incentive. Before the first epoch all incentives are 0, and all miners then count equally.
-            let answers: Vec<_> =
-                purchases.iter().map(|one| (one.beliefs(), u32::from(one.incentive) + 1)).collect();
+            let answers: Vec<_> = purchases
+                .iter()
+                .map(|purchase| (purchase.beliefs(), u32::from(purchase.incentive) + 1))
+                .collect();
             for (at, belief) in combined.iter_mut().enumerate() {
                 let mean =
                     Belief::mean(answers.iter().filter_map(|(all, weight)| Some((all.get(at)?, *weight))));
                 *belief = if index == 0 { mean } else { belief.product(&mean) };
             }
         }
+
         Ok((combined, purchases.concat()))
     }
 }

@@ -100,12 +100,17 @@ pub(super) async fn run(args: ValidatorArgs, access: &Access, task: Option<AnyTa
     let (key, chain) = open(&args.role, access)?;
     let netuid = args.role.netuid;
     tracing::info!("validator {} on subnet {netuid}", name(&key.account()));
+
     let query = Query::new(key, netuid, Duration::from_millis(args.timeout_ms));
     let (page, shown) = watch::channel(String::from("{}"));
     // The command line has checked the addresses.
     let policy = hotkeys(args.policy).unwrap_or_default();
+
+    // Fail on a bad address or file now, before waiting for the chain.
     let scores = OptionFuture::from(args.scores.map(listen)).await.transpose()?;
     let text = args.questions.as_deref().map(|file| read_text(file, MAX_DATA_BYTES)).transpose()?;
+
+    // The subnet's name selects the task, unless the caller has brought its own.
     let name = subnet_name(&chain, netuid).await;
     let task = match (task, args.questions.zip(text)) {
         (Some(task), _) => task,
@@ -114,6 +119,7 @@ pub(super) async fn run(args: ValidatorArgs, access: &Access, task: Option<AnyTa
             AnyTask::of_subnet(&name, None).map_err(|error| Error::Internal(error.to_string()))?
         }
     };
+
     let validator = ValidatorLoop::new(&chain, task, query, policy, page);
     let activity = validator.activity.subscribe();
     match scores {
@@ -138,9 +144,11 @@ fn with_questions(subnet: &str, file: &Path, text: &str) -> Result<AnyTask, Erro
             "Correct the file; see `taonet validator --help`.",
         )
     };
+
     let questions = Questions::read(text, file, subnet).map_err(invalid)?;
     let task =
         AnyTask::of_subnet(subnet, Some(&questions.text)).map_err(|error| invalid(error.to_string()))?;
+
     tracing::info!("{}: {}", file.display(), questions.summary);
     if let Some(remark) = questions.remark {
         tracing::warn!("{}: {remark}", file.display());
@@ -207,6 +215,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         }
     }
 
+    /// Tells the state machine about a new block.
     async fn committed(&mut self, head: Head) {
         let height = head.height;
         match self.read(head).await {
@@ -220,24 +229,30 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
     async fn read(&mut self, head: Head) -> Result<ValidatorView, ApiError> {
         let netuid = self.query.netuid;
         let subnet = self.chain.subnet(netuid).await?;
-        let known = self.rules.filter(|_| subnet.next_epoch == self.subnet.next_epoch);
-        let rules = match known {
-            Some(rules) => rules,
-            None => {
+
+        // Read the rules again when an epoch has passed.
+        let is_same_epoch = subnet.next_epoch == self.subnet.next_epoch;
+        let rules = match self.rules {
+            Some(rules) if is_same_epoch => rules,
+            _ => {
                 self.query.is_dev = self.chain.is_dev().await?;
                 self.chain.rules(netuid).await?
             }
         };
         self.rules = Some(rules);
         self.subnet = subnet;
+
+        // A validator that copies needs the weights of the others.
         let others =
             if self.role.policy().reads_others() { self.chain.rows(netuid).await? } else { Vec::new() };
+
         // Miners know the block hash, but must not be able to compute the seed of a round. So the seed also depends on
         // the validator's secret key.
         let secret = Hash::of_value(Domain::SEED, &("round", self.query.key.seed(), head.hash));
         Ok(self.subnet.validator_view(&rules, &self.query.key.account(), secret, others))
     }
 
+    /// Hands the result of a finished job to the state machine.
     fn done(&mut self, done: JobResult) {
         match done {
             JobResult::Asked { round, responses } => {
@@ -245,6 +260,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
                 self.activity.send_modify(|now| now.is_asking = false);
                 self.role.set_answered_at_once(self.asked_at == self.subnet.height);
                 self.step(ValidatorEvent::Answered { round, answers });
+
                 let page = page(self.task, &self.role, &self.subnet, &self.query.key.account(), &self.notes);
                 self.page.send_replace(page);
             }
@@ -274,9 +290,11 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         }
     }
 
+    /// Passes an event to the state machine, and starts a job for each action that it returns.
     fn step(&mut self, event: ValidatorEvent<Json>) {
         let mut actions = Vec::new();
         self.role.step(event, &mut actions);
+
         for action in actions {
             let job = match action {
                 ValidatorAction::Ask { round, challenge, miners } => {
@@ -299,6 +317,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             Question { round, ..Question::new(self.task, self.query.netuid, challenge, self.query.timeout) };
         let customer =
             self.role.policy().pays_in(round).then(|| Customer::of_neuron(self.chain, &self.query.key));
+
         let responses = self.query.clone().send_all(question, miners.cloned().collect(), customer);
         responses.map(move |responses| JobResult::Asked { round, responses }).boxed_local()
     }
@@ -310,6 +329,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         let hotkey = self.query.key.account();
         let netuid = self.query.netuid;
         let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };
+
         async move {
             let set = async { chain.execute(weights_call(ballot, chain, &rules, &subnet).await?).await };
             let result = set.await;
@@ -344,11 +364,13 @@ async fn weights_call<C: Chain>(
     subnet: &Subnet,
 ) -> Result<Call, ApiError> {
     let Some(round) = subnet.sealed_to(rules) else { return Ok(ballot.open()) };
+
     let mut entropy = [0; 32];
     getrandom::fill(&mut entropy).map_err(|error| {
         let sentence = format!("cannot get random numbers from the system: {error}");
         ApiError::new(Code::Internal, "NoEntropy", sentence, "Try again.")
     })?;
+
     Ok(ballot.sealed(round, &chain.round_key(round).await?, &entropy))
 }
 
@@ -387,14 +409,19 @@ impl Query {
         customer: Option<Customer<'_, C>>,
     ) -> Vec<Response> {
         let body = json!(question).to_string();
+
+        // Each axon has its own limit of questions in progress.
         let axon = |miner: &Neuron| miner.axon.map(|axon| (axon.ip().to_canonical(), axon.port()));
         let permits: BTreeMap<_, _> =
-            miners.iter().map(|one| (axon(one), Semaphore::new(MAX_PER_AXON))).collect();
+            miners.iter().map(|miner| (axon(miner), Semaphore::new(MAX_PER_AXON))).collect();
+
         let ask = async |miner: &Neuron| {
             if !may_connect(miner, self.is_dev) {
                 return Err("its address is not public".to_owned());
             }
             let _permit = permits[&axon(miner)].acquire().await;
+
+            // In a paying round, try to buy the answer first.
             if let Some(customer) = &customer
                 && miner.incentive > 0
             {
@@ -408,10 +435,12 @@ impl Query {
                     purchase.error.unwrap_or_default()
                 );
             }
+
             let request = Request { method: "POST", target: FORWARD, body: body.as_bytes() };
             let headers = request.sign(&self.key, Some(miner.hotkey), now_ns());
             Reply::read(&post(miner, headers, &body, self.timeout).await?)
         };
+
         let respond = async |miner: Neuron| Response { uid: miner.uid, result: ask(&miner).await };
         stream::iter(miners).map(respond).buffered(MAX_IN_PROGRESS).collect().await
     }

@@ -91,17 +91,20 @@ impl Belief {
         Belief::normalized(sums.into_iter().collect())
     }
 
+    /// Keeps the heaviest guesses, and scales their weights so that they sum to [`WHOLE`].
     fn normalized(mut weights: Vec<(&str, u128)>) -> Belief {
         weights.sort_by_key(|(_, weight)| Reverse(*weight));
         weights.truncate(MAX_GUESSES);
+
         let mut total: u128 = weights.iter().map(|(_, weight)| weight).sum();
         let mut shares = BTreeMap::new();
         let mut left = WHOLE;
+
         // The largest weight comes last, and receives the rounding remainder.
         for (guess, weight) in weights.into_iter().rev() {
             let share = (weight * u128::from(left) / total) as u64;
-            total = total - weight;
-            left = left - share;
+            total -= weight;
+            left -= share;
             if share > 0 {
                 shares.insert(guess.to_owned(), share);
             }
@@ -164,12 +167,14 @@ impl TryFrom<BTreeMap<String, Number>> for Belief {
 /// Converts a JSON number such as `97`, `0.97` or `1e-7` to billionths, rounding down. Returns `None` if the number is
 /// negative or too large.
 fn billionths(number: &Number) -> Option<u64> {
+    // This crate has no floats, so the number is read from its text: all its digits, times a power of ten.
     let text = number.to_string();
     let (mantissa, exponent) = text.split_once('e').unwrap_or((&text, "0"));
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
     let digits: u64 = [whole, fraction].concat().parse().ok()?;
     let exponent = exponent.parse::<i32>().ok()? + 9 - fraction.len() as i32;
     let power = 10_u64.checked_pow(exponent.unsigned_abs());
+
     if exponent < 0 { Some(power.map_or(0, |power| digits / power)) } else { digits.checked_mul(power?) }
 }
 
@@ -251,10 +256,12 @@ impl Judge {
             (example, loss)
         };
         let test_set: Arc<[_]> = test_set.into_iter().map(with_loss).collect();
+
         let total: u64 = test_set.iter().map(|(_, loss)| loss).sum();
         let mean_loss = total
             .checked_div(test_set.len() as u64)
             .ok_or_else(|| Error::expected("at least one question"))?;
+
         Ok(Judge { test_set, mean_loss: mean_loss.max(1), asked: vec![0; questions] })
     }
 
@@ -269,8 +276,11 @@ impl Judge {
             right += usize::from(belief.and_then(Belief::best) == Some(truth));
             baseline += baseline_loss;
         }
+
         let count = self.asked.len() as u64;
+        // The formula of rule 3. A baseline that does worse than an empty belief counts as an empty belief.
         let score = baseline.min(count * WHOLE).saturating_sub(loss) * WHOLE / (2 * count * self.mean_loss);
+
         let mean = |sum: u64| format!("{}.{:03}", sum / count / WHOLE, sum / count % WHOLE * 1_000 / WHOLE);
         let why = format!("{right} of {count} right, loss {}, baseline {}", mean(loss), mean(baseline));
         Verdict::new(Score(u16::try_from(score).unwrap_or(u16::MAX)), why)
@@ -287,7 +297,7 @@ impl Validator<Beliefs> for Judge {
     fn score(&mut self, _: &Vec<Question>, answers: &[Option<Vec<Belief>>]) -> Vec<Verdict> {
         answers
             .iter()
-            .map(|one| one.as_ref().map_or_else(Verdict::missing, |all| self.verdict(all)))
+            .map(|answer| answer.as_ref().map_or_else(Verdict::missing, |beliefs| self.verdict(beliefs)))
             .collect()
     }
 }

@@ -138,6 +138,7 @@ impl Pool {
         if self.mechanism == Mechanism::Stable {
             return Ok(if limit >= RAO_PER_TAO { Tao::MAX } else { Tao::ZERO });
         }
+
         let trade = self.quote_buy(self.tao.saturating_mul(MAX_INPUT_RATIO), limit, fee_rate)?;
         Ok(trade.paid_in.saturating_add(trade.fee))
     }
@@ -148,6 +149,7 @@ impl Pool {
         if self.mechanism == Mechanism::Stable {
             return Ok(if limit <= RAO_PER_TAO { Alpha::MAX } else { Alpha::ZERO });
         }
+
         let trade = self.quote_sell(self.alpha.saturating_mul(MAX_INPUT_RATIO), limit, fee_rate)?;
         Ok(trade.paid_in.saturating_add(trade.fee))
     }
@@ -157,15 +159,20 @@ impl Pool {
             Mechanism::Stable => (*self, Trade { paid_in: amount, paid_out: amount, fee: 0 }),
             Mechanism::Dynamic => (self.ready(), self.ready().weighted_trade(side, amount, limit, fee_rate)?),
         };
+
         *self = pool.after(side, trade.paid_in, trade.paid_out);
         Ok(trade)
     }
 
-    /// The steps of pools.md section 7.
+    /// Computes a trade without changing the pool (pools.md section 7).
     fn weighted_trade(&self, side: Side, amount: u64, limit: u64, fee_rate: u16) -> Result<Trade, PoolError> {
         let limit = U64F64::from_ratio(limit, RAO_PER_TAO);
+
+        // The fee comes out of the input, and never reaches the pool.
         let fee = swap_fee(amount, fee_rate);
         let net = amount.saturating_sub(fee);
+
+        // Extreme trades are refused, because rounding would dominate their results.
         let [(reserve_in, _), (reserve_out, _)] = self.sides(side);
         if net > reserve_in.saturating_mul(MAX_INPUT_RATIO) {
             return Err(PoolError::SwapInputTooLarge);
@@ -173,14 +180,21 @@ impl Pool {
         if reserve_out < MIN_RESERVE {
             return Err(PoolError::ReservesTooLow);
         }
+
+        // If the price is at the limit already, not even one unit can be traded.
         let price = self.price();
         if !side.is_better(price, limit) {
             return Err(PoolError::PriceLimitExceeded);
         }
+
+        // A trade moves the price against the trader. If the whole input would move it past the limit, only a part
+        // is used.
         let full = Trade { paid_in: net, paid_out: self.amount_out(side, net), fee };
         let price_after = self.after(side, full.paid_in, full.paid_out).price();
         let stays_within = !side.is_better(limit, price_after);
         let trade = if stays_within { full } else { self.trade_up_to(side, price, limit, fee_rate) };
+
+        // Nobody pays for nothing, and the pool never pays more than it has.
         match trade {
             Trade { paid_in, paid_out: 0, .. } if paid_in != 0 => Err(PoolError::ReservesTooLow),
             Trade { paid_out, .. } if paid_out > reserve_out => Err(PoolError::InsufficientLiquidity),
@@ -191,6 +205,8 @@ impl Pool {
     /// The trade that ends at the limit price.
     fn trade_up_to(&self, side: Side, price: U64F64, limit: U64F64, fee_rate: u16) -> Trade {
         let paid_in = self.amount_to_reach(side, price, limit);
+
+        // The fee is a share of the whole payment, so on the net input it is `rate / (1 - rate)`.
         let surcharge = U64F64::from_ratio(fee_rate, FEE_SCALE - fee_rate);
         let fee = U64F64::from_int(paid_in).mul(surcharge).to_u64();
         Trade { paid_in, paid_out: self.amount_out(side, paid_in), fee }
@@ -226,9 +242,11 @@ fn max_move_between_pools(origin: &Pool, destination: &Pool, limit: u64) -> Alph
     if [tao_1, tao_2, alpha_1, alpha_2].contains(&0) || ratio > origin.price().div(destination.price()) {
         return Alpha::ZERO;
     }
+
     if limit == 0 {
         return Alpha::MAX;
     }
+
     let share = |tao: u64| U64F64::from_ratio(tao, i128::from(tao_1) + i128::from(tao_2));
     let reached = U64F64::from_int(alpha_2).mul(share(tao_1)).saturating_div(ratio);
     Alpha::new(reached.sub(U64F64::from_int(alpha_1).mul(share(tao_2))).to_u64())

@@ -1,7 +1,7 @@
 //! The reference version of an epoch of Yuma consensus, written to be read. Start at `epoch_in_steps`.
 //!
-//! Validators score miners with *weights*. An epoch turns the weights into pay for both, so that a minority of the
-//! stake cannot pay its own miners, and so that a validator gains by finding good miners early.
+//! Validators score miners with *weights*. An epoch turns the weights into rewards for both, so that a minority of the
+//! stake cannot reward its own miners, and so that a validator gains by finding good miners early.
 //!
 //! A vector has one number for each neuron, by UID. A matrix has a row and a column for each neuron: `[i, j]` is what
 //! validator `i` says about miner `j`, or holds in it. To *normalize* numbers is to divide them by their sum. All
@@ -84,13 +84,16 @@ pub fn epoch_in_steps(
         relative_bonds(params, &weights.values, &old.values, &incentive, &active_stake, trace)
     };
 
-    // Who is paid, and what is stored? A validator that loses its permit loses its bonds.
+    // What does each neuron earn?
     let shares = emission_shares(&incentive, &dividends, &active_stake, &stake, trace);
-    let pay = |share: I32F32| share.convert::<I96F32>().mul(I96F32::from_int(emission)).to_u64();
-    let [server_emission, validator_emission, emission] = shares.map(|shares| shares.mapv(pay).to_vec());
+    let amount = |share: I32F32| share.convert::<I96F32>().mul(I96F32::from_int(emission)).to_u64();
+    let [server_emission, validator_emission, emission] = shares.map(|shares| shares.mapv(amount).to_vec());
+
+    // The bonds are kept for the next epoch. A validator that loses its permit loses its bonds.
     for (uid, (ballot, &has_permit)) in given.iter_mut().zip(&new_permit).enumerate() {
         ballot.bonds = if has_permit { bonds.stored_row(uid) } else { Row::new() };
     }
+
     Output {
         active: active.to_vec(),
         stake: stake_in_rao.to_vec(),
@@ -116,11 +119,13 @@ fn activity(params: &Params, ballots: &[Ballot], block: u64) -> Array1<bool> {
 /// owner's.
 fn stake(subnet: &Subnet, trace: &mut dyn Trace) -> (Array1<u64>, Vector) {
     let Subnet { params, neurons, .. } = subnet;
-    let totals = neurons.iter().map(|one| total_stake(one.alpha_stake, one.tao_stake, params.tao_weight));
+    let totals =
+        neurons.iter().map(|neuron| total_stake(neuron.alpha_stake, neuron.tao_stake, params.tao_weight));
     let totals = Array1::from_iter(totals);
     let counted = Zip::indexed(&totals).map_collect(|uid, &total| {
         if total.to_u64() >= params.stake_threshold || subnet.is_owner(uid) { total } else { I64F64::ZERO }
     });
+
     let shares = stake_shares(&counted);
     trace.stake_totals(&counted.to_vec());
     report::vectors(trace, [(Step::Stake, &shares)]);
@@ -146,6 +151,7 @@ pub fn stake_shares(totals: &Array1<I64F64>) -> Vector {
 fn permits(subnet: &Subnet, stake: &Vector) -> (Array1<bool>, Array1<bool>) {
     let n = stake.len();
     let permit = Array1::from_shape_fn(n, |uid| subnet.neurons[uid].validator_permit || subnet.is_owner(uid));
+
     let new_permit = Array1::from_shape_fn(n, |uid| {
         let ahead = (0..n).filter(|&other| (stake[other], other) > (stake[uid], uid)).count();
         (stake[uid] > ZERO && ahead < usize::from(subnet.params.max_allowed_validators))
@@ -178,14 +184,17 @@ fn weights_in_force(
     let mut weights = Sparse::read(ballots, |ballot| &ballot.weights);
     // A weight needs a permit, and only the owner may vote for itself.
     weights.retain(|i, j| permit[i] && (i != j || subnet.is_owner(i)));
+
     // UIDs are reused. A weight from before a miner's registration was meant for the miner that it replaced.
     let registered_at = |j: usize| subnet.neurons[j].registered_at;
     weights.retain(|i, j| ballots[i].last_update > registered_at(j));
     report::matrices(trace, [(Step::WeightsMasked, &weights.values)]);
+
     // That may also be so while the validator has an unrevealed commit from before the registration.
     if subnet.params.commit_reveal {
         weights.retain(|i, j| ballots[i].oldest_commit.is_none_or(|commit| commit >= registered_at(j)));
     }
+
     weights.values = normalized_rows(&weights.values);
     report::matrices(trace, [(Step::WeightsNorm, &weights.values)]);
     weights
@@ -195,6 +204,7 @@ fn weights_in_force(
 fn consensus(params: &Params, weights: &Matrix, active_stake: &Vector, trace: &mut dyn Trace) -> Vector {
     let kappa = from_u16(params.kappa);
     let consensus = weights.map_axis(Axis(0), |column| median(column, active_stake, kappa));
+
     trace.scalar(Step::Kappa, kappa);
     report::vectors(trace, [(Step::Consensus, &consensus)]);
     consensus
@@ -207,10 +217,14 @@ pub fn median(weights: ArrayView1<'_, I32F32>, active_stake: &Vector, kappa: I32
     // Normalizing the stake again changes only its rounding.
     let stakes = normalized(&active_stake.mapv(|stake| stake.max(ZERO)));
     let minority = sum(&stakes).sub(kappa);
+
     let voters =
         weights.indexed_iter().filter(|&(i, _)| active_stake.get(i).is_some_and(|&stake| stake > ZERO));
     let mut votes = Vec::from_iter(voters.map(|(i, &weight)| (weight, stakes[i])));
     votes.sort();
+
+    // Walk up from the lowest weight. Once more than the minority is passed, at least `kappa` of the stake gives
+    // the miner this weight or more.
     let mut passed = ZERO;
     for &(weight, stake) in &votes {
         passed = passed.add(stake);
@@ -227,16 +241,18 @@ fn clipped_weights(weights: &Matrix, consensus: &Vector, trace: &mut dyn Trace) 
     let clipped =
         Zip::from(weights).and_broadcast(consensus).map_collect(|&weight, &consensus| weight.min(consensus));
     let validator_trust = row_sums(&clipped);
+
     report::matrices(trace, [(Step::WeightsClipped, &clipped)]);
     report::vectors(trace, [(Step::ValidatorTrust, &validator_trust)]);
     (clipped, validator_trust)
 }
 
-/// Each miner's share of the miners' pay. It is the miner's *rank*, normalized: the sum of its clipped weights, each
-/// times its validator's stake.
+/// Each miner's share of the miners' emissions. It is the miner's *rank*, normalized: the sum of its clipped weights,
+/// each times its validator's stake.
 fn incentive(clipped: &Matrix, active_stake: &Vector, trace: &mut dyn Trace) -> Vector {
     let rank = column_sums(&times_rows(clipped, active_stake));
     let incentive = normalized(&rank);
+
     report::vectors(trace, [(Step::RanksRaw, &rank), (Step::Incentive, &incentive)]);
     incentive
 }
@@ -248,8 +264,10 @@ fn weights_for_bonds(params: &Params, weights: Sparse, clipped: &Matrix, trace: 
     let penalized = Zip::from(&weights.values)
         .and(clipped)
         .map_collect(|&weight, &clipped| weight.add(penalty.mul(clipped.sub(weight))));
+
     trace.scalar(Step::BondsPenalty, penalty);
     report::matrices(trace, [(Step::WeightsForBonds, &penalized)]);
+
     if penalty == ZERO || penalty == ONE {
         weights.lowered_to(penalized)
     } else {
@@ -264,6 +282,7 @@ fn old_bonds(subnet: &Subnet, ballots: &[Ballot], block: u64) -> Sparse {
         0 => block.saturating_sub(u64::from(subnet.params.tempo)),
         last => last.saturating_add(1),
     };
+
     let mut bonds = Sparse::read(ballots, |ballot| &ballot.bonds);
     bonds.retain(|_, j| subnet.neurons[j].registered_at < since);
     bonds
@@ -291,18 +310,21 @@ fn absolute_bonds(
     liquid_consensus: Option<Vector>,
     trace: &mut dyn Trace,
 ) -> Sparse {
+    // Bonds are stored as 16-bit integers, in which the largest value stands for 1.
     old.values.mapv_inplace(|stored| stored.div(I32F32::from_int(u16::MAX)));
+
     let bonds = match liquid_consensus {
         None => moving_average(params, &old.values, &weights.values),
         Some(consensus) => liquid::moving_average(params, &old, weights, &consensus, trace),
     };
+
     trace.scalar(Step::BondsAlpha, bonds_rate(params));
     report::matrices(trace, [(Step::BondsPrev, &old.values), (Step::BondsEma, &bonds.values)]);
     bonds
 }
 
-/// Each validator's share of the validators' pay under Yuma 3. A miner's incentive is divided by the bonds to that
-/// miner. What a validator gets from all miners is multiplied by its stake.
+/// Each validator's share of the validators' emissions under Yuma 3. A miner's incentive is shared among the validators
+/// in proportion to their bonds to that miner. What a validator gets from all miners is multiplied by its stake.
 fn absolute_dividends(
     bonds: &Matrix,
     incentive: &Vector,
@@ -311,8 +333,10 @@ fn absolute_dividends(
 ) -> Vector {
     let held = normalized_columns(bonds);
     let worth = times_vector(&held, incentive);
+
     report::matrices(trace, [(Step::BondsEmaNorm, &held)]);
     report::vectors(trace, [(Step::BondsTimesIncentive, &worth)]);
+
     normalized(&Zip::from(&worth).and(active_stake).map_collect(|worth, &stake| worth.mul(stake)))
 }
 
@@ -330,8 +354,10 @@ fn relative_bonds(
     let old = normalized_columns(stored);
     let target = normalized_columns(&backing);
     let mut bonds = moving_average(params, &old, &target);
+
     let held = normalized_columns(&bonds.values);
     let dividends = normalized(&times_vector(&held, incentive));
+
     // A stored bond has only 16 bits. To use them all, the largest bond to each miner is stored as 1.
     let largest = held.fold_axis(Axis(0), ZERO, |&largest, &bond| largest.max(bond));
     bonds.values = divide_columns(&held, &largest);
@@ -356,12 +382,14 @@ fn emission_shares(
     let both =
         Zip::from(incentive).and(dividends).map_collect(|incentive, &dividends| incentive.add(dividends));
     let total = sum(&both);
+
     let [miner, validator, combined] = if total == ZERO {
         let earning = if sum(active_stake) == ZERO { stake } else { active_stake };
         [Vector::from_elem(stake.len(), ZERO), earning.clone(), earning.clone()]
     } else {
         [incentive, dividends, &both].map(|earned| earned.mapv(|earned| earned.div(total)))
     };
+
     report::vectors(trace, [(Step::Dividends, dividends), (Step::CombinedShare, &combined)]);
     report::vectors(trace, [(Step::ServerShare, &miner), (Step::ValidatorShare, &validator)]);
     [miner, validator, combined]

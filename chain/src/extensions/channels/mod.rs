@@ -37,6 +37,8 @@ pub(crate) fn collect(
     limit: u64,
 ) -> CallResult {
     let Channel { payer, payee, netuid } = channel;
+
+    // The payee gets what the voucher adds to the amount collected so far, as far as the channel can pay it.
     let (collected, closes_at) = channel.read(state);
     let fee = collection_fee(state);
     let amount = voucher.total.saturating_sub(collected).min(accounts::balance(state, &channel.account()));
@@ -46,16 +48,21 @@ pub(crate) fn collect(
 
     let is_neuron = netuid != ROOT && neurons::uid(state, netuid, &payee).is_some();
     let coldkey = stakes::owner(state, &payee).filter(|_| is_neuron).unwrap_or(payee);
+
+    // Move the TAO out of the channel: the fee to the block's author, and the rest to the coldkey.
     channel.write(state, collected.saturating_add(amount), closes_at);
     accounts::withdraw(state, &channel.account(), amount)?;
     accounts::pay_fee(state, block.author, fee);
     accounts::deposit(state, &coldkey, proceeds)?;
+
+    // Try to stake it. If that fails, the attempt is undone and the coldkey keeps the TAO.
     let position = Position { coldkey, hotkey: payee, netuid };
     let bought = if is_neuron && params::subnet(state, netuid).subtoken_enabled {
         state.attempt(|state| buy_alpha(state, block, position, proceeds, limit)).ok()
     } else {
         None
     };
+
     let (alpha, staked) = bought.unzip();
     let event =
         Event::PaymentCollected { netuid, payer, payee, amount, fee, alpha: alpha.unwrap_or_default() };
@@ -70,6 +77,8 @@ fn buy_alpha(
     limit: u64,
 ) -> Result<(Alpha, Event), CallError> {
     let bought = pools::stake_into_subnet(state, block, position, amount, Terms::up_to(DEFAULT_BUY_LIMIT))?;
+
+    // The limit applies to the price after the purchase.
     let price = market(state, position.netuid).0.worth(Alpha::whole(1)).units();
     ensure(price <= limit, CallError::SlippageTooHigh)?;
     Ok(bought)
@@ -80,12 +89,15 @@ pub(crate) fn close(state: &mut Overlay<'_>, now: u64, channel: Channel) -> Call
     let Channel { payer, payee, netuid } = channel;
     let (collected, closes_at) = channel.read(state);
     let refund = accounts::balance(state, &channel.account());
+
+    // The first call only starts the notice period.
     let Some(closes_at) = closes_at else {
         ensure(!refund.is_zero(), CallError::ChannelEmpty)?;
         let closes_at = now.saturating_add(channel.notice(state));
         channel.write(state, collected, Some(closes_at));
         return Ok(vec![Event::ChannelClosing { netuid, payer, payee, closes_at }]);
     };
+
     ensure(now >= closes_at, CallError::NoticePeriodNotOver)?;
     channel.write(state, collected, None);
     accounts::transfer(state, &channel.account(), &payer, refund)?;

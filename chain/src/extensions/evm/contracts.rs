@@ -90,11 +90,13 @@ impl Execution {
 impl Message {
     /// The price that the message pays per unit of gas: the base price plus its priority fee, in whole RAO.
     pub fn gas_price(&self, limits: &Limits) -> Tao {
+        // Older kinds of transaction name only one price, which is `max_fee`. All of it counts.
         let priority = if self.kind == TransactionType::DynamicFee {
             rao(self.max_priority_fee.into())
         } else {
             Tao::MAX
         };
+
         limits.gas_price().saturating_add(priority).min(rao(self.max_fee.into())).max(limits.gas_price())
     }
 
@@ -143,12 +145,17 @@ pub fn estimate_gas(
 ) -> Result<u64, Execution> {
     let most = message.gas_limit.min(params::settings(state).limits.block_gas());
     let run = |gas| machine::run(&mut Overlay::new(state), environment, message, gas);
+
+    // A first run with all the gas shows how much the message uses.
     let full = run(most);
     if full.result.is_err() {
         return Err(full);
     }
-    let reserve = if full.gas_used == machine::least_gas(message) { 0 } else { full.gas_used / 4 };
-    let limits = std::iter::successors(full.gas_used.checked_add(reserve), |gas| gas.checked_mul(2));
+
+    // Add a quarter, unless no code ran. If that is too little, double it a few times.
+    let margin = if full.gas_used == machine::least_gas(message) { 0 } else { full.gas_used / 4 };
+    let limits = std::iter::successors(full.gas_used.checked_add(margin), |gas| gas.checked_mul(2));
+
     // With less gas, an inner call can fail even though the message succeeds. Comparing the number of events detects
     // this.
     let is_same = |other: Execution| other.result.is_ok() && other.events.len() == full.events.len();
@@ -174,20 +181,25 @@ pub fn transact(
     (body, message, hash): (&Body, &Message, Hash),
     prepaid: Tao,
 ) -> Result<(Execution, Tao, u64), InvalidTransaction> {
+    // The sender pays for the whole gas limit first.
     let balance = accounts::balance(state, &body.signer);
     accounts::withdraw(state, &body.signer, prepaid)
         .map_err(|_| InvalidTransaction::CannotPayFee { needed: prepaid, balance })?;
     guards::spend(state, &body.signer, prepaid, environment.block.number);
+
     let mut execution = machine::run(state, environment, message, message.gas_limit);
     // The EVM raises the nonce itself, except when it rejects a message without running it.
     if accounts::nonce(state, &body.signer) == body.nonce {
         accounts::count_transaction(state, &body.signer);
     }
+
+    // Refund the gas that was not used.
     let Execution { to, gas_used, .. } = execution;
     let due = message.gas_price(&params::settings(state).limits).saturating_mul(gas_used).min(prepaid);
     // If the refund would leave the sender below the existential deposit, the block's author gets the refund instead.
     let fee = accounts::deposit(state, &body.signer, prepaid.saturating_sub(due)).map_or(prepaid, |()| due);
     accounts::pay_fee(state, environment.block.author, fee);
+
     let reason = execution.reason();
     execution.events.push(Event::EthereumExecuted { hash, from: message.from, to, gas_used, reason });
     Ok((execution, fee, gas_used.div_ceil(GAS_PER_COST)))

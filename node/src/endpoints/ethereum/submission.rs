@@ -47,6 +47,7 @@ impl Accepted {
 }
 
 impl Endpoint {
+    /// Decodes a raw transaction, hands it to the mempool, and returns its Ethereum hash.
     pub(super) async fn submit(&self, bytes: &[u8]) -> Answer {
         let decoded = contracts::decode(self.context.genesis_hash, &self.context.genesis.limits, bytes);
         let transaction = decoded.map_err(|error| match error {
@@ -58,24 +59,32 @@ impl Endpoint {
         });
         let transaction = transaction.map_err(RpcError::params)?;
         self.check_payment(&transaction).await?;
+
         let hash = contracts::hash(&transaction).unwrap_or_default();
         let account = transaction.body.signer;
         let nonce = transaction.body.nonce;
         let submit = |reply| Request::Submit { transaction: Box::new(transaction.clone()), reply };
-        let Err(error) = self.context.ask(submit).await? else {
-            locked(&self.filters.accepted).add(hash, transaction);
-            return Ok(hex_text(&hash.0).into());
+        let error = match self.context.ask(submit).await? {
+            Ok(()) => {
+                locked(&self.filters.accepted).add(hash, transaction);
+                return Ok(hex_text(&hash.0).into());
+            }
+            Err(error) => error,
         };
+
         if matches!(error, Error::Known) {
             note("a transaction that is sent again gets its hash, and not the error `already known`");
             return Ok(hex_text(&hash.0).into());
         }
+
+        // The mempool has refused it. The wording depends on whether it was meant to replace a waiting transaction.
         self.context.refusals.note(self.context.next_height(), &transaction, &error.into());
         let next = self.context.next_nonce(account).await?;
         // A transaction behind a gap does not count for the next nonce.
-        let is_rival =
+        let has_same_nonce =
             |(_, other): &(_, Arc<Transaction>)| (other.body.signer, other.body.nonce) == (account, nonce);
-        let replaces = nonce < next || locked(&self.filters.accepted).last.iter().any(is_rival);
+        let replaces = nonce < next || locked(&self.filters.accepted).last.iter().any(has_same_nonce);
+
         let (words, remedy) = wording(error, replaces);
         Err(RpcError::new(-32000, format!("{words}: {}. {remedy}", error.to_string().trim_end_matches('.'))))
     }
@@ -86,6 +95,8 @@ impl Endpoint {
         if message.max_priority_fee > message.max_fee {
             return Err(RpcError::new(-32000, HIGH_TIP));
         }
+
+        // The sender must be able to pay the value, and the whole gas limit at the highest price.
         let account = transaction.body.signer;
         let limits = &self.context.genesis.limits;
         let (balance, next) = self
@@ -94,6 +105,7 @@ impl Endpoint {
             .await?;
         let cost =
             message.max_fee.saturating_mul(message.gas_limit.into()).saturating_add(whole_rao(message.value));
+
         // A used nonce or an impossible gas limit is the more useful error.
         if cost > balance && transaction.body.nonce >= next && message.gas_limit <= limits.block_gas() {
             let text = format!("{NO_FUNDS}: address {} has {balance} wei, and needs {cost}", message.from);
@@ -106,6 +118,7 @@ impl Endpoint {
     pub(super) async fn waiting(&self, hash: Hash) -> Answer {
         let found = locked(&self.filters.accepted).last.iter().find(|(known, _)| *known == hash).cloned();
         let Some((_, transaction)) = found else { return Ok(Value::Null) };
+
         let id = transaction.id();
         let is_waiting = self.context.read_replica(move |replica| replica.mempool().contains(&id)).await?;
         Ok(if is_waiting { waiting(&transaction) } else { Value::Null })

@@ -86,8 +86,13 @@ impl Source {
     /// Creates a source with the methods that `policy` uses. If `task` lacks one of these methods, returns the name of
     /// that method as the error.
     pub(crate) fn methods(task: &AnyTask, policy: &MinerPolicy) -> Result<Source, String> {
-        let method = |name: &str| task.miner(name).map(|one| (name.to_owned(), one)).ok_or(name.to_owned());
-        Ok(Source::Methods(task.name(), Mutex::new(policy.methods().map(method).collect::<Result<_, _>>()?)))
+        let mut methods = BTreeMap::new();
+        for name in policy.methods() {
+            let miner = task.miner(name).ok_or_else(|| name.to_owned())?;
+            methods.insert(name.to_owned(), miner);
+        }
+
+        Ok(Source::Methods(task.name(), Mutex::new(methods)))
     }
 
     fn task(&self) -> &'static str {
@@ -167,6 +172,7 @@ impl Server {
         *neurons = subnet.neurons.iter().map(|neuron| (neuron.hotkey, caller(neuron))).collect();
         questions.retain(|sender, _| neurons.contains_key(sender));
         self.height.send_replace(subnet.height);
+
         if self.policy.is_offline(subnet.height) {
             return None;
         }
@@ -177,9 +183,11 @@ impl Server {
     /// renewals, and the quota is twice that number.
     pub(crate) fn renew_quotas(&self, validators: &[PublishedWeights]) {
         const QUOTA: u64 = 10;
-        let total: u128 = validators.iter().map(|one| u128::from(one.stake)).sum();
-        let large = validators.iter().filter(|one| u128::from(one.stake) * 100 >= total);
-        locked(&self.state).quotas = large.map(|one| (one.uid, QUOTA)).collect();
+
+        // Only validators with at least 1 % of the stake get a quota.
+        let total: u128 = validators.iter().map(|validator| u128::from(validator.stake)).sum();
+        let large = validators.iter().filter(|validator| u128::from(validator.stake) * 100 >= total);
+        locked(&self.state).quotas = large.map(|validator| (validator.uid, QUOTA)).collect();
     }
 
     /// The channel from a payer to this miner.
@@ -194,8 +202,10 @@ impl Server {
         request: HttpRequest,
     ) -> Result<Response, ErrorReply> {
         let height = *self.height.borrow();
+
         match (request.method().as_str(), request.uri().path()) {
             ("POST", FORWARD) if self.policy.is_offline(height) => Err(busy("this miner is offline")),
+            // A signed request comes from a validator.
             ("POST", FORWARD) if request.headers().contains_key(header::HOTKEY) => {
                 let sender = self.admit(&request)?;
                 let _protected = protect(&request);
@@ -205,8 +215,10 @@ impl Server {
                 if self.is_shared(method, &question)? {
                     self.use_quota(&sender)?;
                 }
+
                 Ok(Json(self.answer(buyer, method, question, permit, None).await?).into_response())
             }
+            // Any other comes from a customer.
             ("POST", FORWARD) => self.sell(buyer, self.policy.customers_at(height), &request).await,
             (_, FORWARD) => Err(ErrorReply::new(StatusCode::METHOD_NOT_ALLOWED, "not_post", "use POST")),
             (_, "/health") => Ok(Json(json!({
@@ -227,23 +239,31 @@ impl Server {
         let target = request.uri().path_and_query().map_or("/", |target| target.as_str());
         let signed = Request { method: request.method().as_str(), target, body: request.body() };
         let header = |name: &'static str| request.headers().get(name).and_then(|value| value.to_str().ok());
+
+        // The sender must be a neuron that has signed this request, has a permit, and keeps the rate limit.
         let State { verifier, neurons, questions, role, .. } = &mut *locked(&self.state);
         let sender = verifier.verify_of(&signed, header, now_ns(), |sender| neurons.contains_key(sender))?;
         role.admit(neurons.get(&sender).copied())?;
+
         let count = questions.entry(sender).or_default();
         *count = count.saturating_add(1);
-        self.policy
-            .answers(*count, u64::MAX)
-            .then_some(sender)
-            .ok_or_else(|| busy("this miner skips this question"))
+        if !self.policy.answers(*count, u64::MAX) {
+            return Err(busy("this miner skips this question"));
+        }
+
+        Ok(sender)
     }
 
+    /// Takes one free answer from a validator's quota.
     fn use_quota(&self, sender: &AccountId) -> Result<(), ErrorReply> {
         let State { neurons, quotas, .. } = &mut *locked(&self.state);
-        let left =
-            neurons.get(sender).and_then(|caller| quotas.get_mut(&caller.uid)).filter(|left| **left > 0);
-        let message = "you have no free answers left; wait, or pay as a customer";
-        *left.ok_or_else(|| ErrorReply::new(StatusCode::TOO_MANY_REQUESTS, "no_quota", message))? -= 1;
+        let quota = neurons.get(sender).and_then(|caller| quotas.get_mut(&caller.uid));
+
+        let Some(left) = quota.filter(|left| **left > 0) else {
+            let message = "you have no free answers left; wait, or pay as a customer";
+            return Err(ErrorReply::new(StatusCode::TOO_MANY_REQUESTS, "no_quota", message));
+        };
+        *left -= 1;
         Ok(())
     }
 
@@ -280,25 +300,33 @@ impl Server {
         let question = self.read(request)?;
         let payer = question.payer.unwrap_or_default();
         let mut view = self.read_channel(buyer.chain, payer).await?;
+
         let offer = |view: &ChannelView, why| Offer::response(view, locked(&self.seller).offer(view), why);
         let Some(Payment { voucher, height }) = read_header(request.headers(), PAYMENT) else {
             return Ok(offer(&view, "pay with a voucher in PAYMENT-SIGNATURE, or sign as a validator"));
         };
+
+        // The customer's deposit may be in a block that this miner's node does not have yet.
         if view.height < height && view.deposit_for(voucher.total).is_some() {
             let _ = timeout(CATCH_UP_TIME, self.height.subscribe().wait_for(|own| *own >= height)).await;
             view = self.read_channel(buyer.chain, payer).await?;
         }
+
+        // Make sure that the miner has capacity before it takes the payment.
         let is_shared = self.is_shared(method, &question)?;
         let turn = async { if is_shared { Some(self.sharing.lock().await) } else { None } };
-        let _one_by_one = timeout(question.timeout() / 10, turn)
+        let _exclusive = timeout(question.timeout() / 10, turn)
             .await
             .map_err(|_| busy("this miner is serving another customer"))?;
         let permit = acquire(&self.customers)?;
+
         let (price, _) = locked(&self.seller).offer(&view);
         let accepted = locked(&self.seller).accept(&view, voucher, request.body());
         if let Err(why) = accepted {
             return Ok(offer(&view, why));
         }
+
+        // The receipt proves that this miner gave this answer for this payment.
         let _protected = protect(request);
         let body = json!(self.answer(buyer, method, question, permit, Some(price)).await?).to_string();
         let receipt = encode_header(&Receipt::sign(&self.key, &voucher, body.as_bytes()));
@@ -324,24 +352,31 @@ impl Server {
         let time = question.timeout() * 4 / 5;
         let challenge = question.challenge.to_string();
         let learns = paid.is_none();
+
         let work = async {
             tokio::time::sleep(Duration::from_millis(self.policy.slow_ms)).await;
             let methods = match &self.source {
                 Source::Endpoint(model) => return model.answer(&challenge, time).await.map_err(bad_question),
                 Source::Methods(_, methods) => methods,
             };
-            let _one_by_one = if learns { Some(self.learning.lock().await) } else { None };
+
+            // Work on a copy of the method, which replaces the original only after a validator's question.
+            let _exclusive = if learns { Some(self.learning.lock().await) } else { None };
             let mut miner = locked(methods)[method].clone();
+
+            // Some methods first buy answers from other miners.
             let orders = miner.orders(&challenge).map_err(bad_question)?;
             let budget = order_budget(paid, orders.len());
             let bought =
                 join_all(orders.iter().map(|order| buyer.supply(self.key.account(), order, budget, time)))
                     .await;
+
             // Fail instead of giving an incomplete answer. The customer may really be a validator, and would then give
             // the incomplete answer a low score. If the validator gets an error, it asks again with a signed request.
             if !learns && bought.contains(&None) {
                 return Err(busy("a supplier did not answer"));
             }
+
             // Move the permit into the thread, because the thread keeps running even if the sender disconnects.
             let work = move || (miner.answer(&challenge, &bought), miner, permit);
             let (answer, miner, _) = tokio::task::spawn_blocking(work).await.map_err(broken)?;
@@ -350,6 +385,7 @@ impl Server {
             }
             answer.map_err(bad_question)
         };
+
         let answer = timeout(MAX_WORK_TIME, work).await.map_err(|_| busy("the answer took too long"))??;
         let json = answer.parse::<Value>().map_err(|error| {
             broken(format!("its answer is not JSON ({error}): {}", escaped(&answer, 400)))

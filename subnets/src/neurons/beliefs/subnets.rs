@@ -53,8 +53,10 @@ pub struct BuiltIn {
     data: Data,
 }
 
+/// Where the examples of a subnet come from.
 #[derive(Clone, Copy, Debug)]
 enum Data {
+    /// The sentences of the built-in text, with a word left out.
     Sentences,
     /// The lines of a file with labelled measurements.
     Samples(&'static str),
@@ -132,19 +134,21 @@ impl BuiltIn {
     pub fn test_set(&self) -> Vec<Example> {
         match self.data {
             Data::Sentences => gaps(TEXT.lines().step_by(5), &bigrams(), 0),
-            Data::Samples(file) => halves(file).1,
+            Data::Samples(file) => split_data(file).1,
             Data::Pairs => pairs(),
         }
     }
 
     /// Checks that the built-in methods can read an input.
     pub fn check(&self, input: &str) -> Result<(), Error> {
+        // An input must be as long as the one in the first line of the data file.
         let fits = |input, file: &str| measurements(input, file.split([' ', '\n']).nth(1)?.len());
         let read = match self.data {
             Data::Sentences => return Ok(()),
             Data::Samples(file) => fits(input, file),
             Data::Pairs => input.split_once(' ').and_then(|(see, hear)| fits(see, SEE).and(fits(hear, HEAR))),
         };
+
         read.map(drop).ok_or_else(|| {
             Error::expected("one hex digit for each measurement: 64 for see, 104 for hear, 30 for health")
         })
@@ -155,17 +159,22 @@ impl BuiltIn {
         let models = self.models();
         let public = self.test_set();
         let leaked = leaked(&public, models[0].clone());
+
+        // The validator compares each miner with the baseline, which is the first model.
         let test_set = questions.map_or(Ok(public), |questions| self.read(questions))?;
         let count = if matches!(self.data, Data::Sentences) { TEXT_QUESTIONS } else { MAX_QUESTIONS };
         let mut task = TaskRegistry::<Beliefs>::new(Judge::new(test_set, &models[0], count)?);
+
         // The first method added to a registry becomes its default, so the default (`methods[2]`) is added first.
         if let Data::Pairs = self.data {
             task = task.method("mixture", Reseller(vec!["see", "hear"]));
         }
-        task =
-            self.methods.iter().zip(models).rev().fold(task, |task, (name, model)| task.method(name, model));
+        for (name, model) in self.methods.iter().zip(models).rev() {
+            task = task.method(name, model);
+        }
+
         if let Data::Samples(file) = self.data {
-            task = task.method("student", Student::new(self.name, &halves(file).0));
+            task = task.method("student", Student::new(self.name, &split_data(file).0));
         }
         Ok(task.method("relay", Reseller(vec![self.name])).method("leaked", leaked).into())
     }
@@ -179,17 +188,18 @@ impl BuiltIn {
                 vec![counts.model(|alone, _, _| alone), counts.model(|_, left, _| left), sides]
             }
             Data::Samples(file) => {
-                let set = TrainingSet::new(&halves(file).0);
+                let set = TrainingSet::new(&split_data(file).0);
                 vec![set.centroid(), set.perceptron(), set.nearest()]
             }
             Data::Pairs => {
-                let set = TrainingSet::new(&halves(SEE).0);
+                let set = TrainingSet::new(&split_data(SEE).0);
                 let picture_only = |model: Model| Model::new(move |both| model.answer(&both.part(0, 2)));
                 [set.centroid(), set.nearest()].map(picture_only).into()
             }
         }
     }
 
+    /// Reads a validator's own test set.
     fn read(&self, questions: &str) -> Result<Vec<Example>, Error> {
         if let Data::Sentences = self.data {
             // Each question offers one right option and several wrong ones, and the seed determines the wrong ones. A
@@ -199,11 +209,15 @@ impl BuiltIn {
             let text = questions.to_lowercase();
             return Ok(gaps(lines(&text)?.into_iter().map(|(_, line)| line), &bigrams(), seed));
         }
+
         let options = labels(if let Data::Samples(file) = self.data { file } else { SEE });
         examples(questions, &options, |example| {
             self.check(&example.question.input)?;
-            let unknown = || Error::expected(&format!("one of the subnet's labels: {}", options.join(", ")));
-            options.contains(&example.truth).then_some(()).ok_or_else(unknown)
+
+            if !options.contains(&example.truth) {
+                return Err(Error::expected(&format!("one of the subnet's labels: {}", options.join(", "))));
+            }
+            Ok(())
         })
     }
 }
@@ -217,13 +231,14 @@ fn custom(questions: &str) -> Result<AnyTask, Error> {
     Ok(TaskRegistry::<Beliefs>::new(judge).into())
 }
 
+/// The different labels of a data file, sorted. Each line begins with its label.
 fn labels(file: &str) -> Vec<String> {
     let labels: BTreeSet<&str> = file.lines().filter_map(|line| line.split(' ').next()).collect();
     labels.into_iter().map(str::to_owned).collect()
 }
 
 /// The training set and the test set of a built-in file.
-fn halves(file: &str) -> (Vec<Example>, Vec<Example>) {
+fn split_data(file: &str) -> (Vec<Example>, Vec<Example>) {
     let mut training = examples(file, &labels(file), |_| Ok(())).unwrap_or_default();
     let test = training.split_off(training.len() / 2);
     (training, test)
@@ -231,8 +246,9 @@ fn halves(file: &str) -> (Vec<Example>, Vec<Example>) {
 
 /// Pairs each picture in the test set with a random recording of the same digit.
 fn pairs() -> Vec<Example> {
-    let mut pictures = halves(SEE).1;
-    let sounds = halves(HEAR).1;
+    let mut pictures = split_data(SEE).1;
+    let sounds = split_data(HEAR).1;
+
     let mut numbers = SplitMix64(0);
     for Example { question, truth } in &mut pictures {
         let same: Vec<&Example> = sounds.iter().filter(|sound| sound.truth == *truth).collect();
@@ -241,6 +257,7 @@ fn pairs() -> Vec<Example> {
     pictures
 }
 
+/// The word counts of the training text. Every fifth sentence is left out, because it belongs to the test set.
 fn bigrams() -> Arc<Bigrams> {
     Bigrams::new(TEXT.lines().enumerate().filter(|(number, _)| number % 5 != 0).map(|(_, line)| line))
 }
@@ -252,6 +269,7 @@ fn gaps<'s>(sentences: impl Iterator<Item = &'s str>, counts: &Bigrams, seed: u6
     const OPTIONS: usize = 8;
     let is_common = |word: &str| counts.count(word) >= 3;
     let book: Vec<&str> = TEXT.split_whitespace().filter(|word| is_common(word)).collect();
+
     let mut examples = Vec::new();
     let mut numbers = SplitMix64(seed);
     for sentence in sentences {
@@ -261,6 +279,7 @@ fn gaps<'s>(sentences: impl Iterator<Item = &'s str>, counts: &Bigrams, seed: u6
             while options.len() < OPTIONS {
                 options.insert(book[numbers.below(book.len())]);
             }
+
             let input = [&words[..at], &[GAP], &words[at + 1..]].concat().join(" ");
             let question = Question { input, options: options.into_iter().map(str::to_owned).collect() };
             examples.push(Example { question, truth: words[at].to_owned() });
@@ -320,6 +339,7 @@ impl TrainingSet {
     fn centroid(&self) -> Model {
         // Each mean is stored with four fraction bits.
         const SCALE: i32 = 16;
+
         let mut means = vec![vec![0; self.width]; self.labels.len()];
         for (label, mean) in means.iter_mut().enumerate() {
             let own: Vec<_> = self.samples.iter().filter(|sample| sample.0 == label).collect();
@@ -327,6 +347,8 @@ impl TrainingSet {
                 *value = SCALE * own.iter().map(|sample| sample.1[at]).sum::<i32>() / own.len().max(1) as i32;
             }
         }
+
+        // The closer a mean, the more weight its label gets. The power sharpens the differences.
         self.model(move |input| {
             let scaled: Vec<i32> = input.iter().map(|value| value * SCALE).collect();
             let distances: Vec<u64> = means.iter().map(|mean| distance(mean, &scaled)).collect();
@@ -345,12 +367,17 @@ impl TrainingSet {
         }
         let activation =
             |row: &[i64], input: &[i32]| features(input).zip(row).map(|(x, w)| x * w).sum::<i64>();
+
+        // A correction stays in the weights for all remaining steps, so it enters their sum that many times.
         let mut current = vec![vec![0; self.width + 1]; self.labels.len()];
         let mut sums = current.clone();
         let steps_left = (1..=(PASSES * self.samples.len()) as i64).rev();
         for (steps_left, (truth, input)) in steps_left.zip(self.samples.iter().cycle()) {
             let guess = (0..current.len()).min_by_key(|label| Reverse(activation(&current[*label], input)));
             let Some(guess) = guess.filter(|guess| guess != truth) else { continue };
+
+            // After a mistake, move the right label's weights towards the sample, and the wrong label's away from
+            // it.
             for (label, sign) in [(*truth, 1), (guess, -1)] {
                 for (at, value) in features(input).enumerate() {
                     current[label][at] += sign * value;
@@ -358,11 +385,13 @@ impl TrainingSet {
                 }
             }
         }
+
+        // Scale the activations to the range from 0 to 1, and sharpen the differences.
         self.model(move |input| {
             let all: Vec<i64> = sums.iter().map(|row| activation(row, &input)).collect();
             let low = *all.iter().min().unwrap_or(&0);
             let high = *all.iter().max().unwrap_or(&0);
-            all.iter().map(|one| power(one.abs_diff(low), high.abs_diff(low), 16)).collect()
+            all.iter().map(|value| power(value.abs_diff(low), high.abs_diff(low), 16)).collect()
         })
     }
 
@@ -371,7 +400,9 @@ impl TrainingSet {
         const NEIGHBORS: usize = 5;
         let samples = self.samples.clone();
         let labels = self.labels.len();
+
         self.model(move |input| {
+            // The distance and label of the closest samples so far, the closest first.
             let mut neighbors = [(u64::MAX, 0); NEIGHBORS];
             for (label, sample) in &samples {
                 let candidate = (distance(sample, &input), *label);
@@ -380,6 +411,7 @@ impl TrainingSet {
                     neighbors.sort_unstable();
                 }
             }
+
             let votes = |label| neighbors.iter().filter(move |neighbor| neighbor.1 == label);
             (0..labels).map(|label| votes(label).map(|vote| power(neighbors[0].0, vote.0, 8)).sum()).collect()
         })
@@ -430,17 +462,20 @@ impl Bigrams {
         /// The count of a word pair is multiplied by this factor and added to the count of the single word. The factor
         /// is large, so the single word's count matters only if the pair never occurs.
         const PAIR: u64 = 256;
+
         let counts = Arc::clone(self);
         Model::new(move |question| {
             let text = question.input.to_lowercase();
             let Some((left, right)) = text.split_once(GAP) else { return Belief::default() };
             let left = words(left).last().unwrap_or("");
             let right = words(right).next().unwrap_or("");
+
             let candidates: Vec<&str> = if question.options.is_empty() {
                 counts.words.keys().copied().collect()
             } else {
                 question.options.iter().map(String::as_str).collect()
             };
+
             Belief::new(candidates.into_iter().map(|word| {
                 let alone = counts.count(word);
                 let pair = |pair| alone + PAIR * counts.pairs.get(&pair).copied().unwrap_or_default();
@@ -474,7 +509,7 @@ impl Miner<Beliefs> for Reseller {
         let order = |(index, subnet): (usize, &&str)| {
             Order::new::<Beliefs>(
                 subnet,
-                &questions.iter().map(|one| one.part(index, self.0.len())).collect(),
+                &questions.iter().map(|question| question.part(index, self.0.len())).collect(),
             )
         };
         self.0.iter().enumerate().map(order).collect()

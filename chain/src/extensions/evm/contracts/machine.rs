@@ -79,19 +79,23 @@ pub(super) fn run(
     message: &Message,
     gas_limit: u64,
 ) -> Execution {
+    // The engine gets neither the reservoir, nor the surcharge for the message's size (rule 3).
     let rules = Rules::of(state, &environment, message, gas_limit);
     let gas_limit = gas_limit - rules.reservoir;
-    let of_bytes = least_gas(message).saturating_sub(intrinsic_gas(message)).min(gas_limit);
+    let size_gas = least_gas(message).saturating_sub(intrinsic_gas(message)).min(gas_limit);
+
+    // Run on an overlay above the cache, and then copy its writes to the state.
     let cached = Cached { state, values: RefCell::default() };
     let mut inner = Overlay::new(&cached).recording(state.is_recording());
-    let execution = run_with_rules(&mut inner, environment, rules, message, gas_limit - of_bytes);
+    let execution = run_with_rules(&mut inner, environment, rules, message, gas_limit - size_gas);
     let movements = inner.take_movements();
     let changes = inner.into_writes();
     state.apply(changes);
     state.record(movements);
+
     Execution {
-        gas_used: execution.gas_used + of_bytes,
-        execution_gas: execution.execution_gas + of_bytes,
+        gas_used: execution.gas_used + size_gas,
+        execution_gas: execution.execution_gas + size_gas,
         ..execution
     }
 }
@@ -130,6 +134,7 @@ pub fn run_with_rules(
     gas_limit: u64,
 ) -> Execution {
     let mut backend = Backend::new(state, environment, rules);
+
     let arguments = TransactArgs {
         call_create: match message.to {
             Some(to) => TransactArgsCallCreate::Call { address: H160(to.0), data: message.input.clone() },
@@ -142,11 +147,15 @@ pub fn run_with_rules(
         access_list: access_list(message),
         config: &CANCUN,
     };
+
     let resolver = EtableResolver::new(&Precompiles, &Instructions);
     let invoker = standard::Invoker::new(&resolver);
+
+    // These values hold if the engine rejects the message without running it.
     let mut to = message.to.unwrap_or_default();
     let mut output = Vec::new();
     let mut used = gas_limit;
+
     backend.sender = Some(arguments.caller);
     let started = invoker.new_transact(arguments, &mut backend);
     backend.sender = None;
@@ -160,22 +169,25 @@ pub fn run_with_rules(
         }
         invoker.finalize_transact(&invoke, exit, &mut backend)
     });
-    let part = (used.min(gas_limit), rules.reservoir - backend.rules.reservoir);
-    let all = (gas_limit, rules.reservoir);
-    let (result, (execution_gas, of_reservoir)) = match result {
-        Ok(_) => (Ok(()), part),
-        Err(ExitError::Reverted) => (Err(CallError::ContractReverted), part),
+
+    // A message that succeeds or reverts pays for the gas that it used. One that traps loses all its gas.
+    let used_gas = (used.min(gas_limit), rules.reservoir - backend.rules.reservoir);
+    let all_gas = (gas_limit, rules.reservoir);
+    let (result, (execution_gas, reservoir_gas)) = match result {
+        Ok(_) => (Ok(()), used_gas),
+        Err(ExitError::Reverted) => (Err(CallError::ContractReverted), used_gas),
         Err(ExitError::Exception(ExitException::OutOfFund)) => {
-            (Err(backend.refusal.unwrap_or(CallError::InsufficientBalance)), part)
+            (Err(backend.refusal.unwrap_or(CallError::InsufficientBalance)), used_gas)
         }
-        Err(ExitError::Exception(ExitException::OutOfGas)) => (Err(CallError::OutOfGas), all),
-        Err(_) => (Err(CallError::ContractTrapped), all),
+        Err(ExitError::Exception(ExitException::OutOfGas)) => (Err(CallError::OutOfGas), all_gas),
+        Err(_) => (Err(CallError::ContractTrapped), all_gas),
     };
+
     Execution {
         result,
         to,
         output,
-        gas_used: execution_gas + of_reservoir,
+        gas_used: execution_gas + reservoir_gas,
         execution_gas,
         events: backend.finish(),
     }
@@ -188,6 +200,7 @@ pub fn run_with_rules(
 /// fails and consumes all gas of the frame. In both cases the added gas is used up, and cannot reach the caller.
 fn prepay_code(exit: &mut InvokerExit<State<'_>>, backend: &mut Backend<'_, '_>) -> u64 {
     let (Ok(_), Some(State { gasometer, .. })) = (&exit.result, &mut exit.substate) else { return 0 };
+
     let price = GAS_PER_CODE_BYTE * exit.retval.len() as u64;
     let prepaid = backend.take_from_reservoir(price);
     *gasometer = GasometerState::new(gasometer.gas64() + prepaid, gasometer.is_static);
@@ -218,11 +231,14 @@ where
         let (state, retval) = frame.deconstruct();
         InvokerControl::DirectExit(InvokerExit { result, substate: Some(state), retval })
     };
+
+    // `callers` is the call stack: the frames that wait for a callee to return.
     let mut callers = Vec::new();
     loop {
         next = match next {
             InvokerControl::Enter(mut frame) => match frame.run(backend) {
                 Capture::Exit(result) => end(frame, result),
+                // The frame calls or creates another contract.
                 Capture::Trap(trap) => {
                     match invoker.enter_substack(*trap, &mut frame, backend, callers.len() + 1) {
                         Capture::Exit(Ok((call, callee))) => {
@@ -234,6 +250,7 @@ where
                     }
                 }
             },
+            // A frame has ended. Hand its result to its caller, or return it if it was the first.
             InvokerControl::DirectExit(mut exit) => {
                 let Some((call, mut frame)) = callers.pop() else { return exit };
                 if matches!(call, SubstackInvoke::Create { .. }) {
@@ -262,6 +279,8 @@ impl Etable<Backend<'_, '_>> for Instructions {
         position: usize,
     ) -> Control<CallCreateTrap> {
         let opcode = Opcode(machine.code().get(position).copied().unwrap_or_default());
+
+        // Charge Ethereum's price first.
         let before_store = (opcode == Opcode::SSTORE).then(|| machine.state.gasometer.gas64());
         if let Control::<CallCreateTrap>::Exit(result) = eval_gasometer(machine, backend, position) {
             return Control::Exit(result);
@@ -273,6 +292,8 @@ impl Etable<Backend<'_, '_>> for Instructions {
             let repaid = GasometerState::new(backend.take_from_reservoir(GAS_PER_NEW_WORD), false);
             machine.state.gasometer.merge(repaid, MergeStrategy::Revert);
         }
+
+        // Then charge our surcharge, and execute the instruction.
         let extra = if backend.rules.is_ethereum { 0 } else { extra_gas(machine, backend, opcode) };
         let paid = machine.state.gasometer.record_gas64(extra);
         match paid.and_then(|()| prepare(machine, &backend.rules, opcode)) {

@@ -1,6 +1,6 @@
 //! Precompiled contracts. This chain has Ethereum's first four precompiles. It also has *ledger precompiles*, which
 //! give contracts access to the ledger. The ledger precompiles have the same addresses and function signatures as on
-//! the public network.
+//! mainnet.
 //!
 //! Rules:
 //! 1. A function that changes the ledger dispatches a native [`Call`], with its direct caller as the origin. It rejects
@@ -9,12 +9,15 @@
 //! 2. Such a function first charges gas for the native call and for the state entries that the call touches. A
 //!    read-only function charges gas for each read, and stops reading when the gas runs out.
 //! 3. An error of the ledger becomes a revert, whose text is the error's name, message and remedy.
-//! 4. Ethereum and the public network have precompiles that this chain does not implement. Calling such a precompile
+//! 4. Ethereum and mainnet have precompiles that this chain does not implement. Calling such a precompile
 //!    reverts. Succeeding with empty output would be dangerous: a contract that calls a missing proof verifier could
 //!    conclude that the proof is valid.
 //! 5. The modules below list the functions. The book's page Precompiles lists those that are left out.
 
-/// Defines the table `FUNCTIONS`. A function has a kind of [`Body`], a signature, arguments and a result.
+/// Defines the table `FUNCTIONS` of a module. Each function is written as `kind "signature" (arguments) => result;`,
+/// inside a block that begins with the precompile's number. The kind selects the variant of [`Body`], and the arguments
+/// are decoded from the input in order. The three leading names are those by which results refer to the state, the
+/// sent TAO and the caller.
 macro_rules! functions {
     (@read $state:ident $value:ident $caller:ident ($($name:ident $(: $type:ty)?),*) $result:expr) => {
         super::Body::Read(|$state, arguments| {
@@ -142,7 +145,7 @@ pub(super) fn functions() -> impl Iterator<Item = &'static Function> {
     tables.into_iter().flatten()
 }
 
-/// The functions, indexed by address and selector. Each comes with whether it is one of the [`first`].
+/// The functions, indexed by address and selector. The flag marks those that older networks have too ([`first`]).
 static SELECTORS: LazyLock<BTreeMap<Selector, (Body, bool)>> = LazyLock::new(|| {
     let entry = |&(address, signature, body): &Function| {
         let [a, b, c, d, ..] = keccak(signature.as_bytes()).0;
@@ -162,6 +165,8 @@ impl PrecompileSet<State<'_>, Backend<'_, '_>> for Precompiles {
         backend: &mut Backend<'_, '_>,
     ) -> Option<(ExitResult, Vec<u8>)> {
         let words = input.len().div_ceil(32) as u64;
+
+        // Addresses 1 to 4 are Ethereum's: ecrecover, SHA-256, RIPEMD-160 and the identity.
         let output = match backend.precompile(address)? {
             1 => pay(frame, if backend.rules.is_ethereum { 3_000 } else { 5_000 })
                 .map(|()| ecrecover(input).map(|address| word(&address.0)).unwrap_or_default()),
@@ -170,6 +175,7 @@ impl PrecompileSet<State<'_>, Backend<'_, '_>> for Precompiles {
             4 => pay(frame, 15 + 3 * words).map(|()| input.to_vec()),
             number => pay(frame, BASE_GAS + 12 * words).and_then(|()| call(number, input, frame, backend)),
         };
+
         Some(match output {
             Ok(output) => (Ok(ExitSucceed::Returned), output),
             Err(CallError::OutOfGas) => (Err(ExitException::OutOfGas.into()), Vec::new()),
@@ -187,6 +193,7 @@ fn word(bytes: &[u8]) -> Vec<u8> {
     [&[0; 12], bytes].concat()
 }
 
+/// Recovers the address that signed a hash. The input is the hash, `v`, `r` and `s`, padded with zeros.
 fn ecrecover(input: &[u8]) -> Option<Address> {
     let padded: Vec<u8> = input.iter().copied().chain([0; 128]).take(128).collect();
     let mut arguments = Arguments::new(&padded);
@@ -195,25 +202,32 @@ fn ecrecover(input: &[u8]) -> Option<Address> {
     if matches!(v, 27 | 28) { recover(hash, padded.get(64..)?, v == 28) } else { None }
 }
 
+/// Runs a function of a ledger precompile.
 fn call(
     precompile: u16,
     input: &[u8],
     frame: &mut State<'_>,
     backend: &mut Backend<'_, '_>,
 ) -> Result<Vec<u8>, CallError> {
+    // The first four bytes of the input select the function.
     let (selector, arguments) = input.split_first_chunk().ok_or(CallError::InvalidPrecompileCall)?;
     let (body, is_first) = SELECTORS.get(&(precompile, *selector)).ok_or(CallError::InvalidPrecompileCall)?;
     ensure(*is_first || !backend.has_only_first(), CallError::InvalidPrecompileCall)?;
+
     // The cost of a native call assumes that the call fits into a transaction. A `u16` list item takes 2 bytes in a
     // transaction but 32 bytes in Solidity's encoding, so the input may be 16 times as long.
     ensure(input.len() <= 16 * MAX_TRANSACTION_BYTES, CallError::InvalidPrecompileCall)?;
+
+    // Only a plain `CALL` may change the ledger (rule 1).
     let arguments = &mut Arguments::new(arguments);
     let context = frame.runtime.context.clone();
     let is_direct = precompile_number(context.address) == Some(precompile) && !frame.gasometer.is_static;
     ensure(is_direct || matches!(body, Body::Read(_)), CallError::IndirectPrecompileCall)?;
+
     let mut caller = Caller { address: Address(context.caller.0), gas: &mut frame.gasometer, backend };
     match body {
         Body::Read(read) => {
+            // The function reads through a view that counts gas, and the caller pays for that afterwards.
             let Backend { state, environment, .. } = &*caller.backend;
             let limit = caller.gas.gas64();
             let state = Metered { state: *state, environment: *environment, used: Cell::new(0), limit };
@@ -298,6 +312,9 @@ impl Caller<'_, '_, '_> {
         if matches!(call, Call::AnnounceColdkeySwap { .. }) {
             contracts::code_info(self.backend.state, origin).ok_or(CallError::OnlyForContracts)?;
         }
+
+        // Some calls cost more the more entries they touch. Counting stops when the remaining gas could not pay for
+        // more.
         let block = &self.backend.environment.block;
         let left = self.gas.gas64() / GAS_PER_COST;
         let entries = count_entries(self.backend.state, block, &origin.account(), call, left);
@@ -310,7 +327,7 @@ fn set(netuid: u16, param: ParamId, value: impl Into<i128>) -> Call {
     Call::SetParam { netuid: Some(netuid), param, value: value.into() }
 }
 
-/// Checks a list of hotkeys as the public network does: it is short, and has no hotkey twice.
+/// Checks a list of hotkeys as mainnet does: it is short, and has no hotkey twice.
 fn distinct(hotkeys: Vec<AccountId>) -> Result<Vec<AccountId>, CallError> {
     let is_valid = hotkeys.len() <= MAX_HOTKEYS && BTreeSet::from_iter(&hotkeys).len() == hotkeys.len();
     ensure(is_valid, CallError::InvalidPrecompileCall).map(|()| hotkeys)

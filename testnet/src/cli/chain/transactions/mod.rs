@@ -49,11 +49,12 @@ pub(crate) fn commands() -> Vec<ChainCommand> {
 
 fn transfers() -> Vec<ChainCommand> {
     vec![
-        tx("transfer|transfer-keep-alive", |to: Transfer, _, names| {
-            let (amount, receiver) = (to.amount, names.account(&to.to)?);
-            Ok(match to.keep_alive {
-                true => Call::TransferKeepAlive { to: receiver, amount },
-                false => Call::Transfer { to: receiver, amount },
+        tx("transfer|transfer-keep-alive", |Transfer { to, amount, keep_alive }, _, names| {
+            let to = names.account(&to)?;
+            Ok(if keep_alive {
+                Call::TransferKeepAlive { to, amount }
+            } else {
+                Call::Transfer { to, amount }
             })
         })
         .about("Transfer TAO to another account")
