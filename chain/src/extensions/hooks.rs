@@ -58,19 +58,22 @@ pub(crate) fn check_admission(
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
     check_form(state, transaction)?;
+
     // An extrinsic's signature covers the hash of a recent block, its birth block. The state does not yet contain the
     // hash of the newest block. If that block is the birth block, the check must wait until block execution.
     if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.birth.saturating_add(1) < height) {
         check_birth(state, height, transaction)?;
     }
-    // The public network's pool checks this rate limit too, so that a client pays no fee for coming too early.
+
+    // Mainnet's mempool checks this rate limit too, so that a client pays no fee for coming too early.
     if transaction.extrinsic().is_some() && matches!(transaction.body.call, Call::RegisterNetwork { .. }) {
         calls::check_creation_rate(state, height).map_err(InvalidTransaction::Call)?;
     }
+
     check_sudo_key(state, transaction)
 }
 
-/// What the public network's pool asks of an extrinsic, beyond the checks of every transaction.
+/// What mainnet's mempool asks of an extrinsic, beyond the checks of every transaction.
 pub(crate) fn check_for_pool(
     state: &dyn StateRead,
     transaction: &Transaction,
@@ -79,6 +82,7 @@ pub(crate) fn check_for_pool(
     if transaction.extrinsic().is_none() || old_rules::extrinsics::skips_pool_checks(state) {
         return Ok(());
     }
+
     let body = &transaction.body;
     if !fee.is_zero() {
         check_accounts(state, body, fee)?;
@@ -93,11 +97,14 @@ fn check_accounts(state: &dyn StateRead, body: &Body, needed: Tao) -> Result<(),
     let exists = !accounts::balance(state, signer).is_zero()
         || has_rule(state, RuntimeRule::RevisedPoolChecks)
             && (accounts::nonce(state, signer) > 0 || stakes::has_more_hotkeys(state, signer, 0));
-    // On the public network, a batch of free calls is free and needs no account.
+
+    // On mainnet, a batch of free calls is free and needs no account.
     if !exists && call.makes(&|call| call.inner_calls().is_none() && !calls::is_free(state, call)) {
         return Err(InvalidTransaction::CannotPayFee { needed, balance: Tao::ZERO });
     }
+
     let balance = accounts::spendable(state, calls::payer(state, body));
+    // A call that takes stake away can pay its fee from that stake.
     if balance < needed && call.stake_taken().is_none() {
         return Err(InvalidTransaction::CannotPayFee { needed, balance });
     }
@@ -133,6 +140,7 @@ fn check_birth(
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
     let Some(extrinsic) = transaction.extrinsic() else { return Ok(()) };
+
     let is_known = blocks::recent(state, extrinsic.birth, height) == Some(extrinsic.birth_hash);
     let is_expired = height > transaction.body.valid_until;
     // Admission rejects an expired extrinsic with a clearer error.
@@ -227,9 +235,9 @@ pub(crate) fn run(
     transaction: &Transaction,
     prepaid: Tao,
 ) -> Result<Option<Ran>, InvalidTransaction> {
-    let Some(((message, _), hash)) = transaction.ethereum().zip(contracts::hash(transaction)) else {
-        return Ok(None);
-    };
+    let Some((message, _)) = transaction.ethereum() else { return Ok(None) };
+    let Some(hash) = contracts::hash(transaction) else { return Ok(None) };
+
     let environment = Environment { block, timestamp_ms };
     let (execution, fee, cost) =
         contracts::transact(state, environment, (&transaction.body, message, hash), prepaid)?;
@@ -264,7 +272,7 @@ pub(crate) fn lockable_alpha(state: &dyn StateRead, netuid: u16, subnet: &Subnet
 
 /// Settles waiting root dividends, in place of the automatic claims. Returns `None` if the runtime has no baskets.
 pub(crate) fn settle_root_dividends(state: &mut Overlay<'_>) -> Option<Vec<Event>> {
-    runtime(state).baskets.then(|| Vec::from_iter(baskets::settle_next(state)))
+    if runtime(state).baskets { Some(Vec::from_iter(baskets::settle_next(state))) } else { None }
 }
 
 /// The part of a stake that may be sold to pay a fee, if no lock forbids it. Collateral may not.

@@ -25,18 +25,18 @@ use taonet_subnets::amount::Alpha;
 /// inherits them.
 pub(crate) const INHERITED_TABLES: [u8; 1] = [CHANNELS_PREFIX];
 
-/// A hotkey loses its slot.
+/// Called when a hotkey is deregistered.
 pub(crate) fn forget_neuron(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
     evm_keys::take(state, netuid, hotkey);
 }
 
-/// A new hotkey takes the place of an old one on a subnet.
+/// Called when a new hotkey takes the place of an old one on a subnet.
 pub(crate) fn rename_neuron(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
     evm_keys::rename(state, netuid, old, new);
     voting_power::rename(state, netuid, old, new);
 }
 
-/// The dissolution of a subnet begins. Its pool still trades.
+/// Called when the dissolution of a subnet begins. Its pool still trades.
 pub(crate) fn leave_subnet(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     baskets::leave_subnet(state, netuid)
 }
@@ -44,10 +44,11 @@ pub(crate) fn leave_subnet(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
 /// A dissolution takes several blocks. Removes up to `most` entries from each long table, and returns whether some may
 /// be left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
+    // `|` instead of `||`, so that both tables shrink in every call.
     collateral::forget_some(state, netuid, most) | swaps::forget_some(state, netuid, most)
 }
 
-/// The dissolution of a subnet ends.
+/// Called when the dissolution of a subnet ends.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     burned::forget_subnet(state, netuid);
     collateral::forget_some(state, netuid, usize::MAX);
@@ -55,7 +56,7 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     swaps::forget_subnet(state, netuid);
 }
 
-/// All slots of a subnet are removed.
+/// Called when all slots of a subnet are removed.
 pub(crate) fn forget_slots(state: &mut Overlay<'_>, netuid: u16) {
     voting_power::forget_subnet(state, netuid);
 }

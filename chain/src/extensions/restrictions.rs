@@ -54,9 +54,11 @@ pub(crate) fn check_transaction(
     fee: Tao,
 ) -> Result<(), CallError> {
     check_call(state, now, Origin::key(&body.signer), &body.call)?;
+    // A freeze or an announced swap must get through, even if a thief has used up the limits on tips and fees.
     if protection::is_urgent(state, body) {
         return Ok(());
     }
+
     swaps::check_tip(state, &body.signer, fee.saturating_sub(body.tip), body.tip)?;
     protection::check_tip(state, now, body)?;
     ensure(fee.is_zero() || fee <= max_fee(state, now, body), FEE_NOT_ALLOWED)
@@ -128,6 +130,7 @@ pub(crate) fn count_entries(
 ) {
     baskets::count(state, origin, call, meter);
     null::count_neurons(state, call, meter);
+
     match call {
         Call::SwapHotkey { hotkey: old, new_hotkey: new, netuid } => {
             let swap = Swap { old, new, netuid: *netuid, keep_stake: false };

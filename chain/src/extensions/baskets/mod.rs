@@ -1,5 +1,7 @@
 //! The calls of baskets, and what baskets demand of other calls (baskets.md sections 4 to 6).
 //!
+//! A basket is a fund that collects a root validator's dividends for its stakers. `tables.rs` explains how it works.
+//!
 //! Rules:
 //! 1. `claim_root` claims from all baskets in which the signer has shares, whatever subnets it names.
 //!    `claim_root_with_hotkey` claims from one.
@@ -37,13 +39,19 @@ const PAID_SALES: usize = 128;
 /// Claims the shares of `origin` in the basket of one hotkey, or in all baskets.
 pub(crate) fn claim(state: &mut Overlay<'_>, origin: &AccountId, only: Option<&AccountId>) -> CallResult {
     ensure(runtime(state).baskets, CallError::NeedsNewerRuntime)?;
+
     let mut sum = Tao::ZERO;
     let mut events = Vec::new();
-    for hotkey in only.map_or_else(|| baskets::hotkeys_of(state, origin), |hotkey| vec![*hotkey]) {
+    let hotkeys = match only {
+        Some(hotkey) => vec![*hotkey],
+        None => baskets::hotkeys_of(state, origin),
+    };
+    for hotkey in hotkeys {
         let (tao, more) = baskets::claim(state, &hotkey, origin)?;
         sum = sum.saturating_add(tao);
         events.extend(more);
     }
+
     events.push(Event::RootClaimed { coldkey: *origin, tao: sum, alpha: Alpha::ZERO });
     Ok(events)
 }
@@ -60,8 +68,11 @@ pub(crate) fn stake_into(
     ensure(neurons::uid(state, ROOT, hotkey).is_some(), CallError::HotKeyNotRegisteredInSubNet)?;
     ensure(amount >= min_stake(state), CallError::AmountTooLow)?;
     ensure(accounts::spendable(state, origin) >= amount, CallError::NotEnoughBalanceToStake)?;
-    let settled = baskets::settle(state, hotkey);
-    Ok(settled.into_iter().chain([baskets::buy_shares(state, hotkey, origin, amount)?]).collect())
+
+    // Waiting dividends belong to the present holders, so they enter the basket before the new shares are priced.
+    let mut events = Vec::from_iter(baskets::settle(state, hotkey));
+    events.push(baskets::buy_shares(state, hotkey, origin, amount)?);
+    Ok(events)
 }
 
 /// The hotkeys whose root stake a call can change.
@@ -77,14 +88,19 @@ fn changed_on_root(call: &Call) -> impl Iterator<Item = &AccountId> {
             _ => None,
         },
     };
+
+    // A hotkey that both loses and gains stake is listed once.
     loses.into_iter().chain(gains.filter(|hotkey| loses != Some(*hotkey)))
 }
 
-/// Applies rules 2 to 4 before a call is executed.
+/// Runs before every call. It refuses the calls that baskets rule out, and settles the waiting dividends of each hotkey
+/// whose root stake the call can change.
 pub(crate) fn prepare(state: &mut Overlay<'_>, origin: &AccountId, call: &Call) -> CallResult {
     if !runtime(state).baskets {
         return Ok(Vec::new());
     }
+
+    // The escrow coldkey holds the assets of all baskets, so no call may act for it or give it stake.
     let names_escrow = match call {
         Call::SwapColdkeyAnnounced { new_coldkey: coldkey }
         | Call::Register { coldkey, .. }
@@ -93,6 +109,8 @@ pub(crate) fn prepare(state: &mut Overlay<'_>, origin: &AccountId, call: &Call) 
         _ => call.stake_flow().is_some_and(|flow| flow.recipient == Some(&ESCROW)),
     };
     ensure(!names_escrow && *origin != ESCROW, CallError::CannotUseSystemAccount)?;
+
+    // Baskets have one claim threshold, that of root, and neither claim types nor automatic claims.
     if let Call::SetParam { param: ParamId::root_claim_threshold, netuid: Some(1..), .. } = call {
         return Err(
             old_rules::staking::threshold_of_subnet(state).unwrap_or(CallError::InvalidRootClaimThreshold)
@@ -103,14 +121,16 @@ pub(crate) fn prepare(state: &mut Overlay<'_>, origin: &AccountId, call: &Call) 
         Call::SetRootClaimType { .. } | Call::SetParam { param: ParamId::num_root_claims, .. }
     );
     ensure(!is_gone, CallError::ReplacedByBaskets)?;
+
     Ok(changed_on_root(call).filter_map(|hotkey| baskets::settle(state, hotkey)).collect())
 }
 
-/// Charges `meter` for the holdings and waiting dividends that a call reads (rule 5).
+/// Charges `meter` for the holdings and waiting dividends that a call reads, beyond those that its fixed cost covers.
 pub(crate) fn count(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: &mut CostMeter) {
     if !runtime(state).baskets {
         return;
     }
+
     let (cost, hotkeys) = match call {
         Call::ClaimRoot { .. } => {
             meter.add(4, stakes::staking_hotkeys(state, origin).iter().skip(FEW_HOTKEYS));
@@ -125,10 +145,13 @@ pub(crate) fn count(state: &dyn StateRead, origin: &AccountId, call: &Call, mete
             (PER_VALUE, unsettled.copied().collect())
         }
     };
+
     let rows = hotkeys.iter().flat_map(|hotkey| {
         let waiting = baskets::waiting(state, hotkey).into_iter().map(|(netuid, _)| netuid);
         stakes::netuids_of_stake(state, hotkey, &ESCROW).chain(waiting)
     });
+
+    // The call's fixed cost has paid for the first rows.
     let covered = call.cost().saturating_sub(OTHER_WORK) / cost;
     meter.add(cost, rows.skip(usize::try_from(covered).unwrap_or(usize::MAX)));
 }

@@ -50,10 +50,10 @@ tables! {
     BASKET_TURN: Table<(), AccountId> = 213, "The hotkey whose dividends the last block settled.";
 }
 
-/// The coldkey that owns the holdings of all baskets. It has no key, and the public network's address.
+/// The coldkey that owns the holdings of all baskets. It has mainnet's address, for which no private key exists.
 pub const ESCROW: AccountId = AccountId(*b"modlsubtensrbeta/esc\0\0\0\0\0\0\0\0\0\0\0\0");
 
-/// The accounts of a basket.
+/// The bookkeeping of a basket.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Basket {
     /// The shares that exist.
@@ -117,13 +117,21 @@ pub fn baskets(state: &dyn StateRead) -> Vec<(AccountId, Basket)> {
 
 /// The holdings of a basket, sorted by subnet.
 pub fn holdings(state: &dyn StateRead, hotkey: &AccountId) -> Vec<Holding> {
-    let netuids = stakes::netuids_of_stake(state, hotkey, &ESCROW).filter(|_| runtime(state).baskets);
-    netuids.map(|netuid| holding(state, hotkey, netuid)).filter(|holding| !holding.alpha.is_zero()).collect()
+    if !runtime(state).baskets {
+        return Vec::new();
+    }
+
+    stakes::netuids_of_stake(state, hotkey, &ESCROW)
+        .map(|netuid| holding(state, hotkey, netuid))
+        .filter(|holding| !holding.alpha.is_zero())
+        .collect()
 }
 
 /// The holding of a basket on one subnet.
 pub fn holding(state: &dyn StateRead, hotkey: &AccountId, netuid: u16) -> Holding {
     let alpha = stakes::stake(state, netuid, hotkey, &ESCROW);
+
+    // The sale is only simulated, on a copy of the pool.
     let mut pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
     let spot = pool.worth(alpha);
     Holding { netuid, alpha, value: sell_to(&mut pool, alpha).1, spot }
@@ -135,6 +143,7 @@ fn sell_to(pool: &mut Pool, amount: Alpha) -> (Alpha, Tao) {
     if pool.mechanism == Mechanism::Stable {
         return (amount, Tao::new(amount.units()));
     }
+
     let mut sold = Alpha::ZERO;
     let mut tao = Tao::ZERO;
     while sold < amount {
@@ -142,6 +151,8 @@ fn sell_to(pool: &mut Pool, amount: Alpha) -> (Alpha, Tao) {
         let Ok(trade) = pool.sell(part, DEFAULT_SELL_LIMIT, 0) else { break };
         sold = sold.saturating_add(trade.paid_in);
         tao = tao.saturating_add(trade.paid_out);
+
+        // The pool has reached its price limit, or has no alpha.
         if part.is_zero() || trade.paid_in < part {
             break;
         }
@@ -149,19 +160,23 @@ fn sell_to(pool: &mut Pool, amount: Alpha) -> (Alpha, Tao) {
     (sold, tao)
 }
 
-/// The value of these holdings (rule 2).
+/// The TAO that selling all these holdings would pay.
 pub fn value(holdings: &[Holding]) -> Tao {
     holdings.iter().fold(Tao::ZERO, |sum, holding| sum.saturating_add(holding.value))
 }
 
-/// The watermark of a coldkey (rule 4).
+/// The part of `rate * root_stake` that a coldkey is not owed, in shares (rule 4).
 pub fn watermark(state: &dyn StateRead, hotkey: &AccountId, coldkey: &AccountId) -> i128 {
     BASKET_WATERMARKS.read(state, &(*hotkey, *coldkey))
 }
 
 /// The shares that a coldkey has in a hotkey's basket (rule 4).
 pub fn owed(state: &dyn StateRead, hotkey: &AccountId, coldkey: &AccountId) -> u64 {
-    let Some(basket) = basket(state, hotkey).filter(|_| *coldkey != ESCROW) else { return 0 };
+    if *coldkey == ESCROW {
+        return 0;
+    }
+
+    let Some(basket) = basket(state, hotkey) else { return 0 };
     claims::owed(basket.rate, root_stake_of(state, hotkey, coldkey), watermark(state, hotkey, coldkey))
         .to_u64()
 }
@@ -178,6 +193,7 @@ pub fn worth(state: &dyn StateRead, hotkey: &AccountId, coldkey: &AccountId) -> 
 pub fn hotkeys_of(state: &dyn StateRead, coldkey: &AccountId) -> Vec<AccountId> {
     let mut hotkeys = stakes::staking_hotkeys(state, coldkey);
     hotkeys.retain(|hotkey| {
+        // A negative watermark means shares without root stake.
         !root_stake_of(state, hotkey, coldkey).is_zero() || watermark(state, hotkey, coldkey) < 0
     });
     hotkeys.sort_unstable();
@@ -203,8 +219,13 @@ pub fn threshold(state: &dyn StateRead) -> Tao {
 /// Gives the slots of root to the hotkeys with the most root stake in a genesis, because only members earn for their
 /// baskets. They do not lend to new subnets, whose owners would otherwise outweigh all other validators.
 pub(crate) fn seat_validators(state: &mut Overlay<'_>) {
-    let mut pools = if runtime(state).baskets { stakes::share_pools(state, ROOT) } else { Vec::new() };
+    if !runtime(state).baskets {
+        return;
+    }
+
+    let mut pools = stakes::share_pools(state, ROOT);
     pools.sort_by_key(|(_, pool)| Reverse(pool.value));
+
     for (hotkey, _) in pools.into_iter().take(params::subnet(state, ROOT).max_allowed_uids.into()) {
         registration::append(state, ROOT, &hotkey, 0);
         children::set_lends_to_new_subnets(state, &hotkey, false);
@@ -234,9 +255,12 @@ pub(crate) fn raise_watermark(
     BASKET_WATERMARKS.put_or_remove(state, &(*hotkey, *coldkey), &raised);
 }
 
-/// Lets the watermark follow a change of root stake by `change` RAO (rule 4).
+/// Adjusts the watermark after the root stake has changed by `change` RAO, so that the coldkey is owed the same shares.
 pub(crate) fn follow_stake(state: &mut Overlay<'_>, hotkey: &AccountId, coldkey: &AccountId, change: i128) {
-    if let Some(basket) = basket(state, hotkey).filter(|_| *coldkey != ESCROW) {
+    if *coldkey != ESCROW
+        && let Some(basket) = basket(state, hotkey)
+    {
+        // `ceil(x)` is `-floor(-x)`. Rounding up keeps the staker from gaining a fraction of a share.
         let rounded_up = basket.rate.mul(I96F32::from_int(change.saturating_neg())).floor().saturating_neg();
         raise_watermark(state, hotkey, coldkey, rounded_up);
     }
@@ -271,12 +295,15 @@ pub(crate) fn rename(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) 
     if !runtime(state).baskets {
         return;
     }
+
     BASKETS.rename(state, old, new);
     BASKET_WATERMARKS.clear(state, old);
+
     for (netuid, alpha) in waiting(state, old) {
         BASKET_WAITING.remove(state, &(*old, netuid));
         credit(state, netuid, new, alpha);
     }
+
     for netuid in Vec::from_iter(stakes::netuids_of_stake(state, old, &ESCROW)) {
         let alpha = stakes::leave(state, netuid, old, &ESCROW);
         stakes::increase(state, netuid, new, &ESCROW, alpha);
@@ -288,14 +315,18 @@ pub(crate) fn rename(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) 
 pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
     let marked = BASKET_WATERMARKS.iter(state).map(|((hotkey, _), _)| hotkey);
     let hotkeys: BTreeSet<AccountId> = BASKETS.iter(state).map(|(hotkey, _)| hotkey).chain(marked).collect();
-    let check = |hotkey: AccountId| {
+
+    let mut violations = Vec::new();
+    for hotkey in hotkeys {
         let without_stake = holders_without_stake(state, &hotkey).flatten();
         let holders: Vec<AccountId> = stakes::holders(state, ROOT, &hotkey).chain(without_stake).collect();
         let owed = holders.iter().map(|coldkey| owed(state, &hotkey, coldkey)).fold(0, u64::saturating_add);
+
         let Basket { shares, rate, .. } = BASKETS.read(state, &hotkey);
         let rounding = rate.to_u64().saturating_add(1).saturating_mul(holders.len() as u64);
-        let holds = BASKETS.contains(state, &hotkey) && owed <= shares.saturating_add(rounding);
-        (!holds).then_some(Error::Basket { hotkey, owed, shares })
-    };
-    hotkeys.into_iter().filter_map(check).collect()
+        if !BASKETS.contains(state, &hotkey) || owed > shares.saturating_add(rounding) {
+            violations.push(Error::Basket { hotkey, owed, shares });
+        }
+    }
+    violations
 }

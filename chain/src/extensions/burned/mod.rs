@@ -20,7 +20,7 @@ tables! {
     ALPHA_BURNED: Table<u16, Alpha> = 214, "The burned alpha of each subnet.";
 }
 
-/// Whether the network counts burned alpha (rule 2).
+/// Whether the network counts burned alpha, for the takeover of subnets or as a record for clients.
 #[doc(hidden)]
 pub fn is_counted(state: &dyn StateRead) -> bool {
     runtime(state).takeover_by_leader || records::are_kept(state)
@@ -31,7 +31,7 @@ pub fn counted(state: &dyn StateRead, netuid: u16) -> Alpha {
     ALPHA_BURNED.read(state, &netuid)
 }
 
-/// The counted alpha of a subnet, if a rule of the runtime relies on it (rule 2).
+/// The counted alpha of a subnet, or zero if the runtime keeps the count only as a record for clients.
 pub(crate) fn relied_on(state: &dyn StateRead, netuid: u16) -> Alpha {
     if runtime(state).takeover_by_leader { counted(state, netuid) } else { Alpha::ZERO }
 }
@@ -42,6 +42,8 @@ pub fn unowned(state: &dyn StateRead, netuid: u16) -> Alpha {
     let subnet = subnets::state_of(state, netuid).unwrap_or_default();
     let staked = stakes::share_pools(state, netuid).into_iter().map(|(_, pool)| pool.value);
     let pending = [subnet.pending.for_epoch(), subnet.pending.owner, claims::unclaimed(state, netuid)];
+
+    // Start from all alpha outside the pool, and subtract everything that has an owner.
     let out = subnet.alpha_out.saturating_add(subnet.totals.recycled_and_paid);
     staked.chain(pending).chain([subnet.protocol_alpha]).fold(out, Alpha::saturating_sub)
 }

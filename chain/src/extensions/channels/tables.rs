@@ -1,5 +1,5 @@
-//! Payment channels: TAO that a customer has put aside for one miner on one subnet. The public Bittensor network has no
-//! payment channels.
+//! Payment channels: TAO that a customer has put aside for one miner on one subnet. Mainnet has no payment
+//! channels.
 //!
 //! Rules:
 //! 1. Each channel has a keyless account that holds its TAO. The payer funds this account with an ordinary transfer.
@@ -48,6 +48,8 @@ impl Channel {
     /// the payer can withdraw the rest.
     pub fn read(&self, state: &dyn StateRead) -> (Tao, Option<u64>) {
         let (collected, closes_at) = CHANNELS.read(state, &(self.payee, self.netuid, self.payer));
+
+        // Safe mode stops the payee from collecting, so a full notice period must pass after it ends.
         let after_safe_mode = |block: u64| match safe_mode(state).until {
             0 => block,
             until => block.max(until.saturating_add(self.notice(state))),
@@ -78,5 +80,6 @@ impl Channel {
 
 /// Everything that a miner has collected on a subnet.
 pub fn revenue(state: &dyn StateRead, payee: &AccountId, netuid: u16) -> Tao {
-    CHANNELS.iter_from(state, &(*payee, netuid)).fold(Tao::ZERO, |sum, (_, (tao, _))| sum.saturating_add(tao))
+    let channels = CHANNELS.iter_from(state, &(*payee, netuid));
+    channels.fold(Tao::ZERO, |sum, (_, (collected, _))| sum.saturating_add(collected))
 }

@@ -1,4 +1,4 @@
-//! How a subnet's choices of consensus and of registration bear on its parameters (miners.md sections 1 and 3).
+//! How a subnet's kind of consensus and its ways to register affect its parameters (miners.md sections 1 and 3).
 //!
 //! Rules:
 //! 1. Only a subnet with Null consensus can have more than [`MAX_UIDS`] slots.
@@ -20,6 +20,8 @@ pub fn terms(state: &dyn StateRead, netuid: u16, param: &Param) -> Param {
     if let Some(old) = old_rules::setters::terms(state, netuid, param) {
         return old;
     }
+
+    // The same parameter with another maximum, which the subnet's owner may set over the whole range.
     let for_owner = |max| Param { max, who: WhoMaySet::Owner(param.min, max), rate: Rate::Setting, ..*param };
     match param.id {
         ParamId::max_allowed_uids if !is_null(state, netuid) => for_owner(MAX_UIDS.into()),
@@ -45,6 +47,7 @@ pub(crate) fn min_alpha(state: &dyn StateRead) -> u16 {
     if has_rule(state, RuntimeRule::HigherMinAlpha) { 1_639 } else { 1_638 }
 }
 
+/// Whether the subnet can offer both ways to register: by burning TAO, and by proof of work.
 fn has_two_ways(state: &dyn StateRead, netuid: u16) -> bool {
     netuid != ROOT && added_params::runtime(state).work_registration
 }
@@ -67,6 +70,7 @@ pub(crate) fn complete(
             null::check_mechanisms(state, netuid)
         }
         ParamId::registration_allowed | ParamId::pow_registration_allowed if has_two_ways(state, netuid) => {
+            // One way to register must stay open.
             ensure(values.registration_allowed || work::is_accepted(state, netuid), CallError::InvalidValue)
         }
         _ => Ok(()),

@@ -21,13 +21,15 @@ use taonet_subnets::collateral::{Charge, limit_price, worth};
 
 /// What a registration at `price` costs the coldkey of `position`; `None` if the runtime has no collateral.
 pub(crate) fn charge(state: &dyn StateRead, position: &Position, price: Tao) -> Option<Charge> {
-    added_params::runtime(state).collateral.then(|| {
-        let share = added_params::subnet(state, position.netuid).collateral_lock_share;
-        Charge::new(price, share, entry(state, position).locked, moving_price(state, position.netuid))
-    })
+    if !added_params::runtime(state).collateral {
+        return None;
+    }
+
+    let share = added_params::subnet(state, position.netuid).collateral_lock_share;
+    Some(Charge::new(price, share, entry(state, position).locked, moving_price(state, position.netuid)))
 }
 
-/// Pays for a registration (rules 1 to 3).
+/// Pays for a registration: buys alpha with the charge, locks the collateral's share of it, and destroys the rest.
 pub(crate) fn pay(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -36,9 +38,11 @@ pub(crate) fn pay(
 ) -> CallResult {
     let Position { coldkey, hotkey, netuid } = position;
     ensure(accounts::spendable(state, &coldkey) >= charge.total(), CallError::NotEnoughBalanceToStake)?;
+
     let (bought, fee) = buy(state, block, position, charge)?;
     let locked = charge.locked_part(bought);
     subnets::update(state, netuid, |subnet| subnet.recycle(bought.saturating_sub(locked)));
+
     let mut events = vec![Event::PricePaid { who: coldkey, amount: charge.burned }];
     if !locked.is_zero() {
         ensure(stakes::share_pool(state, netuid, &hotkey).accepts(locked), CallError::InsufficientLiquidity)?;
@@ -54,6 +58,8 @@ pub(crate) fn pay(
         });
         events.push(lock(state, position, locked)?);
     }
+
+    // A registration updates the entry to the subnet's present drain ratio.
     if let Some(entry) = collateral::of(state, &position) {
         collateral::put(state, position, &Collateral { drain_ratio: drain_ratio(state, netuid), ..entry });
     }
@@ -72,12 +78,15 @@ fn buy(
     if total.is_zero() {
         return Ok((Alpha::ZERO, Tao::ZERO));
     }
+
+    // A trade that buys collateral must fill within 5 % of the pool's price.
     let mut limit = DEFAULT_BUY_LIMIT;
     if !charge.top_up.is_zero() {
         limit = limit_price(pool.price());
         ensure(limit > 0, CallError::InsufficientLiquidity)?;
         ensure(total <= pool.max_buy(limit, fee_rate)?, CallError::SlippageTooHigh)?;
     }
+
     accounts::transfer(state, &coldkey, &accounts::subnet_account(netuid), total)?;
     let trade = pools::buy(state, netuid, total, limit, fee_rate)?;
     ensure(trade.paid_in.saturating_add(trade.fee) == total, CallError::SlippageTooHigh)?;
@@ -86,7 +95,7 @@ fn buy(
     Ok((trade.paid_out, trade.fee))
 }
 
-/// Locks up to `alpha` more (rule 4). A purchase must fill within the price `limit`.
+/// Locks up to `alpha` more: free stake first, and then alpha that is bought within the price `limit`.
 pub(crate) fn add(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -96,8 +105,11 @@ pub(crate) fn add(
     check_subnet(state, position.netuid)?;
     ensure(params::subnet(state, position.netuid).subtoken_enabled, CallError::SubtokenDisabled)?;
     check_owner(state, &position)?;
+
     let mut locked = alpha.min(collateral::free(state, &position));
     let mut events = Vec::new();
+
+    // Buy what the free stake does not cover, for its value at the moving price.
     let missing = alpha.saturating_sub(locked);
     let price = moving_price(state, position.netuid);
     ensure(missing.is_zero() || price > U64F64::ZERO, CallError::InsufficientLiquidity)?;
@@ -110,6 +122,7 @@ pub(crate) fn add(
         locked = locked.saturating_add(bought.min(missing));
         events.push(added);
     }
+
     ensure(!locked.is_zero(), CallError::AmountTooLow)?;
     events.push(lock(state, position, locked)?);
     Ok(events)

@@ -71,7 +71,7 @@ pub(crate) fn free(state: &dyn StateRead, position: &Position) -> Alpha {
     stake.saturating_sub(of(state, position).map_or(Alpha::ZERO, |entry| entry.locked))
 }
 
-/// Checks that the collateral stays if `amount` leaves a stake (rule 1).
+/// Checks that `amount` can leave a stake without touching its collateral.
 pub(crate) fn check_free(state: &dyn StateRead, position: &Position, amount: Alpha) -> Result<(), CallError> {
     ensure(of(state, position).is_none() || amount <= free(state, position), CallError::StakeUnavailable)
 }
@@ -107,9 +107,11 @@ pub(crate) fn settle(
     if payment.is_zero() || !added_params::runtime(state).collateral {
         return Alpha::ZERO;
     }
+
     let Some(coldkey) = stakes::owner(state, hotkey) else { return Alpha::ZERO };
     let position = Position { coldkey, hotkey: *hotkey, netuid };
     let Some(mut entry) = of(state, &position) else { return Alpha::ZERO };
+
     let held = entry.settle(payment, own);
     put(state, position, &entry);
     held
@@ -138,6 +140,7 @@ pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &Accou
     if !added_params::runtime(state).collateral {
         return;
     }
+
     for netuid in subnets::netuids(state) {
         for (hotkey, _) in of_coldkey(state, netuid, old) {
             if stakes::owner(state, &hotkey) != Some(*old) {
@@ -156,12 +159,16 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
 /// The entries that are empty, or that lock more than their stake. A stake is a share of a pool, so rounding can leave
 /// it slightly below what was put in.
 pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
-    let check = |((netuid, coldkey, hotkey), entry): ((u16, AccountId, AccountId), Collateral)| {
+    let mut violations = Vec::new();
+    for ((netuid, coldkey, hotkey), entry) in COLLATERAL.iter(state) {
         let locked = entry.locked;
         let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
         let is_covered =
             locked <= stake.saturating_add(EXCESS_TOLERANCE) || subnets::is_dissolving(state, netuid);
-        (entry.is_empty() || !is_covered).then_some(Error::Collateral { netuid, hotkey, locked, stake })
-    };
-    COLLATERAL.iter(state).filter_map(check).collect()
+
+        if entry.is_empty() || !is_covered {
+            violations.push(Error::Collateral { netuid, hotkey, locked, stake });
+        }
+    }
+    violations
 }

@@ -1,8 +1,8 @@
 //! The timelock encryption of drand, in which the official SDK seals weights and commitments.
 //!
-//! The public network opens such bytes with the signature that the drand beacon publishes for a round. This network
-//! never asks drand. Its *shim* makes the SDK encrypt for round 1, whose signature is a constant, and name a block
-//! height as the round. So the bytes have the real format, but they are no secret.
+//! Mainnet opens such bytes with the signature that the drand beacon publishes for a round. This network never asks
+//! drand. Its *shim* makes the SDK encrypt for round 1, whose signature is a constant, and name a block height as the
+//! round. So the bytes have the real format, but they are no secret.
 //!
 //! Rules:
 //! 1. The format is `U | list V | list W | list (list ciphertext | list nonce) | list name`. `U` is a compressed point
@@ -105,10 +105,12 @@ impl<'a> Ciphertext<'a> {
         let (u, mut rest) = bytes.split_first_chunk()?;
         let v = list(&mut rest)?.try_into().ok()?;
         let w = list(&mut rest)?.try_into().ok()?;
+
         let mut inner = list(&mut rest)?;
         let body = list(&mut inner)?;
         let nonce = list(&mut inner)?.try_into().ok()?;
-        // The public network ignores the name of the cipher.
+
+        // Subtensor ignores the name of the cipher.
         list(&mut rest)?;
         (rest.is_empty() && inner.is_empty()).then_some(Ciphertext { u, v, w, body, nonce })
     }
@@ -136,10 +138,13 @@ impl<'a> Ciphertext<'a> {
         Aes256Gcm::new(&self.key(signature)?.into()).decrypt(self.nonce.into(), self.body).ok()
     }
 
+    /// Recovers the AES key with a round's signature; `None` if the bytes were encrypted for another round.
     fn key(&self, signature: &[u8; 48]) -> Option<[u8; 32]> {
         let u = PublicKey::key_validate(self.u).ok()?;
         let sigma = xor(self.v, &hash_of_pairing(signature, &u)?);
         let key = xor(self.w, &sha256(&sigma));
+
+        // Only the right signature gives a `sigma` and a key from which `U` can be computed again.
         (point(&sigma, &key)? == u).then_some(key)
     }
 }
@@ -156,10 +161,12 @@ pub fn seal(entropy: &[u8; 32], payload: &[u8]) -> Option<Vec<u8>> {
     let key = sha256(&[entropy, payload].concat());
     let sigma = sha256(&key);
     let nonce = [0; 12];
+
     let u = point(&sigma, &key)?;
     let v = xor(&sigma, &hash_of_pairing(&SIGNATURE, &u)?);
     let w = xor(&key, &sha256(&sigma));
     let body = Aes256Gcm::new(&key.into()).encrypt(&nonce.into(), payload).ok()?;
+
     let list = |bytes: &[u8]| [&(bytes.len() as u64).to_le_bytes()[..], bytes].concat();
     let inner = [list(&body), list(&nonce)].concat();
     Some([u.compress().to_vec(), list(&v), list(&w), list(&inner), list(b"AES_GCM_")].concat())
@@ -190,11 +197,15 @@ fn hash_of_pairing(signature: &[u8; 48], u: &PublicKey) -> Option<[u8; 32]> {
 /// The generator of G2 times `sha256(sigma | key)`.
 fn point(sigma: &[u8; 32], key: &[u8; 32]) -> Option<PublicKey> {
     let hash = sha256(&[*sigma, *key].concat());
+
+    // Reduce the 256-bit hash modulo the group's order. Both are pairs of an upper and a lower half.
     let mut factor = (u128::from_be_bytes(*hash.first_chunk()?), u128::from_be_bytes(*hash.last_chunk()?));
     while factor >= ORDER {
         let (lower, borrows) = factor.1.overflowing_sub(ORDER.1);
         factor = (factor.0 - ORDER.0 - u128::from(borrows), lower);
     }
+
+    // A public key is the generator times its secret key.
     let factor = SecretKey::from_bytes(&[factor.0.to_be_bytes(), factor.1.to_be_bytes()].concat()).ok()?;
     Some(factor.sk_to_pk())
 }
@@ -203,9 +214,11 @@ fn sha256(bytes: &[u8]) -> [u8; 32] {
     Sha256::digest(bytes).into()
 }
 
-fn xor(one: &[u8; 32], other: &[u8; 32]) -> [u8; 32] {
-    let mut result = *one;
-    result.iter_mut().zip(other).for_each(|(byte, other)| *byte ^= other);
+fn xor(left: &[u8; 32], right: &[u8; 32]) -> [u8; 32] {
+    let mut result = *left;
+    for (byte, other) in result.iter_mut().zip(right) {
+        *byte ^= other;
+    }
     result
 }
 

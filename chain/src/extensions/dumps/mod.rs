@@ -28,7 +28,7 @@ use crate::{
 };
 use taonet_subnets::values;
 
-/// The flag for liquidity of users, which the public network shows but has switched off.
+/// The flag for liquidity of users, which mainnet shows but has switched off.
 const USER_LIQUIDITY: &str = "user_liquidity_enabled";
 
 const STEEPNESS: &str = "alpha_sigmoid_steepness";
@@ -42,7 +42,7 @@ fn is_only_in_dumps(name: &str) -> bool {
     name == USER_LIQUIDITY || names::own(name) == "max_weight_limit"
 }
 
-/// Why an entry that [`settings`] has kept is no parameter, if a dump can have its name.
+/// The error for an entry that [`settings`] has kept, if it has a name that dumps use but that is not a parameter.
 pub fn refusal(name: &str) -> Option<String> {
     (name == USER_LIQUIDITY).then(|| format!("`{name}` is always false, because users cannot add liquidity"))
 }
@@ -54,20 +54,28 @@ fn read(name: &str, text: &str) -> Option<(&'static Param, i128)> {
     Some((param, param.parse(text)?))
 }
 
-/// The entries that set something under `runtime` (rules 2 to 4).
+/// The entries that set something under `runtime`. Those that only state what is true anyway are left out.
 pub fn settings(params: &ParamTexts, runtime: &Runtime) -> ParamTexts {
     let is_dump = is_dump(params);
-    let is_idle = |name: &str, text: &str| {
+    let is_redundant = |name: &str, text: &str| {
         let Some((param, value)) = read(name, text) else {
             return name == USER_LIQUIDITY && values::boolean(text) == Ok(false);
         };
+
+        // The entry has a second name of a parameter, and repeats the value that its own name has.
         let is_repeated = |own: &ParamText| name != param.name && param.parse(&own.0) == Some(value);
-        let is_fixed = param.who == WhoMaySet::Constant || is_dump && !runtime.has(param.id);
+        // The parameter cannot be set: it is a constant, or belongs to a newer runtime.
+        let is_fixed = param.who == WhoMaySet::Constant || (is_dump && !runtime.has(param.id));
+        // A dump shows the cutoff that follows from `activity_cutoff_factor`, which may be out of range.
         let is_derived = is_dump && param.id == ParamId::activity_cutoff && !param.allows(value);
-        is_fixed && value == param.default || is_derived || params.get(param.name).is_some_and(is_repeated)
+
+        (is_fixed && value == param.default) || is_derived || params.get(param.name).is_some_and(is_repeated)
     };
+
     let mut kept = params.clone();
-    kept.retain(|name, text| !is_idle(name, &text.0));
+    kept.retain(|name, text| !is_redundant(name, &text.0));
+
+    // SDK 9 and 10 print the integer 1000 as `1000.0`.
     if let Some(ParamText(text)) = kept.get_mut(STEEPNESS)
         && params.contains_key(USER_LIQUIDITY)
         && let Some(integer) = text.strip_suffix(".0")
@@ -77,13 +85,16 @@ pub fn settings(params: &ParamTexts, runtime: &Runtime) -> ParamTexts {
     kept
 }
 
-/// The parameters of a network file, as its genesis gets them (rule 5).
+/// The parameters of a network file, as its genesis gets them. In a dump, unknown entries are dropped, and entries that
+/// nobody can set get their fixed values.
 #[doc(hidden)]
 pub fn usable(mut params: ParamTexts) -> ParamTexts {
     if is_dump(&params) {
         params.retain(|name, _| !is_unknown(name));
         for (name, text) in &mut params {
-            fixed_value(name, &text.0).into_iter().for_each(|value| text.0 = value);
+            if let Some(value) = fixed_value(name, &text.0) {
+                text.0 = value;
+            }
         }
     }
     params
@@ -102,6 +113,7 @@ fn fixed_value(name: &str, text: &str) -> Option<String> {
     if name == USER_LIQUIDITY {
         return (values::boolean(text) == Ok(true)).then(|| false.to_string());
     }
+
     let (param, value) = read(name, text)?;
     (param.who == WhoMaySet::Constant && value != param.default).then(|| param.show(param.default))
 }
@@ -124,6 +136,7 @@ pub(crate) fn remarks(params: &ParamTexts, tempo: Option<i128>, is_genesis: bool
         _ => fixed_value(name, text)
             .map(|value| format!("{name} = {text} of this dump is ignored: today it is always {value}")),
     };
+
     params.iter().filter_map(|(name, text)| Some((name.as_str(), remark(name, &text.0)?))).collect()
 }
 
@@ -134,14 +147,19 @@ fn remark_on_cutoff(params: &ParamTexts, tempo: Option<i128>) -> Option<String> 
     let tempo = tempo.or(value("tempo")).filter(|tempo| *tempo > 0);
     let factor =
         value("activity_cutoff_factor").unwrap_or(SubnetParams::DEFAULT.activity_cutoff_factor.into());
+
+    // No note is needed if the factor gives exactly this cutoff.
     if tempo.is_some_and(|tempo| (factor.saturating_mul(tempo) / 1_000).max(1) == cutoff) {
         return None;
     }
+
+    // Suggest the smallest factor that reaches the cutoff.
     let needed = |tempo: i128| {
         let factor = cutoff.checked_mul(1_000)?.checked_add(tempo - 1)? / tempo;
         let is_allowed = is_dump(params) || Param::by_id(ParamId::activity_cutoff_factor)?.allows(factor);
         is_allowed.then(|| format!("; for this cutoff, write `activity_cutoff_factor = {factor}`"))
     };
+
     Some(format!(
         "activity_cutoff = {cutoff} has no effect. The SDK and btcli show the cutoff that activity_cutoff_factor \
          sets, in thousandths of a tempo{}",

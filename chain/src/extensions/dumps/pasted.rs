@@ -1,4 +1,5 @@
-//! Makes TOML of a dump that is pasted into a table of parameters, such as `[subnet.params]`.
+//! Converts a dump of hyperparameters to TOML. A dump is what the official SDK or `btcli` prints, which a user has
+//! pasted into a table of parameters, such as `[subnet.params]`.
 //!
 //! Rules:
 //! 1. *Entries* are `kappa=32767` or `"kappa": 32767`, as Python and JSON print them. A line may have many, between
@@ -8,8 +9,9 @@
 //!    have left single spaces between them: such a table is *tight*.
 //! 3. A value may be `True` or `False`. In a dump, `None` sets nothing. Anywhere in a network file, an integer may be
 //!    too large for TOML.
-//! 4. A dump loses the prompts, headings and sentences around it, and the lines that only continue a later column.
-//! 5. Every other line stays as it is, and [`unreadable`] says what is wrong with it. No line gets another number.
+//! 4. The prompts, headings and sentences around a dump are dropped, as are lines that only continue a later column.
+//! 5. Every other line stays as it is, and [`unreadable`] says what is wrong with it. All lines keep their numbers, so
+//!    that errors point to the right place.
 
 use super::is_only_in_dumps;
 use crate::{
@@ -32,20 +34,22 @@ pub fn as_toml(text: &str) -> String {
     if is_toml(text) {
         return with_large_integers_quoted(text);
     }
-    let converted = tables(text).into_iter().map(|(header, body)| {
-        if takes_a_dump(header) {
-            header.to_owned() + &parameters(&body)
-        } else {
-            header.to_owned() + &body.concat()
-        }
-    });
-    with_large_integers_quoted(&converted.collect::<String>())
+
+    let mut converted = String::new();
+    for (header, body) in tables(text) {
+        converted += header;
+        converted += &if takes_a_dump(header) { parameters(&body) } else { body.concat() };
+    }
+    with_large_integers_quoted(&converted)
 }
 
 /// Puts quotes around the integers that are too large for TOML. A genesis needs none, and they would change the unit of
 /// its amounts.
 fn with_large_integers_quoted(text: &str) -> String {
+    // Only a genesis has the key `sudo`.
     let file = DeTable::parse(text).ok().filter(|file| !file.get_ref().contains_key("sudo"));
+
+    // Walk through all values, and note where each large integer starts and ends.
     let mut open = Vec::from_iter(file.iter().flat_map(|file| file.get_ref().values()));
     let mut large = BTreeMap::new();
     while let Some(value) = open.pop() {
@@ -58,6 +62,7 @@ fn with_large_integers_quoted(text: &str) -> String {
             _ => {}
         }
     }
+
     let mut quoted = String::new();
     let mut copied = 0;
     for (start, end) in large {
@@ -72,24 +77,40 @@ pub fn unreadable(text: &str, at: usize) -> Option<String> {
     if let Some(found) = pasted(text, at) {
         return Some(found.to_owned());
     }
-    let start = text.get(..at).filter(|_| !is_toml(text))?.rfind('\n').map_or(0, |end| end + 1);
+
+    let before_error = text.get(..at)?;
+    if is_toml(text) {
+        return None;
+    }
+
+    // Find the line of the error, and the lines of its table that come before and after it.
+    let start = before_error.rfind('\n').map_or(0, |end| end + 1);
     let line = text[start..].lines().next()?;
+
     let above = tables(&text[..start]);
     let (header, before) = above.last()?;
     let after = tables(&text[start..]).swap_remove(0).1;
     let mut marked = before.iter().chain(&after).filter(|line| marks_a_dump(line));
+
+    // First cause: the dump is in the wrong table.
     if !takes_a_dump(header) {
         let is_pasted = marked.any(|line| !line.contains(" = ") && !is_toml(line));
         return is_pasted
             .then(|| "a dump of hyperparameters belongs below the line [subnet.params]".to_owned());
     }
+
+    // The other causes apply only to a table that has a dump.
     marked.next()?;
+
+    // Second cause: the line is not TOML.
     let Some(name) = key_of(line) else {
         return (!is_toml(line)).then(|| {
             "this line in or beside a dump cannot be read; write it as `name = value`, or remove it"
                 .to_owned()
         });
     };
+
+    // Third cause: the line's key is set twice.
     let first = before.iter().position(|other| key_of(other).as_ref() == Some(&name))?;
     let first = line_at(text, start - before[first..].concat().len());
     Some(format!(
@@ -110,8 +131,9 @@ fn key_of(line: &str) -> Option<String> {
 fn tables(text: &str) -> Vec<(&str, Vec<&str>)> {
     let mut tables = vec![("", Vec::new())];
     for line in text.split_inclusive('\n') {
+        let is_header = line.trim_start().starts_with('[') && is_toml(line);
         match tables.last_mut() {
-            Some((_, body)) if !(line.trim_start().starts_with('[') && is_toml(line)) => body.push(line),
+            Some((_, body)) if !is_header => body.push(line),
             _ => tables.push((line, Vec::new())),
         }
     }
@@ -124,48 +146,83 @@ fn takes_a_dump(header: &str) -> bool {
     matches!(last.map(str::trim), Some("params" | "new_subnet"))
 }
 
+/// Whether a line has a name that only occurs in dumps.
 fn marks_a_dump(line: &str) -> bool {
     line.split(ends_a_name).any(is_only_in_dumps)
 }
 
 /// The lines below the header of a table of parameters, as TOML.
 fn parameters(written: &[&str]) -> String {
-    let lines = Vec::from_iter(written.iter().map(|line| line.replace('\u{a0}', " ")));
-    let is_dump = lines.iter().any(|line| marks_a_dump(line));
-    let is_list = is_dump && lines.iter().any(|line| line.contains("\"hyperparameter\""));
-    let is_tight = lines.iter().any(|line| {
+    // Text that was copied from a web page may have no-break spaces.
+    let texts = Vec::from_iter(written.iter().map(|line| line.replace('\u{a0}', " ")));
+
+    // Find out which format was pasted.
+    let is_dump = texts.iter().any(|line| marks_a_dump(line));
+    let is_list = is_dump && texts.iter().any(|line| line.contains("\"hyperparameter\""));
+    let is_tight = texts.iter().any(|line| {
         let has_gap = line.trim().contains("  ") || line.contains('\t');
         is_only_in_dumps(first_word(line).0) && !has_gap && row(line, true).is_some()
     });
-    let mut reader = Entries { is_dump, is_list, named: None };
-    let lines = Vec::from_iter(lines.iter().map(|text| {
-        let row = row(text, is_tight).filter(|_| !is_toml(text));
-        let entries = || reader.read(text).or_else(|| reader.read(after_prompt(text).filter(|_| is_dump)?));
-        Line { text, is_row: row.is_some(), entries: if is_toml(text) { None } else { row.or_else(entries) } }
-    }));
-    let converted = |((written, line), is_frame): ((&&str, &Line<'_>), bool)| match &line.entries {
-        _ if is_toml(written) => (*written).to_owned(),
-        _ if is_frame => "\n".to_owned(),
-        Some(entries) => entries.join(SAME_LINE) + "\n",
-        None => line.text.to_owned(),
-    };
-    written.iter().zip(&lines).zip(frame(&lines, is_tight)).map(converted).collect()
+
+    let mut reader = EntryReader { is_dump, is_list, named: None };
+    let mut lines = Vec::new();
+    for text in &texts {
+        lines.push(Line::read(text, is_tight, &mut reader));
+    }
+
+    // Write one line for each line that was read, so that line numbers stay the same.
+    let mut toml = String::new();
+    for ((written, line), is_surrounding) in
+        written.iter().zip(&lines).zip(surrounding_lines(&lines, is_tight))
+    {
+        if is_toml(written) {
+            toml += written;
+        } else if is_surrounding {
+            toml += "\n";
+        } else if let Some(entries) = &line.entries {
+            toml += &entries.join(SAME_LINE);
+            toml += "\n";
+        } else {
+            toml += line.text;
+        }
+    }
+    toml
 }
 
 /// A line in a table of parameters.
 struct Line<'a> {
     text: &'a str,
+    /// Whether it is a row of a printed table.
     is_row: bool,
     /// What it sets, as TOML; `None` if it is TOML already, or cannot be read.
     entries: Option<Vec<String>>,
 }
 
+impl<'a> Line<'a> {
+    /// Reads a line as a row of a printed table or, failing that, as entries that Python or JSON has printed.
+    fn read(text: &'a str, is_tight: bool, reader: &mut EntryReader<'a>) -> Line<'a> {
+        if is_toml(text) {
+            return Line { text, is_row: false, entries: None };
+        }
+        if let Some(entries) = row(text, is_tight) {
+            return Line { text, is_row: true, entries: Some(entries) };
+        }
+
+        let mut entries = reader.read(text);
+        if entries.is_none() && reader.is_dump {
+            entries = after_prompt(text).and_then(|rest| reader.read(rest));
+        }
+        Line { text, is_row: false, entries }
+    }
+}
+
 /// The rest of a line such as `Out[3]: {'kappa': 5}`.
 fn after_prompt(line: &str) -> Option<&str> {
     let (prompt, rest) = line.split_at(line.find(CLASS).or(line.find('{'))?);
-    (!is_meant(prompt) && !prompt.contains(',')).then_some(rest)
+    (!may_be_setting(prompt) && !prompt.contains(',')).then_some(rest)
 }
 
+/// Whether a character cannot be a part of a name.
 pub(super) fn ends_a_name(letter: char) -> bool {
     !letter.is_ascii_alphanumeric() && letter != '_'
 }
@@ -174,6 +231,7 @@ pub(super) fn ends_a_name(letter: char) -> bool {
 fn entry(name: &str, value: &str) -> Option<String> {
     let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let is_number = value.strip_prefix('-').unwrap_or(value).splitn(2, '.').all(is_digits);
+
     match value {
         _ if name.is_empty() || name.contains(ends_a_name) => None,
         "true" | "True" | "false" | "False" => Some(format!("{name} = {}", value.to_ascii_lowercase())),
@@ -181,16 +239,16 @@ fn entry(name: &str, value: &str) -> Option<String> {
     }
 }
 
-/// Reads the lines of rule 1.
-struct Entries<'a> {
+/// Reads entries as Python and JSON print them, such as `kappa=32767` or `"kappa": 32767`.
+struct EntryReader<'a> {
     is_dump: bool,
     /// Whether the lines are the JSON of `btcli` 9.
     is_list: bool,
-    /// Its last `hyperparameter`.
+    /// In that JSON, the name under the last `hyperparameter`. The next `value` belongs to it.
     named: Option<&'a str>,
 }
 
-impl<'a> Entries<'a> {
+impl<'a> EntryReader<'a> {
     /// The entries of a line as TOML; `None` if it has anything else.
     fn read(&mut self, line: &'a str) -> Option<Vec<String>> {
         let mut entries = Vec::new();
@@ -199,6 +257,7 @@ impl<'a> Entries<'a> {
             let name = key.trim().trim_matches(QUOTES);
             let value = value.trim();
             let is_listed = self.is_list && key.starts_with('"');
+
             match name {
                 _ if self.is_dump && matches!(value, "None" | "null") => {}
                 "hyperparameters" if value.is_empty() => {}
@@ -212,15 +271,17 @@ impl<'a> Entries<'a> {
     }
 }
 
-/// What stands between the commas and brackets of a line, before a comment. `None` if a quote is not closed.
+/// Splits a line at its commas and brackets, up to a comment. `None` if a quote is not closed.
 fn parts(line: &str) -> Option<Vec<&str>> {
     let mut parts = Vec::new();
     let mut start = 0;
     let mut end = line.len();
     let mut quote = None;
+
     let mut letters = line.char_indices();
     while let Some((at, letter)) = letters.next() {
         match (quote, letter) {
+            // A backslash escapes the next character.
             (Some(_), '\\') => _ = letters.next(),
             (Some(open), _) if open == letter => quote = None,
             (None, '"' | '\'') => quote = Some(letter),
@@ -235,6 +296,7 @@ fn parts(line: &str) -> Option<Vec<&str>> {
             _ => {}
         }
     }
+
     parts.push(line[start..end].trim());
     parts.retain(|part| !part.is_empty());
     quote.is_none().then_some(parts)
@@ -251,9 +313,13 @@ fn first_word(line: &str) -> (&str, &str) {
 fn row(line: &str, is_tight: bool) -> Option<Vec<String>> {
     let (name, rest) = first_word(line);
     let name = name.trim_end_matches(':');
+
+    // The second column ends at a tab or at two spaces.
     let column = rest.split('\t').next()?.split("  ").next().filter(|value| !value.starts_with(QUOTES))?;
     let (value, later) = first_word(column);
     let (unit, last) = first_word(later);
+
+    // If more words follow the value, they must be a later column of a tight table, and not the value's unit.
     let has_unit = |param: &Param| param.read(&format!("{value} {unit}")).is_ok() && !starts_with_digit(last);
     let is_whole = unit.is_empty() || is_tight && !Param::by_name(names::own(name)).is_some_and(has_unit);
     is_whole.then_some(vec![entry(name, value)?])
@@ -263,54 +329,64 @@ fn starts_with_digit(text: &str) -> bool {
     text.starts_with(|first: char| first.is_ascii_digit())
 }
 
-/// For each line, whether rule 4 drops it.
-fn frame(lines: &[Line<'_>], is_tight: bool) -> Vec<bool> {
+/// For each line, whether it only surrounds the dump, as a prompt, a heading or a wrapped description does.
+fn surrounding_lines(lines: &[Line<'_>], is_tight: bool) -> Vec<bool> {
     // A narrow terminal cuts names short. Such a row stays, and gets an error.
     let is_cut = |line: &Line<'_>| first_word(line.text).0.ends_with('…');
     let sets = |line: &Line<'_>, is_name: &dyn Fn(&str) -> bool| {
         line.entries.iter().flatten().any(|entry| is_name(first_word(entry).0))
     };
+
+    // Without an entry that only dumps have, there is no dump, and no line is dropped.
     let marked = Vec::from_iter(lines.iter().filter(|line| is_cut(line) || sets(line, &is_only_in_dumps)));
     if marked.is_empty() {
         return vec![false; lines.len()];
     }
+
+    // In a printed table, a line that starts in or after the second column continues the row above it.
     let second_column = |line: &&Line<'_>| line.text.trim_end().len() - first_word(line.text).1.len();
     let column = marked.iter().filter(|line| is_cut(line) || line.is_row).map(second_column).min();
     let is_indented = |line: &Line<'_>| {
         column.is_some_and(|column| line.text.len() - line.text.trim_start().len() >= column)
     };
+
     // A prompt such as `Netuid: 19` has the form of an entry.
     let is_prompt = |line: &Line<'_>| {
         let is_label = |name: &str| !name.starts_with(|first: char| first.is_ascii_lowercase());
         line.entries.as_ref().is_some_and(|all| all.len() == 1)
             && sets(line, &is_label)
-            && !is_meant(line.text)
+            && !may_be_setting(line.text)
     };
+
+    // The dump reaches from the first line with data to the last.
     let is_data = |line: &Line<'_>| {
         let has_form = if column.is_some() { is_cut(line) || line.is_row } else { line.entries.is_some() };
         has_form && !is_indented(line) && !is_prompt(line)
     };
     let data = lines.iter().position(is_data).unwrap_or(0)..=lines.iter().rposition(is_data).unwrap_or(0);
+
     // A tight table has lost its indentation too. Its descriptions may begin with the name of another row.
     let rows =
         BTreeSet::from_iter(lines.iter().filter(|line| line.is_row).map(|line| first_word(line.text).0));
     let is_description = |line: &Line<'_>| {
         let (word, rest) = first_word(line.text);
         let names_a_row = rows.contains(word) && !starts_with_digit(rest) && !rest.starts_with('=');
-        is_tight && !is_cut(line) && line.entries.is_none() && (names_a_row || !is_meant(line.text))
+        is_tight && !is_cut(line) && line.entries.is_none() && (names_a_row || !may_be_setting(line.text))
     };
-    let is_frame = |(at, line): (usize, &Line<'_>)| {
+
+    // Outside the dump, only the lines that may be meant as settings are kept.
+    let is_surrounding = |(at, line): (usize, &Line<'_>)| {
         if data.contains(&at) {
             is_indented(line) || is_description(line)
         } else {
-            is_indented(line) || !is_meant(line.text)
+            is_indented(line) || !may_be_setting(line.text)
         }
     };
-    lines.iter().enumerate().map(is_frame).collect()
+    lines.iter().enumerate().map(is_surrounding).collect()
 }
 
 /// Whether a line above or below a dump may be meant to set something. `[ann@host]$` is a shell's prompt.
-fn is_meant(line: &str) -> bool {
+fn may_be_setting(line: &str) -> bool {
     let (word, rest) = first_word(line);
     let name = word.trim_end_matches(':').trim_matches(QUOTES).to_ascii_lowercase();
     let is_name =

@@ -154,7 +154,8 @@ pub fn sign(secret: [u8; 32], nonce: u64, mut message: Message) -> Option<Vec<u8
 
 /// Signs a hash as a wallet does. Returns the key's address, and `r`, `s` and `v`; `None` for an invalid key.
 pub(crate) fn sign_hash(secret: [u8; 32], hash: Hash) -> Option<(Address, Vec<u8>)> {
-    let (digest, key) = (secp256k1::Message::from_digest(hash.0), SecretKey::from_byte_array(secret).ok()?);
+    let digest = secp256k1::Message::from_digest(hash.0);
+    let key = SecretKey::from_byte_array(secret).ok()?;
     let (id, signature) = Secp256k1::signing_only().sign_ecdsa_recoverable(digest, &key).serialize_compact();
     let y_parity = id == RecoveryId::One;
     Some((recover(hash, &signature, y_parity)?, [&signature[..], &[27 + u8::from(y_parity)]].concat()))

@@ -23,9 +23,14 @@ const DEPLOYER_CODE: &str = "7ffffffffffffffffffffffffffffffffffffffffffffffffff
 
 /// The chain id; `None` if contracts are switched off.
 pub fn chain_id(state: &dyn StateRead) -> Option<u64> {
-    let default = || params::settings(state).dev.then_some(DEV_CHAIN_ID);
-    let of_governance = Some(added_params::network(state).evm_chain_id).filter(|id| *id != 0);
-    of_governance.or_else(|| CHAIN_ID.get(state, &())).or_else(default).filter(|id| *id != 0)
+    // The parameter that governance sets comes first, then the genesis, then the default of development networks.
+    let id = match added_params::network(state).evm_chain_id {
+        0 => CHAIN_ID.get(state, &()).or_else(|| params::settings(state).dev.then_some(DEV_CHAIN_ID))?,
+        id => id,
+    };
+
+    // A genesis switches contracts off with the id 0.
+    (id != 0).then_some(id)
 }
 
 /// A word of a contract's storage.

@@ -1,6 +1,6 @@
 //! The Ethereum addresses that neurons have associated with themselves (peripherals.md section 10).
 //!
-//! An association belongs to a slot. It follows a hotkey swap, and ends when the neuron loses its slot.
+//! An association belongs to a slot. It follows a hotkey swap, and ends when the neuron is deregistered.
 
 use crate::{
     call::Call,
@@ -43,11 +43,15 @@ pub fn of_uid(state: &dyn StateRead, netuid: u16, uid: u16) -> Option<(Address, 
 
 /// The UIDs that have this address, each with the block of its association, oldest first.
 pub fn uids(state: &dyn StateRead, netuid: u16, address: Address) -> Vec<(u16, u64)> {
-    let entry = |((.., hotkey), ()): ((u16, Address, AccountId), ())| {
-        Some((neurons::uid(state, netuid, &hotkey)?, of_hotkey(state, netuid, &hotkey)?.1))
-    };
-    let mut all: Vec<(u16, u64)> =
-        EVM_NEURONS.iter_from(state, &(netuid, address)).filter_map(entry).collect();
+    let mut all = Vec::new();
+    for ((.., hotkey), ()) in EVM_NEURONS.iter_from(state, &(netuid, address)) {
+        if let Some(uid) = neurons::uid(state, netuid, &hotkey)
+            && let Some((_, block)) = of_hotkey(state, netuid, &hotkey)
+        {
+            all.push((uid, block));
+        }
+    }
+
     all.sort_by_key(|&(uid, block)| (block, uid));
     all
 }

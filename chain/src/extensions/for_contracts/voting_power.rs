@@ -57,19 +57,31 @@ pub(crate) fn update(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Option<E
         forget_subnet(state, netuid);
         return Some(Event::VotingPowerTrackingDisabled { netuid });
     }
+
     let alpha = u128::from(added_params::subnet(state, netuid).voting_power_ema_alpha);
     let threshold = params::network(state).stake_threshold;
-    let next = |hotkey: AccountId| {
-        let old = before.get(&hotkey).copied().unwrap_or(0);
-        let stake = u128::from(children::stake_weight(state, netuid, &hotkey));
+    let permits = epochs::vectors(state, netuid).permits;
+
+    let mut of_hotkeys = BTreeMap::new();
+    for (neuron, has_permit) in neurons::neurons(state, netuid).into_iter().zip(permits) {
+        if !has_permit {
+            continue;
+        }
+
+        // An exponential moving average: `alpha * stake + (1 - alpha) * old`.
+        let old = before.get(&neuron.hotkey).copied().unwrap_or(0);
+        let stake = u128::from(children::stake_weight(state, netuid, &neuron.hotkey));
         let sum =
             alpha.saturating_mul(stake).saturating_add(ONE.saturating_sub(alpha).saturating_mul(old.into()));
         let new = u64::try_from(sum / ONE).unwrap_or(u64::MAX);
-        (new > 0 && (new >= threshold || old < threshold)).then_some((hotkey, new))
-    };
-    let permits = epochs::vectors(state, netuid).permits;
-    let validators = neurons::neurons(state, netuid).into_iter().zip(permits).filter(|(_, permit)| *permit);
-    let of_hotkeys = validators.filter_map(|(neuron, _)| next(neuron.hotkey)).collect();
+
+        // A new validator may grow from below the threshold, but one that falls below it loses its power.
+        let has_fallen = old >= threshold && new < threshold;
+        if new > 0 && !has_fallen {
+            of_hotkeys.insert(neuron.hotkey, new);
+        }
+    }
+
     put(state, netuid, &VotingPower { disable_at, of_hotkeys });
     None
 }

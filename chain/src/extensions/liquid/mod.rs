@@ -1,5 +1,8 @@
 //! The consensus with which liquid alpha compares a validator's weights (miners.md section 4).
 //!
+//! With *liquid alpha*, the speed at which a validator's bond moves depends on how its weight compares with the
+//! consensus. An `index` names one mechanism of one subnet.
+//!
 //! Rules:
 //! 1. Under runtime 495, each epoch stores the consensus of each mechanism, whether or not liquid alpha is on.
 //! 2. `liquid_alpha_consensus_mode` chooses between that stored consensus and the one that the epoch computes.
@@ -38,7 +41,7 @@ pub fn previous(state: &dyn StateRead, index: u16) -> Vec<u16> {
     if is_previous { stored(state, index) } else { Vec::new() }
 }
 
-/// Stores the consensus of an epoch (rule 1).
+/// Stores the consensus of an epoch, if the runtime keeps it.
 pub(crate) fn store(state: &mut Overlay<'_>, index: u16, consensus: &Vec<u16>) {
     if added_params::runtime(state).liquid_alpha_modes {
         MECHANISM_CONSENSUS.put_or_remove(state, &index, consensus);
@@ -57,11 +60,8 @@ pub(crate) fn forget_slot(state: &mut Overlay<'_>, index: u16, uid: u16) {
 /// Follows a trim, after which UID `i` belongs to the neuron that had UID `kept[i]`.
 pub(crate) fn renumber(state: &mut Overlay<'_>, index: u16, kept: &[u16]) {
     if let Some(before) = MECHANISM_CONSENSUS.get(state, &index) {
-        store(
-            state,
-            index,
-            &kept.iter().map(|uid| before.get(usize::from(*uid)).copied().unwrap_or(0)).collect(),
-        );
+        let consensus = kept.iter().map(|uid| before.get(usize::from(*uid)).copied().unwrap_or(0)).collect();
+        store(state, index, &consensus);
     }
 }
 

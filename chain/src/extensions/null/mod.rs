@@ -1,5 +1,8 @@
 //! What Null consensus changes in the calls: the switch, weights and trims (miners.md section 1).
 //!
+//! Null consensus is the alternative to Yuma in which a single validator holds the permit to set weights. A *trim*
+//! lowers the number of a subnet's slots, and deregisters the neurons that no longer fit.
+//!
 //! Rules:
 //! 1. The consensus cannot change while timelocked commits wait. The way back to Yuma removes no neuron: it is refused
 //!    until the neurons fit.
@@ -39,29 +42,35 @@ pub(crate) fn count_neurons(state: &dyn StateRead, call: &Call, meter: &mut Cost
         Call::TrimSubnet { netuid, .. } => (netuid, 10),
         _ => return,
     };
+
     if is_null(state, netuid) {
         meter.add(cost, MAX_UIDS..count(state, netuid));
     }
 }
 
-/// Completes a change of `epoch_consensus` (rule 1). The caller stores `values`.
+/// Completes a change of `epoch_consensus`, whose new value is stored already. The caller stores `values`.
 pub(super) fn switch(
     state: &mut Overlay<'_>,
     netuid: u16,
     values: &mut SubnetParams,
 ) -> Result<(), CallError> {
     ensure(!has_timelocked(state, netuid), CallError::InvalidValue)?;
+
     if is_null(state, netuid) {
         null::enter(state, netuid, values);
         return Ok(());
     }
-    let most = MAX_UIDS / u16::from(values.mechanism_count.max(1));
-    let fits = neurons::count(state, netuid) <= usize::from(most) && values.min_allowed_uids <= most;
+
+    // Back to Yuma, in which all mechanisms share one limit of UIDs. The neurons must fit already.
+    let max_uids = MAX_UIDS / u16::from(values.mechanism_count.max(1));
+    let fits = neurons::count(state, netuid) <= usize::from(max_uids) && values.min_allowed_uids <= max_uids;
     ensure(fits, CallError::TooManyUIDsPerMechanism)?;
-    null::leave(state, netuid, values, most);
+
+    null::leave(state, netuid, values, max_uids);
     Ok(())
 }
 
+/// Whether a timelocked commit of weights waits in any mechanism of the subnet.
 fn has_timelocked(state: &dyn StateRead, netuid: u16) -> bool {
     let waiting = commits::waiting(state);
     epochs::indices(state, netuid).any(|index| commits::epochs_of(&waiting, index).next().is_some())
@@ -73,7 +82,7 @@ pub(super) fn check_mechanisms(state: &dyn StateRead, netuid: u16) -> Result<(),
     ensure(!is_null(state, netuid) || !is_waiting(), CallError::InvalidValue)
 }
 
-/// Checks that a neuron may submit weights (rule 2).
+/// Checks that a neuron may submit weights. Under Null consensus, only the holder of the permit may.
 pub(crate) fn check_permit(state: &dyn StateRead, netuid: u16, uid: u16) -> Result<(), CallError> {
     ensure(
         !is_null(state, netuid) || epochs::has_permit(state, netuid, uid),
@@ -81,7 +90,7 @@ pub(crate) fn check_permit(state: &dyn StateRead, netuid: u16, uid: u16) -> Resu
     )
 }
 
-/// The most weights in a row; unlimited under Yuma (rule 3).
+/// The most weights in a row; unlimited under Yuma.
 pub(crate) fn most_weights(state: &dyn StateRead, netuid: u16) -> usize {
     if is_null(state, netuid) {
         max_weights(params::subnet(state, netuid).mechanism_count)
@@ -90,13 +99,17 @@ pub(crate) fn most_weights(state: &dyn StateRead, netuid: u16) -> usize {
     }
 }
 
-/// The most bytes of a timelocked commit; `None` under Yuma (rule 3).
+/// The most bytes of a timelocked commit; `None` under Yuma. The mechanisms share the limit.
 pub(crate) fn most_sealed_bytes(state: &dyn StateRead, netuid: u16) -> Option<usize> {
-    let mechanisms = || usize::from(params::subnet(state, netuid).mechanism_count.max(1));
-    is_null(state, netuid).then(|| MAX_NULL_SEALED_BYTES / mechanisms())
+    if !is_null(state, netuid) {
+        return None;
+    }
+
+    let mechanisms = usize::from(params::subnet(state, netuid).mechanism_count.max(1));
+    Some(MAX_NULL_SEALED_BYTES / mechanisms)
 }
 
-/// Makes room for a new timelocked commit of `hotkey` (rule 3).
+/// Under Null consensus, removes the hotkey's timelocked commit of this epoch, because a new one replaces it.
 pub(crate) fn forget_commit(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -110,7 +123,7 @@ pub(crate) fn forget_commit(
     }
 }
 
-/// Trims a subnet with Null consensus to `max_n` slots at once (rule 4).
+/// Trims a subnet with Null consensus to `max_n` slots in one call, if that removes few enough neurons.
 pub(crate) fn trim(
     state: &mut Overlay<'_>,
     now: u64,
@@ -121,6 +134,8 @@ pub(crate) fn trim(
     owner::authorize_change(state, now, origin, netuid, (TRIM, rate))?;
     ensure(count(state, netuid).saturating_sub(max_n) <= MAX_TRIM_BATCH, CallError::InvalidValue)?;
     check_size(state, netuid, max_n)?;
+
+    // Commits name UIDs, which the trim changes.
     if count(state, netuid) > max_n {
         cancel_commits(state, netuid);
     }
@@ -128,7 +143,7 @@ pub(crate) fn trim(
     shrink(state, now, netuid, max_n)
 }
 
-/// Removes one batch of neurons on the way to `target` slots (rule 5).
+/// Removes one batch of neurons on the way to `target` slots.
 pub(crate) fn trim_batch(
     state: &mut Overlay<'_>,
     now: u64,
@@ -136,6 +151,8 @@ pub(crate) fn trim_batch(
     (netuid, target): (u16, u16),
 ) -> CallResult {
     ensure(added_params::runtime(state).null_consensus, CallError::NeedsNewerRuntime)?;
+
+    // Only the first batch is rate-limited. A call with the stored target continues that trim.
     if null::trim_target(state, netuid) == Some(target) {
         role_over(state, origin, netuid)?;
         let is_frozen = is_frozen(state, origin.account, netuid, now);
@@ -144,6 +161,7 @@ pub(crate) fn trim_batch(
         let rate = Rate::Blocks(params::network(state).trim_rate_limit);
         owner::authorize_change(state, now, origin, netuid, (TRIM, rate))?;
     }
+
     ensure(is_null(state, netuid), CallError::InvalidValue)?;
     check_size(state, netuid, target)?;
     let before = count(state, netuid);
@@ -151,8 +169,10 @@ pub(crate) fn trim_batch(
         // A trim that could not reach its target does not begin.
         owner::survivors(state, netuid, now, usize::from(target))?;
     }
+
     let cleared_commits = cancel_commits(state, netuid);
     let mut events = shrink(state, now, netuid, before.saturating_sub(MAX_TRIM_BATCH).max(target))?;
+
     let remaining = count(state, netuid);
     null::set_trim_target(state, netuid, (remaining > target).then_some(target));
     let removed = before.saturating_sub(remaining);
@@ -160,6 +180,7 @@ pub(crate) fn trim_batch(
     Ok(events)
 }
 
+/// The number of a subnet's neurons.
 fn count(state: &dyn StateRead, netuid: u16) -> u16 {
     u16::try_from(neurons::count(state, netuid)).unwrap_or(u16::MAX)
 }
@@ -172,7 +193,7 @@ fn check_size(state: &dyn StateRead, netuid: u16, slots: u16) -> Result<(), Call
     )
 }
 
-/// Returns the number of lists of commits that were removed.
+/// Cancels all commits of weights. Returns the number of lists of commits that were removed.
 fn cancel_commits(state: &mut Overlay<'_>, netuid: u16) -> u32 {
     let mut cleared = 0usize;
     for index in epochs::indices(state, netuid) {
@@ -182,6 +203,7 @@ fn cancel_commits(state: &mut Overlay<'_>, netuid: u16) -> u32 {
     u32::try_from(cleared).unwrap_or(u32::MAX)
 }
 
+/// Lowers the number of slots, and deregisters the neurons that do not fit.
 fn shrink(state: &mut Overlay<'_>, now: u64, netuid: u16, slots: u16) -> CallResult {
     let mut events = Vec::new();
     if count(state, netuid) > slots {
@@ -190,11 +212,9 @@ fn shrink(state: &mut Overlay<'_>, now: u64, netuid: u16, slots: u16) -> CallRes
         registration::keep(state, netuid, &fill_gaps(&kept));
         null::elect(state, netuid);
     }
-    params::put_subnet(
-        state,
-        netuid,
-        &SubnetParams { max_allowed_uids: slots, ..params::subnet(state, netuid) },
-    );
+
+    let values = SubnetParams { max_allowed_uids: slots, ..params::subnet(state, netuid) };
+    params::put_subnet(state, netuid, &values);
     let setting = Setting { param: ParamId::max_allowed_uids, value: slots.into() };
     events.push(Event::ParamSet { netuid: Some(netuid), setting });
     Ok(events)

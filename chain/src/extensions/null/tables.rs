@@ -60,19 +60,24 @@ pub(crate) fn run(
     block: u64,
     emission: Alpha,
 ) -> Combined {
-    let budgets =
-        epochs::budgets(state, netuid).map_or(Budgets::halves(emission.units()), |pending| Budgets {
+    let budgets = match epochs::budgets(state, netuid) {
+        Some(pending) => Budgets {
             miners: pending.server.units(),
             validators: pending.validator.units(),
             root: pending.root.units(),
-        });
+        },
+        None => Budgets::halves(emission.units()),
+    };
+
+    // Null computes no consensus weights, so those that liquid alpha reads become zero.
     for index in epochs::indices(state, netuid) {
         liquid::store(state, index, &vec![0; subnet.neurons.len()]);
     }
+
     null::epochs(subnet, ballots, split, block, budgets)
 }
 
-/// Gives the only permit to the leader (rule 2).
+/// Gives the only validator permit to the [`leader`](null::leader).
 pub(crate) fn elect(state: &mut Overlay<'_>, netuid: u16) {
     let (subnet, _) = epochs::epoch_input(state, netuid);
     let leader = null::leader(&subnet);
@@ -82,7 +87,9 @@ pub(crate) fn elect(state: &mut Overlay<'_>, netuid: u16) {
 /// Switches a subnet to Null. The caller stores `values`.
 pub(crate) fn enter(state: &mut Overlay<'_>, netuid: u16, values: &mut SubnetParams) {
     set_last_yuma_epoch(state, netuid, last_yuma_epoch(state, netuid));
-    SAVED_VALIDATORS.put(state, &netuid, &std::mem::replace(&mut values.max_allowed_validators, 1));
+
+    SAVED_VALIDATORS.put(state, &netuid, &values.max_allowed_validators);
+    values.max_allowed_validators = 1;
     elect(state, netuid);
 }
 
@@ -91,6 +98,7 @@ pub(crate) fn leave(state: &mut Overlay<'_>, netuid: u16, values: &mut SubnetPar
     let saved = saved_validators(state, netuid).unwrap_or(SubnetParams::DEFAULT.max_allowed_validators);
     values.max_allowed_uids = values.max_allowed_uids.min(most);
     values.max_allowed_validators = saved.min(values.max_allowed_uids);
+
     SAVED_VALIDATORS.remove(state, &netuid);
     TRIM_TARGETS.remove(state, &netuid);
 }

@@ -1,4 +1,4 @@
-//! Handing governance over, and governing by proposals. The public network has neither: a sudo key governs it.
+//! Handing governance over, and governing by proposals. Mainnet has neither: a sudo key governs it.
 //!
 //! The *holders* are the coldkeys that have locked stake on root. Their voting power is called *voice*. The *guardian*
 //! is a key that can veto their proposals. The *block step* is the code that runs in every block before the
@@ -48,8 +48,10 @@ const MAX_PROPOSED_CALLS: usize = 16;
 /// Offers governance to another account. If `to` is `origin` itself, the pending offer is withdrawn.
 pub(crate) fn hand_over(state: &mut Overlay<'_>, now: u64, origin: Origin<'_>, to: &AccountId) -> CallResult {
     ensure_sudo(state, origin)?;
+
     let successor = Some(*to).filter(|to| to != origin.account);
     put_governance(state, &Governance { successor, ..governance(state) });
+
     let mut events = vec![Event::GovernanceOffered { to: successor }];
     match successor {
         Some(HOLDERS) => events.extend(count_voice(state, now)),
@@ -64,6 +66,7 @@ pub(crate) fn accept_governance(state: &mut Overlay<'_>, origin: &AccountId) -> 
     Ok(vec![install(state, origin)])
 }
 
+/// Makes `to` the governing account, which ends any pending offer.
 fn install(state: &mut Overlay<'_>, to: &AccountId) -> Event {
     let before = governance(state);
     put_governance(state, &Governance { account: *to, successor: None, ..before });
@@ -78,6 +81,8 @@ fn count_voice(state: &mut Overlay<'_>, now: u64) -> Vec<Event> {
         proposals::set_next_count(state, Some(next));
         return Vec::new();
     }
+
+    // Without a guardian, the key that has governed so far becomes the guardian.
     let before = governance(state);
     let guardian = before.guardian_at(now).unwrap_or(before.account);
     vec![install(state, &HOLDERS), appoint(state, now, Some(guardian))]
@@ -94,6 +99,7 @@ pub(crate) fn set_guardian(
     Ok(vec![appoint(state, now, guardian)])
 }
 
+/// Sets the guardian for a new term of office.
 fn appoint(state: &mut Overlay<'_>, now: u64, guardian: Option<AccountId>) -> Event {
     let until = guardian.map(|_| now.saturating_add(params::network(state).guardian_term));
     put_governance(state, &Governance { guardian: guardian.zip(until), ..governance(state) });
@@ -106,6 +112,7 @@ pub(crate) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, cal
     ensure((1..=MAX_PROPOSED_CALLS).contains(&calls.len()), CallError::InvalidProposal)?;
     // Voters must see every call in the list itself.
     ensure(calls.iter().all(|call| call.call().inner_calls().is_none()), CallError::InvalidProposal)?;
+
     let mut events = Vec::from_iter(make_room(state, now, origin)?);
     let network = params::network(state);
     let proposal = Proposal {
@@ -120,7 +127,9 @@ pub(crate) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, cal
         needed: proposals::needed_voice(state),
         delegates: proposals::delegates(state, now),
     };
+    // Refuse a proposal that could not pass even if all delegates voted for it.
     ensure(proposal.voice() >= proposal.quorum(), CallError::TooLittleVoice)?;
+
     accounts::transfer(state, origin, &DEPOSITS, proposal.deposit)?;
     let Proposal { proposer, deposit, ends_at, .. } = proposal;
     let number = proposals::add(state, &proposal, calls);
@@ -136,16 +145,19 @@ fn make_room(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> Result<Op
     let open = proposals::open(state);
     ensure(!voice.is_zero(), CallError::NoVoice)?;
     ensure(open.iter().all(|(_, other)| other.proposer != *origin), CallError::AlreadyProposing)?;
+
     if open.len() < MAX_OPEN_PROPOSALS {
         return Ok(None);
     }
+
+    // The list is full. Of the proposals that would not pass, replace the one whose proposer has the least voice.
     let failing = open.into_iter().filter(|(_, other)| !other.is_passing());
     let weakest = failing
         .map(|(number, other)| (proposals::voice_of(state, &other.proposer, now), number, other))
         .min_by_key(|(voice, ..)| *voice);
     let (_, number, other) =
         weakest.filter(|(least, ..)| *least < voice).ok_or(CallError::TooManyProposals)?;
-    Ok(Some(end(state, now, (number, other), ProposalStatus::Replaced)))
+    Ok(Some(end(state, now, number, other, ProposalStatus::Replaced)))
 }
 
 fn open_proposal(state: &dyn StateRead, number: u32) -> Result<Proposal, CallError> {
@@ -175,11 +187,13 @@ pub(crate) fn vote_as_hotkey(
     let mut proposal = open_proposal(state, number)?;
     let delegate = proposal.delegates.iter_mut().find(|delegate| delegate.hotkey == *hotkey);
     let delegate = delegate.ok_or(CallError::NotADelegate)?;
+
     let is_owner = delegate.owner == Some(*origin);
     let is_trusted = !delegate.only_owner
         && stakes::owner(state, hotkey) == delegate.owner
         && !delegate.owner.is_some_and(|owner| swaps::is_frozen(state, &owner));
-    ensure(is_owner || origin == hotkey && is_trusted, CallError::NonAssociatedColdKey)?;
+    ensure(is_owner || (origin == hotkey && is_trusted), CallError::NonAssociatedColdKey)?;
+
     delegate.aye = Some(aye);
     delegate.only_owner = is_owner;
     let event = Event::Voted { proposal: number, voter: *hotkey, aye, voice: delegate.voice };
@@ -191,32 +205,38 @@ pub(crate) fn vote_as_hotkey(
 pub(crate) fn withdraw(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number: u32) -> CallResult {
     let proposal = open_proposal(state, number)?;
     ensure(proposal.proposer == *origin, CallError::NotProposer)?;
-    Ok(vec![end(state, now, (number, proposal), ProposalStatus::Withdrawn)])
+    Ok(vec![end(state, now, number, proposal, ProposalStatus::Withdrawn)])
 }
 
-/// Ends a proposal, or raises its quorum if it only replaces the guardian (rule 7).
+/// Ends a proposal. If it only replaces the guardian, raises its quorum instead, so that a guardian cannot prevent its
+/// own replacement.
 pub(crate) fn veto(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number: u32) -> CallResult {
     ensure(governance(state).guardian_at(now) == Some(*origin), CallError::NotGuardian)?;
     let mut proposal = open_proposal(state, number)?;
+
     let mut calls = proposals::calls(state, number);
     calls.retain(|call| !matches!(call.call(), Call::Remark { .. }));
-    if !matches!(&calls[..], [only] if matches!(only.call(), Call::SetGuardian { .. })) {
-        return Ok(vec![end(state, now, (number, proposal), ProposalStatus::Vetoed)]);
+    let only_sets_guardian = matches!(&calls[..], [only] if matches!(only.call(), Call::SetGuardian { .. }));
+    if !only_sets_guardian {
+        return Ok(vec![end(state, now, number, proposal, ProposalStatus::Vetoed)]);
     }
+
     proposal.vetoed = true;
     proposals::put(state, number, &proposal);
     Ok(vec![Event::QuorumRaised { proposal: number, quorum: proposal.quorum() }])
 }
 
-/// Runs in the block step. If governance is offered to the holders and a check is due, checks their total voice
-/// (rule 1). Then counts the votes on the proposal that has been due for longest, if any (rule 3).
+/// Runs in the block step. If governance is offered to the holders and a check is due, checks their total voice. Then
+/// counts the votes on the proposal that has been due for longest, if any.
 pub(crate) fn end_phases(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
     let agenda = proposals::agenda(state);
     let now = block.number;
     let mut events = Vec::new();
+
     if agenda.next_count.is_some_and(|due| due <= now) {
         events = count_voice(state, now);
     }
+
     let due = agenda.open.into_iter().filter(|(_, due)| *due <= now).min_by_key(|(_, due)| *due);
     if let Some((number, _)) = due
         && let Some(proposal) = proposals::proposal(state, number)
@@ -226,6 +246,7 @@ pub(crate) fn end_phases(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<E
     events
 }
 
+/// Counts the votes on a proposal whose phase has ended, and rejects it, lets it wait, or executes it.
 fn end_phase(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -233,14 +254,19 @@ fn end_phase(
     mut proposal: Proposal,
 ) -> Vec<Event> {
     let now = block.number;
+
     if !proposal.is_passing() {
-        return vec![end(state, now, (number, proposal), ProposalStatus::Rejected)];
+        return vec![end(state, now, number, proposal, ProposalStatus::Rejected)];
     }
+
+    // After the first count the proposal waits, and holders can still change their votes.
     if proposal.status == ProposalStatus::Voting {
         let ends_at = now.saturating_add(params::network(state).enactment_period);
         proposals::put(state, number, &Proposal { status: ProposalStatus::Waiting, ends_at, ..proposal });
         return vec![Event::ProposalAccepted { proposal: number, ends_at }];
     }
+
+    // It has passed the second count too.
     let calls = proposals::calls(state, number);
     let (mut events, status) = match enact(state, block, &calls) {
         Ok(events) => {
@@ -253,7 +279,8 @@ fn end_phase(
             (vec![Event::ProposedCallFailed { proposal: number, index, error }], ProposalStatus::Failed)
         }
     };
-    events.push(end(state, now, (number, proposal), status));
+
+    events.push(end(state, now, number, proposal, status));
     events
 }
 
@@ -264,15 +291,19 @@ pub(crate) fn enact(
     block: &BlockContext,
     calls: &[Inner],
 ) -> Result<Vec<Event>, (u32, CallError)> {
-    let mut room = params::settings(state).limits.block_cost;
+    // All calls together must fit into the cost of one block.
+    let mut cost_left = params::settings(state).limits.block_cost;
     let mut make = |state: &mut Overlay<'_>, call: &Call| {
         ensure(governance(state).account == HOLDERS, CallError::HoldersDoNotGovern)?;
         ensure(!needs_a_key(call), CallError::InvalidProposal)?;
-        room = room.checked_sub(call.cost()).ok_or(CallError::TooMuchForABlock)?;
-        let entries = count_entries(state, block, &HOLDERS, call, room);
-        room = room.saturating_sub(entries.map_err(|_| CallError::TooMuchForABlock)?);
+
+        cost_left = cost_left.checked_sub(call.cost()).ok_or(CallError::TooMuchForABlock)?;
+        let entries = count_entries(state, block, &HOLDERS, call, cost_left);
+        cost_left = cost_left.saturating_sub(entries.map_err(|_| CallError::TooMuchForABlock)?);
+
         dispatch(state, block, &HOLDERS, call)
     };
+
     state.attempt(|state| {
         let mut events = Vec::new();
         for (index, call) in (0..).zip(calls) {
@@ -296,16 +327,13 @@ fn needs_a_key(call: &Call) -> bool {
 }
 
 /// Ends an open proposal, and returns or recycles its deposit.
-fn end(
-    state: &mut Overlay<'_>,
-    now: u64,
-    (number, proposal): (u32, Proposal),
-    status: ProposalStatus,
-) -> Event {
+fn end(state: &mut Overlay<'_>, now: u64, number: u32, proposal: Proposal, status: ProposalStatus) -> Event {
     let ayes = proposal.votes(true);
     let nays = proposal.votes(false);
+    // The deposit is returned if the turnout is at least 10 %, or during safe mode.
     let is_returned =
         ayes.saturating_add(nays).saturating_mul(10) >= proposal.voice() || safe_mode(state).is_on(now);
+
     let mut refund = Tao::ZERO;
     // The withdrawal fails only if governance has emptied the `DEPOSITS` account with a coldkey swap.
     if accounts::withdraw(state, &DEPOSITS, proposal.deposit).is_ok() {
@@ -315,6 +343,7 @@ fn end(
             issuance::destroy(state, proposal.deposit)
         }
     }
+
     proposals::put(state, number, &Proposal { status, ends_at: now, ..proposal });
     Event::ProposalEnded { proposal: number, status, ayes, nays, refund }
 }

@@ -1,4 +1,4 @@
-//! Governance proposals and the votes on them. The public Bittensor network has no such proposals.
+//! Governance proposals and the votes on them. Mainnet has no such proposals.
 //!
 //! Rules:
 //! 1. The *holders* are the coldkeys that have locked stake on root. A lock gains *conviction* over time. A holder's
@@ -88,7 +88,7 @@ pub struct Proposal {
     pub delegates: Vec<Delegate>,
 }
 
-/// A hotkey that can vote on behalf of holders (rule 2).
+/// A hotkey that can vote on behalf of the holders whose locks name it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Delegate {
     /// The delegate's hotkey.
@@ -124,6 +124,7 @@ pub(super) enum Voter {
 }
 
 impl Voter {
+    /// The voice on a proposal that was opened in block `opened_at`.
     fn voice(self, state: &dyn StateRead, opened_at: u64) -> Tao {
         match self {
             Voter::WithoutLock => Tao::ZERO,
@@ -137,6 +138,7 @@ impl Voter {
 }
 
 impl Proposal {
+    /// The sum of direct votes for one side; `None` stands for the withdrawn votes.
     fn direct_mut(&mut self, aye: Option<bool>) -> &mut Tao {
         &mut self.direct[aye.map_or(2, usize::from)]
     }
@@ -150,6 +152,7 @@ impl Proposal {
             *from = from.saturating_sub(taken);
             taken
         };
+
         match voter {
             Voter::WithoutLock => Tao::ZERO,
             Voter::Voted { aye, voice, .. } => take(self.direct_mut(aye), voice),
@@ -254,11 +257,13 @@ pub(crate) fn put(state: &mut Overlay<'_>, number: u32, proposal: &Proposal) {
         agenda.open.remove(&number);
         agenda.ended.push(number);
     }
+
     if agenda.ended.len() > MAX_ENDED_PROPOSALS {
         let oldest = agenda.ended.remove(0);
         PROPOSALS.remove(state, &oldest);
         PROPOSED_CALLS.remove(state, &oldest);
     }
+
     PROPOSALS.put(state, &number, proposal);
     AGENDA.put(state, &(), &agenda);
 }
@@ -275,10 +280,12 @@ fn voters(state: &dyn StateRead, coldkey: &AccountId) -> BTreeMap<u32, Voter> {
     if open.is_empty() {
         return BTreeMap::new();
     }
+
     let stored = VOTERS.read(state, coldkey);
     let perpetual = locks::is_perpetual(state, ROOT, coldkey);
     let lock = locks::lock(state, ROOT, coldkey);
     let present = lock.map_or(Voter::WithoutLock, |(hotkey, lock)| Voter::Locked { hotkey, lock, perpetual });
+
     open.into_keys().map(|number| (number, stored.get(&number).copied().unwrap_or(present))).collect()
 }
 
@@ -300,8 +307,10 @@ pub(crate) fn vote(
     let mut voters = voters(state, coldkey);
     let voice = proposal.take_voice(state, voters.get(&number).copied().unwrap_or(Voter::WithoutLock));
     ensure(!voice.is_zero(), CallError::NoVoice)?;
+
     let side = proposal.direct_mut(Some(aye));
     *side = side.saturating_add(voice);
+
     voters.insert(number, Voter::Voted { aye: Some(aye), voice, is_inherited: false });
     VOTERS.put(state, coldkey, &voters);
     put(state, number, &proposal);
@@ -312,18 +321,22 @@ pub(crate) fn vote(
 pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
     let mut voters = voters(state, coldkey);
     for (number, mut proposal) in open(state) {
+        // A withdrawn vote moves to the third sum, so that it still counts for the total voice.
         if let Some(Voter::Voted { aye, voice, .. }) = voters.get_mut(&number) {
             let side = proposal.direct_mut(aye.take());
             *side = side.saturating_sub(*voice);
             let neither = proposal.direct_mut(None);
             *neither = neither.saturating_add(*voice);
         }
+
         for delegate in proposal.delegates.iter_mut().filter(|delegate| delegate.owner == Some(*coldkey)) {
             delegate.aye = None;
             delegate.only_owner = true;
         }
+
         PROPOSALS.put(state, &number, &proposal);
     }
+
     if !voters.is_empty() {
         VOTERS.put(state, coldkey, &voters);
     }
@@ -336,31 +349,50 @@ pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
 pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let mut from = voters(state, old);
     let mut to = voters(state, new);
+
     for (number, mut proposal) in open(state) {
         let owners = proposal.delegates.iter_mut().filter_map(|delegate| delegate.owner.as_mut());
-        owners.chain([&mut proposal.proposer]).filter(|key| *key == old).for_each(|key| *key = *new);
-        if let Some((from, to)) = from.get_mut(&number).zip(to.get_mut(&number)).filter(|_| old != new) {
-            if let Voter::Voted { aye, voice, is_inherited: false } = to {
-                let gained = proposal.take_voice(state, mem::replace(from, Voter::WithoutLock));
-                for sum in [voice, proposal.direct_mut(*aye)] {
-                    *sum = sum.saturating_add(gained);
-                }
-            } else if from.voice(state, proposal.opened_at) > to.voice(state, proposal.opened_at) {
-                mem::swap(from, to);
-                if let Voter::Voted { is_inherited, .. } = to {
-                    *is_inherited = true;
-                }
+        for key in owners.chain([&mut proposal.proposer]) {
+            if key == old {
+                *key = *new;
             }
-            if let Voter::Voted { aye, voice, .. } = mem::replace(from, Voter::WithoutLock) {
-                let side = proposal.direct_mut(aye);
-                *side = side.saturating_sub(voice);
-            }
+        }
+
+        if old != new
+            && let Some(from) = from.get_mut(&number)
+            && let Some(to) = to.get_mut(&number)
+        {
+            merge_voters(state, &mut proposal, from, to);
         }
         put(state, number, &proposal);
     }
+
     if !from.is_empty() {
         VOTERS.put(state, old, &from);
         VOTERS.put(state, new, &to);
+    }
+}
+
+/// Moves the lock or the vote of a swapped coldkey (`from`) to the new coldkey (`to`), and corrects the tally.
+fn merge_voters(state: &dyn StateRead, proposal: &mut Proposal, from: &mut Voter, to: &mut Voter) {
+    if let Voter::Voted { aye, voice, is_inherited: false } = to {
+        // The new coldkey has cast its own vote, which gains the old coldkey's voice.
+        let gained = proposal.take_voice(state, mem::replace(from, Voter::WithoutLock));
+        for sum in [voice, proposal.direct_mut(*aye)] {
+            *sum = sum.saturating_add(gained);
+        }
+    } else if from.voice(state, proposal.opened_at) > to.voice(state, proposal.opened_at) {
+        // The new coldkey gets the larger voice.
+        mem::swap(from, to);
+        if let Voter::Voted { is_inherited, .. } = to {
+            *is_inherited = true;
+        }
+    }
+
+    // Whatever is left in `from` is lost. If it is a vote, it leaves the tally.
+    if let Voter::Voted { aye, voice, .. } = mem::replace(from, Voter::WithoutLock) {
+        let side = proposal.direct_mut(aye);
+        *side = side.saturating_sub(voice);
     }
 }
 
@@ -370,12 +402,15 @@ pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
     let governance = governance(state);
     let stored = PROPOSALS.iter(state).map(|(number, _)| number);
     let numbers: BTreeSet<u32> = agenda.open.keys().chain(&agenda.ended).copied().chain(stored).collect();
+
+    // The direct votes for one side, counted again from the voters.
     let votes = |number: &u32, side: Option<bool>| {
         VOTERS.iter(state).fold(Tao::ZERO, |sum, (_, voters)| match voters.get(number) {
             Some(Voter::Voted { aye, voice, .. }) if *aye == side => sum.saturating_add(*voice),
             _ => sum,
         })
     };
+
     let agrees = |number: &u32| match proposal(state, *number) {
         Some(open) if open.status.is_open() => {
             agenda.open.get(number) == Some(&open.ends_at)
@@ -383,8 +418,18 @@ pub(crate) fn violations(state: &dyn StateRead) -> Vec<Error> {
         }
         ended => ended.is_some() && agenda.ended.contains(number) && !agenda.open.contains_key(number),
     };
-    let is_wrong = governance.successor == Some(governance.account)
+
+    let mut violations: Vec<Error> = numbers
+        .into_iter()
+        .filter(|number| !agrees(number))
+        .map(|number| Error::Proposal { number })
+        .collect();
+
+    // Nobody can be their own successor, and a count is scheduled exactly while the holders have an offer.
+    let is_handover_wrong = governance.successor == Some(governance.account)
         || agenda.next_count.is_some() != (governance.successor == Some(HOLDERS));
-    let wrong = numbers.into_iter().filter(|number| !agrees(number)).map(|number| Error::Proposal { number });
-    wrong.chain(is_wrong.then_some(Error::Handover)).collect()
+    if is_handover_wrong {
+        violations.push(Error::Handover);
+    }
+    violations
 }

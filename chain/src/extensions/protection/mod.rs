@@ -44,7 +44,7 @@ const MIN_DAILY: Tao = Tao::whole(1);
 /// freeze or an announced swap). It equals the fees of eight full blocks.
 const MAX_URGENT_TIP: Tao = Tao::whole(1);
 
-/// Checks that safe mode is off, or allows this call (rule 1).
+/// Checks that safe mode is off, or allows this call.
 pub(super) fn check_safe_mode(
     state: &dyn StateRead,
     now: u64,
@@ -56,7 +56,7 @@ pub(super) fn check_safe_mode(
     ensure(is_allowed, CallError::SafeMode)
 }
 
-/// Checks the limit on the tips during safe mode (rule 1).
+/// Checks the limit on an account's total tips during safe mode.
 pub(super) fn check_tip(state: &dyn StateRead, now: u64, body: &Body) -> Result<(), CallError> {
     if !body.tip.is_zero()
         && let Some(earlier) = tips(state, &body.signer, now)
@@ -67,7 +67,7 @@ pub(super) fn check_tip(state: &dyn StateRead, now: u64, body: &Body) -> Result<
     Ok(())
 }
 
-/// Whether the transaction freezes its signer or makes the signer's announced swap, with a small enough tip (rule 6).
+/// Whether the transaction freezes its signer or makes the signer's announced swap, with a small enough tip.
 pub(super) fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
     let is_swap = matches!(body.call, Call::SwapColdkeyAnnounced { .. })
         && swaps::announcement(state, &body.signer).is_some();
@@ -81,31 +81,32 @@ pub(super) fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
 /// calls. During a swap, only a few calls are allowed, and they enter a block only if they succeed.
 pub(super) fn max_fee(state: &dyn StateRead, now: u64, payer: &AccountId, body: &Body) -> Tao {
     let Some(allowance) = guards::guard(state, payer, now).allowance() else { return Tao::MAX };
+
     let is_shield = matches!(body.call, Call::Remark { .. });
     let is_exempt =
-        is_urgent(state, body) || !is_shield && swaps::announcement(state, &body.signer).is_some();
+        is_urgent(state, body) || (!is_shield && swaps::announcement(state, &body.signer).is_some());
     if is_exempt { Tao::MAX } else { allowance }
 }
 
-/// Executes a call atomically. Fails if the call moves more than the allowance of `origin` (rule 3).
+/// Executes a call atomically. Fails if the call moves more value than the guard of `origin` still allows.
 pub(super) fn within_guard(
     state: &mut Overlay<'_>,
     now: u64,
     (origin, call): (Origin<'_>, &Call),
     execute: impl FnOnce(&mut Overlay<'_>) -> CallResult,
 ) -> CallResult {
-    let allowance = guards::guard(state, origin.account, now).allowance().filter(|_| match call {
-        // Inner calls are checked one by one. An announced swap is exempt, because the guard could not stop it: a thief
-        // who can wait for the swap's delay can also remove the guard in that time.
-        _ if call.inner_calls().is_some_and(|inner| inner.run_now) => false,
-        Call::SwapColdkeyAnnounced { .. } => false,
-        _ => !(call.is_governing() && ensure_sudo(state, origin).is_ok()),
-    });
-    let Some(allowance) = allowance else { return state.attempt(|state| execute(state)) };
+    let allowance = match guards::guard(state, origin.account, now).allowance() {
+        Some(allowance) if !is_exempt_from_guard(state, origin, call) => allowance,
+        _ => return state.attempt(|state| execute(state)),
+    };
+
+    // Run the call on a separate overlay, so that the state before and after it can be compared.
     let mut trial = Overlay::new(state).recording(state.is_recording());
     let events = execute(&mut trial)?;
     let movements = trial.take_movements();
     let changes = trial.into_writes();
+
+    // Locking moves nothing away, but the owner could not undo it. So it counts as an outflow too.
     let locked = match *call {
         Call::LockStake { netuid, amount, .. } => Some((netuid, amount)),
         Call::AddCollateral { netuid, alpha, .. } => Some((netuid, alpha)),
@@ -114,16 +115,24 @@ pub(super) fn within_guard(
         }
         _ => None,
     };
-    let outflow = guards::outflow(state, &changes, origin.account).saturating_add(guards::worth(
-        state,
-        origin.account,
-        locked,
-    ));
+    let moved = guards::outflow(state, &changes, origin.account);
+    let outflow = moved.saturating_add(guards::worth(state, origin.account, locked));
     ensure(outflow <= allowance, CallError::GuardLimitExceeded)?;
+
     state.apply(changes);
     state.record(movements);
     guards::spend(state, origin.account, outflow, now);
     Ok(events)
+}
+
+/// Whether a call is not measured against the allowance. The calls that governance makes as such are not.
+fn is_exempt_from_guard(state: &dyn StateRead, origin: Origin<'_>, call: &Call) -> bool {
+    // Inner calls are checked one by one.
+    call.inner_calls().is_some_and(|inner| inner.run_now)
+        // The guard could not stop an announced swap: a thief who can wait for the swap's delay can also remove the
+        // guard in that time.
+        || matches!(call, Call::SwapColdkeyAnnounced { .. })
+        || (call.is_governing() && ensure_sudo(state, origin).is_ok())
 }
 
 /// Sets, changes or removes the guard of `origin`.
@@ -135,11 +144,12 @@ pub(crate) fn set_guard(
 ) -> CallResult {
     let is_valid = daily.is_none_or(|daily| daily >= MIN_DAILY) && rescuer != Some(*origin);
     ensure(is_valid, CallError::InvalidGuard)?;
+
     let from_block = guards::set(state, origin, GuardTerms { daily, rescuer }, now);
     Ok(vec![Event::GuardSet { coldkey: *origin, daily, rescuer, from_block }])
 }
 
-/// Freezes a coldkey (rule 5).
+/// Freezes a coldkey, at its own request or that of its rescuer. It can then make no calls until governance resets it.
 pub(crate) fn freeze(
     state: &mut Overlay<'_>,
     now: u64,
@@ -148,19 +158,23 @@ pub(crate) fn freeze(
 ) -> CallResult {
     let is_rescuer = guards::guard(state, coldkey, now).terms.rescuer == Some(*origin);
     ensure(is_rescuer || origin == coldkey, CallError::NotRescuer)?;
-    let nobody =
+
+    // A freeze is stored as a disputed coldkey swap. If no swap was announced, it is a swap to nobody.
+    let to_nobody =
         Announcement { new_coldkey_hash: Hash::ZERO, executable_at: now, disputed: true, accepted: false };
-    let pending = swaps::announcement(state, coldkey).unwrap_or(nobody);
+    let pending = swaps::announcement(state, coldkey).unwrap_or(to_nobody);
     set_disputed(state, now, coldkey, pending);
     Ok(vec![Event::ColdkeyFrozen { coldkey: *coldkey, by: *origin }])
 }
 
 /// Enters or extends safe mode.
 pub(crate) fn enter_safe_mode(state: &mut Overlay<'_>, now: u64, origin: Origin<'_>) -> CallResult {
+    // Besides governance, only the guardian can do this, and only after it has waited since the last safe mode.
     if ensure_sudo(state, origin).is_err() {
         ensure(governance(state).guardian_at(now) == Some(*origin.account), CallError::NotGuardian)?;
         ensure(now >= safe_mode(state).next_for_guardian(), CallError::SafeModeTooSoon)?;
     }
+
     let until = now.saturating_add(params::network(state).safe_mode_duration);
     put_safe_mode(state, &SafeMode { since: now, until });
     Ok(vec![Event::SafeModeEntered { by: *origin.account, until }])
@@ -171,6 +185,7 @@ pub(crate) fn leave_safe_mode(state: &mut Overlay<'_>, now: u64, origin: Origin<
     ensure_sudo(state, origin)?;
     let current = safe_mode(state);
     ensure(current.is_on(now), CallError::NotInSafeMode)?;
+
     put_safe_mode(state, &SafeMode { until: now, ..current });
     Ok(vec![Event::SafeModeLeft { by: *origin.account }])
 }

@@ -1,5 +1,5 @@
 //! Guards: optional protection of a coldkey against theft. A guard consists of a daily spending limit and a rescuer
-//! key. The public Bittensor network has no guards.
+//! key. Mainnet has no guards.
 //!
 //! Rules:
 //! 1. The limit caps the value that leaves the coldkey (the *outflow*) within any `guard_period` blocks. This file
@@ -68,11 +68,12 @@ pub struct Guard {
 impl Guard {
     /// The unused part of the limit; `None` without a limit.
     pub fn allowance(&self) -> Option<Tao> {
-        Some(self.spent.iter().fold(self.terms.daily?, |left, (amount, _)| left.saturating_sub(*amount)))
+        let daily = self.terms.daily?;
+        Some(self.spent.iter().fold(daily, |left, (amount, _)| left.saturating_sub(*amount)))
     }
 }
 
-/// The guard of a coldkey in block `now`.
+/// The guard of a coldkey in block `now`: a pending change that is due has been applied, and old outflows are dropped.
 pub fn guard(state: &dyn StateRead, coldkey: &AccountId, now: u64) -> Guard {
     let mut guard = GUARDS.read(state, coldkey);
     if let Some((terms, _)) = guard.pending.take_if(|(_, from)| *from <= now) {
@@ -82,26 +83,32 @@ pub fn guard(state: &dyn StateRead, coldkey: &AccountId, now: u64) -> Guard {
     guard
 }
 
-/// Changes the terms of a guard (rule 2); returns the block from which all new terms apply.
+/// Changes the terms of a guard; returns the block from which all new terms apply.
 pub(crate) fn set(state: &mut Overlay<'_>, coldkey: &AccountId, wanted: GuardTerms, now: u64) -> u64 {
     let mut guard = guard(state, coldkey, now);
     let GuardTerms { daily, rescuer } = guard.terms;
+
+    // A new limit starts with fresh prices. While a limit is in force, the recorded prices can only rise.
     if daily.is_none() {
         GUARD_PRICES.remove(state, coldkey);
     }
     if wanted.daily.is_some() {
         raise_prices(state, coldkey);
     }
+
+    // What tightens the guard applies at once. The rest waits, so that a thief cannot simply remove the guard.
     guard.terms = GuardTerms {
         daily: daily.into_iter().chain(wanted.daily).min(),
         rescuer: rescuer.or(wanted.rescuer),
     };
     let later = now.saturating_add(params::network(state).coldkey_swap_delay);
     guard.pending = (guard.terms != wanted).then_some((wanted, later));
+
     GUARDS.put_or_remove(state, coldkey, &guard);
     guard.pending.map_or(now, |(_, from)| from)
 }
 
+/// Records the current price of each subnet, unless a higher one is recorded already.
 fn raise_prices(state: &mut Overlay<'_>, coldkey: &AccountId) {
     let earlier = BTreeMap::from_iter(GUARD_PRICES.read(state, coldkey));
     let prices = subnets::states(state).into_iter().map(|(netuid, subnet)| {
@@ -130,28 +137,38 @@ pub(crate) fn spend(state: &mut Overlay<'_>, coldkey: &AccountId, amount: Tao, n
     if guard.terms.daily.is_none() || amount.is_zero() {
         return;
     }
+
     let period = params::network(state).guard_period;
     let hour = period.div_ceil(MAX_SUMS - 1);
     let until = now.checked_next_multiple_of(hour).unwrap_or(now).saturating_add(period);
+
+    // Outflows of the same hour share one entry. If the list is full, its last entry takes the outflow.
     let is_full = guard.spent.len() as u64 >= MAX_SUMS;
-    match guard.spent.last_mut().filter(|last| is_full || last.1 >= until) {
-        Some(last) => *last = (last.0.saturating_add(amount), last.1.max(until)),
-        None => guard.spent.push((amount, until)),
+    match guard.spent.last_mut() {
+        Some((sum, last_until)) if is_full || *last_until >= until => {
+            *sum = sum.saturating_add(amount);
+            *last_until = until.max(*last_until);
+        }
+        _ => guard.spent.push((amount, until)),
     }
+
     GUARDS.put(state, coldkey, &guard);
 }
 
-/// Converts amounts of alpha to TAO, at the prices of rule 4. Each amount is paired with its netuid.
+/// Converts amounts of alpha to TAO, at the highest of the current, the moving and the recorded price. Each amount is
+/// paired with its netuid.
 pub(crate) fn worth(
     state: &dyn StateRead,
     coldkey: &AccountId,
     amounts: impl IntoIterator<Item = (u16, Alpha)>,
 ) -> Tao {
+    // The recorded prices are read only if they are needed.
     let mut earlier = None;
     let worth = |(netuid, alpha): (u16, Alpha)| {
         if netuid == ROOT {
             return Tao::new(alpha.units());
         }
+
         let earlier = earlier.get_or_insert_with(|| BTreeMap::from_iter(GUARD_PRICES.read(state, coldkey)));
         let subnet = subnets::state_of(state, netuid).unwrap_or_default();
         let price = subnet.pool.price().max(subnet.moving_price.convert());
@@ -161,12 +178,16 @@ pub(crate) fn worth(
     amounts.into_iter().map(worth).fold(Tao::ZERO, Tao::saturating_add)
 }
 
-/// The value that leaves a coldkey if `changes` are applied to the state (rule 3).
+/// The value that leaves a coldkey if `changes` are applied to the state.
 pub(crate) fn outflow(before: &dyn StateRead, changes: &Changes, coldkey: &AccountId) -> Tao {
     let mut after = Overlay::new(before);
     after.apply(changes.clone());
+
+    // For each subnet, what the coldkey had and what it has. Free TAO counts together with the stake on root.
     let free = |state: &dyn StateRead| Alpha::new(accounts::balance(state, coldkey).units());
     let mut held = BTreeMap::from([(ROOT, (free(before), free(&after)))]);
+
+    // Only the stakes whose shares the call has changed can have moved.
     let shares =
         changes.keys().filter_map(|key| ShareKey::decode(&mut key.strip_prefix(&[STAKE_SHARES_PREFIX])?));
     for (netuid, hotkey, _) in shares.filter(|(.., owner)| owner == coldkey) {
@@ -174,5 +195,7 @@ pub(crate) fn outflow(before: &dyn StateRead, changes: &Changes, coldkey: &Accou
         *had = had.saturating_add(stakes::stake(before, netuid, &hotkey, coldkey));
         *has = has.saturating_add(stakes::stake(&after, netuid, &hotkey, coldkey));
     }
+
+    // A gain on one subnet does not make up for a loss on another.
     worth(before, coldkey, held.into_iter().map(|(netuid, (had, has))| (netuid, had.saturating_sub(has))))
 }

@@ -1,5 +1,8 @@
 //! Proxies: making calls in the name of another account (proxies.md).
 //!
+//! The *real* account gives a *grant* to a *delegate*. The grant's type is a filter on the calls that the delegate can
+//! make. A *pure* account has no key, and acts only through its delegates.
+//!
 //! Rules:
 //! 1. A call through a proxy uses the first grant of the real account to the delegate, or the first of the type that
 //!    the call names. If that grant has a delay, the call must have been announced.
@@ -55,6 +58,7 @@ pub(super) fn act(
         }
         Call::ProxyAnnounced { delegate, real, force_proxy_type, .. } => {
             let grant = find(state, real, delegate, *force_proxy_type)?;
+            // The call must have been announced at least `delay` blocks ago.
             let latest = now.checked_sub(grant.delay.into()).ok_or(CallError::Unannounced)?;
             take_announcements(state, delegate, (real, call_hash()), latest)
                 .map_err(|_| CallError::Unannounced)?;
@@ -62,16 +66,24 @@ pub(super) fn act(
         }
         _ => return Err(CallError::BadOrigin),
     };
+
     let filter = caller.filter.and(grant.proxy_type);
     let result = make(state, Origin { account: real, may_govern: false, filter, ..caller });
-    let executed = Event::ProxyExecuted { real: *real, error: result.as_ref().err().copied() };
-    Ok(result.into_iter().flatten().chain([executed]).collect())
+
+    // The outer call succeeds in any case. Its last event has the inner call's error.
+    let error = result.as_ref().err().copied();
+    let mut events = result.unwrap_or_default();
+    events.push(Event::ProxyExecuted { real: *real, error });
+    Ok(events)
 }
 
-/// Checks that all proxies through which a call has come allow it (rule 2).
+/// Checks that all proxies through which a call has come allow it.
 pub(super) fn check_filter(state: &dyn StateRead, filter: Filter, call: &Call) -> Result<(), CallError> {
     let is_batch = matches!(call, Call::Batch { .. });
-    let is_allowed = filter.all(|one| one.allows(call) && (!is_batch || proxies::may_batch(state, one)));
+    let is_allowed = filter
+        .all(|proxy_type| proxy_type.allows(call) && (!is_batch || proxies::may_batch(state, proxy_type)));
+
+    // Under runtime 495, only a proxy of the type `Any` can make the real account pay fees.
     let needs_any = matches!(call, Call::SetRealPaysFee { pays_fee: true, .. }) && is_strict(state);
     ensure(is_allowed && (!needs_any || filter == Filter::OPEN), CallError::ProxyFiltered)
 }
@@ -93,7 +105,7 @@ pub(super) fn is_strict(state: &dyn StateRead) -> bool {
     has_rule(state, RuntimeRule::StrictProxies)
 }
 
-/// The grant that a call uses (rule 1).
+/// The grant that a call uses: the first one to the delegate, or the first one of the `forced` type.
 fn find(
     state: &dyn StateRead,
     real: &AccountId,
@@ -101,7 +113,7 @@ fn find(
     forced: Option<ProxyType>,
 ) -> Result<Grant, CallError> {
     let fits =
-        |grant: &Grant| grant.delegate == *delegate && forced.is_none_or(|one| one == grant.proxy_type);
+        |grant: &Grant| grant.delegate == *delegate && forced.is_none_or(|forced| forced == grant.proxy_type);
     proxies::grants(state, real).into_iter().find(fits).ok_or(CallError::NotProxy)
 }
 
@@ -109,12 +121,15 @@ fn find(
 pub(crate) fn add(state: &mut Overlay<'_>, real: &AccountId, grant: Grant) -> CallResult {
     ensure(!accounts::is_keyless(real), CallError::CannotUseSystemAccount)?;
     ensure(grant.delegate != *real, CallError::NoSelfProxy)?;
+
     let mut grants = proxies::grants(state, real);
     let place = grants.binary_search(&grant).err().ok_or(CallError::Duplicate)?;
     ensure(grants.len() < MAX_PROXIES, CallError::TooMany)?;
-    adjust(state, real, Deposit::GRANTS, grants.len(), grants.len() + 1)?;
+
+    adjust_deposit(state, real, Deposit::GRANTS, grants.len(), grants.len() + 1)?;
     grants.insert(place, grant);
     proxies::put_grants(state, real, &grants);
+
     let Grant { delegate: delegatee, proxy_type, delay } = grant;
     Ok(vec![Event::ProxyAdded { delegator: *real, delegatee, proxy_type, delay }])
 }
@@ -122,10 +137,12 @@ pub(crate) fn add(state: &mut Overlay<'_>, real: &AccountId, grant: Grant) -> Ca
 /// Removes a grant. The real account then pays no more fees of this delegate.
 pub(crate) fn remove(state: &mut Overlay<'_>, real: &AccountId, grant: Grant) -> CallResult {
     let mut grants = proxies::grants(state, real);
-    grants.remove(grants.binary_search(&grant).map_err(|_| CallError::NotFound)?);
-    adjust(state, real, Deposit::GRANTS, grants.len() + 1, grants.len())?;
+    let place = grants.binary_search(&grant).map_err(|_| CallError::NotFound)?;
+    grants.remove(place);
+    adjust_deposit(state, real, Deposit::GRANTS, grants.len() + 1, grants.len())?;
     proxies::put_grants(state, real, &grants);
     proxies::set_real_pays_fee(state, real, &grant.delegate, false);
+
     let Grant { delegate: delegatee, proxy_type, delay } = grant;
     Ok(vec![Event::ProxyRemoved { delegator: *real, delegatee, proxy_type, delay }])
 }
@@ -133,7 +150,8 @@ pub(crate) fn remove(state: &mut Overlay<'_>, real: &AccountId, grant: Grant) ->
 /// Removes all grants.
 pub(crate) fn remove_all(state: &mut Overlay<'_>, real: &AccountId) -> CallResult {
     let removed = proxies::forget(state, real);
-    adjust(state, real, Deposit::GRANTS, removed, 0).map(|()| Vec::new())
+    adjust_deposit(state, real, Deposit::GRANTS, removed, 0)?;
+    Ok(Vec::new())
 }
 
 /// Creates a pure account with one grant to the caller, who pays the deposit.
@@ -148,8 +166,10 @@ pub(crate) fn create_pure(
     let ext_index = caller.position;
     let pure = Pure { spawner: who, height, ext_index, proxy_type, index }.account();
     ensure(proxies::grants(state, &pure).is_empty(), CallError::Duplicate)?;
-    adjust(state, &who, Deposit::GRANTS, 0, 1)?;
+
+    adjust_deposit(state, &who, Deposit::GRANTS, 0, 1)?;
     proxies::put_grants(state, &pure, &vec![Grant { delegate: who, proxy_type, delay }]);
+
     let created =
         Event::PureCreated { pure, who, proxy_type, disambiguation_index: index, height, ext_index };
     Ok(vec![created])
@@ -159,8 +179,9 @@ pub(crate) fn create_pure(
 pub(crate) fn kill_pure(state: &mut Overlay<'_>, origin: &AccountId, pure: Pure) -> CallResult {
     ensure(pure.account() == *origin, CallError::NoPermission)?;
     let Pure { spawner, proxy_type, index, .. } = pure;
+
     let removed = proxies::forget(state, origin);
-    adjust(state, &spawner, Deposit::GRANTS, removed, 0)?;
+    adjust_deposit(state, &spawner, Deposit::GRANTS, removed, 0)?;
     let killed = Event::PureKilled { pure: *origin, spawner, proxy_type, disambiguation_index: index };
     Ok(vec![killed])
 }
@@ -175,7 +196,8 @@ pub(crate) fn announce(
     find(state, real, delegate, None)?;
     let mut pending = proxies::announcements(state, delegate);
     ensure(pending.len() < MAX_PENDING, CallError::TooMany)?;
-    adjust(state, delegate, Deposit::ANNOUNCEMENTS, pending.len(), pending.len() + 1)?;
+    adjust_deposit(state, delegate, Deposit::ANNOUNCEMENTS, pending.len(), pending.len() + 1)?;
+
     pending.push(AnnouncedCall { real: *real, call_hash, height: now });
     proxies::put_announcements(state, delegate, &pending);
     Ok(vec![Event::Announced { real: *real, proxy: *delegate, call_hash }])
@@ -190,10 +212,12 @@ pub(crate) fn take_announcements(
 ) -> CallResult {
     let mut pending = proxies::announcements(state, delegate);
     let before = pending.len();
-    pending.retain(|one| one.real != *real || one.call_hash != call_hash || one.height > latest);
+    pending.retain(|call| call.real != *real || call.call_hash != call_hash || call.height > latest);
     ensure(pending.len() < before, CallError::NotFound)?;
+
     proxies::put_announcements(state, delegate, &pending);
-    adjust(state, delegate, Deposit::ANNOUNCEMENTS, before, pending.len()).map(|()| Vec::new())
+    adjust_deposit(state, delegate, Deposit::ANNOUNCEMENTS, before, pending.len())?;
+    Ok(Vec::new())
 }
 
 /// Chooses whether `real` pays the fees of `delegate`.
@@ -209,7 +233,7 @@ pub(crate) fn set_real_pays_fee(
 }
 
 /// Reserves or frees the difference between the deposits for a list of `before` and of `after` entries.
-fn adjust(
+fn adjust_deposit(
     state: &mut Overlay<'_>,
     who: &AccountId,
     deposit: Deposit,
@@ -224,26 +248,30 @@ fn adjust(
     }
 }
 
-/// The account that pays the fee of a transaction (rule 5).
+/// The account that pays the fee of a transaction: its signer, or a real account that has agreed to pay.
 pub(super) fn payer<'a>(state: &dyn StateRead, body: &'a Body) -> &'a AccountId {
     let mut payer = &body.signer;
     let mut call = &body.call;
+
     let pays = |real: &AccountId, delegate: &AccountId| {
         body.tip.is_zero()
             && proxies::real_pays_fee(state, real, delegate)
             && swaps::announcement(state, real).is_none()
     };
+
+    // Follow nested proxy calls for as long as each real account pays for its delegate.
     while let Call::Proxy { real, call: inner, .. } = call
         && pays(real, payer)
     {
         payer = real;
         call = inner.call();
     }
+
     // Behind a proxy, a batch passes the fee on if all its calls are for one real account.
     if let Call::Batch { calls, .. } = call
         && *payer != body.signer
         && let Some(Call::Proxy { real, .. }) = calls.first().map(crate::call::Inner::call)
-        && calls.iter().all(|one| matches!(one.call(), Call::Proxy { real: other, .. } if other == real))
+        && calls.iter().all(|inner| matches!(inner.call(), Call::Proxy { real: other, .. } if other == real))
         && pays(real, payer)
     {
         return real;
@@ -251,7 +279,7 @@ pub(super) fn payer<'a>(state: &dyn StateRead, body: &'a Body) -> &'a AccountId 
     payer
 }
 
-/// The error of the inner call. `events` are those of a proxy's call without a fee (rule 6).
+/// The error of the inner call, from the events of a proxy's call. A call without a fee counts as failed if it has one.
 pub(super) fn inner_error(events: &[Event]) -> Option<CallError> {
     let failure = |event: &Event| match *event {
         Event::ProxyExecuted { error, .. } | Event::Sudid { error } => error,

@@ -89,12 +89,11 @@ pub struct Pure {
 }
 
 impl Pure {
-    /// The account, which is the same as on the public network.
+    /// The account, which is the same as on mainnet.
     pub fn account(&self) -> AccountId {
         let Pure { spawner, height, ext_index, proxy_type, index } = *self;
-        AccountId(
-            blake2_256(&(b"modlpy/proxy____", spawner, height, ext_index, proxy_type, index).encode()).0,
-        )
+        let seed = (b"modlpy/proxy____", spawner, height, ext_index, proxy_type, index).encode();
+        AccountId(blake2_256(&seed).0)
     }
 }
 
@@ -123,12 +122,14 @@ pub fn announcements(state: &dyn StateRead, delegate: &AccountId) -> Vec<Announc
 
 /// All grants, each with its real account.
 pub fn all_grants(state: &dyn StateRead) -> impl Iterator<Item = (AccountId, Grant)> {
-    GRANTS.iter(state).flat_map(|(real, all)| all.into_iter().map(move |one| (real, one)))
+    GRANTS.iter(state).flat_map(|(real, grants)| grants.into_iter().map(move |grant| (real, grant)))
 }
 
 /// All announcements, each with its delegate.
 pub fn all_announcements(state: &dyn StateRead) -> impl Iterator<Item = (AccountId, AnnouncedCall)> {
-    ANNOUNCED_CALLS.iter(state).flat_map(|(delegate, all)| all.into_iter().map(move |one| (delegate, one)))
+    ANNOUNCED_CALLS
+        .iter(state)
+        .flat_map(|(delegate, calls)| calls.into_iter().map(move |call| (delegate, call)))
 }
 
 /// Whether `real` has agreed to pay the fees of `delegate`.
@@ -151,7 +152,10 @@ pub(crate) fn set_real_pays_fee(state: &mut Overlay<'_>, real: &AccountId, deleg
 /// Removes all grants of `real`, and its promises to pay fees. Returns how many grants there were.
 pub(crate) fn forget(state: &mut Overlay<'_>, real: &AccountId) -> usize {
     let all = grants(state, real);
-    all.iter().for_each(|grant| set_real_pays_fee(state, real, &grant.delegate, false));
+    for grant in &all {
+        set_real_pays_fee(state, real, &grant.delegate, false);
+    }
+
     GRANTS.remove(state, real);
     all.len()
 }

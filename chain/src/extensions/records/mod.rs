@@ -69,17 +69,17 @@ pub fn coldkey_lineage(state: &dyn StateRead, coldkey: &AccountId) -> Lineage {
 
 /// The block in which the swap of a coldkey was disputed.
 pub fn dispute(state: &dyn StateRead, coldkey: &AccountId) -> Option<u64> {
-    are_kept(state).then(|| DISPUTES.get(state, coldkey))?
+    if are_kept(state) { DISPUTES.get(state, coldkey) } else { None }
 }
 
 /// The block in which the averages of a subnet's flows were last updated, or 0 if they never were. Returns `None` if
 /// the network keeps no records.
 pub fn flow_update(state: &dyn StateRead, netuid: u16) -> Option<u64> {
-    are_kept(state).then(|| FLOW_UPDATES.read(state, &netuid))
+    if are_kept(state) { Some(FLOW_UPDATES.read(state, &netuid)) } else { None }
 }
 
-/// Replaces the records of a subnet's last epoch (rule 1). `paid` has each hotkey with the alpha for its stakers on the
-/// subnet, and then the alpha for those on root.
+/// Replaces the records of a subnet's last epoch. `paid` has each hotkey with the alpha for its stakers on the subnet,
+/// and then the alpha for those on root.
 pub(crate) fn set_dividends(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -93,11 +93,12 @@ pub(crate) fn set_dividends(
     }
 }
 
-/// Moves the record of a swapped hotkey's alpha stakers (rule 1).
+/// Moves the record of a swapped hotkey's alpha stakers. The record of its root stakers stays with the old hotkey.
 pub(crate) fn move_dividends(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
     let Some(moved) = STAKER_DIVIDENDS.get(state, &(netuid, *old)) else { return };
     let mut sum = staker_dividends(state, netuid, new);
     sum.alpha = sum.alpha.saturating_add(moved.alpha);
+
     STAKER_DIVIDENDS.put_or_remove(state, &(netuid, *new), &sum);
     STAKER_DIVIDENDS.put_or_remove(state, &(netuid, *old), &StakerDividends { alpha: Alpha::ZERO, ..moved });
 }
@@ -112,7 +113,7 @@ pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &Accou
     extend_line(state, &COLDKEY_LINEAGE, |coldkey| *coldkey, old, new);
 }
 
-/// Applies rule 2. The new key is in use, so it loses the successor that it may have had.
+/// Records that `new` succeeds `old`. The new key is in use, so it loses the successor that it may have had.
 fn extend_line<K: Key>(
     state: &mut Overlay<'_>,
     table: &Table<K, Lineage>,
@@ -134,7 +135,7 @@ pub(crate) fn start_dispute(state: &mut Overlay<'_>, coldkey: &AccountId, now: u
     }
 }
 
-/// Forgets the dispute of a coldkey, if it has one (rule 3).
+/// Forgets the dispute of a coldkey, if it has one.
 pub(crate) fn end_dispute(state: &mut Overlay<'_>, coldkey: &AccountId) {
     if DISPUTES.contains(state, coldkey) {
         DISPUTES.remove(state, coldkey);
@@ -151,5 +152,7 @@ pub(crate) fn update_flows(state: &mut Overlay<'_>, netuid: u16, now: u64) {
 /// Removes up to `most` records of each kind from a subnet that is being dissolved. Returns whether more may be left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     FLOW_UPDATES.clear(state, &netuid);
+
+    // `|` instead of `||`, so that both tables shrink in every call.
     STAKER_DIVIDENDS.clear_some(state, &netuid, most) | HOTKEY_LINEAGE.clear_some(state, &netuid, most)
 }

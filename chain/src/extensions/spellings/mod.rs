@@ -1,4 +1,4 @@
-//! The spellings of values in TOML files, beyond TOML's own types.
+//! The ways to write a value in a TOML file, beyond TOML's own types, and notes on values that are easy to misread.
 //!
 //! Rules:
 //! 1. A number with a fraction, an exponent or more than 64 bits counts as the text of its digits: `0.5` is `"0.5"`.
@@ -40,13 +40,13 @@ pub(crate) fn located(error: toml::de::Error) -> Located {
 /// The keys of a genesis for what accounts and pools hold. taonet writes them in quotes, as whole TAO or alpha.
 const HOLDINGS: [&str; 5] = ["balance", "tao", "alpha", "locked", "other_alpha"];
 
-/// It writes these prices in the same way. They are often a few RAO.
+/// The keys of a genesis for prices, which taonet writes in the same way. They are often a few RAO.
 const PRICES: [&str; 3] = ["burn", "fee_per_cost", "jail_burn"];
 
 /// The keys of the table `[fork]` whose amounts taonet writes in base units.
 const BASE_UNITS: [&str; 5] = ["burned", "locked", "min_locked", "earned", "waiting"];
 
-/// Among parameters, taonet writes amounts as base units in quotes. Below this size, one is likelier a person's.
+/// Among parameters, taonet writes amounts as base units in quotes. A smaller amount was probably typed by a person.
 const SMALL_PARAMETER: u64 = 100_000;
 
 /// How many remarks on one file are spelled out.
@@ -55,6 +55,7 @@ const REMARKS: usize = 5;
 /// A visitor of values. It gets the keys that lead to the value, without the positions in arrays.
 type Visit<'v, 't> = dyn FnMut(&[String], &mut Spanned<DeValue<'t>>) + 'v;
 
+/// Visits every value of a table and of the tables and arrays in it. `keys` leads to the table.
 fn each_value<'t>(table: &mut DeTable<'t>, keys: &mut Vec<String>, visit: &mut Visit<'_, 't>) {
     for (key, value) in table.iter_mut() {
         keys.push(key.get_ref().to_string());
@@ -66,7 +67,11 @@ fn each_value<'t>(table: &mut DeTable<'t>, keys: &mut Vec<String>, visit: &mut V
 fn descend<'t>(value: &mut Spanned<DeValue<'t>>, keys: &mut Vec<String>, visit: &mut Visit<'_, 't>) {
     match value.get_mut() {
         DeValue::Table(table) => each_value(table, keys, visit),
-        DeValue::Array(items) => items.iter_mut().for_each(|item| descend(item, keys, visit)),
+        DeValue::Array(items) => {
+            for item in items.iter_mut() {
+                descend(item, keys, visit);
+            }
+        }
         _ => visit(keys, value),
     }
 }
@@ -83,35 +88,51 @@ fn text_of(value: &DeValue<'_>) -> Option<String> {
     })
 }
 
+/// A remark, with the offset of the value that it is about.
+type Remark = (usize, String);
+
 /// Says how the values of a genesis or of a network file are read, wherever a reader may expect something else.
 pub fn remarks(text: &str, is_genesis: bool) -> Vec<String> {
     let Ok(mut file) = DeTable::parse(text) else { return Vec::new() };
-    let (of_tables, in_dumps) = of_subnets(file.get_ref(), is_genesis);
-    let mut found = of_holdings(file.get_ref()).unwrap_or_default();
+    let (on_parameters, in_dumps) = remarks_on_subnets(file.get_ref(), is_genesis);
+
+    let mut found = remarks_on_holdings(file.get_ref()).unwrap_or_default();
     each_value(file.get_mut(), &mut Vec::new(), &mut |keys, value| {
-        found.extend(remark(keys, value.get_ref(), is_genesis).map(|remark| (value.span().start, remark)));
-    });
-    let (dumped, mut found): (Vec<_>, Vec<_>) = found.into_iter().partition(|(at, _)| in_dumps.contains(at));
-    let of_dumps = "in a dump, integers are read as the chain's own, as the SDK and btcli print them";
-    found.extend(dumped.into_iter().min().map(|(at, _)| (at, of_dumps.to_owned())));
-    let listed = |mut found: Vec<(usize, String)>, others: &str| {
-        found.sort();
-        if let Some(&(at, _)) = found.get(REMARKS) {
-            let more = found.split_off(REMARKS).len();
-            found.push((at, format!("from here on, {more} more {others}")));
+        if let Some(remark) = remark(keys, value.get_ref(), is_genesis) {
+            found.push((value.span().start, remark));
         }
-        found.into_iter().map(|(at, remark)| format!("line {}: {remark}", line_at(text, at)))
-    };
-    listed(of_tables, "parameters get such a note")
-        .chain(listed(found, "integers are read likewise"))
-        .collect()
+    });
+
+    // A dump has many integers. They all share one remark, at the first of them.
+    let (dumped, mut on_integers): (Vec<_>, Vec<_>) =
+        found.into_iter().partition(|(at, _)| in_dumps.contains(at));
+    if let Some((at, _)) = dumped.into_iter().min() {
+        let remark = "in a dump, integers are read as the chain's own, as the SDK and btcli print them";
+        on_integers.push((at, remark.to_owned()));
+    }
+
+    let mut lines = with_line_numbers(text, on_parameters, "parameters get such a note");
+    lines.extend(with_line_numbers(text, on_integers, "integers are read likewise"));
+    lines
+}
+
+/// The first few remarks, each with its line. One more remark counts the rest, and describes them as `others`.
+fn with_line_numbers(text: &str, mut found: Vec<Remark>, others: &str) -> Vec<String> {
+    found.sort();
+    if let Some(&(at, _)) = found.get(REMARKS) {
+        let more = found.split_off(REMARKS).len();
+        found.push((at, format!("from here on, {more} more {others}")));
+    }
+
+    found.into_iter().map(|(at, remark)| format!("line {}: {remark}", line_at(text, at))).collect()
 }
 
 /// Remarks on the parameters of each subnet and of new subnets, and the places of all values that are in dumps.
-fn of_subnets(file: &DeTable<'_>, is_genesis: bool) -> (Vec<(usize, String)>, BTreeSet<usize>) {
+fn remarks_on_subnets(file: &DeTable<'_>, is_genesis: bool) -> (Vec<Remark>, BTreeSet<usize>) {
     let subnets = file.get(if is_genesis { "subnets" } else { "subnet" });
     let subnets = subnets.and_then(|subnets| subnets.get_ref().as_array()).into_iter().flatten();
     let tables = subnets.map(|subnet| (subnet, "params"));
+
     let mut found = Vec::new();
     let mut in_dumps = BTreeSet::new();
     for (parent, key) in tables.chain(file.get("network").map(|network| (network, "new_subnet"))) {
@@ -124,6 +145,7 @@ fn of_subnets(file: &DeTable<'_>, is_genesis: bool) -> (Vec<(usize, String)>, BT
             .collect();
         let tempo =
             parent.get_ref().get("tempo").and_then(|tempo| values::count(&text_of(tempo.get_ref())?).ok());
+
         let remarks = dumps::remarks(&params, tempo, is_genesis).into_iter();
         found.extend(remarks.filter_map(|(name, remark)| Some((table.get(name)?.span().start, remark))));
         if dumps::is_dump(&params) {
@@ -133,22 +155,28 @@ fn of_subnets(file: &DeTable<'_>, is_genesis: bool) -> (Vec<(usize, String)>, BT
     (found, in_dumps)
 }
 
-/// Refuses a holding without quotes that could be whole tokens as well as base units. taonet writes none, so it is a
-/// person's.
+/// Refuses a holding without quotes that could be whole tokens as well as base units. taonet never writes such a value,
+/// so a person has typed it.
 ///
 /// # Errors
 /// The first such line, with both spellings.
 #[doc(hidden)]
 pub fn check_holdings(text: &str) -> Result<(), String> {
     let Ok(mut file) = DeTable::parse(text) else { return Ok(()) };
+
     let mut found = Vec::new();
     each_value(file.get_mut(), &mut Vec::new(), &mut |keys, value| {
         let [first, .., key] = keys else { return };
         let is_holding = HOLDINGS.contains(&key.as_str()) && !(first == extras::FORK.key && key == "locked");
-        let units = text_of(value.get_ref()).and_then(|written| written.parse().ok());
-        let units = units.filter(|units| is_holding && value.get_ref().is_integer() && is_like_whole(*units));
-        found.extend(units.map(|units| (value.span().start, key.clone(), units)));
+        if is_holding
+            && value.get_ref().is_integer()
+            && let Some(units) = text_of(value.get_ref()).and_then(|written| written.parse().ok())
+            && could_be_whole_tokens(units)
+        {
+            found.push((value.span().start, key.clone(), units));
+        }
     });
+
     let Some((at, key, units)) = found.into_iter().min() else { return Ok(()) };
     Err(format!(
         "line {}: {key} = {units} could be whole tokens, written \"{units}\", or base units (RAO), written \"{}\"",
@@ -157,34 +185,60 @@ pub fn check_holdings(text: &str) -> Result<(), String> {
     ))
 }
 
+/// The remark on one value, if it may not mean what its writer thinks. `keys` leads to the value.
 fn remark(keys: &[String], value: &DeValue<'_>, is_genesis: bool) -> Option<String> {
     let [.., table, key] = keys else { return None };
     let written = text_of(value)?;
     let is_bare = value.is_integer();
-    let units = written.parse::<u64>().ok().filter(|units| *units > 0);
+
     if table == "params" || table == "new_subnet" {
-        let is_small = units.is_some_and(|units| units < SMALL_PARAMETER);
-        if extras::OF_SUBNET.contains(&key.as_str()) {
-            return Some(of_base_units(key, units?, false)).filter(|_| is_genesis && (is_bare || is_small));
-        }
-        let param = Param::by_name(names::own(key))?;
-        let value = if is_genesis { param.parse(&written) } else { param.read(&written).ok() };
-        let is_typed = is_bare || !is_genesis || is_small && matches!(param.unit, Unit::Rao | Unit::Alpha);
-        return param.remark(&written, value?).filter(|_| is_typed);
+        return remark_on_parameter(key, &written, is_bare, is_genesis);
     }
-    let units = units.filter(|_| is_genesis)?;
+    if !is_genesis {
+        return None;
+    }
+
+    // What remains are the amounts of a genesis.
+    let units = positive_integer(&written)?;
     let is_of_fork = keys[0] == extras::FORK.key;
-    let takes_whole = key != "min_locked";
-    let is_doubtful = match is_of_fork && BASE_UNITS.contains(&key.as_str()) || table == "pending" {
+    let is_doubtful = if (is_of_fork && BASE_UNITS.contains(&key.as_str())) || table == "pending" {
         // Such an integer is usually taonet's own, unless it could be a number of whole tokens.
-        true => is_like_whole(units),
-        false => HOLDINGS.contains(&key.as_str()) || PRICES.contains(&key.as_str()),
+        could_be_whole_tokens(units)
+    } else {
+        HOLDINGS.contains(&key.as_str()) || PRICES.contains(&key.as_str())
     };
-    (is_doubtful && (is_bare || !takes_whole)).then(|| of_base_units(key, units, takes_whole))
+
+    // In quotes, an amount means whole tokens. Only `min_locked` means base units either way.
+    let takes_whole = key != "min_locked";
+    let is_base_units = is_bare || !takes_whole;
+    (is_doubtful && is_base_units).then(|| base_units_remark(key, units, takes_whole))
+}
+
+/// The remark on an entry in a table of parameters. The value `is_bare` if it is an integer without quotes.
+fn remark_on_parameter(key: &str, written: &str, is_bare: bool, is_genesis: bool) -> Option<String> {
+    let units = positive_integer(written);
+    let is_small = units.is_some_and(|units| units < SMALL_PARAMETER);
+
+    if extras::OF_SUBNET.contains(&key) {
+        let units = units?;
+        return (is_genesis && (is_bare || is_small)).then(|| base_units_remark(key, units, false));
+    }
+
+    let param = Param::by_name(names::own(key))?;
+    let value = if is_genesis { param.parse(written)? } else { param.read(written).ok()? };
+
+    // Only a value that a person has probably typed gets a remark.
+    let is_amount = matches!(param.unit, Unit::Rao | Unit::Alpha);
+    let is_typed = is_bare || !is_genesis || (is_small && is_amount);
+    if is_typed { param.remark(written, value) } else { None }
+}
+
+fn positive_integer(text: &str) -> Option<u64> {
+    text.parse().ok().filter(|units| *units > 0)
 }
 
 /// The remark on an integer that is read as base units. If the key `takes_whole` tokens, it does so in quotes.
-fn of_base_units(key: &str, units: u64, takes_whole: bool) -> String {
+fn base_units_remark(key: &str, units: u64, takes_whole: bool) -> String {
     let whole = values::show_amount(units);
     let zeros = if takes_whole { "" } else { "000000000" };
     format!(
@@ -194,19 +248,20 @@ fn of_base_units(key: &str, units: u64, takes_whole: bool) -> String {
 }
 
 /// Remarks on the `holdings` of a fork's baskets, which are pairs of a netuid and an amount.
-fn of_holdings(file: &DeTable<'_>) -> Option<Vec<(usize, String)>> {
+fn remarks_on_holdings(file: &DeTable<'_>) -> Option<Vec<Remark>> {
     let baskets = file.get(extras::FORK.key)?.get_ref().get("baskets")?.get_ref().as_array()?;
     let pairs = baskets.iter().filter_map(|basket| basket.get_ref().get("holdings")?.get_ref().as_array());
+
     let of_pair = |pair: &Spanned<DeValue<'_>>| {
         let amount = pair.get_ref().get(1).filter(|amount| amount.get_ref().is_integer())?;
-        let units = text_of(amount.get_ref())?.parse().ok().filter(|units| is_like_whole(*units))?;
-        Some((amount.span().start, of_base_units("holdings", units, true)))
+        let units = text_of(amount.get_ref())?.parse().ok().filter(|units| could_be_whole_tokens(*units))?;
+        Some((amount.span().start, base_units_remark("holdings", units, true)))
     };
     Some(pairs.flatten().filter_map(of_pair).collect())
 }
 
 /// Whether an integer could be an amount in whole TAO or alpha.
-fn is_like_whole(units: u64) -> bool {
+fn could_be_whole_tokens(units: u64) -> bool {
     (1..=MAX_SUPPLY / RAO_PER_TAO).contains(&units)
 }
 
@@ -214,7 +269,9 @@ fn is_like_whole(units: u64) -> bool {
 pub fn as_typed(params: &mut ParamTexts) {
     for (name, text) in params {
         let Some(param) = Param::by_name(names::own(name)) else { continue };
-        if let Some(value) = param.read(&text.0).ok().filter(|value| param.parse(&text.0) != Some(*value)) {
+        if let Ok(value) = param.read(&text.0)
+            && param.parse(&text.0) != Some(value)
+        {
             *text = ParamText(param.show(value));
         }
     }
@@ -223,7 +280,10 @@ pub fn as_typed(params: &mut ParamTexts) {
 impl Genesis {
     /// Applies [`as_typed`] to the parameters of the network, of new subnets and of all subnets.
     pub fn params_as_typed(&mut self) {
-        let of_subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
-        of_subnets.chain([&mut self.params, &mut self.new_subnet]).for_each(as_typed);
+        for subnet in &mut self.subnets {
+            as_typed(&mut subnet.params);
+        }
+        as_typed(&mut self.params);
+        as_typed(&mut self.new_subnet);
     }
 }

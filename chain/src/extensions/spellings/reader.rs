@@ -1,4 +1,5 @@
-//! Gives each value of a TOML file to serde as the type that serde asks for, whatever its spelling.
+//! A serde deserializer for TOML that accepts more spellings than TOML's own. If serde asks for an integer, for
+//! example, `"1,000"` and `1e3` will do.
 
 use super::{Located, text_of};
 use serde::de::{
@@ -16,43 +17,47 @@ use toml::{
 /// Reads a file, or one of its tables.
 pub(crate) fn read<'t, T: de::Deserialize<'t>>(value: Spanned<DeValue<'t>>) -> Result<T, Located> {
     let span = value.span();
-    within(span, T::deserialize(Spelled { key: "".into(), value })).map_err(|Misread(located)| located)
+    with_span(span, T::deserialize(ValueDeserializer { key: "".into(), value }))
+        .map_err(|ReadError(located)| located)
 }
 
+/// The deserializer's error, with its place in the file once that is known.
 #[derive(Debug)]
-struct Misread(Located);
+struct ReadError(Located);
 
-impl fmt::Display for Misread {
+impl fmt::Display for ReadError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0.0)
     }
 }
 
-impl std::error::Error for Misread {}
+impl std::error::Error for ReadError {}
 
-impl de::Error for Misread {
-    fn custom<T: fmt::Display>(message: T) -> Misread {
-        Misread((message.to_string(), None))
+impl de::Error for ReadError {
+    fn custom<T: fmt::Display>(message: T) -> ReadError {
+        ReadError((message.to_string(), None))
     }
 }
 
-/// An error is about the innermost value that was being read.
-fn within<T>(span: Range<usize>, result: Result<T, Misread>) -> Result<T, Misread> {
-    result.map_err(|Misread((message, inner))| Misread((message, inner.or(Some(span)))))
+/// Gives an error the place `span`, unless it has one. So an error is about the innermost value that was being read.
+fn with_span<T>(span: Range<usize>, result: Result<T, ReadError>) -> Result<T, ReadError> {
+    result.map_err(|ReadError((message, inner))| ReadError((message, inner.or(Some(span)))))
 }
 
 /// A value, with the key under which it or its array stands.
-struct Spelled<'t> {
+struct ValueDeserializer<'t> {
     key: DeString<'t>,
     value: Spanned<DeValue<'t>>,
 }
 
-impl Spelled<'_> {
-    fn checked<T>(&self, read: Result<T, Error>) -> Result<T, Misread> {
-        read.map_err(|error| Misread::custom(format!("invalid value for `{}`: {error}", self.key)))
+impl ValueDeserializer<'_> {
+    /// Adds the key to the error of a value that could not be read.
+    fn checked<T>(&self, read: Result<T, Error>) -> Result<T, ReadError> {
+        read.map_err(|error| ReadError::custom(format!("invalid value for `{}`: {error}", self.key)))
     }
 
-    fn integer<N: TryFrom<i128>>(&self, text: &str) -> Result<N, Misread> {
+    /// Reads an integer. Under a key that ends in `_ms`, it may be a duration such as `"1.5s"`.
+    fn integer<N: TryFrom<i128>>(&self, text: &str) -> Result<N, ReadError> {
         self.checked(if self.key.ends_with("_ms") {
             values::millis(text, Some(1)).and_then(|millis| values::count(&millis.to_string()))
         } else {
@@ -64,10 +69,10 @@ impl Spelled<'_> {
 /// Defines the methods for types that take the text of any single value, and says how they read it.
 macro_rules! from_text {
     ($($method:ident $visit:ident)*, |$this:ident, $text:ident| $read:expr) => {$(
-        fn $method<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, Misread> {
+        fn $method<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, ReadError> {
             let Some($text) = text_of(self.value.get_ref()) else { return self.deserialize_any(visitor) };
             let $this = &self;
-            within(self.value.span(), $read.and_then(|value| visitor.$visit(value)))
+            with_span(self.value.span(), $read.and_then(|value| visitor.$visit(value)))
         }
     )*};
 }
@@ -75,29 +80,31 @@ macro_rules! from_text {
 /// Defines the methods for types that have only TOML's spelling.
 macro_rules! as_written {
     ($($method:ident($($unused:ty),*))*) => {$(
-        fn $method<V: Visitor<'t>>(self, $(_: $unused,)* visitor: V) -> Result<V::Value, Misread> {
+        fn $method<V: Visitor<'t>>(self, $(_: $unused,)* visitor: V) -> Result<V::Value, ReadError> {
             self.deserialize_any(visitor)
         }
     )*};
 }
 
-impl<'t> Deserializer<'t> for Spelled<'t> {
-    type Error = Misread;
+impl<'t> Deserializer<'t> for ValueDeserializer<'t> {
+    type Error = ReadError;
 
-    fn deserialize_any<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, Misread> {
+    fn deserialize_any<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, ReadError> {
         let span = self.value.span();
-        let Spelled { key, value } = self;
+        let ValueDeserializer { key, value } = self;
+
         let read = match value.into_inner() {
             DeValue::Table(table) => visitor.visit_map(Entries::of(table)),
             DeValue::Array(items) => {
-                let items = items.into_iter().map(|value| Spelled { key: key.clone(), value });
+                let items = items.into_iter().map(|value| ValueDeserializer { key: key.clone(), value });
                 visitor.visit_seq(SeqDeserializer::new(items))
             }
             DeValue::Boolean(flag) => visitor.visit_bool(flag),
             DeValue::Datetime(_) => {
-                Err(Misread::custom("this is a date or a time; to make it text, add quotes"))
+                Err(ReadError::custom("this is a date or a time; to make it text, add quotes"))
             }
             single => {
+                // Fractions, and integers that are too large for 64 bits, are passed on as text.
                 let text = text_of(&single).unwrap_or_default();
                 match (text.parse(), text.parse()) {
                     (Ok(number), _) if single.is_integer() => visitor.visit_i64(number),
@@ -106,7 +113,7 @@ impl<'t> Deserializer<'t> for Spelled<'t> {
                 }
             }
         };
-        within(span, read)
+        with_span(span, read)
     }
 
     from_text!(deserialize_bool visit_bool, |this, text| this.checked(values::boolean(&text)));
@@ -119,18 +126,20 @@ impl<'t> Deserializer<'t> for Spelled<'t> {
     );
 
     /// The `value` of a parameter in a scenario's action is text, and needs no quotes.
-    fn deserialize_string<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, Misread> {
-        match text_of(self.value.get_ref()).filter(|_| self.key == "value") {
-            Some(text) => visitor.visit_string(text),
-            None => self.deserialize_any(visitor),
+    fn deserialize_string<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, ReadError> {
+        if self.key == "value"
+            && let Some(text) = text_of(self.value.get_ref())
+        {
+            return visitor.visit_string(text);
         }
+        self.deserialize_any(visitor)
     }
 
-    fn deserialize_option<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, Misread> {
+    fn deserialize_option<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, ReadError> {
         visitor.visit_some(self)
     }
 
-    fn deserialize_unit<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, Misread> {
+    fn deserialize_unit<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, ReadError> {
         match self.value.get_ref() {
             DeValue::Table(table) if table.is_empty() => visitor.visit_unit(),
             DeValue::Array(items) if items.is_empty() => visitor.visit_unit(),
@@ -138,8 +147,8 @@ impl<'t> Deserializer<'t> for Spelled<'t> {
         }
     }
 
-    fn deserialize_newtype_struct<V: Visitor<'t>>(self, _: &str, visitor: V) -> Result<V::Value, Misread> {
-        within(self.value.span(), visitor.visit_newtype_struct(self))
+    fn deserialize_newtype_struct<V: Visitor<'t>>(self, _: &str, visitor: V) -> Result<V::Value, ReadError> {
+        with_span(self.value.span(), visitor.visit_newtype_struct(self))
     }
 
     fn deserialize_struct<V: Visitor<'t>>(
@@ -147,8 +156,9 @@ impl<'t> Deserializer<'t> for Spelled<'t> {
         name: &'static str,
         _: &[&str],
         visitor: V,
-    ) -> Result<V::Value, Misread> {
+    ) -> Result<V::Value, ReadError> {
         let span = self.value.span();
+        // A `Spanned<T>` asks for the place of its value through a struct with a special name.
         if is_spanned(name) {
             visitor.visit_map(SpannedDeserializer::new(self, span))
         } else {
@@ -156,16 +166,21 @@ impl<'t> Deserializer<'t> for Spelled<'t> {
         }
     }
 
-    fn deserialize_enum<V: Visitor<'t>>(self, _: &str, _: &[&str], visitor: V) -> Result<V::Value, Misread> {
+    fn deserialize_enum<V: Visitor<'t>>(
+        self,
+        _: &str,
+        _: &[&str],
+        visitor: V,
+    ) -> Result<V::Value, ReadError> {
         let span = self.value.span();
         let read = match self.value.into_inner() {
             DeValue::String(name) => visitor.visit_enum(name.into_deserializer()),
             DeValue::Table(table) if table.len() == 1 => {
                 visitor.visit_enum(MapAccessDeserializer::new(Entries::of(table)))
             }
-            _ => Err(Misread::custom("expected a name in quotes, or a table with exactly one key")),
+            _ => Err(ReadError::custom("expected a name in quotes, or a table with exactly one key")),
         };
-        within(span, read)
+        with_span(span, read)
     }
 
     as_written! {
@@ -176,37 +191,43 @@ impl<'t> Deserializer<'t> for Spelled<'t> {
     }
 }
 
-impl<'t> IntoDeserializer<'t, Misread> for Spelled<'t> {
-    type Deserializer = Spelled<'t>;
+impl<'t> IntoDeserializer<'t, ReadError> for ValueDeserializer<'t> {
+    type Deserializer = ValueDeserializer<'t>;
 
-    fn into_deserializer(self) -> Spelled<'t> {
+    fn into_deserializer(self) -> ValueDeserializer<'t> {
         self
     }
 }
 
-/// The entries of a table that are still to be read, and the value of the last key.
-struct Entries<'t>(<DeTable<'t> as IntoIterator>::IntoIter, Option<Spelled<'t>>);
+/// Gives the entries of a table to serde.
+struct Entries<'t> {
+    unread: <DeTable<'t> as IntoIterator>::IntoIter,
+    /// The value of the key that was read last.
+    next_value: Option<ValueDeserializer<'t>>,
+}
 
 impl<'t> Entries<'t> {
     fn of(table: DeTable<'t>) -> Entries<'t> {
-        Entries(table.into_iter(), None)
+        Entries { unread: table.into_iter(), next_value: None }
     }
 }
 
 impl<'t> MapAccess<'t> for Entries<'t> {
-    type Error = Misread;
+    type Error = ReadError;
 
-    fn next_key_seed<S: DeserializeSeed<'t>>(&mut self, seed: S) -> Result<Option<S::Value>, Misread> {
-        let Some((key, value)) = self.0.next() else { return Ok(None) };
+    fn next_key_seed<S: DeserializeSeed<'t>>(&mut self, seed: S) -> Result<Option<S::Value>, ReadError> {
+        let Some((key, value)) = self.unread.next() else { return Ok(None) };
         let span = key.span();
         let key = key.into_inner();
         let name = Spanned::new(span.clone(), DeValue::String(key.clone()));
-        self.1 = Some(Spelled { key: key.clone(), value });
-        within(span, seed.deserialize(Spelled { key, value: name })).map(Some)
+
+        self.next_value = Some(ValueDeserializer { key: key.clone(), value });
+        with_span(span, seed.deserialize(ValueDeserializer { key, value: name })).map(Some)
     }
 
-    fn next_value_seed<S: DeserializeSeed<'t>>(&mut self, seed: S) -> Result<S::Value, Misread> {
-        let value = self.1.take().ok_or_else(|| Misread::custom("a value was read before its key"))?;
-        within(value.value.span(), seed.deserialize(value))
+    fn next_value_seed<S: DeserializeSeed<'t>>(&mut self, seed: S) -> Result<S::Value, ReadError> {
+        let value =
+            self.next_value.take().ok_or_else(|| ReadError::custom("a value was read before its key"))?;
+        with_span(value.value.span(), seed.deserialize(value))
     }
 }

@@ -1,4 +1,4 @@
-//! Extrinsics: transactions in the format of Substrate, as the wallets and tools of the public network sign them.
+//! Extrinsics: transactions in the format of Substrate, as mainnet's wallets and tools sign them.
 //!
 //! Rules:
 //! 1. The format is version 4: `length | 0x84 | 0x00 account | scheme signature | era | nonce | tip | mode | call`,
@@ -45,8 +45,8 @@ pub use parity_scale_codec as codec;
 pub use scale_info;
 
 /// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
-/// version, so the version must change whenever the metadata changes. A network whose extrinsics have the mode
-/// (rule 6) has other metadata, and reports this number plus 100.
+/// version, so the version must change whenever the metadata changes. A network whose extrinsics have the signed
+/// extension `CheckMetadataHash` has other metadata, and reports this number plus 100.
 pub const SPEC_VERSION: u32 = 9;
 
 /// The versions of the metadata that has `CheckMetadataHash`.
@@ -83,13 +83,13 @@ const MAX_DEPTH: u32 = 8;
 /// If the bytes to sign are longer than this, the signature covers their hash.
 const MAX_SIGNED_BYTES: usize = 256;
 
-/// The signed extensions that an extrinsic has (rule 6).
+/// The signed extensions that an extrinsic has. They are the fields between its signature and its call.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Form {
     /// Without `CheckMetadataHash`.
     Short,
-    /// As on the public network.
+    /// As on mainnet.
     Public,
 }
 
@@ -146,11 +146,14 @@ impl Era {
         if first == 0 {
             return Ok(None);
         }
+
+        // The lowest four bits give the period as a power of two, and the other twelve give the phase.
         let second = u8::decode(input).map_err(|_| Error::ExtrinsicFormat)?;
         let bits = u16::from_le_bytes([first, second]);
         let period = 2u64 << (bits & 15);
-        // The phase has twelve bits, so it counts in larger steps if the period is above 4,096 blocks.
+        // Twelve bits are too few if the period is above 4,096 blocks, so the phase then counts in larger steps.
         let phase = u64::from(bits >> 4).saturating_mul((period >> 12).max(1));
+
         if period >= 4 && phase < period { Ok(Some(Era { period, phase })) } else { Err(Error::Era(MAX_ERA)) }
     }
 
@@ -180,22 +183,28 @@ impl<'a> Parts<'a> {
         if bytes.len() > MAX_TRANSACTION_BYTES {
             return Err(Error::ExtrinsicTooLong(MAX_TRANSACTION_BYTES));
         }
+
         let format = |_| Error::ExtrinsicFormat;
         let input = &mut &*bytes;
         let Compact(length) = Compact::<u32>::decode(input).map_err(format)?;
         let version = <[u8; 2]>::decode(input).map_err(format)?;
+
         // The second byte gives the form of the signer's address. It must be 0, which means that the account follows.
         if length as usize != input.len().saturating_add(2) || version != [SIGNED, 0] {
             return Err(Error::ExtrinsicFormat);
         }
+
         let (signer, signature) = Decode::decode(input).map_err(format)?;
         if accounts::is_keyless(&signer) {
             return Err(Error::UnusableSigner);
         }
+
+        // The signature covers the signed extensions exactly as they were sent, so their bytes are kept.
         let rest = *input;
         let era = Era::read(input)?;
         let (nonce, tip) = <(Compact<u32>, Compact<u64>)>::decode(input).map_err(format)?;
         let checks_metadata = form == Form::Public && bool::decode(input).map_err(format)?;
+
         let (extensions, call) = rest.split_at(rest.len().saturating_sub(input.len()));
         Ok(Parts { signer, signature, era, nonce: nonce.0, tip: tip.0, checks_metadata, extensions, call })
     }
@@ -246,6 +255,8 @@ impl Extrinsic {
     /// Whether the signature is the signer's.
     pub fn verify(&self) -> bool {
         let Ok(parts) = self.parts() else { return false };
+
+        // Rebuild the bytes that the wallet has signed. They include values that the extrinsic does not carry.
         let mut signed = [parts.call, parts.extensions].concat();
         (self.spec_version, TRANSACTION_VERSION, self.genesis, self.birth_hash).encode_to(&mut signed);
         if parts.checks_metadata {
@@ -255,9 +266,11 @@ impl Extrinsic {
         } else if self.form() == Form::Public {
             None::<Hash>.encode_to(&mut signed);
         }
+
         if signed.len() > MAX_SIGNED_BYTES {
             signed = blake2_256(&signed).0.to_vec();
         }
+
         match parts.signature {
             MultiSignature::Ed25519(bytes) => parts.signer.verify_raw(&signed, &Signature(bytes)),
             MultiSignature::Sr25519(bytes) => parts.signer.verify_sr25519(&signed, &Signature(bytes)),
@@ -275,7 +288,7 @@ impl Extrinsic {
         Vec::decode(&mut bytes).ok()
     }
 
-    /// The hash by which the tools of the public network know the extrinsic: BLAKE2b-256 of its bytes.
+    /// The hash by which mainnet's tools know the extrinsic: BLAKE2b-256 of its bytes.
     pub fn hash(&self) -> Hash {
         blake2_256(&self.bytes)
     }
@@ -284,6 +297,7 @@ impl Extrinsic {
 /// The extrinsic `Timestamp.set`, which tools expect at the start of every block. The time is in milliseconds since the
 /// Unix epoch.
 pub fn unsigned_timestamp(timestamp_ms: u64) -> Vec<u8> {
+    // The second `encode` puts the length in front.
     (UNSIGNED, TIMESTAMP_SET, Compact(timestamp_ms)).encode().encode()
 }
 
@@ -292,7 +306,7 @@ pub fn unsigned_remark(bytes: &[u8]) -> Vec<u8> {
     (UNSIGNED, REMARK, bytes).encode().encode()
 }
 
-/// BLAKE2b-256, the hash of the public network.
+/// BLAKE2b-256, the hash function of mainnet.
 pub fn blake2_256(bytes: &[u8]) -> Hash {
     Hash(Blake2b::<U32>::digest(bytes).into())
 }

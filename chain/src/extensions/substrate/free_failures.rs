@@ -1,7 +1,7 @@
-//! Extrinsics without a fee that fail in their block, as they do on the public network.
+//! Extrinsics without a fee that fail in their block, as they do on mainnet.
 //!
 //! Rules:
-//! 1. The pool makes the checks of subtensor's pool ([`check_pool`]). An extrinsic that passes them enters a block
+//! 1. The mempool makes the checks of subtensor's ([`check_pool`]). An extrinsic that passes them enters a block
 //!    even if its call fails, and uses its nonce. A native transaction does not: its sender is told the cause at once.
 //! 2. Nobody pays for such a failure. So a block has at most [`MAX_PER_BLOCK`] of them, and [`MAX_PER_SIGNER`] of one
 //!    signer. Together they use at most an eighth of the block's bytes and cost. The others wait for a later block.
@@ -23,11 +23,11 @@ pub(crate) const MAX_PER_BLOCK: usize = 64;
 /// The maximum number of free failures of one signer in a block (rule 2).
 pub(crate) const MAX_PER_SIGNER: usize = 4;
 
-/// Free failures use at most one of this many parts of a block (rule 2).
+/// Free failures use at most one of this many parts of a block.
 const PARTS_OF_BLOCK: u64 = 8;
 
-/// The errors with which no call enters a block. The public network cannot decode a call with one of the first three,
-/// and it has no reason for the last.
+/// The errors with which no call enters a block. Mainnet cannot decode a call with one of the first three, and it has
+/// no reason for the last.
 const ALWAYS_REFUSED: [CallError; 4] = [
     CallError::CommitTooLong,
     CallError::TimelockedFieldTooLong,
@@ -58,6 +58,7 @@ impl FreeFailures {
             Ok(events) if is_free(state, &body.call) => hidden_error(events),
             Ok(_) => None,
         };
+
         let is_taken = error.is_some_and(|error| may_fail(state, now, transaction, error))
             && self.has_room(&params::settings(state).limits, transaction);
         if is_taken {
@@ -77,7 +78,8 @@ impl FreeFailures {
     }
 }
 
-/// The error of a free call that has succeeded without an effect (rule 4).
+/// The error of a free call that has succeeded without an effect: a proxy whose inner call has failed, or a batch of
+/// weights in which every item has.
 pub(crate) fn hidden_error(events: &[Event]) -> Option<CallError> {
     match *events.first()? {
         // The events of the items that succeed come first.
@@ -125,6 +127,7 @@ fn is_checked_whole(state: &dyn StateRead, call: &Call) -> bool {
     }
 }
 
+/// The checks that subtensor's pool makes for a call of `signer`.
 fn check_call(state: &dyn StateRead, now: u64, signer: &AccountId, call: &Call) -> Result<(), CallError> {
     match *call {
         Call::IncreaseTake { hotkey, take } | Call::DecreaseTake { hotkey, take } => {
@@ -143,7 +146,7 @@ fn check_call(state: &dyn StateRead, now: u64, signer: &AccountId, call: &Call) 
     }
 }
 
-/// Something that only one waiting transaction can use (rule 5). Subtensor says that it *provides* this tag.
+/// Something that only one waiting transaction can use. Subtensor says that the transaction *provides* this tag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Tag {
@@ -178,6 +181,7 @@ pub(crate) fn tag(state: &dyn StateRead, signer: &AccountId, call: &Call) -> Opt
         Call::Proxy { real, ref call, .. } => tag(state, &real, call.call())?,
         _ => return None,
     };
+
     is_revised(state).then_some(found)
 }
 

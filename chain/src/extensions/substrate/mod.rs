@@ -1,4 +1,4 @@
-//! What the public network's wallets and tools need: their format of transactions, and the rules that hold only for it.
+//! What mainnet's wallets and tools need: their format of transactions, and the rules that hold only for it.
 
 pub mod extrinsic;
 pub(crate) mod free_failures;

@@ -1,7 +1,7 @@
 //! Batches, proxies and `Sudo.sudo` in extrinsics.
 //!
 //! In a native transaction, the sudo key has the rights of governance and those of an account at once. In an extrinsic,
-//! as on the public network, rights follow the *origin*, which is either an account or root.
+//! as on mainnet, rights follow the *origin*, which is either an account or root.
 //!
 //! Rules:
 //! 1. An extrinsic's origin is the account that signed it. The sudo key is then an account like any other: as the owner
@@ -69,7 +69,7 @@ impl<'a> Context<'a> {
     }
 }
 
-/// Checks that `signer` can call `Sudo.sudo` (rule 3).
+/// Checks that `signer` is the sudo key, which alone can call `Sudo.sudo`.
 pub(crate) fn check_sudo_key(state: &dyn StateRead, signer: &AccountId) -> Result<(), CallError> {
     ensure(governance(state).account == *signer, CallError::RequireSudo)
 }
@@ -98,47 +98,60 @@ pub(crate) fn dispatch(
     position: u32,
     request: &Request,
 ) -> CallResult {
-    let signer = Some(signer);
-    let filter = Filter::OPEN;
-    run(
-        state,
-        Context { block, signer, filter, position, is_in_batch: false, is_in_batch_all: false },
-        request,
-    )
+    let context = Context {
+        block,
+        signer: Some(signer),
+        filter: Filter::OPEN,
+        position,
+        is_in_batch: false,
+        is_in_batch_all: false,
+    };
+    run(state, context, request)
 }
 
 fn run(state: &mut Overlay<'_>, context: Context<'_>, request: &Request) -> CallResult {
     match request {
         Request::Retired(inner, _) if added_params::runtime(state).retired_owner_calls => {
-            proxies::check_filter(state, context.filter, inner).map(|()| Vec::new())
+            // The call succeeds and does nothing.
+            proxies::check_filter(state, context.filter, inner)?;
+            Ok(Vec::new())
         }
         Request::Call(inner, accepts) | Request::Retired(inner, accepts) => {
-            call(state, context, inner, *accepts)
+            run_call(state, context, inner, *accepts)
         }
         Request::Batch(requests, mode) => state.attempt(|state| batch(state, context, requests, *mode)),
         Request::Proxy(outer, hash, inner) => {
             let now = context.block.number;
             let caller = context.origin(context.signer.ok_or(CallError::BadOrigin)?);
             restrictions::check_call(state, now, caller, outer)?;
+
             proxies::act(state, now, caller, (outer, &|| *hash), |state, real| {
                 run(state, Context { signer: Some(real.account), filter: real.filter, ..context }, inner)
             })
         }
         Request::Sudo(inner) => {
             ensure(context.filter == Filter::OPEN, CallError::ProxyFiltered)?;
-            context.signer.map_or(Ok(()), |signer| check_sudo_key(state, signer))?;
+            if let Some(signer) = context.signer {
+                check_sudo_key(state, signer)?;
+            }
+
+            // The inner call runs as root. `Sudo.sudo` succeeds in any case, and its event has the inner call's error.
             let result = run(state, Context { signer: None, ..context }, inner);
-            let sudid = Event::Sudid { error: result.as_ref().err().copied() };
-            Ok(result.into_iter().flatten().chain([sudid]).collect())
+            let error = result.as_ref().err().copied();
+            let mut events = result.unwrap_or_default();
+            events.push(Event::Sudid { error });
+            Ok(events)
         }
     }
 }
 
-fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Accepts) -> CallResult {
+/// Executes a call that has no inner calls.
+fn run_call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Accepts) -> CallResult {
     proxies::check_filter(state, context.filter, call)?;
-    // The governing account stands in for root, in the calls that accept root.
+
+    // Root acts as the governing account, in the calls that accept root.
     let root = governance(state).account;
-    // Under runtime 495, an owner hears that a tempo is out of bounds.
+    // Under runtime 495, an owner is told that a tempo is out of bounds, instead of getting `BadOrigin`.
     let is_tempo = matches!(call, Call::SetParam { param: ParamId::tempo, .. });
     let accepts = if is_tempo && has_revised_checks(state) { Accepts::Both } else { accepts };
     let origin = match (context.signer, accepts) {
@@ -146,14 +159,22 @@ fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Acc
         (None, Accepts::Root | Accepts::Both) => Origin::key(&root),
         (Some(_), Accepts::Root) | (None, Accepts::Account) => return Err(CallError::BadOrigin),
     };
+
     if !old_rules::extrinsics::skips_substrate_checks(state)
         && let Err(error) = check_as_substrate(state, context, call)
     {
+        // A restriction on the signer, such as safe mode, is reported before this error.
         return restrictions::check_call(state, context.block.number, origin, call).and(Err(error));
     }
+
     let make = if context.is_in_batch { batch_item } else { dispatch_as };
-    make(state, context.block, origin, call).map_err(|error| match (error, call) {
-        // The public network has no guardian. There only root enters safe mode.
+    make(state, context.block, origin, call).map_err(|error| as_substrate_error(state, origin, call, error))
+}
+
+/// The error that mainnet reports where the native call has failed with `error`.
+fn as_substrate_error(state: &dyn StateRead, origin: Origin<'_>, call: &Call, error: CallError) -> CallError {
+    match (error, call) {
+        // Mainnet has no guardian. There only root enters safe mode.
         (CallError::NotGuardian, _) => CallError::BadOrigin,
         (CallError::InvalidValue, Call::SetParam { param, .. })
             if !CHECKED_BY_SUBTENSOR.contains(param) && !old_rules::setters::has_plain_errors(state) =>
@@ -168,17 +189,19 @@ fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Acc
             if is_covered { CallError::NotExpendable } else { CallError::FundsUnavailable }
         }
         _ => error,
-    })
+    }
 }
 
 /// The checks of Substrate's pallets that native calls lack, or report with another error.
 fn check_as_substrate(state: &dyn StateRead, context: Context<'_>, call: &Call) -> Result<(), CallError> {
     let is_paused = || safe_mode(state).is_on(context.block.number);
+    // An account with reserved TAO must not fall below the existential deposit.
     let may_have = |who: &AccountId, balance: Tao| {
         balance >= accounts::EXISTENTIAL_DEPOSIT
             || accounts::reserved(state, who).is_zero()
             || accounts::balance(state, who).is_zero()
     };
+
     match (context.signer, call) {
         (Some(from), Call::Transfer { amount, .. } | Call::TransferKeepAlive { amount, .. }) => {
             let left = accounts::balance(state, from).checked_sub(*amount);
@@ -193,18 +216,25 @@ fn check_as_substrate(state: &dyn StateRead, context: Context<'_>, call: &Call) 
     }
 }
 
+/// Executes the requests of a batch. Each one that succeeds adds the event `ItemCompleted`.
 fn batch(state: &mut Overlay<'_>, context: Context<'_>, requests: &[Request], mode: BatchMode) -> CallResult {
     proxies::check_filter(state, context.filter, &Call::Batch { calls: Vec::new(), mode })?;
+
+    // Only root may put a batch into a batch. Under runtime 495, a `batch_all` cannot reach another through a proxy
+    // either.
     let is_nested = requests.iter().any(|request| matches!(request, Request::Batch(..)));
     let is_all = mode == BatchMode::All;
     let is_all_in_all = is_all && context.is_in_batch_all && proxies::is_strict(state);
     ensure(!(is_nested || is_all_in_all) || context.signer.is_none(), CallError::CallFiltered)?;
+
+    // The iterator is lazy, so `run_batch` decides whether the requests after a failure still run.
     let inside = Context { is_in_batch: true, is_in_batch_all: context.is_in_batch_all || is_all, ..context };
     let results = requests.iter().map(|request| {
         let events = run(state, inside, request)?;
         state.record([Movement::EndOfItem]);
         Ok(events.into_iter().chain([Event::ItemCompleted]).collect())
     });
+
     let (mut events, has_failed) = run_batch(results, mode)?;
     if !has_failed {
         events.push(Event::BatchCompleted);

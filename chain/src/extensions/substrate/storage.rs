@@ -25,11 +25,12 @@ pub(crate) fn set_storage(
 ) -> CallResult {
     let mut events = Vec::new();
     for write in writes(items).map_err(|_| CallError::InvalidValue)? {
-        events.extend(match write {
+        let result = match write {
             Write::Param(netuid, setting) => write_param(state, block, netuid, setting),
             Write::Split(netuid, parts) => write_split(state, netuid, parts),
             Write::Call(call) => dispatch(state, &call),
-        }?);
+        };
+        events.extend(result?);
     }
     Ok(events)
 }
@@ -41,14 +42,23 @@ fn write_param(
     setting: Setting,
 ) -> CallResult {
     let Setting { param: id, value } = setting;
+
+    // Other state depends on these three parameters, so they take the ordinary way, which keeps that state
+    // consistent.
     if matches!(id, ParamId::max_allowed_uids | ParamId::mechanism_count | ParamId::epoch_consensus) {
         return governance::set_param(state, block, Setter::Developer, netuid, (id, value));
     }
+
     ensure(added_params::runtime(state).has(id), CallError::NeedsNewerRuntime)?;
+
+    // A parameter is stored either with the original ones or with those that were added later. `set` says whether
+    // it has found the parameter.
     let is_set = if let Some(netuid) = netuid {
         ensure(subnets::exists(state, netuid), CallError::SubnetDoesNotExist)?;
-        let has_it = netuid != ROOT || Param::by_id(id).is_some_and(|param| param.scope == Scope::Subnet);
-        ensure(has_it, CallError::InvalidValue)?;
+        let subnet_has_it =
+            netuid != ROOT || Param::by_id(id).is_some_and(|param| param.scope == Scope::Subnet);
+        ensure(subnet_has_it, CallError::InvalidValue)?;
+
         let mut values = params::subnet(state, netuid);
         let is_set = values.set(id, value);
         params::put_subnet(state, netuid, &values);
@@ -59,6 +69,7 @@ fn write_param(
         params::put_network(state, &values);
         is_set || added_params::set(state, Place::Network, id, value)
     };
+
     ensure(is_set, CallError::InvalidValue)?;
     Ok(vec![Event::ParamSet { netuid, setting }])
 }
@@ -66,6 +77,7 @@ fn write_param(
 fn write_split(state: &mut Overlay<'_>, netuid: u16, parts: [u64; 5]) -> CallResult {
     ensure(added_params::runtime(state).owner_split, CallError::NeedsNewerRuntime)?;
     ensure(netuid != ROOT && subnets::exists(state, netuid), CallError::SubnetDoesNotExist)?;
+
     let split = Split::from_parts(parts);
     split.check(U96F32::ZERO)?;
     ensure(emission::set_split(state, Place::Subnet(netuid), &split), CallError::ValueNotInBounds)?;

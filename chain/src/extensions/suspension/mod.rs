@@ -1,5 +1,7 @@
 //! Parents whose children do not count, because they have too little stake (smaller-rules.md section 5).
 //!
+//! A *parent* hotkey lends a part of its stake weight on a subnet to its *children*.
+//!
 //! Rules:
 //! 1. When a call takes stake from a hotkey that has children, the hotkey is *suspended* if its stake is then worth
 //!    less than `stake_threshold`. The suspension ends when a call adds enough stake. Prices and dividends alone
@@ -23,7 +25,7 @@ tables! {
     SUSPENDED: Table<AccountId, ()> = 215, "The hotkeys whose children do not count.";
 }
 
-/// Whether a hotkey is suspended (rule 1).
+/// Whether a hotkey is suspended, because a call has left it with too little stake.
 pub fn is_suspended(state: &dyn StateRead, hotkey: &AccountId) -> bool {
     SUSPENDED.contains(state, hotkey)
 }
@@ -40,26 +42,27 @@ pub(crate) fn end(state: &mut Overlay<'_>, hotkey: &AccountId) {
     }
 }
 
+/// Whether the children of `parent` count on a subnet.
 fn lends(state: &dyn StateRead, netuid: u16, parent: &AccountId) -> bool {
     let is_owner =
         || subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*parent));
     !is_suspended(state, parent) || is_owner()
 }
 
-/// The children of a hotkey that count (rule 2).
+/// The children of a hotkey that count; none if it is suspended, unless it is the subnet's owner hotkey.
 pub fn children(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Vec<Link> {
     let all = links::children(state, netuid, hotkey);
     if all.is_empty() || lends(state, netuid, hotkey) { all } else { Vec::new() }
 }
 
-/// The parents of a hotkey that count (rule 2).
+/// The parents of a hotkey, without the suspended ones. The subnet's owner hotkey always counts.
 pub fn parents(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Vec<Link> {
     let mut all = links::parents(state, netuid, hotkey);
     all.retain(|(_, parent)| lends(state, netuid, parent));
     all
 }
 
-/// Applies rule 1 to the hotkeys whose stake these events of a call have changed.
+/// Starts or ends the suspension of the hotkeys whose stake these events of a call have changed.
 pub(crate) fn review(state: &mut Overlay<'_>, events: &[Event]) {
     let mut lost = BTreeSet::new();
     let mut gained = BTreeSet::new();
@@ -78,9 +81,12 @@ pub(crate) fn review(state: &mut Overlay<'_>, events: &[Event]) {
             _ => {}
         }
     }
-    if lost.is_empty() && gained.is_empty() || !runtime(state).suspended_parents {
+
+    if (lost.is_empty() && gained.is_empty()) || !runtime(state).suspended_parents {
         return;
     }
+
+    // Any change can end a suspension, but only a loss can start one.
     for hotkey in lost.union(&gained) {
         if is_suspended(state, hotkey) {
             if links::reaches_threshold(state, hotkey) {

@@ -37,6 +37,7 @@ pub(crate) fn settle_next(state: &mut Overlay<'_>) -> Option<Event> {
         BASKET_TURN.remove(state, &());
         return None;
     };
+
     BASKET_TURN.put(state, &(), &hotkey);
     settle(state, &hotkey)
 }
@@ -46,20 +47,27 @@ pub(crate) fn settle(state: &mut Overlay<'_>, hotkey: &AccountId) -> Option<Even
     let mut due = waiting(state, hotkey);
     let is_member = !due.is_empty() && neurons::uid(state, ROOT, hotkey).is_some();
     if is_member {
+        // Small dividends keep waiting, until they are worth the threshold.
         let least = threshold(state);
         due.retain(|(netuid, alpha)| pool_worth(state, *netuid, *alpha) >= least);
     }
     if due.is_empty() {
         return None;
     }
+
+    // The dividends belong to the hotkey's root stakers, and to the holders of shares through the basket's cash.
     let cash = root_stake_of(state, hotkey, &ESCROW);
     let staked = root_stake(state, hotkey).saturating_sub(cash);
     let has_owners = !staked.is_zero() || !cash.is_zero() && BASKETS.read(state, hotkey).shares > 0;
     if !is_member || !has_owners {
-        due.into_iter().for_each(|(netuid, alpha)| recycle(state, hotkey, netuid, alpha));
+        for (netuid, alpha) in due {
+            recycle(state, hotkey, netuid, alpha);
+        }
         return None;
     }
-    state.attempt(|state| deposit(state, hotkey, &due, (staked, cash))).ok().flatten()
+
+    // If the deposit is too small, `attempt` undoes it and the dividends keep waiting.
+    state.attempt(|state| deposit(state, hotkey, &due, staked, cash)).ok().flatten()
 }
 
 fn pool_worth(state: &dyn StateRead, netuid: u16, alpha: Alpha) -> Tao {
@@ -79,8 +87,10 @@ fn deposit(
     state: &mut Overlay<'_>,
     hotkey: &AccountId,
     due: &[(u16, Alpha)],
-    (staked, cash): (Tao, Tao),
+    staked: Tao,
+    cash: Tao,
 ) -> Result<Option<Event>, TooSmall> {
+    // Add each dividend to its holding, and sum up how much value that adds. Alpha that has no value is recycled.
     let before = holdings(state, hotkey);
     let mut added = None;
     for &(netuid, alpha) in due {
@@ -99,15 +109,21 @@ fn deposit(
         }
     }
     let Some(added) = added else { return Ok(None) };
+
+    // Only the part that the stakers have earned buys shares. The cash's part raises the price of a share first.
     let earned = Tao::new(scaled(added.units(), staked.units(), staked.saturating_add(cash).units()));
     let mut basket = BASKETS.read(state, hotkey);
     let shares = basket.shares_for(earned, value(&before).saturating_add(added.saturating_sub(earned)));
+
+    // Raising the rate hands the new shares to all root stakers at once, in proportion to their stake.
     let rise = I96F32::from_ratio(shares, staked.units());
     if !staked.is_zero() && rise == I96F32::ZERO {
         return Err(TooSmall);
     }
+
     basket.shares = basket.shares.checked_add(shares).ok_or(TooSmall)?;
     basket.rate = basket.rate.add(rise);
+
     basket.deposited = basket.deposited.saturating_add(added);
     super::put(state, hotkey, &basket);
     Ok(Some(Event::BasketDeposited { hotkey: *hotkey, tao: added, shares }))
@@ -118,8 +134,15 @@ pub(crate) fn leave_subnet(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     if !is_escrow(state, &ESCROW) {
         return Vec::new();
     }
-    let there = Vec::from_iter(BASKET_WAITING.iter(state).filter(|((_, subnet), _)| *subnet == netuid));
-    there.into_iter().for_each(|((hotkey, _), alpha)| recycle(state, &hotkey, netuid, alpha));
-    let hotkeys = stakes::staking_hotkeys(state, &ESCROW);
-    hotkeys.iter().flat_map(|hotkey| trade::cash_in(state, hotkey, netuid)).collect()
+
+    let on_subnet = Vec::from_iter(BASKET_WAITING.iter(state).filter(|((_, subnet), _)| *subnet == netuid));
+    for ((hotkey, _), alpha) in on_subnet {
+        recycle(state, &hotkey, netuid, alpha);
+    }
+
+    let mut events = Vec::new();
+    for hotkey in stakes::staking_hotkeys(state, &ESCROW) {
+        events.extend(trade::cash_in(state, &hotkey, netuid));
+    }
+    events
 }

@@ -68,7 +68,7 @@ pub fn preview(state: &dyn StateRead, hotkey: &AccountId, coldkey: &AccountId) -
     prepare(&mut Overlay::new(state), hotkey, coldkey, &mut Vec::new())
 }
 
-/// Settles the waiting dividends, applies rule 1, and divides the holdings by rule 3.
+/// Plans a claim: settles the waiting dividends, sells the smallest holdings for cash, and sets the dust apart.
 fn prepare(
     state: &mut Overlay<'_>,
     hotkey: &AccountId,
@@ -77,22 +77,32 @@ fn prepare(
 ) -> Option<Plan> {
     events.extend(settle(state, hotkey));
     let basket = BASKETS.read(state, hotkey);
-    let shares = Some(owed(state, hotkey, coldkey).min(basket.shares)).filter(|shares| *shares > 0)?;
+    let shares = owed(state, hotkey, coldkey).min(basket.shares);
+    if shares == 0 {
+        return None;
+    }
+
+    // Holdings that are worth less than the threshold become cash.
     let mut all = holdings(state, hotkey);
     let least = threshold(state);
-    let small = Vec::from_iter(all.iter().filter(|one| one.netuid != ROOT && one.value < least).copied());
+    let small = Vec::from_iter(all.iter().filter(|held| held.netuid != ROOT && held.value < least).copied());
     if !small.is_empty() {
-        small.iter().for_each(|one| events.extend(cash_in(state, hotkey, one.netuid)));
+        for held in &small {
+            events.extend(cash_in(state, hotkey, held.netuid));
+        }
         all = holdings(state, hotkey);
     }
+
+    // Dust is not worth a trade, so it stays in the basket. Cash is never dust, and the last holder skips nothing.
     let tiny = DUST_HOLDING.min(Tao::new(value(&all).units() / 1_000));
-    let (dust, sold): (Vec<Holding>, Vec<Holding>) = all.into_iter().partition(|one| {
-        let part = basket.part(one.value, shares);
-        let may_skip = shares < basket.shares && one.netuid != ROOT && part <= NEVER_DUST;
-        may_skip && (one.value < tiny || part < DUST_PART)
+    let (dust, sold): (Vec<Holding>, Vec<Holding>) = all.into_iter().partition(|held| {
+        let part = basket.part(held.value, shares);
+        let may_skip = shares < basket.shares && held.netuid != ROOT && part <= NEVER_DUST;
+        may_skip && (held.value < tiny || part < DUST_PART)
     });
-    let parts = dust.iter().map(|one| basket.part(one.value, shares));
+    let parts = dust.iter().map(|held| basket.part(held.value, shares));
     let forfeited = parts.fold(Tao::ZERO, Tao::saturating_add);
+
     Some(Plan {
         shares,
         payout: basket.part(value(&sold), shares),
@@ -113,10 +123,13 @@ pub(crate) fn claim(
     let plan = prepare(state, hotkey, coldkey, &mut events);
     let basket = BASKETS.read(state, hotkey);
     let least = threshold(state);
-    let pays = |plan: &Plan| plan.sold.iter().any(|one| !basket.part(one.value, plan.shares).is_zero());
+    let pays = |plan: &Plan| plan.sold.iter().any(|held| !basket.part(held.value, plan.shares).is_zero());
     let Some(plan) = plan.filter(|plan| plan.payout >= least && pays(plan)) else {
         return Ok((Tao::ZERO, events));
     };
+
+    // Sell the coldkey's part of each holding for cash. Unless it is the last holder, it gets no more than that
+    // part's value.
     let mut tao = Tao::ZERO;
     for Holding { netuid, alpha, value, .. } in plan.sold {
         let due = basket.part(value, plan.shares);
@@ -128,6 +141,9 @@ pub(crate) fn claim(
         };
         tao = tao.saturating_add(if plan.shares == basket.shares { proceeds } else { proceeds.min(due) });
     }
+
+    // The cash becomes the coldkey's root stake. The new stake must not bring shares with it, and the claimed
+    // shares are no longer owed.
     let tao = tao.min(stakes::root_stake_of(state, hotkey, &ESCROW));
     stakes::decrease(state, ROOT, hotkey, &ESCROW, Alpha::new(tao.units()));
     stakes::increase(state, ROOT, hotkey, coldkey, Alpha::new(tao.units()));
@@ -136,9 +152,11 @@ pub(crate) fn claim(
     let shares = basket.shares.saturating_sub(plan.shares);
     let redeemed = basket.redeemed.saturating_add(tao);
     BASKETS.put(state, hotkey, &Basket { shares, redeemed, ..basket });
+
     let hotkey = *hotkey;
     let coldkey = *coldkey;
-    if let holdings @ 1.. = u32::try_from(plan.dust.len()).unwrap_or(u32::MAX) {
+    let holdings = u32::try_from(plan.dust.len()).unwrap_or(u32::MAX);
+    if holdings > 0 {
         events.push(Event::BasketClaimDustSkipped { hotkey, coldkey, holdings, tao: plan.forfeited });
     }
     events.push(Event::BasketClaimed { hotkey, coldkey, tao });
@@ -167,6 +185,7 @@ fn sell(
     if amount.is_zero() {
         return Ok(Tao::ZERO);
     }
+
     stakes::decrease(state, netuid, hotkey, &ESCROW, amount);
     let mut sold = Alpha::ZERO;
     let mut tao = Tao::ZERO;
@@ -177,9 +196,12 @@ fn sell(
         subnet.protocol_flow = subnet.protocol_flow.saturating_sub(subnets::signed(tao));
         subnet.last.root_sold = subnet.last.root_sold.saturating_add(tao);
     });
+
     issuance::unstake(state, tao);
     accounts::transfer(state, &subnet_account(netuid), &subnet_account(ROOT), tao)?;
     pools::add_root_stake(state, hotkey, &ESCROW, tao);
+
+    // Alpha that the pool did not buy is burned.
     if let Some(alpha) = amount.checked_sub(sold).filter(|unsold| !unsold.is_zero()) {
         burned::count(state, netuid, alpha);
         events.push(Event::BasketAlphaWrittenOff { hotkey: *hotkey, netuid, alpha });
@@ -187,7 +209,7 @@ fn sell(
     Ok(tao)
 }
 
-/// Buys shares with the TAO of a coldkey (rule 6).
+/// Buys shares with the TAO of a coldkey. The TAO is divided among the holdings by their value (rule 6).
 pub(crate) fn buy_shares(
     state: &mut Overlay<'_>,
     hotkey: &AccountId,
@@ -195,37 +217,49 @@ pub(crate) fn buy_shares(
     tao: Tao,
 ) -> Result<Event, CallError> {
     let mut before = holdings(state, hotkey);
-    before.retain(|one| !one.value.is_zero());
+    before.retain(|held| !held.value.is_zero());
     let mut basket = BASKETS.read(state, hotkey);
     let worth = value(&before);
+
     let mut left = tao;
     let mut after = Tao::ZERO;
-    let mut most = u64::MAX;
-    for (later, one) in (0..before.len()).rev().zip(&before) {
+    let mut max_shares = u64::MAX;
+    for (index, held) in before.iter().enumerate() {
+        // The last holding also gets what rounding has left over.
+        let is_last = index == before.len().saturating_sub(1);
         let part =
-            if later == 0 { left } else { Tao::new(scaled(tao.units(), one.value.units(), worth.units())) };
+            if is_last { left } else { Tao::new(scaled(tao.units(), held.value.units(), worth.units())) };
         left = left.saturating_sub(part);
-        buy(state, (hotkey, coldkey), one.netuid, part)?;
-        let now = holding(state, hotkey, one.netuid);
+        buy(state, hotkey, coldkey, held.netuid, part)?;
+
+        let now = holding(state, hotkey, held.netuid);
         after = after.saturating_add(now.value);
+
+        // The shares may grow by no larger a fraction than any holding has. Otherwise a claim right afterwards
+        // would gain.
         if basket.shares > 0 {
-            most = most.min(scaled(
-                now.alpha.saturating_sub(one.alpha).units(),
+            max_shares = max_shares.min(scaled(
+                now.alpha.saturating_sub(held.alpha).units(),
                 basket.shares,
-                one.alpha.units(),
+                held.alpha.units(),
             ));
         }
     }
+
+    // In an empty basket, the TAO becomes cash.
     if before.is_empty() {
-        buy(state, (hotkey, coldkey), ROOT, tao)?;
+        buy(state, hotkey, coldkey, ROOT, tao)?;
         after = tao;
     }
+
     let added = after.saturating_sub(worth);
-    let shares = basket.shares_for(added, worth).min(most);
-    basket.shares =
-        basket.shares.checked_add(shares).filter(|_| shares > 0).ok_or(CallError::AmountTooLow)?;
+    let shares = basket.shares_for(added, worth).min(max_shares);
+    ensure(shares > 0, CallError::AmountTooLow)?;
+    basket.shares = basket.shares.checked_add(shares).ok_or(CallError::AmountTooLow)?;
     basket.deposited = basket.deposited.saturating_add(added);
     BASKETS.put(state, hotkey, &basket);
+
+    // A lower watermark gives the coldkey its shares.
     raise_watermark(state, hotkey, coldkey, i128::from(shares).saturating_neg());
     stakes::note_staking(state, coldkey, hotkey);
     Ok(Event::BasketStakedIn { hotkey: *hotkey, coldkey: *coldkey, tao, value: added, shares })
@@ -234,7 +268,8 @@ pub(crate) fn buy_shares(
 /// Adds to a holding with the TAO of a coldkey. The pool's fee stays in the subnet's account (matches subtensor).
 fn buy(
     state: &mut Overlay<'_>,
-    (hotkey, coldkey): (&AccountId, &AccountId),
+    hotkey: &AccountId,
+    coldkey: &AccountId,
     netuid: u16,
     tao: Tao,
 ) -> Result<(), CallError> {
@@ -244,12 +279,14 @@ fn buy(
         pools::add_root_stake(state, hotkey, &ESCROW, tao);
         return Ok(());
     }
+
     let trade = pools::buy(state, netuid, tao, DEFAULT_BUY_LIMIT, params::subnet(state, netuid).fee_rate)?;
     let is_filled =
         tao.saturating_sub(trade.paid_in).saturating_sub(trade.fee) < accounts::EXISTENTIAL_DEPOSIT;
     let has_alpha = subnets::state_of(state, netuid).is_some_and(|subnet| !subnet.pool.alpha.is_zero());
     let fits = stakes::share_pool(state, netuid, hotkey).accepts(trade.paid_out);
     ensure(is_filled && has_alpha && fits, CallError::InsufficientLiquidity)?;
+
     stakes::increase(state, netuid, hotkey, &ESCROW, trade.paid_out);
     subnets::update(state, netuid, |subnet| {
         subnet.protocol_flow = subnet.protocol_flow.saturating_add(subnets::signed(tao));

@@ -1,8 +1,11 @@
-//! The part of Solidity's encoding that precompiles need.
+//! The part of Solidity's ABI encoding that precompiles need.
+//!
+//! Values are written as words of 32 bytes. A value whose length varies comes after the others, and an offset to it
+//! takes its place.
 //!
 //! A number that does not fit its type is an error. Arguments of type `Tao` or `Alpha` are an exception: they saturate
-//! at `u64::MAX`, as on the public network. Contracts rely on this when they pass `type(uint256).max` to mean "all" or
-//! "any price".
+//! at `u64::MAX`, as on mainnet. Contracts rely on this when they pass `type(uint256).max` to mean "all" or "any
+//! price".
 
 use crate::{AccountId, CallError, Hash, extensions::evm::ethereum::Address};
 use evm::uint::U256;
@@ -17,6 +20,7 @@ const MAX_REASON: usize = 256;
 /// The arguments of a function.
 pub(super) struct Arguments<'a> {
     bytes: &'a [u8],
+    /// The offset of the next word.
     next: usize,
 }
 
@@ -43,14 +47,17 @@ impl<'a> Arguments<'a> {
         high.iter().all(|byte| *byte == 0).then_some(*low)
     }
 
+    /// The next word as an amount, which saturates.
     fn amount(&mut self) -> Option<u64> {
         self.word().map(|word| u64::read(&mut Arguments::new(&word)).unwrap_or(u64::MAX))
     }
 
     /// Reads the header of a list. Returns the list's length, and the remaining input starting at the first item.
     fn list(&mut self) -> Option<(usize, &'a [u8])> {
-        let list = self.bytes.get(u32::read(self)? as usize..)?;
-        Some((u32::read(&mut Arguments::new(list))? as usize, list.get(32..)?))
+        let offset = u32::read(self)? as usize;
+        let list = self.bytes.get(offset..)?;
+        let length = u32::read(&mut Arguments::new(list))? as usize;
+        Some((length, list.get(32..)?))
     }
 
     fn items<T: Argument>(&mut self) -> Option<Vec<T>> {
@@ -63,14 +70,16 @@ impl<'a> Arguments<'a> {
     /// must not have more items than the input has words.
     fn rows(&mut self) -> Option<Vec<Vec<u16>>> {
         let (length, rows) = self.list()?;
-        let mut left = rows.len() / 32;
-        let mut rows = Arguments::new(rows);
-        let row = |_| {
-            let row = rows.items()?;
-            left = left.checked_sub(row.len())?;
-            Some(row)
-        };
-        (0..length).map(row).collect()
+        let mut items_left = rows.len() / 32;
+        let mut input = Arguments::new(rows);
+
+        let mut rows = Vec::new();
+        for _ in 0..length {
+            let row = input.items()?;
+            items_left = items_left.checked_sub(row.len())?;
+            rows.push(row);
+        }
+        Some(rows)
     }
 }
 
@@ -95,7 +104,9 @@ pub(super) struct Exact<T>(pub(super) T);
 /// An optional argument is two arguments: whether it is given, and its value.
 impl<T: Argument> Argument for Option<T> {
     fn read(from: &mut Arguments<'_>) -> Option<Option<T>> {
-        Some(bool::read(from)?.then_some(T::read(from)?))
+        let is_given = bool::read(from)?;
+        let value = T::read(from)?;
+        Some(is_given.then_some(value))
     }
 }
 
@@ -106,6 +117,7 @@ impl<T: Argument, const N: usize> Argument for [T; N] {
     }
 }
 
+/// Implements [`Argument`] for each `type = expression;`. The expression reads from the first identifier.
 macro_rules! arguments {
     ($from:ident; $($type:ty = $read:expr;)*) => {$(
         impl Argument for $type {
@@ -140,6 +152,7 @@ arguments! { from;
     Vec<Vec<u16>> = from.rows();
 }
 
+/// Implements [`Output`] for each `types = expression;`. The expression encodes the first identifier.
 macro_rules! outputs {
     ($value:ident; $($($type:ty),* = $encode:expr;)*) => {$($(
         impl Output for $type {
@@ -203,6 +216,7 @@ impl<T: Output + Default> Output for Option<T> {
     }
 }
 
+/// Implements [`Output`] for tuples of every length up to the number of identifiers.
 macro_rules! tuples {
     () => {};
     ($first:ident $($rest:ident)*) => {
@@ -221,19 +235,21 @@ macro_rules! tuples {
 }
 tuples!(A B C D E F G H I);
 
+/// Encodes a value for [`sequence`].
 fn part<T: Output>(value: T) -> (bool, Vec<u8>) {
     (T::IS_DYNAMIC, value.encode())
 }
 
 /// Joins encoded values. Each comes with whether it is dynamic.
 fn sequence(parts: Vec<(bool, Vec<u8>)>) -> Vec<u8> {
-    let start: usize =
+    let head_length: usize =
         parts.iter().map(|(is_dynamic, bytes)| if *is_dynamic { 32 } else { bytes.len() }).sum();
+
     let mut head = Vec::new();
     let mut tail = Vec::new();
     for (is_dynamic, bytes) in parts {
         if is_dynamic {
-            head.extend(((start + tail.len()) as u64).encode());
+            head.extend(((head_length + tail.len()) as u64).encode());
             tail.extend(bytes);
         } else {
             head.extend(bytes);

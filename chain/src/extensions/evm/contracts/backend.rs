@@ -45,7 +45,8 @@ pub(super) fn precompile_number(address: H160) -> Option<u16> {
 
 /// Like [`precompile_number`], on a network that may have only the [`first`] precompiles.
 fn precompile(address: H160, has_only_first: impl FnOnce() -> bool) -> Option<u16> {
-    precompile_number(address).filter(|number| *number <= first::LAST_ADDRESS || !has_only_first())
+    let number = precompile_number(address)?;
+    (number <= first::LAST_ADDRESS || !has_only_first()).then_some(number)
 }
 
 /// Whether a number is that of a ledger precompile, as opposed to one of Ethereum's standard precompiles.
@@ -112,9 +113,13 @@ impl Rules {
 /// data.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Temporary {
+    /// An address, or a storage word of it, has been accessed. Further accesses cost less gas (EIP-2929).
     Warm(H160, Option<H256>),
+    /// A word of transient storage (EIP-1153).
     Transient(H160, H256),
+    /// This transaction has created the contract.
     Created(H160),
+    /// The contract has self-destructed.
     Destroyed(H160),
 }
 
@@ -126,6 +131,7 @@ struct Frame {
     events: usize,
 }
 
+/// The ledger as the engine sees it during one transaction.
 pub(super) struct Backend<'a, 'b> {
     pub(super) state: &'a mut Overlay<'b>,
     pub(super) environment: Environment,
@@ -138,6 +144,7 @@ pub(super) struct Backend<'a, 'b> {
     events: Vec<Event>,
     frames: Vec<Frame>,
     temporary: BTreeMap<Temporary, H256>,
+    /// The changes to `temporary`, each with the value before it, so that a revert can undo them.
     journal: Vec<(Temporary, Option<H256>)>,
     /// For each storage word that the transaction has written, the word's value before the transaction.
     original: BTreeMap<(H160, H256), H256>,
@@ -146,20 +153,18 @@ pub(super) struct Backend<'a, 'b> {
 
 impl<'a, 'b> Backend<'a, 'b> {
     pub(super) fn new(state: &'a mut Overlay<'b>, environment: Environment, rules: Rules) -> Self {
-        let (refusal, sender, events, frames, temporary, journal, original, has_only_first) =
-            Default::default();
         Backend {
             state,
             environment,
-            refusal,
-            sender,
+            refusal: None,
+            sender: None,
             rules,
-            events,
-            frames,
-            temporary,
-            journal,
-            original,
-            has_only_first,
+            events: Vec::new(),
+            frames: Vec::new(),
+            temporary: BTreeMap::new(),
+            journal: Vec::new(),
+            original: BTreeMap::new(),
+            has_only_first: OnceCell::new(),
         }
     }
 
@@ -200,6 +205,7 @@ impl<'a, 'b> Backend<'a, 'b> {
     pub(super) fn finish(mut self) -> Vec<Event> {
         // The engine leaves its frame open if it fails before the first instruction.
         while self.pop_substate(MergeStrategy::Discard).is_ok() {}
+
         for key in self.temporary.keys() {
             let Temporary::Destroyed(address) = *key else { continue };
             // Only a contract that this transaction created can be destroyed (EIP-6780). So `original` lists all of the
@@ -208,19 +214,21 @@ impl<'a, 'b> Backend<'a, 'b> {
             {
                 contracts::put_storage(self.state, Address(address.0), Hash(index.0), Hash::ZERO);
             }
+
             contracts::remove_code(self.state, Address(address.0));
             accounts::forget_contract(self.state, &Address(address.0).account());
         }
         self.events
     }
 
-    fn remember(&mut self, key: Temporary, value: H256) {
+    fn set_temporary(&mut self, key: Temporary, value: H256) {
         let before = self.temporary.insert(key, value);
         if before != Some(value) {
             self.journal.push((key, before));
         }
     }
 
+    /// The size and the hash of the code at an address; `None` if it has no code.
     fn code_info(&self, address: H160) -> Option<(u64, Hash)> {
         if self.is_ledger_precompile(address) {
             Some((1, keccak(&PRECOMPILE_CODE)))
@@ -239,33 +247,43 @@ impl RuntimeEnvironment for Backend<'_, '_> {
         let parent = (block.number.checked_sub(1) == Some(number)).then_some(block.parent_hash);
         H256(parent.or_else(|| blocks::recent(self.state, number, block.number)).unwrap_or_default().0)
     }
+
     fn block_number(&self) -> U256 {
         self.environment.block.number.into()
     }
+
     fn block_coinbase(&self) -> H160 {
         H160(self.rules.coinbase.0)
     }
+
     fn block_timestamp(&self) -> U256 {
         (self.environment.timestamp_ms / 1_000).into()
     }
+
     fn block_difficulty(&self) -> U256 {
         U256::zero()
     }
+
     fn block_randomness(&self) -> Option<H256> {
         Some(H256(self.rules.randomness.0))
     }
+
     fn block_gas_limit(&self) -> U256 {
         self.rules.block_gas.into()
     }
+
     fn block_base_fee_per_gas(&self) -> U256 {
         self.rules.base_price.into()
     }
+
     fn blob_versioned_hash(&self, _: U256) -> H256 {
         H256::zero()
     }
+
     fn blob_base_fee_per_gas(&self) -> U256 {
         U256::one()
     }
+
     fn chain_id(&self) -> U256 {
         self.rules.chain_id.into()
     }
@@ -280,22 +298,35 @@ impl RuntimeBaseBackend for Backend<'_, '_> {
             wei(balance).into()
         }
     }
+
     fn code_size(&self, address: H160) -> U256 {
-        self.code_info(address).filter(|_| self.sender != Some(address)).map_or(0, |(size, _)| size).into()
+        match self.code_info(address) {
+            Some((size, _)) if self.sender != Some(address) => size.into(),
+            _ => U256::zero(),
+        }
     }
+
     fn code_hash(&self, address: H160) -> H256 {
-        let of_no_code = || if self.exists(address) { keccak(&[]) } else { Hash::ZERO };
-        H256(self.code_info(address).map_or_else(of_no_code, |(_, hash)| hash).0)
+        let hash = match self.code_info(address) {
+            Some((_, hash)) => hash,
+            None if self.exists(address) => keccak(&[]),
+            None => Hash::ZERO,
+        };
+        H256(hash.0)
     }
+
     fn code(&self, address: H160) -> Vec<u8> {
         code(self.state, Address(address.0))
     }
+
     fn storage(&self, address: H160, index: H256) -> H256 {
         H256(contracts::storage(self.state, Address(address.0), Hash(index.0)).0)
     }
+
     fn transient_storage(&self, address: H160, index: H256) -> H256 {
         self.temporary.get(&Temporary::Transient(address, index)).copied().unwrap_or_default()
     }
+
     fn exists(&self, address: H160) -> bool {
         // Every contract has a non-zero nonce, so its code need not be read. Only Ethereum's tests contain contracts
         // with a zero nonce.
@@ -304,6 +335,7 @@ impl RuntimeBaseBackend for Backend<'_, '_> {
             || !self.balance(address).is_zero()
             || self.rules.is_ethereum && self.code_info(address).is_some()
     }
+
     fn nonce(&self, address: H160) -> U256 {
         accounts::nonce(self.state, &Address(address.0).account()).into()
     }
@@ -313,74 +345,95 @@ impl RuntimeBackend for Backend<'_, '_> {
     fn original_storage(&self, address: H160, index: H256) -> H256 {
         self.original.get(&(address, index)).copied().unwrap_or_else(|| self.storage(address, index))
     }
+
     fn deleted(&self, address: H160) -> bool {
         self.temporary.contains_key(&Temporary::Destroyed(address))
     }
+
     fn created(&self, address: H160) -> bool {
         self.temporary.contains_key(&Temporary::Created(address))
     }
+
     fn is_cold(&self, address: H160, index: Option<H256>) -> bool {
         self.precompile(address).is_none() && !self.temporary.contains_key(&Temporary::Warm(address, index))
     }
+
     fn mark_hot(&mut self, address: H160, _: TouchKind) {
-        self.remember(Temporary::Warm(address, None), H256::zero());
+        self.set_temporary(Temporary::Warm(address, None), H256::zero());
     }
+
     fn mark_storage_hot(&mut self, address: H160, index: H256) {
-        self.remember(Temporary::Warm(address, Some(index)), H256::zero());
+        self.set_temporary(Temporary::Warm(address, Some(index)), H256::zero());
     }
+
     fn set_storage(&mut self, address: H160, index: H256, value: H256) -> Result<(), ExitError> {
         self.original.insert((address, index), self.original_storage(address, index));
         contracts::put_storage(self.state, Address(address.0), Hash(index.0), Hash(value.0));
         Ok(())
     }
+
     fn set_transient_storage(&mut self, address: H160, index: H256, value: H256) -> Result<(), ExitError> {
-        self.remember(Temporary::Transient(address, index), value);
+        self.set_temporary(Temporary::Transient(address, index), value);
         Ok(())
     }
+
     fn log(&mut self, Log { address, topics, data }: Log) -> Result<(), ExitError> {
         let topics = topics.into_iter().map(|topic| Hash(topic.0)).collect();
         self.events.push(Event::ContractLog { address: Address(address.0), topics, data });
         Ok(())
     }
+
     fn mark_delete_reset(&mut self, address: H160) {
-        // EIP-6780.
+        // Only a contract that this transaction has created can be destroyed (EIP-6780).
         if self.created(address) {
-            self.remember(Temporary::Destroyed(address), H256::zero());
+            self.set_temporary(Temporary::Destroyed(address), H256::zero());
         }
     }
+
     fn mark_create(&mut self, address: H160) {
-        self.remember(Temporary::Created(address), H256::zero());
+        self.set_temporary(Temporary::Created(address), H256::zero());
     }
+
     /// Does nothing: a contract is created only at an address without a nonce, and such an address has no storage.
     fn reset_storage(&mut self, _: H160) {}
+
     fn set_code(&mut self, address: H160, code: Vec<u8>, _: SetCodeOrigin) -> Result<(), ExitError> {
         let address = Address(address.0);
         contracts::put_code(self.state, address, code);
         self.events.push(Event::ContractCreated { address, account: address.account() });
         Ok(())
     }
-    /// Does nothing, like `withdrawal`. The engine calls both methods only for fees, which are charged elsewhere (rule
-    /// 2).
+
+    /// Does nothing, like `withdrawal`. The engine calls both methods only for fees, which are charged elsewhere.
     fn deposit(&mut self, _: H160, _: U256) {}
+
     fn withdrawal(&mut self, _: H160, _: U256) -> Result<(), ExitError> {
         Ok(())
     }
+
     fn transfer(&mut self, Transfer { source, target, value }: Transfer) -> Result<(), ExitError> {
-        let amount = match self.rules.is_ethereum {
-            true if value > self.balance(source) => Tao::MAX,
-            true => Tao::new(value.low_u64()),
-            false => rao(value),
+        let amount = if !self.rules.is_ethereum {
+            rao(value)
+        } else if value > self.balance(source) {
+            // No account can pay this, so the transfer fails below.
+            Tao::MAX
+        } else {
+            Tao::new(value.low_u64())
         };
+
+        // TAO that is attached to the call of a ledger precompile stays with the caller.
         if amount.is_zero() || self.is_ledger_precompile(target) {
             return Ok(());
         }
+
         self.dispatch(source, &Call::Transfer { to: Address(target.0).account(), amount }).map_err(|error| {
             self.refusal = Some(error);
             ExitException::OutOfFund.into()
         })
     }
+
     fn inc_nonce(&mut self, address: H160) -> Result<(), ExitError> {
-        // EIP-2681.
+        // A nonce must not overflow (EIP-2681).
         if self.nonce(address) == u64::MAX.into() {
             return Err(ExitException::MaxNonce.into());
         }
@@ -397,10 +450,12 @@ impl TransactionalBackend for Backend<'_, '_> {
             events: self.events.len(),
         });
     }
+
     fn pop_substate(&mut self, strategy: MergeStrategy) -> Result<(), ExitError> {
         let frame = self.frames.pop().ok_or(ExitFatal::UnevenSubstate)?;
         let keeps = matches!(strategy, MergeStrategy::Commit);
         self.state.end(frame.state, keeps);
+
         if !keeps {
             self.events.truncate(frame.events);
             for (key, before) in self.journal.drain(frame.journal..).rev() {

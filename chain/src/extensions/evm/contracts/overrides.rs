@@ -44,6 +44,8 @@ impl<'a> Overridden<'a> {
         if precompile_number(H160(address.0)).is_some() && (code.is_some() || !storage.is_empty()) {
             return false;
         }
+
+        // Let the ledger make the writes on a scratch overlay, and keep them as the changes.
         let mut writes = Overlay::new(self.state);
         accounts::pretend(&mut writes, &address.account(), balance, nonce);
         if let Some(code) = code {
@@ -53,14 +55,18 @@ impl<'a> Overridden<'a> {
         for (index, word) in storage {
             contracts::put_storage(&mut writes, address, index, word);
         }
+
         self.changes.extend(writes.into_writes());
-        self.cleared.extend(clears_storage.then(|| storage_prefix(self.state, address)));
+        if clears_storage {
+            self.cleared.push(storage_prefix(self.state, address));
+        }
         true
     }
 }
 
 /// The start of the keys of a contract's storage: the key of any of its words, without the index.
 fn storage_prefix(state: &dyn StateRead, address: Address) -> Vec<u8> {
+    // Only the ledger knows how its keys look, so write one word on a scratch overlay and take that key.
     let mut probe = Overlay::new(state);
     contracts::put_storage(&mut probe, address, Hash::ZERO, Hash::ZERO);
     let mut key = probe.into_writes().into_keys().next().unwrap_or_default();

@@ -1,13 +1,15 @@
-//! The calls of the public network that extrinsics can make, and how each is translated into a call of this network.
+//! The calls of mainnet that extrinsics can make, and how each is translated into a call of this network.
+//!
+//! Substrate groups calls in *pallets*. An encoded call is the number of its pallet, its own number, and its arguments.
 //!
 //! Rules:
-//! 1. Pallets, calls and arguments have the public network's names and numbers (its commit 14bc6f9f). The decoder and
-//!    the metadata that tools read both follow from this table.
+//! 1. Pallets, calls and arguments have subtensor's names and numbers (its commit 14bc6f9f). The decoder and the
+//!    metadata that tools read both follow from this table.
 //! 2. The number and the arguments of a call never change their meaning, because signed extrinsics contain them. New
 //!    calls get new numbers.
 //! 3. This table translates `Sudo.sudo` into its inner call, which is all that admission and fees need. Execution reads
 //!    the origins from the extrinsic (`request.rs`).
-//! 4. The public network's other calls are in the table of `not_modelled`, and are refused by name.
+//! 4. Mainnet's other calls are in the table of `not_modelled`, and are refused by name.
 
 mod arguments;
 pub(super) mod native;
@@ -52,8 +54,14 @@ pub(super) const SUDO: u8 = 12;
 /// A decoded call, translated into a call of this network, or the reason why it cannot be translated.
 pub struct RuntimeCall(pub(super) Result<Call, Error>);
 
-/// Declares the pallets with their calls: number, name, arguments, and the call of this network or the parameter that
-/// the last argument `sets`.
+/// Declares the pallets with their calls. A row has one of two forms:
+///
+/// - `number name { arguments } => expression;` becomes the native call that the expression builds.
+/// - `number name { arguments } sets param;` sets a parameter to the last argument. With two arguments, the first is
+///   the netuid, and with one, the parameter is the network's.
+///
+/// From the rows, the macro generates the decoder `read_call`, and for each pallet a type that describes its calls in
+/// the metadata and has a constant with the two numbers of each call.
 macro_rules! pallets {
     (@call [$($field:ident)*] => $native:expr) => { $native };
     (@call [$value:ident] sets $param:ident) => { of_network(ParamId::$param, $value) };
@@ -544,6 +552,7 @@ pallets! {
     26 Drand {} 27 Crowdloan {} 29 Contracts {} 32 LimitOrders {} #[doc(hidden)] 200 Taonet {}
 }
 
+/// Unwraps a list of compact numbers.
 fn plain<T>(numbers: Vec<Compact<T>>) -> Vec<T> {
     numbers.into_iter().map(|number| number.0).collect()
 }
@@ -552,10 +561,12 @@ fn text(bytes: Vec<u8>) -> Result<String, Error> {
     String::from_utf8(bytes).map_err(|_| NotText)
 }
 
+/// The call that sets a parameter of a subnet.
 fn of_subnet(netuid: u16, param: ParamId, value: impl Into<i128>) -> Call {
     Call::SetParam { netuid: Some(netuid), param, value: value.into() }
 }
 
+/// The call that sets a parameter of the network.
 fn of_network(param: ParamId, value: impl Into<i128>) -> Call {
     Call::SetParam { netuid: None, param, value: value.into() }
 }
@@ -566,8 +577,11 @@ fn signed(value: FixedU128) -> i128 {
 }
 
 fn batch(Calls(calls): Calls, mode: BatchMode) -> Result<Call, Error> {
-    let inner = |RuntimeCall(call)| Inner::nested(call?).ok_or(Error::NestedBatch);
-    Ok(Call::Batch { calls: calls.into_iter().map(inner).collect::<Result<_, _>>()?, mode })
+    let mut inner = Vec::new();
+    for RuntimeCall(call) in calls {
+        inner.push(Inner::nested(call?).ok_or(Error::NestedBatch)?);
+    }
+    Ok(Call::Batch { calls: inner, mode })
 }
 
 impl TryFrom<SubnetIdentityV3> for SubnetIdentity {

@@ -20,10 +20,10 @@ use parity_scale_codec::{Compact, Encode};
 /// The key under `[params]` of a genesis that turns Substrate hashes on. Unlike a parameter, it can never change.
 pub const SETTING: &str = "substrate_hashes";
 
-/// The first bytes of the root of the evidence (rule 4).
+/// The first bytes of the root of the evidence, in a header whose id is a Substrate hash.
 const MARK: [u8; 8] = *b"substrat";
 
-/// A header as the tools of the public network read it.
+/// A header as Substrate's tools read it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub struct SubstrateHeader {
@@ -34,7 +34,7 @@ pub struct SubstrateHeader {
 }
 
 impl SubstrateHeader {
-    /// The hash that tools compute (rule 1).
+    /// The hash that tools compute: BLAKE2b-256 of the header in SCALE, with an empty digest.
     pub fn hash(&self) -> Hash {
         let no_digest = Compact(0u8);
         let fields = (self.parent, Compact(self.number), self.state_root, self.extrinsics_root, no_digest);
@@ -48,16 +48,18 @@ impl Header {
         self.evidence_root.0.starts_with(&MARK)
     }
 
-    /// The header as the tools of the public network read it.
+    /// The header as Substrate's tools read it.
     pub fn to_substrate(&self) -> SubstrateHeader {
         let Header { parent, height: number, state_root, transactions_root, .. } = *self;
+        // With the hash of the whole header in this place, the id also covers the fields that Substrate's header
+        // lacks.
         let extrinsics_root =
             if self.has_substrate_hash() { Hash::of_value(Domain::HEADER, self) } else { transactions_root };
         SubstrateHeader { parent, number, state_root, extrinsics_root }
     }
 }
 
-/// The root of the evidence as a header stores it (rule 4).
+/// The root of the evidence as a header stores it: with [`MARK`] in front, if the block's id is a Substrate hash.
 pub(crate) fn marked(mut root: Hash, has_substrate_hash: bool) -> Hash {
     if has_substrate_hash {
         root.0[..MARK.len()].copy_from_slice(&MARK);

@@ -13,12 +13,14 @@ impl Extrinsic {
     }
 }
 
+/// Translates commitments as the older versions did, in which `None` and `BigRaw` became plain `Raw` fields.
 fn with_raw_fields(call: Call) -> Call {
     let raw = |field| match field {
         Field::Empty => Field::Raw(Vec::new()),
         Field::BigRaw(bytes) => Field::Raw(bytes),
         other => other,
     };
+
     match call {
         Call::SetCommitment { netuid, fields } => {
             Call::SetCommitment { netuid, fields: fields.into_iter().map(raw).collect() }

@@ -1,4 +1,4 @@
-//! What an extrinsic asks for, with its batches, its proxies and its `Sudo.sudo` in place.
+//! What an extrinsic asks for, as a tree of calls that keeps its batches, its proxies and its `Sudo.sudo`.
 //!
 //! Rules:
 //! 1. The body of the transaction has the same calls without `Sudo.sudo`. Admission and fees read the body; execution
@@ -32,7 +32,7 @@ const SUDO_SET_TEMPO: [u8; 2] = [19, 30];
 /// `SubtensorModule.set_tempo` and `set_activity_cutoff_factor`, which do nothing under runtime 495.
 const RETIRED: [[u8; 2]; 2] = [SET_TEMPO, [7, 140]];
 
-/// A call of the public network.
+/// A call of mainnet.
 pub(crate) enum Request {
     /// A call without inner calls, and the origins that it accepts.
     Call(Call, Accepts),
@@ -55,9 +55,13 @@ pub(crate) enum Accepts {
 }
 
 impl Extrinsic {
-    /// The request; `None` under rule 2.
+    /// The request; `None` if the extrinsic was signed for an older metadata, and runs like a native transaction.
     pub(crate) fn request(&self) -> Option<Request> {
-        let parts = self.parts().ok().filter(|_| self.spec_version >= FIRST_WITH_ORIGINS)?;
+        if self.spec_version < FIRST_WITH_ORIGINS {
+            return None;
+        }
+
+        let parts = self.parts().ok()?;
         Request::decode(parts.call, None)
     }
 
@@ -77,50 +81,63 @@ impl Extrinsic {
 }
 
 impl Request {
-    /// Decodes a call of the public network; `None` if it is invalid, not modelled, or contains the call `unknown`.
+    /// Decodes a call of mainnet; `None` if it is invalid, not modelled, or contains the call `unknown`.
     pub(crate) fn decode(mut bytes: &[u8], unknown: Option<[u8; 2]>) -> Option<Request> {
         Request::read(&mut bytes, MAX_DEPTH, unknown)
     }
 
+    /// Takes one call off the front of `input`. `depth` is how many more levels calls may be nested.
     fn read(input: &mut &[u8], depth: u32, unknown: Option<[u8; 2]>) -> Option<Request> {
         let (&numbers, arguments) = input.split_first_chunk::<2>()?;
+        if unknown == Some(numbers) {
+            return None;
+        }
+
         let mode = match numbers {
-            _ if unknown == Some(numbers) => return None,
-            [SUDO, 0] => None,
-            [UTILITY, 0] => Some(BatchMode::Stop),
-            [UTILITY, 2] => Some(BatchMode::All),
-            [UTILITY, 4] => Some(BatchMode::Force),
-            _ => {
-                let call = RuntimeCall::decode_with_depth_limit(depth, input).ok()?.0.ok()?;
-                // An address has 33 bytes.
-                let before_inner = match &call {
-                    Call::Proxy { force_proxy_type, .. } => 33 + force_proxy_type.encoded_size(),
-                    Call::ProxyAnnounced { force_proxy_type, .. } => 66 + force_proxy_type.encoded_size(),
-                    _ => {
-                        let accepts = accepts(numbers, &call);
-                        let request =
-                            if RETIRED.contains(&numbers) { Request::Retired } else { Request::Call };
-                        return Some(request(call, accepts));
-                    }
-                };
-                let bytes = arguments.get(before_inner..arguments.len().checked_sub(input.len())?)?;
-                let inner = Request::read(&mut &*bytes, depth.checked_sub(1)?, unknown)?;
-                return Some(Request::Proxy(call, blake2_256(bytes), Box::new(inner)));
+            [SUDO, 0] => {
+                *input = arguments;
+                let inner = Request::read(input, depth.checked_sub(1)?, unknown)?;
+                return Some(Request::Sudo(Box::new(inner)));
             }
+            [UTILITY, 0] => BatchMode::Stop,
+            [UTILITY, 2] => BatchMode::All,
+            [UTILITY, 4] => BatchMode::Force,
+            _ => return Request::read_call_or_proxy(input, depth, unknown),
         };
+
+        // A batch is a count, followed by that many calls.
         *input = arguments;
         let depth = depth.checked_sub(1)?;
-        let Some(mode) = mode else {
-            return Some(Request::Sudo(Box::new(Request::read(input, depth, unknown)?)));
-        };
         let Compact(count) = Compact::<u32>::decode(input).ok()?;
-        Some(Request::Batch(
-            (0..count).map(|_| Request::read(input, depth, unknown)).collect::<Option<_>>()?,
-            mode,
-        ))
+        let requests = (0..count).map(|_| Request::read(input, depth, unknown)).collect::<Option<_>>()?;
+        Some(Request::Batch(requests, mode))
+    }
+
+    /// Like `read`, for any call that is neither a batch nor `Sudo.sudo`.
+    fn read_call_or_proxy(input: &mut &[u8], depth: u32, unknown: Option<[u8; 2]>) -> Option<Request> {
+        let (&numbers, arguments) = input.split_first_chunk::<2>()?;
+        let call = RuntimeCall::decode_with_depth_limit(depth, input).ok()?.0.ok()?;
+
+        // In a proxy's call, the inner call follows one or two addresses of 33 bytes and the optional type.
+        let before_inner = match &call {
+            Call::Proxy { force_proxy_type, .. } => 33 + force_proxy_type.encoded_size(),
+            Call::ProxyAnnounced { force_proxy_type, .. } => 66 + force_proxy_type.encoded_size(),
+            _ => {
+                let accepts = accepts(numbers, &call);
+                let request = if RETIRED.contains(&numbers) { Request::Retired } else { Request::Call };
+                return Some(request(call, accepts));
+            }
+        };
+
+        // Read the inner call again, this time as a request. An announcement names it by the hash of its bytes.
+        let end = arguments.len().checked_sub(input.len())?;
+        let bytes = arguments.get(before_inner..end)?;
+        let inner = Request::read(&mut &*bytes, depth.checked_sub(1)?, unknown)?;
+        Some(Request::Proxy(call, blake2_256(bytes), Box::new(inner)))
     }
 }
 
+/// The origins that may make a call. `numbers` are those of its pallet and of the call itself.
 fn accepts(numbers: [u8; 2], call: &Call) -> Accepts {
     match (numbers, call) {
         (SET_TEMPO, _) => Accepts::Account,

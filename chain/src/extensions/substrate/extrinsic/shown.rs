@@ -15,7 +15,7 @@ use super::{
 use crate::transaction::{Body, Proof, Transaction};
 use parity_scale_codec::{Compact, Encode};
 
-/// The first byte after the length: unsigned, version 5. The public network uses that version only without a signature.
+/// The first byte after the length: unsigned, version 5. Mainnet uses that version only without a signature.
 const BARE: u8 = 0x05;
 
 /// The era of an extrinsic that never expires.
@@ -33,13 +33,17 @@ impl Form {
         if let Some((message, signature)) = transaction.ethereum() {
             return self.unsigned(&native::transact(nonce, message, signature));
         }
+
         let signed = |signature: MultiSignature, extensions: &[u8], call: &[u8]| {
             let head = (SIGNED, MultiAddress::Id(signer), signature).encode();
             let mode: &[u8] = if self == Form::Public { &[0] } else { &[] };
+            // Encoding the bytes once more puts their length in front.
             [&head, extensions, mode, call].concat().encode()
         };
+
         match &transaction.proof {
             Proof::Extrinsic(extrinsic) => match extrinsic.parts() {
+                // An extrinsic in the short form is rebuilt, so that it gets the mode if this form has one.
                 Ok(parts) if extrinsic.form() == Form::Short => {
                     signed(parts.signature, parts.extensions, parts.call)
                 }

@@ -1,4 +1,4 @@
-//! Types of the public network that wallets and other tools recognize by name and path.
+//! Types of mainnet that wallets and other tools recognize by name and path.
 //!
 //! Tools find these types in the metadata by their path, and treat them specially: an `AccountId32` is shown as an
 //! address, and the variant of a `Data` is chosen by the length of its bytes.
@@ -24,7 +24,7 @@ use scale_info::{
 };
 use std::collections::BTreeSet;
 
-/// The path of the types that have none on the public network. It is part of the metadata, whose hash wallets sign.
+/// The path of the types that have none on mainnet. It is part of the metadata, whose hash wallets sign.
 const MODULE: &str = "taonet_chain::extrinsic::types";
 
 /// Implements `Encode`, `Decode` and `TypeInfo` for a struct that wraps 32 bytes.
@@ -297,6 +297,7 @@ impl Encode for Data {
         match self {
             Data::None => output.push_byte(0),
             Data::Raw(bytes) => {
+                // The variant's number gives the length: 1 is `Raw0`, and 129 is `Raw128`.
                 match u8::try_from(bytes.len()) {
                     Ok(length) if bytes.len() <= MAX_RAW => output.push_byte(length + 1),
                     _ => {
@@ -344,6 +345,7 @@ impl Decode for Data {
                 reveal_round: Decode::decode(input)?,
             },
             RESET_BONDS => Data::ResetBondsFlag,
+            // A short `BigRaw` keeps its kind, so that it is encoded as it came. A long one can only be a `BigRaw`.
             BIG_RAW => match Vec::decode(input)? {
                 bytes if bytes.len() <= MAX_RAW => Data::BigRaw(bytes),
                 bytes => Data::Raw(bytes),
@@ -371,6 +373,7 @@ fn array_type(length: usize) -> Type {
     TypeDefArray::new(u32::try_from(length).unwrap_or(u32::MAX), meta_type::<u8>()).into()
 }
 
+/// The type of `Data` in the metadata, with a variant `RawN` for each of the given lengths.
 macro_rules! data_type {
     ($($length:literal)*) => {
         enum_type("pallet_commitments::types", "Data", &[
@@ -399,7 +402,8 @@ impl TypeInfo for Data {
             75 76 77 78 79 80 81 82 83 84 85 86 87 88 89 90 91 92 93 94 95 96 97 98 99 100 101 102 103 104 105 106 107
             108 109 110 111 112 113 114 115 116 117 118 119 120 121 122 123 124 125 126 127 128
         );
-        // As on the public network, the variants are listed by their numbers.
+
+        // As on mainnet, the variants are listed by their numbers.
         if let TypeDef::Variant(TypeDefVariant { variants }) = &mut data.type_def {
             variants.sort_by_key(|variant| variant.index);
         }

@@ -40,11 +40,10 @@ functions! { state, value, caller;
     }
 }
 
+/// The index of an allowance in the precompile's storage.
 fn key(state: &dyn StateRead, [owner, spender]: [Address; 2], netuid: u16) -> Hash {
-    keccak(
-        &[&owner.0[..], &spender.0, &netuid.to_be_bytes(), &subnets::creations(state, netuid).to_be_bytes()]
-            .concat(),
-    )
+    let creations = subnets::creations(state, netuid);
+    keccak(&[&owner.0[..], &spender.0, &netuid.to_be_bytes(), &creations.to_be_bytes()].concat())
 }
 
 /// Changes the allowance of an owner for a spender. `new` returns `None` if the old allowance is too low.
@@ -55,9 +54,11 @@ fn change(
     new: impl Fn(U256) -> Option<U256>,
 ) -> Result<(), CallError> {
     caller.pay(ALLOWANCE_GAS)?;
+
     let state = &mut *caller.backend.state;
     let key = key(state, parties, netuid);
-    let new = new(U256::from_big_endian(&contracts::storage(state, STAKING, key).0));
-    contracts::put_storage(state, STAKING, key, Hash(new.ok_or(CallError::AllowanceTooLow)?.to_h256().0));
+    let old = U256::from_big_endian(&contracts::storage(state, STAKING, key).0);
+    let new = new(old).ok_or(CallError::AllowanceTooLow)?;
+    contracts::put_storage(state, STAKING, key, Hash(new.to_h256().0));
     Ok(())
 }

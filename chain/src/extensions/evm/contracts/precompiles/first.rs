@@ -6,7 +6,7 @@
 
 use crate::{ledger::added_params, state::StateRead};
 
-/// The highest number of a precompile.
+/// The highest address of a precompile in that version.
 pub(crate) const LAST_ADDRESS: u16 = 0x80d;
 
 /// Whether a network has only these precompiles.
@@ -16,9 +16,12 @@ pub(crate) fn is_all(state: &dyn StateRead) -> bool {
 
 /// Whether a function is one of these.
 pub(super) fn has(address: u16, signature: &str) -> bool {
-    FUNCTIONS.iter().any(|(own, all)| *own == address && all.split_whitespace().any(|own| own == signature))
+    FUNCTIONS.iter().any(|(precompile, signatures)| {
+        *precompile == address && signatures.split_whitespace().any(|listed| listed == signature)
+    })
 }
 
+/// The address of each precompile, with the signatures of its functions.
 #[rustfmt::skip]
 const FUNCTIONS: &[(u16, &str)] = &[
     (0x402, "

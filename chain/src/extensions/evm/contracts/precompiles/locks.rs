@@ -1,5 +1,5 @@
-//! The functions of the staking precompile for locks. A lock is shown as it is in the current block. A conviction has
-//! 64 fraction bits.
+//! The functions of the staking precompile for locked stake. A lock has a mass, which is the locked alpha, and a
+//! conviction, which has 64 fraction bits. Both change with time, and are shown as they are in the current block.
 
 use super::{Metered, QUOTE_GAS, distinct};
 use crate::{
@@ -23,7 +23,8 @@ functions! { state, value, caller;
             let perpetual = locks::is_perpetual(state, netuid, &coldkey);
             let (hotkey, lock) = locks::lock(state, netuid, &coldkey).unwrap_or_default();
             let lock = lock.rolled(state.environment.block.number, &locks::terms(state, netuid, &hotkey, perpetual));
-            let (mass, conviction) = (lock.mass, lock.conviction.to_bits());
+            let mass = lock.mass;
+            let conviction = lock.conviction.to_bits();
             (!mass.is_zero() || conviction > 0, hotkey, mass, conviction, perpetual)
         };
         read "getHotkeyLock(bytes32,uint256)" (hotkey, netuid) => {
@@ -42,9 +43,12 @@ fn sum(state: &Metered<'_>, netuid: u16, hotkey: &AccountId) -> Result<(Alpha, u
     let mut mass = Alpha::ZERO;
     let mut conviction = 0u128;
     let terms = locks::terms(state, netuid, hotkey, false);
+
+    // The ledger keeps one sum for each kind of lock. The owner's sums count only if this is the owner's hotkey.
     for (owner, perpetual) in [(false, false), (false, true), (true, false), (true, true)] {
         let lock = locks::lock_sum(state, netuid, (!owner).then_some(hotkey), perpetual);
         let Some(lock) = lock.filter(|_| terms.owner || !owner) else { continue };
+
         state.pay(QUOTE_GAS)?;
         let lock = lock.rolled(state.environment.block.number, &LockTerms { owner, perpetual, ..terms });
         mass = mass.saturating_add(lock.mass);

@@ -1,4 +1,4 @@
-//! The precompile for the metagraph. Rank and trust are 0, as on the public network.
+//! The precompile for the metagraph, which is the table of a subnet's neurons. Rank and trust are 0, as on mainnet.
 
 use super::Metered;
 use crate::{

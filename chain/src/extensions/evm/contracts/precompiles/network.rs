@@ -10,22 +10,26 @@ use crate::{
 const NETWORK: NetworkParams = NetworkParams::DEFAULT;
 const SUBNET: SubnetParams = SubnetParams::DEFAULT;
 
-// A number in these lists is a constant of the public network that is no parameter here.
+// The literal numbers in these lists are constants of mainnet that have no parameter here.
 functions! { state, value, caller;
     0x803 {
         read "getGlobalNetworkLimits()" () => {
-            let (of, count) = (params::network(state), subnets::netuids(state).len() as u64);
+            let network = params::network(state);
+            let count = subnets::netuids(state).len() as u64;
             (
-                (360u16, of.admin_freeze_window, of.owner_hyperparam_rate_limit, 36_000u64, of.subnet_limit, count),
-                (of.network_immunity_period, of.start_call_delay, of.network_min_lock),
-                (subnets::creation(state).last_lock, of.lock_reduction_interval, of.subnet_owner_cut),
+                (
+                    360u16, network.admin_freeze_window, network.owner_hyperparam_rate_limit, 36_000u64,
+                    network.subnet_limit, count,
+                ),
+                (network.network_immunity_period, network.start_call_delay, network.network_min_lock),
+                (subnets::creation(state).last_lock, network.lock_reduction_interval, network.subnet_owner_cut),
             )
         };
         read "getGlobalRateLimits()" () => {
-            let of = params::network(state);
+            let network = params::network(state);
             [
-                of.network_rate_limit, 5, of.tx_rate_limit, of.tx_delegate_take_rate_limit,
-                of.tx_childkey_take_rate_limit, of.max_epochs_per_block.into(),
+                network.network_rate_limit, 5, network.tx_rate_limit, network.tx_delegate_take_rate_limit,
+                network.tx_childkey_take_rate_limit, network.max_epochs_per_block.into(),
             ]
         };
         read "getGlobalProtocolConfig()" () => {

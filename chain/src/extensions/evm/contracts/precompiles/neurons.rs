@@ -28,7 +28,7 @@ functions! { state, value, caller;
             => Call::ServeAxonTls { netuid, axon: AxonInfo { version, ip, port, ip_type, protocol }, certificate };
         write "servePrometheus(uint16,uint32,uint128,uint16,uint8)" (netuid, version, ip, port, ip_type)
             => Call::ServePrometheus { netuid, prometheus: PrometheusInfo { version, ip, port, ip_type } };
-        // The public network ignores the proof of work, and takes the price of a registration.
+        // Mainnet ignores the proof of work, and takes the price of a registration.
         write "register(uint16,uint64,uint64,bytes,bytes32,bytes32)"
             (netuid, _block: u64, _nonce: u64, _work: Vec<u8>, hotkey, _coldkey: AccountId)
             => Call::BurnedRegister { netuid, hotkey };
@@ -95,29 +95,35 @@ functions! { state, value, caller;
         read "getWeightCommitCount(uint16,bytes32)" (index, hotkey)
             => commits::by_hash(state, index, &hotkey).len() as u64;
         read "getWeightCommit(uint16,bytes32,uint32)" (index, hotkey, place: u32)
-            => commits::by_hash(state, index, &hotkey).get(place as usize).map(|one| (one.hash, one.epoch, one.block));
+            => commits::by_hash(state, index, &hotkey).get(place as usize)
+                .map(|commit| (commit.hash, commit.epoch, commit.block));
         read "getTimelockedWeightCommitCount(uint16,uint64)" (index, epoch)
             => commits::timelocked(state, index, epoch).len() as u64;
         read "getTransactionKeyLastBlock(bytes32,uint16,uint16)" (hotkey, netuid, kind)
             => last_block(state, netuid, &hotkey, kind)?;
         read "getPrometheus(uint16,bytes32)" (netuid, hotkey) => neurons::prometheus(state, netuid, &hotkey)
-            .map(|one| (one.block, one.info.version, one.info.ip, one.info.port, u16::from(one.info.ip_type)));
+            .map(|served| {
+                let info = served.info;
+                (served.block, info.version, info.ip, info.port, u16::from(info.ip_type))
+            });
         read "getNeuronCertificate(uint16,bytes32)" (netuid, hotkey)
             => match neurons::certificate(state, netuid, &hotkey) {
-                Some(one) => (true, u16::from(one.algorithm), one.public_key),
+                Some(certificate) => (true, u16::from(certificate.algorithm), certificate.public_key),
                 None => (false, 0, Vec::new()),
             };
         read "getChainIdentity(bytes32)" (coldkey) => {
             let found = identities::identity(state, &coldkey);
-            let (exists, one) = (found.is_some(), found.unwrap_or_default());
-            (exists, one.name, one.url, one.github_repo, one.image, one.discord, one.description, one.additional)
+            let exists = found.is_some();
+            let id = found.unwrap_or_default();
+            (exists, id.name, id.url, id.github_repo, id.image, id.discord, id.description, id.additional)
         };
         read "getSubnetIdentity(uint16)" (netuid) => {
             let found = identities::subnet_identity(state, netuid);
-            let (exists, one) = (found.is_some(), found.unwrap_or_default());
+            let exists = found.is_some();
+            let id = found.unwrap_or_default();
             (
-                exists, one.subnet_name, one.github_repo, one.subnet_contact, one.subnet_url, one.discord,
-                one.description, one.logo_url, one.additional,
+                exists, id.subnet_name, id.github_repo, id.subnet_contact, id.subnet_url, id.discord,
+                id.description, id.logo_url, id.additional,
             )
         };
     }
@@ -125,12 +131,13 @@ functions! { state, value, caller;
 
 const UNEQUAL: CallError = CallError::InputLengthsUnequal;
 
+/// Pairs the items of two lists, which must be equally long.
 fn zip<A, B>(first: Vec<A>, second: Vec<B>) -> Result<Vec<(A, B)>, CallError> {
     ensure(first.len() == second.len(), UNEQUAL)?;
     Ok(first.into_iter().zip(second).collect())
 }
 
-/// One call for each row. As on the public network, a row that fails does not stop the others.
+/// A batch with one call for each row. As on mainnet, a row that fails does not stop the others.
 fn each<T>(rows: Vec<T>, call: fn(T) -> Call) -> Call {
     Call::Batch { calls: rows.into_iter().map(call).filter_map(Inner::new).collect(), mode: BatchMode::Force }
 }

@@ -1,4 +1,4 @@
-//! The precompile for pools. Prices are in wei per whole alpha.
+//! The precompile for the pools in which subnets trade TAO for alpha. Prices are in wei per whole alpha.
 
 use super::{Metered, QUOTE_GAS, set};
 use crate::{
@@ -40,19 +40,21 @@ functions! { state, value, caller;
         read "simSwapTaoForAlpha(uint16,uint64)" (netuid, tao) => buy(state, netuid, tao)?;
         read "simSwapAlphaForTao(uint16,uint64)" (netuid, alpha) => sell(state, netuid, alpha)?.0;
         read "getSubnetEconomicState(uint16)" (netuid) => {
-            let (of, emits) = (subnet(state, netuid), params::subnet(state, netuid).emission_enabled);
-            (emits, of.root_proportion.to_bits(), of.last.excess, of.last.root_sold, of.protocol_alpha)
+            let found = subnet(state, netuid);
+            let emits = params::subnet(state, netuid).emission_enabled;
+            (emits, found.root_proportion.to_bits(), found.last.excess, found.last.root_sold, found.protocol_alpha)
         };
-        // Without a record of the last update of the averages, the current block stands in its place.
+        // If the last update of the averages was not recorded, the current block is reported instead.
         read "getSubnetFlowState(uint16)" (netuid) => {
-            let of = subnet(state, netuid);
+            let found = subnet(state, netuid);
             let block = records::flow_update(state, netuid).unwrap_or(state.environment.block.number);
             let has_averages = netuid != ROOT && subnets::exists(state, netuid);
-            [(of.user_flow, of.flow_averages.user), (of.protocol_flow, of.flow_averages.protocol)]
+            [(found.user_flow, found.flow_averages.user), (found.protocol_flow, found.flow_averages.protocol)]
                 .map(|(flow, average)| (i128::from(flow), has_averages.then_some((block, average.to_bits()))))
         };
         read "getSwapState(uint16)" (netuid) => {
-            let (pool, Reservoir { tao, alpha }) = (subnet(state, netuid).pool, reservoir(state, netuid));
+            let pool = subnet(state, netuid).pool;
+            let Reservoir { tao, alpha } = reservoir(state, netuid);
             (params::subnet(state, netuid).fee_rate, pool.initialised, pool.quote_weight.quote(), tao, alpha)
         };
         write "setRecycleOrBurn(uint16,uint8)" (netuid, recycles: bool)
@@ -79,7 +81,7 @@ fn moving_price(state: &Metered<'_>, netuid: u16) -> U64F64 {
     if netuid == ROOT { U64F64::ONE } else { subnet(state, netuid).moving_price.convert() }
 }
 
-/// The sum of the alpha prices below 1. Prices of 1 or more are left out, as on the public network.
+/// The sum of the alpha prices below 1. Prices of 1 or more are left out, as on mainnet.
 fn sum_of_prices(state: &Metered<'_>) -> U64F64 {
     let prices = subnets::states(state).into_iter().map(|(_, subnet)| subnet.pool.price());
     prices.filter(|price| *price < U64F64::ONE).fold(U64F64::ZERO, U64F64::add)
@@ -92,6 +94,7 @@ fn market(state: &Metered<'_>, netuid: u16) -> Result<(Pool, u16), CallError> {
     Ok((subnet.pool, params::subnet(state, netuid).fee_rate))
 }
 
+/// Quotes a purchase: the alpha that `tao` would buy.
 fn buy(state: &Metered<'_>, netuid: u16, tao: Tao) -> Result<Alpha, CallError> {
     let (pool, fee_rate) = market(state, netuid)?;
     Ok(pool.quote_buy(tao, DEFAULT_BUY_LIMIT, fee_rate)?.paid_out)

@@ -1,4 +1,4 @@
-//! Precompiles for proxies.
+//! Precompiles for proxies. A proxy lets a *delegate* make some types of calls in the name of a *real* account.
 //!
 //! Deviation: a contract does not know its transaction's position in the block. The `ext_index` of a pure account that
 //! it creates is 0.
@@ -46,7 +46,8 @@ functions! { state, value, caller;
             abi::encode(Pure { spawner: caller.address.account(), height, ext_index: 0, proxy_type, index }.account())
         };
         act "proxyCall(bytes32,uint8[],uint8[])" (real: crate::AccountId, forced: Vec<u16>, call: Vec<u16>) => {
-            // `Proxy.proxy` with an address of the form `Id`, and an optional type.
+            // Build the SCALE encoding of `Proxy.proxy`: pallet 16, call 0, an address of the form `Id` (variant 0),
+            // an optional proxy type, and the inner call.
             let forced = bytes(&forced)?.first().map_or(vec![0], |number| vec![1, *number]);
             proxy_call(caller, &[&[16, 0, 0][..], &real.0, &forced, &bytes(&call)?].concat())
         };
@@ -57,7 +58,7 @@ functions! { state, value, caller;
         read "getProxyDeposit(bytes32)" (real) => Deposit::GRANTS.of(proxies::grants(state, &real).len());
         read "getAnnouncements(bytes32)" (delegate) => {
             let all = proxies::announcements(state, &delegate);
-            let rows = Vec::from_iter(all.iter().map(|one| (one.real, one.call_hash, one.height)));
+            let rows = Vec::from_iter(all.iter().map(|item| (item.real, item.call_hash, item.height)));
             (rows, Deposit::ANNOUNCEMENTS.of(all.len()))
         };
         read "isRealPaysFee(bytes32,bytes32)" (real, delegate) => proxies::real_pays_fee(state, &real, &delegate);
@@ -87,9 +88,12 @@ fn proxy_call(caller: &mut Caller<'_, '_, '_>, encoded: &[u8]) -> Result<(), Cal
     let request = Request::decode(encoded, unknown).ok_or(CallError::UndecodableCall)?;
     let Request::Proxy(call, ..) = &request else { return Err(CallError::UndecodableCall) };
     caller.pay_for(caller.address, call)?;
+
     let backend = &mut *caller.backend;
     let signer = caller.address.account();
     let events = origins::dispatch(backend.state, &backend.environment.block, &signer, 0, &request)?;
+
+    // A proxy call succeeds even if its inner call fails, and reports the error in its last event.
     if let Some(crate::Event::ProxyExecuted { error: Some(error), .. }) = events.last() {
         return Err(*error);
     }

@@ -19,21 +19,23 @@ functions! { state, value, caller;
     0x808 {
         read "getEmissionAccounting(uint16,bytes32)" (netuid, hotkey) => {
             let paid = records::staker_dividends(kept(state)?, netuid, &hotkey);
-            let of = subnets::state_of(state, netuid).unwrap_or_default();
+            let subnet = subnets::state_of(state, netuid).unwrap_or_default();
             (
                 (paid.alpha, paid.root, last_emission(state, netuid, &hotkey)),
-                [of.pending.server, of.pending.validator, of.pending.root, of.pending.owner],
-                (of.miner_burned.to_bits(), of.totals.registrations_paid),
+                [subnet.pending.server, subnet.pending.validator, subnet.pending.root, subnet.pending.owner],
+                (subnet.miner_burned.to_bits(), subnet.totals.registrations_paid),
             )
         };
     }
 }
 
-/// The state, if it has the records. The question costs no gas, so the revert equals that of an unknown function.
+/// The state, if it has the records. This check costs no gas, so the revert equals that of an unknown function.
 fn kept<'s, 'a>(state: &'s Metered<'a>) -> Result<&'s Metered<'a>, CallError> {
-    ensure(records::are_kept(state), CallError::InvalidPrecompileCall).map(|()| state)
+    ensure(records::are_kept(state), CallError::InvalidPrecompileCall)?;
+    Ok(state)
 }
 
+/// The emission of a hotkey in its subnet's last epoch; 0 if it has no UID.
 fn last_emission(state: &Metered<'_>, netuid: u16, hotkey: &AccountId) -> u64 {
     let of_uid = |uid: u16| epochs::emission(state, netuid).get(usize::from(uid)).copied();
     neurons::uid(state, netuid, hotkey).and_then(of_uid).unwrap_or(0)

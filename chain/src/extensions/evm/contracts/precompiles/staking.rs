@@ -1,5 +1,5 @@
 //! The precompiles for staking. The caller acts as the coldkey. Amounts are in RAO or in base units of alpha, except in
-//! the older precompile, which counts in wei.
+//! the older precompile (0x801), which counts in wei.
 
 use super::{LIST_GAS, MAX_HOTKEYS, Metered, QUOTE_GAS, distinct, pools::sell, set};
 use crate::{
@@ -55,8 +55,10 @@ functions! { state, value, caller;
         read "getTotalColdkeyStake(bytes32)" (coldkey) => stake_of_coldkey(state, &coldkey, None)?;
         read "getTotalColdkeyStakeOnSubnet(bytes32,uint256)" (coldkey, netuid)
             => stake_of_coldkey(state, &coldkey, Some(netuid))?;
-        read "getAlphaStakedValidators(bytes32,uint256)" (hotkey, netuid)
-            => state.pay(LIST_GAS).map(|()| Vec::from_iter(stakes::holders(state, netuid, &hotkey)))?;
+        read "getAlphaStakedValidators(bytes32,uint256)" (hotkey, netuid) => {
+            state.pay(LIST_GAS)?;
+            Vec::from_iter(stakes::holders(state, netuid, &hotkey))
+        };
         read "getNominatorMinRequiredStake()" () => params::network(state).min_nomination();
 
         write "swapStake(bytes32,uint16,uint16,uint64)" (hotkey, origin_netuid, destination_netuid, amount)
@@ -108,34 +110,48 @@ functions! { state, value, caller;
             wei(unclaimed(state, &coldkey, &hotkey, netuids)?)
         };
         read "getUnclaimedRootTaoBySubnet(bytes32,uint16,bytes32[])" (coldkey, netuid: u16, hotkeys) => {
-            let of = |hotkey| unclaimed(state, &coldkey, &hotkey, [netuid]);
-            let add = |sum: Tao, hotkey| of(hotkey).map(|tao| sum.saturating_add(tao));
-            wei(distinct(hotkeys)?.into_iter().try_fold(Tao::ZERO, add)?)
+            let mut sum = Tao::ZERO;
+            for hotkey in distinct(hotkeys)? {
+                sum = sum.saturating_add(unclaimed(state, &coldkey, &hotkey, [netuid])?);
+            }
+            wei(sum)
         };
         read "getHotkeyOwner(bytes32)" (hotkey) => stakes::owner(state, &hotkey);
-        read "getOwnedHotkeys(bytes32)" (coldkey)
-            => state.pay(LIST_GAS).map(|()| stakes::owned_hotkeys(state, &coldkey))?;
+        read "getOwnedHotkeys(bytes32)" (coldkey) => {
+            state.pay(LIST_GAS)?;
+            stakes::owned_hotkeys(state, &coldkey)
+        };
         read "getStakingHotkeys(bytes32,uint64,uint16)" (coldkey, offset: u64, limit: u16) => {
             ensure(usize::from(limit) <= MAX_HOTKEYS, CallError::InvalidPrecompileCall)?;
-            let all = state.pay(LIST_GAS).map(|()| stakes::staking_hotkeys(state, &coldkey))?;
+            state.pay(LIST_GAS)?;
+
+            let all = stakes::staking_hotkeys(state, &coldkey);
             let page = all.iter().skip(offset.try_into().unwrap_or(usize::MAX)).take(limit.into());
             (Vec::from_iter(page.copied()), all.len() as u64)
         };
         read "getAutoStakeDestination(bytes32,uint16)" (coldkey, netuid) => stakes::auto_stake(state, &coldkey, netuid);
         read "getAutoStakeDestinationColdkeys(bytes32,uint16)" (hotkey, netuid: u16) => {
-            let all = state.pay(LIST_GAS).map(|()| AUTO_STAKE.list(state, &()))?.into_iter();
-            let chose = |(coldkey, of): &_| *of == netuid && stakes::auto_stake(state, coldkey, netuid) == Some(hotkey);
-            Vec::from_iter(all.filter(chose).map(|(coldkey, _)| coldkey))
+            state.pay(LIST_GAS)?;
+
+            let mut coldkeys = Vec::new();
+            for (coldkey, subnet) in AUTO_STAKE.list(state, &()) {
+                if subnet == netuid && stakes::auto_stake(state, &coldkey, netuid) == Some(hotkey) {
+                    coldkeys.push(coldkey);
+                }
+            }
+            coldkeys
         };
         read "getDelegate(bytes32)" (hotkey) => stakes::take(state, &hotkey);
         read "getTakeLimits()" () => {
-            let of = params::network(state);
-            [of.min_delegate_take, of.max_delegate_take, of.childkey_take_min, of.childkey_take_max]
+            let limits = params::network(state);
+            [limits.min_delegate_take, limits.max_delegate_take, limits.childkey_take_min, limits.childkey_take_max]
         };
         read "getChildKeys(bytes32,uint16)" (hotkey, netuid) => children::children(state, netuid, &hotkey);
         read "getParentKeys(bytes32,uint16)" (hotkey, netuid) => children::parents(state, netuid, &hotkey);
         read "getPendingChildKeys(bytes32,uint16)" (hotkey, netuid)
-            => children::pending(state, netuid, &hotkey).map(|one| (one.children, one.cool_down)).unwrap_or_default();
+            => children::pending(state, netuid, &hotkey)
+                .map(|pending| (pending.children, pending.cool_down))
+                .unwrap_or_default();
         read "getPendingChildKeyCooldown()" () => params::network(state).pending_childkey_cooldown;
         read "getChildkeyTake(bytes32,uint16)" (hotkey, netuid) => children::take(state, netuid, &hotkey);
         read "getMinChildkeyTakePerSubnet(uint16)" (netuid) => params::subnet(state, netuid).min_childkey_take;
@@ -143,7 +159,7 @@ functions! { state, value, caller;
             => swaps::subnet_clock(state, netuid, &coldkey).unwrap_or(0);
         read "getColdkeySwapDelays()" ()
             => [params::network(state).coldkey_swap_delay, params::network(state).coldkey_swap_reannounce_delay];
-        // Without a record of the dispute, the block in which the swap is due stands in its place.
+        // If the block of the dispute was not recorded, the block in which the swap is due is reported instead.
         read "getColdkeySwapStatus(bytes32)" (coldkey) => {
             let swap = swaps::announcement(state, &coldkey);
             let disputed = swap.as_ref().filter(|swap| swap.disputed);
@@ -156,6 +172,7 @@ functions! { state, value, caller;
 /// The TAO that a coldkey would get for its stakes, if each stake were sold separately and without a fee.
 fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId, only: Option<u16>) -> Result<Tao, CallError> {
     state.pay(LIST_GAS)?;
+
     let mut sum = Tao::ZERO;
     for hotkey in stakes::staking_hotkeys(state, coldkey) {
         let netuids = stakes::netuids_of_stake(state, &hotkey, coldkey);
@@ -176,6 +193,7 @@ fn unclaimed(
     netuids: impl IntoIterator<Item = u16>,
 ) -> Result<Tao, CallError> {
     let Some(basket) = baskets::basket(state, hotkey) else { return Ok(Tao::ZERO) };
+
     let mut value = Tao::ZERO;
     for netuid in netuids {
         state.pay(QUOTE_GAS)?;

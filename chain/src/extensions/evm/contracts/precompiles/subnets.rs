@@ -108,12 +108,12 @@ functions! { state, value, caller;
         write "setWeightsVersionKey(uint16,uint64)" (netuid, new: u64) => set(netuid, Id::weights_version_key, new);
         write "setYuma3Enabled(uint16,bool)" (netuid, new: bool) => set(netuid, Id::yuma3_enabled, new);
         write "toggleTransfers(uint16,bool)" (netuid, new: bool) => set(netuid, Id::transfers_enabled, new);
-        // On the public network, these three succeed and do nothing.
+        // On mainnet, these three succeed and do nothing.
         act "setMinBurn(uint16,uint64)" (_netuid: u16, _new: u64) => Ok(());
         act "setMaxBurn(uint16,uint64)" (_netuid: u16, _new: u64) => Ok(());
         act "setWeightsSetRateLimit(uint16,uint64)" (_netuid: u16, _new: u64) => Ok(());
     }
-    // The public network keeps the function that starts a subnet in its precompile for leases.
+    // Mainnet keeps the function that starts a subnet in its precompile for leases.
     0x80a {
         write "startCall(uint16)" (netuid) => Call::StartCall { netuid };
     }
@@ -133,20 +133,35 @@ fn identity(texts: [String; 6], logo_url: String, additional: String) -> Box<Sub
     })
 }
 
+/// The results of `getSubnetCapacityConfig`.
 fn capacity(state: &Metered<'_>, netuid: u16) -> impl Output + use<> {
-    let of = params::subnet(state, netuid);
+    let values = params::subnet(state, netuid);
     let has_split = !old_rules::precompiles::ignores_split(state) && added_params::runtime(state).owner_split;
-    let has_cut = if has_split { emission::split(state, netuid).owner > 0 } else { of.owner_cut_enabled };
+    let has_cut = if has_split { emission::split(state, netuid).owner > 0 } else { values.owner_cut_enabled };
+
     (
-        [of.min_allowed_uids, of.max_allowed_uids, of.max_allowed_validators, of.adjustment_interval],
-        [of.target_registrations, of.min_non_immune_uids, of.immune_owner_uids_limit, of.bonds_penalty],
-        [has_cut, of.transfers_enabled],
-        [of.max_registrations_per_block, of.mechanism_count.into()],
+        [
+            values.min_allowed_uids,
+            values.max_allowed_uids,
+            values.max_allowed_validators,
+            values.adjustment_interval,
+        ],
+        [
+            values.target_registrations,
+            values.min_non_immune_uids,
+            values.immune_owner_uids_limit,
+            values.bonds_penalty,
+        ],
+        [has_cut, values.transfers_enabled],
+        [values.max_registrations_per_block, values.mechanism_count.into()],
     )
 }
 
+/// The results of `getSubnetMetadata`: the symbol, the owner's coldkey and hotkey, the tempo, and `recycle_withheld`.
 fn metadata(state: &Metered<'_>, netuid: u16) -> (String, [AccountId; 2], u16, bool) {
-    let (subnet, of) = (subnets::subnet(state, netuid), params::subnet(state, netuid));
-    let (symbol, owners) = subnet.map(|one| (one.symbol, [one.owner, one.owner_hotkey])).unwrap_or_default();
-    (symbol, owners.map(Option::unwrap_or_default), of.tempo, of.recycle_withheld)
+    let subnet = subnets::subnet(state, netuid);
+    let values = params::subnet(state, netuid);
+    let (symbol, owners) =
+        subnet.map(|subnet| (subnet.symbol, [subnet.owner, subnet.owner_hotkey])).unwrap_or_default();
+    (symbol, owners.map(Option::unwrap_or_default), values.tempo, values.recycle_withheld)
 }

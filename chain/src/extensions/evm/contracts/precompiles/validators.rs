@@ -37,7 +37,7 @@ fn power(state: &Metered<'_>, netuid: u16) -> VotingPower {
     voting_power::of_subnet(state, netuid).unwrap_or_default()
 }
 
-/// An address with leading zeros.
+/// An address as a word of 32 bytes, with leading zeros.
 fn word(address: Address) -> Hash {
     let mut word = Hash::ZERO;
     word.0[12..].copy_from_slice(&address.0);

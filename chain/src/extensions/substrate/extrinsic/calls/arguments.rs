@@ -1,5 +1,5 @@
-//! Arguments that can be well-formed and still ask for something that this network does not model. Each has the type
-//! of the public network in the metadata, and is decoded far enough to name what is refused.
+//! Arguments that can be well-formed and still ask for something that this network does not model. Each has mainnet's
+//! type in the metadata, and is decoded far enough to name what is refused.
 
 use super::RuntimeCall;
 use crate::{
@@ -15,6 +15,8 @@ pub(super) struct MultiAddress(pub(super) Result<AccountId, Error>);
 
 impl Decode for MultiAddress {
     fn decode<I: Input>(input: &mut I) -> Result<MultiAddress, codec::Error> {
+        // Only the form `Id` is supported. The bytes of the others (`Index`, `Raw`, `Address32`, `Address20`) are
+        // skipped.
         match input.read_byte()? {
             0 => return Ok(MultiAddress(Ok(Decode::decode(input)?))),
             1 => {}
@@ -33,6 +35,8 @@ pub(super) struct Calls(pub(super) Vec<RuntimeCall>);
 impl Decode for Calls {
     fn decode<I: Input>(input: &mut I) -> Result<Calls, codec::Error> {
         let mut calls: Vec<RuntimeCall> = Vec::new();
+
+        // A list counts as one level for the decoder's limit on nesting.
         input.descend_ref()?;
         for _ in 0..Compact::<u32>::decode(input)?.0 {
             if calls.last().is_some_and(|last| last.0.is_err()) {
@@ -41,10 +45,12 @@ impl Decode for Calls {
             calls.push(RuntimeCall::decode(input)?);
         }
         input.ascend_ref();
+
         Ok(Calls(calls))
     }
 }
 
+/// Gives each type on the left the metadata of the type on the right.
 macro_rules! described_as {
     ($($name:ident = $public:ty;)*) => {$(
         impl TypeInfo for $name {

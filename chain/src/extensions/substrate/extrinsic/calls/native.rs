@@ -1,8 +1,9 @@
-//! The way back: each call of this network in the public network's encoding, as blocks show it.
+//! Encodes each native call as a call of mainnet, so that Substrate's tools can show it in a block. This is the reverse
+//! of the table in `calls.rs`.
 //!
 //! Rules:
-//! 1. A call is shown as the public network's call that is translated into it. `min_received` is left out, and
-//!    so is the UID of `dev_register_at`.
+//! 1. A call is shown as mainnet's call that is translated into it. `min_received` is left out, and so is the UID of
+//!    `dev_register_at`.
 //! 2. If there is no such call, or it cannot hold the arguments, the call belongs to the pallet `Taonet`.
 
 use super::{
@@ -29,8 +30,8 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// The pallets whose calls set parameters: `AdminUtils`, `SubtensorModule`, `Commitments`, `EVM` and `Swap`.
 const WITH_SETTERS: [u8; 5] = [19, 7, 18, 22, 28];
 
-/// Each row has a call of a pallet, and the call of this network that it shows. The arguments follow `=>`, unless they
-/// are the listed fields. The first row that fits counts.
+/// Generates `encode` from rows of the form `pallet_call = NativeCall { fields } if guard => arguments;`. The guard is
+/// optional, and without `=>` the arguments are the listed fields. The first row that fits counts.
 macro_rules! shown {
     (@arguments [$($field:ident)*]) => { [$($field.encode()),*] };
     (@arguments [$($field:ident)*] $($argument:expr),+) => { [$($argument.encode()),+] };
@@ -120,8 +121,8 @@ shown! {
             if *mechanism == 0 => netuid, commit, round, version;
         commit_timelocked_mechanism_weights = CommitTimelockedWeights { netuid, mechanism, commit, round, version };
         batch_reveal_weights = BatchRevealWeights { netuid, reveals }
-            => netuid, each(reveals, |one| &one.uids), each(reveals, |one| &one.values),
-                each(reveals, |one| &one.salt), each(reveals, |one| one.version_key);
+            => netuid, each(reveals, |reveal| &reveal.uids), each(reveals, |reveal| &reveal.values),
+                each(reveals, |reveal| &reveal.salt), each(reveals, |reveal| reveal.version_key);
         batch_set_weights = BatchSetWeights { netuids, weights, version_keys }
             => compact(netuids), each(weights, |row| each(row, |&(uid, value)| (Compact(uid), Compact(value)))),
                 compact(version_keys);
@@ -198,7 +199,7 @@ shown! {
         withdraw_proposal = WithdrawProposal { proposal };
         veto_proposal = VetoProposal { proposal };
         set_param = SetParam { netuid, param, value };
-        set_authorities = SetAuthorities { authorities } => each(authorities, |one| (one.id, one.power));
+        set_authorities = SetAuthorities { authorities } => each(authorities, |member| (member.id, member.power));
         set_guard = SetGuard { daily, rescuer } => daily.map(Tao::units), rescuer;
         freeze_coldkey = FreezeColdkey { coldkey };
         accept_coldkey_swap = AcceptColdkeySwap { old_coldkey };
@@ -217,11 +218,14 @@ shown! {
     }
 }
 
-/// The public network's call that sets a parameter to a value. It is found by asking the decoder, which reads as many
-/// of the value's little-endian bytes as that call's argument has.
+/// Mainnet's call that sets a parameter to a value. It is found by trying the decoder on every call number, until the
+/// result is `call` again. The decoder reads as many of the value's little-endian bytes as that call's argument has.
 fn setter(call: &Call) -> Option<Vec<u8>> {
     let Call::SetParam { netuid, value, .. } = call else { return None };
+
+    // The first two bytes are placeholders for the numbers of the pallet and the call.
     let mut bytes = join([0, 0], &[netuid.map_or(Vec::new(), |netuid| netuid.encode()), value.encode()]);
+
     for pallet in WITH_SETTERS {
         for number in 0..=u8::MAX {
             bytes[..2].copy_from_slice(&[pallet, number]);
@@ -236,10 +240,13 @@ fn setter(call: &Call) -> Option<Vec<u8>> {
 
 /// The call `Ethereum.transact`, whose argument is a `TransactionV3`.
 pub(crate) fn transact(nonce: u64, message: &Message, signature: &Signature) -> Vec<u8> {
+    // A 256-bit number is encoded with its lower half first.
     let u256 = |low: u128| [low, 0];
     let nonce = u256(nonce.into());
     let price = u256(message.max_fee);
     let action = message.to.map_or(TransactionAction::Create, |to| TransactionAction::Call(H160(to.0)));
+
+    // The fields that all types of transactions have, and those that only the newer types have.
     let common = (price, u256(message.gas_limit.into()), action, u256(message.value), &message.input);
     let typed = (each(&message.access_list, |(address, keys)| (address.0, keys)), message.y_parity);
     let fields = match message.kind {
@@ -249,38 +256,42 @@ pub(crate) fn transact(nonce: u64, message: &Message, signature: &Signature) -> 
             (message.chain_id, nonce, u256(message.max_priority_fee), common, typed).encode()
         }
     };
+
     join(Ethereum::transact, &[vec![message.kind as u8], fields, signature.0.encode()])
 }
 
-/// Encodes a field whose type the public network does not have.
+/// Encodes a field whose type has no SCALE encoding of its own, as one or several arguments of mainnet's call.
 trait Arguments {
     fn encode(&self) -> Vec<u8>;
 }
 
 macro_rules! arguments {
-    ($it:ident; $($type:ty => $value:expr;)*) => {$(
+    ($field:ident; $($type:ty => $value:expr;)*) => {$(
         impl Arguments for $type {
             fn encode(&self) -> Vec<u8> {
-                let $it = self;
+                let $field = self;
                 Encode::encode(&$value)
             }
         }
     )*};
 }
 
-arguments! { it;
-    Tao => it.units();
-    Alpha => it.units();
-    Address => it.0;
-    ParamId => Param::by_id(*it).map_or_else(|| it.0.to_string(), |param| param.name.to_owned());
-    AxonInfo => (it.version, it.ip, it.port, it.ip_type, it.protocol, [0u8; 2]);
-    PrometheusInfo => (it.version, it.ip, it.port, it.ip_type);
-    Reveal => (&it.uids, &it.values, &it.salt, it.version_key);
-    Voucher => (it.branch, it.total.units(), it.question, it.signature.0);
-    Identity => [&it.name, &it.url, &it.github_repo, &it.image, &it.discord, &it.description, &it.additional];
+arguments! { field;
+    Tao => field.units();
+    Alpha => field.units();
+    Address => field.0;
+    ParamId => Param::by_id(*field).map_or_else(|| field.0.to_string(), |param| param.name.to_owned());
+    AxonInfo => (field.version, field.ip, field.port, field.ip_type, field.protocol, [0u8; 2]);
+    PrometheusInfo => (field.version, field.ip, field.port, field.ip_type);
+    Reveal => (&field.uids, &field.values, &field.salt, field.version_key);
+    Voucher => (field.branch, field.total.units(), field.question, field.signature.0);
+    Identity => [
+        &field.name, &field.url, &field.github_repo, &field.image, &field.discord, &field.description,
+        &field.additional,
+    ];
     SubnetIdentity => [
-        &it.subnet_name, &it.github_repo, &it.subnet_contact, &it.subnet_url, &it.discord, &it.description,
-        &it.logo_url, &it.additional,
+        &field.subnet_name, &field.github_repo, &field.subnet_contact, &field.subnet_url, &field.discord,
+        &field.description, &field.logo_url, &field.additional,
     ];
 }
 
@@ -297,6 +308,7 @@ fn inner(call: &Inner) -> Encoded {
     Encoded(encode(call.call()))
 }
 
+/// An encoded call: the numbers of its pallet and of itself, and then its arguments.
 fn join(numbers: [u8; 2], arguments: &[Vec<u8>]) -> Vec<u8> {
     [numbers.to_vec(), arguments.concat()].concat()
 }
@@ -309,6 +321,7 @@ fn compact<T: Copy>(numbers: &[T]) -> Vec<Compact<T>> {
     each(numbers, |number| Compact(*number))
 }
 
+/// The recipient that a number in a native emission split stands for.
 const fn slot(number: u16) -> EmissionSlot {
     match number {
         0 => EmissionSlot::Burn,

@@ -1,10 +1,10 @@
-//! The calls of the public network that this network does not model.
+//! The calls of mainnet that this network does not model.
 //!
 //! Rules:
 //! 1. The metadata lists these calls, so that a client can compose them. The decoder refuses them by name, and does not
 //!    read their arguments.
-//! 2. No signed extrinsic contains such a call. So its number and its arguments can follow the public network when they
-//!    change. Blocks show some transactions that came in another format as such calls (`native.rs`).
+//! 2. No signed extrinsic contains such a call. So its number and its arguments can follow mainnet when they change.
+//!    Blocks show some transactions that came in another format as such calls (`native.rs`).
 //! 3. To model a call, move its line to the table in [`calls`](super).
 
 use super::RuntimeCall;
@@ -23,6 +23,8 @@ use crate::{
 use parity_scale_codec::Compact;
 use scale_info::Type;
 
+/// Takes pallets with rows of the form `number name { arguments };`. Generates a constant with the two numbers of each
+/// call, and the functions `name` and `add_to`.
 macro_rules! not_modelled {
     ($($index:literal $pallet:ident { $($number:literal $call:ident $fields:tt;)* })*) => {
         $(
@@ -107,7 +109,7 @@ not_modelled! {
         178 mint_gamma {
             hotkey: AccountId, netuid: u16, amount: u64, min_amount_out: u64, daily_spend_cap: Option<u64>
         };
-        // The public network's numbers of these calls are not known. Tools find a call by its name.
+        // Mainnet's numbers of these calls are not known. Tools find a call by its name.
         240 mint_gamma_with_stake {
             origin_hotkey: AccountId, destination_hotkey: AccountId, netuid: u16, alpha_amount: u64,
             min_amount_out: u64, daily_spend_cap: Option<u64>
@@ -200,7 +202,7 @@ not_modelled! {
         125 sudo_set_commit_burn_max { netuid: u16, mecid: u8, channel: u8, value: u64 };
         126 sudo_set_commit_burn_half_life { netuid: u16, mecid: u8, channel: u8, value: u16 };
         127 sudo_set_commit_burn_increase_mult { netuid: u16, mecid: u8, channel: u8, value: FixedU128 };
-        // The public network's numbers of these calls are not known.
+        // Mainnet's numbers of these calls are not known.
         240 sudo_set_gamma_enabled { enabled: bool };
         241 sudo_set_subnet_gamma_enabled { netuid: u16, enabled: bool };
         242 sudo_set_subnet_gamma_emission_whitelisted { netuid: u16, whitelisted: bool };
@@ -313,7 +315,7 @@ not_modelled! {
         3 set_pallet_status { enabled: bool };
         4 prune_linked_output { order_id: Hash };
     }
-    // The calls that only native transactions make, with their native numbers. The public network lacks this pallet.
+    // The calls that only native transactions make, with their native numbers. Mainnet lacks this pallet.
     200 Taonet {
         43 register { netuid: u16, block_number: u64, nonce: u64, work: Hash, coldkey: AccountId };
         70 hand_over { to: AccountId };

@@ -1,4 +1,4 @@
-//! The types of proxies in the metadata, and the calls of the public network that each type allows.
+//! The types of proxies in the metadata, and the calls of mainnet that each type allows.
 
 use super::{SUDO, first_call};
 use crate::{
@@ -12,7 +12,7 @@ impl TypeInfo for ProxyType {
     type Identity = Self;
 
     fn type_info() -> Type {
-        let variant = |one: &ProxyType| (*one as u8, one.name(), &[] as &[FieldInfo]);
+        let variant = |proxy_type: &ProxyType| (*proxy_type as u8, proxy_type.name(), &[] as &[FieldInfo]);
         enum_type(
             "subtensor_runtime_common::proxy",
             "ProxyType",
@@ -27,16 +27,19 @@ pub(super) fn proxied(call: Result<Call, Error>) -> Result<Inner, Error> {
 }
 
 impl ProxyType {
-    /// Whether this type allows the public network's call with these numbers of pallet and call, if all its arguments
-    /// are zero. A call that this network does not model is not allowed.
+    /// Whether this type allows mainnet's call with these numbers of pallet and call, if all its arguments are zero. A
+    /// call that this network does not model is not allowed.
     pub fn allows_numbers(self, numbers: [u8; 2]) -> bool {
-        let call = match first_call(&mut [&numbers[..], &[0; 256]].concat().as_slice()) {
+        let encoded = [&numbers[..], &[0; 256]].concat();
+        let call = match first_call(&mut encoded.as_slice()) {
+            // A zero argument would name the type `Any`. Ask instead whether a proxy may add one of its own type.
             Ok(Call::AddProxy { delegate, delay, .. } | Call::RemoveProxy { delegate, delay, .. }) => {
                 Call::AddProxy { delegate, proxy_type: self, delay }
             }
             Ok(call) => call,
             Err(_) => return false,
         };
-        self == ProxyType::Any || numbers[0] != SUDO && self.allows(&call)
+
+        self == ProxyType::Any || (numbers[0] != SUDO && self.allows(&call))
     }
 }

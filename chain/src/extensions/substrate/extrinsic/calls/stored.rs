@@ -1,10 +1,11 @@
-//! `System.set_storage`: the one call that names a storage item, and not a rule. Tests prepare their chains with it.
+//! Decodes `System.set_storage`, which writes raw keys and values of subtensor's storage. This chain stores its state
+//! differently, so each write is translated into the change that it stands for. Tests prepare their chains with it.
 //!
 //! Rules:
 //! 1. The call can write the items that hold parameters, and the owner and the moving price of a subnet.
 //! 2. A write to the pallet `Drand` does nothing, because this chain is its own beacon.
 //! 3. Any other key refuses the whole call, and so does a value that is too short or outside its parameter's range.
-//!    Bytes after the end of a value are ignored, as they are by the public network.
+//!    Bytes after the end of a value are ignored, as they are by subtensor.
 
 use crate::{
     Error,
@@ -53,7 +54,7 @@ static ITEMS: LazyLock<BTreeMap<Vec<u8>, (&str, Content)>> = LazyLock::new(|| {
     of_params.chain(OTHERS).map(|(name, content)| (prefix(name), (name, content))).collect()
 });
 
-/// The hash with which the public network builds storage keys. Its first eight bytes are the 64-bit xxHash.
+/// The hash with which Substrate builds storage keys. Its first eight bytes are the 64-bit xxHash.
 #[doc(hidden)]
 pub fn xxhash_128(bytes: impl AsRef<[u8]>) -> Vec<u8> {
     [0, 1].map(|seed| XxHash64::oneshot(seed, bytes.as_ref()).to_le_bytes()).concat()
@@ -77,7 +78,9 @@ pub(super) fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, Error> {
 pub(crate) fn writes(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Vec<Write>, Error> {
     let mut all = Vec::new();
     let drand = xxhash_128("Drand");
+
     for (key, value) in items.iter().filter(|(key, _)| !key.starts_with(&drand)) {
+        // The first 32 bytes of a key are the hashes of the pallet's and the item's names.
         let (start, rest) = key.split_at(key.len().min(32));
         let (name, content) = ITEMS.get(start).ok_or_else(|| Error::StorageKey(hex::encode(start)))?;
         all.extend(content.read(rest, value).ok_or(Error::StorageValue(name))?);
@@ -94,13 +97,15 @@ impl Content {
             2 | 10 | 18 => Some(u16::from_le_bytes(*key.last_chunk()?)),
             _ => return None,
         };
+
         let set = |id, value| {
             let param = Param::by_id(id)?;
             let is_valid = (param.scope == Scope::Network) == netuid.is_none() && param.allows(value);
             is_valid.then_some(Write::Param(netuid, Setting { param: id, value }))
         };
+
         let input = &mut value;
-        Some(vec![match self {
+        let write = match self {
             Content::Param(id) => set(id, integer(Param::by_id(id)?, input)?)?,
             Content::AlphaValues => {
                 let (low, high) = <(u16, u16)>::decode(input).ok().filter(|(low, high)| low <= high)?;
@@ -109,6 +114,7 @@ impl Content {
                     set(ParamId::alpha_high, high.into())?,
                 ]);
             }
+            // The threshold is stored as a fixed-point number with 32 fraction bits.
             Content::ClaimThreshold => set(ParamId::root_claim_threshold, i128::decode(input).ok()? >> 32)?,
             Content::Split => Write::Split(netuid?, Vec::<u64>::decode(input).ok()?.try_into().ok()?),
             Content::MovingPrice => {
@@ -117,11 +123,12 @@ impl Content {
             Content::Owner => {
                 Write::Call(Call::DevSetSubnetOwner { netuid: netuid?, owner: Decode::decode(input).ok()? })
             }
-        }])
+        };
+        Some(vec![write])
     }
 }
 
-/// Decodes a parameter from the type in which the public network stores it.
+/// Decodes a parameter from the type in which subtensor stores it.
 fn integer(param: &Param, input: &mut &[u8]) -> Option<i128> {
     let value = match (param.id, param.kind) {
         (ParamId::coldkey_swap_delay | ParamId::coldkey_swap_reannounce_delay, _) | (_, "u32") => {

@@ -1,7 +1,7 @@
-//! Types of the public network that need no code of their own, and the macro that declares them as a table.
+//! Types of mainnet that need no code of their own, and the macro that declares them as a table.
 //!
-//! Each line has the module of a type on the public network, and its declaration. Tools recognize some types by their
-//! module. The variants of an enum are numbered by their position, unless `= number` follows.
+//! Each line has the module of a type on mainnet, and its declaration. Tools recognize some types by their module. The
+//! variants of an enum are numbered by their position, unless `= number` follows.
 
 use super::{BoundedVec, MultiSignature};
 use crate::crypto::{AccountId, Hash};
@@ -23,6 +23,7 @@ macro_rules! field_infos {
 #[doc(hidden)]
 #[macro_export]
 macro_rules! public_types {
+    // Emits one declaration, with its encoding and with `$info` as its description.
     (@item $name:ident, $item:item, $info:expr) => {
         #[derive($crate::extrinsic::codec::Encode, $crate::extrinsic::codec::Decode)]
         #[codec(crate = $crate::extrinsic::codec)]
@@ -38,6 +39,7 @@ macro_rules! public_types {
             }
         }
     };
+    // One row: a struct with named fields, a struct with one unnamed field, or an enum.
     (@one $module:literal struct $name:ident { $($field:ident: $type:ty),* }) => {
         $crate::public_types!(@item $name, pub struct $name { $(pub $field: $type),* },
             $crate::extrinsic::types::struct_type(
@@ -57,6 +59,7 @@ macro_rules! public_types {
                 &[$($index)?], stringify!($variant), $crate::field_infos!($(($($unnamed)*))? $({ $($named)* })?)
             )),*]));
     };
+    // The whole table.
     ($($module:literal $kind:ident $name:ident $body:tt)*) => {
         $($crate::public_types!(@one $module $kind $name $body);)*
     };
