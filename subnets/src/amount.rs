@@ -137,6 +137,7 @@ fn deserialize_units<'de, D: Deserializer<'de>>(
         Units(u64),
         Decimal(String),
     }
+
     match Form::deserialize(deserializer)? {
         Form::Units(units) => Ok(units),
         Form::Decimal(text) => values::amount(&text, currency).map_err(de::Error::custom),

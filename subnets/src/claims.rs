@@ -29,7 +29,8 @@ pub fn credit(rate: I96F32, amount: Alpha, root_stake: Tao) -> Option<I96F32> {
     Some(rate.add(I96F32::from_ratio(amount.units(), root_stake.units())))
 }
 
-/// The alpha that a coldkey is owed for its root stake with the hotkey (rule 2). `claimed` is the coldkey's watermark.
+/// The alpha that a coldkey is owed for its root stake with the hotkey: `rate * root_stake - claimed`, and at least 0.
+/// `claimed` is the coldkey's watermark.
 pub fn owed(rate: I96F32, root_stake: Tao, claimed: i128) -> I96F32 {
     earned(rate, root_stake).sub(I96F32::from_int(claimed)).max(I96F32::ZERO)
 }
@@ -46,9 +47,9 @@ pub fn watermark_after_stake(claimed: i128, rate: I96F32, added: Tao) -> i128 {
     claimed.saturating_add(earned(rate, added).floor())
 }
 
-/// The watermark after root stake has shrunk by `removed`. On the public Bittensor network the watermark stops at 0, so
-/// the coldkey can lose some of its unclaimed dividends. This function does the same if `below_zero` is false. If it is
-/// true, the watermark can become negative and nothing is lost.
+/// The watermark after root stake has shrunk by `removed`. On mainnet the watermark stops at 0, so the coldkey can lose
+/// some of its unclaimed dividends. This function does the same if `below_zero` is false. If it is true, the watermark
+/// can become negative and nothing is lost.
 pub fn watermark_after_unstake(claimed: i128, rate: I96F32, removed: Tao, below_zero: bool) -> i128 {
     let claimed = claimed.saturating_sub(earned(rate, removed).floor());
     if below_zero { claimed } else { claimed.max(0) }
@@ -77,15 +78,15 @@ pub fn fair_claim_indices(parent_hash: &[u8; 32], k: u64, n: u64) -> BTreeSet<u6
     select(parent_hash, k, n, 0)
 }
 
-fn select(parent_hash: &[u8; 32], k: u64, n: u64, mut last: u64) -> BTreeSet<u64> {
+fn select(parent_hash: &[u8; 32], k: u64, n: u64, mut previous: u64) -> BTreeSet<u64> {
     let (words, _) = parent_hash.as_chunks::<8>();
-    let steps = words.iter().cycle().zip(0..k).map(|(word, _)| u64::from_be_bytes(*word));
-    steps
-        .map(|step| {
-            last = last.saturating_add(step).checked_rem(n).unwrap_or(0);
-            last
-        })
-        .collect()
+
+    let mut indices = BTreeSet::new();
+    for (word, _) in words.iter().cycle().zip(0..k) {
+        previous = previous.saturating_add(u64::from_be_bytes(*word)).checked_rem(n).unwrap_or(0);
+        indices.insert(previous);
+    }
+    indices
 }
 
 #[cfg(test)]

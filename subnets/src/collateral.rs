@@ -36,13 +36,17 @@ impl Collateral {
         self.locked.is_zero() && self.min_locked.is_zero()
     }
 
-    /// Counts a payment to the hotkey (rules 3 and 4). `own` is the part of it that goes to the hotkey's owner. Returns
-    /// how much of that part is locked.
+    /// Counts a payment to the hotkey, which releases collateral or, below the floor, locks more. `own` is the part of
+    /// the payment that goes to the hotkey's owner. Returns how much of that part is locked.
     pub fn settle(&mut self, payment: Alpha, own: Alpha) -> Alpha {
         self.earned = self.earned.saturating_add(payment);
+
+        // Below the floor, the owner's part fills the gap. Above it, the payment releases alpha down to the floor.
+        // So at most one of `held` and `released` is above zero.
         let held = own.min(self.min_locked.saturating_sub(self.locked));
         let drained = Alpha::new(U64F64::from_int(payment.units()).mul(self.drain_ratio).to_u64());
         let released = drained.min(self.locked.saturating_sub(self.min_locked));
+
         self.locked = self.locked.saturating_add(held).saturating_sub(released);
         held
     }
@@ -68,7 +72,8 @@ pub struct Charge {
 }
 
 impl Charge {
-    /// Divides `price` (rules 1 and 2). `lock_share` is in 65,535ths, and `locked` is the collateral that remains.
+    /// Divides `price` into the part that is burned and the part that buys collateral. `lock_share` is in 65,535ths.
+    /// `locked` is the collateral that remains from earlier, which lowers the second part.
     pub fn new(price: Tao, lock_share: u16, locked: Alpha, moving_price: U64F64) -> Charge {
         let share = U64F64::from_ratio(lock_share, u16::MAX);
         let needed = Tao::new(U64F64::from_int(price.units()).mul(share).to_u64());

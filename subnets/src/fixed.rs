@@ -138,6 +138,7 @@ macro_rules! fixed_point {
             #[inline]
             #[allow(unused_comparisons)] // the unsigned types are never below zero
             pub const fn round(self) -> i128 {
+                // Adding the highest fraction bit rounds ties up. A negative tie must go down instead.
                 let half_up = self.floor() + ((self.0 >> ($fraction - 1)) & 1) as i128;
                 let tie = self.0 & ((1 << $fraction) - 1) == 1 << ($fraction - 1);
                 if self.0 < 0 && tie { half_up - 1 } else { half_up }
@@ -247,6 +248,7 @@ fn divide_i64(a: i64, b: i64, fraction: u32) -> Option<i64> {
     if let (Ok(a), Ok(b), 32) = (u32::try_from(a), u64::try_from(b), fraction) {
         return i64::try_from((u64::from(a) << 32).checked_div(b)?).ok();
     }
+
     let quotient = (i128::from(a) << fraction).checked_div(b.into())?;
     i64::try_from(quotient).ok()
 }
@@ -255,11 +257,14 @@ fn divide_i64(a: i64, b: i64, fraction: u32) -> Option<i64> {
 const fn multiply_signed(a: i128, b: i128, fraction: u32) -> i128 {
     let (low, high) = product(a.unsigned_abs(), b.unsigned_abs());
     let negative = (a < 0) != (b < 0);
+
     // The result must be rounded toward minus infinity. So if the product is negative and the shift drops any nonzero
     // bits, add 1 to the magnitude.
     let dropped = low & ((1 << fraction) - 1) != 0;
     let (magnitude, carried) =
         shifted_right(low, high, fraction).overflowing_add((negative && dropped) as u128);
+
+    // The result saturates if it needs more than 128 bits, or does not fit with its sign.
     match with_sign(magnitude, negative) {
         Some(result) if high >> fraction == 0 && !carried => result,
         _ if negative => i128::MIN,
@@ -280,6 +285,7 @@ const fn product(a: u128, b: u128) -> (u128, u128) {
     let a0 = a & MASK;
     let b1 = b >> 64;
     let b0 = b & MASK;
+
     let low = a0 * b0;
     let middle = a1 * b0;
     // Neither sum can overflow: (2^64 - 1)^2 + 2 * (2^64 - 1) = 2^128 - 1.
@@ -312,6 +318,7 @@ fn divide_unsigned(a: u128, b: u128, fraction: u32) -> Option<u128> {
     if whole >> (128 - fraction) != 0 {
         return None;
     }
+
     // Compute 64 fraction bits from the remainder, and drop those that are not needed. Rounding down twice gives the
     // same result as rounding down once: `floor(floor(r * 2^64 / b) / 2^(64 - f)) = floor(r * 2^f / b)`.
     let digit = next_digit(a % b, b) >> (64 - fraction);
@@ -321,16 +328,20 @@ fn divide_unsigned(a: u128, b: u128, fraction: u32) -> Option<u128> {
 /// `floor(remainder * 2^64 / divisor)` for `remainder < divisor`: one step of long division in base 2^64 (Knuth, The
 /// Art of Computer Programming, volume 2, section 4.3.1, algorithm D with a divisor of two digits).
 const fn next_digit(remainder: u128, divisor: u128) -> u64 {
+    // Shift both numbers until the divisor's highest bit is set, which makes the estimate below accurate.
     let shift = divisor.leading_zeros();
     let remainder = remainder << shift;
     let divisor = divisor << shift;
     let high = divisor >> 64;
     let low = divisor & u64::MAX as u128;
+
+    // Estimate the digit from the divisor's upper half.
     let mut digit = remainder / high;
     if digit > u64::MAX as u128 {
         digit = u64::MAX as u128;
     }
     let mut rest = remainder - digit * high;
+
     // `digit` was estimated from the divisor's leading digit, and is too high by at most 2. So this loop runs at most
     // twice.
     while rest >> 64 == 0 && digit * low > rest << 64 {

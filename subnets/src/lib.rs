@@ -19,8 +19,8 @@
 //! [`neurons`] covers the off-chain side of a subnet: the behavior of miners and validators. The modules above do not
 //! depend on it.
 //!
-//! All functions are total: they accept every input and never panic. Each module states where it deviates from the
-//! public Bittensor network.
+//! All functions are total: they accept every input and never panic. Each module states where it deviates from
+//! Bittensor's mainnet.
 
 #![cfg_attr(
     not(test),

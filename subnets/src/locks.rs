@@ -59,12 +59,13 @@ impl Lock {
         Self { last_update: now, ..rolled }.settled(terms.owner)
     }
 
-    /// Gives an owner's lock its full conviction, and removes dust (rules 3 and 4). Call this after every change.
+    /// Gives an owner's lock its full conviction, and removes dust. Call this after every change.
     #[must_use]
     pub fn settled(mut self, owner: bool) -> Self {
         if owner {
             self.conviction = U64F64::from_int(self.mass.units());
         }
+
         if self.mass < Alpha::new(DUST) && self.conviction < U64F64::from_int(DUST) {
             self.mass = Alpha::ZERO;
             self.conviction = U64F64::ZERO;
@@ -72,11 +73,14 @@ impl Lock {
         self
     }
 
+    /// The lock after `elapsed` blocks. `last_update` is left to the caller.
     fn decayed(self, elapsed: u64, terms: &LockTerms) -> Self {
         let mass = U64F64::from_int(self.mass.units());
         let unlock = decay(elapsed, terms.unlock);
         let maturity = decay(elapsed, terms.maturity);
+
         let left = if terms.perpetual { self.mass } else { Alpha::new(unlock.mul(mass).to_u64()) };
+        // The old conviction fades, and the mass builds up new conviction.
         let gained = mass.mul(matured(elapsed, terms, unlock, maturity));
         Self { mass: left, conviction: maturity.mul(self.conviction).add(gained), ..self }
     }
@@ -91,9 +95,13 @@ fn matured(elapsed: u64, terms: &LockTerms, unlock: U64F64, maturity: U64F64) ->
     if terms.unlock == 0 || terms.maturity == 0 {
         return U64F64::ZERO;
     }
+
+    // For equal time constants, the general formula below would divide by zero. This is its limit.
     if terms.unlock == terms.maturity {
         return U64F64::from_ratio(elapsed, terms.maturity).mul(maturity);
     }
+
+    // The general formula: `terms.unlock * (unlock - maturity) / (terms.unlock - terms.maturity)`.
     let difference = unlock.convert::<I64F64>().sub(maturity.convert());
     let constants = I64F64::from_int(terms.unlock).sub(I64F64::from_int(terms.maturity));
     I64F64::from_int(terms.unlock).mul(difference).div(constants).convert()
@@ -107,6 +115,8 @@ pub fn decay(elapsed: u64, constant: u64) -> U64F64 {
     if constant == 0 {
         return U64F64::ZERO;
     }
+
+    // Sum the series of `e^x`, whose terms are all positive, and take the reciprocal.
     let x = I64F64::from_ratio(elapsed, constant).min(I64F64::from_int(MAX_TIME_CONSTANTS));
     let mut term = I64F64::ONE;
     let mut sum = I64F64::ONE;
@@ -114,6 +124,7 @@ pub fn decay(elapsed: u64, constant: u64) -> U64F64 {
         term = term.mul(x).div(I64F64::from_int(index));
         sum = sum.add(term);
     }
+
     I64F64::ONE.div(sum).convert()
 }
 

@@ -64,17 +64,19 @@ pub fn max_weights(mechanisms: u8) -> usize {
     usize::from(MAX_NULL_UIDS / u16::from(mechanisms.max(1)))
 }
 
-/// The UID of the leader; `None` if the subnet has no neurons (rule 1).
+/// The UID of the leader: the neuron with the highest stake weight. `None` if the subnet has no neurons.
 pub fn leader(subnet: &Subnet) -> Option<usize> {
     highest(&stake_weights(subnet))
 }
 
+/// The exact stake weight of each neuron: its alpha, plus its TAO on root times the TAO weight.
 fn stake_weights(subnet: &Subnet) -> Vec<I64F64> {
     let tao_weight = stake::total(0, 1, subnet.params.tao_weight);
     let weigh = |alpha: u64, tao: u64| I64F64::from_int(alpha).add(I64F64::from_int(tao).mul(tao_weight));
     subnet.neurons.iter().map(|neuron| weigh(neuron.alpha_stake, neuron.tao_stake)).collect()
 }
 
+/// The UID with the highest stake; in a tie, the lowest one.
 fn highest(stakes: &[I64F64]) -> Option<usize> {
     (0..stakes.len()).max_by_key(|&uid| (stakes[uid], Reverse(uid)))
 }
@@ -83,7 +85,10 @@ fn highest(stakes: &[I64F64]) -> Option<usize> {
 /// itself, and a weight must be newer than the registration of its target.
 pub fn counted_weights(subnet: &Subnet, leader: usize, ballot: &Ballot) -> Vec<u16> {
     let is_owner = subnet.owner_uid.map(usize::from) == Some(leader);
-    let commit = ballot.oldest_commit.filter(|_| subnet.params.commit_reveal).unwrap_or(u64::MAX);
+    // With commit-reveal, the target must also have been registered when the weights were committed.
+    let commit =
+        if subnet.params.commit_reveal { ballot.oldest_commit.unwrap_or(u64::MAX) } else { u64::MAX };
+
     let mut weights = vec![0; subnet.neurons.len()];
     for &(uid, weight) in &ballot.weights {
         let uid = usize::from(uid);
@@ -116,36 +121,49 @@ pub fn epochs(
     block: u64,
     budgets: Budgets,
 ) -> Combined {
+    // The stakes and the leader are the same in all mechanisms.
     let stakes = stake_weights(subnet);
     let leader = highest(&stakes);
     let count = stakes.len();
     let shared = shared_output(subnet, &stakes, leader);
-    let claims: Vec<u128> = stakes.iter().map(|stake| stake.to_bits().unsigned_abs()).collect();
-    let has_stake = claims.iter().any(|&claim| claim > 0);
+    let stake_shares: Vec<u128> = stakes.iter().map(|stake| stake.to_bits().unsigned_abs()).collect();
+    let has_stake = stake_shares.iter().any(|&share| share > 0);
     let cutoff = activity_cutoff(&subnet.params);
     let parts = budgets.by_mechanism(u8::try_from(mechanisms.len()).unwrap_or(u8::MAX), split);
+
     let mut combined = Combined::default();
     for (ballots, part) in mechanisms.iter().zip(parts) {
         let Budgets { miners, validators, root } = part;
+
+        // Miners are paid by the leader's weights. If none of them counts, all UIDs get equal parts.
         let counted = leader.and_then(|uid| Some(counted_weights(subnet, uid, ballots.get(uid)?)));
         let weights = counted.filter(|row| row.iter().any(|&weight| weight > 0)).unwrap_or(vec![1; count]);
-        let shares: Vec<u128> = weights.iter().map(|&weight| weight.into()).collect();
+        let weight_shares: Vec<u128> = weights.iter().map(|&weight| weight.into()).collect();
+
+        // Validators and root are paid by stake. Without any stake, the miners also get the validators' budget.
         let (server_emission, validator_emission) = if has_stake {
-            (apportion(miners, &shares), apportion(validators.saturating_add(root), &claims))
+            (apportion(miners, &weight_shares), apportion(validators.saturating_add(root), &stake_shares))
         } else {
-            (apportion(miners.saturating_add(validators), &shares), vec![0; count])
+            (apportion(miners.saturating_add(validators), &weight_shares), vec![0; count])
         };
+
         let last_update = |uid: usize| ballots.get(uid).map_or(0, |ballot| ballot.last_update);
         let active = (0..count).map(|uid| last_update(uid).saturating_add(cutoff) >= block).collect();
+
+        // A mechanism counts in the combined results with its part of the budget. Without a budget, only the first
+        // counts.
         let weight = match budgets.total() {
             0 if combined.parts.is_empty() => U64F64::ONE,
             total => U64F64::from_ratio(part.total(), total),
         };
+
         let output = Output { active, server_emission, validator_emission, ..shared.clone() };
         accumulate(&mut combined.total, &output, weight);
         combined.incentive.push(proportions(&Vec::from_iter(weights.into_iter().map(I64F64::from_int))));
         combined.parts.push(part.total());
     }
+
+    // A neuron's emission is what it gets as a miner plus what it gets as a validator.
     let Output { emission, server_emission, validator_emission, .. } = &mut combined.total;
     *emission = server_emission.iter().zip(validator_emission).map(|(a, b)| a.saturating_add(*b)).collect();
     combined
@@ -158,6 +176,7 @@ fn shared_output(subnet: &Subnet, stakes: &[I64F64], leader: Option<usize>) -> O
     // A stake below the threshold is shown as 0, although it earns dividends.
     let is_shown = |uid: usize| stakes[uid].to_u64() >= subnet.params.stake_threshold || owner == Some(uid);
     let shown = (0..count).map(|uid| if is_shown(uid) { stakes[uid] } else { I64F64::ZERO });
+
     Output {
         stake: stakes.iter().map(|stake| stake.to_u64()).collect(),
         stake_weight: proportions(&Vec::from_iter(shown)),
@@ -177,6 +196,7 @@ fn proportions(values: &[I64F64]) -> Vec<u16> {
 /// The order of the neurons after a trim: entry `i` is the former UID of the neuron that gets UID `i`. `kept` lists the
 /// UIDs that stay, ascending. The highest of them fill the gaps, so that all others keep their UIDs.
 pub fn fill_gaps(kept: &[u16]) -> Vec<u16> {
+    // The UIDs below the new count stay where they are. The others move.
     let (staying, moving) = kept.split_at(kept.partition_point(|&uid| usize::from(uid) < kept.len()));
     let mut moving = moving.iter().copied();
     let holder = |uid: u16| if staying.binary_search(&uid).is_ok() { Some(uid) } else { moving.next() };

@@ -2,14 +2,14 @@
 //!
 //! Rules:
 //! 1. A neuron slot has a burn price. The price halves every `half_life` blocks and is multiplied by 1.26 with every
-//!    registration, so that demand determines the price ([`BurnRule`], section 3).
-//! 2. A new neuron in a full subnet replaces the one with the lowest emission ([`neuron_to_prune`], section 4).
+//!    registration, so that demand determines the price ([`BurnRule`]).
+//! 2. A new neuron in a full subnet replaces the one with the lowest emission ([`neuron_to_prune`]).
 //! 3. Creating a subnet locks TAO. Right after a subnet is created, the lock cost is twice the amount that was just
 //!    locked. The cost then falls linearly. It equals the locked amount after one interval, and keeps falling until it
-//!    reaches a minimum ([`LockPrice`], section 7).
-//! 4. The pool of a new subnet starts at the median price of all subnets ([`median_price`], section 8).
-//! 5. If there are too many subnets, the one with the lowest moving price is dissolved ([`subnet_to_prune`], section
-//!    9). Its TAO is divided among the holders of its alpha ([`divide_pot`]).
+//!    reaches a minimum ([`LockPrice`]).
+//! 4. The pool of a new subnet starts at the median price of all subnets ([`median_price`]).
+//! 5. If there are too many subnets, the one with the lowest moving price is dissolved ([`subnet_to_prune`]). Its TAO
+//!    is divided among the holders of its alpha ([`divide_pot`]).
 //!
 //! [`historic`] has the earlier rules: prices that are adjusted once per interval, and proof of work.
 //! [`work`] has today's proof of work.
@@ -46,6 +46,7 @@ impl Default for BurnRule {
     fn default() -> Self {
         Self {
             half_life: 360,
+            // 1.26
             increase: U64F64::from_bits(23_242_897_532_874_035_200),
             min: Tao::new(500_000),
             max: Tao::whole(100),
@@ -88,6 +89,7 @@ pub fn decay_factor(half_life: u16) -> u64 {
     if half_life == 0 {
         return ONE_Q32;
     }
+
     let mut low = 0;
     let mut high = ONE_Q32;
     while low + 1 < high {
@@ -148,6 +150,7 @@ pub fn immortal_uids(owned: &[NeuronSlot], owner_hotkey: Option<u16>, limit: usi
     let mut ordered: Vec<(u64, u16)> = owned.iter().map(|slot| (slot.registered, slot.uid)).collect();
     ordered.sort_unstable();
     let mut uids: Vec<u16> = ordered.into_iter().map(|(_, uid)| uid).take(limit).collect();
+
     if let Some(uid) = owner_hotkey.filter(|uid| !uids.contains(uid)) {
         uids.insert(0, uid);
         uids.truncate(limit);
@@ -164,11 +167,12 @@ pub fn immortal_uids(owned: &[NeuronSlot], owner_hotkey: Option<u16>, limit: usi
 pub fn neuron_to_prune(slots: &[NeuronSlot], immortal: &[u16], now: u64, rule: PruneRule) -> Option<u16> {
     let is_immune = |slot: &NeuronSlot| now.saturating_sub(slot.registered) < rule.immunity_period;
     let mortal = slots.iter().filter(|slot| !immortal.contains(&slot.uid));
-    let (immune, exposed): (Vec<&NeuronSlot>, Vec<&NeuronSlot>) = mortal.partition(|slot| is_immune(slot));
-    let first = |slots: &[&NeuronSlot]| {
+    let (immune, not_immune): (Vec<&NeuronSlot>, Vec<&NeuronSlot>) = mortal.partition(|slot| is_immune(slot));
+
+    let weakest = |slots: &[&NeuronSlot]| {
         slots.iter().min_by_key(|slot| (slot.emission, slot.registered, slot.uid)).map(|slot| slot.uid)
     };
-    if exposed.len() > rule.min_non_immune { first(&exposed) } else { first(&immune) }
+    if not_immune.len() > rule.min_non_immune { weakest(&not_immune) } else { weakest(&immune) }
 }
 
 /// The number of blocks (14 days) that the lock cost takes to fall back to the amount of the last lock. This value
@@ -196,6 +200,7 @@ impl LockPrice {
     /// The lock cost in block `now`.
     pub fn at(&self, now: u64) -> Tao {
         let start = if self.last_block == 0 { self.last } else { self.last.saturating_mul(2) };
+
         // The interval is 0 once no TAO is emitted any more. The cost then does not fall.
         let per_block = self.last.units().checked_div(self.interval).unwrap_or(0);
         let fallen = per_block.saturating_mul(now.saturating_sub(self.last_block));
@@ -215,6 +220,7 @@ pub fn reduction_interval(interval: u64, block_emission: Tao) -> u64 {
 pub fn median_price(prices: impl IntoIterator<Item = U64F64>) -> U64F64 {
     let mut prices: Vec<U64F64> = prices.into_iter().filter(|&price| price > U64F64::ZERO).collect();
     prices.sort_unstable();
+
     let upper = prices.len() / 2;
     let lower = prices.len().saturating_sub(1) / 2;
     match (prices.get(lower), prices.get(upper)) {
@@ -254,12 +260,14 @@ pub fn divide_pot(pot: Tao, claims: &[u64]) -> Vec<Tao> {
     if total == 0 {
         return vec![Tao::ZERO; claims.len()];
     }
+
     // Nothing overflows: the product of two `u64` values fits into a `u128`, and the quotient is at most the pot.
     let product = |claim: u64| u128::from(pot.units()) * u128::from(claim);
     let floor = |claim: u64| u64::try_from(product(claim) / total).unwrap_or(u64::MAX);
     let mut parts: Vec<u64> = claims.iter().map(|&claim| floor(claim)).collect();
     let left = pot.units().saturating_sub(parts.iter().fold(0, |sum, part| part.saturating_add(sum)));
 
+    // The sort is stable, so of equal remainders the earlier claim comes first.
     let mut by_remainder: Vec<(u128, &mut u64)> =
         claims.iter().map(|&claim| product(claim) % total).zip(&mut parts).collect();
     by_remainder.sort_by_key(|(remainder, _)| Reverse(*remainder));
@@ -267,6 +275,7 @@ pub fn divide_pot(pot: Tao, claims: &[u64]) -> Vec<Tao> {
     for (_, part) in by_remainder.into_iter().take(favored) {
         *part = part.saturating_add(1);
     }
+
     parts.into_iter().map(Tao::new).collect()
 }
 

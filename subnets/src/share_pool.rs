@@ -36,6 +36,7 @@ pub struct SharePool {
     pub value: Alpha,
     /// The sum of all shares, `D`, up to rounding. Zero means that there are no stakers.
     pub denominator: SafeFloat,
+    /// The precise sum of all shares, against which the denominator is checked.
     shares: ShareSum,
 }
 
@@ -49,7 +50,9 @@ impl SharePool {
     /// The pool with this value and denominator whose stakers hold `shares`.
     pub fn with_shares(value: Alpha, denominator: SafeFloat, shares: &[SafeFloat]) -> SharePool {
         let mut pool = SharePool { value, denominator, shares: ShareSum::default() };
-        shares.iter().for_each(|share| pool.shares.add(*share));
+        for share in shares {
+            pool.shares.add(*share);
+        }
         pool
     }
 
@@ -102,6 +105,7 @@ impl SharePool {
     pub fn deposit(&mut self, share: SafeFloat, amount: Alpha) -> SafeFloat {
         let is_empty = self.denominator.is_zero();
         let added = if is_empty { self.first_shares(amount) } else { self.shares_for(amount) };
+
         self.value = self.value.saturating_add(amount);
         self.denominator = self.denominator.plus(added);
         self.replace(share, if is_empty { added } else { share.plus(added) })
@@ -116,9 +120,10 @@ impl SharePool {
         if self.denominator.is_zero() {
             return Some(self.replace(share, SafeFloat::ZERO));
         }
+
         let removed = self.shares_for(amount);
-        // `minus` returns `None` when it subtracts from zero. In that case the denominator or the share stays zero.
         self.value = self.value.saturating_sub(amount);
+        // `minus` returns `None` when it subtracts from zero. In that case the denominator or the share stays zero.
         self.denominator = self.denominator.minus(removed).unwrap_or(self.denominator);
         Some(self.replace(share, share.minus(removed).unwrap_or(share)))
     }
@@ -140,6 +145,7 @@ impl SharePool {
         new
     }
 
+    /// Replaces the denominator by the sum of all shares, if those are worth too much more than the pool's value.
     fn limit_excess(&mut self) {
         let sum = self.shares.to_float();
         let excess = sum.minus(self.denominator).filter(|excess| !excess.is_zero());
@@ -154,7 +160,10 @@ impl SharePool {
     fn first_shares(&self, amount: Alpha) -> SafeFloat {
         let amount = SafeFloat::from_u64(amount.units());
         let left = self.shares.to_float();
-        amount.scaled(left, SafeFloat::from_u64(1)).filter(|_| left.to_u64() > 0).unwrap_or(amount)
+        if left.to_u64() == 0 {
+            return amount;
+        }
+        amount.scaled(left, SafeFloat::from_u64(1)).unwrap_or(amount)
     }
 
     /// The shares that `amount` buys or redeems: `amount * D / V`, zero in a pool without value.
@@ -194,9 +203,12 @@ impl ShareSum {
         if *self == ShareSum::default() {
             *self = ShareSum::of(share);
         } else if !share.is_zero() {
+            // Use the finer of the two exponents, but keep at most `MORE_DIGITS` more digits than the larger number
+            // has.
             let lowest = self.to_float().exponent.max(share.exponent).saturating_sub(Self::MORE_DIGITS);
             let exponent = self.exponent.min(share.exponent).max(lowest);
-            let [sum, share] = [*self, ShareSum::of(share)].map(|one| one.at(exponent, U256::div_ceil));
+            let [sum, share] =
+                [*self, ShareSum::of(share)].map(|summand| summand.at(exponent, U256::div_ceil));
             *self = ShareSum::new(sum.saturating_add(share), exponent);
         }
     }
@@ -274,8 +286,9 @@ impl SafeFloat {
         if other.is_zero() {
             return self;
         }
-        let (x, y, exponent) = self.aligned(other);
-        Self::normalized(x.saturating_add(y), exponent)
+
+        let Aligned { left, right, exponent } = self.aligned(other);
+        Self::normalized(left.saturating_add(right), exponent)
     }
 
     /// The difference, at least zero; `None` if a number is subtracted from zero.
@@ -286,8 +299,9 @@ impl SafeFloat {
         if self.is_zero() {
             return None;
         }
-        let (x, y, exponent) = self.aligned(other);
-        Some(Self::normalized(x.saturating_sub(y), exponent))
+
+        let Aligned { left, right, exponent } = self.aligned(other);
+        Some(Self::normalized(left.saturating_sub(right), exponent))
     }
 
     /// The quotient; `None` if `divisor` is zero.
@@ -312,18 +326,19 @@ impl SafeFloat {
         u64::try_from(whole).unwrap_or(u64::MAX)
     }
 
-    /// Rescales both numbers to the larger exponent, and returns the two mantissas and that exponent. The number with
-    /// the smaller exponent loses digits.
-    fn aligned(self, other: Self) -> (u128, u128, i64) {
+    /// Rescales both numbers to the larger exponent. The number with the smaller exponent loses digits.
+    fn aligned(self, other: Self) -> Aligned {
         let exponent = self.exponent.max(other.exponent);
         let shifted = |x: Self| x.mantissa / power_of_ten(exponent.abs_diff(x.exponent));
-        (shifted(self), shifted(other), exponent)
+        Aligned { left: shifted(self), right: shifted(other), exponent }
     }
 
+    /// Shifts the mantissa into the range `10^20 < mantissa <= 10^21`.
     fn normalized(mut mantissa: u128, mut exponent: i64) -> Self {
         if mantissa == 0 {
             return Self::ZERO;
         }
+
         while mantissa > MAX_MANTISSA {
             mantissa /= 10;
             exponent = exponent.saturating_add(1);
@@ -334,6 +349,13 @@ impl SafeFloat {
         }
         Self { mantissa, exponent }
     }
+}
+
+/// The mantissas of two numbers, rescaled to a common exponent.
+struct Aligned {
+    left: u128,
+    right: u128,
+    exponent: i64,
 }
 
 impl fmt::Display for SafeFloat {
@@ -419,13 +441,13 @@ mod tests {
 
     #[test]
     fn zero_has_one_form_and_its_own_rules() {
-        let one = SafeFloat::from_u64(1);
+        let summand = SafeFloat::from_u64(1);
         assert_eq!(SafeFloat::new(0, 17), Some(SafeFloat::ZERO));
         assert_eq!(SafeFloat::ZERO.minus(SafeFloat::ZERO), Some(SafeFloat::ZERO));
-        assert_eq!(SafeFloat::ZERO.minus(one), None);
-        assert_eq!(one.divided_by(SafeFloat::ZERO), None);
-        assert_eq!(one.scaled(one, SafeFloat::ZERO), None);
-        assert_eq!(one.minus(SafeFloat::from_u64(2)), Some(SafeFloat::ZERO));
+        assert_eq!(SafeFloat::ZERO.minus(summand), None);
+        assert_eq!(summand.divided_by(SafeFloat::ZERO), None);
+        assert_eq!(summand.scaled(summand, SafeFloat::ZERO), None);
+        assert_eq!(summand.minus(SafeFloat::from_u64(2)), Some(SafeFloat::ZERO));
     }
 
     /// One operation on a pool: the staker, the action and the amount.

@@ -29,22 +29,28 @@ impl<'t> Number<'t> {
     /// # Errors
     /// `text` does not begin with a number. The message then says that `form` was expected.
     pub fn split(text: &'t str, form: &str) -> Result<(Number<'t>, &'t str), Error> {
+        // Take the sign, and then all digits and separators.
         let text = text.trim();
         let unsigned = text.strip_prefix(['-', '−', '+']).unwrap_or(text);
-        let rest = unsigned.trim_start_matches(|one: char| one.is_ascii_digit() || "_,.".contains(one));
+        let rest = unsigned.trim_start_matches(|c: char| c.is_ascii_digit() || "_,.".contains(c));
         let written = &unsigned[..unsigned.len() - rest.len()];
+
+        // Refuse what is no number, and what could be read in two ways.
         let (whole, fraction) = written.split_once('.').unwrap_or((written, ""));
-        if fraction.contains([',', '.']) || !written.contains(|one: char| one.is_ascii_digit()) {
+        if fraction.contains([',', '.']) || !written.contains(|c: char| c.is_ascii_digit()) {
             return Err(Error::expected(form));
         }
         if whole.contains(',') && !is_grouped(whole, ',') {
             let has_one_comma = written.matches([',', '.']).count() == 1;
             return Err(if has_one_comma { two_meanings(written, ',') } else { Error::expected(form) });
         }
-        if rest.trim_start().starts_with(|one: char| one.is_ascii_digit()) {
-            let remedy = "write one number without spaces, as `1_000`, and a list with commas, as `1,2`";
-            return Err(Error::Parse(format!("a space between digits has two meanings; {remedy}")));
+        if rest.trim_start().starts_with(|c: char| c.is_ascii_digit()) {
+            let hint = "write one number without spaces, as `1_000`, and a list with commas, as `1,2`";
+            return Err(Error::Parse(format!("a space between digits has two meanings; {hint}")));
         }
+
+        // Join the digits before and after the point. Trailing zeros go into the exponent, so that a whole number
+        // never has a negative one.
         let (power, rest) = split_exponent(rest);
         let fraction = fraction.replace('_', "");
         let all = whole.replace(['_', ','], "") + &fraction;
@@ -53,6 +59,7 @@ impl<'t> Number<'t> {
         let digits = digits.map_err(|_| Error::Parse("the number has too many digits".into()))?;
         let exponent = (all.len() - significant.len()) as i64 - fraction.len() as i64;
         let exponent = if digits == 0 { 0 } else { exponent + i64::from(power.unwrap_or(0)) };
+
         let is_negative = text.starts_with(['-', '−']);
         let has_exponent = power.is_some();
         Ok((Number { is_negative, written, has_exponent, digits, exponent }, rest.trim_start()))
@@ -82,6 +89,7 @@ impl<'t> Number<'t> {
     pub fn times(&self, factor: u128) -> Option<u128> {
         let product = U256::from(self.digits) * U256::from(factor);
         let scale = U256::from(10u8).checked_pow(U256::from(self.exponent.unsigned_abs()));
+
         let result = if self.is_whole() || product.is_zero() {
             product.checked_mul(scale.unwrap_or(U256::MAX))?
         } else {
@@ -106,6 +114,7 @@ impl<'t> Number<'t> {
         if !self.is_whole() {
             return Err(Error::expected("a whole number"));
         }
+
         let value = self.times(1).and_then(|value| i128::try_from(value).ok()).ok_or_else(too_large)?;
         Ok(if self.is_negative { -value } else { value })
     }
@@ -132,24 +141,28 @@ fn is_grouped(digits: &str, separator: char) -> bool {
     (1..=3).contains(&first.len()) && !first.starts_with('0') && groups.all(|group| group.len() == 3)
 }
 
-/// Splits `e-3` off the start of a text.
+/// Splits an exponent such as `e-3` off the start of a text.
 fn split_exponent(text: &str) -> (Option<i32>, &str) {
     let exponent = text.strip_prefix(['e', 'E']).and_then(|signed| {
         let unsigned = signed.strip_prefix(['-', '+']).unwrap_or(signed);
-        let rest = unsigned.trim_start_matches(|one: char| one.is_ascii_digit());
+        let rest = unsigned.trim_start_matches(|c: char| c.is_ascii_digit());
         Some((signed[..signed.len() - rest.len()].parse().ok()?, rest))
     });
     exponent.map_or((None, text), |(power, rest)| (Some(power), rest))
 }
 
+/// The error for a number whose `separator` could be a decimal mark or a separator of thousands.
 fn two_meanings(written: &str, separator: char) -> Error {
     let (whole, fraction) = written.split_once(separator).unwrap_or((written, ""));
     let small = format!("{whole}.{}", fraction.trim_end_matches('0'));
     let small = small.trim_end_matches('.');
-    Error::Parse(match is_grouped(written, separator) {
-        true => format!("`{written}` has two meanings; write `{whole}{fraction}` or `{small}`"),
-        false if whole == "0" => format!("`{written}` has a comma; write `{small}`"),
-        false => format!("`{written}` has a comma; write `{small}` for a fraction, or `{whole}{fraction}`"),
+
+    Error::Parse(if is_grouped(written, separator) {
+        format!("`{written}` has two meanings; write `{whole}{fraction}` or `{small}`")
+    } else if whole == "0" {
+        format!("`{written}` has a comma; write `{small}`")
+    } else {
+        format!("`{written}` has a comma; write `{small}` for a fraction, or `{whole}{fraction}`")
     })
 }
 
@@ -190,6 +203,8 @@ pub enum Currency {
 /// The text is no amount, names the other currency, is finer than a base unit, or is too large.
 pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
     const FORM: &str = "an amount, such as 1.5, 100 TAO or 500 RAO";
+
+    // Split the text into a symbol before the number, the number, a `k` or `M`, and a unit after it.
     let text = text.trim();
     let bare = text.strip_prefix(['τ', 'α']).unwrap_or(text);
     let before = &text[..text.len() - bare.len()];
@@ -197,13 +212,16 @@ pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
     let prefixes = [('k', 3), ('K', 3), ('M', 6)];
     let scaled = prefixes.into_iter().find_map(|(prefix, power)| Some((power, rest.strip_prefix(prefix)?)));
     let (power, after) = scaled.map_or((0, rest), |(power, after)| (power, after.trim_start()));
+
     if number.is_negative {
         return Err(Error::expected("an amount that is not negative"));
     }
     if !before.is_empty() && !after.is_empty() {
         return Err(Error::expected(FORM));
     }
+
     let unit = if after.is_empty() { before } else { after };
+    // `places` is the power of ten that converts the unit to base units.
     let (named, places) = match unit {
         "" => (currency, 9),
         _ if is_one_of(unit, "rao") => (currency, 0),
@@ -211,14 +229,17 @@ pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
         _ if is_one_of(unit, "α alpha") => (Currency::Alpha, 9),
         _ => return Err(Error::expected(FORM)),
     };
+
     if named != currency {
         let (wanted, other) = if currency == Currency::Tao { ("TAO", "alpha") } else { ("alpha", "TAO") };
         return Err(Error::Parse(format!("this amount is in {wanted}, not in {other}; give it in {wanted}")));
     }
-    // With a symbol, the number is in taonet's own form. Base units have no fraction.
+
+    // With a symbol, the number is in taonet's own form, whose commas separate thousands. Base units have no fraction.
     if places > 0 && !is_one_of(unit, "τ α") {
         number.check_comma()?;
     }
+
     let units = number.shifted(power + places);
     if !units.is_whole() {
         return Err(Error::Parse("too many decimals; the smallest unit is 0.000000001".into()));
@@ -261,8 +282,12 @@ pub fn factor(text: &str) -> Result<Number<'_>, Error> {
 pub fn ratio(text: &str, whole: u64) -> Result<u64, Error> {
     let number = factor(text)?;
     let is_at_most_1 = number.times(1).is_some_and(|ones| ones == 0 || (ones == 1 && number.is_whole()));
-    let part = number.times(whole.into()).filter(|_| is_at_most_1).and_then(|part| u64::try_from(part).ok());
-    part.ok_or_else(|| match number.times(1) {
+    if is_at_most_1 && let Some(part) = number.times(whole.into()).and_then(|part| u64::try_from(part).ok()) {
+        return Ok(part);
+    }
+
+    // A number up to 100 was probably meant as a percentage.
+    Err(match number.times(1) {
         Some(..=100) if !text.contains('%') => {
             let fraction = show_decimal(number.times(1_000_000).unwrap_or_default(), 8);
             Error::expected(&format!("a number from 0 to 1; write `{}%` or `{fraction}`", text.trim()))
@@ -275,7 +300,8 @@ pub fn ratio(text: &str, whole: u64) -> Result<u64, Error> {
 pub fn show_percent(part: u64, whole: u64) -> String {
     let part = U256::from(part);
     let whole = U256::from(whole.max(1));
-    // A step of the last candidate is smaller than one in `u64::MAX`, so that candidate always fits.
+
+    // Try more and more decimals. At 18, a step is smaller than one in `u64::MAX`, so that candidate always fits.
     let shortest = (0..=18).find_map(|places: u32| {
         let scale = U256::from(10u128.pow(places + 2));
         let digits = (part * scale).div_ceil(whole);
@@ -303,11 +329,15 @@ pub fn millis(text: &str, bare: Option<u64>) -> Result<u64, Error> {
     let mut rest = text;
     let mut sum = 0u64;
     let mut is_first = true;
+
     loop {
+        // Each round reads one number and the letters after it, such as `1h` of `1h30m`.
         let (number, after) = Number::split(rest, FORM)?;
         let is_signed = number.is_negative || (!is_first && rest.trim_start().starts_with('+'));
-        rest = after.trim_start_matches(|one: char| one.is_ascii_alphabetic());
+        rest = after.trim_start_matches(|c: char| c.is_ascii_alphabetic());
         let name = &after[..after.len() - rest.len()];
+
+        // A number may lack its unit only if it is the whole text.
         let unit = match TIMES.iter().find(|(names, _)| is_one_of(name, names)) {
             Some((_, unit)) if !is_signed => *unit,
             None if is_first && after.is_empty() && !is_signed => bare.ok_or_else(|| {
@@ -316,6 +346,7 @@ pub fn millis(text: &str, bare: Option<u64>) -> Result<u64, Error> {
             })?,
             _ => return Err(Error::expected(FORM)),
         };
+
         if unit > 1 {
             number.check_comma()?;
         }

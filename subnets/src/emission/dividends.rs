@@ -20,7 +20,7 @@ use super::fraction_of_u16;
 use crate::amount::{Alpha, Tao};
 use crate::fixed::U96F32;
 
-/// The alpha that validators share (rule 1).
+/// The alpha that validators share. It includes the miners' alpha (`server`) if no miner has earned any incentive.
 pub fn validator_alpha(server: Alpha, validator: Alpha, incentives: impl IntoIterator<Item = u64>) -> Alpha {
     let no_miner_earned = incentives.into_iter().all(|incentive| incentive == 0);
     if no_miner_earned { validator.saturating_add(server) } else { validator }
@@ -44,19 +44,20 @@ pub struct Dividends {
     pub root: U96F32,
 }
 
-/// Divides two amounts among `hotkeys`: `validator` is paid for alpha stake, and `root` for root stake (rule 3).
+/// Divides two amounts among `hotkeys`: `validator` is paid for alpha stake, and `root` for root stake.
 pub fn split_by_stake(
     validator: Alpha,
     root: Alpha,
     tao_weight: U96F32,
     hotkeys: &[Earned],
 ) -> Vec<Dividends> {
-    let parts: Vec<Dividends> = hotkeys.iter().map(|hotkey| by_kind(hotkey, tao_weight)).collect();
+    let parts: Vec<Dividends> =
+        hotkeys.iter().map(|hotkey| split_by_kind_of_stake(hotkey, tao_weight)).collect();
     by_parts(validator, root, &parts)
 }
 
 /// Like [`split_by_stake`], but each hotkey comes with whether it is a member of root. The root part of any other
-/// hotkey is dropped, and does not add to its alpha part (rule 6).
+/// hotkey is dropped, and does not add to its alpha part.
 pub fn split_among_members(
     validator: Alpha,
     root: Alpha,
@@ -67,9 +68,11 @@ pub fn split_among_members(
         let dividend = U96F32::from_int(*dividend);
         let alpha = U96F32::from_int(stake.alpha.units());
         let all = alpha.add(U96F32::from_int(stake.root.units()).mul(tao_weight));
+
         let alpha = if all == U96F32::ZERO { dividend } else { dividend.mul(alpha.div(all)) };
         Dividends { alpha, root: if *is_member { dividend.sub(alpha) } else { U96F32::ZERO } }
     };
+
     by_parts(validator, root, &Vec::from_iter(hotkeys.iter().map(part)))
 }
 
@@ -78,6 +81,7 @@ fn by_parts(validator: Alpha, root: Alpha, parts: &[Dividends]) -> Vec<Dividends
     let total = |part: fn(&Dividends) -> U96F32| parts.iter().map(part).fold(U96F32::ZERO, U96F32::add);
     let all_alpha = total(|part| part.alpha);
     let all_root = total(|part| part.root);
+
     let validator = U96F32::from_int(validator.units());
     let root = U96F32::from_int(root.units());
     parts
@@ -90,7 +94,7 @@ fn by_parts(validator: Alpha, root: Alpha, parts: &[Dividends]) -> Vec<Dividends
 }
 
 /// A hotkey's dividend, split in proportion to its alpha and its weighted root stake.
-fn by_kind(hotkey: &Earned, tao_weight: U96F32) -> Dividends {
+fn split_by_kind_of_stake(hotkey: &Earned, tao_weight: U96F32) -> Dividends {
     let root_stake = U96F32::from_int(hotkey.stake.root.units()).mul(tao_weight);
     let all_stake = U96F32::from_int(hotkey.stake.alpha.units()).add(root_stake);
     let dividend = U96F32::from_int(hotkey.dividend);
@@ -104,8 +108,8 @@ pub fn split_take(dividend: U96F32, take: u16) -> (Alpha, Alpha) {
     (Alpha::new(kept.to_u64()), Alpha::new(dividend.sub(kept).to_u64()))
 }
 
-/// Splits a payment into the childkey take and the rest (rule 6). `fraction` is the part of the hotkey's dividend that
-/// came from its [`childkey_take`].
+/// Splits a payment into the childkey take and the rest. `fraction` is the part of the hotkey's dividend that came from
+/// its [`childkey_take`].
 pub fn split_childkey_take(payment: U96F32, fraction: U96F32) -> (Alpha, U96F32) {
     let rest = payment.sub(fraction.min(U96F32::ONE).mul(payment));
     (Alpha::new(payment.to_u64().saturating_sub(rest.to_u64())), rest)
@@ -185,12 +189,14 @@ pub fn childkey_take(dividend: u64, own: u64, parents: &[Parent], terms: &ChildT
     share_and_take(dividend, own, parents, terms).1
 }
 
+/// Returns the result of [`share_with_parents`], and that of [`childkey_take`].
 fn share_and_take(
     dividend: u64,
     own: u64,
     parents: &[Parent],
     terms: &ChildTerms,
 ) -> (SharedDividend, Alpha) {
+    // The dividend is divided by the stake weight that the hotkey and each parent have contributed.
     let contributions: Vec<U96F32> = parents
         .iter()
         .map(|parent| {
@@ -198,6 +204,7 @@ fn share_and_take(
         })
         .collect();
     let total = contributions.iter().fold(U96F32::from_int(own), |sum, &part| sum.add(part));
+
     let dividend = U96F32::from_int(dividend);
     let mut left = dividend;
     let mut taken = U96F32::ZERO;
@@ -205,21 +212,32 @@ fn share_and_take(
     for (parent, contribution) in parents.iter().zip(contributions) {
         let share = dividend.mul(contribution.div(total));
         left = left.sub(share);
-        let (paid, take, burn) = split_share(share, parent.same_owner, terms);
+        let ParentShare { paid, take, recycled } = split_share(share, parent.same_owner, terms);
         taken = taken.add(take);
-        payout.recycled = payout.recycled.saturating_add(Alpha::new(burn.to_u64()));
+        payout.recycled = payout.recycled.saturating_add(Alpha::new(recycled.to_u64()));
         payout.parents.push(Alpha::new(paid.to_u64()));
     }
+
     payout.own = Alpha::new(left.add(taken).to_u64());
     (payout, Alpha::new(taken.to_u64()))
 }
 
-/// Splits a parent's share into `(paid to the parent, taken by the child, recycled)`.
-fn split_share(share: U96F32, same_owner: bool, terms: &ChildTerms) -> (U96F32, U96F32, U96F32) {
+/// Where a parent's share of a dividend goes.
+struct ParentShare {
+    /// What the parent gets.
+    paid: U96F32,
+    /// What the child takes.
+    take: U96F32,
+    recycled: U96F32,
+}
+
+/// Makes the deductions from a parent's share. There are none if parent and child have the same owner.
+fn split_share(share: U96F32, same_owner: bool, terms: &ChildTerms) -> ParentShare {
     if same_owner {
-        return (share, U96F32::ZERO, U96F32::ZERO);
+        return ParentShare { paid: share, take: U96F32::ZERO, recycled: U96F32::ZERO };
     }
-    let burn = U96F32::from_ratio(terms.burn, u64::MAX).mul(share);
+
+    let recycled = U96F32::from_ratio(terms.burn, u64::MAX).mul(share);
     let take = fraction_of_u16(terms.take).mul(share);
-    (share.sub(burn).sub(take), take, burn)
+    ParentShare { paid: share.sub(recycled).sub(take), take, recycled }
 }

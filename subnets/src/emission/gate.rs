@@ -34,29 +34,38 @@ impl Gate {
         if before > U64F64::ZERO && !block.is_multiple_of(BAR_INTERVAL) {
             return before;
         }
+
         let mut descending = shares.to_vec();
-        descending.sort_unstable_by(|one, other| other.cmp(one));
+        descending.sort_unstable_by(|a, b| b.cmp(a));
         let chosen = match self.rank {
-            0 => {
-                let mut total = U64F64::ZERO;
-                let crossing = descending.iter().find(|share| {
-                    total = total.add(**share);
-                    total >= self.quantile
-                });
-                crossing.or(descending.last())
-            }
+            0 => self.share_at_quantile(&descending),
+            // If fewer subnets than `rank` have a share, the smallest share that is not zero counts.
             rank => descending.iter().take(rank.into()).rfind(|share| **share > U64F64::ZERO),
         };
+
         chosen.copied().filter(|bar| *bar > U64F64::ZERO).unwrap_or(before)
     }
 
-    /// `bar`, or the lowest share above it at which no subnet's power overflows (rule 4). Subtensor lacks this step.
+    /// The share at which the running sum reaches `quantile`, or the last share if it never does.
+    fn share_at_quantile<'a>(&self, descending: &'a [U64F64]) -> Option<&'a U64F64> {
+        let mut total = U64F64::ZERO;
+        for share in descending {
+            total = total.add(*share);
+            if total >= self.quantile {
+                return Some(share);
+            }
+        }
+        descending.last()
+    }
+
+    /// `bar`, or the lowest share above it at which no subnet's power overflows. Subtensor lacks this step.
     #[doc(hidden)]
     pub fn bar_without_overflow(&self, mut bar: U64F64, shares: &[U64F64]) -> U64F64 {
         // Even the highest exponent needs 13 times the bar to overflow, so nearer shares need no power.
         let overflows = |bar: U64F64, share: U64F64| {
             share > bar.mul(U64F64::from_int(8)) && power(bar.div(share), self.exponent) > U64F64::ONE
         };
+
         while shares.iter().any(|share| overflows(bar, *share))
             && let Some(next) = shares.iter().copied().filter(|share| *share > bar).min()
         {
@@ -65,7 +74,7 @@ impl Gate {
         bar
     }
 
-    /// The fraction of `share` that a subnet keeps (rule 2).
+    /// The fraction of `share` that a subnet keeps: `1 / (1 + (bar / share)^exponent)`.
     pub fn kept(&self, bar: U64F64, share: U64F64) -> U64F64 {
         U64F64::ONE.div(U64F64::ONE.add(power(bar.div(share), self.exponent)))
     }
@@ -76,11 +85,12 @@ impl Gate {
         if bar == U64F64::ZERO || sum(kept.iter().copied()) == U64F64::ZERO {
             return shares.to_vec();
         }
+
         in_proportion(kept)
     }
 }
 
-/// `exp(exponent * ln(base))`; 0 if the base is too small for a logarithm (rule 4).
+/// `exp(exponent * ln(base))`; 0 if the base is too small for a logarithm, and 2^31 - 1 if a step overflows.
 fn power(base: U64F64, exponent: U64F64) -> U64F64 {
     let Some(logarithm) = ln(base.convert()) else { return U64F64::ZERO };
     let power = exp(exponent.convert::<I32F32>().mul(logarithm));
@@ -98,11 +108,15 @@ fn ln(x: I32F32) -> Option<I32F32> {
 fn log2(mut x: I32F32) -> i64 {
     let halved = |x: I32F32| I32F32::from_bits(x.to_bits() - x.to_bits() / 2);
     let two = I32F32::from_int(2);
+
+    // The integer part is how often the number can be halved.
     let mut logarithm = 0;
     while x >= two {
         x = halved(x);
         logarithm = logarithm + 1;
     }
+
+    // Squaring doubles the logarithm, which shifts its next fraction bit into the integer part.
     for _ in 0..I32F32::FRACTION_BITS {
         x = x.mul(x);
         logarithm = logarithm * 2;
@@ -119,6 +133,8 @@ fn exp(x: I32F32) -> Option<I32F32> {
     if x == I32F32::ONE {
         return Some(crate::yuma::exp::exp(x));
     }
+
+    // Sum the Taylor series for `|x|`. For a negative `x`, the result is the reciprocal.
     let size = x.to_bits().checked_abs()?;
     let mut term = size;
     let mut total = size.checked_add(I32F32::ONE.to_bits())?;
@@ -127,6 +143,7 @@ fn exp(x: I32F32) -> Option<I32F32> {
         term = i64::try_from(product).ok()? / divisor;
         total = total.checked_add(term)?;
     }
+
     let total = I32F32::from_bits(total);
     if x < I32F32::ZERO { I32F32::ONE.checked_div(total) } else { Some(total) }
 }

@@ -79,12 +79,12 @@ impl Split {
         Split { burn, recycle, owner, validator, miner }
     }
 
-    /// The parts in the public network's order: burn, recycle, owner, validator, miner.
+    /// The parts in subtensor's order: burn, recycle, owner, validator, miner.
     pub const fn parts(&self) -> [u64; 5] {
         [self.burn, self.recycle, self.owner, self.validator, self.miner]
     }
 
-    /// Checks the limits, in the public network's order. `root_baseline` comes from [`root_baseline`].
+    /// Checks the limits, in subtensor's order. `root_baseline` comes from [`root_baseline`].
     ///
     /// # Errors
     /// The first limit that the split breaks.
@@ -99,6 +99,7 @@ impl Split {
         self.check_destroying(self.recycle, U96F32::ZERO)
     }
 
+    /// Checks the limits. `destroyed` is the part that counts against the limit on burning and recycling.
     fn check_destroying(&self, destroyed: u64, root_baseline: U96F32) -> Result<(), SplitError> {
         let third = part_of_whole(33, 100);
         let half = part_of_whole(50, 100);
@@ -110,7 +111,13 @@ impl Split {
             (self.parts().map(u128::from).iter().sum::<u128>() == WHOLE.into(), SplitError::NotWhole),
             (self.validator > as_part(root_baseline), SplitError::TooLittleForValidators),
         ];
-        limits.into_iter().try_for_each(|(holds, error)| if holds { Ok(()) } else { Err(error) })
+
+        for (holds, error) in limits {
+            if !holds {
+                return Err(error);
+            }
+        }
+        Ok(())
     }
 
     /// Divides the alpha of a block. Each amount is rounded down, so a few base units go to nobody.
@@ -120,12 +127,21 @@ impl Split {
     pub fn divide(&self, emission: Alpha, root_baseline: U96F32, root_sells: bool) -> Divided {
         let all = U96F32::from_int(emission.units());
         let [burned, recycled, owner, validators, server] = self.parts().map(|part| all.mul(fraction(part)));
+
+        // Root's stakers are paid out of the validators' part.
         let root = all.mul(root_baseline).min(validators);
-        let [burned, recycled, owner, validator, server, root] =
-            [burned, recycled, owner, validators.sub(root), server, root]
-                .map(|part| Alpha::new(part.to_u64()));
-        let (root, unsold) = if root_sells { (root, Alpha::ZERO) } else { (Alpha::ZERO, root) };
-        Divided { burned, recycled, accrual: Accrual { owner, server, validator, root, recycled: unsold } }
+        let validator = validators.sub(root);
+
+        // While root does not sell, its alpha is recycled instead.
+        let round_down = |part: U96F32| Alpha::new(part.to_u64());
+        let accrual = Accrual {
+            owner: round_down(owner),
+            server: round_down(server),
+            validator: round_down(validator),
+            root: if root_sells { round_down(root) } else { Alpha::ZERO },
+            recycled: if root_sells { Alpha::ZERO } else { round_down(root) },
+        };
+        Divided { burned: round_down(burned), recycled: round_down(recycled), accrual }
     }
 
     /// The alpha that the split recycles of `emission`.
@@ -134,7 +150,7 @@ impl Split {
     }
 }
 
-/// The fraction of a subnet's alpha that root's stakers get under the default split (rule 2).
+/// The fraction of a subnet's alpha that root's stakers get under the default split, whatever the owner chooses.
 pub fn root_baseline(root_proportion: U96F32) -> U96F32 {
     root_proportion.mul(fraction(Split::DEFAULT.validator))
 }
@@ -159,15 +175,21 @@ pub fn apportion(budget: u64, shares: &[u128]) -> Vec<u64> {
     let total: U256 = shares.iter().map(|share| U256::from(*share)).sum();
     let mut running = U256::ZERO;
     let mut given = 0;
-    let amount = |share: &u128| {
-        if *share == 0 {
-            return 0;
+
+    let mut amounts = Vec::with_capacity(shares.len());
+    for &share in shares {
+        // Skipping zero shares also avoids a division by a `total` of zero.
+        if share == 0 {
+            amounts.push(0);
+            continue;
         }
-        running += U256::from(*share);
+
+        running += U256::from(share);
         let due: u64 = (U256::from(budget) * running / total).saturating_to();
-        due - std::mem::replace(&mut given, due)
-    };
-    shares.iter().map(amount).collect()
+        amounts.push(due - given);
+        given = due;
+    }
+    amounts
 }
 
 /// The numbers are those of subtensor's tests in `emission_weights.rs`, at commit 3106b7b5.

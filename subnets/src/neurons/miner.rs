@@ -45,8 +45,11 @@ pub struct Caller {
 #[derive(Clone, Debug)]
 pub struct MinerRole {
     address: SocketAddr,
+    /// The height of the last committed block.
     height: u64,
+    /// The first height at which the miner may try to publish its address again.
     serve_from: u64,
+    /// How many requests each caller has made since that block.
     requests: BTreeMap<Uid, u32>,
 }
 
@@ -58,6 +61,7 @@ impl MinerRole {
 
     /// Handles a committed block. Returns the address if it has to be published now.
     pub fn committed(&mut self, view: &MinerView) -> Option<SocketAddr> {
+        // A lower height means that a development chain was reverted. The miner then need not wait.
         if view.height < self.height {
             self.serve_from = 0;
         }
@@ -65,10 +69,12 @@ impl MinerRole {
             self.height = view.height;
             self.requests.clear();
         }
+
         let is_published = view.published == Some(self.address);
         if is_published || !view.registered || view.height < self.serve_from {
             return None;
         }
+
         self.serve_from = view.height.saturating_add(SERVE_INTERVAL);
         Some(self.address)
     }
@@ -79,6 +85,7 @@ impl MinerRole {
         if !caller.permit {
             return Err(Error::NoPermit);
         }
+
         let requests = self.requests.entry(caller.uid).or_default();
         if *requests == MAX_REQUESTS_PER_BLOCK {
             return Err(Error::TooManyRequests);

@@ -137,6 +137,7 @@ impl<K> Policy<K> {
             }
             WeightSource::Itself => WeightSource::Itself,
         };
+
         let Policy { lazy, late, withheld, pays, offline, .. } = self;
         Ok(Policy { report, lazy, late, withheld, pays, offline })
     }
@@ -252,6 +253,7 @@ struct Part<'a> {
     value: Option<&'a str>,
 }
 
+/// Splits a policy at each `+`.
 fn parts(text: &str) -> impl Iterator<Item = Part<'_>> {
     text.split('+').map(str::trim).map(|text| match text.split_once(':') {
         Some((name, value)) => Part { text, name: name.trim(), value: Some(value.trim()) },
@@ -261,7 +263,9 @@ fn parts(text: &str) -> impl Iterator<Item = Part<'_>> {
 
 impl Part<'_> {
     /// Sets a field. Fails if `value` is `None` or the default of its type. Also fails if an earlier part has already
-    /// set the field.
+    /// set the field. The error for an invalid value shows `example`.
+    ///
+    /// For a field that is an `Option`, a valid `value` is thus `Some(Some(_))`.
     fn set<T: Default + PartialEq>(
         &self,
         field: &mut T,
@@ -271,10 +275,12 @@ impl Part<'_> {
         let unset = T::default();
         let value = value.filter(|value| *value != unset);
         let value = value.ok_or_else(|| invalid(self.text, example))?;
+
         if *field != unset {
             let error = format!("`{}` repeats or contradicts an earlier part; remove one of them", self.text);
             return Err(Error::Parse(error));
         }
+
         *field = value;
         Ok(())
     }
@@ -294,7 +300,10 @@ fn write_parts(f: &mut fmt::Formatter<'_>, numbers: &[(&str, u64)], offline: &Op
     for (name, number) in numbers.iter().filter(|(_, number)| *number != 0) {
         write!(f, "+{name}:{number}")?;
     }
-    offline.as_ref().map_or(Ok(()), |blocks| write!(f, "+offline:{}", write_range(blocks)))
+    if let Some(blocks) = offline {
+        write!(f, "+offline:{}", write_range(blocks))?;
+    }
+    Ok(())
 }
 
 /// The sources of weights by name, except `cabal`, which takes a list of members.
@@ -313,6 +322,7 @@ impl FromStr for Policy<String> {
             withhold:PERCENT, pays:ROUNDS, offline:FROM..UNTIL";
         let mut policy = Policy::default();
         let mut report = None;
+
         for part in parts(text) {
             match part.name {
                 "lazy" => part.set(&mut policy.lazy, part.number(), "lazy:3")?,
@@ -327,16 +337,22 @@ impl FromStr for Policy<String> {
                 "cabal" => {
                     let names = values::list(part.value.unwrap_or_default()).map(str::to_owned);
                     let members: BTreeSet<String> = names.collect();
-                    let members = (!members.contains("")).then_some(Some(WeightSource::Members(members)));
-                    part.set(&mut report, members, "cabal:alice,bob")?;
+                    if members.contains("") {
+                        return Err(invalid(part.text, "cabal:alice,bob"));
+                    }
+                    part.set(&mut report, Some(Some(WeightSource::Members(members))), "cabal:alice,bob")?;
                 }
                 name => {
                     let known = SOURCES.into_iter().find(|(known, _)| *known == name);
                     let (_, known) = known.ok_or_else(|| unknown(part.text, KNOWN))?;
-                    part.set(&mut report, part.value.is_none().then_some(Some(known)), name)?;
+                    if part.value.is_some() {
+                        return Err(invalid(part.text, name));
+                    }
+                    part.set(&mut report, Some(Some(known)), name)?;
                 }
             }
         }
+
         policy.report = report.unwrap_or_default();
         Ok(policy)
     }
@@ -353,6 +369,7 @@ impl fmt::Display for Policy<String> {
                 f.write_str(name)?;
             }
         }
+
         let numbers = [
             ("lazy", self.lazy),
             ("late", self.late),
@@ -398,6 +415,7 @@ impl FromStr for MinerPolicy {
                 _ => return Err(unknown(part.text, KNOWN)),
             }
         }
+
         policy.drift.sort_by_key(|change| change.from);
         Ok(policy)
     }
@@ -407,11 +425,15 @@ impl MethodChange {
     /// Reads `100=sweep`.
     fn parse(text: &str) -> Option<MethodChange> {
         let (from, method) = text.split_once('=')?;
-        let method = Some(method.trim()).filter(|method| is_method(method))?;
+        let method = method.trim();
+        if !is_method(method) {
+            return None;
+        }
         Some(MethodChange { from: values::count(from).ok()?, method: method.to_owned() })
     }
 }
 
+/// Whether a text can be the name of a method.
 fn is_method(name: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     !name.is_empty() && name.len() <= MAX_METHOD && name.bytes().all(is_plain)
@@ -424,8 +446,12 @@ impl fmt::Display for MinerPolicy {
         for MethodChange { from, method } in &self.drift {
             write!(f, "+drift:{from}={method}")?;
         }
-        self.price.iter().try_for_each(|price| write!(f, "+price:{price}"))?;
-        self.customers.iter().try_for_each(|method| write!(f, "+customers:{method}"))?;
+        if let Some(price) = self.price {
+            write!(f, "+price:{price}")?;
+        }
+        if let Some(method) = &self.customers {
+            write!(f, "+customers:{method}")?;
+        }
         write_parts(f, &[("slow", self.slow_ms), ("skips", self.skips)], &self.offline)
     }
 }
@@ -437,6 +463,8 @@ impl FromStr for TraderPolicy {
         let read = || {
             let (tao, when) = text.trim().strip_prefix("whale:")?.split_once('@')?;
             let rao = tao.trim().parse::<Tao>().ok()?.units();
+
+            // A single block, as in `whale:2000@100`, means that the trader never sells.
             let Range { start, end } = if when.contains("..") {
                 read_range(when)?
             } else {

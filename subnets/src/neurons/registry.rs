@@ -60,7 +60,7 @@ pub trait AnyMiner: Send {
     fn copy(&self) -> Box<dyn AnyMiner>;
 }
 
-/// Wraps a judge or a miner of the task `T`, and converts its challenges and answers to and from JSON.
+/// Wraps a judge or a miner `W` of the task `T`, and converts its challenges and answers to and from JSON.
 struct Typed<T, W>(W, PhantomData<fn() -> T>);
 
 impl<T: Task, V: Validator<T>> Validator<Json> for Typed<T, V> {
@@ -76,11 +76,15 @@ impl<T: Task, V: Validator<T>> Validator<Json> for Typed<T, V> {
                 return vec![Verdict::new(Score::ZERO, why); answers.len()];
             }
         };
+
+        // The judge sees an unreadable answer as a missing one.
         let read = |answer: &Option<String>| match answer.as_deref().map(T::read_answer).transpose() {
             Ok(answer) => (answer, None),
             Err(error) => (None, Some(error)),
         };
         let (answers, errors): (Vec<_>, Vec<_>) = answers.iter().map(read).unzip();
+
+        // The verdict on an unreadable answer then gets the parse error as its reason.
         let explained = |(verdict, error): (Verdict, Option<Error>)| match error {
             Some(error) => Verdict::new(verdict.score, format!("invalid answer: {error}")),
             None => verdict,
@@ -145,7 +149,9 @@ pub struct TaskRegistry<T>(AnyTask, PhantomData<fn() -> T>);
 #[derive(Clone)]
 pub struct AnyTask {
     name: &'static str,
+    /// The judge of all validators that have none of their own.
     judge: Box<dyn AnyJudge>,
+    /// The judges of single validators, by the validator's name.
     judges: BTreeMap<String, Box<dyn AnyJudge>>,
     methods: BTreeMap<String, Box<dyn AnyMiner>>,
     default_method: String,
@@ -154,13 +160,14 @@ pub struct AnyTask {
 impl<T: Task + 'static> TaskRegistry<T> {
     /// A task with this judge.
     pub fn new<V: Validator<T> + Clone + Send + 'static>(judge: V) -> TaskRegistry<T> {
-        let judge = Box::new(Typed::<T, V>(judge, PhantomData));
-        let judges = BTreeMap::new();
-        let methods = BTreeMap::new();
-        TaskRegistry(
-            AnyTask { name: T::NAME, judge, judges, methods, default_method: String::new() },
-            PhantomData,
-        )
+        let task = AnyTask {
+            name: T::NAME,
+            judge: Box::new(Typed::<T, V>(judge, PhantomData)),
+            judges: BTreeMap::new(),
+            methods: BTreeMap::new(),
+            default_method: String::new(),
+        };
+        TaskRegistry(task, PhantomData)
     }
 
     /// Adds a method for miners. The first method added is the default.
@@ -192,8 +199,12 @@ impl<T> From<TaskRegistry<T>> for AnyTask {
 impl AnyTask {
     /// The task `tour`, with its judge and its five methods.
     pub fn tour() -> AnyTask {
-        let tour = TaskRegistry::<Tour>::new(Judge).method(Method::TwoOpt.name(), Method::TwoOpt);
-        Method::ALL.into_iter().fold(tour, |tour, method| tour.method(method.name(), method)).into()
+        // `two-opt` is added first, which makes it the default.
+        let mut tour = TaskRegistry::<Tour>::new(Judge).method(Method::TwoOpt.name(), Method::TwoOpt);
+        for method in Method::ALL {
+            tour = tour.method(method.name(), method);
+        }
+        tour.into()
     }
 
     /// Returns a copy of the named validator's judge. A validator without its own judge gets the task's judge.

@@ -110,8 +110,10 @@ pub struct Challenge {
 impl Challenge {
     /// A challenge with these points. Fails if there are too few or too many.
     pub fn new(points: Vec<Point>) -> Result<Challenge, Error> {
-        let is_valid = (MIN_POINTS..=MAX_POINTS).contains(&points.len());
-        is_valid.then_some(Challenge { points }).ok_or_else(|| Error::expected("between 4 and 256 points"))
+        if !(MIN_POINTS..=MAX_POINTS).contains(&points.len()) {
+            return Err(Error::expected("between 4 and 256 points"));
+        }
+        Ok(Challenge { points })
     }
 
     /// Derives a challenge with `count` points from `seed`. The count is clamped to the valid range.
@@ -130,8 +132,14 @@ impl Challenge {
     pub fn length(&self, order: &[u16]) -> u64 {
         let mut visited = order.iter().filter_map(|&at| self.points.get(usize::from(at)));
         let Some(&first) = visited.next() else { return 0 };
-        let (last, open) = visited.fold((first, 0), |(from, sum), &to| (to, sum + from.distance(to)));
-        open + last.distance(first)
+
+        let mut length = 0;
+        let mut last = first;
+        for &next in visited {
+            length += last.distance(next);
+            last = next;
+        }
+        length + last.distance(first)
     }
 
     /// Why `order` is not a valid tour; `None` if it visits every point exactly once.
@@ -139,6 +147,7 @@ impl Challenge {
         if order.len() != self.points.len() {
             return Some(format!("the tour has {} points instead of {}", order.len(), self.points.len()));
         }
+
         let mut seen = vec![false; self.points.len()];
         for &at in order {
             match seen.get_mut(usize::from(at)) {
@@ -177,13 +186,17 @@ impl Validator<Tour> for Judge {
 
 /// Scores all answers of a round. `reference` is the length of the validator's own tour.
 fn judge(challenge: &Challenge, reference: u64, answers: &[Option<Answer>]) -> Vec<Verdict> {
+    // The length of a valid tour, or the verdict on an answer that is missing or invalid.
     let measure = |answer: &Option<Answer>| {
         let order = answer.as_ref().ok_or_else(Verdict::missing)?;
-        let fault = challenge.fault(order).map(|fault| Verdict::new(Score::ZERO, fault));
-        fault.map_or_else(|| Ok(challenge.length(order)), Err)
+        match challenge.fault(order) {
+            Some(fault) => Err(Verdict::new(Score::ZERO, fault)),
+            None => Ok(challenge.length(order)),
+        }
     };
     let lengths: Vec<Result<u64, Verdict>> = answers.iter().map(measure).collect();
     let best = lengths.iter().flatten().copied().fold(reference, u64::min);
+
     let verdict = |length: u64| {
         let ratio = length * 1_000 / best.max(1);
         let why = format!("length {length}, {}.{:03} x best", ratio / 1_000, ratio % 1_000);
@@ -250,6 +263,7 @@ impl Method {
     pub fn tour(self, challenge: &Challenge) -> Answer {
         let points = &challenge.points;
         let distances = Distances::between(points);
+
         let order = match self {
             Method::Sweep => sweep(points),
             Method::Nearest => nearest(&distances, 0),
@@ -297,14 +311,17 @@ fn sweep(points: &[Point]) -> Vec<usize> {
     let count = points.len() as i64;
     let sum_x: i64 = points.iter().map(|point| i64::from(point.x)).sum();
     let sum_y: i64 = points.iter().map(|point| i64::from(point.y)).sum();
+
     // All coordinates are multiplied by the number of points, so that the center has integer coordinates.
     let from_center =
         |at: usize| (i64::from(points[at].x) * count - sum_x, i64::from(points[at].y) * count - sum_y);
+
     let mut order: Vec<usize> = (0..points.len()).collect();
     order.sort_by(|&a, &b| by_angle(from_center(a), from_center(b)).then(a.cmp(&b)));
     order
 }
 
+/// Orders two vectors by their angle to the x axis, counterclockwise, and then by their length.
 fn by_angle(a: (i64, i64), b: (i64, i64)) -> Ordering {
     let lower_half = |(x, y): (i64, i64)| y < 0 || (y == 0 && x < 0);
     let cross = a.0 * b.1 - a.1 * b.0;
@@ -368,6 +385,7 @@ fn root(parents: &mut [usize], mut at: usize) -> usize {
     at
 }
 
+/// Improves several starting tours with `or_opt`, and returns the shortest result.
 fn best_of_several(distances: &Distances) -> Vec<usize> {
     let starts = (0..STARTS).map(|start| nearest(distances, start * distances.points / STARTS));
     let tours = starts.chain([greedy(distances)]).map(|tour| or_opt(distances, tour));
@@ -434,9 +452,12 @@ fn move_first_piece(distances: &Distances, tour: &mut Vec<usize>, length: usize)
 
     let to_head = distances.row(head);
     let to_tail = distances.row(tail);
+
     // A new position must cost less than the piece costs where it is. Of equal positions, the first wins.
     let mut lowest = to_head(before) + to_tail(after) - distances.get(before, after).cast_signed();
     let mut best = None;
+
+    // Try the piece in each leg `from`→`to` of the remaining tour.
     let mut from = after;
     let mut from_head = to_head(after);
     let mut from_tail = to_tail(after);
@@ -452,6 +473,7 @@ fn move_first_piece(distances: &Distances, tour: &mut Vec<usize>, length: usize)
         from_head = to_head(to);
         from_tail = to_tail(to);
     }
+
     let Some((at, reversed)) = best else { return false };
 
     let mut piece = piece.to_vec();

@@ -106,7 +106,7 @@ impl ValidatorView {
     }
 }
 
-/// How many blocks before an epoch a validator sets its weights (rule 4).
+/// How many blocks before an epoch a validator sets its weights: about a quarter of the tempo.
 #[doc(hidden)]
 pub fn lead(tempo: u64) -> u64 {
     (tempo / 4).clamp(SHORTEST_LEAD + 1, LONGEST_LEAD).min(tempo)
@@ -157,13 +157,17 @@ pub struct ValidatorRole<T: Task, V> {
     view: ValidatorView,
     ratings: Ratings,
     rounds: u64,
+    /// The first height at which the next round may begin.
     next_round_at: u64,
     /// The challenge of the open round, and the miners that got it.
     open: Option<(T::Challenge, Vec<Neuron>)>,
     /// Whether new verdicts have arrived since the validator last set weights.
     unreported: bool,
+    /// Whether a transaction with weights has been sent, and has not settled yet.
     weights_pending: bool,
+    /// The height at which the chain last accepted weights.
     weights_set_at: Option<u64>,
+    /// The first height at which rejected weights are sent again.
     retry_at: u64,
     /// The weights computed for recent epochs, each with the height of its epoch. Only the `late` policy uses this.
     delayed: VecDeque<(u64, Weights)>,
@@ -241,12 +245,14 @@ where
         match event {
             ValidatorEvent::Committed(view) if self.policy.is_offline(view.height) => return,
             ValidatorEvent::Committed(view) => {
+                // A lower height means that a development chain was reverted. The schedule starts again.
                 if view.height < self.view.height {
                     self.next_round_at = 0;
                     self.retry_at = 0;
                     self.weights_set_at = None;
                     self.delayed.clear();
                 }
+
                 self.ratings.retain(view.neurons.iter().map(|neuron| (neuron.uid, neuron.registered_at)));
                 self.view = view;
                 self.begin_round(out);
@@ -254,28 +260,35 @@ where
             ValidatorEvent::Answered { round, answers } => self.close_round(round, &answers),
             ValidatorEvent::WeightsSettled { accepted } => self.settle(accepted),
         }
+
         self.set_weights(out);
     }
 
+    /// Asks all miners with an address, if a round is due.
     fn begin_round(&mut self, out: &mut Vec<ValidatorAction<T::Challenge>>) {
         let view = &self.view;
         let Some(me) = view.permitted else { return };
         if self.open.is_some() || view.height < self.next_round_at || !self.policy.asks() {
             return;
         }
+
         let miners: Vec<Neuron> =
             view.neurons.iter().filter(|neuron| neuron.serves && neuron.uid != me).copied().collect();
         if miners.is_empty() {
             return;
         }
+
         self.rounds += 1;
+
+        // The pause before the next round normally counts from now. It counts from the time for weights in two cases,
+        // in which a late round would otherwise delay the next one by a whole epoch: if the validator sees only one
+        // block per epoch, and if a lazy validator's round has come after that time.
         let pause = view.pause().max(view.tempo.saturating_mul(self.policy.lazy));
-        // With one block per epoch, a round that is a block late must not delay the next one by a whole epoch.
-        // Neither must a lazy validator's round that has come after the time for weights.
         let window = view.window(&self.policy);
         let is_late = self.policy.lazy > 0 && view.height > window;
         let start = if self.awaits_answers || is_late { window } else { view.height };
         self.next_round_at = start.saturating_add(pause);
+
         let challenge = self.validator.forward(view.seed);
         out.push(ValidatorAction::Ask {
             round: self.rounds,
@@ -285,8 +298,10 @@ where
         self.open = Some((challenge, miners));
     }
 
+    /// Scores the answers of round `number`, if that is the open round.
     fn close_round(&mut self, number: u64, answers: &[Option<T::Answer>]) {
         let Some((challenge, miners)) = self.open.take_if(|_| number == self.rounds) else { return };
+
         let verdicts = self.validator.score(&challenge, answers);
         let verdicts = verdicts.into_iter().chain(std::iter::repeat_with(Verdict::missing));
         for (neuron, verdict) in miners.iter().zip(verdicts) {
@@ -298,19 +313,29 @@ where
         }
     }
 
+    /// Sends weights, if they are due and nothing holds them back.
     fn set_weights(&mut self, out: &mut Vec<ValidatorAction<T::Challenge>>) {
         let view = &self.view;
         let window = self.view.window(&self.policy);
-        let needed = self.weights_set_at.is_none_or(|last| view.height >= window && last < window)
+
+        // The very first weights are due at once. Later ones are due once per epoch, when its window has opened.
+        let is_due = self.weights_set_at.is_none_or(|last| view.height >= window && last < window)
             || self.must_copy_again(window);
-        let allowed = view.permitted.is_some() && view.height >= view.weights_from.max(self.retry_at);
-        let repeats = !self.policy.asks() || self.policy.lazy > 0;
-        let is_early = view.height == window && lead(view.tempo) > (view.tempo / 4).max(SHORTEST_LEAD);
-        let awaits_answers = self.awaits_answers || self.is_answered_at_once && is_early;
-        let waits = self.weights_pending || awaits_answers && self.open.is_some();
-        if !(needed && allowed && (self.unreported || repeats)) || waits {
+        let is_allowed = view.permitted.is_some() && view.height >= view.weights_from.max(self.retry_at);
+        // Weights need new verdicts, unless the validator asks rarely or never.
+        let has_weights = self.unreported || !self.policy.asks() || self.policy.lazy > 0;
+        if !is_due || !is_allowed || !has_weights || self.weights_pending {
             return;
         }
+
+        // At a short tempo the window opens a block early, to leave copiers time. If answers come at once, the weights
+        // then wait for those of this block's round.
+        let is_early = view.height == window && lead(view.tempo) > (view.tempo / 4).max(SHORTEST_LEAD);
+        let awaits_answers = self.awaits_answers || (self.is_answered_at_once && is_early);
+        if awaits_answers && self.open.is_some() {
+            return;
+        }
+
         let weights = self.weights();
         if !weights.is_empty() {
             self.weights_pending = true;
@@ -320,7 +345,7 @@ where
         }
     }
 
-    /// Rule 6.
+    /// Whether this is a copier, the others' weights have changed since its last copy, and there is still time.
     fn must_copy_again(&self, window: u64) -> bool {
         let in_time = window..=self.view.next_epoch.saturating_sub(SHORTEST_LEAD);
         self.policy.reads_others()
@@ -335,16 +360,20 @@ where
         if late == 0 {
             return weights;
         }
+
+        // Queue this epoch's weights, and return those from `late` epochs ago, without the UIDs that are gone.
         self.delayed.retain(|(epoch, _)| *epoch != self.view.next_epoch);
         self.delayed.push_back((self.view.next_epoch, weights));
         if self.delayed.len() <= late {
             return Vec::new();
         }
         self.delayed.drain(..self.delayed.len() - late - 1);
+
         let is_registered = |(uid, _): &&(Uid, u16)| self.view.registered_at(*uid).is_some();
         self.delayed[0].1.iter().filter(is_registered).copied().collect()
     }
 
+    /// Notes whether the chain has accepted the weights. Rejected weights are sent again after a pause.
     fn settle(&mut self, accepted: bool) {
         self.weights_pending = false;
         if accepted {
@@ -384,6 +413,7 @@ pub struct Rating {
     pub last: Verdict,
     /// The average, with 16 fraction bits, so that small changes are not lost to rounding.
     average: u64,
+    /// Like `rounds` and `average`, for the paid rounds alone.
     paid_rounds: u64,
     paid_average: u64,
 }
@@ -416,10 +446,12 @@ impl Rating {
             let weight = MEMORY.min(*rounds);
             *average = (*average * (weight - 1) + new) / weight;
         };
+
         add(&mut self.rounds, &mut self.average);
         if is_paid {
             add(&mut self.paid_rounds, &mut self.paid_average);
         }
+
         self.answered += u64::from(verdict.score > Score::ZERO);
         self.last = verdict;
     }
@@ -464,6 +496,7 @@ impl Policy {
         let scores = |score: fn(&Rating) -> Score| {
             ratings.iter().map(|(uid, rating)| (uid, score(rating).0)).collect()
         };
+
         let weights = match &self.report {
             WeightSource::Honest => scores(Rating::score),
             WeightSource::LastRound => scores(|rating| rating.last.score),
@@ -471,6 +504,7 @@ impl Policy {
             WeightSource::Members(members) => everything_to(view, |hotkey| members.contains(hotkey)),
             WeightSource::Itself => view.permitted.map(|me| (me, u16::MAX)).into_iter().collect(),
         };
+
         let weights = withhold(weights, view.owner, self.withheld);
         if weights.iter().all(|(_, weight)| *weight == 0) { Vec::new() } else { weights }
     }
@@ -486,6 +520,8 @@ fn copied(view: &ValidatorView) -> Weights {
             *sums.entry(uid).or_default() += share * u128::from(row.stake);
         }
     }
+
+    // Scale the sums so that the largest becomes the largest weight.
     let most = sums.values().copied().max().unwrap_or(0);
     // A sum is below 2^16 (share) * 2^64 (stake) * 2^12 (rows), so multiplying it by `WHOLE` fits into 128 bits.
     let scaled = |sum: u128| sum.saturating_mul(WHOLE).checked_div(most).unwrap_or(0);
@@ -505,13 +541,19 @@ fn everything_to(view: &ValidatorView, deserves: impl Fn(&Hotkey) -> bool) -> We
 /// Gives `percent` of the weight to the subnet's owner.
 fn withhold(mut weights: Weights, owner: Option<Uid>, percent: u8) -> Weights {
     let percent = u128::from(percent.min(100));
-    let Some(owner) = owner.filter(|_| percent > 0) else { return weights };
+    let Some(owner) = owner else { return weights };
+    if percent == 0 {
+        return weights;
+    }
+
+    // Normalize the other weights, and scale them down to the remaining percentage.
     weights.retain(|(uid, _)| *uid != owner);
     let whole = sum(&weights);
     for (_, weight) in &mut weights {
         let share = (u128::from(*weight) * WHOLE).checked_div(whole).unwrap_or(0);
         *weight = to_weight(share * (100 - percent) / 100);
     }
+
     weights.push((owner, to_weight(WHOLE * percent / 100)));
     weights.sort_unstable();
     weights

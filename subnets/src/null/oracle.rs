@@ -15,13 +15,15 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, budgets: Budgets) 
     let is_owner = |i: usize| *owner_uid == Some(i as u16);
     let tao_weight: I64F64 = U96F32::from_ratio(params.tao_weight, u64::MAX).convert();
     let stake: Vec<I64F64> = (neurons.iter())
-        .map(|one| I64F64::from_int(one.alpha_stake).add(I64F64::from_int(one.tao_stake).mul(tao_weight)))
+        .map(|neuron| {
+            I64F64::from_int(neuron.alpha_stake).add(I64F64::from_int(neuron.tao_stake).mul(tao_weight))
+        })
         .collect();
 
-    // N1: nobody has more stake than the leader, and no lower UID has as much.
+    // The leader: nobody has more stake, and no lower UID has as much.
     let leader = uids().find(|&i| uids().all(|j| stake[j] <= stake[i]));
 
-    // N2
+    // The leader's weights, without those that do not count. If none is left, all neurons get the same weight.
     let weight = |j: usize| {
         let i = leader?;
         let ballot = &ballots[i];
@@ -29,7 +31,7 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, budgets: Budgets) 
         let (_, weight) = ballot.weights.iter().find(|(uid, _)| usize::from(*uid) == j)?;
         let is_hidden =
             params.commit_reveal && ballot.oldest_commit.is_some_and(|commit| registered > commit);
-        let is_removed = i == j && !is_owner(i) || registered >= ballot.last_update || is_hidden;
+        let is_removed = (i == j && !is_owner(i)) || registered >= ballot.last_update || is_hidden;
         (!is_removed).then_some(I64F64::from_int(*weight))
     };
     let mut weights: Vec<I64F64> = uids().map(|j| weight(j).unwrap_or(I64F64::ZERO)).collect();
@@ -37,7 +39,7 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, budgets: Budgets) 
         weights.fill(I64F64::ONE);
     }
 
-    // N3 and N4
+    // Miners are paid by weight, and validators and root by stake. Without stake, miners get the validators' budget.
     let (for_miners, for_stake) = if stake.iter().any(|&stake| stake > I64F64::ZERO) {
         (budgets.miners, budgets.validators + budgets.root)
     } else {
@@ -46,18 +48,18 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, budgets: Budgets) 
     let mined = divide(for_miners, &weights);
     let validated = divide(for_stake, &stake);
 
-    // N5
+    // The results that are only shown.
     let cutoff = (u64::from(params.activity_cutoff_factor) * u64::from(params.tempo) / 1_000).max(1);
     let is_small = |i: usize| stake[i].to_u64() < params.stake_threshold && !is_owner(i);
     Output {
         active: uids().map(|i| ballots[i].last_update + cutoff >= block).collect(),
         stake: stake.iter().map(|stake| stake.to_u64()).collect(),
-        stake_weight: shown(&Vec::from_iter(
+        stake_weight: proportions(&Vec::from_iter(
             uids().map(|i| if is_small(i) { I64F64::ZERO } else { stake[i] }),
         )),
         consensus: vec![0; neurons.len()],
-        incentive: shown(&weights),
-        dividends: shown(&stake),
+        incentive: proportions(&weights),
+        dividends: proportions(&stake),
         validator_trust: vec![0; neurons.len()],
         validator_permit: uids().map(|i| leader == Some(i)).collect(),
         emission: uids().map(|i| mined[i] + validated[i]).collect(),
@@ -74,7 +76,8 @@ fn divide(budget: u64, shares: &[I64F64]) -> Vec<u64> {
     (0..shares.len()).map(|i| (given(i + 1) - given(i)).to()).collect()
 }
 
-fn shown(values: &[I64F64]) -> Vec<u16> {
+/// Each value's share of their sum, in 65,535ths.
+fn proportions(values: &[I64F64]) -> Vec<u16> {
     let total = values.iter().fold(I64F64::ZERO, |sum, &value| sum.add(value));
     let share = |value: &I64F64| value.div(total).convert::<I32F32>();
     values.iter().map(|value| share(value).mul(I32F32::from_int(u16::MAX)).to_u16()).collect()

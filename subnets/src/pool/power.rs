@@ -10,7 +10,7 @@
 //!    bits.
 //!
 //! The exponent is at most the ratio of a pool's two weights. Each weight lies between 0.01 and 0.99, so the exponent
-//! is at most 99. Larger exponents would need a wider error bound. Results are capped at 2^64 - 1 (section 6).
+//! is at most 99. Larger exponents would need a wider error bound. Results are capped at 2^64 - 1.
 
 use ruint::Uint;
 use ruint::aliases::U256;
@@ -41,10 +41,14 @@ pub(super) fn scaled_power(a: u128, b: u128, p: u64, q: u64) -> Option<u64> {
     if p == q {
         return Some((U256::from(a) * U256::from(SCALE) / U256::from(b)).saturating_to());
     }
+
+    // Evaluate with 448 bits. If that leaves two candidates, test for an exact integer, and only then use 2,304
+    // bits.
     let power = Power::reduced(a, b, p, q);
     let floor = power.evaluate::<448, 7>().or_else(|candidate| {
         if power.is_exactly(candidate) { Ok(candidate) } else { power.evaluate::<2304, 36>() }
     });
+
     // The second evaluation fails only if the result is within 2^-1000 of an integer without being one. The function
     // then returns the larger candidate, which is the same on every machine.
     Some(floor.unwrap_or_else(|candidate| candidate))
@@ -53,6 +57,7 @@ pub(super) fn scaled_power(a: u128, b: u128, p: u64, q: u64) -> Option<u64> {
 /// `(part / whole)^exponent` for an exponent of at most 2, floored to 10^-18; at most 1, and 0 when `whole` is 0.
 pub(crate) fn fractional_power(part: U64F64, whole: U64F64, exponent: U64F64) -> U64F64 {
     const QUARTER: u64 = 1 << 62;
+    // The exponent has 64 fraction bits. Dropping two of them lets an exponent of 2 fit into a `u64` numerator.
     let quarters = u64::try_from(exponent.to_bits() >> 2).unwrap_or(u64::MAX).min(2 * QUARTER);
     let power = scaled_power(part.to_bits(), whole.to_bits(), quarters, QUARTER).unwrap_or(0);
     U64F64::from_ratio(power.min(SCALE), SCALE)
@@ -75,11 +80,14 @@ impl Power {
     }
 
     /// Returns `Ok` with the floor if the error bound proves it. Otherwise returns `Err` with the larger of the two
-    /// integers that the floor could be.
+    /// integers that the floor could be. The numbers have `BITS` bits, which are `LIMBS` words of 64 bits.
     fn evaluate<const BITS: usize, const LIMBS: usize>(&self) -> Result<u64, u64> {
+        // The power is `e^exponent` if `a > b`, and `e^-exponent` otherwise.
         let grows = self.a > self.b;
         let (large, small) = if grows { (self.a, self.b) } else { (self.b, self.a) };
         let exponent = ln_ratio::<BITS, LIMBS>(large, small) * Uint::from(self.p) / Uint::from(self.q);
+
+        // Far from 1, the result is one of its two limits.
         let one = one::<BITS, LIMBS>();
         if grows && exponent > one * Uint::from(EXCEEDS) {
             return Ok(u64::MAX);
@@ -87,6 +95,8 @@ impl Power {
         if !grows && exponent > one * Uint::from(VANISHES) {
             return Ok(0);
         }
+
+        // Compute an interval that contains `e^-exponent`, and turn it into one that contains the scaled result.
         let inverse = exp_negative(exponent);
         let least = inverse.saturating_sub(error_bound());
         let most = inverse + error_bound();
@@ -96,6 +106,7 @@ impl Power {
         } else {
             ((scale * least) >> fraction(BITS), (scale * most) >> fraction(BITS))
         };
+
         let low = low.saturating_to();
         let high = high.saturating_to();
         if low == high { Ok(low) } else { Err(high) }
@@ -110,6 +121,7 @@ impl Power {
         let common = gcd(candidate.into(), SCALE.into());
         let n = u128::from(candidate) / common;
         let d = u128::from(SCALE) / common;
+
         let matches = |x: u128, y: u128| {
             exact_root(x, self.q).is_some_and(|root| checked_power(root, self.p) == Some(y))
         };
@@ -152,6 +164,7 @@ fn ln_ratio<const BITS: usize, const LIMBS: usize>(large: u128, small: u128) -> 
     let large_wide = Uint::<BITS, LIMBS>::from(large);
     let mut twos = (small.leading_zeros() - large.leading_zeros()) as usize;
     let scaled = |twos: usize| Uint::<BITS, LIMBS>::from(small) << twos;
+
     // Keep m between 0.7 and 1.4, where each term of the series adds five bits of precision.
     let five = Uint::from(5);
     let seven = Uint::from(7);
@@ -161,7 +174,9 @@ fn ln_ratio<const BITS: usize, const LIMBS: usize>(large: u128, small: u128) -> 
     } else if large_wide * ten < scaled(twos) * seven {
         twos -= 1;
     }
+
     let scaled = scaled(twos);
+    // `ln(m) = 2 atanh((m - 1) / (m + 1))`.
     let quotient = |difference: Uint<BITS, LIMBS>| (difference << fraction(BITS)) / (large_wide + scaled);
     let twos_part = if twos == 0 { Uint::ZERO } else { ln_two() * Uint::from(twos) };
     if large_wide >= scaled {
@@ -195,6 +210,7 @@ fn twice_atanh<const BITS: usize, const LIMBS: usize>(z: Uint<BITS, LIMBS>) -> U
 fn exp_negative<const BITS: usize, const LIMBS: usize>(x: Uint<BITS, LIMBS>) -> Uint<BITS, LIMBS> {
     let squarings = x.bit_len().saturating_sub(fraction(BITS) - 8);
     let small = x >> squarings;
+
     let mut term = one();
     let mut sum = one();
     let mut index = 0u64;
@@ -203,6 +219,7 @@ fn exp_negative<const BITS: usize, const LIMBS: usize>(x: Uint<BITS, LIMBS>) -> 
         term = multiply(term, small) / Uint::from(index);
         sum = if index % 2 == 1 { sum - term } else { sum + term };
     }
+
     (0..squarings).fold(sum, |power, _| multiply(power, power))
 }
 
@@ -216,6 +233,7 @@ fn gcd(mut x: u128, mut y: u128) -> u128 {
 
 /// The `degree`-th root of `x`, if that root is an integer. `x` must be at least 1.
 fn exact_root(x: u128, degree: u64) -> Option<u128> {
+    // A binary search for the smallest number whose power is at least `x`.
     let mut low = 1u128;
     let mut high = x;
     while low < high {
@@ -225,6 +243,7 @@ fn exact_root(x: u128, degree: u64) -> Option<u128> {
             _ => high = middle,
         }
     }
+
     (checked_power(low, degree) == Some(x)).then_some(low)
 }
 

@@ -24,11 +24,20 @@ impl Reservoir {
     pub fn inject(&mut self, pool: &mut Pool, tao: Tao, alpha: Alpha) -> (Tao, Alpha) {
         let tao = self.tao.saturating_add(tao);
         let alpha = self.alpha.saturating_add(alpha);
-        let mut choices = [(tao, alpha), (Tao::ZERO, alpha), (tao, Alpha::ZERO)].into_iter();
+
+        // Try everything, then only the alpha, then only the TAO. `reweigh` changes the pool's weights only if the
+        // part fits. An empty part is tried only if there is no liquidity at all.
         let nothing = (Tao::ZERO, Alpha::ZERO);
         let is_idle = (tao, alpha) == nothing;
-        let entered = choices.find(|&part| (is_idle || part != nothing) && pool.reweigh(part.0, part.1));
-        let (tao_in, alpha_in) = entered.unwrap_or_default();
+        let mut entered = nothing;
+        for part in [(tao, alpha), (Tao::ZERO, alpha), (tao, Alpha::ZERO)] {
+            if (is_idle || part != nothing) && pool.reweigh(part.0, part.1) {
+                entered = part;
+                break;
+            }
+        }
+
+        let (tao_in, alpha_in) = entered;
         pool.deposit(tao_in, alpha_in);
         *self = Reservoir { tao: tao.saturating_sub(tao_in), alpha: alpha.saturating_sub(alpha_in) };
         (tao_in, alpha_in)

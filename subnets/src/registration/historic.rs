@@ -1,4 +1,4 @@
-//! Former registration rules of the public network, kept to replay old blocks. Prices were adjusted once per interval
+//! Former registration rules of mainnet, kept to replay old blocks. Prices were adjusted once per interval
 //! (registration.md section 3.1), and a neuron could register with a proof of work instead of a burn (section 5).
 
 use std::ops::{Range, RangeInclusive};
@@ -41,12 +41,17 @@ impl IntervalRule {
     pub fn adjusted(&self, prices: Prices, burns: u16, works: u16) -> Prices {
         let registrations = u32::from(burns) + u32::from(works);
         let too_many = registrations > u32::from(self.target);
-        let (leading, trailing) = if too_many { (burns, works) } else { (works, burns) };
+
+        // With too many registrations the more popular way gets dearer, and with too few the less popular way gets
+        // cheaper. In a tie, both prices change.
+        let adjusts_burn = if too_many { burns >= works } else { burns <= works };
+        let adjusts_difficulty = if too_many { works >= burns } else { works <= burns };
+
         let mut next = prices;
-        if leading >= trailing {
+        if adjusts_burn {
             next.burn = self.adjust(prices.burn, registrations, &self.burn);
         }
-        if trailing >= leading {
+        if adjusts_difficulty {
             next.difficulty = self.adjust(prices.difficulty, registrations, &self.difficulty);
         }
         next
@@ -57,12 +62,15 @@ impl IntervalRule {
     fn adjust(&self, value: u64, registrations: u32, bounds: &RangeInclusive<u64>) -> u64 {
         let value = u128::from(value);
         let target = u128::from(self.target);
+
         // No overflow: the result is at most 2^64 * 2^18 * 2^18.
         let scaled = (value * (u128::from(registrations) + target)) << FRACTION_BITS;
         let moved = scaled.checked_div(2 * target).unwrap_or(value << FRACTION_BITS);
+
         let alpha = (u128::from(self.alpha) << FRACTION_BITS) / u128::from(u64::MAX);
         // No overflow: each product is at most 2^100 * 2^18.
         let smoothed = alpha * value + ((((1 << FRACTION_BITS) - alpha) * moved) >> FRACTION_BITS);
+
         let whole = u64::try_from(smoothed >> FRACTION_BITS).unwrap_or(u64::MAX);
         whole.max(*bounds.start()).min(*bounds.end())
     }

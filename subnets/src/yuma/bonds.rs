@@ -14,13 +14,13 @@ use crate::fixed::{I32F32, I64F64};
 /// Computes the new bonds and the dividends, one range of columns at a time.
 pub(super) struct Bonds<'a> {
     params: &'a Params,
-    /// The active stake of each validator (the vector S of yuma.md).
+    /// The active stake of each validator.
     stakes: &'a [I32F32],
-    /// The consensus weight of each miner that liquid alpha uses (the vector C of yuma.md section 7.4).
+    /// The consensus weight of each miner that liquid alpha uses.
     consensus: &'a [I32F32],
-    /// The incentive of each miner (the vector I of yuma.md).
+    /// The incentive of each miner.
     incentive: &'a [I32F32],
-    /// The rate of the moving average: 1 minus the fraction of the old bond that is kept (7.1).
+    /// The rate of the moving average: 1 minus the fraction of the old bond that is kept.
     rate: I32F32,
     /// The sigmoid that gives each bond its own rate, if liquid alpha applies.
     liquid: Option<LiquidAlpha>,
@@ -39,9 +39,11 @@ impl<'a> Bonds<'a> {
         consensus: &'a [I32F32],
         incentive: &'a [I32F32],
     ) -> Self {
+        // The parameter is the kept fraction, in millionths.
         let rate = I32F32::ONE.sub(I64F64::from_ratio(params.bonds_moving_average, 1_000_000).convert());
         let is_liquid = params.liquid_alpha && consensus.iter().any(|&weight| weight != I32F32::ZERO);
         let liquid = is_liquid.then(|| LiquidAlpha::new(params));
+
         let values = vec![I32F32::ZERO; stakes.len()];
         Self { params, stakes, consensus, incentive, rate, liquid, stored, values }
     }
@@ -59,16 +61,20 @@ impl<'a> Bonds<'a> {
     /// Returns the bonds to store and each validator's share of the dividends.
     pub(super) fn finish(self, trace: &mut dyn Trace) -> (impl Iterator<Item = Row> + use<>, Vec<I32F32>) {
         let mut dividends = self.values;
+
+        // Absolute bonds do not include the stake, so it is applied here.
         if self.params.yuma3 {
             trace.vector(Step::BondsTimesIncentive, &dividends);
             zip(&mut dividends, self.stakes, |value, &stake| *value = value.mul(stake));
         }
+
         normalize(&mut dividends);
         (self.stored.into_rows(), dividends)
     }
 
-    /// Relative bonds (7.2). The bonds to a miner sum to 1, and each bond follows the validator's `weight * stake`. For
-    /// storage, the bonds to a miner are scaled so that the largest is 1.
+    /// Relative bonds, as in the original Yuma. The bonds to a miner sum to 1, and each bond follows the validator's
+    /// `weight * stake`. For storage, the bonds to a miner are scaled so that the largest is 1. `bonds` has the weights
+    /// at first, and is changed in place.
     fn relative(&mut self, bonds: &mut Rows, part: &Part, trace: &mut dyn Trace) {
         let old = &self.stored.old(part);
         let columns = part.columns.len();
@@ -78,6 +84,8 @@ impl<'a> Bonds<'a> {
             previous.scale_columns(columns, plus);
             trace.rows(Step::BondsPrev, &previous);
         }
+
+        // This epoch's bonds: `weight * stake`, scaled so that each miner's column sums to 1.
         for (row, &stake) in bonds.0.iter_mut().zip(self.stakes) {
             map(&mut row.values, move |weight| product(weight, stake));
         }
@@ -85,28 +93,33 @@ impl<'a> Bonds<'a> {
         bonds.scale_columns(columns, plus);
         trace.rows(Step::BondsDeltaNorm, bonds);
 
+        // Average them with the old bonds, which are scaled in the same way.
         let old_sums = column_sums(old, columns);
         average(bonds, old, self.rate, |row, stored| {
             row.look_up(stored, raw);
             row.divide(&old_sums);
         });
+
         self.value(bonds, part, trace);
         bonds.scale_columns(columns, I32F32::max);
         self.stored.replace(part, bonds);
     }
 
-    /// Absolute bonds (7.3): bonds follow the weights, and only the dividends depend on the stake.
+    /// Absolute bonds, as in Yuma 3: bonds follow the weights, and only the dividends depend on the stake.
     fn absolute(&mut self, bonds: &mut Rows, part: &Part, trace: &mut dyn Trace) {
         let old = &self.stored.old(part);
         if trace.is_enabled() {
             trace.rows(Step::BondsPrev, &matrix(old, proportion_from_u16));
         }
+
+        // With liquid alpha, each bond moves at its own rate.
         if let Some(liquid) = &self.liquid {
             let rates = liquid.average(bonds, old, &self.consensus[part.columns.clone()], trace.is_enabled());
             trace.rows(Step::Alphas, &rates);
         } else {
             average(bonds, old, self.rate, |row, stored| row.look_up(stored, proportion_from_u16));
         }
+
         trace.rows(Step::BondsEma, bonds);
         self.stored.replace(part, bonds);
         self.value(bonds, part, trace);
@@ -135,6 +148,8 @@ fn average(new: &mut Rows, old: &[Entries<'_>], rate: I32F32, load: impl Fn(&mut
         row.include(stored);
         row.take_values(&mut values);
         load(row, stored);
+
+        // `plus` and `product` are fast versions for proportions. A negative rate needs the general arithmetic.
         if rate >= I32F32::ZERO {
             zip(&mut row.values, &values, move |old, &new| {
                 *old = plus(product(rate, new), product(keep, *old));

@@ -6,8 +6,8 @@ use super::Rows;
 use super::matrix::{Entries, SparseRow, normalize, product, sum};
 use crate::fixed::I32F32;
 
-/// Turns the normalized weights W into the weights V, which are the input for the bonds (E9). With a penalty of 0, V
-/// equals W. With a penalty of 1, V is W clipped at the consensus.
+/// Turns the normalized weights into those from which the bonds are computed. With a penalty of 0, they stay as they
+/// are. With a penalty of 1, they are clipped at the consensus.
 pub(super) fn penalize(weights: &mut Rows, consensus: &[I32F32], penalty: I32F32) {
     match penalty {
         I32F32::ZERO => {}
@@ -16,8 +16,8 @@ pub(super) fn penalize(weights: &mut Rows, consensus: &[I32F32], penalty: I32F32
     }
 }
 
-/// Caps every weight of a row at the consensus (E7). Where the consensus is 0, a positive weight is dropped from the
-/// row, but a weight that was already 0 is kept.
+/// Caps every weight of a row at the consensus. Where the consensus is 0, a positive weight is dropped from the row,
+/// but a weight that was already 0 is kept.
 fn clip(row: &mut SparseRow, consensus: &[I32F32]) {
     const DROPPED: I32F32 = I32F32::MIN;
     row.update(consensus, |weight, &consensus| {
@@ -26,17 +26,18 @@ fn clip(row: &mut SparseRow, consensus: &[I32F32]) {
     row.retain(|weight| weight != DROPPED);
 }
 
-/// Turns a row of W into a row of V, for a penalty strictly between 0 and 1: `w + penalty * (clipped - w)` (E9). The
-/// product is negative or 0, so flooring rounds it away from 0. The resulting row is sorted by UID and has no zeros.
+/// Applies a penalty strictly between 0 and 1 to a row of weights: `w + penalty * (clipped - w)`. The product is
+/// negative or 0, so flooring rounds it away from 0. The resulting row is sorted by UID and has no zeros.
 fn interpolate(row: &mut SparseRow, consensus: &[I32F32], penalty: I32F32) {
     row.update(consensus, move |weight, &consensus| {
         weight.add(penalty.mul(weight.min(consensus).sub(weight)))
     });
+    // Including no further entries only sorts the row.
     row.include(Entries::new(&[]));
     row.retain(|weight| weight > I32F32::ZERO);
 }
 
-/// The rank of each neuron: the sum of `stake * clipped_weight` over all validators (E8).
+/// The rank of each neuron: the sum of `stake * clipped_weight` over all validators.
 pub(super) fn ranks(weights: &Rows, consensus: &[I32F32], stakes: &[I32F32]) -> Vec<I32F32> {
     let mut ranks = vec![I32F32::ZERO; consensus.len()];
     for (row, &stake) in weights.0.iter().zip(stakes) {
@@ -47,7 +48,7 @@ pub(super) fn ranks(weights: &Rows, consensus: &[I32F32], stakes: &[I32F32]) -> 
     ranks
 }
 
-/// The consensus: the median of each column of `weights`, weighted by the `active_stake` of the rows (E6). `columns` is
+/// The consensus: the median of each column of `weights`, weighted by the `active_stake` of the rows. `columns` is
 /// the number of columns. The entries of a column are called scores, and a missing entry is a score of 0. `kappa` is
 /// the share of stake that must support a weight.
 ///
@@ -62,6 +63,7 @@ pub fn consensus(weights: &Rows, active_stake: &[I32F32], columns: usize, kappa:
     let voters: Vec<usize> = (0..active_stake.len()).filter(|&i| active_stake[i] > I32F32::ZERO).collect();
     let mut stakes: Vec<I32F32> = voters.iter().map(|&i| active_stake[i]).collect();
     normalize(&mut stakes);
+
     // Each stake is shifted left, and the freed low bits count voters. A voter thus adds to the sum even if its stake
     // was rounded to 0. This matters in two edge cases. If kappa is 0, the median needs one voter. If kappa exceeds the
     // total stake, the median needs all voters.
@@ -72,8 +74,11 @@ pub fn consensus(weights: &Rows, active_stake: &[I32F32], columns: usize, kappa:
         voters.iter().zip(stakes).filter_map(|(&i, stake)| Some((weights.0.get(i)?, counted(stake, 1))));
     let rows: Vec<_> = rows.collect();
 
+    // First pass: the range of the positive scores in each column.
     let mut ranges = vec![Range::EMPTY; columns];
     rows.iter().for_each(|(row, _)| row.add_to(&mut ranges, Range::include));
+
+    // Second pass: a histogram of the stake over that range, which shows the bin of each median.
     let mut histograms: Vec<_> = ranges.into_iter().map(Histogram::new).collect();
     for &(row, stake) in &rows {
         row.add_to(&mut histograms, move |histogram, score| histogram.add(score, stake));
@@ -81,6 +86,8 @@ pub fn consensus(weights: &Rows, active_stake: &[I32F32], columns: usize, kappa:
     let mut votes = Vec::with_capacity(4 * columns);
     let mut bins: Vec<_> =
         histograms.iter().map(|histogram| histogram.median_bin(needed, &mut votes)).collect();
+
+    // Third pass: collect the votes in those bins, and sort only them.
     // A list of only the bounds is faster to search than the list of bins.
     let bounds = Vec::from_iter(bins.iter().map(|bin| (bin.low, bin.width)));
     let is_inside =

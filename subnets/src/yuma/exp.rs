@@ -28,12 +28,14 @@ const LAST_TERM: u64 = 31;
 /// ```
 pub fn exp(x: I32F32) -> I32F32 {
     let a = magnitude(x);
+
     let mut term = a;
     let mut sum = ONE + a;
     for i in 2..=LAST_TERM {
         term = times(term, a) / i;
         sum += term;
     }
+
     I32F32::from_bits(exp_from_series(x, sum, reciprocal) as i64)
 }
 
@@ -65,6 +67,7 @@ pub(super) struct Series {
     huge: Vec<SmallDivisor>,
     /// The next steps, up to the last one with a dividend of more than 31 bits.
     large: Vec<SmallDivisor>,
+    /// The remaining steps.
     small: Vec<SmallDivisor>,
 }
 
@@ -74,12 +77,15 @@ impl Series {
         let a = magnitude(largest);
         let mut term = a;
         let mut series = Self::default();
+
         for i in 2..=LAST_TERM {
             let dividend = times(term, a);
             term = dividend / i;
             if term == 0 {
                 break;
             }
+
+            // A step starts as a small one. A large dividend promotes it, and with it all earlier steps.
             series.small.push(SmallDivisor::new(i));
             if dividend >= 1 << 31 {
                 series.large.append(&mut series.small);
@@ -101,6 +107,8 @@ impl Series {
     ) {
         let (batches, rest) = values.as_chunks_mut();
         sigmoids(self, batches, &before, &after);
+
+        // Pad the last values to a whole batch, with a value that is known to be within the range.
         if let Some(&padding) = rest.first() {
             let mut batch = [padding; LANES];
             batch[..rest.len()].copy_from_slice(rest);
@@ -121,7 +129,9 @@ fn sigmoids(
     // Newton's method is faster than a division only with AVX-512.
     let invert =
         |x| if target_cfg_f!(target_feature = "avx512dq") { reciprocal_by_newton(x) } else { reciprocal(x) };
+
     for values in batches {
+        // Start each series with `1 + a`.
         let mut a = [0; LANES];
         let mut sums = [0; LANES];
         for k in 0..LANES {
@@ -129,6 +139,8 @@ fn sigmoids(
             a[k] = magnitude(values[k]);
             sums[k] = a[k].wrapping_add(ONE);
         }
+
+        // Add the further terms, each with the fastest division that is exact for it.
         let mut terms = a;
         for i in (2..).take(series.huge.len()) {
             for k in 0..LANES {
@@ -148,6 +160,8 @@ fn sigmoids(
                 sums[k] = sums[k].wrapping_add(terms[k]);
             }
         }
+
+        // Turn each sum into `exp`, and that into the sigmoid.
         for k in 0..LANES {
             sums[k] = exp_from_series(values[k], sums[k], invert);
         }
@@ -227,11 +241,14 @@ fn reciprocal_by_newton(x: u64) -> u64 {
     let improve = |estimate: u64, error: u64| estimate.wrapping_add((low(estimate) * error) >> 32);
     let mut estimate = 1u64.wrapping_shl(x.leading_zeros());
     let mut error = error_of(estimate);
+
     for _ in 0..4 {
         estimate = improve(estimate, error);
         error = (error * error) >> 32;
     }
     estimate = improve(estimate, error_of(estimate));
+
+    // Add the last 0 to 3 units.
     let mut remainder = estimate.wrapping_mul(x).wrapping_neg();
     for (missing, product) in [(2, x << 1), (1, x)] {
         if remainder >= product {

@@ -21,10 +21,11 @@ pub struct Params {
     /// How strongly weights above the consensus are reduced before bonds are made from them, in 65,535ths. At 0 they
     /// are not reduced, and at 65,535 they are clipped to the consensus.
     pub bonds_penalty: u16,
-    /// The formula for bonds: `false` for relative (section 7.2), `true` for absolute bonds (section 7.3).
+    /// The formula for bonds: `false` for relative bonds, which sum to 1 for each miner, and `true` for the absolute
+    /// bonds of Yuma 3, which follow the weights.
     pub yuma3: bool,
-    /// Whether each validator-miner pair has its own *liquid rate*: the rate at which the bond moves toward the weight
-    /// (section 7.4). This has an effect only with `yuma3`.
+    /// Whether each validator-miner pair has its own *liquid rate*: the rate at which the bond moves toward the weight.
+    /// This has an effect only with `yuma3`.
     pub liquid_alpha: bool,
     /// The lowest liquid rate, in 65,535ths.
     pub alpha_low: u16,
@@ -42,7 +43,7 @@ pub struct Params {
 }
 
 impl Default for Params {
-    /// The defaults of section 3.1. The chain uses other defaults for a new subnet: 64 permits and absolute bonds.
+    /// The specification's defaults. The chain uses other defaults for a new subnet: 64 permits and absolute bonds.
     fn default() -> Self {
         Self {
             tempo: 360,

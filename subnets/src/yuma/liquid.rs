@@ -73,12 +73,15 @@ impl LiquidAlpha {
     ) -> Rows {
         let mut traced = if is_traced { bonds.clone() } else { Rows::default() };
         let mut weights = Vec::new();
-        let mut seen = Vec::new();
+        let mut ordered = Vec::new();
         let mut rates = Vec::new();
+
         for (i, row) in bonds.0.iter_mut().enumerate() {
+            // For the rates, a weight or a bond that is listed out of order counts as 0. A dense row is in order.
             if !row.is_dense() {
-                seen.splice(.., ascending(row.entries()).map(|(_, weight)| weight));
+                ordered.splice(.., ascending(row.entries()).map(|(_, weight)| weight));
             }
+
             // Two buffers are reused. `row` holds first the weights, then the consensus, then the old bonds. `rates`
             // holds first the consensus, then the distances, then the rates.
             row.take_values(&mut weights);
@@ -86,8 +89,10 @@ impl LiquidAlpha {
             row.take_values(&mut rates);
             let unsorted = (!old[i].is_ascending).then(|| Vec::from_iter(ascending(old[i].iter())));
             row.look_up(unsorted.as_deref().map_or(old[i], Entries::new), proportion_from_u16);
-            zip3(&mut rates, if row.is_dense() { &weights } else { &seen }, &row.values, Self::distance);
+            zip3(&mut rates, if row.is_dense() { &weights } else { &ordered }, &row.values, Self::distance);
             self.replace_by_rates(&mut rates);
+
+            // The average itself uses all old bonds, also those that are out of order.
             if unsorted.is_some() {
                 row.look_up(old[i], proportion_from_u16);
             }
@@ -96,10 +101,12 @@ impl LiquidAlpha {
                 plus(product(keep, bond), product(rate, weight)).min(I32F32::ONE)
             });
             row.retain(|bond| bond > I32F32::ZERO);
+
             if let Some(row) = traced.0.get_mut(i) {
                 row.values.clone_from(&rates);
             }
         }
+
         traced
     }
 }
@@ -115,6 +122,7 @@ pub(super) fn reference(previous: &[u16], current: &[I32F32]) -> Vec<I32F32> {
 fn exponent(slope: I32F32, distance: I32F32) -> I32F32 {
     let slope = slope.to_bits();
     let x = distance.to_bits().wrapping_sub(HALF.to_bits());
+    // Multiply the upper and the lower 32 bits of the slope separately.
     I32F32::from_bits(
         (slope >> 32).wrapping_mul(x).wrapping_add(i64::from(slope as u32).wrapping_mul(x) >> 32),
     )
@@ -125,9 +133,9 @@ fn exponent(slope: I32F32, distance: I32F32) -> I32F32 {
 fn ascending<T: Default>(entries: impl Iterator<Item = (u16, T)>) -> impl Iterator<Item = (u16, T)> {
     let mut greatest = None;
     entries.map(move |(uid, value)| {
-        let seen = if Some(uid) > greatest { value } else { T::default() };
+        let ordered = if Some(uid) > greatest { value } else { T::default() };
         greatest = greatest.max(Some(uid));
-        (uid, seen)
+        (uid, ordered)
     })
 }
 
@@ -174,7 +182,8 @@ mod tests {
     #[test]
     fn only_ascending_entries_count() {
         let pairs = [2, 0, 3, 3, 1, 5].map(|uid| (uid, I32F32::ONE));
-        let seen: Vec<bool> = ascending(pairs.into_iter()).map(|(_, seen)| seen == I32F32::ONE).collect();
-        assert_eq!(seen, [true, false, true, false, false, true]);
+        let ordered: Vec<bool> =
+            ascending(pairs.into_iter()).map(|(_, ordered)| ordered == I32F32::ONE).collect();
+        assert_eq!(ordered, [true, false, true, false, false, true]);
     }
 }

@@ -30,6 +30,7 @@ struct MaskedRow<'a> {
 impl<'a> MaskedRow<'a> {
     fn new(pairs: impl Into<Cow<'a, [(u16, u16)]>>) -> Self {
         let pairs = pairs.into();
+        // One pass finds out whether the UIDs ascend, and sums the values.
         let step = |(previous, is_ascending, sum), &(uid, value): &(u16, u16), _: &_| {
             (i32::from(uid), is_ascending & (previous < i32::from(uid)), plus(sum, raw(value)))
         };
@@ -80,14 +81,18 @@ impl StoredBonds {
         let mut pairs = Row::new();
         for ((row, count), new) in self.rows.iter_mut().zip(&mut self.counts).zip(&new.0) {
             new.store(part.columns.start as u16, &mut pairs);
+
             let end = *count + pairs.len();
             let unread = row.end(part);
             if end > unread {
                 // The new bonds would overwrite unread old bonds, so those are shifted toward the end. Inserting `end`
                 // entries at least doubles the space for new bonds, so shifts are rare.
                 row.pairs.to_mut().splice(unread..unread, repeat_n((0, 0), end));
-                row.cuts.iter_mut().for_each(|cut| *cut += end);
+                for cut in &mut row.cuts {
+                    *cut += end;
+                }
             }
+
             row.pairs.to_mut()[*count..end].copy_from_slice(&pairs);
             *count = end;
         }
@@ -122,7 +127,7 @@ fn parts(columns: usize, count: usize) -> Vec<Part> {
 #[derive(Default)]
 pub(super) struct Validators<'a> {
     uids: Vec<usize>,
-    /// The active stake of each validator (the vector S of yuma.md).
+    /// The active stake of each validator.
     pub(super) active_stake: Vec<I32F32>,
     weights: Vec<MaskedRow<'a>>,
     /// The number of neurons.
@@ -142,50 +147,68 @@ impl<'a> Validators<'a> {
     ) -> (Self, StoredBonds) {
         let registrations = Registrations::new(subnet);
         let is_traced = trace.is_enabled();
+
+        // Bonds count only for neurons that registered before this block.
         let last_epoch = match subnet.last_step_block {
             0 => block.saturating_sub(u64::from(subnet.params.tempo)),
             last => last.saturating_add(1),
         };
+
+        // The number of weights decides into how many parts the columns are cut.
         let columns = ballots.len();
         let permitted = ballots.iter().zip(&voters.permit).filter(|(_, permit)| **permit);
         let weights: usize = permitted.map(|(ballot, _)| ballot.weights.len().min(columns)).sum();
         let count = weights.div_ceil(weights_per_part);
         let mut validators = Self { columns, parts: parts(columns, count), ..Self::default() };
+
         let mut unscaled = Rows::default();
         let mut rows = Vec::new();
         for (uid, ballot) in ballots.iter_mut().enumerate() {
             if !voters.permit[uid] && ballot.bonds.is_empty() && !is_traced {
                 continue;
             }
+
+            // Only a validator with a permit has weights, and only the owner may weight itself.
             let itself = u16::try_from(uid).ok().filter(|_| !subnet.is_owner(uid));
             let weights = if voters.permit[uid] { &ballot.weights[..] } else { &[] };
             let mut weights = registrations.before(ballot.last_update, MaskedRow::new(weights), itself);
             if is_traced {
                 unscaled.push(weights.pairs.iter().map(|&(uid, weight)| (uid, I32F32::from_int(weight))));
             }
-            // E5.4: while a validator has an unrevealed commit, its weights for neurons that registered after the
-            // commit do not count. The validator may have meant these weights for the previous holder of the UID.
-            if let Some(commit) = ballot.oldest_commit.filter(|_| subnet.params.commit_reveal) {
+
+            // While a validator has an unrevealed commit, its weights for neurons that registered after the commit do
+            // not count. The validator may have meant these weights for the previous holder of the UID.
+            if subnet.params.commit_reveal
+                && let Some(commit) = ballot.oldest_commit
+            {
                 weights = registrations.before(commit.saturating_add(1), weights, None);
             }
+
             validators.uids.push(uid);
             validators.active_stake.push(voters.active_stake[uid]);
             validators.weights.push(weights.cut(&validators.parts));
+
             let bonds = registrations.before(last_epoch, MaskedRow::new(take(&mut ballot.bonds)), None);
             rows.push(bonds.cut(&validators.parts));
         }
+
         // Only ascending rows can be cut.
         if !validators.weights.iter().chain(&rows).all(|row| row.is_ascending) {
             validators.parts = parts(columns, 1);
-            validators.weights.iter_mut().for_each(|row| row.cuts.clear());
-            rows.iter_mut().for_each(|row| row.cuts.clear());
+            for row in &mut validators.weights {
+                row.cuts.clear();
+            }
+            for row in &mut rows {
+                row.cuts.clear();
+            }
         }
+
         trace.rows(Step::WeightsMasked, &unscaled);
         (validators, StoredBonds { counts: vec![0; rows.len()], rows })
     }
 
     /// Loads the normalized weights in the columns of `part` into `rows`. Each weight is divided by the sum of its
-    /// whole row (E5.5).
+    /// whole row.
     pub(super) fn load_weights(&self, part: &Part, rows: &mut Rows) {
         rows.0.resize_with(self.weights.len(), SparseRow::default);
         for ((row, entries), weights) in
@@ -204,7 +227,9 @@ impl<'a> Validators<'a> {
     /// Expands a list with one value per validator into a list indexed by UID. All other neurons get 0.
     pub(super) fn by_uid(&self, values: Vec<I32F32>) -> Vec<I32F32> {
         let mut by_uid = vec![I32F32::ZERO; self.columns];
-        self.uids.iter().zip(values).for_each(|(&uid, value)| by_uid[uid] = value);
+        for (&uid, value) in self.uids.iter().zip(values) {
+            by_uid[uid] = value;
+        }
         by_uid
     }
 }
@@ -213,7 +238,9 @@ impl<'a> Validators<'a> {
 /// changes only the speed.
 fn prefetched<'a>(rows: &'a [MaskedRow<'_>], part: &Part) -> Vec<Entries<'a>> {
     let entries: Vec<_> = rows.iter().map(|row| row.entries(part)).collect();
-    entries.iter().for_each(|row| row.prefetch());
+    for row in &entries {
+        row.prefetch();
+    }
     entries
 }
 
@@ -221,6 +248,7 @@ fn prefetched<'a>(rows: &'a [MaskedRow<'_>], part: &Part) -> Vec<Entries<'a>> {
 /// for an earlier holder of the UID.
 struct Registrations {
     by_uid: Vec<u64>,
+    /// The most recent of them.
     latest: u64,
 }
 
@@ -235,13 +263,17 @@ impl Registrations {
     fn before<'a>(&self, block: u64, row: MaskedRow<'a>, except: Option<u16>) -> MaskedRow<'a> {
         let end = u16::try_from(self.by_uid.len()).unwrap_or(u16::MAX);
         let except = except.unwrap_or(end);
+
+        // The common case, which needs no copy.
         let keeps_all = self.latest < block
             && row.is_ascending
             && row.pairs.last().is_none_or(|pair| pair.0 < end)
             && row.pairs.binary_search_by_key(&except, |pair| pair.0).is_err();
+
         if keeps_all {
             return row;
         }
+
         let mut pairs = row.pairs.into_owned();
         pairs.retain(|&(uid, _)| uid < end && uid != except && self.by_uid[usize::from(uid)] < block);
         MaskedRow::new(pairs)

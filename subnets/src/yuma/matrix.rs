@@ -34,6 +34,7 @@ pub(super) fn product(a: I32F32, b: I32F32) -> I32F32 {
     if a.max(b) < I32F32::ONE {
         I32F32::from_bits(((fraction(a) * fraction(b)) >> 32) as i64)
     } else {
+        // One factor is 1, so the product is the other.
         a.min(b)
     }
 }
@@ -149,6 +150,7 @@ impl<'a, T: Copy + Default> Entries<'a, T> {
         if self.pairs.len() == columns.len() && self.span().as_ref() == Some(&columns) {
             return self.pairs.into();
         }
+
         let mut spread = vec![(GAP.wrapping_add(self.offset), T::default()); columns.len()];
         let first = columns.start + usize::from(self.offset);
         for pair in self.pairs {
@@ -200,10 +202,13 @@ impl SparseRow {
     /// Replaces the entries, and reuses the memory of the old ones.
     pub(super) fn load<T: Copy + Default>(&mut self, entries: Entries<'_, T>, scale: impl Fn(T) -> I32F32) {
         let Entries { pairs, offset, .. } = entries;
+
+        // Choose the dense form if it does not have too many gaps.
         let dense = entries.span().filter(|span| span.len() <= MAX_POSITIONS_PER_ENTRY * pairs.len());
         self.start = dense.as_ref().map(|span| span.start);
         let is_full = dense.as_ref().is_some_and(|span| span.len() == pairs.len());
         let pairs = dense.map_or(pairs.into(), |span| entries.spread(span));
+
         self.uids.resize(if is_full { 0 } else { pairs.len() }, GAP);
         self.values.resize(pairs.len(), I32F32::ZERO);
         zip(&mut self.uids, &pairs, move |uid, pair| *uid = pair.0.wrapping_sub(offset));
@@ -229,6 +234,8 @@ impl SparseRow {
     /// Overwrites `stored` with the entries as proportions. Column 0 has the UID `first`.
     pub(super) fn store(&self, first: u16, stored: &mut Row) {
         stored.resize(self.values.len(), (0, 0));
+
+        // A dense row without gaps has no list of UIDs, so they are counted.
         if let Some(start) = self.start.filter(|_| self.uids.is_empty()) {
             let mut uid = first + start as u16;
             return zip(stored, &self.values, move |pair, &value| {
@@ -236,9 +243,12 @@ impl SparseRow {
                 uid = uid.wrapping_add(1);
             });
         }
+
         zip3(stored, &self.uids, &self.values, move |_, uid, value| {
             (uid.saturating_add(first), proportion_to_u16(value))
         });
+
+        // Remove the empty positions.
         if fold(&self.uids, &self.uids, false, |has_gap, &uid, _| has_gap | (uid == GAP)) {
             // Equals `retain`, without a branch for each entry.
             let pairs = &mut stored[..];
@@ -295,7 +305,9 @@ impl SparseRow {
                 .filter(|&(j, value)| test(value, &columns[j]))
                 .for_each(|(j, value)| found(j, value));
         };
+
         for (values, first) in self.values.chunks(64).zip((start..).step_by(64)) {
+            // Set one bit for each position that passes, and then visit the bits that are set.
             let mark = move |(bits, k): (u64, u64), &value: &I32F32, column: &T| {
                 (bits | u64::from(test(value, column)) << (k % 64), k.wrapping_add(1))
             };
@@ -316,9 +328,11 @@ impl SparseRow {
         rule: impl Fn(I32F32, I32F32) -> I32F32,
     ) {
         let add = move |sum, value, column| plus(sum, rule(value, column));
+
         if let Some(start) = self.start {
             return zip3(&mut sums[start..], &self.values, &columns[start..], add);
         }
+
         for (&value, j) in self.values.iter().zip(self.uids.iter().copied().map(usize::from)) {
             sums[j] = add(sums[j], value, columns[j]);
         }
@@ -327,9 +341,11 @@ impl SparseRow {
     /// The sum of `rule(value, columns[uid])` over all entries.
     fn sum(&self, columns: &[I32F32], rule: impl Fn(I32F32, I32F32) -> I32F32) -> I32F32 {
         let add = move |sum, &value: &I32F32, &column: &I32F32| plus(sum, rule(value, column));
+
         if let Some(start) = self.start {
             return fold(&self.values, &columns[start..], I32F32::ZERO, add);
         }
+
         let entries = self.values.iter().zip(&self.uids);
         entries.fold(I32F32::ZERO, |sum, (value, &uid)| add(sum, value, &columns[usize::from(uid)]))
     }
@@ -345,7 +361,9 @@ impl SparseRow {
         if !has_gaps && fold(&self.values, &self.values, true, |all, &value, _| all & wanted(value)) {
             return;
         }
+
         if let Some(span) = self.span() {
+            // A dense row keeps its positions, and marks the dropped ones as gaps.
             if !has_gaps {
                 self.uids.extend(span.map(|uid| uid as u16));
             }
@@ -367,6 +385,7 @@ impl SparseRow {
             && let both = (own.start.min(added.start)..own.end.max(added.end))
             && both.len() <= own.len() + MAX_POSITIONS_PER_ENTRY * stored.pairs.len()
         {
+            // The row stays dense, and is widened with zeros to cover both ranges.
             if both != own {
                 self.values.splice(..0, repeat_n(I32F32::ZERO, own.start - both.start));
                 self.values.resize(both.len(), I32F32::ZERO);
@@ -374,6 +393,7 @@ impl SparseRow {
             self.start = Some(both.start);
             self.uids.clear();
         } else if !(stored.is_ascending && self.has_positions_of(stored)) {
+            // Merge both lists. The sort is stable, so where both have a UID, this row's value is kept.
             let mut entries = Vec::with_capacity(self.uids.len() + stored.pairs.len());
             entries.extend(self.entries().chain(stored.iter().map(|(uid, _)| (uid, I32F32::ZERO))));
             entries.sort_by_key(|&(uid, _)| uid);
@@ -389,10 +409,12 @@ impl SparseRow {
             Some(span) => stored.spread(span),
             None if self.has_positions_of(stored) => stored.pairs.into(),
             None => {
+                // The row is sparse and differs from `stored`, so `stored` is spread out for lookups by UID.
                 let end = fold(&self.uids, &self.uids, 0, |end, uid, _| uid.wrapping_add(1).max(end));
                 return self.update(&stored.spread(0..end.into()), move |_, pair| scale(pair.1));
             }
         };
+
         zip(&mut self.values, &pairs, move |value, pair| *value = scale(pair.1));
     }
 

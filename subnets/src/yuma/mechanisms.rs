@@ -41,7 +41,10 @@ pub fn split_emission(emission: u64, count: u8, split: Option<&[u16]>) -> Vec<u6
             (u128::from(emission) * u128::from(share) / u128::from(WHOLE)) as u64
         }
     };
+
     let mut parts: Vec<u64> = (0..count).map(part).collect();
+
+    // The first mechanism gets what rounding has left over.
     let given = parts.iter().fold(0, |sum: u64, &part| sum.saturating_add(part));
     if let Some(first) = parts.first_mut() {
         *first = first.saturating_add(emission.saturating_sub(given));
@@ -72,7 +75,9 @@ pub fn epochs(
     block: u64,
     emission: u64,
 ) -> Combined {
-    epochs_with(mechanisms.len(), split, emission, |m, part| epoch(subnet, &mut mechanisms[m], block, part))
+    epochs_with(mechanisms.len(), split, emission, |mechanism, part| {
+        epoch(subnet, &mut mechanisms[mechanism], block, part)
+    })
 }
 
 /// Like [`epochs`], for `count` mechanisms. `run` gets a mechanism's number and its part of the emission, and runs its
@@ -83,23 +88,27 @@ pub fn epochs_with(
     emission: u64,
     mut run: impl FnMut(usize, u64) -> Output,
 ) -> Combined {
-    let parts = split_emission(emission, at_most_all(count), split);
+    let parts = split_emission(emission, capped_count(count), split);
     let mut combined = Combined::default();
-    for (m, &part) in parts.iter().enumerate() {
-        let weight = match (emission, m) {
+
+    for (mechanism, &part) in parts.iter().enumerate() {
+        // A mechanism counts with its part of the emission. Without any emission, only the first counts.
+        let weight = match (emission, mechanism) {
             (0, 0) => U64F64::ONE,
             _ => U64F64::from_ratio(part, emission),
         };
-        let mut output = run(m, part);
+
+        let mut output = run(mechanism, part);
         combined.incentive.push(std::mem::take(&mut output.incentive));
         accumulate(&mut combined.total, &output, weight);
     }
+
     combined.parts = parts;
     combined
 }
 
-/// Like [`epochs_with`], but miners get exactly `miners` of the emission, as in runtime 495 (emission.md section 12.3).
-/// Without that budget they get half. The miners of a mechanism in which nobody has an incentive get nothing.
+/// Like [`epochs_with`], but miners get exactly `miners` of the emission, as in runtime 495. Without that budget they
+/// get half. The miners of a mechanism in which nobody has an incentive get nothing.
 pub fn funded_epochs_with(
     count: usize,
     split: Option<&[u16]>,
@@ -130,30 +139,39 @@ pub fn rounded_epochs_with(
     mut run: impl FnMut(usize, u64) -> Output,
 ) -> Combined {
     let Some(miners) = miners else { return epochs_with(count, split, emission, run) };
-    let budgets = split_emission(miners, at_most_all(count), split);
-    epochs_with(count, split, emission, |m, part| {
-        // An epoch that pays out 2^32 units shows each share with all of its fraction bits.
-        let mut output = run(m, 1 << 32);
-        // Without any dividend, the shares would give miners the validators' half too.
+
+    let budgets = split_emission(miners, capped_count(count), split);
+    epochs_with(count, split, emission, |mechanism, part| {
+        // Run the epoch with an emission of 2^32. Its amounts are then the shares, with all of their fraction bits.
+        let mut output = run(mechanism, 1 << 32);
+
+        // Rounding down scales each share by itself. That needs a dividend: without any, the shares would give miners
+        // the validators' half too.
         if rounding == Rounding::Down && output.validator_emission.iter().any(|share| *share > 0) {
             let all = [&mut output.server_emission, &mut output.validator_emission, &mut output.emission];
-            // The cast is lossless, because a share is at most 1.
-            let pay = |share: &mut u64| *share = ((u128::from(*share) * u128::from(part)) >> 32) as u64;
-            all.into_iter().flatten().for_each(pay);
+            for share in all.into_iter().flatten() {
+                // The cast is lossless, because a share is at most 1.
+                *share = ((u128::from(*share) * u128::from(part)) >> 32) as u64;
+            }
             return output;
         }
-        let divide =
-            |budget, shares: &[u64]| apportion(budget, &Vec::from_iter(shares.iter().map(|&one| one.into())));
-        output.server_emission = divide(budgets[m], &output.server_emission);
+
+        // Divide the miners' budget exactly. The validators share whatever the miners have not got.
+        let divide = |budget, shares: &[u64]| {
+            apportion(budget, &Vec::from_iter(shares.iter().map(|&share| share.into())))
+        };
+        output.server_emission = divide(budgets[mechanism], &output.server_emission);
         let mined: u64 = output.server_emission.iter().sum();
         output.validator_emission = divide(part.saturating_sub(mined), &output.validator_emission);
+
         output.emission.clone_from(&output.server_emission);
         merge(&mut output.emission, &output.validator_emission, u64::saturating_add);
         output
     })
 }
 
-fn at_most_all(count: usize) -> u8 {
+/// `count`, but at most [`MAX_MECHANISMS`].
+fn capped_count(count: usize) -> u8 {
     u8::try_from(count).map_or(MAX_MECHANISMS, |count| count.min(MAX_MECHANISMS))
 }
 
@@ -162,6 +180,7 @@ fn at_most_all(count: usize) -> u8 {
 /// weighting.
 pub(crate) fn accumulate(total: &mut Output, part: &Output, weight: U64F64) {
     let weighted = |old: u64, new: u64| U64F64::from_int(old).add(U64F64::from_int(new).mul(weight));
+
     for (total, part) in [
         (&mut total.stake_weight, &part.stake_weight),
         (&mut total.consensus, &part.consensus),
@@ -170,6 +189,7 @@ pub(crate) fn accumulate(total: &mut Output, part: &Output, weight: U64F64) {
     ] {
         merge(total, part, |old, new| weighted(u64::from(old), u64::from(new)).to_u16());
     }
+
     merge(&mut total.emission, &part.emission, |old, new| weighted(old, new).to_u64());
     merge(&mut total.server_emission, &part.server_emission, u64::saturating_add);
     merge(&mut total.validator_emission, &part.validator_emission, u64::saturating_add);
@@ -178,6 +198,7 @@ pub(crate) fn accumulate(total: &mut Output, part: &Output, weight: U64F64) {
     merge(&mut total.validator_permit, &part.validator_permit, |old, new| old | new);
 }
 
+/// Combines `part` into `total`, element by element.
 fn merge<T: Copy + Default>(total: &mut Vec<T>, part: &[T], rule: impl Fn(T, T) -> T) {
     total.resize(part.len(), T::default());
     for (total, &part) in total.iter_mut().zip(part) {

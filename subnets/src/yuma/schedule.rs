@@ -73,6 +73,7 @@ impl Counters {
     /// Prepares [`Counters::enter_block`] under runtime 495: `block` counts for [`Counters::demand_if_overdue`], and
     /// `blocks_since_last_step` stops at one block above the tempo.
     pub fn limit_wait(&mut self, block: u64) {
+        // Count this block only for the check, because `enter_block` counts it afterwards.
         let counted = self.blocks_since_last_step.min(self.tempo.into());
         self.blocks_since_last_step = counted + 1;
         self.demand_if_overdue(block);
@@ -92,16 +93,20 @@ impl Counters {
         if !self.due(block) {
             return EpochDecision::Wait;
         }
+
         if *epochs_run >= max_epochs {
             self.pending_epoch_at = block.saturating_add(1);
             return EpochDecision::Deferred;
         }
+
+        // The epoch counts as having happened, even if it is skipped.
         self.last_epoch_block = block;
         self.pending_epoch_at = 0;
         self.epoch_index = self.epoch_index.saturating_add(1);
         if !hotkeys_unique {
             return EpochDecision::Skipped;
         }
+
         self.blocks_since_last_step = 0;
         *epochs_run += 1;
         EpochDecision::Run
@@ -130,8 +135,8 @@ impl Counters {
         self.pending_epoch_at > block || self.blocks_until_epoch(block).is_some_and(|blocks| blocks < window)
     }
 
-    /// The epoch to which a transaction of `block` belongs (section 10.3). This is `epoch_index`, plus 1 if an epoch
-    /// was due in this block but was deferred.
+    /// The epoch to which a transaction of `block` belongs. This is `epoch_index`, plus 1 if an epoch was due in this
+    /// block but was deferred.
     pub fn epoch_of_transactions(&self, block: u64) -> u64 {
         self.epoch_index.saturating_add(u64::from(self.due(block)))
     }

@@ -5,9 +5,9 @@ use super::matrix::normalize;
 use super::{Ballot, Neuron, Params, Step, Subnet, Trace};
 use crate::fixed::{I32F32, I64F64, U96F32};
 
-/// The stake of a key after inheritance, in RAO (section 4, step 1). This is the key's own stake `base`, minus what its
-/// children get, plus what it gets from its parents. Each entry of `from_parents` holds a parent's own stake and the
-/// proportion that this parent passes to the key. Proportions are in units of `1 / (2^64 - 1)`.
+/// The stake of a key after inheritance, in RAO. This is the key's own stake `base`, minus what its children get, plus
+/// what it gets from its parents. Each entry of `from_parents` holds a parent's own stake and the proportion that this
+/// parent passes to the key. Proportions are in units of `1 / (2^64 - 1)`.
 ///
 /// ```
 /// use taonet_subnets::yuma::stake::inherited;
@@ -22,19 +22,20 @@ pub fn inherited(base: u64, to_children: &[u64], from_parents: &[(u64, u64)]) ->
     U96F32::from_int(base).sub(given).add(received).to_u64()
 }
 
-/// The exact stake weight in alpha: `alpha + tao * tao_weight`, where `tao_weight` is first rounded to 32 fraction bits
-/// (steps 2 and 3).
+/// The exact stake weight in alpha: `alpha + tao * tao_weight`, where `tao_weight` is first rounded to 32 fraction
+/// bits.
 pub fn total(alpha: u64, tao: u64, tao_weight: u64) -> I64F64 {
     weigher(tao_weight)(alpha, tao)
 }
 
+/// [`total`] as a function of alpha and TAO, so that `tao_weight` is converted only once for many neurons.
 fn weigher(tao_weight: u64) -> impl Fn(u64, u64) -> I64F64 {
     let weight: I64F64 = U96F32::from_ratio(tao_weight, u64::MAX).convert();
     move |alpha, tao| I64F64::from_int(alpha).add(I64F64::from_int(tao).mul(weight))
 }
 
-/// Divides each total by the sum of all totals, and floors the quotient to 32 fraction bits (step 5). All shares are 0
-/// if the sum is 0.
+/// Divides each total by the sum of all totals, and floors the quotient to 32 fraction bits. All shares are 0 if the
+/// sum is 0.
 ///
 /// A share below 2^-32 becomes 0 and counts as no stake.
 pub fn shares(totals: &[I64F64]) -> Vec<I32F32> {
@@ -44,17 +45,17 @@ pub fn shares(totals: &[I64F64]) -> Vec<I32F32> {
 
 /// The neurons of a subnet as voters; one element per UID.
 pub(super) struct Voters {
-    /// Whether the neuron has set weights recently enough (E1).
+    /// Whether the neuron has set weights recently enough.
     pub(super) active: Vec<bool>,
-    /// The stake weight in whole RAO, before `stake_threshold` is applied (E2).
+    /// The stake weight in whole RAO, before `stake_threshold` is applied.
     pub(super) stake_raw: Vec<u64>,
-    /// The share of all stake weight, after `stake_threshold` is applied (E2).
+    /// The share of all stake weight, after `stake_threshold` is applied.
     pub(super) stake: Vec<I32F32>,
-    /// Whether the neuron may vote in this epoch (E3).
+    /// Whether the neuron may vote in this epoch.
     pub(super) permit: Vec<bool>,
-    /// Whether the neuron keeps bonds and may vote in the next epoch (E3).
+    /// Whether the neuron keeps bonds and may vote in the next epoch.
     pub(super) new_permit: Vec<bool>,
-    /// The stake of active neurons with a permit, normalized. This is the vector S of step E4.
+    /// The stake of active neurons with a permit, normalized.
     pub(super) active_stake: Vec<I32F32>,
 }
 
@@ -65,6 +66,7 @@ impl Voters {
         let active: Vec<bool> =
             ballots.iter().map(|ballot| is_active(ballot.last_update, cutoff, block)).collect();
 
+        // A stake weight below the threshold counts as 0, except for the subnet's owner.
         let weigh = weigher(params.tao_weight);
         let weight = |neuron: &Neuron| weigh(neuron.alpha_stake, neuron.tao_stake);
         let mut totals: Vec<I64F64> = neurons.iter().map(weight).collect();
@@ -78,6 +80,8 @@ impl Voters {
         trace.stake_totals(&totals);
         trace.vector(Step::Stake, &stake);
 
+        // This epoch uses the permits of the previous one. The largest stakes get the next permits, and the owner
+        // always has one.
         let mut permit: Vec<bool> = neurons.iter().map(|neuron| neuron.validator_permit).collect();
         let mut new_permit = top_k_nonzero(&stake, usize::from(params.max_allowed_validators));
         if let Some(owner) = subnet.owner_uid.map(usize::from).filter(|&uid| uid < permit.len()) {
@@ -85,6 +89,7 @@ impl Voters {
             new_permit[owner] = true;
         }
 
+        // Only active neurons with a permit vote.
         let votes = |uid: usize| if active[uid] && permit[uid] { stake[uid] } else { I32F32::ZERO };
         let mut active_stake: Vec<I32F32> = (0..stake.len()).map(votes).collect();
         normalize(&mut active_stake);
@@ -108,6 +113,7 @@ pub(super) fn is_active(last_update: u64, cutoff: u64, block: u64) -> bool {
 fn top_k_nonzero(values: &[I32F32], k: usize) -> Vec<bool> {
     let mut chosen: Vec<bool> = values.iter().map(|&value| value != I32F32::ZERO).collect();
     if values.len() > k {
+        // Move the smallest values to the front, without sorting them, and unmark those.
         let mut order: Vec<usize> = (0..values.len()).collect();
         order.select_nth_unstable_by_key(values.len() - k - 1, |&uid| (values[uid], uid));
         for &uid in &order[..values.len() - k] {

@@ -1,8 +1,7 @@
 //! The arithmetic and the encoding of submitted weights (yuma.md section 10). Permissions and timing are checked by the
 //! chain, not by this module.
 //!
-//! Commits are encoded in SCALE, as on the public network: integers are little-endian, lists start with a compact
-//! length.
+//! Commits are encoded in SCALE, as on mainnet: integers are little-endian, lists start with a compact length.
 
 use blake2::{Blake2b, Digest, digest::consts::U32};
 
@@ -12,7 +11,7 @@ use crate::fixed::I32F32;
 /// The maximum number of unrevealed commits that a hotkey may have in a mechanism (section 10.3).
 pub const MAX_OPEN_COMMITS: usize = 10;
 
-/// Scales submitted values so that the largest becomes 65,535 (section 10.2).
+/// Scales submitted values so that the largest becomes 65,535.
 ///
 /// ```
 /// use taonet_subnets::yuma::submission::max_upscale;
@@ -23,6 +22,7 @@ pub fn max_upscale(values: &[u16]) -> Vec<u16> {
     let maximum = values.iter().copied().max().unwrap_or(0);
     let whole = I32F32::from_int(u16::MAX);
     let maximum_fixed = I32F32::from_int(maximum);
+
     let scaled = |value: &u16| {
         let value = I32F32::from_int(*value);
         // The order of multiplication and division changes the rounding. Multiplying first would overflow for values
@@ -33,10 +33,11 @@ pub fn max_upscale(values: &[u16]) -> Vec<u16> {
             value.mul(whole.div(maximum_fixed))
         }
     };
+
     values.iter().map(|value| scaled(value).round().clamp(0, i128::from(u16::MAX)) as u16).collect()
 }
 
-/// The data whose hash a validator commits (section 10.3).
+/// The data whose hash a validator commits.
 #[derive(Clone, Copy, Debug)]
 pub struct Commitment<'a> {
     /// The public key of the hotkey.
@@ -118,8 +119,8 @@ pub fn oldest_open_commit(
     first_hashed.into_iter().chain(timelocked.iter().filter(open)).map(|commit| commit.block).min()
 }
 
-/// Sets all weights for `uid` to explicit zeros. Call this when the neuron at `uid` is replaced (section 11). Bonds to
-/// the neuron stay until the next epoch masks them.
+/// Sets all weights for `uid` to explicit zeros. Call this when the neuron at `uid` is replaced. Bonds to the neuron
+/// stay until the next epoch masks them.
 pub fn forget_weights_to(rows: &mut [Row], uid: u16) {
     for (target, weight) in rows.iter_mut().flatten() {
         if *target == uid {
@@ -128,18 +129,17 @@ pub fn forget_weights_to(rows: &mut [Row], uid: u16) {
     }
 }
 
-/// Removes all bonds to `uid`: the bonds reset of section 7.5.
+/// Removes all bonds to `uid`. This is a bonds reset.
 pub fn remove_bonds_to(rows: &mut [Row], uid: u16) {
     for row in rows {
         row.retain(|&(target, _)| target != uid);
     }
 }
 
-/// The content of a timelocked commit (section 10.4), in SCALE: `(hotkey: vec u8, uids: vec u16, values: vec u16,
-/// version_key: u64)`.
+/// The content of a timelocked commit, in SCALE: `(hotkey: vec u8, uids: vec u16, values: vec u16, version_key: u64)`.
 ///
-/// An older form has no hotkey. Decoding tries the newer form first, and falls back to the older form. As on the public
-/// network, bytes after the last field are ignored.
+/// An older form has no hotkey. Decoding tries the newer form first, and falls back to the older form. As on mainnet,
+/// bytes after the last field are ignored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WeightsPayload {
     /// The public key of the hotkey; `None` in the older form.
@@ -212,6 +212,7 @@ fn take_list(bytes: &mut &[u8]) -> Option<Vec<u16>> {
 
 /// Reads a compact length. `None` if the encoding uses more bytes than necessary, or more than four bytes.
 fn take_compact(bytes: &mut &[u8]) -> Option<usize> {
+    // The two lowest bits give the size in bytes. `least` is the smallest length that needs this size.
     let first = *bytes.first()?;
     let (length, size, least) = match first & 3 {
         0 => (u32::from(first), 1, 0),
@@ -219,6 +220,7 @@ fn take_compact(bytes: &mut &[u8]) -> Option<usize> {
         2 => (u32::from_le_bytes(*bytes.first_chunk()?), 4, 0x4000),
         _ => return None,
     };
+
     *bytes = bytes.get(size..)?;
     usize::try_from(length >> 2).ok().filter(|length| *length >= least)
 }

@@ -60,6 +60,7 @@ pub(crate) fn count(state: &dyn StateRead, old: &AccountId, meter: &mut CostMete
 
 fn count_hotkey(state: &dyn StateRead, old: &AccountId, hotkey: &AccountId, meter: &mut CostMeter) {
     meter.add(PER_SHARE, stakes::netuids_of_stake(state, hotkey, old));
+
     // A hotkey can earn root dividends on any number of subnets, and its stakers cannot limit that number. So the full
     // cost is charged only for subnets on which the coldkey has a watermark. Every other subnet costs one read.
     let rates = claims::rates(state, hotkey);
@@ -69,18 +70,25 @@ fn count_hotkey(state: &dyn StateRead, old: &AccountId, hotkey: &AccountId, mete
 }
 
 /// Splits a coldkey's hotkeys into two lists. The stakes with the hotkeys in the first list move to the successor. The
-/// other stakes stay (rule 6).
+/// second list is empty, unless the coldkey is frozen and moving all its stakes would cost more than half a block.
 fn split_hotkeys(state: &dyn StateRead, old: &AccountId) -> (Vec<AccountId>, Vec<AccountId>) {
     let is_frozen = swaps::is_frozen(state, old);
     let half = params::settings(state).limits.block_cost / 2;
     let mut meter = CostMeter::new(half);
-    stakes::staking_hotkeys(state, old).into_iter().partition(|hotkey| {
-        let moves = !meter.is_over();
-        if moves && is_frozen {
-            count_hotkey(state, old, hotkey, &mut meter);
+
+    let mut moving = Vec::new();
+    let mut staying = Vec::new();
+    for hotkey in stakes::staking_hotkeys(state, old) {
+        if meter.is_over() {
+            staying.push(hotkey);
+            continue;
         }
-        moves
-    })
+        if is_frozen {
+            count_hotkey(state, old, &hotkey, &mut meter);
+        }
+        moving.push(hotkey);
+    }
+    (moving, staying)
 }
 
 /// Announces that the coldkey with this hash will replace `origin`.
@@ -92,13 +100,16 @@ pub(crate) fn announce(state: &mut Overlay<'_>, now: u64, origin: &AccountId, ha
             ensure(is_replaceable(state, &pending, now), CallError::ColdkeySwapReannouncedTooEarly)?;
         }
         None => {
+            // The first announcement checks that the swap will fit into half a block, and pays for it.
             let mut meter = CostMeter::new(params::settings(state).limits.block_cost / 2);
             count(state, origin, &mut meter);
             ensure(meter.total().is_some(), CallError::TooMuchForABlock)?;
+
             let cost = Tao::new(network.key_swap_cost);
             events.push(pay(state, origin, cost, CallError::NotEnoughBalanceToPaySwapColdKey)?);
         }
     }
+
     let executable_at = now.saturating_add(network.coldkey_swap_delay);
     let announced = Announcement { new_coldkey_hash: hash, executable_at, disputed: false, accepted: false };
     swaps::set_announcement(state, origin, Some(&announced));
@@ -120,6 +131,7 @@ fn pending(state: &dyn StateRead, origin: &AccountId) -> Result<Announcement, Ca
 pub(crate) fn accept(state: &mut Overlay<'_>, origin: &AccountId, old: &AccountId) -> CallResult {
     let pending = pending(state, old)?;
     ensure(pending.names(origin), CallError::AnnouncedColdkeyHashDoesNotMatch)?;
+
     swaps::set_announcement(state, old, Some(&Announcement { accepted: true, ..pending }));
     Ok(vec![Event::ColdkeySwapAccepted { old_coldkey: *old, new_coldkey: *origin }])
 }
@@ -158,11 +170,14 @@ pub(crate) fn swap_by_root(
     new: &AccountId,
 ) -> CallResult {
     ensure_sudo(state, origin)?;
-    check_successor(state, now, old, new, *origin.account == HOLDERS || swaps::is_frozen(state, old))?;
+
+    let is_rescue = *origin.account == HOLDERS || swaps::is_frozen(state, old);
+    check_successor(state, now, old, new, is_rescue)?;
     swap(state, now, old, new)
 }
 
-/// Checks that `new` can replace `old` (rules 2, 4 and 6).
+/// Checks that `new` can replace `old`. In a rescue, which is governance's swap of a frozen coldkey or a swap that the
+/// holders have voted for, any successor will do.
 fn check_successor(
     state: &dyn StateRead,
     now: u64,
@@ -171,32 +186,44 @@ fn check_successor(
     is_rescue: bool,
 ) -> Result<(), CallError> {
     let hotkeys = |coldkey| stakes::staking_hotkeys(state, coldkey).len();
-    let is_available = is_rescue || merges(state) || old == new || swaps::announcement(state, new).is_none();
+
+    // A coldkey that has announced its own swap must not get more stakes, which could make that swap too large.
+    let is_available =
+        is_rescue || allows_merging(state) || old == new || swaps::announcement(state, new).is_none();
     ensure(is_available, CallError::ColdkeySwapAnnounced)?;
+
     let pending = swaps::announcement(state, old);
     let is_announced = pending.is_some();
     let is_accepted = pending.is_some_and(|pending| pending.accepted && pending.names(new));
-    if merges(state) && !is_rescue && !is_accepted {
+    if allows_merging(state) && !is_rescue && !is_accepted {
         return check_merge(state, now, old, new);
     }
-    if old != new && (is_rescue || is_accepted || is_announced && locks::accepts_locked_alpha(state, new)) {
-        let most = if is_accepted { 2 * MAX_HOTKEYS } else { MAX_HOTKEYS / 2 };
-        return ensure(is_rescue || hotkeys(old) + hotkeys(new) <= most, CallError::TooManyHotkeys);
+
+    // A successor that is in use must have agreed, and the joined list of hotkeys must stay short enough.
+    let has_agreed = || is_accepted || (is_announced && locks::accepts_locked_alpha(state, new));
+    if old != new && (is_rescue || has_agreed()) {
+        let max_hotkeys = if is_accepted { 2 * MAX_HOTKEYS } else { MAX_HOTKEYS / 2 };
+        return ensure(is_rescue || hotkeys(old) + hotkeys(new) <= max_hotkeys, CallError::TooManyHotkeys);
     }
+
+    // Any other successor must be unused.
     ensure(hotkeys(new) == 0, CallError::ColdKeyAlreadyAssociated)?;
     ensure(stakes::owner(state, new).is_none(), CallError::NewColdKeyIsHotkey)?;
     ensure(!locks::has_mass(state, new, now), CallError::ActiveLockExists)?;
     ensure(!is_announced || hotkeys(old) <= MAX_HOTKEYS / 2, CallError::TooManyHotkeys)
 }
 
-fn merges(state: &dyn StateRead) -> bool {
+/// Whether a successor that is in use need not agree to the swap, as under runtime 495.
+fn allows_merging(state: &dyn StateRead) -> bool {
     has_rule(state, RuntimeRule::MergingSwaps)
 }
 
-/// Checks rule 7.
+/// Checks a successor that has not agreed, under runtime 495: it must be no hotkey and have no lock, and the swap must
+/// not be very large.
 fn check_merge(state: &dyn StateRead, now: u64, old: &AccountId, new: &AccountId) -> Result<(), CallError> {
     ensure(stakes::owner(state, new).is_none(), CallError::NewColdKeyIsHotkey)?;
     ensure(!locks::has_mass(state, new, now), CallError::ActiveLockExists)?;
+
     let hotkeys = BTreeSet::from_iter(
         [old, new].into_iter().flat_map(|coldkey| stakes::staking_hotkeys(state, coldkey)),
     );
@@ -208,27 +235,35 @@ fn check_merge(state: &dyn StateRead, now: u64, old: &AccountId, new: &AccountId
 /// Moves everything of `old` to `new`.
 fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> CallResult {
     let swapped = vec![Event::ColdkeySwapped { old_coldkey: *old, new_coldkey: *new }];
-    if old == new && merges(state) {
+    if old == new && allows_merging(state) {
         swaps::set_announcement(state, old, None);
         return Ok(swapped);
     }
+
     // The locks move first, because this step can fail and the other steps may be expensive.
     locks::swap_coldkey(state, old, new, now)?;
+
     proposals::swap_coldkey(state, old, new);
     identities::move_identity(state, old, new);
     records::swap_coldkey(state, old, new);
+
     for netuid in subnets::netuids(state) {
         if let Some(subnet) = subnets::subnet(state, netuid).filter(|subnet| subnet.owner == Some(*old)) {
             subnets::put_subnet(state, netuid, &Subnet { owner: Some(*new), ..subnet });
         }
     }
+
     let is_complete = move_stakes(state, old, new);
     crate::ledger::collateral::swap_coldkey(state, old, new);
+
+    // The balance moves last.
     let all = accounts::balance(state, old);
     accounts::transfer(state, old, new, all)?;
     if !old_rules::coldkey_swaps::leaves_clock(state) {
         swaps::set_clock(state, new, now);
     }
+
+    // If stakes have stayed behind, the old coldkey stays frozen, so that governance can repeat the swap.
     if is_complete {
         swaps::set_announcement(state, old, None);
         guards::remove(state, old);
@@ -244,14 +279,16 @@ fn move_stakes(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) -> boo
         claims::move_watermarks(state, (&hotkey, old), (&hotkey, new));
     }
     stakes::replace_coldkey(state, old, new, &staying);
+
     if claims::has_root_stake(state, new) {
         claims::leave_without_stake(state, old);
         claims::enter(state, new);
     }
+
     staying.is_empty()
 }
 
-/// Disputes the announced swap of `origin`. The dispute freezes `origin` (rule 5).
+/// Disputes the announced swap of `origin`, which freezes `origin` until governance resets it.
 pub(crate) fn dispute(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
     let pending = pending(state, origin)?;
     set_disputed(state, now, origin, pending);
@@ -273,6 +310,7 @@ pub(crate) fn clear(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> Ca
     let too_early =
         old_rules::coldkey_swaps::early_clear(state).unwrap_or(CallError::ColdkeySwapClearTooEarly);
     ensure(is_replaceable(state, &pending(state, origin)?, now), too_early)?;
+
     swaps::set_announcement(state, origin, None);
     Ok(vec![Event::ColdkeySwapCleared { who: *origin }])
 }

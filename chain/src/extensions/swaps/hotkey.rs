@@ -57,6 +57,7 @@ const PER_PARENT: u64 = 10;
 /// The maximum number of locks, over all subnets, that move in a swap with `keep_stake`.
 const MAX_LOCKS_WITHOUT_STAKE: usize = 1_000;
 
+/// A request to replace the hotkey `old` by `new`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Swap<'a> {
     pub(crate) old: &'a AccountId,
@@ -68,13 +69,15 @@ pub(crate) struct Swap<'a> {
 }
 
 impl Swap<'_> {
+    /// The subnets on which the swap takes place.
     fn netuids(&self, state: &dyn StateRead) -> Vec<u16> {
         self.netuid.map_or_else(|| subnets::netuids(state), |netuid| vec![netuid])
     }
 }
 
-/// What stays with the old hotkey (rule 6). Locks stay on all subnets whose netuid is at least `locks`. Links to
-/// parents and children stay on all subnets whose netuid is at least `links`. `None` means that nothing stays.
+/// What stays with the old hotkey so that a swap with `keep_stake` fits into a block. Locks stay on all subnets whose
+/// netuid is at least `locks`. Links to parents and children stay on all subnets whose netuid is at least `links`.
+/// `None` means that nothing stays.
 #[derive(Clone, Copy, Default)]
 struct Staying {
     locks: Option<u16>,
@@ -92,12 +95,15 @@ pub(crate) fn count(
     if check(state, now, origin, swap).is_err() {
         return;
     }
+
     count_without_stake(state, swap, meter);
     if !swap.keep_stake {
-        let rates = claims::rates(state, swap.old).len() + baskets::basket(state, swap.old).iter().len();
-        let rates = PER_WATERMARK.saturating_mul(rates as u64);
+        // A root staker has a watermark for each subnet that has paid the hotkey dividends, and one for its basket.
+        let watermarks =
+            claims::rates(state, swap.old).len() + usize::from(baskets::basket(state, swap.old).is_some());
+        let cost_on_root = PER_WATERMARK.saturating_mul(watermarks as u64);
         for netuid in swap.netuids(state) {
-            count_stakers(state, netuid, swap, if netuid == ROOT { rates } else { 0 }, meter);
+            count_stakers(state, netuid, swap, if netuid == ROOT { cost_on_root } else { 0 }, meter);
         }
     }
 }
@@ -106,8 +112,12 @@ pub(crate) fn count(
 /// empty. Returns which locks and links stay with the old hotkey.
 fn count_without_stake(state: &dyn StateRead, swap: &Swap<'_>, meter: &mut CostMeter) -> Staying {
     let netuids = swap.netuids(state);
-    let mut all = netuids.iter().flat_map(|netuid| locks::lockers(state, *netuid, swap.old).map(|_| *netuid));
-    let locks = if swap.keep_stake { all.nth(MAX_LOCKS_WITHOUT_STAKE) } else { None };
+
+    // With `keep_stake`, find the subnet of the first lock that is one too many. From there on, all locks stay.
+    let mut netuid_of_each_lock =
+        netuids.iter().flat_map(|netuid| locks::lockers(state, *netuid, swap.old).map(|_| *netuid));
+    let locks = if swap.keep_stake { netuid_of_each_lock.nth(MAX_LOCKS_WITHOUT_STAKE) } else { None };
+
     for &netuid in &netuids {
         if neurons::uid(state, netuid, swap.old).is_some() {
             meter.add(PER_NEURON, 0..neurons::count(state, netuid));
@@ -117,18 +127,24 @@ fn count_without_stake(state: &dyn StateRead, swap: &Swap<'_>, meter: &mut CostM
             meter.add(cost, locks::lockers(state, netuid, swap.old));
         }
     }
-    let room = params::settings(state).limits.block_cost.saturating_sub(HOTKEY_SWAP_COST);
+
+    // Count the links subnet by subnet. With `keep_stake`, stop at the first subnet that no longer fits into a
+    // block.
+    let cost_left = params::settings(state).limits.block_cost.saturating_sub(HOTKEY_SWAP_COST);
     for &netuid in &netuids {
         if meter.is_over() {
             break;
         }
+
         let mut links = CostMeter::new(u64::MAX);
         let parents = |hotkey| children::parents(state, netuid, hotkey);
         links.add(PER_PARENT, [swap.old, swap.new].into_iter().flat_map(parents));
         for (_, request) in children::requests(state, netuid) {
-            links.add(PER_REQUEST + if request.names(swap.old) { PER_CHANGED_REQUEST } else { 0 }, [()]);
+            let extra = if request.names(swap.old) { PER_CHANGED_REQUEST } else { 0 };
+            links.add(PER_REQUEST + extra, [()]);
         }
-        if swap.keep_stake && meter.sum.saturating_add(links.sum) > room {
+
+        if swap.keep_stake && meter.sum.saturating_add(links.sum) > cost_left {
             return Staying { locks, links: Some(netuid) };
         }
         meter.include(&links);
@@ -144,13 +160,18 @@ fn count_stakers(
     watermarks: u64,
     meter: &mut CostMeter,
 ) {
+    // On root, former stakers may still have watermarks. They are collected while the meter counts them, so that
+    // the reading stops at the meter's limit.
     let mut former = BTreeSet::new();
     if netuid == ROOT {
         meter.add(1, claims::former_stakers(state, swap.old).map(|coldkey| former.extend(coldkey)));
     }
+
     let stakers = || stakes::holders(state, netuid, swap.old).chain(former.iter().copied());
     meter.add(PER_STAKE.saturating_add(watermarks), stakers());
     meter.add(watermarks, stakes::holders(state, netuid, swap.new));
+
+    // A swap on one subnet also reads each staker's list of hotkeys, to add the new hotkey.
     if swap.netuid.is_some() {
         let more_hotkeys = |coldkey| stakes::staking_hotkeys(state, &coldkey).into_iter().skip(FEW_HOTKEYS);
         meter.add(1, stakers().flat_map(more_hotkeys));
@@ -165,19 +186,24 @@ pub(crate) fn swap_hotkey(
     swap: &Swap<'_>,
 ) -> CallResult {
     check(state, now, origin, swap)?;
+
     let network = params::network(state);
     let coldkey = *origin;
     let old_hotkey = *swap.old;
     let new_hotkey = *swap.new;
+
     let cost = if swap.netuid.is_some() { network.key_swap_on_subnet_cost } else { network.key_swap_cost };
-    let limited = check_intervals(state, now, origin, swap)?;
+    let limited_subnets = check_intervals(state, now, origin, swap)?;
     let paid = pay(state, origin, Tao::new(cost), CallError::NotEnoughBalanceToPaySwapHotKey)?;
     swaps::set_clock(state, origin, now);
+
     let staying = if swap.keep_stake {
         count_without_stake(state, swap, &mut CostMeter::new(u64::MAX))
     } else {
         Staying::default()
     };
+
+    // The swap on one subnet.
     if let Some(netuid) = swap.netuid {
         stakes::own(state, swap.new, origin);
         swap_on(state, netuid, swap, staying, now)?;
@@ -185,16 +211,23 @@ pub(crate) fn swap_hotkey(
         records::swap_hotkey(state, netuid, swap.old, swap.new);
         return Ok(vec![paid, Event::HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid }]);
     }
+
+    // The swap on all subnets.
     for netuid in subnets::netuids(state) {
         // The lineage is recorded where the old hotkey takes part, or has collateral left.
-        if limited.contains(&netuid) || collateral::collateral(state, netuid, swap.old, origin).is_some() {
+        if limited_subnets.contains(&netuid)
+            || collateral::collateral(state, netuid, swap.old, origin).is_some()
+        {
             records::swap_hotkey(state, netuid, swap.old, swap.new);
         }
         swap_on(state, netuid, swap, staying, now)?;
     }
-    for netuid in limited {
+
+    for netuid in limited_subnets {
         swaps::set_subnet_clock(state, netuid, origin, now);
     }
+
+    // If the stake stays, the old hotkey keeps its owner, because nobody can unstake from a hotkey without one.
     if swap.keep_stake {
         stakes::own(state, swap.new, origin);
     } else {
@@ -214,12 +247,15 @@ fn check_intervals(
     if let Some(old) = old_rules::hotkey_swaps::check_intervals(state, now, origin, swap.netuid) {
         return old;
     }
+
+    // A swap on all subnets has to wait only for those in which the old hotkey takes part.
     let takes_part = |netuid| {
         neurons::uid(state, netuid, swap.old).is_some()
             || !children::children(state, netuid, swap.old).is_empty()
     };
     let mut netuids = swap.netuids(state);
     netuids.retain(|netuid| swap.netuid.is_some() || takes_part(*netuid));
+
     let interval = params::network(state).hotkey_swap_interval;
     let has_passed = |netuid: &u16| has_waited(swaps::subnet_clock(state, *netuid, origin), now, interval);
     ensure(netuids.iter().all(has_passed), CallError::HotKeySwapOnSubnetIntervalNotPassed)?;
@@ -235,6 +271,7 @@ pub(crate) fn pay(
 ) -> Result<Event, CallError> {
     let can_pay = accounts::spendable(state, coldkey) >= cost;
     ensure(can_pay || old_rules::hotkey_swaps::may_spend_deposit(state), error)?;
+
     accounts::withdraw(state, coldkey, cost).map_err(|_| error)?;
     issuance::destroy(state, cost);
     Ok(Event::PricePaid { who: *coldkey, amount: cost })
@@ -246,35 +283,46 @@ fn has_waited(last: Option<u64>, now: u64, interval: u64) -> bool {
     last.is_none_or(|last| now.saturating_sub(last) > interval)
 }
 
+/// Checks everything about a swap except the intervals on its subnets and the price.
 fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -> Result<(), CallError> {
     let Swap { old, new, netuid, keep_stake } = *swap;
     if let Some(result) = old_rules::hotkey_swaps::check(state, now, origin, (old, new), netuid, keep_stake) {
         return result;
     }
+
     let is_per_subnet = has_rule(state, RuntimeRule::HotkeySwapsPerSubnet);
     let subnet =
         ensure(netuid.is_none_or(|netuid| subnets::exists(state, netuid)), CallError::SubnetNotExists);
     let keys = check_keys(state, origin, swap);
     // Runtime 495 reports the subnet first, and 425 the keys.
     if is_per_subnet {
-        subnet.and(keys)?
+        subnet.and(keys)?;
     } else {
-        keys.and(subnet)?
+        keys.and(subnet)?;
     }
+
     let limit = params::network(state).tx_rate_limit;
     let has_waited = is_per_subnet || limit == 0 || has_waited(swaps::clock(state, origin), now, limit);
     ensure(has_waited, CallError::HotKeySetTxRateLimitExceeded)?;
+
+    // The new hotkey must have no slot where it is swapped in. A slot on root that a stranger has registered for it
+    // does not count. Such a hotkey is recognized by not lending to new subnets.
     let is_swapped_on = |on| netuid.is_none_or(|netuid| netuid == on);
     let counts = |on| on != ROOT || children::lends_to_new_subnets(state, new);
     let mut slots = neurons::registrations(state, new).into_iter().map(|(on, _)| on);
     let has_slot = slots.any(|on| is_swapped_on(on) && counts(on));
     ensure(!has_slot, CallError::HotKeyAlreadyRegisteredInSubNet)?;
+
+    // The remaining checks are about root.
     if !is_swapped_on(ROOT) {
         return Ok(());
     }
+    // The new hotkey must not have root dividends of its own, because it gets those of the old one.
     let is_clean = stakes::stake(state, ROOT, new, origin).is_zero() && claims::rates(state, new).is_empty();
     let has_room_for_basket = keep_stake || baskets::basket(state, new).is_none();
     ensure(is_clean && has_room_for_basket, CallError::NewHotKeyNotCleanForRootSwap)?;
+
+    // An authority's stake must stay where it can be slashed.
     let is_bound = !keep_stake && authorities::is_slashable(state, old, origin, now);
     ensure(!is_bound, CallError::StakeUnavailable)
 }
@@ -285,11 +333,13 @@ fn check_keys(state: &dyn StateRead, origin: &AccountId, swap: &Swap<'_>) -> Res
     let is_own = stakes::owner(state, old) == Some(*origin) && stakes::is_new_or_owned(state, new, origin);
     ensure(is_own, CallError::NonAssociatedColdKey)?;
     ensure(old != new, CallError::NewHotKeyIsSameWithOld)?;
+
     let has_collateral = |netuid| collateral::collateral(state, netuid, old, origin).is_some();
     let is_blocked = keep_stake
         && added_params::runtime(state).collateral
         && swap.netuids(state).into_iter().any(has_collateral);
     ensure(!is_blocked, CallError::KeepStakeBlockedByCollateral)?;
+
     check_hotkey(new)
 }
 
@@ -302,6 +352,7 @@ fn swap_on(
     now: u64,
 ) -> Result<(), CallError> {
     let Swap { old, new, keep_stake, .. } = *swap;
+
     if neurons::uid(state, netuid, old).is_some() {
         stakes::redirect_auto_stake(state, netuid, old, new);
     }
@@ -313,13 +364,16 @@ fn swap_on(
         // lending is off. The owner now uses the hotkey, so lending is turned on.
         children::set_lends_to_new_subnets(state, new, true);
     }
+
     identities::rename(state, netuid, old, new);
     for index in epochs::indices(state, netuid) {
         commits::rename(state, index, old, new);
     }
+
     if staying.links.is_none_or(|first| netuid < first) {
         children::rename(state, netuid, old, new)?;
     }
+
     let owned = subnets::subnet(state, netuid).filter(|subnet| subnet.owner_hotkey == Some(*old));
     if staying.locks.is_none_or(|first| netuid < first) {
         locks::swap_hotkey(state, netuid, old, new, now);
@@ -329,6 +383,8 @@ fn swap_on(
     if let Some(subnet) = owned {
         subnets::put_subnet(state, netuid, &Subnet { owner_hotkey: Some(*new), ..subnet });
     }
+
+    // Finally the stake, with the dividends and the collateral that belong to it.
     if !keep_stake {
         if netuid == ROOT {
             move_claims(state, old, new, swap.netuid.is_none());
@@ -343,10 +399,11 @@ fn swap_on(
 }
 
 /// Moves the unclaimed root dividends of the old hotkey's stakers. Coldkeys that already stake to the new hotkey get
-/// none of these dividends.
+/// none of these dividends. If the new hotkey `replaces` the old one, it does so in each staker's list of hotkeys.
 fn move_claims(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId, replaces: bool) {
     let others = stakes::stakers(state, ROOT, new);
     let former = claims::former_stakers(state, old).flatten();
+
     for coldkey in stakes::holders(state, ROOT, old).chain(former).collect::<BTreeSet<_>>() {
         if !stakes::follow_swap(state, &coldkey, old, new, replaces) {
             // This stake stays with the old hotkey, but its dividends move to the new hotkey. So the watermarks are
@@ -356,6 +413,8 @@ fn move_claims(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId, replac
         }
         claims::move_watermarks(state, (old, &coldkey), (new, &coldkey));
     }
+
+    // The new hotkey gets the rates. Its earlier stakers count as having just staked, so they are owed nothing.
     claims::move_rates(state, old, new);
     for (coldkey, stake) in others {
         claims::root_stake_added(state, new, &coldkey, Tao::new(stake.units()));

@@ -128,7 +128,7 @@ pub(crate) fn set_announcement(state: &mut Overlay<'_>, coldkey: &AccountId, pen
     }
 }
 
-/// Restarts the delay of an announced swap that has failed (rule 4).
+/// Restarts the delay of an announced swap that has failed, so that a thief cannot keep repeating it.
 pub(crate) fn restart_delay(state: &mut Overlay<'_>, coldkey: &AccountId, now: u64) {
     if let Some(pending) = announcement(state, coldkey) {
         let executable_at = now.saturating_add(crate::ledger::params::network(state).coldkey_swap_delay);
@@ -139,6 +139,7 @@ pub(crate) fn restart_delay(state: &mut Overlay<'_>, coldkey: &AccountId, now: u
 /// Removes the times of hotkey swaps from a subnet that is being dissolved, and its records with the lineage.
 /// `most` limits the number of removed entries of each table. Returns whether more may be left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
+    // `|` instead of `||`, so that both tables shrink in every call.
     SUBNET_SWAP_CLOCKS.clear_some(state, &netuid, most) | records::forget_some(state, netuid, most)
 }
 

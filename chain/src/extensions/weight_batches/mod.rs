@@ -19,11 +19,12 @@ pub(crate) fn set(
     (netuids, weights, version_keys): (&[u16], &[Row], &[u64]),
 ) -> CallResult {
     ensure([weights.len(), version_keys.len()] == [netuids.len(); 2], CallError::InputLengthsUnequal)?;
+
     let calls = netuids.iter().zip(weights).zip(version_keys).map(|((&netuid, row), &version_key)| {
         let (uids, values) = row.iter().copied().unzip();
         Call::SetWeights { netuid, uids, values, version_key }
     });
-    each(state, make, caller, netuids, calls)
+    run_each(state, make, caller, netuids, calls)
 }
 
 /// Commits to weights on each subnet.
@@ -34,11 +35,13 @@ pub(crate) fn commit(
     (netuids, hashes): (&[u16], &[Hash]),
 ) -> CallResult {
     ensure(hashes.len() == netuids.len(), CallError::InputLengthsUnequal)?;
+
     let call = |(&netuid, &hash): (&u16, &Hash)| Call::CommitWeights { netuid, mechanism: 0, hash };
-    each(state, make, caller, netuids, netuids.iter().zip(hashes).map(call))
+    run_each(state, make, caller, netuids, netuids.iter().zip(hashes).map(call))
 }
 
-fn each(
+/// Makes one call for each subnet, and reports the failures as events after those of the successes.
+fn run_each(
     state: &mut Overlay<'_>,
     make: Make<'_>,
     caller: Origin<'_>,
@@ -53,10 +56,13 @@ fn each(
             Err(error) => failures.push((netuid, error)),
         }
     }
+
+    // If nothing has succeeded, a native call fails. An extrinsic succeeds even then, as it does on mainnet.
     let may_do_nothing = caller.is_extrinsic && !old_rules::extrinsics::refuses_free_failures(state);
     if failures.len() == netuids.len() && !may_do_nothing {
         return Err(failures.first().map_or(CallError::InvalidBatchLength, |(_, error)| *error));
     }
+
     events.extend(failures.into_iter().map(|(netuid, error)| Event::BatchWeightItemFailed { netuid, error }));
     events.push(Event::BatchWeightsCompleted { netuids: netuids.to_vec(), hotkey: *caller.account });
     Ok(events)

@@ -32,19 +32,20 @@ pub(crate) fn check(
     if old_rules::weights::skips_prechecks(state) {
         return Ok(());
     }
-    Caller::new(state, now, hotkey).check(call)
+    Prechecks::new(state, now, hotkey).check(call)
 }
 
-/// Like [`check`], for an extrinsic that is not in a block yet (rule 5).
+/// Like [`check`], for an extrinsic that is still in the mempool.
 pub(super) fn check_for_pool(
     state: &dyn StateRead,
     now: u64,
     hotkey: &AccountId,
     call: &Call,
 ) -> Result<(), CallError> {
-    Caller { is_pool: true, ..Caller::new(state, now, hotkey) }.check(call)
+    Prechecks { is_pool: true, ..Prechecks::new(state, now, hotkey) }.check(call)
 }
 
+/// The mechanism that a call about weights is for; `None` for other calls, and for batches over several subnets.
 const fn mechanism_of(call: &Call) -> Option<Mechanism> {
     match *call {
         Call::SetWeights { netuid, .. } | Call::BatchRevealWeights { netuid, .. } => {
@@ -58,18 +59,21 @@ const fn mechanism_of(call: &Call) -> Option<Mechanism> {
     }
 }
 
-struct Caller<'a> {
+/// What the checks of one call need to know.
+struct Prechecks<'a> {
     state: &'a dyn StateRead,
     now: u64,
     hotkey: &'a AccountId,
+    /// Whether the stricter checks of runtime 495 apply.
     is_strict: bool,
+    /// Whether the mempool is asking, and not the execution of a block.
     is_pool: bool,
 }
 
-impl<'a> Caller<'a> {
-    fn new(state: &'a dyn StateRead, now: u64, hotkey: &'a AccountId) -> Caller<'a> {
+impl<'a> Prechecks<'a> {
+    fn new(state: &'a dyn StateRead, now: u64, hotkey: &'a AccountId) -> Prechecks<'a> {
         let is_strict = has_rule(state, RuntimeRule::StrictWeightChecks);
-        Caller { state, now, hotkey, is_strict, is_pool: false }
+        Prechecks { state, now, hotkey, is_strict, is_pool: false }
     }
 
     fn check(&self, call: &Call) -> Result<(), CallError> {
@@ -84,6 +88,7 @@ impl<'a> Caller<'a> {
         }
     }
 
+    /// Checks a batch over several subnets. `lengths` are those of its other lists.
     fn check_batch(&self, netuids: &[u16], lengths: &[usize]) -> Result<(), CallError> {
         ensure(lengths.iter().all(|length| *length == netuids.len()), CallError::InputLengthsUnequal)?;
         self.check_length(netuids.len())?;
@@ -95,6 +100,9 @@ impl<'a> Caller<'a> {
         if let Call::BatchRevealWeights { reveals, .. } = call {
             self.check_length(reveals.len())?;
         }
+
+        // In a block, a call for root or for a mechanism that does not exist passes here. The call itself reports
+        // that.
         let index = if self.is_pool {
             mechanism.index()
         } else {
@@ -102,6 +110,7 @@ impl<'a> Caller<'a> {
         };
         let Some(index) = index else { return Ok(()) };
         self.check_stake(netuid)?;
+
         match call {
             Call::RevealWeights { reveal, .. } => {
                 self.check_reveals(netuid, index, std::slice::from_ref(reveal))
@@ -116,6 +125,8 @@ impl<'a> Caller<'a> {
             Call::CommitTimelockedWeights { .. } | Call::CommitWeights { .. } => {
                 self.check_rate(mechanism, CallError::CommittingWeightsTooFast)
             }
+            // What remains sets weights openly. Commit-reveal forbids that, but the mempool of runtime 425 lets it
+            // pass.
             _ if params::subnet(self.state, netuid).commit_reveal_enabled => {
                 ensure(self.is_pool && !self.is_strict, CallError::CommitRevealEnabled)
             }
@@ -123,29 +134,34 @@ impl<'a> Caller<'a> {
         }
     }
 
+    /// Under runtime 495, a batch needs at least one item, and can have at most one for each subnet.
     fn check_length(&self, items: usize) -> Result<(), CallError> {
         let fits = !self.is_strict || (1..=subnets::netuids(self.state).len()).contains(&items);
         ensure(fits, CallError::InvalidBatchLength)
     }
 
+    /// Checks that the hotkey has enough stake to set weights, or is the subnet's registered owner hotkey.
     fn check_stake(&self, netuid: u16) -> Result<(), CallError> {
-        let Caller { state, hotkey, .. } = *self;
+        let Prechecks { state, hotkey, .. } = *self;
         let uid = neurons::uid(state, netuid, hotkey);
         if is_null(state, netuid) {
             null::check_permit(state, netuid, uid.ok_or(CallError::HotKeyNotRegisteredInSubNet)?)?;
         }
+
         let owner_hotkey = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey);
         let threshold = params::network(state).stake_threshold;
-        let is_exempt = threshold == 0 || uid.is_some() && owner_hotkey == Some(*hotkey);
+        let is_exempt = threshold == 0 || (uid.is_some() && owner_hotkey == Some(*hotkey));
         let has_stake = is_exempt || children::stake_weight(state, netuid, hotkey) >= threshold;
         ensure(has_stake, CallError::NotEnoughStakeToSetWeights)
     }
 
-    /// A commit that has expired is "too early" as well (matches subtensor).
+    /// Checks that each reveal matches a commit that is due in this epoch. A commit that has expired is "too early" as
+    /// well (matches subtensor).
     fn check_reveals(&self, netuid: u16, index: u16, reveals: &[Reveal]) -> Result<(), CallError> {
-        let Caller { state, now, hotkey, .. } = *self;
+        let Prechecks { state, now, hotkey, .. } = *self;
         let all = commits::by_hash(state, index, hotkey);
         ensure(!all.is_empty(), CallError::NoWeightsCommitFound)?;
+
         let due =
             commits::now_epoch(state, netuid, now).checked_sub(params::subnet(state, netuid).reveal_period);
         for hash in reveals.iter().map(|reveal| weights::hash(hotkey, index, reveal)) {
@@ -156,11 +172,13 @@ impl<'a> Caller<'a> {
         Ok(())
     }
 
-    /// Whether a round is below the newest one, which is the height of the last block. The SDK predicts the round of
-    /// all its commits, and taonet's own clients name the block of an epoch.
+    /// Whether a timelocked commit names a round that has passed. The newest round is the height of the last block.
     fn has_passed(&self, netuid: u16, commit: &[u8], round: u64) -> bool {
-        match self.now.saturating_sub(1).saturating_sub(round) {
+        let delay = self.now.saturating_sub(1).saturating_sub(round);
+        match delay {
             0 => false,
+            // A short delay is forgiven if a client has predicted the round. The SDK does so for all its commits,
+            // which have drand's format, and taonet's own clients name the block of an epoch.
             1..=MAX_ROUND_DELAY => {
                 let last = subnets::state_of(self.state, netuid).unwrap_or_default().clock.last_epoch_block;
                 let tempo = params::subnet(self.state, netuid).tempo;

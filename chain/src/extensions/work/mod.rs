@@ -22,6 +22,7 @@ use taonet_subnets::registration::work::{Challenge, meets};
 pub(crate) fn register(state: &mut Overlay<'_>, now: u64, position: Position, proof: &Work) -> CallResult {
     let Position { coldkey, hotkey, netuid } = position;
     check_subnet(state, &position)?;
+
     let mut values = params::subnet(state, netuid);
     let counts = subnets::state_of(state, netuid).unwrap_or_default().registrations;
     ensure(counts.this_block < values.max_registrations_per_block, CallError::TooManyRegistrationsThisBlock)?;
@@ -29,11 +30,16 @@ pub(crate) fn register(state: &mut Overlay<'_>, now: u64, position: Position, pr
         registration::check_counts(&counts, &values)?;
     }
     check_proof(state, now, &position, proof, true)?;
+
     stakes::own(state, &hotkey, &coldkey);
     let events = registration::register_neuron(state, netuid, &hotkey, now)?;
     // The owner hotkey keeps its slot even if that slot is chosen. The proof is then not used up.
     ensure(neurons::uid(state, netuid, &hotkey).is_some(), CallError::NoNeuronIdAvailable)?;
+
     work::set_last(state, &hotkey, proof.number);
+
+    // A subnet that adjusts its prices at intervals only counts the registration. In any other, the difficulty
+    // rises at once.
     subnets::update(state, netuid, |subnet| {
         let counts = &mut subnet.registrations;
         if values.uses_intervals() {
@@ -48,8 +54,8 @@ pub(crate) fn register(state: &mut Overlay<'_>, now: u64, position: Position, pr
     Ok(events)
 }
 
-/// Checks a registration before block `now` has begun (rule 3). The registrations that the state counts are those of
-/// the block before, so they do not matter.
+/// Checks a registration before block `now` has begun. The registrations that the state counts are those of the block
+/// before, so they do not matter.
 pub(crate) fn check_for_next_block(
     state: &dyn StateRead,
     now: u64,
@@ -58,12 +64,16 @@ pub(crate) fn check_for_next_block(
 ) -> Result<(), CallError> {
     keys::check_room(state, &position.coldkey, call)?;
     check_subnet(state, &position)?;
+
     let has_room = params::subnet(state, position.netuid).max_registrations_per_block > 0;
     ensure(has_room, CallError::TooManyRegistrationsThisBlock)?;
-    check_proof(state, now, &position, proof, proof.number.saturating_add(1) < now)
+
+    // The hash of the newest block is not in the state yet. For a proof on that block, `contradicts` checks the seal.
+    let has_hash = proof.number.saturating_add(1) < now;
+    check_proof(state, now, &position, proof, has_hash)
 }
 
-/// Whether `call` has a proof that claims to be based on `head`, and is not.
+/// Whether `call` has a proof that names the block `head`, but whose seal does not match that block's hash.
 pub(crate) fn contradicts(head: &Head, signer: &AccountId, call: &Call) -> bool {
     let Call::PowRegister { netuid, work_block, nonce, work, hotkey } = call else { return false };
     *work_block == head.height
@@ -89,19 +99,22 @@ fn check_proof(
     has_hash: bool,
 ) -> Result<(), CallError> {
     let Position { coldkey, hotkey, netuid } = *position;
+
+    // The proof must be based on a recent block, and on a later one than the hotkey's last proof.
     let is_recent = (1..=work::window(state)).contains(&now.saturating_sub(proof.number));
     let is_new = work::last(state, &hotkey).is_none_or(|last| proof.number > last);
     ensure(is_recent && is_new, CallError::InvalidWorkBlock)?;
+
     if has_hash {
         let hash = blocks::recent(state, proof.number, now).ok_or(CallError::InvalidWorkBlock)?;
         let seal = Challenge::new(netuid, &hash.0, &hotkey.0, &coldkey.0).seal(proof.nonce);
         ensure(seal == proof.seal.0, CallError::InvalidSeal)?;
     }
+
     let values = params::subnet(state, netuid);
-    ensure(
-        meets(&proof.seal.0, work::rule(&values).effective(values.difficulty)),
-        CallError::InvalidDifficulty,
-    )?;
+    let difficulty = work::rule(&values).effective(values.difficulty);
+    ensure(meets(&proof.seal.0, difficulty), CallError::InvalidDifficulty)?;
+
     check_hotkey(&hotkey)?;
     ensure(stakes::is_new_or_owned(state, &hotkey, &coldkey), CallError::NonAssociatedColdKey)
 }

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. The parameter `difficulty` is the price of a registration by work. It falls in every block as the burn price
 //!    does, even while the subnet accepts no work.
-//! 2. A proof must be based on a block of the last minute. On the public network that is five blocks. Faster networks
-//!    allow more blocks, so that a solver has the same time.
+//! 2. A proof must be based on a block of the last minute. On mainnet that is five blocks. Faster networks allow more
+//!    blocks, so that a solver has the same time.
 //! 3. Each proof of a hotkey must be based on a later block than its last proof, so no proof pays twice.
 
 use crate::{
@@ -23,7 +23,7 @@ tables! {
 /// other slots allows at least 5 blocks, and at most the 256 whose hashes it knows.
 const MAX_WORK_AGE_MS: u64 = 60_000;
 
-/// How many of the most recent blocks a proof can be based on (rule 2).
+/// How many of the most recent blocks a proof can be based on.
 pub fn window(state: &dyn StateRead) -> u64 {
     MAX_WORK_AGE_MS.div_ceil(params::settings(state).slot_ms.max(1)).clamp(5, KNOWN_BLOCKS)
 }
@@ -47,7 +47,7 @@ pub(crate) fn set_last(state: &mut Overlay<'_>, hotkey: &AccountId, block: u64) 
     LAST_WORK.put(state, hotkey, &block);
 }
 
-/// Lowers the difficulty at the start of `block` (rule 1). `values` are the subnet's stored parameters.
+/// Lowers the difficulty at the start of `block`. `values` are the subnet's stored parameters.
 pub(crate) fn lower_difficulty(state: &mut Overlay<'_>, netuid: u16, values: &mut SubnetParams, block: u64) {
     let next = rule(values).decayed(values.difficulty, block);
     if next != values.difficulty && netuid != ROOT && added_params::runtime(state).work_registration {

@@ -31,31 +31,60 @@ pub fn is_comment(line: &str) -> bool {
 pub fn pairs(text: &str) -> Result<Vec<(usize, &str, &str)>, Error> {
     let lines = lines(text)?;
     let is_table = lines.iter().any(|(_, line)| line.trim().contains('\t'));
-    let read = |(number, line): (usize, _)| {
-        let found = pair(line, is_table).map(|(answer, input)| (number, answer.trim(), input.trim()));
-        let whole = found.filter(|(_, answer, input)| !answer.is_empty() && !input.is_empty());
-        whole.ok_or_else(|| at(number, &Error::expected("an answer, a tab or a space, and an input")))
-    };
-    lines.into_iter().map(read).collect()
+
+    let mut pairs = Vec::new();
+    for (number, line) in lines {
+        match pair(line, is_table).map(|(answer, input)| (answer.trim(), input.trim())) {
+            Some((answer, input)) if !answer.is_empty() && !input.is_empty() => {
+                pairs.push((number, answer, input))
+            }
+            _ => return Err(at_line(number, &Error::expected("an answer, a tab or a space, and an input"))),
+        }
+    }
+    Ok(pairs)
 }
 
-/// In a table, a tab at the start or the end of a line stands beside an empty cell.
+/// Splits a line into its answer and its input. The text `is_table` if any of its lines has a tab between two words.
 fn pair(line: &str, is_table: bool) -> Option<(&str, &str)> {
     let trimmed = line.trim();
-    let cells = trimmed.split_once('\t').or_else(|| line.split_once('\t').filter(|_| is_table));
-    let is_phrase = |(answer, _): &(&str, &str)| answer.trim().contains(' ') && !answer.contains('"');
-    let quoted = || trimmed.strip_prefix('"')?.split_once("\" ").filter(is_phrase);
-    cells.or_else(quoted).or_else(|| trimmed.split_once(' '))
+    if let Some(cells) = trimmed.split_once('\t') {
+        return Some(cells);
+    }
+    // In a table, a tab at the start or the end of a line stands beside an empty cell.
+    if is_table && let Some(cells) = line.split_once('\t') {
+        return Some(cells);
+    }
+
+    // Without a tab, an answer of several words must be in quotes.
+    if let Some((answer, input)) = trimmed.strip_prefix('"').and_then(|rest| rest.split_once("\" "))
+        && answer.trim().contains(' ')
+        && !answer.contains('"')
+    {
+        return Some((answer, input));
+    }
+    trimmed.split_once(' ')
 }
 
 /// The lines that are neither empty nor comments, with their numbers.
 pub(super) fn lines(text: &str) -> Result<Vec<(usize, &str)>, Error> {
-    let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines());
-    let short = |(number, line): (usize, _)| match str::trim(line).len() {
-        0..=MAX_LINE_BYTES => Ok((number, line)),
-        length => Err(at(number, &Error::expected(&format!("at most {MAX_LINE_BYTES} bytes, not {length}")))),
-    };
-    lines.filter(|(_, line)| !line.trim().is_empty() && !is_comment(line)).map(short).collect()
+    // Some editors put a byte order mark at the start of a file.
+    let text = text.trim_start_matches('\u{feff}');
+
+    let mut lines = Vec::new();
+    for (number, line) in (1..).zip(text.lines()) {
+        let length = line.trim().len();
+        if length == 0 || is_comment(line) {
+            continue;
+        }
+        if length > MAX_LINE_BYTES {
+            return Err(at_line(
+                number,
+                &Error::expected(&format!("at most {MAX_LINE_BYTES} bytes, not {length}")),
+            ));
+        }
+        lines.push((number, line));
+    }
+    Ok(lines)
 }
 
 /// The questions of a text, each of which offers `options` and has passed `check`.
@@ -64,14 +93,16 @@ pub(super) fn examples(
     options: &[String],
     check: impl Fn(&Example) -> Result<(), Error>,
 ) -> Result<Vec<Example>, Error> {
-    let example = |(number, answer, input): (usize, &str, &str)| {
+    let mut examples = Vec::new();
+    for (number, answer, input) in pairs(text)? {
         let question = Question { input: input.replace(LINE_BREAK, "\n"), options: options.to_vec() };
         let example = Example { question, truth: answer.replace(LINE_BREAK, "\n") };
-        check(&example).map(|()| example).map_err(|error| at(number, &error))
-    };
-    pairs(text)?.into_iter().map(example).collect()
+        check(&example).map_err(|error| at_line(number, &error))?;
+        examples.push(example);
+    }
+    Ok(examples)
 }
 
-fn at(line: usize, error: &Error) -> Error {
+fn at_line(line: usize, error: &Error) -> Error {
     Error::Parse(format!("line {line}: {error}"))
 }

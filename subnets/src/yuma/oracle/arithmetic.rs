@@ -77,8 +77,10 @@ pub(super) fn share(part: I64F64, whole: I64F64) -> I32F32 {
     if whole == 0 {
         return ZERO;
     }
+
     let mut quotient = part / whole;
     let mut rest = part % whole;
+    // Each round yields one more fraction bit.
     for _ in 0..I32F32::FRACTION_BITS {
         rest *= 2;
         quotient *= 2;
@@ -90,17 +92,20 @@ pub(super) fn share(part: I64F64, whole: I64F64) -> I32F32 {
     I32F32::from_bits(quotient as i64)
 }
 
-/// `e^x` by 32 terms of its series, with `x` limited to `-20 ..= 20`. For `x = 1`, the public network uses a constant
-/// with 23 fraction bits.
+/// `e^x` by 32 terms of its series, with `x` limited to `-20 ..= 20`. For `x = 1`, subtensor uses a constant with 23
+/// fraction bits.
 pub fn exp(x: I32F32) -> I32F32 {
     let limit = I32F32::from_int(20);
     let x = x.clamp(ZERO.sub(limit), limit);
+
     if x == ZERO {
         return ONE;
     }
     if x == ONE {
         return I32F32::from_bits(22_802_600 << 9);
     }
+
+    // Sum the series for `|x|`. For a negative `x`, the result is the reciprocal.
     let a = x.max(ZERO.sub(x));
     let mut total = ONE.add(a);
     let mut term = a;
@@ -109,5 +114,6 @@ pub fn exp(x: I32F32) -> I32F32 {
         term = term.div(I32F32::from_int(i));
         total = total.add(term);
     }
+
     if x < ZERO { ONE.saturating_div(total) } else { total }
 }

@@ -22,8 +22,8 @@ pub(super) fn compared_consensus(params: &Params, previous: &[u16], current: &Ve
     (params.liquid_alpha && compared.iter().any(|&weight| weight != ZERO)).then_some(compared)
 }
 
-/// The new bonds. Two quirks of the public network apply. A bond whose miner is not listed in the validator's weights
-/// is lost at once. And for the rate, a weight or a bond that is listed after a higher UID counts as 0.
+/// The new bonds. Two quirks of subtensor apply. A bond whose miner is not listed in the validator's weights is lost at
+/// once. And for the rate, a weight or a bond that is listed after a higher UID counts as 0.
 pub(super) fn moving_average(
     params: &Params,
     old: &Sparse,
@@ -31,15 +31,17 @@ pub(super) fn moving_average(
     consensus: &Vector,
     trace: &mut dyn Trace,
 ) -> Sparse {
-    let seen_weights = weights.without_unsorted();
-    let seen_bonds = old.without_unsorted();
+    let ordered_weights = weights.without_unsorted();
+    let ordered_bonds = old.without_unsorted();
+
     let mut rates = Matrix::from_elem(old.values.dim(), ZERO);
     let mut bonds = rates.clone();
     for pair @ [_, j] in weights.positions() {
-        let rate = rate(params, consensus[j], seen_weights[pair], seen_bonds[pair]);
+        let rate = rate(params, consensus[j], ordered_weights[pair], ordered_bonds[pair]);
         rates[pair] = rate;
         bonds[pair] = ONE.sub(rate).mul(old.values[pair]).add(rate.mul(weights.values[pair])).min(ONE);
     }
+
     report::matrices(trace, [(Step::Alphas, &rates)]);
     weights.positive_among_listed(bonds)
 }
@@ -50,6 +52,7 @@ pub fn rate(params: &Params, consensus: I32F32, weight: I32F32, bond: I32F32) ->
     let low = from_u16(params.alpha_low);
     let high = from_u16(params.alpha_high);
     let slope = I32F32::from_int(params.alpha_sigmoid_steepness).saturating_div(I32F32::from_int(-100));
+
     let distance = if weight >= bond { weight.sub(consensus) } else { bond.sub(weight) };
     let exponent = slope.mul(distance.clamp(ZERO, ONE).sub(I32F32::from_ratio(1, 2)));
     let sigmoid = ONE.saturating_div(ONE.add(exp(exponent)));

@@ -14,6 +14,7 @@ pub(super) fn matrices<const N: usize>(trace: &mut dyn Trace, results: [(Step, &
     if !trace.is_enabled() {
         return;
     }
+
     for (step, matrix) in results {
         let mut rows = Rows::default();
         for row in matrix.rows() {
