@@ -17,8 +17,6 @@ pub(crate) mod channels;
 pub(crate) mod choices;
 pub(crate) mod collateral;
 pub mod drand;
-#[doc(hidden)]
-pub mod dumps;
 pub(crate) mod evm;
 pub(crate) mod for_contracts;
 pub mod liquid;
@@ -29,7 +27,6 @@ pub(crate) mod proxies;
 #[doc(hidden)]
 pub mod records;
 pub(crate) mod root_seats;
-pub mod spellings;
 pub(crate) mod substrate;
 pub mod suspension;
 pub(crate) mod swaps;

@@ -8,14 +8,13 @@
 //! 4. A subnet that is copied from another network gets its first emission block and its moving price from its recorded
 //!    history instead ([`super::history`]).
 
-use super::{Genesis, GenesisSubnet, ParamText, ParamTexts, Timing, extras};
+use super::{Genesis, GenesisSubnet, ParamText, ParamTexts, Timing, dumps, extras};
 use crate::{
     Error,
     authority::{AuthoritySet, ConsensusMode, MAX_AUTHORITIES},
     block::Head,
     calls::{MAX_UIDS, create_subnet, free_symbol},
     crypto::AccountId,
-    extensions::dumps,
     ledger::{
         accounts,
         added_params::{self, Place},

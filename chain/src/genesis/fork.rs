@@ -14,16 +14,14 @@ use super::{
     extras::{FORK, FORKED_NETUID},
     history::{is_default, text},
     runtime,
+    spellings::{self, located},
 };
 use crate::{
     Error,
     call::Field,
     crypto::AccountId,
     encoding::{expect_serialized, to_borsh},
-    extensions::{
-        spellings::{self, located},
-        substrate::extrinsic::{codec::DecodeAll, types::Data},
-    },
+    extensions::substrate::extrinsic::{codec::DecodeAll, types::Data},
     ledger::{
         accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},
         identities::MAX_FIELDS,

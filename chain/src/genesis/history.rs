@@ -11,13 +11,12 @@
 
 use super::{
     DevOptions, Genesis, GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisSubnet, ParamText,
-    ParamTexts, presets,
+    ParamTexts, dumps, presets,
 };
 use crate::{
     Error,
     call::SubnetIdentity,
     crypto::AccountId,
-    extensions::dumps,
     keys::DEV_ACCOUNTS,
     ledger::{
         accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},

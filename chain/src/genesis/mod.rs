@@ -14,6 +14,8 @@
 
 mod build;
 #[doc(hidden)]
+pub mod dumps;
+#[doc(hidden)]
 pub mod extras;
 pub mod fork;
 pub mod history;
@@ -22,6 +24,7 @@ mod neurons;
 pub(crate) mod param_text;
 mod presets;
 pub mod runtime;
+pub mod spellings;
 
 use crate::{
     Error,
@@ -37,9 +40,6 @@ use serde::{Deserialize, Serialize};
 use std::io;
 use taonet_subnets::amount::{Alpha, Tao};
 
-#[doc(hidden)]
-pub use crate::extensions::dumps;
-pub use crate::extensions::spellings;
 pub use history::{Continued, NeuronHistory, SubnetHistory};
 pub use localnet::{LOCALNET_CHAIN_ID, LOCALNET_KEYS};
 pub use param_text::{ParamText, ParamTexts};

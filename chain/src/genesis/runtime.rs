@@ -9,15 +9,12 @@
 //! 4. A copy of another network also names what the emission has stored there (`extras.rs`).
 
 use super::{
-    Genesis, GenesisSubnet, ParamText, ParamTexts,
+    Genesis, GenesisSubnet, ParamText, ParamTexts, dumps,
     extras::{ALPHA_RESERVOIR, GATE_BAR, OF_SUBNET, OWNER_CUT, REVISION, TAO_RESERVOIR},
+    spellings::{self, Located, located},
 };
 use crate::{
     CallError, Error,
-    extensions::{
-        dumps,
-        spellings::{self, Located, located},
-    },
     ledger::{
         accounts,
         added_params::{self, Place},

@@ -36,14 +36,12 @@ const FORMATS: &str = "
 
 /// The files that fill the first state, read the state for clients and tests, or keep the rules of old revisions.
 const AROUND: &str = "
-    genesis/build.rs: baskets burned dumps evm null
+    genesis/build.rs: baskets burned evm null
     genesis/extras.rs: substrate
-    genesis/fork.rs: spellings substrate
+    genesis/fork.rs: substrate
     genesis/fork/restore.rs: baskets burned collateral liquid null suspension
-    genesis/history.rs: dumps
     genesis/localnet.rs: evm
-    genesis/mod.rs: dumps spellings substrate
-    genesis/runtime.rs: dumps spellings
+    genesis/mod.rs: substrate
     old_rules/hotkey_swaps.rs: baskets collateral swaps
     old_rules/weights.rs: null
     query/keys.rs: protection swaps
