@@ -1,7 +1,7 @@
 //! Extrinsics without a fee that fail in their block, as they do on mainnet.
 //!
 //! Rules:
-//! 1. The mempool makes the checks of subtensor's ([`check_pool`]). An extrinsic that passes them enters a block
+//! 1. The mempool makes the same checks as subtensor's ([`check_pool`]). An extrinsic that passes them enters a block
 //!    even if its call fails, and uses its nonce. A native transaction does not: its sender is told the cause at once.
 //! 2. Nobody pays for such a failure. So a block has at most [`MAX_PER_BLOCK`] of them, and [`MAX_PER_SIGNER`] of one
 //!    signer. Together they use at most an eighth of the block's bytes and cost. The others wait for a later block.
