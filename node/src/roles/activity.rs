@@ -5,7 +5,7 @@ use axum::{body::Body, http::Request};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// The page, beside `/scores`.
+/// The HTTP path of the activity. The validator serves it on the same port as `/scores`.
 pub(super) const PATH: &str = "/activity";
 
 /// What a validator is doing.

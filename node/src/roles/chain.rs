@@ -118,8 +118,11 @@ impl<'c, C: Chain> HeadFollower<'c, C> {
             tokio::time::sleep_until(self.resume_at).await;
             self.blocks = Some(self.chain.watch().await?);
         }
+
         let Some(blocks) = &mut self.blocks else { return Err(ApiError::stopping()) };
         let mut newest = blocks.next().await.ok_or_else(ApiError::stopping)??;
+
+        // Skip to the newest of the blocks that have already arrived.
         while let Some(Some(Ok(newer))) = blocks.next().now_or_never() {
             newest = newer;
         }
@@ -130,9 +133,18 @@ impl<'c, C: Chain> HeadFollower<'c, C> {
 /// A [`Chain`] that talks to real nodes over gRPC, one node at a time. Each call of [`Chain::watch`] switches to the
 /// first node that answers, so a role keeps working as long as any node is reachable.
 pub(super) struct GrpcChain {
-    /// For each node: the client, the signer for calls, and the signer for deposits.
-    nodes: Vec<(Client, Signer, Signer)>,
+    nodes: Vec<Node>,
+    /// The index in `nodes` of the node that is in use.
     in_use: Cell<usize>,
+}
+
+/// The connection to one node.
+struct Node {
+    client: Client,
+    /// Signs calls with the role's key.
+    signer: Signer,
+    /// Signs deposits into payment channels.
+    payer: Signer,
 }
 
 impl GrpcChain {
@@ -141,19 +153,24 @@ impl GrpcChain {
         GrpcChain::with_payer(clients, key, &customer_key(key))
     }
 
+    /// Like [`GrpcChain::new`], with the key that pays for answers.
     pub(super) fn with_payer(clients: Vec<Client>, key: &Keypair, payer: &Keypair) -> GrpcChain {
-        let node =
-            |client: Client| (client.clone(), client.signer(key.clone()), client.signer(payer.clone()));
+        let node = |client: Client| Node {
+            signer: client.signer(key.clone()),
+            payer: client.signer(payer.clone()),
+            client,
+        };
+
         let nodes = clients.into_iter().map(node).collect();
         GrpcChain { nodes, in_use: Cell::new(0) }
     }
 
-    fn node(&self) -> Result<&(Client, Signer, Signer), ApiError> {
+    fn node(&self) -> Result<&Node, ApiError> {
         self.nodes.get(self.in_use.get()).ok_or_else(no_node)
     }
 
     fn client(&self) -> Result<&Client, ApiError> {
-        self.node().map(|(client, ..)| client)
+        self.node().map(|node| &node.client)
     }
 }
 
@@ -162,11 +179,14 @@ impl Chain for GrpcChain {
 
     async fn watch(&self) -> Result<Self::Blocks, ApiError> {
         let mut last_error = no_node();
-        for (index, (client, ..)) in self.nodes.iter().enumerate() {
+        for (index, Node { client, .. }) in self.nodes.iter().enumerate() {
             match in_time(client.latest_heads()).await {
                 Ok(heads) => {
                     self.in_use.set(index);
+
+                    // Begin with the current block, and skip streamed blocks that are not newer.
                     let status = in_time(client.status()).await?;
+
                     let now = Head { height: status.height, hash: hash(&status.hash)? };
                     let later = heads.map(|next| head(&next?)).skip_while(move |next| {
                         let is_past = next.as_ref().is_ok_and(|next| next.height <= now.height);
@@ -191,6 +211,7 @@ impl Chain for GrpcChain {
     async fn rows(&self, netuid: u16) -> Result<Vec<PublishedWeights>, ApiError> {
         let client = self.client()?;
         let metagraph = in_time(client.metagraph(netuid)).await?;
+
         rows(&metagraph, &in_time(client.weights(netuid, 0, None)).await?)
     }
 
@@ -206,10 +227,12 @@ impl Chain for GrpcChain {
 
     async fn names(&self) -> Result<Vec<(u16, String)>, ApiError> {
         let mut subnets = in_time(self.client()?.subnets()).await?.subnets;
-        subnets.sort_by_key(|one| one.registered_at);
-        let subnets = subnets.into_iter().filter(|one| one.netuid != 0);
+        subnets.sort_by_key(|subnet| subnet.registered_at);
+
         subnets
-            .map(|one| Ok((one.netuid.try_into().map_err(|_| bad_answer("a netuid"))?, one.name)))
+            .into_iter()
+            .filter(|subnet| subnet.netuid != 0)
+            .map(|subnet| Ok((subnet.netuid.try_into().map_err(|_| bad_answer("a netuid"))?, subnet.name)))
             .collect()
     }
 
@@ -217,20 +240,22 @@ impl Chain for GrpcChain {
         let answer = in_time(self.client()?.channel(&channel)).await?;
         let proto::Channel { branch, height, closes_at, .. } = answer;
         let [balance, collected, fee] = [answer.balance, answer.collected, answer.fee].map(Tao::new);
+
         let genesis = hash(&answer.genesis)?;
         Ok(ChannelView { channel, genesis, branch, height, balance, collected, closes_at, fee })
     }
 
     async fn deposit(&self, channel: Channel, amount: Tao) -> Result<u64, ApiError> {
         let transfer = Call::Transfer { to: channel.account(), amount };
-        Ok(self.node()?.2.execute(transfer).await?.into_result()?.height)
+        Ok(self.node()?.payer.execute(transfer).await?.into_result()?.height)
     }
 
     async fn execute(&self, call: Call) -> Result<(), ApiError> {
-        self.node()?.1.execute(call).await?.into_result().map(drop)
+        self.node()?.signer.execute(call).await?.into_result().map(drop)
     }
 }
 
+/// Fails a read that takes longer than [`READ_TIME`].
 async fn in_time<T>(read: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
     tokio::time::timeout(READ_TIME, read).await.unwrap_or_else(|_| {
         let sentence = format!("the node did not answer within {} seconds", READ_TIME.as_secs());
@@ -238,15 +263,18 @@ async fn in_time<T>(read: impl Future<Output = Result<T, ApiError>>) -> Result<T
     })
 }
 
+/// Picks the rules for weights from the parameters of a subnet, which arrive as text.
 fn rules(parameters: &proto::Parameters) -> Result<Rules, ApiError> {
     let text = |name: &str| {
         let found = parameters.parameters.iter().find(|parameter| parameter.name == name);
         found.map(|parameter| parameter.value.as_str()).ok_or_else(|| bad_answer(name))
     };
+
     let number = |name: &str| text(name)?.parse().map_err(|_| bad_answer(name));
     let is_hidden: bool =
         text("commit_reveal_enabled")?.parse().map_err(|_| bad_answer("commit_reveal_enabled"))?;
     let reveal_period = number("reveal_period")?;
+
     Ok(Rules {
         weights_rate_limit: number("weights_set_rate_limit")?,
         weights_version: number("weights_version_key")?,
@@ -264,6 +292,7 @@ fn rows(metagraph: &proto::Metagraph, weights: &proto::Weights) -> Result<Vec<Pu
             pairs.map(|(uid, value)| Ok((short(uid)?, short(value)?))).collect::<Result<_, ApiError>>()?;
         Ok(PublishedWeights { uid: short(&neuron.uid)?, stake: neuron.stake, weights })
     };
+
     metagraph.neurons.iter().filter(|neuron| neuron.validator_permit).map(row).collect()
 }
 
@@ -279,6 +308,7 @@ fn subnet(metagraph: proto::Metagraph) -> Result<Subnet, ApiError> {
     let subnet = metagraph.subnet.ok_or_else(|| bad_answer("the metagraph"))?;
     let mut neurons: Vec<Neuron> = metagraph.neurons.iter().map(neuron).collect::<Result<_, _>>()?;
     neurons.sort_by_key(|neuron| neuron.uid);
+
     Ok(Subnet {
         height: subnet.height,
         tempo: subnet.tempo.into(),
@@ -356,6 +386,7 @@ pub(super) fn name(account: &AccountId) -> String {
 
 /// Loads the key, and creates a client for each node in `args`. The nodes do not have to be running yet.
 pub(super) fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcChain), Error> {
+    // The argument is a path, unless it looks like a secret and no such file exists.
     let key = match args.key_file.to_str().filter(|text| is_secret(text) && !args.key_file.is_file()) {
         Some(secret) => {
             let remedy = "Use a URI such as //Alice, or a seed.";
@@ -371,6 +402,7 @@ pub(super) fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcCha
         }
         None => load_key(&args.key_file)?,
     };
+
     let clients: Result<_, _> = args.rpc.iter().map(|address| access.lazy(address)).collect();
     let chain = GrpcChain::new(clients.map_err(Error::Access)?, &key);
     Ok((key, chain))

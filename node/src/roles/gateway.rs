@@ -55,9 +55,11 @@ impl Gateway {
             let sentence = format!("everybody who reaches {address} could spend your TAO");
             return Err(ApiError::invalid(sentence, "Set --api-key, or listen on 127.0.0.1."));
         }
+
         let listening = listen(address).await;
         let (listener, address) =
             listening.map_err(|error| ApiError::invalid(error, "Choose another --listen."))?;
+
         Ok(Gateway {
             market: Mutex::new(market),
             guard: Guard::new(api_key, api_key.is_none()),
@@ -79,12 +81,15 @@ impl Gateway {
                           that key; otherwise use an IP address or localhost in the URL.";
             ApiError::new(error.code, &error.name, "the API key is wrong, or a web page sent the request", remedy)
         })?;
+
         let _protected = protect(&request);
         let market = self.market.lock().await;
+
         match (request.method().as_str(), request.uri().path()) {
             ("POST", "/v1/chat/completions") => complete(&market, request.body()).await,
             ("GET", "/v1/models") => {
                 let is_dev = market.chain.is_dev().await?;
+                // On a development network a model is the name of a subnet, and elsewhere its netuid.
                 let model = |(netuid, name): (u16, String)| {
                     model_object(&if is_dev { name } else { netuid.to_string() })
                 };
@@ -104,6 +109,7 @@ fn model_object(id: &str) -> Value {
     json!({ "id": id, "object": "model", "created": 0, "owned_by": "taonet" })
 }
 
+/// Answers a chat-completions request by buying an answer from miners.
 async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
     let remedy = r#"Send {"model":"text","messages":[{"role":"user","content":"off with her ___"}]}."#;
     let request: Value = serde_json::from_slice(body)
@@ -112,15 +118,20 @@ async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
         .as_str()
         .zip(last_message(&request))
         .ok_or_else(|| ApiError::invalid("the request needs a model and a user message", remedy))?;
+
+    // `n` is the number of choices in the reply.
     let choices = if request["n"].is_null() { Some(1) } else { request["n"].as_u64() };
     let choices = choices.filter(|n| (1..=MAX_CHOICES).contains(n)).ok_or_else(|| {
         ApiError::invalid(format!("`n` is no number from 1 to {MAX_CHOICES}"), "Leave `n` out.")
     })?;
+
     let words = |text: &str| text.split_whitespace().count() as u64;
-    let read = words(&input);
+    let prompt_words = words(&input);
+
+    // Buy the answer.
     let question = Question { input, options: Vec::new() };
     let (beliefs, purchases) = market.beliefs(&market.subnets(model).await?, &[question]).await?;
-    // Clients repeat a request after a status of 500 or more, and would pay again.
+    // The error must be a 4xx: clients repeat a request after a status of 500 or more, and would pay again.
     let best = beliefs[0].best().ok_or_else(|| {
         let remedy = format!("`taonet ask {model} --json` shows a valid input.");
         ApiError::new(
@@ -130,43 +141,52 @@ async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
             &remedy,
         )
     })?;
+
+    // A client that asks for a stream gets the whole answer as one chunk.
     let is_stream = request["stream"] == true;
     let (object, field) =
         if is_stream { ("chat.completion.chunk", "delta") } else { ("chat.completion", "message") };
+
     let message = json!({ "role": "assistant", "content": best });
     let top = request["top_logprobs"].as_u64().unwrap_or(0);
     let logprobs = (request["logprobs"] == true).then(|| logprobs(&beliefs[0], best, top));
     let choice =
         |index: u64| json!({ "index": index, field: message, "logprobs": logprobs, "finish_reason": "stop" });
-    let written = choices * words(best);
-    let usage =
-        json!({ "prompt_tokens": read, "completion_tokens": written, "total_tokens": read + written });
-    let mut last = json!({
+
+    let completion_words = choices * words(best);
+    let usage = json!({ "prompt_tokens": prompt_words, "completion_tokens": completion_words, "total_tokens": prompt_words + completion_words });
+
+    let mut envelope = json!({
         "id": format!("chatcmpl-{}", now_ns()), "object": object, "created": now_ns() / 1_000_000_000, "model": model,
         "choices": [],
     });
-    let mut completion = last.clone();
+    let mut completion = envelope.clone();
     completion["choices"] = (0..choices).map(choice).collect();
     completion["taonet"] = json!({ "belief": beliefs[0], "purchases": purchases });
+
     if !is_stream {
         completion["usage"] = usage;
         return Ok(Json(completion).into_response());
     }
+
     // A stream has the usage only on request, in a last chunk without choices.
-    last["usage"] = usage;
-    let last = (request["stream_options"]["include_usage"] == true).then(|| format!("data: {last}\n\n"));
-    let events = format!("data: {completion}\n\n{}data: [DONE]\n\n", last.unwrap_or_default());
+    envelope["usage"] = usage;
+    let wants_usage = request["stream_options"]["include_usage"] == true;
+    let usage_event = if wants_usage { format!("data: {envelope}\n\n") } else { String::new() };
+    let events = format!("data: {completion}\n\n{usage_event}data: [DONE]\n\n");
     Ok(([(CONTENT_TYPE, "text/event-stream")], events).into_response())
 }
 
-/// The probabilities of the guess `best` and of the `top` likeliest guesses (rule 3).
+/// The log probabilities of the guess `best` and of the `top` likeliest guesses. Each guess counts as one token.
 fn logprobs(belief: &Belief, best: &str, top: u64) -> Value {
     let token = |guess: &str| {
         let logprob = (belief.share(guess) as f64 / WHOLE as f64).ln();
         json!({ "token": guess, "logprob": logprob, "bytes": guess.as_bytes() })
     };
+
     let mut guesses: Vec<(&str, u64)> = belief.shares().collect();
     guesses.sort_by_key(|(guess, share)| Reverse((*share, *guess)));
+
     let mut content = token(best);
     content["top_logprobs"] = guesses.iter().zip(0..top).map(|((guess, _), _)| token(guess)).collect();
     json!({ "content": [content] })
@@ -188,6 +208,7 @@ fn error_response(error: &ApiError) -> Response {
         Code::NotFound => StatusCode::NOT_FOUND,
         _ => StatusCode::BAD_GATEWAY,
     };
+
     let message = format!("{error}. {}", error.remedy);
     let body = json!({ "error": { "message": message, "type": error.code.text(), "code": error.name } });
     (status, Json(body)).into_response()

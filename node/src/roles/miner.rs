@@ -76,6 +76,8 @@ impl MinerArgs {
     /// this function sets the method. `subnet` is the name of the subnet.
     fn source(self, subnet: &str, task: Option<AnyTask>) -> Result<(MinerPolicy, Source), Error> {
         let MinerArgs { mut policy, method, endpoint, model, .. } = self;
+
+        // A language model answers.
         if endpoint.is_some() || model.is_some() {
             if subnet == "tour" {
                 return Err(invalid(
@@ -83,6 +85,7 @@ impl MinerArgs {
                     "Choose a subnet such as `text`.",
                 ));
             }
+
             let base = match (endpoint, env::var("OPENAI_BASE_URL")) {
                 (Some(base), _) => base,
                 (None, Ok(text)) if !text.is_empty() => {
@@ -92,21 +95,27 @@ impl MinerArgs {
                     return Err(invalid("the model has no server URL", "Pass the URL with --endpoint."));
                 }
             };
+
             policy.method = model.unwrap_or_else(|| "default".to_owned());
             let mut endpoint = Endpoint::new(base, policy.method.clone(), env::var("OPENAI_API_KEY").ok());
             endpoint.subnet = BuiltIn::named(subnet);
+
             if let Some(fields) = env::var(FIELDS_VARIABLE).ok().filter(|fields| !fields.is_empty()) {
                 endpoint.fields = serde_json::from_str(&fields).map_err(|error| {
                     let remedy = r#"Write it like '{"max_tokens": 64, "temperature": null}'."#;
                     invalid(format!("{FIELDS_VARIABLE} is no JSON object: {error}"), remedy)
                 })?;
             }
+
             return Ok((policy, Source::Endpoint(endpoint)));
         }
+
+        // Otherwise one of the task's own methods answers.
         let task = task.or_else(|| AnyTask::of_subnet(subnet, None).ok()).unwrap_or_else(AnyTask::tour);
         if policy.method.is_empty() {
             policy.method = method.unwrap_or_else(|| task.default_method().to_owned());
         }
+
         let source = Source::methods(&task, &policy).map_err(|method| {
             let known: Vec<&str> = task.methods().collect();
             invalid(format!("unknown method `{method}`"), &format!("Use one of: {}.", known.join(", ")))
@@ -129,6 +138,7 @@ pub(super) async fn run(args: MinerArgs, access: &Access, task: Option<AnyTask>)
         "hotkey {} mines on subnet {netuid} with `{policy}`, and listens on {address}",
         name(&key.account())
     );
+
     serve(&chain, listener, &Server::new(key, netuid, published, policy, source)).await;
     Ok(())
 }
@@ -145,12 +155,15 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
     /// The maximum number of payments that are collected concurrently. Each collection needs a transaction. The limit
     /// is half of the number of transactions that the mempool accepts from one account.
     const MAX_COLLECTIONS: usize = 32;
+
     let mut follower = HeadFollower::new(chain);
+    // The customers whose payments are waiting to be collected.
     let mut due = VecDeque::new();
     let mut subnet = Subnet { tempo: u64::MAX, ..Subnet::default() };
     let mut publishing = FuturesUnordered::new();
     let mut collecting = FuturesUnordered::new();
     let mut renewed_at = None;
+
     loop {
         tokio::select! {
             head = follower.next() => match chain.subnet(server.netuid).await {
@@ -159,6 +172,7 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
                         log_incentive(&new, server);
                     }
                     subnet = new;
+
                     // Renew the validators' quotas of free answers once per tempo, and at least every 250 blocks. An
                     // honest validator asks five rounds of questions in that time.
                     if renewed_at.is_none_or(|at| subnet.height.abs_diff(at) >= subnet.tempo.min(250))
@@ -167,8 +181,13 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
                         server.renew_quotas(&validators);
                         renewed_at = Some(subnet.height);
                     }
-                    let address = server.update(&subnet).filter(|_| publishing.is_empty());
-                    publishing.extend(address.map(|address| publish(chain, server.netuid, address)));
+
+                    // Publish the address if the server asks for it, but only one transaction at a time.
+                    if let Some(address) = server.update(&subnet)
+                        && publishing.is_empty()
+                    {
+                        publishing.push(publish(chain, server.netuid, address));
+                    }
                 }
                 Err(error) => {
                     tracing::warn!("cannot read subnet {}: {error}", server.netuid);
@@ -181,6 +200,8 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
                 tracing::warn!("cannot collect a payment: {error}");
             },
         }
+
+        // Start as many collections as the limit allows.
         if due.is_empty() {
             due.extend(locked(&server.seller).due(&subnet));
         }
@@ -194,6 +215,7 @@ fn log_incentive(subnet: &Subnet, server: &Server) {
     let netuid = server.netuid;
     let height = subnet.height;
     let name = name(&server.key.account());
+
     match subnet.neuron(&server.key.account()) {
         Some(me) if me.registered_at.saturating_add(subnet.tempo) >= subnet.next_epoch => {
             tracing::info!(
@@ -214,12 +236,14 @@ fn log_incentive(subnet: &Subnet, server: &Server) {
     }
 }
 
+/// Collects what one customer has paid through a payment channel, if the seller decides to.
 async fn collect<C: Chain>(chain: &C, server: &Server, payer: AccountId, price: u64) -> Result<(), ApiError> {
     let view = chain.channel(server.channel(payer)).await?;
     let Some(call) = locked(&server.seller).collect(&view, price) else { return Ok(()) };
     chain.execute(call).await.inspect(|()| tracing::info!("collected what customer {} paid", name(&payer)))
 }
 
+/// Publishes the miner's address on chain, as its axon.
 async fn publish<C: Chain>(chain: &C, netuid: u16, address: SocketAddr) {
     match chain.execute(Call::ServeAxon { netuid, axon: axon_info(address) }).await {
         Ok(()) => tracing::info!("published on chain: validators can now reach this miner at {address}"),

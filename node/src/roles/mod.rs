@@ -86,6 +86,7 @@ pub fn run_neuron(task: impl Into<AnyTask>, args: impl IntoIterator<Item = Strin
     let matches = CommandLine::command().get_matches_from(args);
     let CommandLine { role, access } =
         CommandLine::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+
     match role {
         Role::Miner(mut miner) => {
             if let Some(arguments) = matches.subcommand_matches("miner") {
@@ -106,6 +107,7 @@ fn run(role: impl Future<Output = Result<(), Error>>) -> ExitCode {
 fn run_until_stopped(role: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|source| Error::System { doing: "start the runtime", source })?;
+
     let result = runtime.block_on(async {
         let stop = stop_signal()?;
         tokio::select! {
@@ -113,6 +115,7 @@ fn run_until_stopped(role: impl Future<Output = Result<(), Error>>) -> Result<()
             () = stop => Ok(()),
         }
     });
+
     // Do not wait for a miner that still works on an answer.
     runtime.shutdown_background();
     result

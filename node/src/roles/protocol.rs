@@ -131,6 +131,7 @@ impl Reply {
     }
 }
 
+/// Describes an error response, with the miner's message if it has one.
 fn refusal(response: &Response<Bytes>) -> String {
     let message = serde_json::from_slice(response.body()).map(|error: ErrorReply| error.message);
     let message = message.unwrap_or_else(|_| "no reason given".into());
@@ -145,6 +146,7 @@ pub(super) struct Offer {
 }
 
 impl Offer {
+    /// The response with status 402 that asks for payment. Its arguments are the fields of an offer.
     pub(super) fn response(view: &ChannelView, (price, last): (Tao, Option<Voucher>), why: &str) -> Response {
         let terms = json!({
             "scheme": "batch-settlement",
@@ -154,6 +156,7 @@ impl Offer {
             "payTo": view.channel.payee,
             "extra": { "voucher": last },
         });
+
         let body = json!({ "error": "payment_required", "message": why, "accepts": [terms] });
         (StatusCode::PAYMENT_REQUIRED, Json(body)).into_response()
     }
@@ -210,6 +213,7 @@ pub(crate) async fn serve(
     time: Duration,
     handle: impl AsyncFn(HttpRequest) -> Response,
 ) {
+    // Each connection runs in a task of its own, and passes its request to this task through the channel.
     let (jobs, received) = mpsc::channel::<Job>(MAX_CONNECTIONS);
     let handling =
         ReceiverStream::new(received).for_each_concurrent(MAX_CONNECTIONS, async |(request, mut reply)| {
@@ -218,6 +222,7 @@ pub(crate) async fn serve(
                 () = reply.closed() => (),
             }
         });
+
     tokio::join!(handling, receive(listener, time, jobs));
 }
 
@@ -227,6 +232,7 @@ pub(crate) fn protect(request: &HttpRequest) -> Option<RequestPermit> {
     request.extensions().get::<Arc<Connection>>().and_then(Connection::begin_request)
 }
 
+/// Accepts connections forever, and sends their requests to `jobs`.
 async fn receive(listener: &TcpListener, time: Duration, jobs: mpsc::Sender<Job>) {
     let limiter = ConnectionLimiter::new(Limits {
         connections: MAX_CONNECTIONS,
@@ -236,6 +242,8 @@ async fn receive(listener: &TcpListener, time: Duration, jobs: mpsc::Sender<Job>
         unread_bytes: usize::MAX,
         unread_bytes_per_address: usize::MAX,
     });
+
+    // Serve one request on each connection.
     accept((listener, twin(listener).await), &limiter, &mut JoinSet::new(), &|stream, connection| {
         let jobs = jobs.clone();
         let service = service_fn(move |request| submit(request, Arc::clone(&connection), jobs.clone()));
@@ -252,6 +260,7 @@ async fn receive(listener: &TcpListener, time: Duration, jobs: mpsc::Sender<Job>
     .await;
 }
 
+/// Reads the body of a request, queues the request as a job, and waits for the response.
 async fn submit(
     request: Request<Incoming>,
     connection: Arc<Connection>,
@@ -259,10 +268,12 @@ async fn submit(
 ) -> Result<Response, oneshot::error::RecvError> {
     let (mut head, body) = request.into_parts();
     head.extensions.insert(connection);
+
     let Ok(body) = to_bytes(Body::new(body), MAX_BODY_BYTES).await else {
         let message = format!("send at most {MAX_BODY_BYTES} bytes");
         return Ok(ErrorReply::new(StatusCode::PAYLOAD_TOO_LARGE, "too_large", message).into_response());
     };
+
     let (reply, response) = oneshot::channel();
     // If the server has stopped, this drops `reply`, which ends the connection.
     let _ = jobs.send((Request::from_parts(head, body), reply)).await;
@@ -276,8 +287,11 @@ pub(super) async fn post(
     body: &str,
     time: Duration,
 ) -> Result<Response<Bytes>, String> {
-    let request = Request::post(format!("http://{}{FORWARD}", miner.axon.ok_or("the miner has no address")?));
-    let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
+    let mut request =
+        Request::post(format!("http://{}{FORWARD}", miner.axon.ok_or("the miner has no address")?));
+    for (name, value) in headers {
+        request = request.header(name, value);
+    }
     exchange(request, Body::from(body.to_owned()), time, MAX_BODY_BYTES).await
 }
 
@@ -292,17 +306,20 @@ pub(super) async fn exchange(
     let exchange = async {
         let url = request.uri_ref().ok_or("invalid URL or header")?.clone();
         let request = request.uri(url.path()).header("host", url.authority().ok_or("invalid URL")?.as_str());
+
         let stream = connect(&url, url.scheme_str() == Some("https")).await?;
         let (mut sender, connection) = client::conn::http1::handshake(TokioIo::new(stream)).await?;
         // Dropping the set closes the connection.
         let mut driver = JoinSet::new();
         driver.spawn(connection);
+
         let request = request.header("content-type", "application/json").body(body)?;
         let (head, body) = sender.send_request(request).await?.into_parts();
         let body = to_bytes(Body::new(body), longest).await;
         let body = body.map_err(|_| format!("the answer is cut off, or longer than {longest} bytes"))?;
         Ok(Response::from_parts(head, body))
     };
+
     let result = timeout(time, exchange).await.map_err(|_| "no answer in time")?;
     result.map_err(|error: Box<dyn Error + Send + Sync>| root_cause(&*error))
 }

@@ -9,8 +9,8 @@
 //! 5. So is a file without tabs whose lines have a comma or a semicolon in their first word, outside a number.
 //! 6. Anything else is `ANSWER INPUT`, and stays as it is.
 //!
-//! Comments ([`is_comment`]) have no part in that decision, and become empty lines. Each reading that is doubtful
-//! gets a remark, in whichever line it is.
+//! Comments ([`is_comment`]) have no part in that decision, and become empty lines. If a line could also mean
+//! something else, for example a header or a comment, the result has a remark that tells the user so.
 
 mod doubts;
 mod table;
@@ -51,11 +51,13 @@ impl Questions {
     /// Reads the questions of the subnet with this name. Of `file`, only the extension matters.
     ///
     /// # Errors
-    /// What is wrong, beginning with the line if the fault is in one.
+    /// A message that says what is wrong. It begins with the line number if the fault is in one line.
     pub fn read(text: &str, file: &Path, subnet: &str) -> Result<Questions, String> {
         let text = text.trim_start_matches('\u{feff}');
         let read_any_form = |text: &str| Questions::read_any_form(text, file, subnet == SENTENCES);
         let read = read_any_form(text);
+
+        // Text that was copied from a chat or a README may still have its Markdown code fences.
         let Some(number) = stray_fence(text, read.as_ref().err(), read_any_form) else { return read };
         let sentence = format!("line {number}: this line is a fence of Markdown; remove both fences");
         match read {
@@ -64,6 +66,8 @@ impl Questions {
         }
     }
 
+    /// Detects the form of the text by the rules in the module comment, and converts it. `are_sentences` is true for
+    /// the subnet `text`, whose questions have no answers.
     fn read_any_form(text: &str, file: &Path, are_sentences: bool) -> Result<Questions, String> {
         let words = if are_sentences { text.split_whitespace().count() } else { 0 };
         for (count, what) in [(text.lines().count(), "lines"), (words, "words")] {
@@ -71,7 +75,9 @@ impl Questions {
                 return Err(format!("it has {count} {what}, and the limit is {MAX_QUESTIONS_IN_FILE}"));
             }
         }
-        // In a table, such a line may be a part of a quoted cell. So a table is read from the whole text.
+
+        // In a table, a line that looks like a comment may be part of a quoted cell. So a table is read from the
+        // whole text.
         let whole = text;
         let text = &without_comments(text);
         if text.trim_start().starts_with('[') && serde_json::from_str::<IgnoredAny>(text).is_ok() {
@@ -79,24 +85,27 @@ impl Questions {
                 "it is one JSON array; write one object in each line, as `jq -c '.[]'` does".to_owned()
             );
         }
+
         let extension = file.extension().unwrap_or_default().to_string_lossy().to_lowercase();
         let is_json =
             ["json", "jsonl", "ndjson"].contains(&&*extension) && text.trim_start().starts_with('{');
         let mut lines = Lines { text: String::new(), ended: 0, are_sentences };
         let mut doubts = Vec::new();
-        let mut has_names = true;
+        let mut has_column_names = true;
         let mut may_have_header = false;
+
+        // Convert the text, and note what is ambiguous about it.
         let form = if is_json || text.lines().any(|line| line.starts_with('{') && object(line).is_ok()) {
             lines.add_json(text)?;
             "JSON Lines"
         } else if let Some(separator) = table::separator(whole, &extension, are_sentences) {
-            has_names = table::read(whole, separator, &mut lines)?;
-            may_have_header = !has_names;
+            has_column_names = table::read(whole, separator, &mut lines)?;
+            may_have_header = !has_column_names;
             doubts.extend(table::doubtful_comments(whole, separator));
             if separator == '\t' { "TSV" } else { "CSV" }
         } else {
             lines.text = without_header(text, are_sentences);
-            has_names = false;
+            has_column_names = false;
             // The questions of a network file are read twice. By then, their header is an empty line.
             may_have_header = lines.text == *text && !whole.starts_with('\n');
             doubts.extend(doubts::of_comments(whole));
@@ -107,14 +116,17 @@ impl Questions {
             }
             if text.contains('\t') { "TSV" } else { "plain lines" }
         };
+
         let summary = lines.summary(form)?;
         if !are_sentences {
+            // Some ambiguities show only in the converted pairs of answer and input.
             let all = pairs(&lines.text).unwrap_or_default();
-            if !has_names {
+            if !has_column_names {
                 doubts.extend(doubts::of_columns(&lines.text, &all));
             }
             doubts.extend(doubts::of_header(&all, may_have_header));
         }
+
         Ok(Questions {
             remark: (!doubts.is_empty()).then(|| doubts.join(". Also, ")),
             text: lines.text,
@@ -123,18 +135,20 @@ impl Questions {
     }
 }
 
-/// The number of a line that is a fence of Markdown around the questions. A quoted question may have fences of its own.
-/// So a fence counts only at the start of the text, or if it is the first or the last one and has caused the `error`.
+/// The number of a line that is a Markdown code fence around the questions. A quoted question may have fences of its
+/// own. So a fence counts only at the start of the text, or if it is the first or the last one and has caused `error`.
 fn stray_fence(
     text: &str,
     error: Option<&String>,
     read: impl Fn(&str) -> Result<Questions, String>,
 ) -> Option<usize> {
     let start = text.lines().take_while(|line| line.trim().is_empty()).count() + 1;
+    // A fence has caused the error if reading the text without that line gives another result.
     let is_cause = |fence: usize| {
         let others = (1..).zip(text.lines()).map(|(number, line)| if number == fence { "" } else { line });
         error.is_some() && read(&(Vec::from_iter(others).join("\n") + "\n")).as_ref().err() != error
     };
+
     // A line with a quote may end a quoted question.
     let fences = || (1..).zip(text.lines()).filter(|(_, line)| is_fence(line) && !line.contains('"'));
     let outer = fences().next().into_iter().chain(fences().last());
@@ -158,7 +172,7 @@ fn without_header(text: &str, are_sentences: bool) -> String {
     if is_header && !are_sentences { text.replacen(first, "", 1) } else { text.to_owned() }
 }
 
-/// The index of the cell that has the best of `names`.
+/// The index of the cell that equals one of `names`, ignoring case. Earlier names are preferred.
 fn column<'c>(cells: impl IntoIterator<Item = &'c str> + Clone, names: &[&str]) -> Option<usize> {
     names
         .iter()
@@ -169,7 +183,7 @@ fn object(line: &str) -> serde_json::Result<Map<String, Value>> {
     serde_json::from_str(line)
 }
 
-/// The text that is being built.
+/// The converted text that is being built. Each question stays on the line number that it has in the file.
 struct Lines {
     text: String,
     /// The number of line ends in `text`.
@@ -178,7 +192,7 @@ struct Lines {
 }
 
 impl Lines {
-    /// Adds the line with this number.
+    /// Adds the line with this number, after as many empty lines as needed. Line breaks inside it are escaped.
     fn add_line(&mut self, number: usize, line: &str) {
         self.text += &"\n".repeat(number.saturating_sub(self.ended + 1));
         self.text += &line.replace("\r\n", "\n").replace('\n', LINE_BREAK);
@@ -186,6 +200,7 @@ impl Lines {
         self.ended = number;
     }
 
+    /// Checks one question, and adds it as `ANSWER<tab>INPUT`, or as a bare sentence.
     fn add(&mut self, number: usize, answer: &str, input: &str) -> Result<(), String> {
         match (answer.trim(), input.trim()) {
             (_, "") => return Err(format!("line {number}: the input is missing")),
@@ -203,11 +218,13 @@ impl Lines {
         Ok(())
     }
 
+    /// Adds the questions of a text in JSON Lines.
     fn add_json(&mut self, text: &str) -> Result<(), String> {
         for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()) {
             let fields = object(line).map_err(|error| {
                 format!("line {number}, column {}: expected one JSON object in each line", error.column())
             })?;
+
             let field = |names: &[&str], is_answer: bool| {
                 let at = column(fields.keys().map(String::as_str).collect::<Vec<_>>(), names);
                 match at.and_then(|at| fields.values().nth(at)) {
@@ -220,12 +237,14 @@ impl Lines {
                     Some(other) => Ok(other.to_string()),
                 }
             };
+
             let answer = if self.are_sentences { String::new() } else { field(&ANSWERS, true)? };
             self.add(number, &answer, &field(&INPUTS, false)?)?;
         }
         Ok(())
     }
 
+    /// Describes the questions for the user. Fails if there are none, or if a line is invalid.
     fn summary(&self, form: &str) -> Result<String, String> {
         let none = || "it has no question".to_owned();
         if self.are_sentences {
@@ -233,6 +252,7 @@ impl Lines {
             let first = sentences.next().ok_or_else(none)?;
             return Ok(format!("{} sentences ({form}); the first is {first:?}", sentences.count() + 1));
         }
+
         let all = pairs(&self.text).map_err(|error| error.to_string())?;
         let (_, answer, input) = all.first().ok_or_else(none)?;
         let answers: BTreeSet<&str> = all.iter().map(|(_, answer, _)| *answer).collect();

@@ -1,5 +1,5 @@
-//! Measures how much of the miners' pay a cabal takes, for several values of kappa. A cabal is a group of neurons that
-//! favor each other.
+//! Measures how much of the miners' emissions a cabal takes, for several values of kappa. A cabal is a group of neurons
+//! that favor each other.
 //!
 //! ```sh
 //! cargo run --release -p taonet-simulator --example branches
@@ -32,6 +32,7 @@ fn main() -> Result<(), HarnessError> {
         .miner("fair", "two-opt")
         .miner("crony", "sweep")
         .build()?;
+
     net.run_epochs(1)?;
     let base = net.checkpoint("after the first epoch");
 
@@ -40,6 +41,7 @@ fn main() -> Result<(), HarnessError> {
         KAPPAS.map(|(_, text)| format!("kappa {text}")).join(" | ")
     );
     println!("|---:|---:|{}", "---:|".repeat(KAPPAS.len()));
+
     for buys in BUYS {
         let mut row = String::new();
         let mut share = 0.0;
@@ -51,13 +53,16 @@ fn main() -> Result<(), HarnessError> {
                 let netuid = net.netuid("tour")?;
                 net.submit("boss", Call::AddStake { hotkey, netuid, amount: Tao::whole(buys) })?;
             }
+
             net.run_epochs(4)?;
             net.check_invariants()?;
+
             let neurons = net.metagraph("tour")?;
             share = neurons["boss"].stake / neurons.iter().map(|neuron| neuron.stake).sum::<f64>();
             row += &format!(" {:.1} % |", neurons["crony"].incentive * 100.0);
         }
         println!("| {buys} TAO | {:.0} % |{row}", share * 100.0);
     }
+
     Ok(())
 }

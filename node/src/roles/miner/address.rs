@@ -28,6 +28,7 @@ pub(super) fn to_publish(address: SocketAddr, nodes: &[String]) -> SocketAddr {
     let Some(own_ip) = own_ips(nodes).find(|ip| ip.is_ipv4() || address.is_ipv6()) else {
         return address;
     };
+
     // Others cannot connect to 0.0.0.0.
     if address.ip().is_unspecified() {
         return SocketAddr::new(own_ip, address.port());
@@ -60,6 +61,7 @@ fn own_ip_towards(node: SocketAddr) -> Option<IpAddr> {
     let any: IpAddr =
         if node.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
     let socket = UdpSocket::bind((any, 0)).ok()?;
+
     // Connecting a UDP socket chooses a route, and sends nothing.
     socket.connect(node).ok()?;
     socket.local_addr().ok().map(|own| own.ip())

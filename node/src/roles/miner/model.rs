@@ -50,9 +50,17 @@ pub(crate) struct Endpoint {
     pub(crate) subnet: Option<&'static BuiltIn>,
     /// The fields of [`FIELDS_VARIABLE`].
     pub(super) fields: Map<String, Value>,
-    /// The mode with which questions begin, and whether the model has given a guess. From then on the mode never
-    /// changes, so that a customer's prompt cannot slow down the answers to others.
-    mode: Mutex<(Mode, bool)>,
+    negotiation: Mutex<Negotiation>,
+}
+
+/// How far the miner is in finding the [`Mode`] in which the model answers.
+#[derive(Clone, Copy)]
+struct Negotiation {
+    /// The mode with which questions begin.
+    mode: Mode,
+    /// Whether the model has given a guess. From then on the mode never changes, so that a customer's prompt cannot
+    /// slow down the answers to others.
+    is_settled: bool,
 }
 
 impl Endpoint {
@@ -64,18 +72,19 @@ impl Endpoint {
             api_key,
             subnet: None,
             fields: Map::new(),
-            mode: Mutex::new((Mode::Plain, false)),
+            negotiation: Mutex::new(Negotiation { mode: Mode::Plain, is_settled: false }),
         }
     }
 
     /// Reads a challenge, and checks the length of its questions.
     pub(super) fn read(challenge: &str) -> Result<Vec<Question>, taonet_subnets::Error> {
         let questions = Beliefs::read_challenge(challenge)?;
-        let are_short =
-            questions.iter().all(|one| one.input.len() + one.options.join(", ").len() <= MAX_QUESTION_BYTES);
-        are_short
-            .then_some(questions)
-            .ok_or_else(|| taonet_subnets::Error::expected("questions of at most 2000 bytes"))
+
+        let length = |question: &Question| question.input.len() + question.options.join(", ").len();
+        if questions.iter().any(|question| length(question) > MAX_QUESTION_BYTES) {
+            return Err(taonet_subnets::Error::expected("questions of at most 2000 bytes"));
+        }
+        Ok(questions)
     }
 
     /// Answers as many questions of a challenge as `time` allows.
@@ -86,9 +95,12 @@ impl Endpoint {
     ) -> Result<String, taonet_subnets::Error> {
         let questions = Endpoint::read(challenge)?;
         let deadline = Instant::now() + time;
+
         let ask = async |(at, question)| (at, self.ask(question, deadline).await);
         let mut replies =
             stream::iter(questions.iter().enumerate()).map(ask).buffer_unordered(MAX_IN_PROGRESS);
+
+        // Replies arrive in any order. A question that fails keeps its empty belief.
         let mut beliefs = vec![Belief::default(); questions.len()];
         let mut errors = Vec::new();
         while let Some((at, reply)) = replies.next().await {
@@ -97,16 +109,19 @@ impl Endpoint {
                 Err(error) => errors.push(error),
             }
         }
+
         if let Some(first) = errors.first() {
             let failed = errors.len();
             let all = questions.len();
             tracing::warn!("{} failed {failed} of {all} questions: {}", self.base, escaped(first, 400));
         }
+
         Ok(Beliefs::write_answer(&beliefs))
     }
 
+    /// Asks one question. Tries the next mode whenever the model writes only thoughts.
     async fn ask(&self, question: &Question, deadline: Instant) -> Result<Belief, String> {
-        let (first, is_settled) = *locked(&self.mode);
+        let Negotiation { mode: first, is_settled } = *locked(&self.negotiation);
         for mode in Mode::ALL.into_iter().filter(|mode| *mode >= first) {
             // A slow model may never have time for two requests, so the next question goes on from here.
             self.advance(mode, false);
@@ -115,6 +130,9 @@ impl Endpoint {
                 Some(reason) => format!("{error} (about the model: {reason})"),
                 None => error,
             })?;
+
+            // Some servers reject the fields that turn thinking off. Go on to the next mode, unless this one has
+            // worked before.
             let status = response.status();
             if mode == Mode::WithoutThoughts
                 && (mode != first || !is_settled)
@@ -122,6 +140,7 @@ impl Endpoint {
             {
                 continue;
             }
+
             let reply: Value = serde_json::from_slice(response.body()).unwrap_or_default();
             let choice = &reply["choices"][0];
             if !choice["message"].is_object() {
@@ -129,6 +148,7 @@ impl Endpoint {
                 let hint = (status == 400).then(|| format!(" ({FIELDS_VARIABLE} changes the request)"));
                 return Err(format!("status {status}{}: {body}", hint.unwrap_or_default()));
             }
+
             let Some(text) = thinking::answer(choice) else { continue };
             let belief = belief(text, question);
             if belief.best().is_none() {
@@ -140,9 +160,11 @@ impl Endpoint {
                     _ => format!("the reply names no option: {text}"),
                 });
             }
+
             self.advance(mode, true);
             return Ok(belief);
         }
+
         Err(format!(
             "the model wrote only thoughts; choose another model, or raise max_tokens in {FIELDS_VARIABLE}"
         ))
@@ -150,15 +172,17 @@ impl Endpoint {
 
     /// Notes that a question has reached `mode`, and whether the model gave a guess there.
     fn advance(&self, mode: Mode, has_guessed: bool) {
-        let mut state = locked(&self.mode);
-        match (state.1, has_guessed) {
-            (true, _) => {}
-            (false, false) => state.0 = state.0.max(mode),
-            (false, true) => {
-                *state = (mode, true);
-                let reason = mode.reason().map(|reason| format!("; {reason}"));
-                tracing::info!("the model answers{}", reason.unwrap_or_default());
-            }
+        let mut negotiation = locked(&self.negotiation);
+        if negotiation.is_settled {
+            return;
+        }
+
+        if has_guessed {
+            *negotiation = Negotiation { mode, is_settled: true };
+            let reason = mode.reason().map(|reason| format!("; {reason}"));
+            tracing::info!("the model answers{}", reason.unwrap_or_default());
+        } else {
+            negotiation.mode = negotiation.mode.max(mode);
         }
     }
 
@@ -169,14 +193,18 @@ impl Endpoint {
         deadline: Instant,
     ) -> Result<http::Response<Bytes>, String> {
         let time = deadline.checked_duration_since(Instant::now()).ok_or("no answer in time")?;
+
+        // Naming an option needs far fewer tokens than an open answer.
         let mut body = mode.fields(if question.options.is_empty() { 256 } else { 16 });
         body["model"] = json!(self.model);
         body["temperature"] = json!(0);
         body["messages"] = json!([{ "role": "user", "content": self.prompt(question) }]);
+
         if let Some(fields) = body.as_object_mut() {
             fields.extend(self.fields.clone());
             fields.retain(|_, value| !value.is_null());
         }
+
         let mut request = http::Request::post(format!("{}/chat/completions", self.base));
         if let Some(key) = &self.api_key {
             request = request.header("authorization", format!("Bearer {key}"));
@@ -197,15 +225,18 @@ impl Endpoint {
     }
 }
 
-/// Extracts the belief from a model's reply (rule 2).
+/// Extracts the belief from a model's reply: a JSON object in it, or else the whole reply to an open question, or else
+/// the first option that the reply names.
 fn belief(reply: &str, question: &Question) -> Belief {
     let object = reply.find('{').zip(reply.rfind('}')).and_then(|(start, end)| reply.get(start..=end));
     if let Some(belief) = object.and_then(|object| serde_json::from_str(object).ok()) {
         return belief;
     }
+
     if question.options.is_empty() && !reply.is_empty() {
         return Belief::sure(&reply.chars().take(MAX_ANSWER_CHARS).collect::<String>());
     }
+
     let option = |word| question.options.iter().find(|option| option.eq_ignore_ascii_case(word));
     words(reply).find_map(option).map(|option| Belief::sure(option)).unwrap_or_default()
 }

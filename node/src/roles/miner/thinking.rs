@@ -52,8 +52,13 @@ pub(super) fn answer(choice: &Value) -> Option<&str> {
     let content = choice["message"]["content"].as_str().unwrap_or_default();
     let after = content.rsplit("</think>").next().unwrap_or_default().trim();
     let text = if after.starts_with("<think>") { "" } else { after };
+    if !text.is_empty() {
+        return Some(text);
+    }
+
+    // An empty answer counts as an answer, unless the model has thought or has run out of tokens.
     let is_filled =
         |field: &&str| choice["message"][*field].as_str().is_some_and(|text| !text.trim().is_empty());
     let has_thought = ["content", "reasoning_content", "reasoning"].iter().any(is_filled);
-    (!text.is_empty() || !(has_thought || choice["finish_reason"] == "length")).then_some(text)
+    if has_thought || choice["finish_reason"] == "length" { None } else { Some(text) }
 }

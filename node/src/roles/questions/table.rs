@@ -10,6 +10,7 @@ const SEPARATORS: [char; 3] = [',', ';', '\t'];
 /// The form of a file is judged by this many of its first rows.
 const SAMPLE: usize = 100;
 
+/// A row of a table, as the `csv` crate has parsed it, with facts about how it was written.
 struct Row {
     /// The line in which the row begins.
     line: usize,
@@ -19,7 +20,7 @@ struct Row {
     /// Whether the row is written like a comment. It may still be a header such as `# id,input,answer`.
     is_like_comment: bool,
     /// Whether it begins with the sign of a comment, outside quotes.
-    has_sign: bool,
+    has_comment_sign: bool,
 }
 
 impl Row {
@@ -28,7 +29,7 @@ impl Row {
         self.cells.len() - self.cells.iter().rev().take_while(|cell| cell.trim().is_empty()).count()
     }
 
-    /// A cell. The library keeps the quotes of a cell that begins with a space.
+    /// The text of a cell. The `csv` crate keeps the quotes of a cell that begins with a space, so remove them here.
     fn cell(&self, index: usize) -> &str {
         let cell = self.cells.get(index).unwrap_or_default();
         let quoted = cell.strip_prefix(" \"").and_then(|rest| rest.trim_end().strip_suffix('"'));
@@ -39,10 +40,12 @@ impl Row {
     fn columns(&self, are_sentences: bool) -> Option<(usize, usize)> {
         let cells: Vec<&str> = (0..self.cells.len()).map(|index| self.cell(index)).collect();
         let input = column(cells.iter().copied(), &INPUTS)?;
-        Some((if are_sentences { input } else { column(cells.iter().copied(), &ANSWERS)? }, input))
+        let answer = if are_sentences { input } else { column(cells.iter().copied(), &ANSWERS)? };
+        Some((answer, input))
     }
 
-    /// A spreadsheet adds quotes and empty cells to a comment. A single cell cannot be a question with its answer.
+    /// Whether this row is a comment. A spreadsheet adds quotes and empty cells to a comment when it saves the file,
+    /// so a row with a single cell is also judged by that cell.
     fn is_comment(&self) -> bool {
         // Prose, as in `# id, input, answer`, has spaces after its commas.
         let is_header = self.columns(false).is_some() && !self.cell(1).starts_with(' ');
@@ -51,7 +54,7 @@ impl Row {
 
     /// Whether this row seems to be a header: it has only single words, one of which is the name of a column.
     fn is_like_header(&self) -> bool {
-        let is_word = |cell: &str| cell.trim().chars().all(|one| one.is_alphabetic() || one == '_');
+        let is_word = |cell: &str| cell.trim().chars().all(|c| c.is_alphabetic() || c == '_');
         let has = |names: &[&str]| column(self.cells.iter().collect::<Vec<_>>(), names).is_some();
         self.cells.iter().all(is_word) && (has(&ANSWERS) || has(&INPUTS))
     }
@@ -69,36 +72,48 @@ pub(super) fn doubtful_comments(text: &str, separator: char) -> impl Iterator<It
     let comment = comment.map(|Row { line, .. }| {
         format!("line {line} counts as a comment; if it is a question, put its first cell into double quotes")
     });
+
     let questions = rows(text, separator, true).filter(|row| row.width() > 1 && row.columns(false).is_none());
-    let signs = questions.map(|row| (row.line, row.has_sign));
-    comment.into_iter().chain(doubts::of_signs(signs.collect()))
+    let signs = questions.map(|row| (row.line, row.has_comment_sign));
+    comment.into_iter().chain(doubts::of_comment_signs(signs.collect()))
 }
 
+/// Parses every row. With `quoting`, double quotes can enclose a cell; without it they are ordinary characters.
 fn all_rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row> {
     let mut builder = ReaderBuilder::new();
     builder.delimiter(separator as u8).quoting(quoting).has_headers(false).flexible(true);
     let mut reader = builder.from_reader(text.as_bytes());
     let mut start = 0;
     let mut next_line = 1;
+
     std::iter::from_fn(move || {
         let mut cells = StringRecord::new();
         // Reading cannot fail: the text is UTF-8, and rows may differ in length.
         reader.read_record(&mut cells).ok().filter(|is_read| *is_read)?;
+
+        // Find the row's source text and line number. The reader skips empty lines before a row.
         let end = reader.position().byte() as usize;
         let read = text.get(start..end).unwrap_or_default();
         let written = read.trim_start_matches(['\r', '\n']);
         let line = next_line + read[..read.len() - written.len()].matches('\n').count();
         start = end;
-        next_line = next_line + read.matches('\n').count();
+        next_line += read.matches('\n').count();
+
         let is_well_quoted = !quoting || is_well_quoted(written, &cells);
         // A comment is one line. If a quote in it swallows the next ones, the row must be reported.
         let is_like_comment = is_comment(written) && !written.trim_end().contains('\n');
-        Some(Row { line, cells, is_well_quoted, is_like_comment, has_sign: doubts::has_sign(written) })
+        Some(Row {
+            line,
+            cells,
+            is_well_quoted,
+            is_like_comment,
+            has_comment_sign: doubts::has_comment_sign(written),
+        })
     })
 }
 
-/// The library reads any text, also one in which an open quote swallows all later lines. So compare what it has read
-/// with what was written.
+/// Whether every quote in a row is closed. The `csv` crate accepts any text, even one in which an open quote swallows
+/// all later lines. So compare the cells that it has read with what was written.
 fn is_well_quoted(mut written: &str, cells: &StringRecord) -> bool {
     cells.iter().all(|cell| {
         let rest = if written.starts_with('"') {
@@ -106,6 +121,7 @@ fn is_well_quoted(mut written: &str, cells: &StringRecord) -> bool {
         } else {
             written.strip_prefix(cell)
         };
+        // Skip the separator after the cell.
         written = rest.and_then(|rest| rest.get(1..)).unwrap_or_default();
         rest.is_some()
     })
@@ -120,38 +136,54 @@ fn header(text: &str, separator: char, are_sentences: bool) -> Option<Row> {
 
 /// The separator of a table; `None` if the text is no table.
 pub(super) fn separator(text: &str, extension: &str, are_sentences: bool) -> Option<char> {
-    let with_header = |one: &char| header(text, *one, are_sentences).is_some_and(|row| row.width() > 1);
+    // A header shows the separator for certain.
+    let with_header =
+        |separator: &char| header(text, *separator, are_sentences).is_some_and(|row| row.width() > 1);
     if let Some(separator) = SEPARATORS.into_iter().find(with_header) {
         return Some(separator);
     }
+
     if are_sentences {
         return None;
     }
+
+    // Without a header, judge each separator by the number of lines in which it ends the first cell, and by the number
+    // of rows that it splits.
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !is_comment(line));
     let lines: Vec<&str> = lines.take(SAMPLE).collect();
-    let signs = |separator: char| lines.iter().filter(|line| ends_first_cell(line, separator)).count();
+    let first_cells = |separator: char| lines.iter().filter(|line| ends_first_cell(line, separator)).count();
     let widths =
         |separator| rows(text, separator, true).take(SAMPLE).map(|row| row.width()).collect::<Vec<_>>();
-    let split = |separator| widths(separator).into_iter().filter(|width| *width > 1).count();
-    let best = SEPARATORS.into_iter().max_by_key(|separator| (split(*separator), signs(*separator)))?;
-    if extension == "csv" && split(best) > 0 && 2 * split(best) >= widths(best).len() {
+    let split_rows = |separator| widths(separator).into_iter().filter(|width| *width > 1).count();
+
+    // A `.csv` file is a table if the best separator splits at least half of its rows.
+    let best =
+        SEPARATORS.into_iter().max_by_key(|separator| (split_rows(*separator), first_cells(*separator)))?;
+    if extension == "csv" && split_rows(best) > 0 && 2 * split_rows(best) >= widths(best).len() {
         return Some(best);
     }
+
+    // Plain lines may have tabs too. They are a table only in a `.tsv` file, or if their cells are quoted.
     if lines.iter().any(|line| line.contains('\t')) {
         let is_quoted = lines.iter().all(|line| line.starts_with('"') && line.contains("\"\t"));
         return (extension == "tsv" || is_quoted).then_some('\t');
     }
-    let best = [',', ';'].into_iter().max_by_key(|separator| signs(*separator))?;
+
+    // Anything else is a table if a comma or a semicolon ends the first cell of most lines, or of some lines while all
+    // rows have two cells.
+    let best = [',', ';'].into_iter().max_by_key(|separator| first_cells(*separator))?;
     let has_two_columns = widths(best).into_iter().all(|width| width == 2);
-    (2 * signs(best) > lines.len() || signs(best) > 0 && has_two_columns).then_some(best)
+    let is_table = 2 * first_cells(best) > lines.len() || first_cells(best) > 0 && has_two_columns;
+    is_table.then_some(best)
 }
 
 /// Whether the separator follows a quoted cell, or is in the first word of a line. `1,000 grams` is a number.
 fn ends_first_cell(line: &str, separator: char) -> bool {
     let word = line.split(' ').next().unwrap_or_default();
-    let is_digit = |one: char| one.is_ascii_digit();
+    let is_digit = |c: char| c.is_ascii_digit();
     let is_outside_number =
         |(before, after): (&str, &str)| !before.ends_with(is_digit) || !after.starts_with(is_digit);
+
     let after_quotes = line.strip_prefix('"').and_then(|rest| rest.split_once('"'));
     after_quotes.is_some_and(|(_, rest)| rest.starts_with(separator))
         || word.split_once(separator).is_some_and(|parts| word == line || is_outside_number(parts))
@@ -163,23 +195,29 @@ pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<boo
     let quoting = separator != '\t' || rows(text, separator, true).all(|row| row.is_well_quoted);
     let header = header(text, separator, lines.are_sentences);
     let columns = header.as_ref().and_then(|header| header.columns(lines.are_sentences));
+
+    // Skip the titles above the header, the header itself, and repetitions of it.
     let is_question =
         |row: &Row| header.as_ref().is_none_or(|top| row.line > top.line && row.cells != top.cells);
     for (index, row) in rows(text, separator, quoting).filter(is_question).enumerate() {
         let line = row.line;
         let width = row.width();
         let allowed = header.as_ref().map_or(2, |header| header.cells.len());
+
         if !row.is_well_quoted {
             return Err(format!(
                 "line {line}: a cell begins with a quote, but does not end with one; inside a cell, write \"\""
             ));
         }
+
         if index == 0 && header.is_none() && row.is_like_header() {
             let answers = ANSWERS.join(", ");
             let inputs = INPUTS.join(", ");
             return Err(format!("line {line}: a header needs one of {answers}; and one of {inputs}"));
         }
+
         if header.is_none() && separator == '\t' && width != 2 {
+            // Keep the row as a plain line, which is later split at its first tab or word.
             lines.add_line(line, &row.cells.iter().collect::<Vec<_>>().join("\t"));
         } else if width > allowed {
             return Err(format!(
@@ -191,5 +229,6 @@ pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<boo
             lines.add(line, row.cell(answer), row.cell(input))?;
         }
     }
+
     Ok(header.is_some())
 }

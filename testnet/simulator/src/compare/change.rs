@@ -29,12 +29,17 @@ impl FromStr for Setting {
     fn from_str(text: &str) -> Result<Setting, String> {
         let (path, value) =
             text.split_once('=').ok_or("write a parameter and its value, such as kappa=40000")?;
-        let (subnet, name) =
-            path.trim().rsplit_once('.').map_or((None, path.trim()), |(at, name)| (Some(at), name));
+        let (subnet, name) = match path.trim().rsplit_once('.') {
+            Some((subnet, name)) => (Some(subnet), name),
+            None => (None, path.trim()),
+        };
         let name = name.replace('-', "_");
         let value = value.trim().to_owned();
+
+        // Translate another spelling of the parameter into taonet's own.
         let (name, value) = names::own_setting(&name, &value);
         let setting = Setting { subnet: subnet.map(str::to_owned), name: name.into(), value: value.into() };
+
         check_setting(&setting.name, &setting.value, setting.is_of_network())?;
         match setting.name.as_str() {
             "runtime" => Err("choose the runtime with --runtime".to_owned()),
@@ -45,7 +50,9 @@ impl FromStr for Setting {
 
 impl fmt::Display for Setting {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.subnet.iter().try_for_each(|subnet| write!(f, "{subnet}."))?;
+        if let Some(subnet) = &self.subnet {
+            write!(f, "{subnet}.")?;
+        }
         write!(f, "{} = {}", self.name, self.value)
     }
 }
@@ -57,10 +64,12 @@ impl Setting {
         param.remark(&self.value, param.read(&self.value).ok()?)
     }
 
+    /// Whether this is a parameter of the whole network, not of a subnet.
     fn is_of_network(&self) -> bool {
         self.subnet.is_none() && Param::by_name(&self.name).is_some_and(|param| param.scope == Scope::Network)
     }
 
+    /// Puts this setting into `params`, in place of any other spelling of the same parameter.
     fn apply(&self, params: &mut ParamTexts) {
         params.retain(|name, _| names::own(name) != self.name);
         let mut own = ParamTexts::from([(self.name.clone(), self.value.as_str().into())]);
@@ -101,7 +110,7 @@ impl Variant {
         }
     }
 
-    /// Refuses a parameter that has given way to another rule, because changing it would do nothing or mislead.
+    /// Refuses a parameter that this runtime has retired, because changing it would do nothing or mislead.
     fn check(&self) -> Result<(), HarnessError> {
         let mut params = self.settings.iter().filter_map(|setting| Param::by_name(&setting.name));
         match params.find(|param| self.runtime.has_retired(param.id)) {
@@ -110,6 +119,7 @@ impl Variant {
         }
     }
 
+    /// Returns a copy of the scenario with this variant's runtime and settings.
     pub(super) fn of_scenario(&self, checked: &Checked) -> Result<Checked, HarnessError> {
         let mut changed = checked.clone();
         let network = &mut changed.scenario.network.params;
@@ -119,12 +129,14 @@ impl Variant {
             .map(|subnet| &mut subnet.params)
             .chain([&mut changed.scenario.network.new_subnet]);
         self.runtime.replace_in(network, all);
+
         self.check()?;
         for setting in &self.settings {
             if setting.is_of_network() {
                 setting.apply(network);
                 continue;
             }
+
             let is_meant = |name: &str| setting.subnet.as_ref().is_none_or(|subnet| subnet == name);
             if !subnets.iter().any(|subnet| is_meant(&subnet.name)) {
                 let names = subnets.iter().map(|subnet| subnet.name.as_str());
@@ -134,19 +146,27 @@ impl Variant {
                     names,
                 ));
             }
+
             for subnet in subnets.iter_mut().filter(|subnet| is_meant(&subnet.name)) {
                 // A subnet's own key `tempo` would override the parameter.
-                subnet.tempo = subnet.tempo.filter(|_| setting.name != "tempo");
+                if setting.name == "tempo" {
+                    subnet.tempo = None;
+                }
                 setting.apply(&mut subnet.params);
             }
         }
+
+        // Building the genesis checks the changed parameters.
         changed.scenario.setup().genesis()?;
         Ok(changed)
     }
 
+    /// Returns a copy of a fork's genesis with this variant's runtime and settings. `forked` is the netuid of the
+    /// forked subnet.
     pub(super) fn of_fork(&self, genesis: &Genesis, forked: u16) -> Result<Genesis, HarnessError> {
         self.check()?;
         let mut genesis = genesis.clone().with_runtime(self.runtime);
+
         for setting in &self.settings {
             let name = setting.subnet.clone().unwrap_or_else(|| forked.to_string());
             let subnet = genesis.subnets.iter_mut().find(|subnet| subnet.netuid.to_string() == name);
@@ -160,6 +180,7 @@ impl Variant {
                 }
             }
         }
+
         Ok(genesis)
     }
 }

@@ -12,17 +12,21 @@ const STYLE: &str = include_str!("../../page/compare.css");
 /// The page. With `has_reports`, it links to `before/report.html` and `after/report.html`.
 pub fn html(comparison: &Comparison, has_reports: bool) -> String {
     let Comparison { name, before, after, blocks, coldkeys, subnets, assertions, notes } = comparison;
+
+    // Reuse the start of the scenario report, up to the logo, and add this page's style and heading.
     let head = styled().replace("</head>", &format!("<style>{STYLE}</style>\n</head>"));
     let mut page = head.split_inclusive("</b> taonet ").next().unwrap_or_default().to_owned();
     let _ = write!(page, "<span>{}</span></h1><dl>", escaped(name));
     for (title, folder, label) in [("Before", "before", before), ("After", "after", after)] {
-        let label = match escaped(label) {
-            label if has_reports => format!(r#"<a href="./{folder}/report.html">{label}</a>"#),
-            label => label,
-        };
+        let mut label = escaped(label);
+        if has_reports {
+            label = format!(r#"<a href="./{folder}/report.html">{label}</a>"#);
+        }
         let _ = write!(page, "<div><dt>{title}</dt><dd>{label}</dd></div>");
     }
     let _ = writeln!(page, r#"<div><dt>Blocks</dt><dd>{}</dd></div></dl></header>"#, grouped(*blocks));
+
+    // The summary.
     let _ = write!(
         page,
         r#"<main class="compare"><section><p class="lead">{}</p>"#,
@@ -38,6 +42,8 @@ pub fn html(comparison: &Comparison, has_reports: bool) -> String {
         let _ = write!(page, r#"<p class="hint">{}</p>"#, escaped(note));
     }
     page += "</section>\n";
+
+    // One table of coldkeys, and two for each subnet.
     let hint =
         "What each coldkey gained during a run, in τ. Alpha counts at its last price; a sale brings less.";
     page += &table("Who gains, who loses", hint, "Coldkey", coldkeys);
@@ -48,16 +54,19 @@ pub fn html(comparison: &Comparison, has_reports: bool) -> String {
         let hint = "What each neuron earned, in α. A validator shares this with its stakers.";
         page += &table(&format!("{title}: neurons"), hint, "UID and name", &subnet.neurons);
     }
+
     page + "</main></body></html>\n"
 }
 
-/// A section with a table. If the rows have one unit, which `whose` says by naming them, bars compare their changes.
+/// A section with a table. `whose` is the heading of the first column. It is empty if the rows have different units;
+/// otherwise each row gets a bar that shows its change.
 fn table(title: &str, hint: &str, whose: &str, rows: &[Row]) -> String {
     let mut html = format!(
         r#"<section><h2>{}</h2><p class="hint">{hint}</p><div class="scroll" tabindex="0"><table><thead><tr>"#,
         escaped(title)
     );
     let _ = writeln!(html, "<th>{whose}<th>Before<th>After<th>Change<th>Percent<td></thead>");
+
     let largest = rows.iter().map(|row| row.change.unsigned_abs()).max().unwrap_or_default();
     for row in rows {
         let [before, after, change, percent] = row.cells();
@@ -68,6 +77,7 @@ fn table(title: &str, hint: &str, whose: &str, rows: &[Row]) -> String {
         } else {
             "failed"
         };
+
         let name = escaped(&row.title());
         let address = escaped(row.address.as_deref().unwrap_or_default());
         let _ = write!(
@@ -77,6 +87,8 @@ fn table(title: &str, hint: &str, whose: &str, rows: &[Row]) -> String {
         );
         let _ =
             write!(html, r#"<td class="{class}">{change}<td class="{class}">{percent}<td class="{class}">"#);
+
+        // A bar starts in the middle of its cell, and extends right for a gain and left for a loss.
         if row.has_changed() && !whose.is_empty() {
             let width = 50.0 * row.change.unsigned_abs() as f64 / largest as f64;
             let left = if row.change > 0 { 50.0 } else { 50.0 - width };
@@ -84,5 +96,6 @@ fn table(title: &str, hint: &str, whose: &str, rows: &[Row]) -> String {
         }
         html.push('\n');
     }
+
     html + "</table></div></section>\n"
 }

@@ -43,7 +43,7 @@ use taonet_chain::{
 /// A comparison runs a fork for at most this many blocks.
 const MAX_FORK_BLOCKS: u64 = 100_000;
 
-/// Gets the number of the run, 0 or 1, and the number of blocks that it has made.
+/// A progress callback. It gets the number of the run, 0 or 1, and the number of blocks that the run has made.
 pub type Progress<'a> = &'a mut dyn FnMut(usize, u64);
 
 /// Starts the network of a scenario on a backend other than `sim`.
@@ -61,14 +61,19 @@ pub fn scenario(
 ) -> Result<(Comparison, [(Checked, Report); 2]), HarnessError> {
     let [first, mut second] = both(variants, |variant| variant.of_scenario(checked))?;
     check_length(&first.scenario)?;
+
+    // The second run gets the block hashes of the first, and stops at the same height.
     let mut hashes = Vec::new();
-    let (before, report) = run_scenario(&first, start, &mut hashes, &mut |blocks| progress(0, blocks))
+    let (before, first_report) = run_scenario(&first, start, &mut hashes, &mut |blocks| progress(0, blocks))
         .map_err(|error| variants[0].failed(&error))?;
-    second.scenario.time.until = Until::Blocks(report.height);
-    let (after, other) = run_scenario(&second, start, &mut hashes, &mut |blocks| progress(1, blocks))
+    second.scenario.time.until = Until::Blocks(first_report.height);
+    let (after, second_report) = run_scenario(&second, start, &mut hashes, &mut |blocks| progress(1, blocks))
         .map_err(|error| variants[1].failed(&error))?;
+
     let mut comparison = Comparison::new(checked.scenario.name.get_ref(), variants, [&before, &after]);
-    comparison.add_assertions([&report, &other]);
+    comparison.add_assertions([&first_report, &second_report]);
+
+    // Warn about what makes the numbers less reliable.
     let backend = checked.scenario.on;
     let revision = checked.scenario.setup().revision()?;
     if backend == BackendKind::Processes
@@ -78,12 +83,14 @@ pub fn scenario(
             "On the backend {backend}, validators ask other questions in each run. Small changes can be luck."
         ));
     }
-    comparison
-        .notes
-        .extend((before.takes_all || after.takes_all).then(|| explain::worth::TAKES_ALL.to_owned()));
-    Ok((comparison, [(first, report), (second, other)]))
+    if before.takes_all || after.takes_all {
+        comparison.notes.push(explain::worth::TAKES_ALL.to_owned());
+    }
+
+    Ok((comparison, [(first, first_report), (second, second_report)]))
 }
 
+/// Calls `make` for each variant. An error names the variant in which it occurred.
 fn both<T>(
     variants: &[Variant; 2],
     make: impl Fn(&Variant) -> Result<T, HarnessError>,
@@ -93,7 +100,8 @@ fn both<T>(
     Ok([first?, second?])
 }
 
-/// Validators get `hashes` as the hashes of the blocks, from the genesis on. The run replaces them with its own.
+/// Runs a scenario once, and adds up its emissions. Validators draw their questions from `hashes`, as if these were
+/// the hashes of the blocks from the genesis on. The run replaces `hashes` with its own.
 fn run_scenario(
     checked: &Checked,
     start: Start<'_>,
@@ -107,16 +115,20 @@ fn run_scenario(
         }
         BackendKind::Cluster | BackendKind::Processes => start(checked)?,
     };
+
     let setup = checked.scenario.setup();
     let view = backend.view()?;
     let names =
         setup.participants().into_iter().filter_map(|name| Some((view.account(name).ok()?, name.to_owned())));
     let mut tally = Tally::new(view.state(), names.collect());
+
+    // The closure runs after every block.
     let report = run_to_end(checked, &mut *backend, &mut |backend| {
         let view = backend.view()?;
         let state = view.state();
         let height = view.height();
         hashes.push(blocks::recent(state, height - 1, height).unwrap_or(params::settings(state).genesis));
+
         for (netuid, described) in setup.numbered() {
             let Some(subnet) = query::subnet(state, netuid) else { continue };
             tally.add_block(&subnet);
@@ -124,9 +136,11 @@ fn run_scenario(
                 tally.add_epoch(&backend.epoch(&described.name)?);
             }
         }
+
         progress(height);
         Ok(())
     })?;
+
     tally.finish(backend.view()?.state(), report.height);
     Ok((tally, report))
 }
@@ -144,6 +158,8 @@ pub fn fork(
 ) -> Result<Comparison, HarnessError> {
     let [first, second] =
         both(variants, |variant| Ok(MemoryChain::new(&variant.of_fork(genesis, netuid)?)?))?;
+
+    // The runs last until the subnet's next epoch, and one tempo more for each further epoch.
     let info = query::epoch_info(&first.state, netuid).ok_or(HarnessError::NoEpochs)?;
     let next = info.next_block.ok_or(HarnessError::NoEpochs)?;
     let later = epochs.saturating_sub(1).saturating_mul(info.tempo.into());
@@ -153,16 +169,20 @@ pub fn fork(
             format!("{epochs} epochs take {blocks} blocks, but at most {MAX_FORK_BLOCKS} are compared");
         return Err(HarnessError::TooLarge(sentence));
     }
-    let lacks_seat = |stake: &GenesisRootStake| {
+
+    // Baskets pay only hotkeys with a UID on root. So a switch to baskets cuts off the other root stakers.
+    let lacks_root_uid = |stake: &GenesisRootStake| {
         stake.hotkey != BURN_ACCOUNT && neurons::uid(&second.state, ROOT, &stake.hotkey).is_none()
     };
     let loses_root = variants[1].runtime.baskets
         && !variants[0].runtime.baskets
-        && genesis.root.stakes.iter().any(lacks_seat);
+        && genesis.root.stakes.iter().any(lacks_root_uid);
+
     let before = run_fork(first, netuid, blocks, &mut |blocks| progress(0, blocks))?;
     let after = run_fork(second, netuid, blocks, &mut |blocks| progress(1, blocks))?;
     let name = format!("subnet {netuid} after block {}", explain::grouped(genesis.height));
     let mut comparison = Comparison::new(&name, variants, [&before, &after]);
+
     comparison.notes.push(
         "Nobody trades or sets weights in a fork. The gain of a hotkey's owner includes that of its nominators.".into(),
     );
@@ -177,6 +197,7 @@ pub fn fork(
     Ok(comparison)
 }
 
+/// Makes `blocks` empty blocks on a fork, and adds up the emissions of one subnet.
 fn run_fork(
     mut chain: MemoryChain,
     netuid: u16,
@@ -185,14 +206,17 @@ fn run_fork(
 ) -> Result<Tally, HarnessError> {
     let mut tally = Tally::of_subnet(&chain.state, netuid);
     let names = Names::default();
+
     for made in 1..=blocks {
         let (block, outcome) = chain.build(chain.draft(Vec::new()));
         let undo = chain.state.undo_of(&outcome.changes);
         chain.commit(&block, &outcome);
+
         let subnet =
             query::subnet(&chain.state, netuid).ok_or_else(|| HarnessError::Dissolved(netuid.to_string()))?;
         tally.add_block(&subnet);
         if subnet.epochs.last_block == chain.head.height {
+            // Explaining an epoch needs the state before its block, so undo the block in an overlay.
             let mut before = Overlay::new(&chain.state);
             for (key, value) in undo {
                 match value {
@@ -200,12 +224,15 @@ fn run_fork(
                     None => before.remove(key),
                 }
             }
+
             let record = Record { block, receipts: outcome.receipts, events: outcome.events };
             let trace = explain::trace(&chain.network, &before, &chain.state, &record)?;
             tally.add_epoch(&explain::epoch::epoch(&trace, &before, netuid, 0, &names)?);
         }
+
         progress(made);
     }
+
     tally.finish(&chain.state, blocks);
     Ok(tally)
 }

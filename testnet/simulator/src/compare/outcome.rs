@@ -14,7 +14,7 @@ use std::{cmp::Reverse, collections::BTreeSet};
 /// The smallest change that shows in an amount with four decimals. A smaller one counts as none.
 const VISIBLE: u64 = 50_000;
 
-/// What a change does.
+/// The results of the two runs, side by side.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Comparison {
@@ -105,10 +105,14 @@ impl Row {
 
     /// The amount before, the amount after, the change, and the change in percent, as text.
     pub fn cells(&self) -> [String; 4] {
-        let signed = |units: i64, plus| match amount(units.unsigned_abs()) {
-            text if units.unsigned_abs() < VISIBLE => text,
-            text => format!("{}{text}", if units < 0 { "-" } else { plus }),
+        let signed = |units: i64, plus| {
+            let text = amount(units.unsigned_abs());
+            if units.unsigned_abs() < VISIBLE {
+                return text;
+            }
+            format!("{}{text}", if units < 0 { "-" } else { plus })
         };
+
         let percent = if self.has_changed() && self.before.unsigned_abs() >= VISIBLE {
             format!("{:+.2} %", 100.0 * self.change as f64 / (self.before as f64).abs())
         } else {
@@ -119,6 +123,7 @@ impl Row {
     }
 }
 
+/// Sorts rows by their change, the largest rise first.
 fn ranked(rows: impl Iterator<Item = Row>) -> Vec<Row> {
     let mut rows: Vec<Row> = rows.collect();
     rows.sort_by_key(|row| (Reverse(row.change), row.uid, row.name.clone()));
@@ -138,6 +143,7 @@ impl Comparison {
             // Accounts that take no part are left out.
             (!row.role.is_empty() || row.has_changed()).then_some(row)
         });
+
         let netuids: BTreeSet<u16> = runs.iter().flat_map(|run| run.subnets.keys().copied()).collect();
         Comparison {
             name: name.to_owned(),
@@ -168,6 +174,7 @@ impl Comparison {
         let changed = self.coldkeys.iter().filter(|row| row.has_changed());
         let (gainers, mut losers): (Vec<&Row>, Vec<&Row>) = changed.partition(|row| row.change > 0);
         losers.reverse();
+
         let sentence = |rows: &[&Row], verb: &str| {
             let Some(Row { name, change, .. }) = rows.first() else { return format!("Nobody {verb}s.") };
             let tao = amount(change.unsigned_abs());
@@ -176,6 +183,7 @@ impl Comparison {
                 count => format!("{count} coldkeys {verb}, {name} most: {tao} τ."),
             }
         };
+
         if gainers.is_empty() && losers.is_empty() {
             "Nobody gains or loses.".to_owned()
         } else {
@@ -185,8 +193,10 @@ impl Comparison {
 
     /// The assertions that hold in only one of the runs, each as a sentence without its expression, and the expression.
     pub fn flipped(&self) -> impl Iterator<Item = (&'static str, &str)> {
-        let flipped = self.assertions.iter().filter(|one| one.before != one.after);
-        flipped.map(|one| (if one.after { "now holds" } else { "no longer holds" }, one.expr.as_str()))
+        let flipped = self.assertions.iter().filter(|verdicts| verdicts.before != verdicts.after);
+        flipped.map(|verdicts| {
+            (if verdicts.after { "now holds" } else { "no longer holds" }, verdicts.expr.as_str())
+        })
     }
 }
 
@@ -196,33 +206,38 @@ impl SubnetOutcome {
         let row = |name: &str, read: &dyn Fn(&tally::Subnet) -> u64| {
             Row::new(name, subnets.map(|subnet| subnet.map_or(0, read).into()))
         };
+
         let payments = PAYMENT_KINDS
             .iter()
             .enumerate()
             .map(|(place, kind)| row(kind.title, &|subnet| subnet.paid[place]));
+
+        // A neuron may exist in only one of the runs. It counts as having earned nothing in the other.
         let keys: BTreeSet<_> =
             runs.iter().flat_map(|run| run.neurons.keys()).filter(|key| key.0 == netuid).collect();
-        let neuron = |key: &(u16, String)| {
+        let neuron_row = |key: &(u16, String)| {
             let both = runs.map(|run| run.neurons.get(key));
-            let earned =
-                both.map(|one| one.map_or(0, |one| i128::from(one.mined) + i128::from(one.validated)));
-            let validates = both.iter().flatten().any(|one| one.validates());
+            let earned = both.map(|neuron| {
+                neuron.map_or(0, |neuron| i128::from(neuron.mined) + i128::from(neuron.validated))
+            });
+            let validates = both.iter().flatten().any(|neuron| neuron.validates());
             let role = if validates { "validator" } else { "miner" }.to_owned();
-            let one = both[0].or(both[1])?;
+            let neuron = both[0].or(both[1])?;
             Some(Row {
                 role,
                 address: Some(key.1.clone()),
-                uid: Some(one.uid),
-                ..Row::new(&one.name, earned)
+                uid: Some(neuron.uid),
+                ..Row::new(&neuron.name, earned)
             })
         };
+
         SubnetOutcome {
             netuid,
             name: subnets[0].or(subnets[1]).map(|subnet| subnet.name.clone()).unwrap_or_default(),
             emission: row("Emission, τ", &|subnet| subnet.tao),
             price: row("Last price of α, τ", &|subnet| subnet.price),
             payments: payments.filter(|row| row.before != 0 || row.after != 0).collect(),
-            neurons: ranked(keys.into_iter().filter_map(neuron)),
+            neurons: ranked(keys.into_iter().filter_map(neuron_row)),
         }
     }
 

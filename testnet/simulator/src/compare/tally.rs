@@ -27,14 +27,17 @@ pub(super) struct Tally {
     pub(super) takes_all: bool,
 }
 
+/// A coldkey's part in a run.
 #[derive(Debug, Default)]
 pub(super) struct Coldkey {
     pub(super) name: String,
     /// What it does: `owner`, `validator`, `miner` or `staker`.
     pub(super) roles: BTreeSet<&'static str>,
+    /// Its wealth at the end minus its wealth at the start. Until [`Tally::finish`], only the second term is in it.
     pub(super) gain: i128,
 }
 
+/// What a neuron has earned in a run.
 #[derive(Debug, Default)]
 pub(super) struct Neuron {
     pub(super) name: String,
@@ -43,18 +46,20 @@ pub(super) struct Neuron {
     pub(super) mined: u64,
     /// The alpha that it earned as a validator, for itself and its stakers.
     pub(super) validated: u64,
+    /// Whether an epoch counted both its stake and its weights.
     has_voted: bool,
     /// Whether an epoch counted its stake, and gave it no incentive.
     could_only_vote: bool,
 }
 
 impl Neuron {
-    /// Whether it is a validator. Miners can have permits too, so its pay decides, if it has any.
+    /// Whether it is a validator. Miners can have permits too, so its rewards decide, if it has any.
     pub(super) fn validates(&self) -> bool {
         self.validated > self.mined || self.mined == 0 && self.could_only_vote
     }
 }
 
+/// What a subnet has received and paid in a run.
 #[derive(Debug, Default)]
 pub(super) struct Subnet {
     pub(super) name: String,
@@ -82,10 +87,13 @@ impl Tally {
             registered.chain(stakes::share_pools(state, netuid).into_iter().map(|(hotkey, _)| hotkey));
         let owner = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner);
         let coldkeys = hotkeys.filter_map(|hotkey| stakes::owner(state, &hotkey)).chain(owner);
+
+        // The accounts of a fork have no names, so label each coldkey with its address and the UIDs that it owns.
         let mut uids = BTreeMap::<AccountId, Vec<usize>>::new();
         for (uid, neuron) in neurons::neurons(state, netuid).iter().enumerate() {
             uids.entry(stakes::owner(state, &neuron.hotkey).unwrap_or_default()).or_default().push(uid);
         }
+
         let named = |key: AccountId| {
             let address = Names::default().of(&key);
             match uids.get(&key).map(Vec::as_slice) {
@@ -97,14 +105,17 @@ impl Tally {
         Tally::new(state, coldkeys.map(named).collect())
     }
 
+    /// Notes which coldkeys own a subnet, a validator or a miner in this state.
     fn add_roles(&mut self, state: &dyn StateRead) {
         let mut add = |coldkey: Option<AccountId>, role| {
             if let Some(coldkey) = coldkey.and_then(|coldkey| self.coldkeys.get_mut(&coldkey)) {
                 coldkey.roles.insert(role);
             }
         };
+
         for netuid in subnets::netuids(state).into_iter().filter(|netuid| *netuid != subnets::ROOT) {
             add(subnets::subnet(state, netuid).and_then(|subnet| subnet.owner), "owner");
+
             let vectors = epochs::vectors(state, netuid);
             for (uid, neuron) in (0..).zip(neurons::neurons(state, netuid)) {
                 let has_permit = vectors.permits.get(usize::from(uid)) == Some(&true);
@@ -126,21 +137,24 @@ impl Tally {
         subnet.price = info.pool.price.rao;
     }
 
+    /// Counts the payments of an epoch.
     pub(super) fn add_epoch(&mut self, epoch: &Epoch) {
         let subnet = self.subnets.entry(epoch.netuid).or_default();
         for (paid, kind) in subnet.paid.iter_mut().zip(&PAYMENT_KINDS) {
             *paid = paid.saturating_add((kind.sum)(&epoch.sums));
         }
-        for seen in &epoch.neurons {
-            let neuron = self.neurons.entry((epoch.netuid, seen.hotkey.clone())).or_default();
-            neuron.name = seen.name.clone();
-            neuron.uid = seen.uid;
+
+        for result in &epoch.neurons {
+            let neuron = self.neurons.entry((epoch.netuid, result.hotkey.clone())).or_default();
+            neuron.name = result.name.clone();
+            neuron.uid = result.uid;
             neuron.mined =
-                neuron.mined.saturating_add(if epoch.is_withheld(seen.uid) { 0 } else { seen.mined });
-            neuron.validated = neuron.validated.saturating_add(seen.validated);
-            neuron.has_voted |= seen.vote > 0.0 && !seen.weights.is_empty();
-            neuron.could_only_vote |= seen.vote > 0.0 && seen.mined == 0;
-            self.fell_silent |= neuron.has_voted && !seen.active;
+                neuron.mined.saturating_add(if epoch.is_withheld(result.uid) { 0 } else { result.mined });
+            neuron.validated = neuron.validated.saturating_add(result.validated);
+
+            neuron.has_voted |= result.vote > 0.0 && !result.weights.is_empty();
+            neuron.could_only_vote |= result.vote > 0.0 && result.mined == 0;
+            self.fell_silent |= neuron.has_voted && !result.active;
         }
     }
 
@@ -149,6 +163,7 @@ impl Tally {
         self.blocks = blocks;
         self.takes_all =
             self.subnets.keys().any(|netuid| worth::note(state, *netuid) == Some(worth::TAKES_ALL));
+
         self.add_roles(state);
         for (key, coldkey) in &mut self.coldkeys {
             coldkey.gain += wealth(state, key);
@@ -166,6 +181,7 @@ fn wealth(state: &dyn StateRead, coldkey: &AccountId) -> i128 {
     let worth = |stake: &query::StakeInfo| {
         i128::from(pool(stake.netuid).worth(stake.alpha.saturating_add(stake.claimable)).units())
     };
+
     // A basket's alpha counts at its price too, so that baskets and the claims of runtime 425 can be compared.
     let in_basket = |hotkey: &AccountId| {
         let holdings = baskets::holdings(state, hotkey).into_iter().map(|holding| holding.spot);
@@ -174,11 +190,14 @@ fn wealth(state: &dyn StateRead, coldkey: &AccountId) -> i128 {
         let basket = baskets::basket(state, hotkey).unwrap_or_default();
         let held =
             basket.part(holdings.fold(Tao::ZERO, Tao::saturating_add), baskets::owed(state, hotkey, coldkey));
+
+        // Dividends that have not entered the basket yet count in proportion to the coldkey's root stake.
         let waiting = i128::from(waiting.fold(Tao::ZERO, Tao::saturating_add).units());
         let own = stakes::root_stake_of(state, hotkey, coldkey);
         let all = stakes::root_stake(state, hotkey);
         i128::from(held.units()) + waiting * i128::from(own.units()) / i128::from(all.units().max(1))
     };
+
     let in_baskets: i128 = baskets::hotkeys_of(state, coldkey).iter().map(in_basket).sum();
     i128::from(account.balance.units()) + account.stakes.iter().map(worth).sum::<i128>() + in_baskets
 }

@@ -1,4 +1,5 @@
-//! Explains the baskets of root validators, and the shares that a coldkey has in them. Amounts are in base units.
+//! Explains the baskets of root validators, and the shares that a coldkey has in them. A basket is a fund that holds a
+//! validator's root dividends as stakes on subnets, until its stakers claim them. Amounts are in base units.
 
 use serde::Serialize;
 use taonet_chain::{AccountId, ledger::baskets, state::StateRead};
@@ -56,11 +57,12 @@ pub struct Shares {
 fn basket(state: &dyn StateRead, hotkey: AccountId) -> Basket {
     let accounts = baskets::basket(state, &hotkey).unwrap_or_default();
     let all = baskets::holdings(state, &hotkey);
-    let holding = |one: &baskets::Holding| Holding {
-        netuid: one.netuid,
-        alpha: one.alpha.units(),
-        value: one.value.units(),
+    let holding = |held: &baskets::Holding| Holding {
+        netuid: held.netuid,
+        alpha: held.alpha.units(),
+        value: held.value.units(),
     };
+
     Basket {
         hotkey,
         shares: accounts.shares,
@@ -92,10 +94,11 @@ pub fn shares(state: &dyn StateRead, coldkey: &AccountId) -> Vec<Shares> {
             basket: basket(state, hotkey),
             shares: baskets::owed(state, &hotkey, coldkey),
             value: baskets::worth(state, &hotkey, coldkey).units(),
-            claim: Some(plan.payout.units()).filter(|payout| *payout >= threshold).unwrap_or(0),
+            claim: if plan.payout.units() >= threshold { plan.payout.units() } else { 0 },
             forfeited: plan.forfeited.units(),
             threshold,
         })
     };
+
     baskets::hotkeys_of(state, coldkey).into_iter().filter_map(of_hotkey).collect()
 }

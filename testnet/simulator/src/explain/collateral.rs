@@ -58,6 +58,7 @@ pub fn collateral(state: &dyn StateRead, coldkey: &AccountId, names: &Names) -> 
 #[doc(hidden)]
 pub fn to_earn(entry: &collateral::Collateral) -> u64 {
     let above = u128::from(entry.locked.saturating_sub(entry.min_locked).units());
+    // The drain ratio is a fixed-point number with 64 fractional bits. Divide by it, rounding up.
     (above << 64).div_ceil(entry.drain_ratio.to_bits().max(1)).try_into().unwrap_or(u64::MAX)
 }
 
@@ -75,11 +76,13 @@ pub(super) fn advice(state: &dyn StateRead, coldkey: &AccountId, call: &Call) ->
         | Call::MoveStake { origin_netuid: netuid, origin_hotkey: hotkey, .. } => (*netuid, *hotkey),
         _ => return None,
     };
+
     let mut all = collateral(state, coldkey, &Names::default()).into_iter();
-    let one = all.find(|one| (one.netuid, one.hotkey) == (netuid, hotkey) && one.locked > 0)?;
+    let held = all.find(|held| (held.netuid, held.hotkey) == (netuid, hotkey) && held.locked > 0)?;
+
     let [locked, stake, to_earn, floor] =
-        [one.locked, one.stake, one.to_earn, one.min_locked].map(show_amount);
-    let rest = if one.min_locked > 0 { format!(" down to its floor of {floor} α") } else { String::new() };
+        [held.locked, held.stake, held.to_earn, held.min_locked].map(show_amount);
+    let rest = if held.min_locked > 0 { format!(" down to its floor of {floor} α") } else { String::new() };
     Some(format!(
         "{locked} of these {stake} α are collateral. The hotkey must earn {to_earn} α more to free it{rest}."
     ))

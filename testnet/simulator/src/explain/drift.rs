@@ -31,9 +31,10 @@ pub struct Drift {
     pub injected: i64,
     /// The TAO with which the chain bought alpha.
     pub chain_buys: i64,
-    /// The purchases of accounts, registrations included, minus their sales; `None` by rule 3.
+    /// The purchases of accounts, registrations included, minus their sales. `None` under the share rule `flow`, which
+    /// resets this count.
     pub accounts: Option<i64>,
-    /// The chain's trades with root dividends; by rule 3 also those of accounts.
+    /// The chain's trades with root dividends. If `accounts` is `None`, this includes the trades of accounts.
     pub root_dividends: i64,
 }
 
@@ -42,14 +43,18 @@ pub fn drift(states: [&dyn StateRead; 2], blocks: (u64, u64), netuid: u16) -> Op
     let [before, after] = states.map(|state| subnets::state_of(state, netuid));
     let before = before?;
     let after = after?;
+
     let growth = |of: fn(&subnets::SubnetState) -> Tao| {
         i64::try_from(i128::from(of(&after).units()) - i128::from(of(&before).units())).unwrap_or(0)
     };
-    let injected = growth(|one| one.totals.tao_injected);
-    let chain_buys = growth(|one| one.totals.tao_bought);
+    let injected = growth(|subnet| subnet.totals.tao_injected);
+    let chain_buys = growth(|subnet| subnet.totals.tao_bought);
+
+    // The share rule `flow` resets the count of the accounts' trades, so the difference would mean nothing.
     let is_counted =
         states.iter().all(|state| Share::from_number(params::network(*state).share_rule) != Share::Flow);
     let accounts = is_counted.then(|| after.user_flow.saturating_sub(before.user_flow));
+
     Some(Drift {
         netuid,
         name: identities::subnet_name(states[1], netuid),
@@ -58,6 +63,6 @@ pub fn drift(states: [&dyn StateRead; 2], blocks: (u64, u64), netuid: u16) -> Op
         injected,
         chain_buys,
         accounts,
-        root_dividends: growth(|one| one.pool.tao) - injected - chain_buys - accounts.unwrap_or(0),
+        root_dividends: growth(|subnet| subnet.pool.tao) - injected - chain_buys - accounts.unwrap_or(0),
     })
 }

@@ -188,37 +188,49 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, H
     let mut emission = Emission { block: trace.block, entries_checked: trace.entries, ..Emission::default() };
     let mut subnets = BTreeMap::new();
     let newer = NewerRules::of(trace);
+
+    // Collect what the block step has reported. The candidates are the subnets that compete for the minted TAO.
     let mut candidates = Vec::new();
-    let mut rules = (ShareRule::default(), InjectionRule::default());
+    let mut share_rule = ShareRule::default();
+    let mut injection_rule = InjectionRule::default();
     for event in &trace.step_events {
         match event {
-            StepEvent::Ruled { shares, injection } => rules = (*shares, *injection),
+            StepEvent::Ruled { shares, injection } => {
+                share_rule = *shares;
+                injection_rule = *injection;
+            }
             StepEvent::Offered { candidate, .. } => candidates.push(*candidate),
             _ => {}
         }
         add(event, &mut emission, &mut subnets, &newer);
     }
-    emission.share_rule = describe(match rules.0 {
+
+    emission.share_rule = describe(match share_rule {
         ShareRule::PriceAndMiners => Share::PriceAndMiners,
         ShareRule::Price => Share::Price,
         ShareRule::Flow(_) => Share::Flow,
     });
-    emission.injection_rule = match rules.1 {
+    emission.injection_rule = match injection_rule {
         InjectionRule::RootProportion => "at most the root proportion of the alpha emission",
         InjectionRule::AlphaEmission => {
             "at most the alpha emission, and at most one α for each τ minted (winter 2025/26)"
         }
         InjectionRule::BlockEmission => BY_BLOCK_EMISSION,
     };
-    let all_shares = shares(rules.0, &candidates).into_iter().zip(price_shares(&candidates));
+
+    // The events do not contain the shares, so compute them again with the chain's functions.
+    let all_shares = shares(share_rule, &candidates).into_iter().zip(price_shares(&candidates));
     for (subnet, (share, price_share)) in subnets.values_mut().zip(all_shares) {
         subnet.share = long_decimal(share);
         subnet.price_share = long_decimal(price_share);
         subnet.name = identities::subnet_name(state, subnet.netuid);
     }
+
+    // If there is an emission gate, the share that counts is the one after the gate.
     for (subnet, gated) in subnets.values_mut().zip(newer.gate.iter().flat_map(|gate| &gate.subnets)) {
         subnet.share = gated.after;
     }
+
     (emission.price_sum, emission.root_sells) = moving_prices(trace);
     emission.subnets = subnets.into_values().collect();
     check(&emission, &newer)?;
@@ -231,8 +243,10 @@ pub(super) fn moving_prices(trace: &BlockTrace) -> (f64, bool) {
         StepEvent::Offered { candidate, .. } => Some(*candidate),
         _ => None,
     }));
+
     // `sum` would return -0.0 for an empty iterator.
-    (candidates.iter().fold(0.0, |sum, one| sum + price_of(one.moving_price)), root_sells(&candidates))
+    let price_sum = candidates.iter().fold(0.0, |sum, candidate| sum + price_of(candidate.moving_price));
+    (price_sum, root_sells(&candidates))
 }
 
 /// The next halving.
@@ -257,12 +271,14 @@ pub struct Halving {
 /// The parts of an emission do not add up.
 pub fn halving(state: &dyn StateRead, height: u64) -> Result<Halving, HarnessError> {
     let block = BlockContext { number: height.saturating_add(1), author: None, parent_hash: Hash::ZERO };
+
     let step = |mut copy: Overlay<'_>| {
         let issued = issuance(&copy).total.units();
         let mut trace = BlockTrace { block: block.number, ..BlockTrace::default() };
         step_observed(&mut copy, &block, &epochs::run, &mut trace.step_events);
         emission(&trace, state).map(|emission| (issued, emission))
     };
+
     let (issuance, now) = step(Overlay::new(state))?;
     let (threshold, after) = step(query::at_next_halving(state))?;
     let blocks = threshold.saturating_sub(issuance).div_ceil(now.minted.max(1));
@@ -297,6 +313,7 @@ fn add(
             subnet.spent = spent.units();
             subnet.bought = bought.units();
             subnet.refused = refused.units();
+
             emission.tao_in += subnet.tao_in;
             emission.spent += subnet.spent;
             emission.refused += subnet.refused;
@@ -304,11 +321,13 @@ fn add(
         StepEvent::SetAside { netuid, emission, accrual } => {
             let parts = [accrual.owner, accrual.server, accrual.validator, accrual.root, accrual.recycled];
             let [owner, miners, validators, root, recycled] = parts.map(Alpha::units);
+
             // Four parts are rounded down, or six of a split. Capping the dust makes `check` fail if more is missing.
-            let (removed, most) =
+            let (removed, max_dust) =
                 newer.split(*netuid).map_or((0, 3), |split| (split.burned + split.recycled, 6));
             let assigned = owner + miners + validators + root + recycled + removed;
-            let dust = emission.units().saturating_sub(assigned).min(most);
+            let dust = emission.units().saturating_sub(assigned).min(max_dust);
+
             let subnet = entry(subnets, *netuid);
             subnet.alpha_out = emission.units();
             subnet.set_aside = SetAside { owner, miners, validators, root, recycled, dust };
@@ -329,6 +348,7 @@ fn claim(coldkey: &AccountId, paid: &[Claimed]) -> AutomaticClaim {
         alpha: claimed.amount.units(),
         sold_for: claimed.sold_for.map(Tao::units),
     };
+
     let paid: Vec<ClaimedDividend> = paid.iter().map(dividend).collect();
     let sold_for = paid.iter().filter_map(|dividend| dividend.sold_for).sum();
     AutomaticClaim { coldkey: coldkey.to_string(), name: short(&coldkey.to_string()), sold_for, paid }
@@ -338,13 +358,16 @@ fn price_of(moving_price: I96F32) -> f64 {
     long_decimal(moving_price.convert::<U64F64>())
 }
 
+/// Checks that the parts of the TAO, and of each subnet's alpha, add up to what was emitted.
 fn check(emission: &Emission, newer: &NewerRules) -> Result<(), HarnessError> {
     let Emission { block, minted, tao_in, spent, refused, destroyed, .. } = *emission;
     adds_up(format!("the TAO of block {block}"), &[tao_in, spent, refused, destroyed], minted)?;
-    emission.subnets.iter().try_for_each(|subnet| {
+
+    for subnet in &emission.subnets {
         let SetAside { owner, miners, validators, root, recycled, dust } = subnet.set_aside;
         let removed = newer.split(subnet.netuid).map_or(0, |split| split.burned + split.recycled);
         let parts = [owner, miners, validators, root, recycled, removed, dust];
-        adds_up(format!("the alpha of subnet {}", subnet.netuid), &parts, subnet.alpha_out)
-    })
+        adds_up(format!("the alpha of subnet {}", subnet.netuid), &parts, subnet.alpha_out)?;
+    }
+    Ok(())
 }

@@ -74,7 +74,7 @@ impl Epoch {
     /// Whether validators were paid what was set aside for miners, because nobody mined.
     pub(super) fn validators_get_miners_part(&self) -> bool {
         let nobody_mined = self.neurons.iter().all(|neuron| neuron.mined == 0);
-        nobody_mined && self.pending.miners > 0 && self.earned.iter().any(|one| one.for_alpha > 0.0)
+        nobody_mined && self.pending.miners > 0 && self.earned.iter().any(|earned| earned.for_alpha > 0.0)
     }
 
     /// The alpha that miners have earned beyond what was set aside for them.
@@ -204,6 +204,7 @@ impl Neuron {
         self.vote > 0.0 && self.weight_for(uid).weight > 0.0
     }
 
+    /// Whether this validator has any weight above zero.
     pub(super) fn rates_anybody(&self) -> bool {
         self.weights.iter().any(|weight| weight.weight > 0.0)
     }
@@ -236,20 +237,24 @@ pub struct Ignored {
 
 /// Why a neuron does not vote; `None` if it does.
 pub(super) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
-    let last = neuron.last_update;
-    let cutoff = epoch.rules.activity_cutoff;
-    match neuron.permit {
-        _ if neuron.vote > 0.0 => None,
-        _ if epoch.is_null() => Some("under Null consensus only the neuron with the most stake votes".into()),
-        _ if neuron.stake == 0 => Some("it has no stake weight".into()),
-        _ if neuron.stake_share == 0.0 => {
-            Some("its stake weight is below stake_threshold, or next to nothing".into())
-        }
-        false => Some("it has no validator permit".into()),
-        true => {
-            Some(format!("it is inactive: no weights since block {last}, and the limit is {cutoff} blocks"))
-        }
+    if neuron.vote > 0.0 {
+        return None;
     }
+
+    let reason = if epoch.is_null() {
+        "under Null consensus only the neuron with the most stake votes".into()
+    } else if neuron.stake == 0 {
+        "it has no stake weight".into()
+    } else if neuron.stake_share == 0.0 {
+        "its stake weight is below stake_threshold, or next to nothing".into()
+    } else if !neuron.permit {
+        "it has no validator permit".into()
+    } else {
+        let last = neuron.last_update;
+        let cutoff = epoch.rules.activity_cutoff;
+        format!("it is inactive: no weights since block {last}, and the limit is {cutoff} blocks")
+    };
+    Some(reason)
 }
 
 /// The dividends of a child key.
@@ -351,6 +356,7 @@ pub struct Sums {
     pub recycled_beside: u64,
 }
 
+// The values of `Unearned::because`.
 const NO_OWNER: &str = "the subnet has no owner with a hotkey";
 const ABOVE_HALF: &str =
     "miners get half of the epoch's alpha, and root's recycled part is missing from that";

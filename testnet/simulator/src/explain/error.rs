@@ -1,6 +1,6 @@
 //! Explains the error of a call: what caused the error, and what to do about it.
 //!
-//! Cause and remedy come from [`CallError`].
+//! The cause and the hint on what to do come from [`CallError`].
 
 use super::{amount, grouped, threshold};
 use serde::Serialize;
@@ -24,7 +24,7 @@ use taonet_chain::{
 pub struct Explained {
     /// The error's number, which never changes.
     pub number: u16,
-    /// The error's name on the public network.
+    /// The error's name in subtensor.
     pub name: &'static str,
     /// The error's kind.
     pub code: String,
@@ -41,9 +41,12 @@ pub fn explain(word: &str) -> Vec<Explained> {
     let number = word.parse::<u16>().ok();
     let plain = |text: &str| text.replace(['_', '-', ' '], "").to_lowercase();
     let wanted = plain(word);
+
     let exact = |error: &&CallError| Some(error.number()) == number || plain(error.name()) == wanted;
     let of_kind = |error: &&CallError| plain(error.code().text()) == wanted;
     let similar = |error: &&CallError| wanted.len() >= 3 && plain(error.name()).contains(&wanted);
+
+    // Take the first kind of match that finds anything.
     let all = || CallError::ALL.iter();
     let found: Vec<&CallError> = all().filter(exact).collect();
     let found = if found.is_empty() { all().filter(of_kind).collect() } else { found };
@@ -80,6 +83,7 @@ pub fn advice(
     if let Call::DevImpersonate { account, call } = call {
         return advice(state, height, account, call.call(), error);
     }
+
     let failure =
         FailedCall { state, next: height.saturating_add(1), origin, call, error, netuid: netuid(call) };
     let text = failure.wait().or_else(|| failure.range()).unwrap_or_else(|| match (error, call) {
@@ -115,10 +119,14 @@ pub fn advice(
         }
         _ => error.remedy().to_owned(),
     });
+
     text.split(' ').map(|word| failure.with_value(word)).collect::<Vec<_>>().join(" ")
 }
 
 /// The subnet whose parameters limit a call.
+///
+/// The match has no wildcard on purpose. A new call must be listed here, or it does not compile.
+#[rustfmt::skip]
 fn netuid(call: &Call) -> Option<u16> {
     match call {
         Call::SetParam { netuid, .. } | Call::DevSetParam { netuid, .. } => *netuid,
@@ -144,10 +152,47 @@ fn netuid(call: &Call) -> Option<u16> {
         | Call::UpdateSymbol { netuid, .. }
         | Call::TriggerEpoch { netuid }
         | Call::TrimSubnet { netuid, .. } => Some(*netuid),
-        _ => None,
+
+        // These calls name subnets, but their advice uses only the parameters of the network.
+        Call::AddStake { .. } | Call::AddStakeLimit { .. } | Call::RemoveStake { .. }
+        | Call::RemoveStakeLimit { .. } | Call::RemoveStakeFullLimit { .. } | Call::MoveStake { .. }
+        | Call::TransferStake { .. } | Call::SwapStake { .. } | Call::SwapStakeLimit { .. }
+        | Call::AddStakeBurn { .. } | Call::RecycleAlpha { .. } | Call::BurnAlpha { .. }
+        | Call::SetColdkeyAutoStakeHotkey { .. } | Call::StartCall { .. } | Call::SetSubnetIdentity { .. }
+        | Call::DissolveNetwork { .. } | Call::ClaimRoot { .. } | Call::LockStake { .. }
+        | Call::MoveLock { .. } | Call::SetPerpetualLock { .. } | Call::SetChildren { .. }
+        | Call::SwapHotkey { .. } | Call::SwapHotkeyV2 { .. } | Call::SetCommitment { .. }
+        | Call::CollectPayment { .. } | Call::CloseChannel { .. } | Call::DevSetMovingPrice { .. }
+        | Call::DevSetSubnetOwner { .. } | Call::DevRegisterAt { .. } | Call::BatchSetWeights { .. }
+        | Call::BatchCommitWeights { .. } | Call::AssociateEvmKey { .. }
+        | Call::EnableVotingPowerTracking { .. } | Call::DisableVotingPowerTracking { .. }
+        | Call::AddCollateral { .. } | Call::SetMinCollateral { .. } | Call::PowRegister { .. }
+        | Call::TrimNullUids { .. } | Call::MoveStakeLimit { .. } | Call::TransferStakeAndHotkey { .. }
+        // These calls name no subnet.
+        | Call::Transfer { .. } | Call::TransferKeepAlive { .. } | Call::TransferAll { .. }
+        | Call::Batch { .. } | Call::Remark { .. } | Call::Ethereum { .. } | Call::UnstakeAll { .. }
+        | Call::UnstakeAllAlpha { .. } | Call::TryAssociateHotkey { .. } | Call::IncreaseTake { .. }
+        | Call::DecreaseTake { .. } | Call::RegisterNetwork { .. }
+        | Call::RegisterNetworkWithIdentity { .. } | Call::HandOver { .. } | Call::AcceptGovernance
+        | Call::SetGuardian { .. } | Call::Propose { .. } | Call::Vote { .. } | Call::VoteAsHotkey { .. }
+        | Call::WithdrawProposal { .. } | Call::VetoProposal { .. } | Call::SetAuthorities { .. }
+        | Call::EnterSafeMode | Call::LeaveSafeMode | Call::SetGuard { .. } | Call::FreezeColdkey { .. }
+        | Call::SetRootClaimType { .. } | Call::SetRejectLockedAlpha { .. }
+        | Call::SetAutoParentDelegationEnabled { .. } | Call::SetIdentity { .. }
+        | Call::AnnounceColdkeySwap { .. } | Call::SwapColdkeyAnnounced { .. } | Call::DisputeColdkeySwap
+        | Call::ClearColdkeySwapAnnouncement | Call::ResetColdkeySwap { .. }
+        | Call::AcceptColdkeySwap { .. } | Call::SwapColdkey { .. } | Call::JoinAuthorities { .. }
+        | Call::LeaveAuthorities { .. } | Call::UnjailAuthority { .. } | Call::SetConsensusMode { .. }
+        | Call::DevFund { .. } | Call::DevImpersonate { .. } | Call::DevSetStorage { .. }
+        | Call::Proxy { .. } | Call::AddProxy { .. } | Call::RemoveProxy { .. } | Call::RemoveProxies
+        | Call::CreatePure { .. } | Call::KillPure { .. } | Call::Announce { .. }
+        | Call::RemoveAnnouncement { .. } | Call::RejectAnnouncement { .. } | Call::ProxyAnnounced { .. }
+        | Call::PokeDeposit | Call::SetRealPaysFee { .. } | Call::ForceSetBalance { .. }
+        | Call::ClaimRootWithHotkey { .. } | Call::StakeIntoBasket { .. } => None,
     }
 }
 
+/// A call that has failed, with what is needed to try it again.
 struct FailedCall<'f> {
     state: &'f dyn StateRead,
     /// The height of the next block.
@@ -185,6 +230,7 @@ fn waiting_time(error: CallError) -> Option<ParamId> {
 }
 
 impl FailedCall<'_> {
+    /// If `word` names a parameter, appends its current value: the subnet's, or else the network's.
     fn with_value(&self, word: &str) -> String {
         let with_value = parameter(word).and_then(|param| {
             let value = |netuid| added_params::value(self.state, netuid, param.id);
@@ -195,10 +241,13 @@ impl FailedCall<'_> {
         with_value.unwrap_or_else(|| word.to_owned())
     }
 
+    /// Advice that says how long to wait, if the error goes away with time.
     fn wait(&self) -> Option<String> {
         if !matches!(self.error.code(), Code::RateLimited | Code::TooEarly) {
             return None;
         }
+
+        // Find the first block that allows the call, and the name of the limit that has refused it.
         let (block, limit) = match self.error {
             // The next three errors go away only when the chain's per-block logic changes the state. `first_block`
             // varies the block number but not the state, so it cannot predict when that happens.
@@ -213,12 +262,16 @@ impl FailedCall<'_> {
             }
             CallError::AdminActionProhibitedDuringWeightsWindow => {
                 let epochs = query::epoch_info(self.state, self.netuid?)?;
-                let opens = params::network(self.state).admin_freeze_window <= epochs.tempo;
+                // A freeze window that is longer than the tempo never ends.
+                if params::network(self.state).admin_freeze_window > epochs.tempo {
+                    return None;
+                }
                 let block = if self.fails_in(self.next) { epochs.next_block? } else { self.next };
-                (opens.then_some(block)?, "admin_freeze_window".into())
+                (block, "admin_freeze_window".into())
             }
             _ => (self.first_block()?, self.limit()),
         };
+
         let wait = match block.saturating_sub(self.next) {
             0 => "Try again now".to_owned(),
             1 => "Wait 1 block".to_owned(),
@@ -228,6 +281,7 @@ impl FailedCall<'_> {
         Some(format!("{wait}: it is allowed from block {} on.{limit}", grouped(block)))
     }
 
+    /// Whether the call would fail with the same error if the present state were at block `number`.
     fn fails_in(&self, number: u64) -> bool {
         let block = BlockContext { number, author: None, parent_hash: Hash::ZERO };
         dispatch(&mut Overlay::new(self.state), &block, self.origin, self.call) == Err(self.error)
@@ -240,6 +294,7 @@ impl FailedCall<'_> {
         if self.fails_in(high) {
             return None;
         }
+
         while low < high {
             let middle = low.midpoint(high);
             if self.fails_in(middle) { low = middle + 1 } else { high = middle }
@@ -249,14 +304,13 @@ impl FailedCall<'_> {
 
     /// The parameter or the constant that sets the time to wait.
     fn limit(&self) -> String {
+        if self.error != CallError::TxRateLimitExceeded {
+            return waiting_time(self.error).and_then(Param::by_id).map(Param::to_string).unwrap_or_default();
+        }
+
+        // Several calls share this error, so the call decides.
         let rate = |id| Param::by_id(id).map_or(Rate::Setting, |param| param.rate);
         let rate = match self.call {
-            _ if self.error != CallError::TxRateLimitExceeded => {
-                return waiting_time(self.error)
-                    .and_then(Param::by_id)
-                    .map(Param::to_string)
-                    .unwrap_or_default();
-            }
             Call::SetChildren { .. } => return "set_children_rate_limit".into(),
             Call::SetOwnerHotkey { .. } => return "owner_hotkey_rate_limit".into(),
             Call::TrimSubnet { .. } => return "trim_rate_limit".into(),
@@ -267,6 +321,7 @@ impl FailedCall<'_> {
             Call::SetParam { param, .. } => rate(*param),
             _ => Rate::Setting,
         };
+
         match rate {
             Rate::Free | Rate::Setting => "owner_hyperparam_rate_limit tempos".into(),
             Rate::Tempos(tempos) => format!("fixed at {tempos} tempos"),
@@ -293,9 +348,12 @@ impl FailedCall<'_> {
             }
             _ => return None,
         };
+
+        // The call sets a parameter. Go on only if the error is about the value.
         if !is_invalid && !errors_of_bounds(param.id).chain([param.error]).any(|error| error == self.error) {
             return None;
         }
+
         let param = self.netuid.map_or(*param, |netuid| terms(self.state, netuid, param));
         if param.id == ParamId::max_allowed_uids && value > MAX_UIDS.into() && !self.is_null() {
             let allowed = format!("from {} to {MAX_UIDS}", param.min);
@@ -303,6 +361,7 @@ impl FailedCall<'_> {
                 "Use a value {allowed}. Only a subnet with Null consensus can have more slots."
             ));
         }
+
         let is_owner =
             matches!(self.call, Call::SetParam { .. }) && governance(self.state).account != *self.origin;
         let range = |min, max| format!("from {} to {}", param.display(min), param.display(max));

@@ -56,7 +56,9 @@ impl Names {
 
     /// Gives an account a name. Does nothing for `None`.
     pub fn add(&mut self, account: Option<AccountId>, name: &str) {
-        self.0.extend(account.map(|account| (account, name.to_owned())));
+        if let Some(account) = account {
+            self.0.insert(account, name.to_owned());
+        }
     }
 
     /// The name of an account, or its shortened address.
@@ -100,10 +102,12 @@ pub(crate) fn share_of_u16(part: u16) -> f64 {
     f64::from(part) / f64::from(u16::MAX)
 }
 
+/// `part / whole`, or 0 if `whole` is 0.
 fn ratio(part: u64, whole: u64) -> f64 {
     if whole == 0 { 0.0 } else { part as f64 / whole as f64 }
 }
 
+// The next three functions convert the chain's fixed-point types, which have 32 or 64 fractional bits.
 fn decimal(value: I32F32) -> f64 {
     value.to_bits() as f64 / 2f64.powi(32)
 }

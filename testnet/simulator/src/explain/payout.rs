@@ -1,7 +1,7 @@
 //! Who receives the alpha of an epoch.
 //!
 //! An epoch runs before the transactions of its block. So an observer of the block step sees what it pays, and no
-//! trade or claim is mistaken for pay.
+//! trade or claim is mistaken for a reward.
 
 use std::collections::BTreeMap;
 use taonet_chain::{
@@ -38,12 +38,15 @@ impl Payout {
     /// What a subnet pays in the block after `height`; `None` if it runs no epoch there.
     pub fn of_next_block(state: &dyn StateRead, height: u64, netuid: u16) -> Option<Payout> {
         let number = height + 1;
+        // Running a block step is expensive, so first ask the subnet's clock whether an epoch is due.
         let tempo = params::subnet(state, netuid).tempo;
         let mut clock = subnets::state_of(state, netuid)?.clock.counters(tempo);
         clock.limit_wait(number);
         if netuid == subnets::ROOT || !clock.due(number) {
             return None;
         }
+
+        // Run the step on a copy of the state.
         let mut observer = PayoutObserver::new(state, Some(netuid));
         let block = BlockContext { number, author: None, parent_hash: Hash::ZERO };
         step_observed(&mut Overlay::new(state), &block, &epochs::run, &mut observer);
@@ -89,6 +92,7 @@ impl StepObserver for PayoutObserver<'_> {
 
     fn after_epochs(&mut self, state: &dyn StateRead) {
         for (netuid, payout) in &mut self.payouts {
+            // Keep only the stakes that have grown, and by how much.
             let before = all_stakes(self.before, *netuid);
             payout.stakes = all_stakes(state, *netuid);
             payout.stakes.retain(|keys, alpha| {

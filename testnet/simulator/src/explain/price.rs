@@ -27,6 +27,22 @@ pub enum Order {
     Sell(u64),
 }
 
+impl Order {
+    const fn amount(self) -> u64 {
+        match self {
+            Order::Buy(amount) | Order::Sell(amount) => amount,
+        }
+    }
+
+    /// The pool's reserve of the token that the trader pays in.
+    fn input_reserve(self, pool: &Pool) -> u64 {
+        match self {
+            Order::Buy(_) => pool.tao.units(),
+            Order::Sell(_) => pool.alpha.units(),
+        }
+    }
+}
+
 /// A trade with the numbers that it depends on. Prices are in TAO for one alpha.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Price {
@@ -97,7 +113,7 @@ pub struct Trade {
 /// Why a trade would be refused.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Refused {
-    /// The name of the error on the public network.
+    /// The name of the error in subtensor.
     pub name: String,
     /// The cause, and what to do about it.
     pub sentence: String,
@@ -114,11 +130,14 @@ pub fn price(
     subnets::subnet(state, netuid)?;
     let pool = subnets::state_of(state, netuid)?.pool;
     let fee_rate = params::subnet(state, netuid).fee_rate;
-    let (side, amount, default_limit, reserve) = match order {
-        Order::Buy(rao) => ("buy", rao, DEFAULT_BUY_LIMIT, pool.tao.units()),
-        Order::Sell(alpha) => ("sell", alpha, DEFAULT_SELL_LIMIT, pool.alpha.units()),
+
+    let (side, default_limit) = match order {
+        Order::Buy(_) => ("buy", DEFAULT_BUY_LIMIT),
+        Order::Sell(_) => ("sell", DEFAULT_SELL_LIMIT),
     };
     let limit = limit.unwrap_or(default_limit);
+
+    // The chain checks a trade before the pool sees it, so its refusal goes first.
     let (trade, refusal) = match trade(&pool, order, limit, fee_rate) {
         Ok(trade) => (Some(trade), refusal(state, netuid, order)),
         Err(error) => {
@@ -126,16 +145,18 @@ pub fn price(
             (None, refusal(state, netuid, order).or(Some(of_pool)))
         }
     };
+
     let most = match order {
         Order::Buy(_) => pool.max_buy(limit, fee_rate).map(Tao::units),
         Order::Sell(_) => pool.max_sell(limit, fee_rate).map(Alpha::units),
     };
+
     Some(Price {
         height,
         netuid,
         name: identities::subnet_name(state, netuid),
         side,
-        amount,
+        amount: order.amount(),
         tao: pool.tao.units(),
         alpha: pool.alpha.units(),
         tao_weight: ratio(pool.quote_weight.quote(), WEIGHT_SCALE),
@@ -144,7 +165,7 @@ pub fn price(
         fee_rate: ratio(fee_rate.into(), u16::MAX.into()),
         limit: ratio(limit, RAO_PER_TAO),
         most: most.ok(),
-        largest: reserve.saturating_mul(MAX_INPUT_RATIO),
+        largest: order.input_reserve(&pool).saturating_mul(MAX_INPUT_RATIO),
         min_stake: params::network(state).min_stake,
         trade,
         refusal,
@@ -157,42 +178,48 @@ fn refusal(state: &dyn StateRead, netuid: u16, order: Order) -> Option<Refused> 
         Order::Buy(rao) => Tao::new(rao) < query::least_stake(state, netuid),
         Order::Sell(alpha) => alpha == 0,
     };
-    let error = match params::subnet(state, netuid).subtoken_enabled {
-        false => CallError::SubtokenDisabled,
-        true if is_too_low => CallError::AmountTooLow,
-        true => return None,
+    let error = if !params::subnet(state, netuid).subtoken_enabled {
+        CallError::SubtokenDisabled
+    } else if is_too_low {
+        CallError::AmountTooLow
+    } else {
+        return None;
     };
+
     let sentence = format!("{} {}", error.sentence(), error.remedy());
     Some(Refused { name: error.name().to_owned(), sentence })
 }
 
+/// Makes the trade on a copy of the pool, and describes its effect.
 fn trade(pool: &Pool, order: Order, limit: u64, fee_rate: u16) -> Result<Trade, PoolError> {
     let mut after = *pool;
     let price = long_decimal(pool.price());
-    let (amount, reserve, [paid_in, fee, paid_out]) = match order {
+    let [paid_in, fee, paid_out] = match order {
         Order::Buy(rao) => {
             let trade = after.buy(Tao::new(rao), limit, fee_rate)?;
-            (rao, pool.tao.units(), [trade.paid_in.units(), trade.fee.units(), trade.paid_out.units()])
+            [trade.paid_in.units(), trade.fee.units(), trade.paid_out.units()]
         }
         Order::Sell(alpha) => {
             let trade = after.sell(Alpha::new(alpha), limit, fee_rate)?;
-            (alpha, pool.alpha.units(), [trade.paid_in.units(), trade.fee.units(), trade.paid_out.units()])
+            [trade.paid_in.units(), trade.fee.units(), trade.paid_out.units()]
         }
     };
+
     let used = paid_in.saturating_add(fee);
     let (at_old_price, average) = match order {
         Order::Buy(_) if price > 0.0 => (paid_in as f64 / price, ratio(used, paid_out)),
         Order::Buy(_) => (0.0, 0.0),
         Order::Sell(_) => (paid_in as f64 * price, ratio(paid_out, used)),
     };
+
     Ok(Trade {
         paid_in,
         fee,
-        left: amount.saturating_sub(used),
+        left: order.amount().saturating_sub(used),
         paid_out,
         at_old_price: at_old_price as u64,
         slippage: if at_old_price > 0.0 { 1.0 - paid_out as f64 / at_old_price } else { 0.0 },
-        input_share: ratio(paid_in, reserve),
+        input_share: ratio(paid_in, order.input_reserve(pool)),
         tao_after: after.tao.units(),
         alpha_after: after.alpha.units(),
         price_after: long_decimal(after.price()),

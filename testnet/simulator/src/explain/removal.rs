@@ -29,7 +29,7 @@ pub const EVENTS: [u8; 3] = [
     42, // NeuronRemoved
 ];
 
-/// The upcoming and the past removals.
+/// The upcoming and the past deregistrations.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Removal {
     /// The subnet whose neurons are ranked.
@@ -44,7 +44,7 @@ pub struct Removal {
     pub removed: Vec<Removed>,
 }
 
-/// Neurons or subnets in the order of their removal.
+/// Neurons or subnets in the order of their deregistration.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Ranking {
     /// The number of slots. Nobody is removed while a slot is free.
@@ -120,10 +120,12 @@ fn in_order<T>(mut rest: Vec<T>, choose: impl Fn(&[T]) -> Option<usize>) -> impl
     chosen.into_iter().chain(rest.into_iter().map(|slot| (slot, false)))
 }
 
+/// Ranks the neurons of a subnet for deregistration in block `now`.
 fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names) -> Ranking {
     let rules = params::subnet(state, netuid);
     let all = neurons::neurons(state, netuid);
     let (mut slots, immortal) = registration::pruning_scores(state, netuid);
+
     let mut rule = PruneRule {
         immunity_period: rules.immunity_period.into(),
         min_non_immune: rules.min_non_immune_uids.into(),
@@ -133,6 +135,7 @@ fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names)
         // `min_non_immune_uids` is ignored.
         rule.min_non_immune = 0;
     }
+
     if netuid == ROOT {
         // Root ranks its members by stake. Their age counts only where slots are paid for.
         let is_priced = added_params::runtime(state).priced_root_slots;
@@ -145,12 +148,15 @@ fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names)
             slot.registered = if is_priced { neuron.registered_at } else { 0 };
         }
     }
+
+    // The neurons that are never chosen stay in this order.
     slots.sort_by_key(|slot| (slot.emission, slot.registered));
     let choose = |rest: &[NeuronSlot]| {
         let uid = neuron_to_prune(rest, &immortal, now, rule)?;
         let is_immune = |slot: &NeuronSlot| now.saturating_sub(slot.registered) < rule.immunity_period;
         rest.iter().position(|slot| slot.uid == uid && !(netuid == ROOT && is_immune(slot)))
     };
+
     let candidate = |(slot, is_chosen): (NeuronSlot, bool)| {
         let neurons::Neuron { hotkey, registered_at } = all[usize::from(slot.uid)];
         let protection = match netuid {
@@ -168,16 +174,19 @@ fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names)
             protected_by: (!is_chosen).then_some(protection),
         }
     };
+
     Ranking {
         slots: rules.max_allowed_uids.into(),
         candidates: in_order(slots, choose).map(candidate).collect(),
     }
 }
 
+/// Ranks the subnets for deregistration in block `now`.
 fn order_of_subnets(state: &dyn StateRead, now: u64) -> Ranking {
     let network = params::network(state);
     let mut slots = subnet_slots(state);
     slots.sort_by_key(|slot| (slot.moving_price, slot.registered));
+
     let choose = |rest: &[SubnetSlot]| {
         let netuid = subnet_to_prune(rest, now, network.network_immunity_period)?;
         rest.iter().position(|slot| slot.netuid == netuid)
@@ -191,31 +200,56 @@ fn order_of_subnets(state: &dyn StateRead, now: u64) -> Ranking {
         immunity_left: slot.registered.saturating_add(network.network_immunity_period).saturating_sub(now),
         protected_by: (!is_chosen).then_some("immunity"),
     };
+
     Ranking {
         slots: network.subnet_limit.into(),
         candidates: in_order(slots, choose).map(candidate).collect(),
     }
 }
 
+/// Reads from `events` which neurons of the subnet `of`, and which subnets, have been deregistered.
 fn removed(of: u16, events: &[(u64, Event)], names: &Names) -> Vec<Removed> {
     // A pruned subnet emits `NetworkPruned` and later `NetworkRemoved`. This set remembers the pruned subnets, so that
     // they are not listed twice.
     let mut pruned = std::collections::BTreeSet::new();
-    let one = |(block, event): &(u64, Event)| {
-        let (number, name, hotkey, score, by) = match event.clone() {
+    let mut removed = Vec::new();
+
+    for (block, event) in events {
+        let block = *block;
+        match event.clone() {
             Event::NeuronRemoved { netuid, uid, hotkey, score, replaced_by } if netuid == of => {
-                (uid, names.of(&hotkey), Some(hotkey), score.units(), replaced_by)
+                removed.push(Removed {
+                    block,
+                    number: uid,
+                    name: names.of(&hotkey),
+                    hotkey: Some(hotkey),
+                    score: score.units(),
+                    replaced_by: replaced_by.map(|by| names.of(&by)),
+                });
             }
             Event::NetworkPruned { netuid, name, moving_price, by } => {
                 pruned.insert(netuid);
-                (netuid, name, None, moving_price.units(), Some(by))
+                removed.push(Removed {
+                    block,
+                    number: netuid,
+                    name,
+                    hotkey: None,
+                    score: moving_price.units(),
+                    replaced_by: Some(names.of(&by)),
+                });
             }
             Event::NetworkRemoved { netuid } if !pruned.remove(&netuid) => {
-                (netuid, String::new(), None, 0, None)
+                removed.push(Removed {
+                    block,
+                    number: netuid,
+                    name: String::new(),
+                    hotkey: None,
+                    score: 0,
+                    replaced_by: None,
+                });
             }
-            _ => return None,
-        };
-        Some(Removed { block: *block, number, name, hotkey, score, replaced_by: by.map(|by| names.of(&by)) })
-    };
-    events.iter().filter_map(one).collect()
+            _ => {}
+        }
+    }
+    removed
 }

@@ -137,14 +137,22 @@ pub fn stake(
     coldkey: &AccountId,
     names: &Names,
 ) -> Stake {
-    let original = events.iter().rev().fold(*coldkey, |key, (_, event)| match event {
-        Event::ColdkeySwapped { old_coldkey, new_coldkey } if *new_coldkey == key => *old_coldkey,
-        _ => key,
-    });
+    // Follow coldkey swaps backwards, to find the key that held the stake in the genesis.
+    let mut original = *coldkey;
+    for (_, event) in events.iter().rev() {
+        if let Event::ColdkeySwapped { old_coldkey, new_coldkey } = event
+            && *new_coldkey == original
+        {
+            original = *old_coldkey;
+        }
+    }
     let first = genesis.map(|genesis| query::account(genesis, &original).stakes).unwrap_or_default();
-    let received =
-        |one: &StakeInfo| trade(0, one.netuid, original, Kind::Received, one.alpha, one.worth.units());
+    let received = |stake: &StakeInfo| {
+        trade(0, stake.netuid, original, Kind::Received, stake.alpha, stake.worth.units())
+    };
     let mut trades: Vec<StakeChange> = first.iter().map(received).collect();
+
+    // Replay the events. The list has the trades of all coldkeys, because they all move the price.
     let mut dissolved = Vec::new();
     let mut events = events.iter();
     while let Some((block, event)) = events.next() {
@@ -155,24 +163,28 @@ pub fn stake(
         }
         if let Event::NetworkRemoved { netuid } = event {
             let own = || trades.iter().filter(|trade| (trade.netuid, &trade.coldkey) == (*netuid, coldkey));
-            let paid = sum(own(), &[Kind::Bought, Kind::Received]).1;
-            dissolved.extend(own().next().map(|_| (*netuid, *block, paid)));
+            if own().next().is_some() {
+                dissolved.push((*netuid, *block, sum(own(), &[Kind::Bought, Kind::Received]).tao));
+            }
         }
         record(&mut trades, *block, event);
     }
+
+    // One position for each subnet on which the coldkey has stake or has traded.
     let mut held = query::account(state, coldkey).stakes;
-    held.retain(|one| !one.alpha.is_zero());
+    held.retain(|stake| !stake.alpha.is_zero());
     let traded = trades.iter().filter(|trade| trade.coldkey == *coldkey).map(|trade| trade.netuid);
-    let netuids: BTreeSet<u16> = held.iter().map(|one| one.netuid).chain(traded).collect();
+    let netuids: BTreeSet<u16> = held.iter().map(|stake| stake.netuid).chain(traded).collect();
     let position = |netuid| {
-        let held = held.iter().filter(|one| one.netuid == netuid);
-        let hotkeys = held.map(|one| (names.of(&one.hotkey), one.alpha.units())).collect();
+        let held = held.iter().filter(|stake| stake.netuid == netuid);
+        let hotkeys = held.map(|stake| (names.of(&stake.hotkey), stake.alpha.units())).collect();
         let name = identities::subnet_name(state, netuid);
         let mut position = Position { netuid, name, hotkeys, ..Position::default() };
         position.add_trades(&trades, coldkey, names);
         position.add_values(state);
         position
     };
+
     let subnets = netuids.into_iter().map(position).collect();
     Stake { name: names.of(coldkey), complete: genesis.is_some(), subnets, dissolved }
 }
@@ -213,39 +225,53 @@ fn record(trades: &mut Vec<StakeChange>, block: u64, event: &Event) {
         }
         Event::NetworkRemoved { netuid } => trades.retain(|trade| trade.netuid != netuid),
         Event::ColdkeySwapped { old_coldkey, new_coldkey } => {
-            let own = trades.iter_mut().filter(|trade| trade.coldkey == old_coldkey);
-            own.for_each(|trade| trade.coldkey = new_coldkey);
+            for trade in trades.iter_mut().filter(|trade| trade.coldkey == old_coldkey) {
+                trade.coldkey = new_coldkey;
+            }
         }
         _ => {}
     }
 }
 
-/// The total alpha and the total TAO of the trades that have one of these kinds.
-fn sum<'t>(trades: impl IntoIterator<Item = &'t StakeChange>, kinds: &[Kind]) -> (u64, u64) {
-    let trades = trades.into_iter().filter(|trade| kinds.contains(&trade.kind));
-    trades.fold((0, 0), |(alpha, tao), trade| {
-        (trade.alpha.saturating_add(alpha), trade.tao.saturating_add(tao))
-    })
+/// The sum of several trades.
+#[derive(Default)]
+struct Volume {
+    alpha: u64,
+    tao: u64,
 }
 
+/// Adds up the trades that have one of these kinds.
+fn sum<'t>(trades: impl IntoIterator<Item = &'t StakeChange>, kinds: &[Kind]) -> Volume {
+    let mut total = Volume::default();
+    for trade in trades.into_iter().filter(|trade| kinds.contains(&trade.kind)) {
+        total.alpha = total.alpha.saturating_add(trade.alpha);
+        total.tao = total.tao.saturating_add(trade.tao);
+    }
+    total
+}
+
+/// `more - less`, limited to the range of `i64`.
 fn difference(more: u64, less: u64) -> i64 {
     (i128::from(more) - i128::from(less)).clamp(i64::MIN.into(), i64::MAX.into()) as i64
 }
 
 impl Position {
+    /// Fills in the coldkey's own trades, and what others have traded since the first of them.
     fn add_trades(&mut self, all: &[StakeChange], coldkey: &AccountId, names: &Names) {
         let here = all.iter().filter(|trade| trade.netuid == self.netuid);
         let since_first = here.skip_while(|trade| trade.coldkey != *coldkey);
         let (own, mut others): (Vec<_>, Vec<_>) = since_first.partition(|trade| trade.coldkey == *coldkey);
         others.retain(|trade| matches!(trade.kind, Kind::Bought | Kind::Sold));
         others.sort_by_key(|trade| Reverse(trade.tao));
-        self.others_bought = sum(others.iter().copied(), &[Kind::Bought]).1;
-        self.others_sold = sum(others.iter().copied(), &[Kind::Sold]).1;
+
+        self.others_bought = sum(others.iter().copied(), &[Kind::Bought]).tao;
+        self.others_sold = sum(others.iter().copied(), &[Kind::Sold]).tao;
         let named = |trade: &StakeChange| StakeChange { name: names.of(&trade.coldkey), ..trade.clone() };
         self.largest = others.into_iter().take(NAMED_TRADES).map(named).collect();
         self.trades = own.into_iter().map(named).collect();
     }
 
+    /// Fills in what the stake is worth, and splits the gain by cause. The trades must already be known.
     fn add_values(&mut self, state: &dyn StateRead) {
         let pool = subnets::state_of(state, self.netuid).unwrap_or_default().pool;
         let fee_rate = params::subnet(state, self.netuid).fee_rate;
@@ -254,24 +280,31 @@ impl Position {
         };
         let worth = |alpha| pool.worth(Alpha::new(alpha)).units();
         let held: u64 = self.hotkeys.iter().map(|(_, alpha)| alpha).sum();
+
+        // Sell on two copies of the pool: in one alone, and in the other after everybody else.
         let staked: u64 =
-            stakes::share_pools(state, self.netuid).iter().map(|(_, one)| one.value.units()).sum();
+            stakes::share_pools(state, self.netuid).iter().map(|(_, shares)| shares.value.units()).sum();
         let mut alone = pool;
         let mut after_others = pool;
         sell(&mut after_others, staked.saturating_sub(held));
         self.sale = sell(&mut alone, held);
         self.sale_as_last = sell(&mut after_others, held);
-        let (bought, paid) = sum(&self.trades, &[Kind::Bought, Kind::Received]);
-        let (gone, received) = sum(&self.trades, &[Kind::Sold, Kind::Gave, Kind::Destroyed]);
-        self.paid = paid;
-        self.received = received;
+
+        let acquired = sum(&self.trades, &[Kind::Bought, Kind::Received]);
+        let disposed = sum(&self.trades, &[Kind::Sold, Kind::Gave, Kind::Destroyed]);
+        self.paid = acquired.tao;
+        self.received = disposed.tao;
         self.price = Price::from(pool.price()).rao;
-        self.gain = difference(self.sale.saturating_add(received), paid);
-        self.rewards_alpha = difference(held.saturating_add(gone), bought);
+        self.gain = difference(self.sale.saturating_add(disposed.tao), acquired.tao);
+
+        // Alpha that no trade explains is a reward.
+        self.rewards_alpha = difference(held.saturating_add(disposed.alpha), acquired.alpha);
         self.from_rewards =
             difference(worth(self.rewards_alpha.unsigned_abs()), 0) * self.rewards_alpha.signum();
-        self.from_destroyed = difference(0, worth(sum(&self.trades, &[Kind::Destroyed]).0));
+        self.from_destroyed = difference(0, worth(sum(&self.trades, &[Kind::Destroyed]).alpha));
         self.from_selling = difference(self.sale, worth(held));
+
+        // The rest of the gain comes from the price.
         let others = [self.from_rewards, self.from_destroyed, self.from_selling];
         self.from_price = others.into_iter().fold(self.gain, i64::saturating_sub);
     }

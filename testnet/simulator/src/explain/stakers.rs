@@ -37,8 +37,9 @@ pub fn stakers(state: &dyn StateRead, hotkey: &AccountId, names: &Names) -> Vec<
             is_owner: owner == Some(coldkey),
         }
     };
+
     let mut all: Vec<Staker> =
-        stakes::nominations(state, hotkey).map(staker).filter(|one| one.stake > 0).collect();
-    all.sort_by_key(|one| (one.netuid, Reverse(one.stake)));
+        stakes::nominations(state, hotkey).map(staker).filter(|staker| staker.stake > 0).collect();
+    all.sort_by_key(|staker| (staker.netuid, Reverse(staker.stake)));
     all
 }

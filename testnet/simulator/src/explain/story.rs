@@ -31,20 +31,27 @@ const ANSWERS: [(&str, &str); 3] = [
 
 /// The story of an epoch; `None` unless Yuma consensus paid two miners different amounts.
 pub fn story(epoch: &Epoch) -> Option<Story> {
-    let epoch = Some(epoch).filter(|epoch| !epoch.is_null())?;
+    if epoch.is_null() {
+        return None;
+    }
     let (best, other) = compared_miners(epoch)?;
     let mut voters: Vec<_> =
-        epoch.neurons.iter().filter(|one| one.vote > 0.0 && one.rates_anybody()).collect();
+        epoch.neurons.iter().filter(|neuron| neuron.vote > 0.0 && neuron.rates_anybody()).collect();
     voters.sort_by(|a, b| b.vote.total_cmp(&a.vote));
-    let judge = voters.iter().find(|voter| voter.weight_for(best.uid).weight > 0.0)?;
-    let given = |miner: &Neuron| format!("{:.3} to {}", judge.weight_for(miner.uid).weight, miner.name);
+
+    // Step 1: the weights of the largest validator that rates the best miner.
+    let example_voter = voters.iter().find(|voter| voter.weight_for(best.uid).weight > 0.0)?;
+    let given =
+        |miner: &Neuron| format!("{:.3} to {}", example_voter.weight_for(miner.uid).weight, miner.name);
     let rated = vec![
         "Miners answer questions. Validators test each miner, and publish a rating for it, called a weight. An \
          honest validator gives more weight for better answers. The chain sees only the weights, and pays at regular \
          intervals, called epochs."
             .to_owned(),
-        format!("In epoch {}, the validator {} gave {} and {}.", epoch.index, judge.name, given(best), given(other)),
+        format!("In epoch {}, the validator {} gave {} and {}.", epoch.index, example_voter.name, given(best), given(other)),
     ];
+
+    // Step 2: the votes.
     let votes =
         first_four(voters.iter().map(|voter| format!("{} has {}", voter.name, percent(voter.vote))), ", ");
     let silent = (epoch.silent_stake >= VISIBLE)
@@ -54,6 +61,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
          its vote, which decides how much its weights count.".to_owned(),
         format!("{votes}.{}", silent.unwrap_or_default()),
     ];
+
+    // Step 4: the shares. Step 3 is in `clipping`.
     let ranks: f64 = epoch.neurons.iter().map(|neuron| neuron.rank).sum();
     let rank = |miner: &Neuron| {
         let term =
@@ -66,6 +75,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
         "The chain multiplies each clipped weight by the validator’s vote, and adds up the results for each miner. \
          The total of all miners is {ranks:.3}. A miner’s share is its own sum divided by this total."
     );
+
+    // Step 5: the payments, and the quiz question.
     let [all, first, second] = [epoch.sums.miners, best.mined, other.mined].map(amount);
     let paid = vec![
         format!(
@@ -76,6 +87,7 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
         ),
         format!("Why did {} earn more?", best.name),
     ];
+
     let steps = [
         ("weights", "Validators rate the miners", rated),
         ("validators", "Stake decides whose rating counts", staked),
@@ -89,9 +101,12 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
 /// Chooses two miners to compare: the best miner, and a miner that earned less. If possible, the second miner is the
 /// one with the lowest incentive above 1 %.
 fn compared_miners(epoch: &Epoch) -> Option<(&Neuron, &Neuron)> {
-    let is_miner = |one: &&Neuron| (one.support > 0.0 || !one.rates_anybody()) && !epoch.is_withheld(one.uid);
+    let is_miner = |neuron: &&Neuron| {
+        (neuron.support > 0.0 || !neuron.rates_anybody()) && !epoch.is_withheld(neuron.uid)
+    };
     let mut miners: Vec<_> = epoch.neurons.iter().filter(is_miner).collect();
     miners.sort_by(|a, b| b.incentive.total_cmp(&a.incentive).then(a.stake.cmp(&b.stake)));
+
     let best = *miners.first()?;
     miners.retain(|miner| miner.incentive < best.incentive - VISIBLE && miner.mined < best.mined);
     Some((best, miners.iter().rfind(|miner| miner.incentive > 0.01).or(miners.first())?))
@@ -104,6 +119,7 @@ fn clipping(epoch: &Epoch, voters: &[&Neuron]) -> Option<Vec<String>> {
     let (from, cell) =
         cells.max_by(|(_, a), (_, b)| (a.weight - a.clipped).total_cmp(&(b.weight - b.clipped)))?;
     let to = &epoch.neurons.get(cell.uid)?.name;
+
     let rule = format!(
         "A miner’s consensus is the highest weight that at least {} of the vote supports. A validator supports \
          every weight up to the one it gave. Any weight above the consensus is clipped: the excess does not count. \
@@ -128,6 +144,8 @@ fn percent(share: f64) -> String {
 /// Joins the first four items, followed by an ellipsis if there are more.
 fn first_four(mut items: impl Iterator<Item = String>, separator: &str) -> String {
     let mut first: Vec<_> = items.by_ref().take(4).collect();
-    first.extend(items.next().map(|_| "…".to_owned()));
+    if items.next().is_some() {
+        first.push("…".to_owned());
+    }
     first.join(separator)
 }

@@ -8,7 +8,7 @@ use taonet_chain::{
     state::StateRead,
 };
 
-/// An amount that is rounded up, so that it is enough.
+/// An amount that is rounded up to the four decimals that are shown, so that staking it is enough.
 fn at_least(units: u64) -> String {
     amount(units.saturating_add(99_999) / 100_000 * 100_000)
 }
@@ -19,16 +19,20 @@ pub(super) fn for_weights(state: &dyn StateRead, netuid: u16, hotkey: &AccountId
     let weight = children::stake_weight(state, netuid, hotkey);
     let (alpha, root) = children::inherited(state, netuid, hotkey);
     let missing = network.stake_threshold.saturating_sub(weight);
+
+    // Convert what is missing to TAO on root. `tao_weight` is a fraction with 64 bits, and can be 0.
     let on_root = ((u128::from(missing) + 1) << 64).checked_div(network.tao_weight.into());
     let on_root = on_root.and_then(|tao| u64::try_from(tao).ok()).map(|tao| {
         let all = at_least(tao.saturating_add(root.units()));
         format!(", or {} τ more on root, which makes {all} τ there", at_least(tao))
     });
+
     let lends = if children::counted_children(state, netuid, hotkey).is_empty() {
         ""
     } else {
         " What the hotkey lends to its children does not count, also of new stake."
     };
+
     format!(
         "The hotkey has a stake weight of {} α, and needs stake_threshold. Its stake weight is its {} α on subnet \
          {netuid}, plus tao_weight of its {} τ on root. Stake {} α more on the subnet{}.{lends}",

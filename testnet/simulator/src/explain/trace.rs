@@ -80,12 +80,14 @@ pub fn trace(
     record: &Record,
 ) -> Result<BlockTrace, HarnessError> {
     let block = record.block.header.height;
+    // Execute the block with a wrapper around the epoch function, which records each epoch's input.
     let mut step_events = Vec::new();
     let ran = RefCell::new(Vec::new());
     let run_epoch =
         |state: &mut Overlay<'_>, netuid, block, emission| run(state, netuid, block, emission, &ran);
     let replayed = replay(network, before, &record.block, &run_epoch, &mut step_events)
         .map_err(|error| HarnessError::CannotExecute(block, error))?;
+
     if replayed.receipts != record.receipts {
         return Err(HarnessError::OtherReceipts(block));
     }
@@ -97,6 +99,7 @@ pub fn trace(
             return Err(HarnessError::OtherState { block, key: key.clone() });
         }
     }
+
     Ok(BlockTrace {
         block,
         step_events,
@@ -118,9 +121,17 @@ fn run(
     let (subnet, ballots) = epochs::epoch_input(state, netuid);
     let split = epochs::split(state, netuid);
     let earnings = epochs::run(state, netuid, block, emission);
-    let kept = EpochRun { netuid, block, emission: emission.units(), subnet, ballots, split, earnings };
-    let earnings = kept.earnings.clone();
-    ran.borrow_mut().push(kept);
+
+    let emission = emission.units();
+    ran.borrow_mut().push(EpochRun {
+        netuid,
+        block,
+        emission,
+        subnet,
+        ballots,
+        split,
+        earnings: earnings.clone(),
+    });
     earnings
 }
 
@@ -129,26 +140,26 @@ fn run(
 pub(super) fn next_epoch(state: &dyn StateRead, height: u64, netuid: u16) -> Option<BlockTrace> {
     let next = height.saturating_add(1);
     let due = query::subnet(state, netuid)?.epochs.next_block?.max(next.saturating_add(1));
+
     let mut copy = Overlay::new(state);
     let ran = RefCell::new(Vec::new());
     let run_epoch = |state: &mut Overlay<'_>, of, block, emission| {
         if of == netuid { run(state, netuid, block, emission, &ran) } else { Vec::new() }
     };
+
     // An overdue epoch runs at once, and each other subnet can defer an epoch by a block.
     let later = due..=due.saturating_add(subnets::netuids(state).len() as u64);
-    [next].into_iter().chain(later).find_map(|number| {
+    for number in [next].into_iter().chain(later) {
         let block = BlockContext { number, author: None, parent_hash: Hash::ZERO };
         let mut step_events = Vec::new();
         let events = step_observed(&mut copy, &block, &run_epoch, &mut step_events);
+
         let epochs = ran.take();
-        (!epochs.is_empty()).then(|| BlockTrace {
-            block: number,
-            step_events,
-            epochs,
-            events,
-            ..BlockTrace::default()
-        })
-    })
+        if !epochs.is_empty() {
+            return Some(BlockTrace { block: number, step_events, epochs, events, ..BlockTrace::default() });
+        }
+    }
+    None
 }
 
 /// Checks that the parts of an amount add up.

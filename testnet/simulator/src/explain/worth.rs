@@ -1,4 +1,4 @@
-//! What alpha is worth in TAO, and whether that says anything about the public network.
+//! What alpha is worth in TAO, and whether that says anything about mainnet.
 
 use taonet_chain::{
     ledger::{neurons, params, subnets},
@@ -6,7 +6,7 @@ use taonet_chain::{
 };
 use taonet_subnets::{amount::Alpha, pool::DEFAULT_SELL_LIMIT};
 
-/// Stands beside the TAO of a subnet that has no rival.
+/// The warning that is shown beside amounts of TAO if one subnet gets all new TAO.
 pub const TAKES_ALL: &str = "One subnet takes all new TAO here, so amounts in TAO are far too good for the public \
                              network. `market = true` in a network file places it among others.";
 
@@ -30,11 +30,12 @@ pub fn if_sold(state: &dyn StateRead, netuid: u16, alpha: u64) -> u64 {
 pub fn share(state: &dyn StateRead, netuid: u16) -> f64 {
     let mut own = 0;
     let mut all = 0;
-    for (one, subnet) in subnets::states(state) {
+    for (other, subnet) in subnets::states(state) {
         let tao = subnet.last.tao_in.units() + subnet.last.excess.units();
-        own += if one == netuid { tao } else { 0 };
+        own += if other == netuid { tao } else { 0 };
         all += tao;
     }
+
     own as f64 / all.max(1) as f64
 }
 
@@ -43,6 +44,7 @@ pub fn note(state: &dyn StateRead, netuid: u16) -> Option<&'static str> {
     if netuid != subnets::ROOT && !params::subnet(state, netuid).emission_enabled {
         return Some("This subnet gets no new TAO, because its parameter `emission_enabled` is off.");
     }
+
     // In a market, a subnet without neurons stands for all others.
     (share(state, netuid) > NEARLY_ALL && !neurons::neurons(state, netuid).is_empty()).then_some(TAKES_ALL)
 }

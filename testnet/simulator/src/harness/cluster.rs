@@ -4,7 +4,7 @@
 //! Rules:
 //! 1. Every node is a replica with its own mempool and store ([`crate::sim`]), and the nodes run the consensus
 //!    protocol. Nodes are called `n0`, `n1` and so on. The authorities get the lowest numbers, followed by the
-//!    observers (nodes that do not vote) and the twins. A twin is a second node with the key of an authority.
+//!    observers (nodes that do not vote) and the duplicate-key nodes, each of which has the key of an authority.
 //! 2. Each participant (a validator, miner or trader) uses one node. The participant sees the blocks of that node and
 //!    submits its transactions there. Participants are assigned to the authorities round-robin, unless
 //!    [`ClusterBuilder::node_of`] assigns a node. While its node is down, a participant does nothing.
@@ -124,12 +124,14 @@ impl Cluster {
     fn advance(&mut self, ms: Time, mut goal: impl FnMut(&Cluster) -> bool) -> Result<bool, HarnessError> {
         let deadline = self.world.now().saturating_add(ms);
         while !goal(self) {
+            // Run the nodes until one of them commits a block, or the time is up.
             let seen = &self.seen;
             let has_new = |world: &World, node: usize| world.is_up(node) && world.height(node) > seen[node];
             let left = deadline.saturating_sub(self.world.now());
             if !self.world.run_until(left, |world| (0..seen.len()).any(|node| has_new(world, node)))? {
                 return Ok(goal(self));
             }
+
             for node in 0..self.seen.len() {
                 if self.world.is_up(node) && self.world.height(node) > self.seen[node] {
                     self.act(node)?;
@@ -145,6 +147,8 @@ impl Cluster {
         let Some(replica) = self.world.replica(node) else { return Ok(()) };
         let height = replica.head().height;
         let state = replica.store();
+
+        // The first node that commits a block adds it to the shared history.
         if let Some(last) = self.world.last(node)
             && let at = last.block.block.header.height
             && self.history.get(at).is_none()
@@ -155,6 +159,8 @@ impl Cluster {
             let events = last.events.clone();
             self.history.add(Record { block, receipts, events }, undo);
         }
+
+        // A node that has caught up may have committed several blocks at once.
         let node_of = &self.node_of;
         let acts = |actor| node_of.get(&actor) == Some(&node);
         for height in self.seen[node] + 1..=height {
@@ -162,6 +168,7 @@ impl Cluster {
             self.participants.settle(height, receipts, acts);
         }
         self.seen[node] = height;
+
         let view = BlockView { genesis: self.directory.id, height, block: replica.head().id, state };
         for Request { actor, key, call } in self.participants.on_block(view, acts) {
             let transaction = self.send_by(node, &key, call, Tao::ZERO)?;
@@ -181,7 +188,9 @@ impl Cluster {
         let Some(replica) = self.world.replica(node) else { return Ok(None) };
         let nonce = replica.mempool().next_nonce(replica.store(), &key.account());
         let transaction = keys::sign(self.directory.id, replica.head().height, key, call, nonce, tip);
+
         let id = transaction.id();
+        // The world keeps a list of what each node has refused. If the list has not grown, the transaction is in.
         let refused = self.world.refused(node).len();
         self.world.submit(node, transaction)?;
         Ok((self.world.refused(node).len() == refused).then_some(id))
@@ -205,6 +214,7 @@ impl Cluster {
     ) -> Result<Hash, HarnessError> {
         let index = self.running(node)?;
         let key = self.directory.signer(who, &call)?;
+
         let transaction = self.send_by(index, &key, call, tip)?;
         transaction.ok_or_else(|| match self.world.refused(index).last() {
             Some(reason) => HarnessError::Refused { who: who.to_owned(), reason: *reason },
@@ -219,6 +229,7 @@ impl Cluster {
     pub fn submit(&mut self, node: &str, who: &str, call: Call) -> Result<Done, HarnessError> {
         let id = self.send(node, who, call)?;
         let index = self.running(node)?;
+
         let outcome = |cluster: &Cluster| cluster.history.outcome(who, &id, cluster.world.height(index));
         self.until(|cluster| !matches!(outcome(cluster), Ok(None)))?;
         let height = self.world.height(index);
@@ -245,6 +256,7 @@ impl Cluster {
         node_index(node, self.world.len())
     }
 
+    /// The number of the node with this name, which must be up.
     fn running(&self, node: &str) -> Result<usize, HarnessError> {
         let index = self.index(node)?;
         if self.world.is_up(index) { Ok(index) } else { Err(HarnessError::Node(node.to_owned(), "up")) }
@@ -346,12 +358,14 @@ impl Cluster {
     /// # Errors
     /// A node does not exist, or a node violated the protocol.
     pub fn partition(&mut self, sides: &[&[&str]]) -> Result<Cut, HarnessError> {
+        // At first, each node is alone on a side of its own.
         let mut side: Vec<usize> = (0..self.world.len()).map(|node| sides.len() + node).collect();
         for (number, names) in sides.iter().enumerate() {
             for name in *names {
                 side[self.index(name)?] = number;
             }
         }
+
         let finalized = self.world.highest();
         self.world.rewire_all(|from, to| side[from] != side[to])?;
         Ok(Cut { finalized })
@@ -458,8 +472,8 @@ impl ClusterBuilder {
         self
     }
 
-    /// Adds a second honest node with the key of an authority, so that this key can sign conflicting votes. Twins come
-    /// after the observers.
+    /// Adds a second honest node with the key of an authority, so that this key can sign conflicting votes. Such
+    /// duplicate-key nodes are numbered after the observers.
     pub fn twin_of(mut self, authority: usize) -> ClusterBuilder {
         self.options.twins.push(authority);
         self
@@ -480,22 +494,30 @@ impl ClusterBuilder {
         let directory = Directory::in_process(self.network.setup()?)?;
         let options = self.options.genesis(directory.genesis.clone());
         let world = World::new(options, directory.setup.seed)?;
+
         let actors = directory.setup.actors();
         if let Some(name) = self.node_of.keys().find(|name| !actors.iter().any(|(_, other)| other == name)) {
             let known = actors.iter().map(|(_, name)| *name);
             return Err(HarnessError::unknown(name, "the neurons and traders", known));
         }
+
+        // Assign each participant to the node that was chosen for it, or else to the authorities in turn.
         let mut node_of = BTreeMap::new();
         for (index, (actor, name)) in actors.into_iter().enumerate() {
             let next = index % usize::from(directory.setup.network.authorities);
             let chosen = self.node_of.get(name).map(|node| node_index(node, world.len()));
             node_of.insert(actor, chosen.unwrap_or(Ok(next))?);
         }
+
         let participants = Participants::new(&directory, &tasks)?;
         let seen = vec![0; world.len()];
         let history = History::default();
         let mut cluster = Cluster { directory, world, participants, node_of, seen, history };
-        (0..cluster.seen.len()).try_for_each(|node| cluster.act(node))?;
+
+        // Show the genesis to all participants.
+        for node in 0..cluster.seen.len() {
+            cluster.act(node)?;
+        }
         Ok(cluster)
     }
 }

@@ -11,9 +11,15 @@ use taonet_subnets::registration::work::Challenge;
 const ATTEMPTS: u64 = 1 << 20;
 
 /// The call that registers a hotkey after the block at `height`. If no proof is found, it is a burn, which fails.
-pub(super) fn call(state: &dyn StateRead, height: u64, netuid: u16, keys: (AccountId, AccountId)) -> Call {
-    let (hotkey, coldkey) = keys;
+pub(super) fn call(
+    state: &dyn StateRead,
+    height: u64,
+    netuid: u16,
+    hotkey: AccountId,
+    coldkey: AccountId,
+) -> Call {
     let values = params::subnet(state, netuid);
+
     let by_work = || {
         let work_block = height.checked_sub(1)?;
         let challenge =
@@ -23,6 +29,10 @@ pub(super) fn call(state: &dyn StateRead, height: u64, netuid: u16, keys: (Accou
         let (nonce, seal) = challenge.solve(difficulty, 0..ATTEMPTS)?;
         Some(Call::PowRegister { netuid, work_block, nonce, work: Hash(seal), hotkey })
     };
+
     let needs_work = !values.registration_allowed && work::is_accepted(state, netuid);
-    needs_work.then(by_work).flatten().unwrap_or(Call::BurnedRegister { netuid, hotkey })
+    if needs_work && let Some(call) = by_work() {
+        return call;
+    }
+    Call::BurnedRegister { netuid, hotkey }
 }

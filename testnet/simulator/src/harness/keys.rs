@@ -54,6 +54,7 @@ pub fn uri(name: &str, which: KeyName) -> Option<String> {
     if name.is_empty() || name.len() > MAX_NAME || !name.bytes().all(is_allowed) {
         return None;
     }
+
     let dev = DEV_ACCOUNTS.iter().find(|uri| uri.trim_start_matches('/').eq_ignore_ascii_case(name));
     let cold = dev.map_or_else(|| format!("//{name}"), |uri| (*uri).to_owned());
     Some(match which {
@@ -74,6 +75,7 @@ thread_local! {
 pub fn account(name: &str, which: KeyName) -> Option<AccountId> {
     let uri = uri(name, which)?;
     let derive = || key(name, which).ok().map(|key| key.account());
+
     ACCOUNTS.with_borrow_mut(|accounts| {
         if accounts.len() >= CACHED_ACCOUNTS {
             accounts.clear();
@@ -88,6 +90,7 @@ pub fn node(name: &str, authorities: u16) -> Option<Keypair> {
     Keypair::from_uri(&DevOptions::authority_uri(index)).ok()
 }
 
+/// Derives a participant's key from its name.
 pub(super) fn key(name: &str, which: KeyName) -> Result<Keypair, HarnessError> {
     let key = uri(name, which).and_then(|uri| Keypair::from_uri(&uri).ok());
     key.ok_or_else(|| HarnessError::Name(name.to_owned()))
@@ -131,9 +134,12 @@ pub(crate) fn set_param(netuid: Option<u16>, name: &str, value: &str) -> Result<
 
 /// What to do about a setting of the parameter `name` that was refused.
 pub(crate) fn param_hint(name: &str) -> String {
-    let right = names::similar(name).filter(|_| Param::by_name(names::own(name)).is_none());
     let list = "`taonet hparams list` shows names and ranges";
-    right.map_or_else(|| list.to_owned(), |right| format!("did you mean `{right}`? {list}"))
+    let is_known = Param::by_name(names::own(name)).is_some();
+    match names::similar(name) {
+        Some(right) if !is_known => format!("did you mean `{right}`? {list}"),
+        _ => list.to_owned(),
+    }
 }
 
 /// Signs a call that is valid from `height` on. `Sim` and `Cluster` both use this function, so that their transactions

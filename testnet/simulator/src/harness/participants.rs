@@ -60,7 +60,7 @@ pub(super) enum Actor {
     Validator(u16, usize),
     Miner(u16, usize),
     Trader(usize),
-    /// All neurons that sell their pay.
+    /// All neurons that sell their rewards.
     Sellers,
     /// Any neuron that deposits into a payment channel.
     Customer,
@@ -72,11 +72,15 @@ impl NetworkSpec {
         let mut actors = Vec::new();
         for (netuid, subnet) in self.numbered() {
             let validators = subnet.validators.iter().enumerate();
-            actors.extend(validators.map(|(at, one)| (Actor::Validator(netuid, at), one.name.as_str())));
+            actors.extend(
+                validators.map(|(at, validator)| (Actor::Validator(netuid, at), validator.name.as_str())),
+            );
             let miners = subnet.miners.iter().enumerate();
-            actors.extend(miners.map(|(at, one)| (Actor::Miner(netuid, at), one.name.as_str())));
+            actors.extend(miners.map(|(at, miner)| (Actor::Miner(netuid, at), miner.name.as_str())));
         }
-        let trades = self.accounts.iter().flat_map(|one| one.trades.iter().map(|_| one.name.as_str()));
+
+        let trades =
+            self.accounts.iter().flat_map(|account| account.trades.iter().map(|_| account.name.as_str()));
         actors.extend(trades.enumerate().map(|(at, name)| (Actor::Trader(at), name)));
         actors.extend(self.sellers().map(|_| (Actor::Sellers, "market")));
         actors
@@ -102,7 +106,7 @@ pub(super) struct BlockView<'a> {
 /// All participants of a network.
 #[derive(Clone)]
 pub(super) struct Participants {
-    /// The seed of rule 4; `None` under an older revision.
+    /// The seed of all random draws; `None` before revision 4, under which validators draw from the block's hash.
     seed: Option<u64>,
     subnets: Vec<Neurons>,
     traders: Vec<Trader>,
@@ -137,15 +141,24 @@ struct Validator {
 #[derive(Clone)]
 struct Miner {
     key: Keypair,
-    /// For a miner that registers late: the coldkey that pays for the registration, the hotkey, and the block after
-    /// which the miner registers.
-    joins: Option<(Keypair, AccountId, u64)>,
+    joins: Option<LateRegistration>,
     role: MinerRole,
     seller: Seller,
     policy: MinerPolicy,
+    /// The methods that the policy names, by name.
     methods: BTreeMap<String, Box<dyn AnyMiner>>,
     /// The number of questions from each validator.
     questions: BTreeMap<AccountId, u64>,
+}
+
+/// The registration of a miner that is not in the genesis.
+#[derive(Clone)]
+struct LateRegistration {
+    /// The coldkey that pays for the registration.
+    payer: Keypair,
+    hotkey: AccountId,
+    /// The block after which the miner registers.
+    block: u64,
 }
 
 impl Participants {
@@ -154,24 +167,30 @@ impl Participants {
         directory: &Directory,
         tasks: &BTreeMap<String, AnyTask>,
     ) -> Result<Participants, HarnessError> {
-        tasks.keys().try_for_each(|subnet| directory.netuid(subnet).map(drop))?;
-        let NetworkSpec { accounts, .. } = &directory.setup;
-        let mut traders = Vec::new();
-        for (account, trade) in
-            accounts.iter().flat_map(|one| one.trades.iter().map(move |trade| (one, trade)))
-        {
-            let netuid = directory.netuid(&trade.subnet)?;
-            let subnet = directory.subnet(&trade.subnet)?;
-            let with = trade.with.as_deref().or_else(|| subnet.neurons().next()).unwrap_or(&subnet.owner);
-            let key = key(&account.name, KeyName::Cold)?;
-            let hotkey = directory.roster.hotkey(with)?;
-            traders.push(Trader { key, netuid, hotkey, policy: trade.policy });
+        // Every task must be for a subnet that exists.
+        for subnet in tasks.keys() {
+            directory.netuid(subnet)?;
         }
+
+        let mut traders = Vec::new();
+        for account in &directory.setup.accounts {
+            for trade in &account.trades {
+                let netuid = directory.netuid(&trade.subnet)?;
+                let subnet = directory.subnet(&trade.subnet)?;
+                // Unless it names a hotkey, a trader stakes with the subnet's first neuron, or else with its owner.
+                let with = trade.with.as_deref().or_else(|| subnet.neurons().next()).unwrap_or(&subnet.owner);
+                let key = key(&account.name, KeyName::Cold)?;
+                let hotkey = directory.roster.hotkey(with)?;
+                traders.push(Trader { key, netuid, hotkey, policy: trade.policy });
+            }
+        }
+
         let neurons = |(netuid, subnet): (u16, &SubnetSpec)| {
             let task = tasks.get(&subnet.name).cloned().map_or_else(|| subnet.task(), Ok)?;
             Neurons::new(&directory.roster, netuid, subnet, &task)
         };
         let subnets = directory.setup.numbered().map(neurons).collect::<Result<_, _>>()?;
+
         let is_seeded = directory.setup.revision()?.has(Correction::SeededDraws);
         Ok(Participants {
             seed: is_seeded.then_some(directory.setup.seed),
@@ -185,34 +204,49 @@ impl Participants {
     /// Shows a block to each participant for which `acts` returns true. Returns their requests, in the order of the
     /// description.
     pub(super) fn on_block(&mut self, view: BlockView<'_>, acts: impl Fn(Actor) -> bool) -> Vec<Request> {
+        // Validators draw their questions from the block's hash. Replace it by a hash of the seed and the height,
+        // so that the questions do not depend on what is in the block.
         let drawn = |seed| Hash::of_value(Domain::SEED, &("draws", seed, view.height));
         let view = BlockView { block: self.seed.map_or(view.block, drawn), ..view };
+
         let mut requests = Vec::new();
         let mut market =
             Market { subnets: &mut self.subnets, view, requests: &mut requests, buying: Vec::new() };
         for index in 0..market.subnets.len() {
             market.on_block(index, &acts);
         }
-        let traders = self.traders.iter().enumerate().map(|(at, trader)| (Actor::Trader(at), trader));
-        requests.extend(traders.filter(|(actor, _)| acts(*actor)).filter_map(|(actor, trader)| {
-            let (key, call) = trader.on_block(view.state, view.height)?;
-            Some(Request { actor, key, call })
-        }));
+
+        for (at, trader) in self.traders.iter().enumerate() {
+            let actor = Actor::Trader(at);
+            if acts(actor)
+                && let Some((key, call)) = trader.on_block(view.state, view.height)
+            {
+                requests.push(Request { actor, key, call });
+            }
+        }
+
         if let Some(sellers) = &mut self.sellers
             && acts(Actor::Sellers)
         {
             let sales = sellers.on_block(view.state, view.height).into_iter();
             requests.extend(sales.map(|(key, call)| Request { actor: Actor::Sellers, key, call }));
         }
+
         requests
     }
 
     /// Records that a participant submitted a call after the block at `height`. `transaction` is `None` if the mempool
     /// refused the call.
     pub(super) fn submitted(&mut self, actor: Actor, transaction: Option<Hash>, height: u64) {
+        // Nobody waits for the result of a deposit.
+        if actor == Actor::Customer {
+            return;
+        }
+
         match transaction {
-            _ if actor == Actor::Customer => {}
-            Some(id) => drop(self.awaited.insert(id, (actor, height.saturating_add(VALIDITY_BLOCKS)))),
+            Some(id) => {
+                self.awaited.insert(id, (actor, height.saturating_add(VALIDITY_BLOCKS)));
+            }
             None => self.settled(actor, false),
         }
     }
@@ -221,18 +255,22 @@ impl Participants {
     /// participants for which `acts` returns true are told.
     pub(super) fn settle(&mut self, height: u64, receipts: &[Receipt], acts: impl Fn(Actor) -> bool) {
         let mut settled = Vec::new();
-        self.awaited.retain(|id, (actor, until)| {
+        self.awaited.retain(|id, (actor, valid_until)| {
             let receipt = receipts.iter().find(|receipt| receipt.transaction == *id);
-            let result =
-                receipt.map(|receipt| receipt.result.is_ok()).or((*until <= height).then_some(false));
-            let result = result.filter(|_| acts(*actor));
-            settled.extend(result.map(|accepted| (*actor, accepted)));
-            result.is_none()
+            let is_over = receipt.is_some() || *valid_until <= height;
+            let is_settled = is_over && acts(*actor);
+            if is_settled {
+                settled.push((*actor, receipt.is_some_and(|receipt| receipt.result.is_ok())));
+            }
+            !is_settled
         });
-        settled.into_iter().for_each(|(actor, accepted)| self.settled(actor, accepted));
+
+        for (actor, accepted) in settled {
+            self.settled(actor, accepted);
+        }
     }
 
-    /// Lets the neurons with this name act like neurons without a program, or as described again.
+    /// Stops or restarts the neurons with this name. A stopped neuron acts like one without a program.
     pub(super) fn set_stopped(&mut self, setup: &NetworkSpec, name: &str, is_stopped: bool) {
         for (neurons, (_, subnet)) in self.subnets.iter_mut().zip(setup.numbered()) {
             let all = neurons.is_idle.iter_mut().zip(subnet.members());
@@ -242,6 +280,7 @@ impl Participants {
         }
     }
 
+    /// Tells a validator whether the chain has accepted its weights. Other participants do not need to know.
     fn settled(&mut self, actor: Actor, accepted: bool) {
         if let Actor::Validator(netuid, at) = actor
             && let Some(neurons) = self.subnets.iter_mut().find(|neurons| neurons.netuid == netuid)
@@ -260,20 +299,23 @@ impl Neurons {
         setup: &SubnetSpec,
         task: &AnyTask,
     ) -> Result<Neurons, HarnessError> {
-        let miner =
-            |(at, one): (u16, &MinerSpec)| Miner::new(roster, FIRST_PORT.saturating_add(at), one, task);
-        let miners: Vec<Miner> = (0..).zip(&setup.miners).map(miner).collect::<Result<_, _>>()?;
+        let new_miner =
+            |(at, miner): (u16, &MinerSpec)| Miner::new(roster, FIRST_PORT.saturating_add(at), miner, task);
+        let miners: Vec<Miner> = (0..).zip(&setup.miners).map(new_miner).collect::<Result<_, _>>()?;
         let positions = miners.iter().enumerate().map(|(at, miner)| (miner.key.account(), at)).collect();
+
         let mut validators = Vec::new();
-        for one in &setup.validators {
-            let policy = one.policy.clone().try_map(|name| hot(&name).map(|hotkey| hotkey.0))?;
-            let role = ValidatorRole::new(task.judge(&one.name), policy).answered_at_once();
-            validators.push(Validator { key: key(&one.name, KeyName::Hot)?, role });
+        for validator in &setup.validators {
+            // A policy can name other neurons. Replace their names by their hotkeys.
+            let policy = validator.policy.clone().try_map(|name| hot(&name).map(|hotkey| hotkey.0))?;
+            let role = ValidatorRole::new(task.judge(&validator.name), policy).answered_at_once();
+            validators.push(Validator { key: key(&validator.name, KeyName::Hot)?, role });
         }
+
         let name = setup.name.clone();
         let timeout_ms = setup.timeout_ms;
         let is_idle = setup.members().map(|member| member.is_idle).collect();
-        let has_latecomers = setup.miners.iter().any(|one| one.joins.is_some());
+        let has_latecomers = setup.miners.iter().any(|miner| miner.joins.is_some());
         Ok(Neurons { name, netuid, timeout_ms, validators, miners, positions, is_idle, has_latecomers })
     }
 }
@@ -283,36 +325,45 @@ impl Miner {
         let owner = setup.coldkey.as_deref().unwrap_or(&setup.name);
         let unknown = |name: &str| HarnessError::unknown(name, "the methods", task.methods());
         let method = |name: &str| Ok((name.to_owned(), task.miner(name).ok_or_else(|| unknown(name))?));
-        let methods = setup.policy.methods().filter(|_| setup.command.is_none());
+        // A miner that runs a command of its own uses none of the task's methods.
+        let names = if setup.command.is_none() { Vec::from_iter(setup.policy.methods()) } else { Vec::new() };
+
         Ok(Miner {
             key: key(&setup.name, KeyName::Hot)?,
             joins: match setup.joins {
-                Some(block) => Some((key(owner, KeyName::Cold)?, roster.hotkey(&setup.name)?, block)),
+                Some(block) => Some(LateRegistration {
+                    payer: key(owner, KeyName::Cold)?,
+                    hotkey: roster.hotkey(&setup.name)?,
+                    block,
+                }),
                 None => None,
             },
             role: MinerRole::new(SocketAddr::from((Ipv4Addr::LOCALHOST, port))),
             seller: Seller::new(setup.policy.price),
             policy: setup.policy.clone(),
-            methods: methods.map(method).collect::<Result<_, HarnessError>>()?,
+            methods: names.into_iter().map(method).collect::<Result<_, HarnessError>>()?,
             questions: BTreeMap::new(),
         })
     }
 
     /// The calls that collect the miner's payments, if they are due.
     fn collect(&mut self, netuid: u16, view: BlockView<'_>, subnet: &Subnet) -> Vec<(Keypair, Call)> {
-        let payers = self.seller.due(subnet).into_iter();
-        let collect = |payer| {
+        let mut calls = Vec::new();
+        for payer in self.seller.due(subnet) {
             let channel = Channel { payer, payee: self.key.account(), netuid };
             let channel = ChannelView::read(view.state, view.height, 0, channel);
-            Some((self.key.clone(), self.seller.collect(&channel, subnet.alpha_price)?))
-        };
-        payers.filter_map(collect).collect()
+            if let Some(call) = self.seller.collect(&channel, subnet.alpha_price) {
+                calls.push((self.key.clone(), call));
+            }
+        }
+        calls
     }
 
     /// The call that registers the miner, if `height` is the block at which the miner is set to join.
     fn registration(&self, netuid: u16, state: &dyn StateRead, height: u64) -> Option<(Keypair, Call)> {
-        let (payer, hotkey, _) = self.joins.as_ref().filter(|(.., block)| *block == height)?;
-        Some((payer.clone(), joining::call(state, height, netuid, (*hotkey, payer.account()))))
+        let LateRegistration { payer, hotkey, .. } =
+            self.joins.as_ref().filter(|joins| joins.block == height)?;
+        Some((payer.clone(), joining::call(state, height, netuid, *hotkey, payer.account())))
     }
 
     /// The call that publishes the miner's address, if the chain lacks that address.
@@ -343,18 +394,21 @@ struct QuestionRound<'a> {
     validator: AccountId,
     /// The key with which the validator pays for answers; `None` if its policy never pays.
     payer: Option<Keypair>,
+    /// Whether the validator buys the answers of this round, as a customer would.
     is_paid: bool,
     challenge: &'a str,
 }
 
 impl Market<'_> {
-    /// Shows the block to the neurons of one subnet.
+    /// Shows the block to the neurons of the subnet at `index` in `subnets`.
     fn on_block(&mut self, index: usize, acts: &impl Fn(Actor) -> bool) {
         let view = self.view;
         let neurons = &self.subnets[index];
         if !neurons.is_idle.contains(&false) && !neurons.has_latecomers {
             return;
         }
+
+        // Find the neurons that act now. A miner without a program still has to register.
         let netuid = neurons.netuid;
         let validators = (0..neurons.validators.len()).map(|at| Actor::Validator(netuid, at));
         let all = validators.chain((0..neurons.miners.len()).map(|at| Actor::Miner(netuid, at)));
@@ -364,14 +418,16 @@ impl Market<'_> {
         if actors.is_empty() {
             return;
         }
+
         let Some(subnet) = Subnet::read(view.state, view.height, netuid) else { return };
         let rules = Rules::read(view.state, netuid);
+
         for (actor, is_idle) in actors {
             let calls: Vec<_> = match actor {
                 Actor::Miner(_, at) if is_idle => Vec::from_iter(
                     self.subnets[index].miners[at].registration(netuid, view.state, view.height),
                 ),
-                Actor::Validator(_, at) => self.validate((index, at), &subnet, &rules).into_iter().collect(),
+                Actor::Validator(_, at) => self.validate(index, at, &subnet, &rules).into_iter().collect(),
                 Actor::Miner(_, at) => {
                     let miner = &mut self.subnets[index].miners[at];
                     let calls =
@@ -384,11 +440,12 @@ impl Market<'_> {
         }
     }
 
-    /// Shows the block to a validator, and runs its round of questions if one is due. Returns the call that sets the
-    /// validator's weights, if any.
+    /// Shows the block to validator number `at` of the subnet at `index`, and runs its round of questions if one is
+    /// due. Returns the call that sets the validator's weights, if any.
     fn validate(
         &mut self,
-        (index, at): (usize, usize),
+        index: usize,
+        at: usize,
         subnet: &Subnet,
         rules: &Rules,
     ) -> Option<(Keypair, Call)> {
@@ -397,9 +454,12 @@ impl Market<'_> {
         let Validator { key, role } = &mut self.subnets[index].validators[at];
         let hotkey = key.account();
         let others = if role.policy().reads_others() { rows(view.state, netuid) } else { Vec::new() };
-        let seen = subnet.validator_view(rules, &hotkey, view.block, others);
+        let validator_view = subnet.validator_view(rules, &hotkey, view.block, others);
+
         let mut actions = Vec::new();
-        role.step(ValidatorEvent::Committed(seen), &mut actions);
+        role.step(ValidatorEvent::Committed(validator_view), &mut actions);
+
+        // Carry out the validator's actions. The answers to a question can lead to further actions.
         let mut weights = None;
         while let Some(action) = actions.pop() {
             match action {
@@ -417,6 +477,8 @@ impl Market<'_> {
                 ValidatorAction::SetWeights(new) => weights = Some(new),
             }
         }
+
+        // With commit-reveal, the weights are encrypted to a round of the beacon.
         let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights: weights? };
         let call = match subnet.sealed_to(rules) {
             None => ballot.open(),
@@ -433,12 +495,18 @@ impl Market<'_> {
     fn ask(&mut self, round: &QuestionRound<'_>, uid: Uid) -> Option<String> {
         let QuestionRound { netuid, subnet, validator, challenge, .. } = *round;
         let Neuron { hotkey, incentive, .. } = *subnet.neurons.get(usize::from(uid))?;
+
+        // Try to buy the answer. `pay` also runs in rounds that are not paid, so that it funds the channel in time.
         let payment = round.payer.as_ref().and_then(|payer| self.pay(payer, netuid, hotkey, challenge));
-        if let Some(payment) = payment.filter(|_| round.is_paid && incentive > 0)
+        if round.is_paid
+            && incentive > 0
+            && let Some(payment) = payment
             && let Some(answer) = self.sell(payment, challenge)
         {
             return Some(answer);
         }
+
+        // Otherwise ask as a validator, for free.
         let (miner, timeout_ms) = self.miner(netuid, hotkey)?;
         miner.role.admit(subnet.asker(&validator)).ok()?;
         let questions = miner.questions.entry(validator).or_default();
@@ -446,6 +514,9 @@ impl Market<'_> {
         if !miner.policy.answers(*questions, timeout_ms) {
             return None;
         }
+
+        // Answering needs the whole market, because the method may buy from other miners. So take the method out of
+        // the miner, and put it back afterwards.
         let (name, mut method) = miner.methods.remove_entry(miner.policy.method_at(subnet.height))?;
         let key = miner.key.clone();
         let answer = self.answer(&key, &mut *method, challenge, None);
@@ -463,6 +534,8 @@ impl Market<'_> {
         (!is_idle && !miner.policy.is_offline(self.view.height)).then_some((miner, neurons.timeout_ms))
     }
 
+    /// Computes a miner's answer, after buying what its method needs from other miners. `paid` is the price that the
+    /// miner gets, if a customer asks.
     fn answer(
         &mut self,
         hotkey: &Keypair,
@@ -475,22 +548,29 @@ impl Market<'_> {
         let bought: Vec<_> =
             orders.iter().map(|order| self.buy(hotkey, order, order_budget(paid, orders.len()))).collect();
         self.buying.pop();
+
+        // A paying customer gets no answer that lacks one of its parts.
         if paid.is_some() && bought.contains(&None) {
             return None;
         }
         method.answer(challenge, &bought).ok()
     }
 
-    /// Buys one answer for a miner.
+    /// Buys one answer for a miner. If a seller fails, tries the next one, as far as the budget allows.
     fn buy(&mut self, buyer: &Keypair, order: &Order, mut budget: Tao) -> Option<String> {
         let netuid = self.subnets.iter().find(|neurons| neurons.name == order.subnet)?.netuid;
         let subnet = Subnet::read(self.view.state, self.view.height, netuid)?;
         let payer = customer_key(buyer);
-        subnet.sellers(Some(buyer.account())).iter().take(1 + SPARE_MINERS).find_map(|seller| {
-            let payment = self.pay(&payer, netuid, seller.hotkey, &order.challenge)?;
-            budget = budget.checked_sub(payment.2)?;
-            self.sell(payment, &order.challenge)
-        })
+
+        for seller in subnet.sellers(Some(buyer.account())).iter().take(1 + SPARE_MINERS) {
+            let Some(payment) = self.pay(&payer, netuid, seller.hotkey, &order.challenge) else { continue };
+            let Some(left) = budget.checked_sub(payment.price) else { continue };
+            budget = left;
+            if let Some(answer) = self.sell(payment, &order.challenge) {
+                return Some(answer);
+            }
+        }
+        None
     }
 
     /// Makes the voucher that pays `payee` for one question. Returns `None` if that miner cannot sell now or is too
@@ -502,8 +582,12 @@ impl Market<'_> {
         if price > DEFAULT_MAX_PRICE || self.buying.contains(&payee) {
             return None;
         }
+
         let voucher = view.pay(payer, last.as_ref(), price, challenge.as_bytes());
-        let Some(amount) = view.deposit_for(voucher.total) else { return Some((view, voucher, price)) };
+        let Some(amount) = view.deposit_for(voucher.total) else {
+            return Some(Payment { view, voucher, price });
+        };
+
         let call = Call::Transfer { to: channel.account(), amount };
         self.requests.push(Request { actor: Actor::Customer, key: payer.clone(), call });
         None
@@ -511,18 +595,27 @@ impl Market<'_> {
 
     /// The answer of a miner to a paying customer. The answer is computed on a copy of the miner's method, so the
     /// method's state does not change.
-    fn sell(&mut self, (view, voucher, price): Payment, challenge: &str) -> Option<String> {
+    fn sell(&mut self, payment: Payment, challenge: &str) -> Option<String> {
+        let Payment { view, voucher, price } = payment;
         let (miner, timeout_ms) = self.miner(view.channel.netuid, view.channel.payee)?;
         miner.seller.accept(&view, voucher, challenge.as_bytes()).ok()?;
+
         let mut method = miner.methods.get(miner.policy.customers_at(view.height))?.clone();
         let key = miner.key.clone();
         let is_in_time = miner.policy.slow_ms <= timeout_ms;
-        self.answer(&key, &mut *method, challenge, Some(price)).filter(|_| is_in_time)
+
+        // A slow miner still does the work, and pays for what it buys.
+        let answer = self.answer(&key, &mut *method, challenge, Some(price));
+        if is_in_time { answer } else { None }
     }
 }
 
 /// A voucher with its channel, and the price that it pays.
-type Payment = (ChannelView, Voucher, Tao);
+struct Payment {
+    view: ChannelView,
+    voucher: Voucher,
+    price: Tao,
+}
 
 /// The names and keys of a [`NetworkSpec`] whose nodes and neurons run as real processes. This type starts no
 /// process; it lets the caller read the network's state and choose signing keys by name.
@@ -570,7 +663,8 @@ impl RemoteChain {
     /// process submits these calls, so the caller must submit them.
     pub fn due_calls(&self, state: &dyn StateRead, height: u64) -> Vec<(Keypair, Call)> {
         let Participants { subnets, traders, .. } = &self.participants;
-        let miners = subnets.iter().flat_map(|one| one.miners.iter().map(|miner| (one.netuid, miner)));
+        let miners =
+            subnets.iter().flat_map(|neurons| neurons.miners.iter().map(|miner| (neurons.netuid, miner)));
         let registrations = miners.filter_map(|(netuid, miner)| miner.registration(netuid, state, height));
         registrations.chain(traders.iter().filter_map(|trader| trader.on_block(state, height))).collect()
     }

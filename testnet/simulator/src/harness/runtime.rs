@@ -30,6 +30,7 @@ impl NetworkSpec {
             spec.network.params.insert(REVISION.key.to_owned(), revision.into());
             spec
         };
+
         // A chain that was started under `latest` keeps the revision of that time.
         let is_number = |text: &ParamText| text.0.parse::<u16>().is_ok();
         if self.network.params.get(REVISION.key).is_some_and(is_number) {
@@ -45,15 +46,16 @@ impl NetworkSpec {
         if REVISION.is_in(params) { REVISION.read(params, "params") } else { Ok(Revision::LATEST) }
     }
 
-    /// Names the runtime in `genesis` by its number, and adds the settings that it gives the preset. A name that is no
-    /// runtime stays, so that building the genesis reports it.
+    /// Writes the runtime in `genesis` as its number. The first runtime is the default, and is left out. An invalid
+    /// name stays, so that building the genesis reports it. The preset `mainnet` also gets the runtime's live settings.
     pub(super) fn under_runtime(&self, mut genesis: Genesis) -> Genesis {
         if let Some(Ok(runtime)) = genesis.params.get(KEY).map(|text| Runtime::parse(&text.0)) {
             genesis.params.remove(KEY);
-            genesis
-                .params
-                .extend((runtime != Runtime::FIRST).then(|| (KEY.to_owned(), runtime.number.into())));
+            if runtime != Runtime::FIRST {
+                genesis.params.insert(KEY.to_owned(), runtime.number.into());
+            }
         }
+
         if self.network.preset == Preset::Mainnet { genesis.with_live_settings() } else { genesis }
     }
 }

@@ -49,7 +49,8 @@ struct SimState {
     mempool: Mempool,
     participants: Participants,
     history: History,
-    /// The hashes from which validators draw before revision 4, by height. Where it has none, they use the block's.
+    /// Before revision 4, validators draw their questions from block hashes. These hashes, by height, replace the real
+    /// ones, so that two runs can ask the same questions. Past the end of the list, the real hashes count.
     draws: Arc<[Hash]>,
 }
 
@@ -92,7 +93,7 @@ impl Sim {
         Sim::drawing_from(setup, tasks, Vec::new())
     }
 
-    /// Like [`Sim::new`], but these hashes, which begin with the genesis, stand for those of the blocks in `draws`.
+    /// Like [`Sim::new`], but validators use `draws` in place of the block hashes, from the genesis on.
     pub(crate) fn drawing_from(
         setup: NetworkSpec,
         tasks: &BTreeMap<String, AnyTask>,
@@ -101,6 +102,7 @@ impl Sim {
         let directory = Directory::in_process(setup)?;
         let chain = MemoryChain::new(&directory.genesis)?;
         let participants = Participants::new(&directory, tasks)?;
+
         let mempool = Mempool::default();
         let history = History::default();
         let mut now = SimState { chain, mempool, participants, history, draws: draws.into() };
@@ -150,12 +152,15 @@ impl Sim {
     /// # Errors
     /// No subnet runs epochs.
     pub fn run_epochs(&mut self, epochs: u64) -> Result<(), HarnessError> {
+        // For each subnet, the number of epochs that it must have run in the end.
         let all = query::subnets(self.state()).into_iter().map(|subnet| (subnet.netuid, subnet.epochs));
         let active = all.filter(|(_, info)| info.next_block.is_some());
         let goals: BTreeMap<u16, u64> = active.map(|(netuid, info)| (netuid, info.ran + epochs)).collect();
         if goals.is_empty() {
             return Err(HarnessError::NoEpochs);
         }
+
+        // Jump from one scheduled epoch to the next, until no subnet is behind.
         loop {
             let mut subnets = query::subnets(self.state());
             subnets.retain(|subnet| subnet.epochs.next_block.is_some());
@@ -163,6 +168,7 @@ impl Sim {
             if !subnets.iter().any(|subnet| is_behind(&subnet.netuid, subnet.epochs.ran)) {
                 return Ok(());
             }
+
             let next = subnets.iter().filter_map(|subnet| subnet.epochs.next_block);
             let next = next.filter(|next| *next > self.height()).min().ok_or(HarnessError::NoEpochs)?;
             self.run_blocks(next - self.height());
@@ -205,6 +211,7 @@ impl Sim {
     pub fn submit(&mut self, who: &str, call: Call) -> Result<Done, HarnessError> {
         let id = self.send(who, call)?;
         self.run_blocks(1);
+
         let not_executed = || HarnessError::NotExecuted { who: who.to_owned(), height: self.height() };
         self.outcome(who, &id)?.ok_or_else(not_executed)
     }
@@ -369,6 +376,7 @@ impl Sim {
 impl SimState {
     /// Makes a block and shows it to the participants. With `observes`, returns what its epochs have paid.
     fn make_block(&mut self, observes: bool) -> BTreeMap<u16, Payout> {
+        // Build the block from the transactions that the mempool offers.
         let height = self.chain.head.height + 1;
         let mut offer = self.mempool.offer(&self.chain.state, height);
         let MemoryChain { network, head, state, tree } = &self.chain;
@@ -378,11 +386,14 @@ impl SimState {
         let (block, mut outcome) = build_observed(network, head, state, tree, draft, &mut offer, observer);
         let stale = offer.into_stale();
         let payouts = paid.payouts;
+
+        // Commit it. The undo data lets the history explain the block later.
         self.mempool.forget(stale);
         let undo = self.chain.commit_for_undo(&block, &mut outcome);
         self.mempool.settle(&block.transactions, height + 1);
         self.participants.settle(height, &outcome.receipts, |_| true);
         self.history.add(Record { block, receipts: outcome.receipts, events: outcome.events }, undo);
+
         self.act();
         payouts
     }
@@ -394,6 +405,7 @@ impl SimState {
         let height = head.height;
         let block = self.draws.get(height as usize).copied().unwrap_or(head.id);
         let view = BlockView { genesis, height, block, state };
+
         for Request { actor, key, call } in self.participants.on_block(view, |_| true) {
             let transaction = self.send(&key, call, Tao::ZERO).ok();
             self.participants.submitted(actor, transaction, height);
@@ -404,6 +416,7 @@ impl SimState {
         let MemoryChain { head, state, .. } = &self.chain;
         let nonce = self.mempool.next_nonce(state, &key.account());
         let transaction = keys::sign(self.chain.genesis(), head.height, key, call, nonce, tip);
+
         // The signature that was just made is valid, unless the call needs one of Ethereum.
         let is_signed = transaction.ethereum().is_none();
         self.mempool.insert_with(state, head.height + 1, transaction, &|_| is_signed)
@@ -528,10 +541,18 @@ impl Builder {
         Sim::new(self.setup()?, &tasks)
     }
 
+    /// Parses a policy. If it is invalid, keeps the error for [`Builder::build`] and returns `None`.
     fn policy<P: FromStr<Err = taonet_subnets::Error>>(&mut self, policy: &str) -> Option<P> {
-        policy.parse().map_err(|error| self.fail(HarnessError::Policy(error))).ok()
+        match policy.parse() {
+            Ok(policy) => Some(policy),
+            Err(error) => {
+                self.fail(HarnessError::Policy(error));
+                None
+            }
+        }
     }
 
+    /// Changes the last subnet. If there is none, keeps an error that names `what` was to be added.
     fn last_subnet(mut self, what: &'static str, change: impl FnOnce(&mut SubnetSpec)) -> Builder {
         match self.setup.subnets.last_mut() {
             Some(subnet) => change(subnet),
@@ -540,6 +561,7 @@ impl Builder {
         self
     }
 
+    /// Keeps an error, unless there is an earlier one.
     fn fail(&mut self, error: HarnessError) {
         self.error.get_or_insert(error);
     }

@@ -267,13 +267,35 @@ pub(super) struct Member<'a> {
     pub(super) stake: Alpha,
     /// Whether the neuron registers after the genesis.
     pub(super) joins: bool,
+    /// Whether the neuron runs a command of its own instead of the built-in program.
     pub(super) has_command: bool,
-    /// Whether the neuron has no program.
+    /// Whether the neuron has no program, because its command is empty.
     pub(super) is_idle: bool,
+    /// Whether its command uses the official SDK, and so needs an sr25519 hotkey.
     uses_sdk: bool,
 }
 
-impl Member<'_> {
+impl<'a> Member<'a> {
+    /// A neuron that is registered in the genesis.
+    fn new(
+        name: &'a str,
+        coldkey: Option<&'a str>,
+        stake: Alpha,
+        command: Option<&str>,
+        sdk: Option<bool>,
+    ) -> Member<'a> {
+        let is_idle = command == Some("");
+        Member {
+            name,
+            coldkey,
+            stake,
+            joins: false,
+            has_command: command.is_some() && !is_idle,
+            is_idle,
+            uses_sdk: command.is_some() && sdk == Some(true),
+        }
+    }
+
     /// The hotkey and the coldkey in the genesis.
     fn keys(self) -> Result<(AccountId, AccountId), HarnessError> {
         Ok((hot(self.name)?, cold(self.coldkey.unwrap_or(self.name))?))
@@ -353,18 +375,8 @@ impl SubnetSpec {
 
     /// The subnet's validators, followed by its miners.
     pub(super) fn members(&self) -> impl Iterator<Item = Member<'_>> {
-        let validators = self.validators.iter();
-        let validators =
-            validators.map(|one| (&one.name, &one.coldkey, one.stake, None, &one.command, one.sdk));
-        let miners = self.miners.iter();
-        let miners = miners.map(|one| (&one.name, &one.coldkey, one.stake, one.joins, &one.command, one.sdk));
-        validators.chain(miners).map(|(name, coldkey, stake, joins, command, sdk)| {
-            let is_idle = command.as_deref() == Some("");
-            let uses_sdk = command.is_some() && sdk == Some(true);
-            let joins = joins.is_some();
-            let has_command = command.is_some() && !is_idle;
-            Member { name, coldkey: coldkey.as_deref(), stake, joins, has_command, is_idle, uses_sdk }
-        })
+        let validators = self.validators.iter().map(ValidatorSpec::member);
+        validators.chain(self.miners.iter().map(MinerSpec::member))
     }
 
     /// The names of all neurons: first those in the genesis, then those that register later.
@@ -377,12 +389,19 @@ impl SubnetSpec {
 impl ValidatorSpec {
     /// An honest validator with a stake in whole alpha.
     pub fn new(name: impl Into<String>, alpha: u64) -> ValidatorSpec {
-        let stake = Alpha::whole(alpha);
-        let root = Tao::ZERO;
-        let coldkey = None;
-        let command = None;
-        let sdk = None;
-        ValidatorSpec { name: name.into(), stake, root, coldkey, policy: Policy::honest(), command, sdk }
+        ValidatorSpec {
+            name: name.into(),
+            stake: Alpha::whole(alpha),
+            root: Tao::ZERO,
+            coldkey: None,
+            policy: Policy::honest(),
+            command: None,
+            sdk: None,
+        }
+    }
+
+    fn member(&self) -> Member<'_> {
+        Member::new(&self.name, self.coldkey.as_deref(), self.stake, self.command.as_deref(), self.sdk)
     }
 }
 
@@ -401,6 +420,12 @@ impl MinerSpec {
     pub fn policy(mut self, policy: &str) -> Result<MinerSpec, taonet_subnets::Error> {
         self.policy = policy.parse()?;
         Ok(self)
+    }
+
+    fn member(&self) -> Member<'_> {
+        let member =
+            Member::new(&self.name, self.coldkey.as_deref(), self.stake, self.command.as_deref(), self.sdk);
+        Member { joins: self.joins.is_some(), ..member }
     }
 }
 
@@ -428,16 +453,21 @@ impl NetworkSpec {
             return Err(HarnessError::Authorities(self.network.authorities).into());
         }
         self.check_limits()?;
+
+        // Start from the preset, and apply the settings of the network.
         let mut genesis = self.preset();
         genesis.timestamp_ms = START_MS;
         genesis.timing.slot_ms = self.network.slot_ms.unwrap_or(genesis.timing.slot_ms);
         genesis.params.extend(self.network.params.clone());
         genesis = self.under_runtime(genesis.with_revision(self.revision()?));
+
         // The file may have the SDK's name for a parameter that the preset sets too.
         genesis
             .new_subnet
             .retain(|own, _| self.network.new_subnet.keys().all(|name| names::own(name) != own));
         genesis.new_subnet.extend(self.network.new_subnet.clone());
+
+        // The described subnets replace those of the preset. `localnet` keeps its own if none is described.
         genesis.root.stakes.clear();
         if self.network.preset != Preset::Localnet || !self.subnets.is_empty() {
             genesis.subnets.clear();
@@ -445,7 +475,7 @@ impl NetworkSpec {
         unique(self.subnets.iter().map(|subnet| subnet.name.as_str()))?;
         self.check_netuids()?;
         for (netuid, subnet) in self.numbered() {
-            for validator in subnet.validators.iter().filter(|one| !one.root.is_zero()) {
+            for validator in subnet.validators.iter().filter(|validator| !validator.root.is_zero()) {
                 let owner = validator.coldkey.as_ref().unwrap_or(&validator.name);
                 let hotkey = hot(&validator.name)?;
                 let coldkey = cold(owner)?;
@@ -453,6 +483,7 @@ impl NetworkSpec {
             }
             genesis.subnets.push(subnet.genesis(netuid)?);
         }
+
         genesis.params_as_typed();
         genesis.accounts = self.balances(&genesis)?;
         self.enable_emission(&mut genesis)?;
@@ -465,6 +496,7 @@ impl NetworkSpec {
         let id = format!("lab-{}", self.seed);
         let mut dev =
             Genesis::dev(DevOptions { id, authorities: self.network.authorities, ..DevOptions::default() });
+
         match self.network.preset {
             Preset::Dev => dev,
             Preset::Sdk => {
@@ -473,6 +505,7 @@ impl NetworkSpec {
                 dev
             }
             Preset::Localnet => {
+                // With a block time as long as mainnet's, take the other variant of the local network.
                 match self.network.slot_ms.filter(|slot_ms| *slot_ms >= Timing::MAINNET.slot_ms) {
                     Some(slot_ms) => Genesis::localnet_image(dev.id, self.network.authorities, slot_ms),
                     None => Genesis::localnet(dev.id, self.network.authorities),
@@ -483,7 +516,7 @@ impl NetworkSpec {
                     id: dev.id,
                     sudo: dev.sudo,
                     authorities: dev.authorities.iter().map(|authority| authority.account).collect(),
-                    accounts: dev.accounts.iter().map(|one| (one.account, one.balance)).collect(),
+                    accounts: dev.accounts.iter().map(|entry| (entry.account, entry.balance)).collect(),
                 };
                 Genesis { dev: true, timing: Timing::MAINNET, ..Genesis::mainnet(options) }
             }
@@ -509,16 +542,20 @@ impl NetworkSpec {
         for name in self.participants() {
             balances.insert(cold(name)?, default_balance());
         }
-        let pays = |subnet: &SubnetSpec| subnet.validators.iter().any(|one| one.policy.pays > 0);
+
+        // Neurons that may buy answers pay from an account of their own.
+        let pays = |subnet: &SubnetSpec| subnet.validators.iter().any(|validator| validator.policy.pays > 0);
         if self.subnets.iter().any(|subnet| BuiltIn::named(&subnet.name).is_some() || pays(subnet)) {
             for name in self.subnets.iter().flat_map(SubnetSpec::neurons) {
                 balances.insert(customer_key(&key(name, KeyName::Hot)?).account(), default_balance());
             }
         }
-        balances.extend(genesis.accounts.iter().map(|one| (one.account, one.balance)));
+
+        balances.extend(genesis.accounts.iter().map(|entry| (entry.account, entry.balance)));
         for account in &self.accounts {
             balances.insert(cold(&account.name)?, account.balance);
         }
+
         balances.retain(|_, balance| !balance.is_zero());
         Ok(balances.into_iter().map(|(account, balance)| GenesisAccount { account, balance }).collect())
     }
@@ -531,13 +568,18 @@ impl SubnetSpec {
         cold(member.and_then(|member| member.coldkey).unwrap_or(name))
     }
 
+    /// This subnet's part of the genesis.
     fn genesis(&self, netuid: u16) -> Result<GenesisSubnet, Refusal> {
         unique(self.neurons())?;
         let mut params = self.chain_params();
-        params.extend(self.tempo.map(|tempo| ("tempo".to_owned(), tempo.into())));
+        if let Some(tempo) = self.tempo {
+            params.insert("tempo".to_owned(), tempo.into());
+        }
+
         let mut neurons = Vec::new();
         let mut stakes = Vec::new();
-        let validators: BTreeSet<&str> = self.validators.iter().map(|one| one.name.as_str()).collect();
+        let validators: BTreeSet<&str> =
+            self.validators.iter().map(|validator| validator.name.as_str()).collect();
         for (uid, member) in self.by_uid()?.into_iter().enumerate() {
             let (hotkey, coldkey) = match member {
                 Some(member) => member.keys()?,
@@ -546,10 +588,13 @@ impl SubnetSpec {
             let permit = member.is_some_and(|member| validators.contains(member.name));
             neurons.push(GenesisNeuron { hotkey, coldkey, permit, history: None });
         }
+
         for member in self.members().filter(|member| !member.stake.is_zero()) {
             let (hotkey, coldkey) = member.keys()?;
             stakes.push(GenesisStake { hotkey, coldkey, alpha: member.stake });
         }
+
+        // Only a subnet with a history can choose its shares per unit.
         let history = |shares_per_unit| SubnetHistory {
             first_emission_block: 1,
             shares_per_unit,
@@ -571,10 +616,15 @@ impl SubnetSpec {
     }
 }
 
+/// Fails if a name occurs twice.
 fn unique<'n>(names: impl IntoIterator<Item = &'n str>) -> Result<(), HarnessError> {
     let mut seen = BTreeSet::new();
-    let twice = names.into_iter().find(|name| !seen.insert(*name));
-    twice.map_or(Ok(()), |name| Err(HarnessError::Twice(name.to_owned())))
+    for name in names {
+        if !seen.insert(name) {
+            return Err(HarnessError::Twice(name.to_owned()));
+        }
+    }
+    Ok(())
 }
 
 /// The default free balance of an account.

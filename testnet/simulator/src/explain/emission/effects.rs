@@ -1,4 +1,7 @@
 //! What the rules of runtime 495 did to the emission of a block (emission.md sections 11 to 13).
+//!
+//! The *emission gate* shifts TAO from subnets with a small share to those with a large one. A subnet's *split* divides
+//! its new alpha among its participants. A *reservoir* holds liquidity that has not entered the subnet's pool yet.
 
 use crate::explain::{BlockTrace, long_decimal, ratio, wide_decimal};
 use serde::Serialize;
@@ -28,7 +31,7 @@ pub struct NewerRules {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct GateEffect {
-    /// The share of which a subnet keeps half; 0 while no subnet has a share.
+    /// The threshold of the gate: a subnet with exactly this share keeps half of it. 0 while no subnet has a share.
     pub bar: f64,
     /// The parameter `emission_bar_rank`.
     pub rank: u16,
@@ -138,6 +141,7 @@ impl NewerRules {
     }
 }
 
+/// Computes each subnet's share before and after the gate, and the TAO that the gate gives it or takes from it.
 fn gate_effect(trace: &BlockTrace, gate: &Gate, bar: U64F64) -> GateEffect {
     let mut rule = ShareRule::default();
     let mut minted = Default::default();
@@ -154,6 +158,7 @@ fn gate_effect(trace: &BlockTrace, gate: &Gate, bar: U64F64) -> GateEffect {
             _ => {}
         }
     }
+
     let before = emission::shares(rule, &candidates);
     let after = gate.pass(bar, &before);
     let ungated = emission::emissions(rule, minted, &candidates);
@@ -165,6 +170,7 @@ fn gate_effect(trace: &BlockTrace, gate: &Gate, bar: U64F64) -> GateEffect {
         after: long_decimal(after[index]),
         gain: rao(offered) - rao(ungated[index]),
     };
+
     GateEffect {
         bar: long_decimal(bar),
         rank: gate.rank,

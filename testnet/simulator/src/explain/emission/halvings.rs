@@ -47,10 +47,12 @@ pub fn alpha_per_block(state: &dyn StateRead, netuid: u16) -> u64 {
 
 /// The next halving of each subnet, after block `height`.
 pub fn alpha_halvings(state: &dyn StateRead, height: u64) -> Vec<AlphaHalving> {
+    // Run the next block on a copy of the state, to see how fast each subnet's issuance grows.
     let block = BlockContext { number: height.saturating_add(1), author: None, parent_hash: Hash::ZERO };
     let mut next = Overlay::new(state);
     step_observed(&mut next, &block, &epochs::run, &mut ());
-    let one = |netuid| {
+
+    let of_subnet = |netuid| {
         let issuance = alpha_issuance(state, netuid).units();
         let threshold = threshold(halvings(issuance) + 1);
         let growth = alpha_issuance(&next, netuid).units().saturating_sub(issuance);
@@ -59,7 +61,8 @@ pub fn alpha_halvings(state: &dyn StateRead, height: u64) -> Vec<AlphaHalving> {
         let emission = alpha_per_block(state, netuid);
         AlphaHalving { netuid, name, issuance, emission, threshold, blocks }
     };
-    subnets::netuids(state).into_iter().filter(|netuid| *netuid != ROOT).map(one).collect()
+
+    subnets::netuids(state).into_iter().filter(|netuid| *netuid != ROOT).map(of_subnet).collect()
 }
 
 /// Says so if a subnet emits less than one alpha in a block.

@@ -1,11 +1,12 @@
-//! Finds the causes of missing or low pay in one epoch, for every role.
+//! Finds out why a participant got no rewards, or low rewards, in one epoch.
 //!
 //! Rules:
-//! 1. If there is no pay, the causes that concern the whole role come first, and then the participant's own, which
-//!    `reasons` finds.
-//! 2. Pay is *low* below [`USUAL`] of the usual share. For a role, that is its part by the default split. For a miner,
-//!    it is the mean of the paid miners, and for stake it is the mean yield of the paid stake.
-//! 3. Each cause of low pay has the fraction of the pay that it leaves. The smallest fraction decides.
+//! 1. If there are no rewards, the causes that concern the whole role come first, and then the participant's own, which
+//!    the module `reasons` finds.
+//! 2. Rewards are *low* below [`USUAL`] of the usual share. For a role, that is its part by the default split. For a
+//!    miner, it is the mean of the paid miners, and for stake it is the mean yield of the paid stake.
+//! 3. Each cause of low rewards comes with the fraction of the rewards that it leaves. The cause with the smallest
+//!    fraction is listed first.
 
 use super::{
     ABOVE_HALF, EarnedBy, Epoch, IDLE_MECHANISM, Neuron, Paid, VALIDATOR_STAKE,
@@ -29,19 +30,19 @@ use taonet_chain::{
 };
 use taonet_subnets::emission::split::{Split, WHOLE};
 
-/// Pay below this fraction of the usual share is low.
+/// Rewards below this fraction of the usual share are low.
 const USUAL: f64 = 0.9;
 
-/// A cause of low pay is named if it leaves less than this fraction. Several small ones can add up.
+/// A participant's own cause is named if it leaves less than this fraction. Several small ones can add up.
 const NOTABLE: f64 = 0.98;
 
-/// Causes, each with the fraction of the pay that it leaves.
+/// Causes of low rewards, each with the fraction of the rewards that it leaves: 0.7 means a loss of 30 %.
 type Losses = Vec<(f64, String)>;
 
 /// Gives the shortfall of a participant.
 type Ask<'a> = &'a dyn Fn(Participant) -> Option<Shortfall>;
 
-/// An epoch, and the places where its causes are found.
+/// An explained epoch, with the trace and the state in which the causes of shortfalls are looked up.
 #[derive(Clone, Copy)]
 pub(super) struct Causes<'e> {
     pub(super) epoch: &'e Epoch,
@@ -73,12 +74,14 @@ impl<'e> Causes<'e> {
     pub(super) fn shortfall(&self, who: Participant) -> Option<Shortfall> {
         let is_unpaid = self.paid(who) == 0;
         let causes = if is_unpaid { self.why_nothing(who) } else { self.why_little(who) };
-        let netuid = self.epoch.netuid;
-        let name = self.names.of(&who.hotkey);
-        (!causes.is_empty()).then(|| Shortfall {
-            netuid,
+        if causes.is_empty() {
+            return None;
+        }
+
+        Some(Shortfall {
+            netuid: self.epoch.netuid,
             role: who.role,
-            name,
+            name: self.names.of(&who.hotkey),
             is_unpaid,
             causes,
             since: Vec::new(),
@@ -100,12 +103,13 @@ impl<'e> Causes<'e> {
         let has_voted = !neuron.weights.is_empty() || !neuron.ignored.is_empty() || neuron.has_sent_weights();
         let validates =
             has_voted || self.lending(hotkey).is_some() || !mines && neuron.stake_share >= VALIDATOR_STAKE;
-        let is_backed = validates || neuron.validated > 0;
+        let can_earn_dividends = validates || neuron.validated > 0;
+
         let roles = [
             (mines || !validates, Role::Miner),
-            (is_backed || !mines, Role::Validator),
-            (is_backed && self.staked(Role::Staker.with(hotkey)) > 0, Role::Staker),
-            (is_backed && self.staked(Role::RootStaker.with(hotkey)) > 0, Role::RootStaker),
+            (can_earn_dividends || !mines, Role::Validator),
+            (can_earn_dividends && self.staked(Role::Staker.with(hotkey)) > 0, Role::Staker),
+            (can_earn_dividends && self.staked(Role::RootStaker.with(hotkey)) > 0, Role::RootStaker),
             (self.ran.subnet.owner_uid.map(usize::from) == Some(neuron.uid), Role::Owner),
         ];
         roles.into_iter().filter_map(|(has, role)| has.then_some(role))
@@ -134,7 +138,10 @@ impl<'e> Causes<'e> {
                 own.filter_map(|role| ask(role.with(self.hotkey(neuron)))).collect()
             }
         };
+
         let mut all = Vec::from_iter(self.epoch.neurons.iter().flat_map(of_neuron));
+
+        // An owner without a UID is not among the neurons.
         if self.ran.subnet.owner_uid.is_none() && role.is_none_or(|role| role == Role::Owner) {
             let owner =
                 subnets::subnet(self.before, self.epoch.netuid).and_then(|subnet| subnet.owner_hotkey);
@@ -164,9 +171,10 @@ impl<'e> Causes<'e> {
                     self.how_earned(neuron)
                 ));
             }
+
             let subject = if paid > 0 && role <= Role::Validator { "It" } else { name };
-            sentences
-                .extend(shortfalls.iter().filter(|one| one.role == role).map(|one| one.told_of(subject)));
+            let of_role = shortfalls.iter().filter(|shortfall| shortfall.role == role);
+            sentences.extend(of_role.map(|shortfall| shortfall.told_of(subject)));
         }
         sentences.join(" ")
     }
@@ -180,7 +188,8 @@ impl<'e> Causes<'e> {
         }
     }
 
-    fn is_late(&self, who: Participant) -> bool {
+    /// Whether the participant is a single staker who had no stake yet when the epoch ran.
+    fn staked_after_epoch(&self, who: Participant) -> bool {
         who.coldkey.is_some() && self.staked(who) == 0
     }
 
@@ -193,8 +202,9 @@ impl<'e> Causes<'e> {
             let is_own = |paid: &&Paid| paid.hotkey == address && reasons.contains(&paid.reason);
             epoch.payments.iter().filter(is_own).map(|paid| paid.amount).sum()
         };
+
         match (who.role, neuron) {
-            _ if self.is_late(who) => 0,
+            _ if self.staked_after_epoch(who) => 0,
             (Role::Owner, _) => epoch.sums.owner,
             (Role::Miner, _) => sum(&["incentive"]),
             (Role::Validator, Some(neuron)) if self.is_child(neuron) => neuron.validated,
@@ -204,41 +214,31 @@ impl<'e> Causes<'e> {
         }
     }
 
-    /// Rule 1.
+    /// Why a participant got nothing. The result is never empty.
     fn why_nothing(&self, who: Participant) -> Vec<String> {
-        let name = self.names.of(&who.hotkey);
-        let neuron = self.neuron(who.hotkey);
-        if self.is_late(who) {
+        if self.staked_after_epoch(who) {
             return vec![format!("the stake came after the epoch in block {}", grouped(self.epoch.block))];
         }
+
+        // First the causes that concern the whole role.
         let mut causes = self.why_role_is_unpaid(who.role);
-        causes.extend(self.off_root(who.hotkey).filter(|_| who.role == Role::RootStaker));
-        causes.extend(match (who.role, neuron) {
+        if who.role == Role::RootStaker {
+            causes.extend(self.off_root(who.hotkey));
+        }
+
+        // Then the participant's own cause.
+        let own_cause = match (who.role, self.neuron(who.hotkey)) {
             (Role::Owner, _) => (self.epoch.pending.owner > 0).then(|| super::NO_OWNER.into()),
             (Role::Miner, None) => Some(NO_UID.into()),
             (Role::Miner, Some(neuron)) => self.why_no_incentive(neuron),
-            (Role::Validator, _) => self.why_no_dividends(who.hotkey).or_else(|| {
-                let on_root =
-                    self.why_role_is_unpaid(Role::RootStaker).into_iter().chain(self.off_root(who.hotkey));
-                let mut on_root =
-                    on_root.filter(|_| causes.is_empty() && self.staked(Role::Staker.with(who.hotkey)) == 0);
-                on_root.next().map(|cause| format!("all its stake is on root, and {cause}"))
-            }),
-            (_, Some(neuron))
-                if self.is_child(neuron)
-                    && self.epoch.earned.iter().all(|one| one.uid != Some(neuron.uid)) =>
-            {
-                let lends =
-                    self.lending(who.hotkey).map(|lends| format!(", and {lends}")).unwrap_or_default();
-                Some(format!("{name} passes all its dividends on to its parents{lends}"))
-            }
-            _ if self.paid(Role::Validator.with(who.hotkey)) > 0 => {
-                self.take(who.hotkey).filter(|(left, _)| *left == 0.0).map(|(_, cause)| cause)
-            }
-            _ => self
-                .why_no_dividends(who.hotkey)
-                .map(|cause| format!("{name} earned no dividends, because {cause}")),
-        });
+            (Role::Validator, _) => match self.why_no_dividends(who.hotkey) {
+                None if causes.is_empty() => self.why_root_only_validator_is_unpaid(who.hotkey),
+                cause => cause,
+            },
+            (_, neuron) => self.why_stakers_are_unpaid(who.hotkey, neuron),
+        };
+        causes.extend(own_cause);
+
         if causes.is_empty() {
             let is_unfunded = self.epoch.mechanisms.get(self.epoch.mechanism) == Some(&0);
             causes.push(if is_unfunded {
@@ -250,11 +250,45 @@ impl<'e> Causes<'e> {
         causes
     }
 
+    /// Why a validator whose stake is all on root got nothing. `None` if it also has stake on the subnet.
+    fn why_root_only_validator_is_unpaid(&self, hotkey: AccountId) -> Option<String> {
+        if self.staked(Role::Staker.with(hotkey)) > 0 {
+            return None;
+        }
+
+        let cause =
+            self.why_role_is_unpaid(Role::RootStaker).into_iter().next().or_else(|| self.off_root(hotkey))?;
+        Some(format!("all its stake is on root, and {cause}"))
+    }
+
+    /// Why the stakers of a hotkey got nothing from it.
+    fn why_stakers_are_unpaid(&self, hotkey: AccountId, neuron: Option<&Neuron>) -> Option<String> {
+        let name = self.names.of(&hotkey);
+        if let Some(neuron) = neuron
+            && self.is_child(neuron)
+            && self.epoch.earned.iter().all(|earned| earned.uid != Some(neuron.uid))
+        {
+            let lends = self.lending(hotkey).map(|lends| format!(", and {lends}")).unwrap_or_default();
+            return Some(format!("{name} passes all its dividends on to its parents{lends}"));
+        }
+
+        // If the validator has earned something, its take may have left nothing of that.
+        if self.paid(Role::Validator.with(hotkey)) > 0 {
+            let (left, cause) = self.take(hotkey)?;
+            return (left == 0.0).then_some(cause);
+        }
+
+        let cause = self.why_no_dividends(hotkey)?;
+        Some(format!("{name} earned no dividends, because {cause}"))
+    }
+
     /// Why the epoch had no alpha for a role. It is empty if there was some.
     fn why_role_is_unpaid(&self, role: Role) -> Vec<String> {
         let pending = self.epoch.pending;
         let is_root = role == Role::RootStaker;
-        let unmined = if self.epoch.neurons.iter().all(|one| one.mined == 0) { pending.miners } else { 0 };
+        // If nobody has mined, the miners' part goes to the validators.
+        let unmined =
+            if self.epoch.neurons.iter().all(|neuron| neuron.mined == 0) { pending.miners } else { 0 };
         let set_aside = match role {
             Role::Miner => pending.miners,
             Role::Validator => pending.validators + unmined + pending.root,
@@ -266,31 +300,42 @@ impl<'e> Causes<'e> {
         if set_aside > 0 && !is_weightless {
             return Vec::new();
         }
+
         let (whom, part) = part_of(role, emission::split(self.before, self.epoch.netuid));
         let for_root = wide_decimal(emission::root_baseline(self.before, self.epoch.netuid));
+        // Under an owner's split, root's part comes out of the validators' part, and can use all of it.
         let is_displaced = role == Role::Staker
             && added_params::runtime(self.before).owner_split
             && part > 0.0
             && part <= for_root;
-        let causes = [
-            self.stopped(),
-            (part == 0.0).then(|| format!("the subnet's split gives {whom} no alpha")),
-            is_displaced.then(|| "root's part takes all that the subnet's split gives validators".into()),
-            is_weightless.then(|| "tao_weight is 0, so root has no part".into()),
-            self.low_prices().filter(|_| is_root),
-        ];
-        match Vec::from_iter(causes.into_iter().flatten()) {
-            causes if causes.is_empty() => vec!["no block of this epoch set alpha aside for it".into()],
-            causes => causes,
+
+        let mut causes = Vec::from_iter(self.stopped());
+        if part == 0.0 {
+            causes.push(format!("the subnet's split gives {whom} no alpha"));
         }
+        if is_displaced {
+            causes.push("root's part takes all that the subnet's split gives validators".into());
+        }
+        if is_weightless {
+            causes.push("tao_weight is 0, so root has no part".into());
+        }
+        if is_root {
+            causes.extend(self.low_prices());
+        }
+        if causes.is_empty() {
+            causes.push("no block of this epoch set alpha aside for it".into());
+        }
+        causes
     }
 
+    /// The cause, if the subnet emits no alpha at all.
     fn stopped(&self) -> Option<String> {
         let subnet = query::subnet(self.before, self.epoch.netuid)?;
         let cause = why_no_alpha(subnet.netuid, subnet.started, subnet.emits)?;
         Some(format!("the subnet emits no alpha, because {cause}"))
     }
 
+    /// The cause, if the subnet emits but the prices are too low for root dividends.
     fn low_prices(&self) -> Option<String> {
         let (sum, root_sells) = moving_prices(self.trace);
         (!root_sells && self.stopped().is_none()).then(|| {
@@ -298,6 +343,7 @@ impl<'e> Causes<'e> {
         })
     }
 
+    /// The cause, if a hotkey gets no root dividends because it has no UID on root.
     fn off_root(&self, hotkey: AccountId) -> Option<String> {
         let is_off =
             added_params::runtime(self.before).baskets && neurons::uid(self.before, ROOT, &hotkey).is_none();
@@ -312,11 +358,15 @@ impl<'e> Causes<'e> {
         Some((left, format!("{} keeps a take of {take}", self.names.of(&hotkey))))
     }
 
-    /// Rules 2 and 3.
+    /// Why a participant got less than usual, the largest loss first. It is empty if the rewards are not low.
     fn why_little(&self, who: Participant) -> Vec<String> {
         let mut losses = self.losses_of_role(who.role);
-        losses.extend(self.take(who.hotkey).filter(|_| matches!(who.role, Role::Staker | Role::RootStaker)));
+        if matches!(who.role, Role::Staker | Role::RootStaker) {
+            losses.extend(self.take(who.hotkey));
+        }
         losses.retain(|(left, _)| *left < USUAL);
+
+        // Add the causes for which the participant got less than others in the same role.
         let own = match who.role {
             Role::Miner => self.neuron(who.hotkey).and_then(|neuron| self.losses_of_miner(neuron)),
             Role::Owner => None,
@@ -324,20 +374,24 @@ impl<'e> Causes<'e> {
         };
         if let Some(mut own) = own {
             own.retain(|(left, _)| *left < NOTABLE);
-            own.extend(own.is_empty().then(|| (USUAL, "the cause is unknown".into())));
+            if own.is_empty() {
+                own.push((USUAL, "the cause is unknown".into()));
+            }
             losses.append(&mut own);
         }
+
         losses.sort_by(|a, b| a.0.total_cmp(&b.0));
         losses.into_iter().map(|(_, cause)| cause).collect()
     }
 
-    /// What all who have a role lose. A fraction that is not a number passes no comparison, and so is left out.
+    /// The losses that everybody in a role has. A fraction that is NaN passes no comparison, and so is left out later.
     fn losses_of_role(&self, role: Role) -> Losses {
         let epoch = self.epoch;
         let split = emission::split(self.before, self.epoch.netuid);
         let (whom, part) = part_of(role, split);
         let (_, usual) = part_of(role, Split::DEFAULT);
         let emitted = self.blocks as f64 * alpha_per_block(self.before, epoch.netuid) as f64;
+
         // The validators' part also depends on root, so the miners' part tells how many blocks have emitted.
         let filled = match role {
             Role::Owner => epoch.pending.owner as f64 / (emitted * part),
@@ -345,30 +399,44 @@ impl<'e> Causes<'e> {
         };
         let partly = "in some of the epoch's blocks, the subnet emitted no alpha or had another split";
         let mut losses = vec![(filled, self.stopped().unwrap_or(partly.into()))];
+
         if role != Role::RootStaker || !added_params::runtime(self.before).owner_split {
             let [now, default] = [part, usual].map(percent);
             losses
                 .push((part / usual, format!("the subnet's split gives {whom} {now} instead of {default}")));
         }
-        losses.extend(self.low_prices().filter(|_| role == Role::RootStaker).map(|cause| (0.0, cause)));
-        let unearned =
-            epoch.unearned.iter().filter(|one| [ABOVE_HALF, IDLE_MECHANISM].contains(&one.because));
-        let unearned =
-            unearned.map(|one| (1.0 - ratio(one.amount, epoch.pending.miners), one.because.into()));
-        losses.extend(unearned.filter(|_| role == Role::Miner));
+
+        if role == Role::RootStaker {
+            losses.extend(self.low_prices().map(|cause| (0.0, cause)));
+        }
+        if role == Role::Miner {
+            for unearned in &epoch.unearned {
+                if [ABOVE_HALF, IDLE_MECHANISM].contains(&unearned.because) {
+                    losses
+                        .push((1.0 - ratio(unearned.amount, epoch.pending.miners), unearned.because.into()));
+                }
+            }
+        }
         losses
     }
 
-    /// What a miner loses against the best one; `None` if its pay is not low.
+    /// What a miner loses against the best one; `None` if its rewards are not low.
     fn losses_of_miner(&self, miner: &Neuron) -> Option<Losses> {
         let epoch = self.epoch;
-        let paid = epoch.neurons.iter().filter(|one| one.mined > 0);
-        let mean = paid.clone().map(|one| one.mined as f64).sum::<f64>() / paid.clone().count() as f64;
-        let best = paid.max_by_key(|one| one.mined).filter(|_| (miner.mined as f64) < USUAL * mean)?;
+        let paid = epoch.neurons.iter().filter(|neuron| neuron.mined > 0);
+        let mean = paid.clone().map(|neuron| neuron.mined as f64).sum::<f64>() / paid.clone().count() as f64;
+        let best = paid.max_by_key(|neuron| neuron.mined)?;
+        let is_low = (miner.mined as f64) < USUAL * mean;
+        if !is_low {
+            return None;
+        }
+
+        // `given` is the stake-weighted sum of a miner's weights before clipping, and `rank` is that sum after it.
         let given = |rated: &Neuron| -> f64 {
             epoch.neurons.iter().map(|voter| voter.vote * voter.weight_for(rated.uid).weight).sum()
         };
-        let elsewhere = |one: &Neuron| one.mined as f64 - one.mined_by_mechanism[epoch.mechanism] as f64;
+        let elsewhere =
+            |neuron: &Neuron| neuron.mined as f64 - neuron.mined_by_mechanism[epoch.mechanism] as f64;
         let name = &best.name;
         Some(vec![
             (given(miner) / given(best), format!("the validators give it less weight than {name}")),
@@ -387,44 +455,65 @@ impl<'e> Causes<'e> {
     fn losses_of_stake(&self, who: Participant) -> Option<Losses> {
         let epoch = self.epoch;
         let address = who.hotkey.to_string();
-        let own = epoch.earned.iter().find(|one| one.hotkey == address)?;
-        let with_usual = |of: fn(&EarnedBy) -> (f64, u64)| {
+        let own = epoch.earned.iter().find(|earned| earned.hotkey == address)?;
+
+        // `of` picks the dividends and the stake, either on the subnet or on root. The result is what this hotkey got,
+        // and what it would have got at the mean yield of all paid stake.
+        let got_and_usual = |of: fn(&EarnedBy) -> (f64, u64)| {
             let paid = epoch.earned.iter().map(of).filter(|(alpha, _)| *alpha > 0.0);
-            let (alpha, stake) =
+            let (all_alpha, all_stake) =
                 paid.fold((0.0, 0.0), |sum, (alpha, stake)| (sum.0 + alpha, sum.1 + stake as f64));
-            (of(own).0, of(own).1 as f64 * alpha / f64::max(stake, 1.0))
+            let (got, stake) = of(own);
+            (got, stake as f64 * all_alpha / f64::max(all_stake, 1.0))
         };
-        let here = with_usual(|one| (one.for_alpha, one.alpha_stake));
-        let root = with_usual(|one| (one.for_root, one.root_stake));
+        let (got_here, usual_here) = got_and_usual(|earned| (earned.for_alpha, earned.alpha_stake));
+        let (got_on_root, usual_on_root) = got_and_usual(|earned| (earned.for_root, earned.root_stake));
         let (got, usual) = match who.role {
-            Role::Staker => here,
-            Role::RootStaker => root,
-            _ => (here.0 + root.0, here.1 + root.1),
+            Role::Staker => (got_here, usual_here),
+            Role::RootStaker => (got_on_root, usual_on_root),
+            _ => (got_here + got_on_root, usual_here + usual_on_root),
         };
+
         // Rounding can take a millionth of the whole.
         if got + (1 + (epoch.pending.total() >> 20)) as f64 >= USUAL * usual {
             return None;
         }
-        let off_root = self.off_root(who.hotkey).filter(|_| who.role == Role::Validator);
-        let mut losses = Vec::from_iter(off_root.map(|cause| (1.0 - root.1 / usual, cause)));
-        losses.extend(self.lending(who.hotkey).map(|lends| (USUAL, format!("{} {lends}", own.name))));
-        let voter = self.neuron(who.hotkey).filter(|neuron| neuron.stake > 0 && !epoch.is_null());
-        losses.extend(voter.into_iter().flat_map(|neuron| self.losses_of_votes(neuron)));
+
+        let mut losses = Vec::new();
+        if who.role == Role::Validator
+            && let Some(cause) = self.off_root(who.hotkey)
+        {
+            losses.push((1.0 - usual_on_root / usual, cause));
+        }
+        if let Some(lends) = self.lending(who.hotkey) {
+            losses.push((USUAL, format!("{} {lends}", own.name)));
+        }
+        if let Some(neuron) = self.neuron(who.hotkey)
+            && neuron.stake > 0
+            && !epoch.is_null()
+        {
+            losses.extend(self.losses_of_votes(neuron));
+        }
         Some(losses)
     }
 
+    /// What a validator loses through its weights and bonds, against the validator with the best yield.
     fn losses_of_votes(&self, neuron: &Neuron) -> Losses {
         let epoch = self.epoch;
         let name = &neuron.name;
         let best_by = |value: &dyn Fn(&Neuron) -> f64| {
-            let all = epoch.neurons.iter().filter(|one| one.stake_share > 1e-6);
+            let all = epoch.neurons.iter().filter(|other| other.stake_share > 1e-6);
             all.max_by(|a, b| value(a).total_cmp(&value(b))).unwrap_or(neuron)
         };
-        let here = |one: &Neuron| one.dividends / one.stake_share;
-        let overall = |one: &Neuron| ratio(one.validated, one.stake);
-        let best = best_by(&here);
-        let left = here(neuron) / here(best);
+
+        // The yield of a validator's stake in this mechanism, and in all mechanisms together.
+        let yield_here = |other: &Neuron| other.dividends / other.stake_share;
+        let yield_overall = |other: &Neuron| ratio(other.validated, other.stake);
+        let best = best_by(&yield_here);
+        let left = yield_here(neuron) / yield_here(best);
         let trusted = neuron.validator_trust / best.validator_trust;
+
+        // Clipping explains one part of the loss. The rest is put down to the bonds.
         let mut losses = match self.why_silent(neuron) {
             Some(cause) => vec![(
                 if neuron.stake_share > 0.0 { left } else { USUAL },
@@ -441,9 +530,11 @@ impl<'e> Causes<'e> {
                 ),
             ],
         };
+
         if epoch.mechanisms.len() > 1 {
-            let elsewhere =
-                overall(neuron) / overall(best_by(&overall)) / if left > 0.0 { left } else { 1.0 };
+            let elsewhere = yield_overall(neuron)
+                / yield_overall(best_by(&yield_overall))
+                / if left > 0.0 { left } else { 1.0 };
             losses.push((elsewhere, format!("{name} earns less in other mechanisms (--mechanism)")));
         }
         losses
@@ -452,7 +543,7 @@ impl<'e> Causes<'e> {
 
 pub(super) const NO_UID: &str = "it has no UID on this subnet";
 
-/// Whom a split pays for a role, and which fraction.
+/// The recipients in a split that a role belongs to, in words, and their fraction.
 fn part_of(role: Role, split: Split) -> (&'static str, f64) {
     match role {
         Role::Miner => ("miners", ratio(split.miner, WHOLE)),

@@ -1,11 +1,12 @@
-//! Says why a neuron's pay differs from that of the epoch before.
+//! Says why a neuron's rewards differ from those of the epoch before.
 //!
 //! Rules:
-//! 1. The *pay* of a neuron is all alpha that an epoch pays for its hotkey: incentive, dividends and the owner's cut.
+//! 1. The rewards of a neuron (the fields named `pay`) are all alpha that an epoch pays for its hotkey: incentive,
+//!    dividends and the owner's cut.
 //! 2. The epoch runs again several times. Each run takes one more group of inputs from the epoch before: the alpha to
 //!    pay, the weights, the bonds, the stakes, and the parameters. The difference between two runs is the effect of
 //!    that group. So nothing is blamed that has changed without an effect.
-//! 3. The effects add up to the change of the pay, to the last unit.
+//! 3. The effects add up to the change of the rewards, to the last unit.
 
 mod wording;
 
@@ -33,19 +34,19 @@ const PARAMS: &str = "kappa max_allowed_validators activity_cutoff_factor tempo 
     yuma3_enabled liquid_alpha_enabled alpha_low alpha_high alpha_sigmoid_steepness commit_reveal_enabled \
     stake_threshold tao_weight epoch_consensus liquid_alpha_consensus_mode mechanism_count";
 
-/// The change of a neuron's pay from one epoch to the next. Amounts are in base units of alpha.
+/// The change of a neuron's rewards from one epoch to the next. Amounts are in base units of alpha.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Change {
     /// The block of the epoch before.
     pub earlier_block: u64,
-    /// The pay in the epoch before.
+    /// The rewards in the epoch before.
     pub earlier_pay: u64,
-    /// The pay in this epoch.
+    /// The rewards in this epoch.
     pub pay: u64,
     /// The causes that had an effect, the largest first.
     pub causes: Vec<Cause>,
-    /// The neuron's take in both epochs, if it has changed. The take only divides the pay.
+    /// The neuron's take in both epochs, if it has changed. The take only divides the rewards.
     pub take: Option<[f64; 2]>,
 }
 
@@ -55,7 +56,7 @@ pub struct Change {
 pub struct Cause {
     /// What has changed.
     pub kind: Kind,
-    /// The effect on the pay.
+    /// The effect on the rewards.
     pub effect: i64,
     /// The cause in words.
     pub because: String,
@@ -104,7 +105,7 @@ pub struct Inputs<'t> {
     takes: Vec<u16>,
 }
 
-/// What a run of an epoch needs.
+/// Everything that is needed to run an epoch again.
 #[derive(Clone, Debug)]
 struct Run<'t> {
     ran: EpochRun,
@@ -124,6 +125,8 @@ impl<'t> Inputs<'t> {
         let netuid = epoch.netuid;
         let ran = trace.epochs.iter().find(|ran| ran.netuid == netuid);
         let ran = ran.ok_or(HarnessError::NoEpochInBlock(netuid, trace.block))?;
+
+        // A parameter belongs to the subnet, or else to the whole network.
         let value = |param: &'static Param| {
             let of = |netuid| added_params::value(before, netuid, param.id);
             Some((param, of(Some(netuid)).or_else(|| of(None))?))
@@ -135,6 +138,7 @@ impl<'t> Inputs<'t> {
             _ => None,
         });
         let take = |hotkey| stakes::take(before, hotkey).unwrap_or(stakes::DEFAULT_TAKE);
+
         Ok(Inputs {
             epoch,
             run: Run { ran: ran.clone(), rules: Replay::new(ran, trace, before) },
@@ -155,6 +159,7 @@ impl<'t> Inputs<'t> {
         self
     }
 
+    /// The number of blocks for which the epoch pays.
     fn blocks(&self) -> i128 {
         i128::from(self.epoch.block.saturating_sub(self.epoch.since)) + 1
     }
@@ -174,7 +179,7 @@ impl<'t> Inputs<'t> {
         own.map(|paid| paid.amount).sum()
     }
 
-    /// The pay of rule 1.
+    /// All rewards of a hotkey, without what was withheld.
     fn pay(&self, hotkey: AccountId) -> u64 {
         self.paid(hotkey, |reason| !reason.starts_with("withheld"))
     }
@@ -187,22 +192,29 @@ impl<'t> Run<'t> {
         [total.server_emission, total.validator_emission].map(|all| all.get(uid).copied().unwrap_or(0).into())
     }
 
-    /// Takes one group of inputs from `earlier`, which has the same UIDs (rule 2).
+    /// Replaces one group of inputs by that of `earlier`, which has the same UIDs. The last group, the parameters,
+    /// stands for everything that is left.
     fn take_from(&mut self, earlier: &mut Run<'t>, kind: Kind) {
         let own = &mut self.ran;
         let old = &earlier.ran;
         let ballots = own.ballots.iter_mut().zip(&old.ballots).flat_map(|(own, old)| own.iter_mut().zip(old));
+
         match kind {
             Kind::Emission => {
                 own.emission = old.emission;
                 self.rules.fund_like(&earlier.rules);
             }
             Kind::Weights => {
-                ballots.for_each(|(own, old)| *own = Ballot { bonds: own.bonds.clone(), ..old.clone() });
+                // Keep the bonds, which are in the same struct.
+                for (own, old) in ballots {
+                    *own = Ballot { bonds: own.bonds.clone(), ..old.clone() };
+                }
                 own.block = old.block;
             }
             Kind::Bonds => {
-                ballots.for_each(|(own, old)| own.bonds.clone_from(&old.bonds));
+                for (own, old) in ballots {
+                    own.bonds.clone_from(&old.bonds);
+                }
                 own.subnet.last_step_block = old.subnet.last_step_block;
                 self.rules.previous().clone_from(earlier.rules.previous());
             }
@@ -227,7 +239,9 @@ impl<'a> Pair<'a> {
             let is_same = |uid: &usize| {
                 earlier.epoch.neurons.get(*uid).is_some_and(|old| old.registered_at == neuron.registered_at)
             };
-            // A swap changes the hotkey, but neither the UID nor the block of the registration.
+
+            // Look the neuron up by its hotkey, or else by its UID: a hotkey swap changes the hotkey, but neither the
+            // UID nor the block of the registration.
             let swapped = Some(neuron.uid).filter(|uid| later.uid(earlier.hotkey(*uid)).is_none());
             earlier.uid(later.hotkey(neuron.uid)).filter(is_same).or(swapped.filter(is_same))
         };
@@ -246,20 +260,24 @@ impl<'a> Pair<'a> {
         let new_uid = |old: u16| new_uids.get(&old.into()).copied();
         let row =
             |row: &yuma::Row| row.iter().filter_map(|(uid, value)| Some((new_uid(*uid)?, *value))).collect();
+
         for ballots in &mut run.ran.ballots {
             let renumber =
                 |old: &Ballot| Ballot { weights: row(&old.weights), bonds: row(&old.bonds), ..old.clone() };
             *ballots = self.by_new_uid(&Vec::from_iter(ballots.iter().map(renumber)));
         }
+
         for consensus in run.rules.previous().iter_mut().filter(|consensus| !consensus.is_empty()) {
             *consensus = self.by_new_uid(consensus);
         }
+
         let subnet = &mut run.ran.subnet;
         subnet.neurons = self.by_new_uid(&subnet.neurons);
         subnet.owner_uid = subnet.owner_uid.and_then(new_uid);
         run
     }
 
+    /// Reorders a list that is indexed by the earlier UIDs. A newcomer gets the default value.
     fn by_new_uid<T: Clone + Default>(&self, by_old_uid: &[T]) -> Vec<T> {
         self.old_uids
             .iter()
@@ -271,8 +289,11 @@ impl<'a> Pair<'a> {
     fn effects(&self, uid: usize, old: usize) -> BTreeMap<Kind, i128> {
         let Pair { earlier, later, .. } = *self;
         let both = [(earlier, old), (later, uid)];
+        // These are factors: 0 if the neuron's incentive was withheld, and 1 otherwise.
         let [was_paid, is_paid] = both.map(|(of, uid)| i128::from(!of.epoch.is_withheld(uid)));
         let received = |[mined, validated]: [i128; 2]| mined * is_paid + validated;
+
+        // Turn the later epoch into the earlier one, one group of inputs at a time.
         let mut effects = BTreeMap::new();
         let mut run = later.run.clone();
         let mut aligned = self.aligned();
@@ -283,39 +304,46 @@ impl<'a> Pair<'a> {
             effects.insert(kind, last - next);
             last = next;
         }
+
+        // The last run is the earlier epoch with today's neurons. So what still differs comes from neurons that
+        // have come or gone, and from the withholding of incentive.
         let mut add = |kind, effect| *effects.entry(kind).or_default() += effect;
         let old_earnings = earlier.run.earnings(old);
         add(Kind::Neurons, last - received(old_earnings));
         add(Kind::Owner, old_earnings[0] * (is_paid - was_paid));
 
+        // The owner's cut is paid outside the consensus.
         let [old_cut, cut] =
             both.map(|(of, uid)| i128::from(of.paid(of.hotkey(uid), |why| why == "owner's cut")));
         let [was_owner, is_owner] =
             both.map(|(of, uid)| of.run.ran.subnet.owner_uid.map(usize::from) == Some(uid));
         add(if was_owner == is_owner { Kind::Emission } else { Kind::Owner }, cut - old_cut);
 
-        // What is paid as dividends differs from what the epoch computes. That difference grows with the alpha to pay.
-        let [old_more, more] = both.map(|(of, uid)| {
+        // The dividends that are paid differ from those that the epoch computes, because they are shared with parent
+        // keys and with root. The part of that difference that grows with the epoch's alpha counts as emission.
+        let [old_extra, extra] = both.map(|(of, uid)| {
             i128::from(of.epoch.dividends_paid(uid)) - i128::from(of.epoch.neurons[uid].validated)
         });
-        let [old_pot, pot] = [earlier, later].map(|of| i128::from(of.run.ran.emission));
-        let scaled = (more * old_pot).checked_div(pot).unwrap_or(old_more);
-        add(Kind::Emission, more - scaled);
-        add(Kind::Sharing, scaled - old_more);
+        let [old_emission, new_emission] = [earlier, later].map(|of| i128::from(of.run.ran.emission));
+        let scaled = (extra * old_emission).checked_div(new_emission).unwrap_or(old_extra);
+        add(Kind::Emission, extra - scaled);
+        add(Kind::Sharing, scaled - old_extra);
 
+        // A longer epoch pays for more blocks. Separate that from a change of the emission per block.
         let length =
             i128::from(later.pay(later.hotkey(uid))) * (later.blocks() - earlier.blocks()) / later.blocks();
         add(Kind::Length, length);
         add(Kind::Emission, -length);
+
         // An epoch computes with 32 bits after the point, so such a small effect tells nothing about its cause.
-        let noise = (pot.max(old_pot) >> 22) + 100;
+        let noise = (new_emission.max(old_emission) >> 22) + 100;
         let small = effects.extract_if(.., |_, effect| effect.abs() <= noise).map(|(_, effect)| effect).sum();
         effects.insert(Kind::Rounding, small);
         effects
     }
 }
 
-/// Explains how the pay of the neuron `uid` of the `later` epoch has changed since the `earlier` one.
+/// Explains how the rewards of the neuron `uid` of the `later` epoch have changed since the `earlier` one.
 pub fn change(earlier: &Inputs<'_>, later: &Inputs<'_>, uid: usize, names: &Names) -> Change {
     let pair = Pair::new(earlier, later, names);
     let old = pair.old_uids.get(uid).copied().flatten();
@@ -323,16 +351,20 @@ pub fn change(earlier: &Inputs<'_>, later: &Inputs<'_>, uid: usize, names: &Name
     let pay = later.pay(later.hotkey(uid));
     let effects = match old {
         Some(old) => pair.effects(uid, old),
+        // The neuron has registered since the earlier epoch.
         None => BTreeMap::from([(Kind::Neurons, i128::from(pay) - i128::from(earlier_pay))]),
     };
+
     let cause = |(kind, effect): (Kind, i128)| Cause {
         kind,
         // No epoch pays 2^63 units.
         effect: i64::try_from(effect).unwrap_or_default(),
         because: pair.because(kind, uid),
     };
+
     let mut causes = Vec::from_iter(effects.into_iter().filter(|(_, effect)| *effect != 0).map(cause));
     causes.sort_by_key(|cause| std::cmp::Reverse(cause.effect.unsigned_abs()));
+
     let takes = old.and_then(|old| Some([*earlier.takes.get(old)?, *later.takes.get(uid)?]));
     let takes = takes.filter(|[old, new]| old != new && later.epoch.dividends_paid(uid) > 0);
     let take = takes.map(|takes| takes.map(crate::explain::share_of_u16));

@@ -18,9 +18,13 @@ pub(super) fn notes(
     open: &CommitsInfo,
     hotkey: AccountId,
     mechanism: Mechanism,
-    (trace, before): (&BlockTrace, &dyn StateRead),
+    trace: &BlockTrace,
+    before: &dyn StateRead,
 ) -> Vec<String> {
+    // A commit must be revealed in one certain epoch: `reveal_period` epochs after its own.
     let due = |epoch: u64| epoch.saturating_add(open.reveal_period);
+
+    // Commits by hash, which the validator has to reveal itself.
     let by_hash = open.by_hash.iter().filter(|commit| commit.hotkey == hotkey).map(|commit| {
         let state = match due(commit.epoch) {
             due if due < open.epoch => format!("was not revealed, and expired with epoch {}", due + 1),
@@ -28,6 +32,8 @@ pub(super) fn notes(
         };
         (commit.block, state)
     });
+
+    // Timelocked commits, which the chain opens.
     let timelocked = open.timelocked.iter().filter(|commit| commit.hotkey == hotkey).filter_map(|commit| {
         let state = match due(commit.epoch) {
             _ if matches!(Due::of(commit.round, commit.block), Due::Time(_)) => {
@@ -44,8 +50,10 @@ pub(super) fn notes(
         };
         Some((commit.block, state))
     });
+
     let dropped = mechanism.index().and_then(|index| timelocks::dropped(before, index, &hotkey));
-    let dropped = dropped.map(|one| (one.committed, was_dropped(one.block, one.error)));
+    let dropped = dropped.map(|commit| (commit.committed, was_dropped(commit.block, commit.error)));
+
     let all = dropped.into_iter().chain(by_hash).chain(timelocked);
     all.map(|(block, state)| format!("its commit of block {block} {state}")).collect()
 }
@@ -59,25 +67,26 @@ fn when_due(
 ) -> Option<String> {
     let error = trace.events.iter().find_map(|event| match *event {
         Event::TimelockedWeightsDropped { netuid: subnet, mechanism, hotkey, committed, error } => {
-            ((subnet, mechanism, hotkey, committed) == (netuid, number, commit.hotkey, commit.block))
-                .then_some(error)
+            let is_this_commit =
+                (subnet, mechanism, hotkey, committed) == (netuid, number, commit.hotkey, commit.block);
+            is_this_commit.then_some(error)
         }
         _ => None,
     });
     if let Some(error) = error {
         return Some(was_dropped(trace.block, error));
     }
-    if trace.events.contains(&Event::TimelockedWeightsRevealed {
-        netuid,
-        mechanism: number,
-        hotkey: commit.hotkey,
-    }) {
+
+    let revealed = Event::TimelockedWeightsRevealed { netuid, mechanism: number, hotkey: commit.hotkey };
+    if trace.events.contains(&revealed) {
         return None;
     }
-    // The chain has an event for every commit of the SDK that it removes.
+
+    // There is no event. The chain emits one for every commit in the SDK's format that it removes, so such a commit
+    // is still waiting. A commit in another format was dropped.
     let index = Mechanism { netuid, number }.index()?;
     let stored = commits::timelocked(before, index, commit.epoch);
-    let stored = stored.iter().find(|one| (one.hotkey, one.block) == (commit.hotkey, commit.block))?;
+    let stored = stored.iter().find(|other| (other.hotkey, other.block) == (commit.hotkey, commit.block))?;
     Some(match Ciphertext::read(&commits::sealed(before, index, commit.epoch, stored)) {
         Some(_) => "waits for a later block, because this one has opened as many commits as it may".into(),
         None => "was dropped: it did not contain valid weights".into(),

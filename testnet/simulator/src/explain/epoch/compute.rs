@@ -44,8 +44,12 @@ pub fn epoch(
     let ran = trace.epochs.iter().find(|ran| ran.netuid == netuid);
     let ran = ran.ok_or(HarnessError::NoEpochInBlock(netuid, trace.block))?;
     let ballots = ran.ballots.get(mechanism).ok_or(HarnessError::NoMechanism(netuid, mechanism))?;
+
+    // Run the epoch again, and check that the result is what the chain paid.
     let replay = Replay::new(ran, trace, before);
     let Combined { parts: mechanisms, incentive, .. } = check_payments(ran, replay.combined(None))?;
+
+    // Run the chosen mechanism once more, and record its intermediate results.
     let mut steps = Steps::default();
     let output = if replay.is_null {
         steps.add_null(&replay, ballots);
@@ -53,10 +57,12 @@ pub fn epoch(
     } else {
         replay.yuma(mechanism, at(&mechanisms, mechanism), &mut steps)
     };
+
     // The alpha of mechanisms in which no miner earned anything.
     let idle =
-        incentive.iter().zip(&mechanisms).filter(|(incentive, _)| incentive.iter().all(|one| *one == 0));
+        incentive.iter().zip(&mechanisms).filter(|(incentive, _)| incentive.iter().all(|share| *share == 0));
     let idle = idle.map(|(_, part)| part).sum();
+
     let mut epoch = Epoch {
         block: trace.block,
         netuid,
@@ -77,11 +83,19 @@ pub fn epoch(
             epoch.index = *index;
         }
     }
-    trace.step_events.iter().for_each(|event| add_step_event(event, &mut epoch, ran, names));
+
+    // Add the payments, and account for the alpha that nobody got.
+    for event in &trace.step_events {
+        add_step_event(event, &mut epoch, ran, names);
+    }
     add_unpaid(&mut epoch, idle, !added_params::runtime(before).owner_split)?;
+
+    // Complete the neurons.
     for mechanism in 0..epoch.mechanisms.len() {
         let mined = replay.combined(Some(mechanism)).total.server_emission;
-        epoch.neurons.iter_mut().zip(mined).for_each(|(neuron, mined)| neuron.mined_by_mechanism.push(mined));
+        for (neuron, mined) in epoch.neurons.iter_mut().zip(mined) {
+            neuron.mined_by_mechanism.push(mined);
+        }
     }
     for ((neuron, earned), input) in epoch.neurons.iter_mut().zip(&ran.earnings).zip(&ran.subnet.neurons) {
         // Null consensus makes no exception for the subnet's owner.
@@ -89,6 +103,7 @@ pub fn epoch(
         neuron.owner =
             stakes::owner(before, &earned.hotkey).map(|owner| names.of(&owner)).unwrap_or_default();
     }
+
     reasons::add(&mut epoch, ran, trace, before, names);
     Ok(epoch)
 }
@@ -171,6 +186,7 @@ fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
     }
 }
 
+/// The parameters of the epoch, as the consensus has used them.
 fn rules(ran: &EpochRun, steps: &Steps, is_null: bool) -> Rules {
     let params = &ran.subnet.params;
     Rules {
@@ -190,6 +206,7 @@ fn at<T: Copy + Default>(list: &[T], index: usize) -> T {
     list.get(index).copied().unwrap_or_default()
 }
 
+/// Describes each neuron from the input, the intermediate results and the output of the consensus.
 fn neurons(ran: &EpochRun, ballots: &[Ballot], output: &Output, steps: &Steps, names: &Names) -> Vec<Neuron> {
     let count = ran.subnet.neurons.len();
     let votes: f64 = (0..count).map(|uid| steps.of(Step::ActiveStake, uid)).sum();
@@ -199,6 +216,7 @@ fn neurons(ran: &EpochRun, ballots: &[Ballot], output: &Output, steps: &Steps, n
         // `sum` would return -0.0 for an empty iterator.
         (0..count).filter(backs).map(vote).fold(0.0, |sum, vote| sum + vote)
     };
+
     let neuron = |(uid, neuron): (usize, &yuma::Neuron)| {
         let earned = ran.earnings.get(uid);
         let hotkey = earned.map(|earned| earned.hotkey).unwrap_or_default();
@@ -228,6 +246,7 @@ fn neurons(ran: &EpochRun, ballots: &[Ballot], output: &Output, steps: &Steps, n
             ..Neuron::default()
         }
     };
+
     ran.subnet.neurons.iter().enumerate().map(neuron).collect()
 }
 
@@ -237,11 +256,15 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
     let bonds = steps.row(Step::BondsEmaNorm, validator);
     let bonds_only = bonds.iter().filter(|(uid, _)| !weights.iter().any(|(other, _)| other == uid));
     let all = weights.iter().copied().chain(bonds_only.map(|(uid, _)| (*uid, 0.0)));
+
+    // The original bond formula moves bonds towards each validator's share of the new bonds, and Yuma 3 towards the
+    // weights. Liquid alpha gives each pair its own rate.
     let is_relative = steps.rows.contains_key(&Step::BondsDeltaNorm);
     let targets =
         steps.row(if is_relative { Step::BondsDeltaNorm } else { Step::WeightsForBonds }, validator);
     let rate = steps.scalar(Step::BondsAlpha);
     let own_rates = steps.row(Step::Alphas, validator);
+
     all.map(|(uid, weight)| Weight {
         uid,
         weight,
@@ -259,14 +282,19 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
 fn add_unpaid(epoch: &mut Epoch, idle: u64, pays_half: bool) -> Result<(), HarnessError> {
     epoch.unearned = unearned(epoch, idle, pays_half);
     epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
+
     let Sums { owner, miners, withheld, takes, stakers, root, unearned, .. } = epoch.sums;
     let parts = [owner, miners, withheld, takes, stakers, root, unearned];
+
     // If validators earn in one mechanism and miners get all of another, the chain pays more than it has set aside.
     let beyond = parts.iter().sum::<u64>().saturating_sub(epoch.pending.total());
     let whole = epoch.pending.total() + if pays_half { beyond.min(epoch.mined_beyond()) } else { 0 };
+
+    // What is still missing must be rounding: about a millionth, and a unit for each neuron and each payment.
     let precision = whole >> 20;
     let max_dust = (epoch.neurons.len() + epoch.payments.len()) as u64 + 2 + precision;
     let Some(dust) = whole.checked_sub(parts.iter().sum()).filter(|dust| *dust <= max_dust) else {
+        // The gap is too large, so `adds_up` returns the error.
         let netuid = epoch.netuid;
         let block = epoch.block;
         return adds_up(
@@ -275,44 +303,62 @@ fn add_unpaid(epoch: &mut Epoch, idle: u64, pays_half: bool) -> Result<(), Harne
             whole,
         );
     };
+
     epoch.sums.dust = dust;
     Ok(())
 }
 
+/// The alpha that was set aside and that nobody could earn, by reason. The arguments are those of [`add_unpaid`].
 fn unearned(epoch: &Epoch, idle: u64, pays_half: bool) -> Vec<Unearned> {
     let PendingAlpha { miners, validators, root, owner } = epoch.pending;
     let mined: u64 = epoch.neurons.iter().map(|neuron| neuron.mined).sum();
+
     // If nobody mined, validators get the miners' part as well.
     let (for_miners, for_validators) =
         if mined == 0 { (0, validators + miners) } else { (miners, validators) };
-    // A recycled part of root is missing from the whole, and so from its half. Each block can also round by a unit.
+
+    // A runtime that pays miners half of the epoch's alpha can pay them less than was set aside, because a recycled
+    // part of root is missing from the whole. Each block can also round by a unit.
     let above_half = for_miners.saturating_sub(mined.max((miners + validators + root) / 2));
     let is_rounding = above_half <= epoch.block.saturating_sub(epoch.since) + 1;
     let above_half = if pays_half && !is_rounding { above_half } else { 0 };
     let for_miners = for_miners - above_half;
+
     // Under Null consensus, miners get the validators' part if nobody has stake.
     let for_validators = if epoch.is_null() && mined > miners { 0 } else { for_validators };
+
+    // The miners' part of the idle mechanisms.
     let whole = u128::from((miners + validators + root).max(1));
     let idle = u64::try_from(u128::from(for_miners) * u128::from(idle) / whole).unwrap_or(u64::MAX);
-    let nobody = |paid: fn(&EarnedBy) -> f64| epoch.earned.iter().all(|earned| paid(earned) == 0.0);
+
+    let nobody_earned = |paid: fn(&EarnedBy) -> f64| epoch.earned.iter().all(|earned| paid(earned) == 0.0);
     let is_recycled = epoch.payments.iter().any(|paid| paid.reason == ROOT_RECYCLED);
     let root = if is_recycled { 0 } else { root };
-    // What miners have got beyond their part was not left over.
+
+    // If miners have got more than their part, that came out of the parts of validators and root.
     let beyond = if pays_half { epoch.mined_beyond() } else { 0 };
-    let from_validators = if nobody(|earned| earned.for_alpha) { beyond.min(for_validators) } else { 0 };
+    let from_validators =
+        if nobody_earned(|earned| earned.for_alpha) { beyond.min(for_validators) } else { 0 };
     let for_validators = for_validators - from_validators;
     let root = root.saturating_sub(beyond - from_validators);
+
+    // Each entry says whether an amount is missing, how large it is, and why.
     let parts = [
         (epoch.sums.owner == 0, owner, NO_OWNER),
         (true, above_half, ABOVE_HALF),
         (true, for_miners.saturating_sub(mined).min(idle), IDLE_MECHANISM),
-        (nobody(|earned| earned.for_alpha), for_validators, "no validator earned dividends on alpha stake"),
         (
-            nobody(|earned| earned.for_root),
+            nobody_earned(|earned| earned.for_alpha),
+            for_validators,
+            "no validator earned dividends on alpha stake",
+        ),
+        (
+            nobody_earned(|earned| earned.for_root),
             root,
             "the validators that earned dividends have no weight from root",
         ),
     ];
+
     let missing = parts.into_iter().filter(|(is_missing, amount, _)| *is_missing && *amount > 0);
     missing.map(|(_, amount, because)| Unearned { amount, because }).collect()
 }

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. The causes are those of the last epoch, the deciding one first. `causes` finds them.
 //! 2. The next epoch runs in advance, on a copy of the present state. If it pays, or fails to pay for another cause,
-//!    the shortfall says so. No cause needs a rule of its own for being mended.
+//!    the shortfall says so. This way, no cause needs a rule of its own that tells whether it has been fixed.
 
 pub use super::shortfall::{Participant, Role, Shortfall, why_no_alpha};
 
@@ -23,8 +23,9 @@ use taonet_chain::{
     state::StateRead,
 };
 
-/// Where stakes can earn, by subnet. Stake on root can earn
-/// wherever its hotkey has a UID or children. If there is no such subnet, the first one stands for all.
+/// Groups stakes, given by netuid and hotkey, by the subnet on which they can earn. Stake on root can earn wherever its
+/// hotkey has a UID or children. If there is no such subnet, it is listed under the first one, so that it still gets an
+/// explanation. The subnets that `coldkey` owns get an entry for the owner.
 fn by_subnet(
     state: &dyn StateRead,
     stakes: &[(u16, AccountId)],
@@ -34,30 +35,34 @@ fn by_subnet(
     let is_on = |netuid: u16, hotkey| {
         neurons::uid(state, netuid, hotkey).is_some() || !children::children(state, netuid, hotkey).is_empty()
     };
+
     let mut all = Vec::from_iter(netuids.iter().map(|netuid| (*netuid, Vec::new())));
-    for (of, hotkey) in stakes {
-        let role = if *of == ROOT { Role::RootStaker } else { Role::Staker };
-        let is_idle = *of == ROOT && !netuids.iter().any(|netuid| is_on(*netuid, hotkey));
+    for (staked_on, hotkey) in stakes {
+        let is_root = *staked_on == ROOT;
+        let role = if is_root { Role::RootStaker } else { Role::Staker };
+        let is_idle = is_root && !netuids.iter().any(|netuid| is_on(*netuid, hotkey));
         let earns = |netuid: u16| {
-            netuid == *of || *of == ROOT && (is_on(netuid, hotkey) || is_idle && netuid == netuids[0])
+            netuid == *staked_on || is_root && (is_on(netuid, hotkey) || is_idle && netuid == netuids[0])
         };
         for (_, here) in all.iter_mut().filter(|(netuid, _)| earns(*netuid)) {
             here.push(Participant { role, hotkey: *hotkey, coldkey });
         }
     }
+
     for (netuid, here) in &mut all {
         let owned =
             subnets::subnet(state, *netuid).filter(|subnet| coldkey.is_some() && subnet.owner == coldkey);
         here.extend(owned.map(|subnet| Role::Owner.with(subnet.owner_hotkey.unwrap_or_default())));
     }
+
     all.retain(|(_, here)| !here.is_empty());
     all
 }
 
 /// A coldkey as a staker and as an owner, by subnet.
 pub fn of_coldkey(state: &dyn StateRead, coldkey: AccountId) -> Vec<(u16, Vec<Participant>)> {
-    let held = query::account(state, &coldkey).stakes.into_iter().filter(|one| !one.alpha.is_zero());
-    by_subnet(state, &Vec::from_iter(held.map(|one| (one.netuid, one.hotkey))), Some(coldkey))
+    let held = query::account(state, &coldkey).stakes.into_iter().filter(|stake| !stake.alpha.is_zero());
+    by_subnet(state, &Vec::from_iter(held.map(|stake| (stake.netuid, stake.hotkey))), Some(coldkey))
 }
 
 /// The stakers of a hotkey, by subnet.
@@ -68,13 +73,14 @@ pub fn of_stakers(state: &dyn StateRead, hotkey: AccountId) -> Vec<(u16, Vec<Par
     by_subnet(state, &Vec::from_iter(staked.map(|netuid| (netuid, hotkey))), None)
 }
 
-/// The pay on a subnet: its last epoch, and the present state.
+/// Explains the rewards on a subnet, from its last epoch and the present state.
 pub struct Pay<'s> {
     netuid: u16,
     last: Option<Causes<'s>>,
     now: &'s dyn StateRead,
     height: u64,
     names: &'s Names,
+    /// The next epoch, which runs in advance when it is first needed.
     next: OnceCell<Result<Option<(Epoch, BlockTrace)>, HarnessError>>,
 }
 
@@ -110,6 +116,7 @@ impl<'s> Pay<'s> {
                 since: Vec::new(),
             },
         };
+
         found.since = match self.next() {
             Ok(next) => next.map(|next| self.changes(who, &found, &next)).unwrap_or_default(),
             Err(error) => vec![format!("Whether that still holds is unknown: {error}.")],
@@ -145,6 +152,7 @@ impl<'s> Pay<'s> {
         let next = self.next().ok()??;
         let from = successor(&last, validator, &next)?;
         let to = successor(&last, miner, &next)?;
+
         (!last.epoch.neurons[validator].counts_for(miner) && from.counts_for(miner)).then(|| {
             let weight = from.weight_for(miner).weight;
             let block = grouped(next.epoch.block);
@@ -155,7 +163,7 @@ impl<'s> Pay<'s> {
         })
     }
 
-    /// The next epoch, as it would run if nobody did anything (rule 2).
+    /// The next epoch, as it would run on a copy of the present state if nobody did anything.
     fn next(&self) -> Result<Option<Causes<'_>>, &HarnessError> {
         let next = self.next.get_or_init(|| {
             let Some(trace) = next_epoch(self.now, self.height, self.netuid) else { return Ok(None) };
@@ -163,8 +171,9 @@ impl<'s> Pay<'s> {
             let mechanism = self.last.map_or(0, |last| last.epoch.mechanism).min(count.saturating_sub(1));
             Ok(Some((epoch(&trace, self.now, self.netuid, mechanism, self.names)?, trace)))
         });
+
         Ok(next.as_ref()?.as_ref().and_then(|(epoch, trace)| {
-            // The blocks that lie between have not emitted.
+            // The epoch runs early, so it pays only for the blocks up to the next one.
             let blocks = self.height.saturating_add(2).saturating_sub(epoch.since);
             let scored = self.last.and_then(|last| last.scored);
             Some(Causes { blocks, scored, ..Causes::new(epoch, trace, self.now, self.names)? })
@@ -175,32 +184,38 @@ impl<'s> Pay<'s> {
     fn changes(&self, mut who: Participant, found: &Shortfall, next: &Causes<'_>) -> Vec<String> {
         let block = grouped(next.epoch.block);
         let mut sentences = Vec::new();
+
+        // Follow the neuron through a hotkey swap, and tell a miner if new weights have come.
         if let (Role::Miner | Role::Validator, Some(last)) = (who.role, &self.last)
             && let Some(neuron) = last.neuron(who.hotkey).and_then(|old| successor(last, old.uid, next))
         {
             who.hotkey = next.hotkey(neuron);
-            let counted =
-                |one: &Neuron| last.epoch.neurons.get(one.uid).is_some_and(|old| old.counts_for(neuron.uid));
-            let new = next.epoch.neurons.iter().filter(|one| one.counts_for(neuron.uid) && !counted(one));
+            let counted = |voter: &Neuron| {
+                last.epoch.neurons.get(voter.uid).is_some_and(|old| old.counts_for(neuron.uid))
+            };
+            let new =
+                next.epoch.neurons.iter().filter(|voter| voter.counts_for(neuron.uid) && !counted(voter));
             if who.role == Role::Miner && new.count() > 0 {
                 sentences.push(format!("Weights for it have come since, and count in block {block}."));
             }
         }
+
+        // Say what the next epoch pays, unless the same cause still decides.
         let pays = format!("things stand, the epoch in block {block} pays");
-        let mended = if self.last.is_some() { "That has changed since: as" } else { "As" };
+        let fixed = if self.last.is_some() { "That has changed since: as" } else { "As" };
         sentences.extend(match next.shortfall(who) {
-            Some(then) if then.gist() == found.gist() => None,
-            Some(then) if then.is_unpaid || !found.is_unpaid => {
-                Some(format!("As {pays} {}: {}.", then.how_much(), then.causes.join("; ")))
+            Some(coming) if coming.gist() == found.gist() => None,
+            Some(coming) if coming.is_unpaid || !found.is_unpaid => {
+                Some(format!("As {pays} {}: {}.", coming.how_much(), coming.causes.join("; ")))
             }
-            _ if found.is_unpaid => Some(format!("{mended} {pays} it.")),
-            _ => Some(format!("{mended} {pays} the usual share.")),
+            _ if found.is_unpaid => Some(format!("{fixed} {pays} it.")),
+            _ => Some(format!("{fixed} {pays} the usual share.")),
         });
         sentences
     }
 }
 
-/// A neuron of the last epoch in the next one, also after a swap of its hotkey; `None` if it has lost its UID.
+/// Finds a neuron of the last epoch in the next one, even after a hotkey swap; `None` if it has been deregistered.
 fn successor<'n>(last: &Causes<'_>, uid: usize, next: &Causes<'n>) -> Option<&'n Neuron> {
     next.epoch.neurons.get(uid).filter(|now| now.registered_at == last.epoch.neurons[uid].registered_at)
 }

@@ -32,16 +32,19 @@ pub(super) struct Replay<'a> {
 impl<'a> Replay<'a> {
     /// `before` is the state before the epoch's block.
     pub(super) fn new(ran: &'a EpochRun, trace: &BlockTrace, before: &dyn StateRead) -> Replay<'a> {
-        let mut rounding = Rounding::Exact;
-        let took = trace.step_events.iter().find_map(|event| match event {
-            StepEvent::Took { netuid, pending } if *netuid == ran.netuid => {
-                rounding = emission::rounding(before, ran.netuid, pending);
-                let miners = pending.server.units();
-                let validators = pending.validator.units();
-                Some(Budgets { miners, validators, root: pending.root.units() })
-            }
+        // The event in which the epoch takes its pending alpha says how much each role gets.
+        let pending = trace.step_events.iter().find_map(|event| match event {
+            StepEvent::Took { netuid, pending } if *netuid == ran.netuid => Some(pending),
             _ => None,
         });
+        let rounding =
+            pending.map_or(Rounding::Exact, |pending| emission::rounding(before, ran.netuid, pending));
+        let budgets = pending.map(|pending| Budgets {
+            miners: pending.server.units(),
+            validators: pending.validator.units(),
+            root: pending.root.units(),
+        });
+
         let previous = |index| {
             // A new owner of the subnet can replace a neuron right before the epoch.
             let kept = |(weight, neuron): (u16, &yuma::Neuron)| {
@@ -49,10 +52,11 @@ impl<'a> Replay<'a> {
             };
             liquid::previous(before, index).into_iter().zip(&ran.subnet.neurons).map(kept).collect()
         };
+
         Replay {
             ran,
             is_null: is_null(before, ran.netuid),
-            budgets: took.filter(|_| added_params::runtime(before).owner_split),
+            budgets: if added_params::runtime(before).owner_split { budgets } else { None },
             rounding,
             previous: epochs::indices(before, ran.netuid).map(previous).collect(),
         }
@@ -68,6 +72,7 @@ impl<'a> Replay<'a> {
             let parts = budgets.by_mechanism(u8::try_from(ballots.len()).unwrap_or(u8::MAX), split);
             return null::epochs(subnet, &ballots[only..=only], None, *block, parts[only]);
         }
+
         let run = |mechanism, part| match only {
             Some(only) if only != mechanism => {
                 let nothing = vec![0; subnet.neurons.len()];
@@ -91,17 +96,21 @@ impl<'a> Replay<'a> {
     pub(super) fn null(&self, ballots: &[Ballot], trace: &mut dyn Trace) -> Option<(usize, Vec<I32F32>)> {
         let subnet = &self.ran.subnet;
         let leader = null::leader(subnet)?;
-        let total =
-            |one: &yuma::Neuron| stake::total(one.alpha_stake, one.tao_stake, subnet.params.tao_weight);
+
+        let total = |neuron: &yuma::Neuron| {
+            stake::total(neuron.alpha_stake, neuron.tao_stake, subnet.params.tao_weight)
+        };
         let stakes = stake::shares(&Vec::from_iter(subnet.neurons.iter().map(total)));
         let counted = null::counted_weights(subnet, leader, ballots.get(leader)?);
         let weights = stake::shares(&Vec::from_iter(counted.iter().map(|&weight| I64F64::from_int(weight))));
         let equal = stake::shares(&vec![I64F64::ONE; counted.len()]);
+
         let vote = |uid| if uid == leader { I32F32::ONE } else { I32F32::ZERO };
         trace.vector(Step::Stake, &stakes);
         trace.vector(Step::Dividends, &stakes);
         trace.vector(Step::ActiveStake, &Vec::from_iter((0..stakes.len()).map(vote)));
         trace.vector(Step::RanksRaw, &weights);
+        // Without any weight, all neurons get an equal share of the incentive.
         trace.vector(
             Step::Incentive,
             if counted.iter().any(|&weight| weight > 0) { &weights } else { &equal },

@@ -1,4 +1,4 @@
-//! Who can be paid, and how missing pay is put into sentences.
+//! The participants that can earn on a subnet, and the sentences that say why their rewards are missing or low.
 
 use serde::Serialize;
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
@@ -33,16 +33,16 @@ impl Role {
     }
 }
 
-/// Missing or low pay.
+/// Missing or low rewards, with their causes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Shortfall {
     /// The subnet.
     pub netuid: u16,
-    /// The role whose pay is missing.
+    /// The role whose rewards are missing.
     pub role: Role,
     /// The name of the hotkey.
     pub name: String,
-    /// Whether there was no pay at all.
+    /// Whether there were no rewards at all.
     pub is_unpaid: bool,
     /// The causes, the deciding one first.
     pub causes: Vec<String>,
@@ -63,7 +63,13 @@ impl Shortfall {
             (Role::RootStaker, _) => format!("Root stake with {name} earned {how} on subnet {netuid}"),
             (Role::Owner, _) => format!("The subnet's owner got {how}"),
         };
-        self.since.iter().fold(format!("{what}: {}.", self.causes.join("; ")), |text, more| text + " " + more)
+
+        let mut text = format!("{what}: {}.", self.causes.join("; "));
+        for sentence in &self.since {
+            text.push(' ');
+            text.push_str(sentence);
+        }
+        text
     }
 
     pub(super) const fn how_much(&self) -> &'static str {
@@ -77,9 +83,17 @@ impl Shortfall {
     }
 }
 
-/// Why a subnet emits no alpha, with the remedy; `None` if it emits.
+/// Why a subnet emits no alpha, and what to do about it; `None` if it emits.
 pub fn why_no_alpha(netuid: u16, is_started: bool, emits: bool) -> Option<String> {
-    (!emits && netuid != ROOT).then(|| if is_started { format!(
+    if emits || netuid == ROOT {
+        return None;
+    }
+
+    Some(if is_started {
+        format!(
             "registration is off: sudo can run `taonet hparams set registration_allowed true --netuid {netuid}`"
-        ) } else { format!("it is not started: its owner can run `taonet subnets start -u {netuid}`") })
+        )
+    } else {
+        format!("it is not started: its owner can run `taonet subnets start -u {netuid}`")
+    })
 }

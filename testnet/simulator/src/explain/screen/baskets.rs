@@ -14,6 +14,7 @@ pub fn baskets(all: &[Basket], name: &dyn Fn(&AccountId) -> String) -> String {
     if all.is_empty() {
         page.line("No root dividend has entered a basket yet. Only hotkeys with a UID on root get any.");
     }
+
     for basket in all {
         contents(&mut page, basket, name);
         step!(
@@ -30,29 +31,32 @@ pub fn baskets(all: &[Basket], name: &dyn Fn(&AccountId) -> String) -> String {
 /// The shares of a coldkey. Without any, the text is empty.
 pub fn shares(all: &[Shares], name: &dyn Fn(&AccountId) -> String) -> String {
     let mut page = Page::new(false);
-    for one in all {
-        contents(&mut page, &one.basket, name);
-        let part = percent(one.shares as f64 / one.basket.shares.max(1) as f64);
-        step!(page, " own part", "{part} of the shares, worth {} τ", amount(one.value));
-        let command = format!("taonet root claim --hotkey {}", name(&one.basket.hotkey));
-        match one.claim {
-            0 => step!(page, " a claim", "pays nothing until the part is worth {} τ", exact(one.threshold)),
+    for held in all {
+        contents(&mut page, &held.basket, name);
+        let part = percent(held.shares as f64 / held.basket.shares.max(1) as f64);
+        step!(page, " own part", "{part} of the shares, worth {} τ", amount(held.value));
+
+        let command = format!("taonet root claim --hotkey {}", name(&held.basket.hotkey));
+        match held.claim {
+            0 => step!(page, " a claim", "pays nothing until the part is worth {} τ", exact(held.threshold)),
             claim => {
                 step!(page, " a claim", "sells that part for {} τ of root stake: {command}", amount(claim));
             }
         }
-        if one.claim > 0 && one.forfeited > 0 {
-            step!(page, "", "it leaves {} τ in tiny holdings to the other holders", exact(one.forfeited));
+        if held.claim > 0 && held.forfeited > 0 {
+            step!(page, "", "it leaves {} τ in tiny holdings to the other holders", exact(held.forfeited));
         }
     }
     page.finish()
 }
 
+/// Adds the title of a basket, its holdings, and the dividends that wait to enter it.
 fn contents(page: &mut Page, basket: &Basket, name: &dyn Fn(&AccountId) -> String) {
     page.line(&format!("Basket of {}, worth {} τ if sold now", name(&basket.hotkey), amount(basket.value)));
-    let holding = |one: &Holding| match one.netuid {
-        ROOT => format!("{} τ in cash", amount(one.alpha)),
-        netuid => format!("{} α of subnet {netuid} ({} τ)", amount(one.alpha), amount(one.value)),
+
+    let holding = |held: &Holding| match held.netuid {
+        ROOT => format!("{} τ in cash", amount(held.alpha)),
+        netuid => format!("{} α of subnet {netuid} ({} τ)", amount(held.alpha), amount(held.value)),
     };
     page.list_or(" holds", basket.holdings.iter().map(holding), "nothing");
     if !basket.waiting.is_empty() {

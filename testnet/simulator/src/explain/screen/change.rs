@@ -1,4 +1,4 @@
-//! Formats why a neuron's pay differs from that of the epoch before.
+//! Formats why a neuron's rewards differ from those of the epoch before.
 
 use super::{Page, amount, grouped, percent};
 use crate::explain::epoch::change::Change;
@@ -6,7 +6,7 @@ use crate::explain::epoch::change::Change;
 /// An effect below this number of base units would be shown as 0.
 const VISIBLE: u64 = 50_000;
 
-/// The text about a change of pay.
+/// The text about a change of rewards.
 pub fn change(change: &Change) -> String {
     let mut page = Page::new(false);
     let block = grouped(change.earlier_block);
@@ -17,10 +17,12 @@ pub fn change(change: &Change) -> String {
     } else {
         format!("Its pay went from {earlier} α in the epoch of block {block} to {pay} α")
     });
+
     for cause in change.causes.iter().filter(|cause| cause.effect.unsigned_abs() >= VISIBLE) {
         let sign = if cause.effect < 0 { '−' } else { '+' };
         step!(page, "", "{sign}{} α because {}", amount(cause.effect.unsigned_abs()), cause.because);
     }
+
     if let Some([old, new]) = change.take.map(|takes| takes.map(percent)) {
         step!(
             page,
@@ -28,5 +30,6 @@ pub fn change(change: &Change) -> String {
             "its take is {new} instead of {old}, which moves alpha between its owner and its stakers"
         );
     }
+
     page.finish()
 }

@@ -6,27 +6,35 @@ use crate::explain::collateral::Locked;
 /// The text about collateral; empty if there is none.
 pub fn collateral(all: &[Locked]) -> String {
     let mut page = Page::new(false);
-    for one in all {
-        let Locked { netuid, name, drain_ratio, .. } = one;
-        let [stake, locked, floor, earned, to_earn] =
-            [one.stake, one.locked, one.min_locked, one.earned, one.to_earn].map(amount);
+    for collateral in all {
+        let Locked { netuid, name, drain_ratio, .. } = collateral;
+        let [stake, locked, floor, earned, to_earn] = [
+            collateral.stake,
+            collateral.locked,
+            collateral.min_locked,
+            collateral.earned,
+            collateral.to_earn,
+        ]
+        .map(amount);
+
         page.line("");
         page.line(&format!("Collateral with {name} on subnet {netuid}"));
         step!(page, " locked", "{locked} α of the stake of {stake} α cannot be sold, moved or given away");
-        if one.locked < one.min_locked {
+        if collateral.locked < collateral.min_locked {
             step!(page, " floor", "{floor} α: the owner's earnings are locked until it is reached");
-        } else if one.min_locked > 0 {
+        } else if collateral.min_locked > 0 {
             step!(page, " floor", "{floor} α stay locked until `taonet collateral set-min` lowers the floor");
         }
+
         step!(page, " earned", "{earned} α since the collateral exists");
-        if one.to_earn > 0 {
+        if collateral.to_earn > 0 {
             step!(
                 page,
                 " release",
                 "{drain_ratio:.3} α for each α earned, so {name} must earn {to_earn} α more"
             );
         }
-        if !one.registered {
+        if !collateral.registered {
             step!(
                 page,
                 "",
@@ -34,5 +42,6 @@ pub fn collateral(all: &[Locked]) -> String {
             );
         }
     }
+
     if all.is_empty() { String::new() } else { page.finish() }
 }

@@ -7,21 +7,27 @@ use crate::explain::drift::Drift;
 pub fn drift(drift: &Drift) -> String {
     let Drift { netuid, name, blocks: (from, to), prices: (old, new), .. } = drift;
     let mut page = Page::new(false);
+
     let change = percent(if *old > 0.0 { (new / old - 1.0).abs() } else { 0.0 });
-    let moved = match new.total_cmp(old) {
-        _ if change == percent(0.0) => "hardly moved".to_owned(),
-        std::cmp::Ordering::Less => format!("fell by {change}"),
-        _ => format!("rose by {change}"),
+    let moved = if change == percent(0.0) {
+        "hardly moved".to_owned()
+    } else if new.total_cmp(old).is_lt() {
+        format!("fell by {change}")
+    } else {
+        format!("rose by {change}")
     };
     let from = grouped(*from);
     let to = grouped(*to);
     let subnet = crate::explain::numbered(netuid, name);
     page.line(&format!("The price on subnet {subnet} {moved} from block {from} to block {to}."));
+
     step!(
         page,
         " 1 price",
         "from {old:.6} τ to {new:.6} τ. TAO that buys alpha raises it, and a sale lowers it"
     );
+
+    // Say who has traded, and in which direction on balance.
     let net = |rao: i64| match (rao, amount(rao.unsigned_abs())) {
         (0, _) => "traded nothing".to_owned(),
         (1.., tao) => format!("bought for {tao} τ"),
@@ -40,6 +46,7 @@ pub fn drift(drift: &Drift) -> String {
             "root's stakers earn new alpha, and a claim sells it for TAO. So the price falls if nobody buys",
         );
     }
+
     step!(page, " chain buys", "the chain {} with new TAO", net(drift.chain_buys));
     let injected = amount(drift.injected.unsigned_abs());
     step!(
@@ -47,6 +54,7 @@ pub fn drift(drift: &Drift) -> String {
         " liquidity",
         "{injected} τ entered together with new alpha, which leaves the price as it is"
     );
+
     page.line(&format!("What a trade would do: taonet explain price -u {netuid} --buy 100"));
     page.finish()
 }

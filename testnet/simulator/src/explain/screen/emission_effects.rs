@@ -3,7 +3,7 @@
 use super::{Page, exact, grouped, percent, title};
 use crate::explain::emission::{Emission, GateEffect, Gated, SplitEffect, Waiting};
 
-/// Where the bar is, and what each subnet gains or loses.
+/// Adds the emission gate's threshold (the *bar*), and what each subnet gains or loses at the gate.
 pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
     let bar = percent(gate.bar);
     let next = grouped(gate.next_bar_in_block);
@@ -14,6 +14,7 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
         }
         rank => format!("the share with rank {rank}"),
     };
+
     if gate.bar == 0.0 {
         return page.step(" gate", "there is no bar yet, because no subnet has a share");
     }
@@ -23,6 +24,7 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
         "kept = 1 / (1 + (bar / before)^{}); share = before × kept, normalized",
         gate.exponent
     ));
+
     let row = |(subnet, gated): (_, &Gated)| {
         let sign = if gated.gain < 0 { '−' } else { '+' };
         let gain = format!("{sign}{}", exact(gated.gain.unsigned_abs()));
@@ -30,6 +32,7 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
     };
     let rows: Vec<_> = emission.subnets.iter().zip(&gate.subnets).map(row).collect();
     page.table(2, ["SUBNET", "BEFORE", "KEPT", "SHARE", "GAIN(τ)"], &rows);
+
     if gate.subnets.iter().any(|subnet| subnet.before > gate.bar && subnet.kept < 0.25) {
         let why = "← far above the bar, the chain's power overflows and a subnet keeps nothing, as in subtensor. To \
                    raise the bar: taonet dev set-param emission_bar_rank 1";
@@ -48,6 +51,7 @@ pub(super) fn split(page: &mut Page, split: &SplitEffect) {
         ("miners", miner),
     ];
     page.list(" split", &parts.map(|(name, part)| format!("{name} {}", percent(part))));
+
     let rest = if root_baseline >= validator { ", which leaves validators nothing" } else { "" };
     step!(page, "", "root gets up to {} of all, out of the validators' part{rest}", percent(root_baseline));
     page.formula("root = min(41 % × root proportion, validators' part), whatever the split is");

@@ -4,7 +4,7 @@
 mod null;
 
 use super::{INDENT, MAX_ENTRIES, Page, exact, grouped, percent, share};
-use crate::explain::epoch::{ChildDividends, Epoch, Neuron, ROOT_RECYCLED, Weight, no_vote};
+use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Paid, ROOT_RECYCLED, Weight, no_vote};
 use std::cmp::Reverse;
 
 /// Weights and shares below this value are not shown.
@@ -21,6 +21,7 @@ const MAX_PAYMENTS: usize = 40;
 pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
     let mut page = Page::new(formulas);
     header(&mut page, epoch);
+
     if epoch.is_null() {
         null::steps(&mut page, epoch);
     } else {
@@ -32,12 +33,14 @@ pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
         incentive(&mut page, epoch);
         bonds(&mut page, epoch);
     }
+
     paid(&mut page, epoch);
     payments(&mut page, epoch);
     footer(&mut page, epoch);
     page.finish()
 }
 
+/// Adds the line that names the epoch, and the mechanism if there are several.
 pub(super) fn header(page: &mut Page, epoch: &Epoch) {
     let Epoch { index, netuid, name, mechanism, mechanisms, .. } = epoch;
     let since = grouped(epoch.since);
@@ -45,6 +48,7 @@ pub(super) fn header(page: &mut Page, epoch: &Epoch) {
     let total = exact(epoch.pending.total());
     let subnet = crate::explain::numbered(netuid, name);
     page.line(&format!("Epoch {index} of subnet {subnet} (blocks {since}–{block}), {total} α to pay"));
+
     if mechanisms.len() > 1 {
         let count = mechanisms.len();
         let part = exact(mechanisms.get(*mechanism).copied().unwrap_or_default());
@@ -54,6 +58,7 @@ pub(super) fn header(page: &mut Page, epoch: &Epoch) {
     }
 }
 
+/// Adds what was checked against the chain.
 fn footer(page: &mut Page, epoch: &Epoch) {
     let block = grouped(epoch.block);
     let entries = grouped(epoch.entries_checked as u64);
@@ -78,11 +83,13 @@ fn entry(neuron: &Neuron, value: f64) -> String {
     format!("{} {}", neuron.name, share(value))
 }
 
+/// Adds each neuron's share of the stake, and how much stake does not count.
 fn stake(page: &mut Page, epoch: &Epoch) {
     let mut staked: Vec<&Neuron> =
         epoch.neurons.iter().filter(|neuron| neuron.stake_share >= VISIBLE).collect();
     staked.sort_by_key(|neuron| Reverse(neuron.stake));
-    page.list(" 1 stake", &staked.iter().map(|one| entry(one, one.stake_share)).collect::<Vec<_>>());
+    page.list(" 1 stake", &staked.iter().map(|neuron| entry(neuron, neuron.stake_share)).collect::<Vec<_>>());
+
     let silent = epoch.neurons.iter().filter(|neuron| neuron.vote == 0.0);
     // `sum` would return -0.0 for an empty iterator.
     let silent = silent.fold(0.0, |sum, neuron| sum + neuron.stake_share);
@@ -96,6 +103,7 @@ fn stake(page: &mut Page, epoch: &Epoch) {
     if silent >= VISIBLE {
         step!(page, "", "{} of all stake is inactive or has no permit, and does not count", percent(silent));
     }
+
     let rules = &epoch.rules;
     page.formula(&format!("stake = α + {:.4} × τ on root, as a share of the total", rules.tao_weight));
     let seats = rules.seats;
@@ -108,9 +116,11 @@ fn stake(page: &mut Page, epoch: &Epoch) {
 /// Adds a line for each voting validator. The line shows `value` for each of the validator's weights.
 fn rows(page: &mut Page, label: &str, epoch: &Epoch, value: impl Fn(&Weight) -> f64) {
     let row = |voter: &Neuron| {
-        let mut cells: Vec<(usize, f64)> = voter.weights.iter().map(|one| (one.uid, value(one))).collect();
+        let mut cells: Vec<(usize, f64)> =
+            voter.weights.iter().map(|weight| (weight.uid, value(weight))).collect();
         cells.retain(|(_, value)| *value >= VISIBLE);
         cells.sort_by_key(|(uid, _)| *uid);
+
         let name = |uid: usize| epoch.neurons.get(uid).map_or("nobody", |neuron| neuron.name.as_str());
         let shown = cells.iter().take(8).map(|(uid, value)| format!("{} {}", name(*uid), share(*value)));
         let shown =
@@ -119,7 +129,8 @@ fn rows(page: &mut Page, label: &str, epoch: &Epoch, value: impl Fn(&Weight) -> 
         let more = if more > 0 { format!(" … {more} more") } else { String::new() };
         format!("{} → {shown}{more}", voter.name)
     };
-    let voters = || voters(epoch).filter(|voter| voter.weights.iter().any(|one| value(one) > 0.0));
+
+    let voters = || voters(epoch).filter(|voter| voter.weights.iter().any(|weight| value(weight) > 0.0));
     let mut lines: Vec<String> = voters().take(12).map(row).collect();
     let more = voters().count().saturating_sub(12);
     if more > 0 {
@@ -162,24 +173,30 @@ pub(super) fn not_counted<'e>(
 ) {
     let mut voters: Vec<&Neuron> = voters.collect();
     voters.sort_by_key(|voter| Reverse(voter.stake));
+
     let mut lines = Vec::new();
     for voter in &voters {
-        let ignored = voter.ignored.iter().filter(|one| only.is_none_or(|uid| one.uid == uid));
-        let groups =
-            by_reason(ignored.filter_map(|one| Some((&epoch.neurons.get(one.uid)?.name, &one.because))));
+        let ignored = voter.ignored.iter().filter(|weight| only.is_none_or(|uid| weight.uid == uid));
+        let groups = by_reason(
+            ignored.filter_map(|weight| Some((&epoch.neurons.get(weight.uid)?.name, &weight.because))),
+        );
         lines.extend(
             groups.iter().map(|(rated, reason)| format!("{} → {rated} left out: {reason}", voter.name)),
         );
     }
+
     let notes = by_reason(voters.iter().flat_map(|voter| voter.notes.iter().map(|note| (&voter.name, note))));
     lines.extend(notes.iter().map(|(names, note)| format!("{names}: {note}")));
-    lines.iter().take(MAX_ENTRIES).for_each(|line| step!(page, "", "← {line}"));
+
+    for line in lines.iter().take(MAX_ENTRIES) {
+        step!(page, "", "← {line}");
+    }
     page.more(INDENT, lines.len(), MAX_ENTRIES);
 }
 
 /// The raw value of a bond after the epoch. `cell.bond` is this value divided by the sum of all bonds with the same
 /// miner.
-pub(super) fn moved(cell: &Weight) -> f64 {
+pub(super) fn new_bond(cell: &Weight) -> f64 {
     cell.bond_rate * cell.bond_target + (1.0 - cell.bond_rate) * cell.bond_before
 }
 
@@ -200,9 +217,14 @@ fn shared(shared: &ChildDividends) -> String {
 
 /// Lists the alpha that these neurons mined in each mechanism. Adds nothing if the subnet has only one mechanism.
 fn by_mechanism(page: &mut Page, epoch: &Epoch, neurons: &[Neuron]) {
-    for mechanism in (0..epoch.mechanisms.len()).filter(|_| epoch.mechanisms.len() > 1) {
-        let mined =
-            neurons.iter().filter_map(|one| Some((&one.name, *one.mined_by_mechanism.get(mechanism)?)));
+    if epoch.mechanisms.len() <= 1 {
+        return;
+    }
+
+    for mechanism in 0..epoch.mechanisms.len() {
+        let mined = neurons
+            .iter()
+            .filter_map(|neuron| Some((&neuron.name, *neuron.mined_by_mechanism.get(mechanism)?)));
         let entries =
             mined.filter(|(_, mined)| *mined > 0).map(|(name, mined)| format!("{name} {} α", exact(mined)));
         page.list_or(&format!("  mechanism {mechanism}"), entries, "nothing mined");
@@ -212,8 +234,9 @@ fn by_mechanism(page: &mut Page, epoch: &Epoch, neurons: &[Neuron]) {
 /// Adds the consensus weights, and how much weight each validator lost by clipping.
 fn consensus(page: &mut Page, epoch: &Epoch) {
     let rated = || epoch.neurons.iter().filter(|neuron| neuron.support > 0.0);
-    page.list_or(" 3 consensus", rated().map(|one| entry(one, one.consensus)), "nobody is rated");
+    page.list_or(" 3 consensus", rated().map(|neuron| entry(neuron, neuron.consensus)), "nobody is rated");
     let kappa = percent(epoch.rules.kappa);
+
     for neuron in rated().filter(|neuron| neuron.consensus < VISIBLE).take(5) {
         let name = &neuron.name;
         let support = percent(neuron.support);
@@ -224,7 +247,9 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
         }
     }
     page.formula(&format!("the highest weight that at least κ = {kappa} of the voting stake supports"));
-    let lost = |voter: &Neuron| voter.weights.iter().map(|one| one.weight - one.clipped).sum::<f64>();
+
+    let lost =
+        |voter: &Neuron| voter.weights.iter().map(|weight| weight.weight - weight.clipped).sum::<f64>();
     let clipped = voters(epoch).filter(|voter| lost(voter) >= VISIBLE).map(|voter| {
         format!("{} lost {} → vtrust {}", voter.name, share(lost(voter)), share(voter.validator_trust))
     });
@@ -257,6 +282,7 @@ fn bonds(page: &mut Page, epoch: &Epoch) {
     rows(page, "", epoch, |weight| weight.bond);
     let penalty = percent(rules.bond_penalty);
     page.formula(&format!("bond = rate × (weight − {penalty} of its clipped part) + (1 − rate) × old bond"));
+
     let earning = epoch.neurons.iter().filter(|neuron| neuron.dividends > 0.0);
     let entries = earning.map(|neuron| entry(neuron, neuron.dividends));
     let none = if epoch.neurons.iter().any(|neuron| neuron.incentive > 0.0) {
@@ -271,8 +297,10 @@ fn bonds(page: &mut Page, epoch: &Epoch) {
     });
 }
 
+/// Adds the sums of the payments, with notes on alpha that went an unusual way.
 fn paid(page: &mut Page, epoch: &Epoch) {
     let sums = epoch.sums;
+    // `sums.withheld` includes root's recycled part, which gets a line of its own.
     let recycled =
         epoch.payments.iter().filter(|paid| paid.reason == ROOT_RECYCLED).map(|paid| paid.amount).sum();
     let parts = [
@@ -284,9 +312,11 @@ fn paid(page: &mut Page, epoch: &Epoch) {
         ("root", sums.root),
         ("dust", sums.dust),
     ];
+
     let shown = parts.iter().filter(|(name, amount)| *amount > 0 || !name.starts_with("withheld"));
     let shown: Vec<String> = shown.map(|(name, amount)| format!("{name} {} α", exact(*amount))).collect();
     page.list(if epoch.is_null() { " 5 paid" } else { " 8 paid" }, &shown);
+
     if !epoch.is_null() && epoch.mined_beyond() > epoch.pending.total() / 10_000 {
         let beyond = exact(epoch.mined_beyond());
         step!(
@@ -306,8 +336,11 @@ fn paid(page: &mut Page, epoch: &Epoch) {
     for unearned in &epoch.unearned {
         step!(page, "", "nobody got {} α: {}", exact(unearned.amount), unearned.because);
     }
+
     by_mechanism(page, epoch, &epoch.neurons);
-    epoch.shared.iter().take(MAX_ENTRIES).for_each(|one| step!(page, "", "← {}", shared(one)));
+    for child in epoch.shared.iter().take(MAX_ENTRIES) {
+        step!(page, "", "← {}", shared(child));
+    }
     if sums.recycled_beside > 0 {
         step!(
             page,
@@ -316,6 +349,7 @@ fn paid(page: &mut Page, epoch: &Epoch) {
             exact(sums.recycled_beside)
         );
     }
+
     page.formula(
         "a validator keeps its take. The rest is added to its stakers' alpha, except for root's part, which \
          stakers on root can claim",
@@ -325,24 +359,26 @@ fn paid(page: &mut Page, epoch: &Epoch) {
 
 /// The payments, with one line for each hotkey.
 fn payments(page: &mut Page, epoch: &Epoch) {
-    let mut hotkeys: Vec<(Option<usize>, &str, &str)> = Vec::new();
+    // The first payment of each hotkey, by UID.
+    let mut firsts: Vec<&Paid> = Vec::new();
     for paid in &epoch.payments {
-        if !hotkeys.iter().any(|(_, hotkey, _)| *hotkey == paid.hotkey) {
-            hotkeys.push((paid.uid, &paid.hotkey, &paid.name));
+        if !firsts.iter().any(|first| first.hotkey == paid.hotkey) {
+            firsts.push(paid);
         }
     }
-    hotkeys.sort_by_key(|(uid, ..)| *uid);
+    firsts.sort_by_key(|first| first.uid);
+
     let mut rows = Vec::new();
-    for (uid, hotkey, name) in hotkeys {
+    for Paid { uid, hotkey, name, .. } in firsts {
         let sum = |reasons: &[&str]| {
-            let own = epoch.payments.iter().filter(|paid| paid.hotkey == hotkey);
+            let own = epoch.payments.iter().filter(|paid| paid.hotkey == *hotkey);
             match own.filter(|paid| reasons.contains(&paid.reason)).map(|paid| paid.amount).sum::<u64>() {
                 0 => "·".to_owned(),
                 amount => exact(amount),
             }
         };
         let row = [
-            name.to_owned(),
+            name.clone(),
             uid.map_or_else(|| "–".into(), |uid| uid.to_string()),
             sum(&["owner's cut", "incentive"]),
             sum(&["take", "take of root dividends"]),
@@ -354,6 +390,7 @@ fn payments(page: &mut Page, epoch: &Epoch) {
             rows.push(row);
         }
     }
+
     let shown = &rows[..rows.len().min(MAX_PAYMENTS)];
     page.table(2, ["PAID(α)", "UID", "MINED/CUT", "TAKE", "STAKERS", "ROOT", "WITHHELD"], shown);
     page.more(2, rows.len(), MAX_PAYMENTS);
@@ -367,15 +404,19 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     page.line("");
     header(&mut page, epoch);
     page.line(&format!("UID {uid}: {} ({})", neuron.name, neuron.hotkey));
+
     stake_of(&mut page, epoch, neuron);
     as_miner(&mut page, " 2 as miner", epoch, neuron);
+
     // Leave out neurons with a tiny stake and no weights, such as other miners: they do not affect the result.
     let others = epoch
         .neurons
         .iter()
         .filter(|other| other.uid != uid && (other.vote >= NOTABLE || !other.ignored.is_empty()));
     not_counted(&mut page, epoch, others, Some(uid));
+
     as_validator(&mut page, epoch, neuron);
+
     let own = || epoch.payments.iter().filter(|paid| paid.uid == Some(uid) && paid.amount > 0);
     let rows: Vec<_> = own().map(|paid| [paid.reason.to_owned(), exact(paid.amount)]).collect();
     if rows.is_empty() {
@@ -384,6 +425,7 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
         step!(page, " 4 paid", "{} α in all:", exact(own().map(|paid| paid.amount).sum()));
         page.table(INDENT, ["FOR", "ALPHA"], &rows);
     }
+
     if own().any(|paid| ["incentive", "take"].contains(&paid.reason)) {
         step!(page, "", "incentive and take are added to the stake of its coldkey {}", neuron.owner);
     }
@@ -398,15 +440,19 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
             if epoch.shared.is_empty() { "" } else { ", and children share with parents" }
         );
     }
+
     by_mechanism(&mut page, epoch, std::slice::from_ref(neuron));
-    let takes_part = |one: &&ChildDividends| {
-        one.uid == Some(uid) || one.parents.iter().any(|(name, _)| *name == neuron.name)
-    };
-    epoch.shared.iter().filter(takes_part).for_each(|one| step!(page, "", "← {}", shared(one)));
+    for child in &epoch.shared {
+        if child.uid == Some(uid) || child.parents.iter().any(|(name, _)| *name == neuron.name) {
+            step!(page, "", "← {}", shared(child));
+        }
+    }
+
     footer(&mut page, epoch);
     Some(page.finish())
 }
 
+/// Adds a neuron's stake weight, and whether it votes.
 fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let alpha = exact(neuron.alpha_stake);
     let tao = exact(neuron.tao_stake);
@@ -417,9 +463,11 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     if epoch.shared.iter().flat_map(|child| &child.parents).any(|(parent, _)| *parent == neuron.name) {
         page.step("", "that is without the stake that it lends to child keys");
     }
+
     if neuron.only_mines() && !epoch.is_null() {
         return;
     }
+
     let votes = match no_vote(epoch, neuron) {
         Some(because) => format!("as a validator it does not vote: {because}"),
         None => format!("it has {} of the voting stake", percent(neuron.vote)),
@@ -438,10 +486,12 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
     if epoch.is_null() {
         return null::as_miner(page, label, epoch, neuron);
     }
+
     let voters = voters(epoch).filter(|voter| voter.vote >= NOTABLE || voter.rates_anybody());
     let mut voters: Vec<(&Neuron, Weight)> =
         voters.map(|voter| (voter, voter.weight_for(neuron.uid))).collect();
     voters.sort_by(|(_, a), (_, b)| b.weight.total_cmp(&a.weight));
+
     if voters.iter().all(|(_, weight)| weight.weight == 0.0) {
         let place = match epoch.mechanisms.len() {
             0 | 1 => String::new(),
@@ -450,12 +500,15 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
         step!(page, label, "{place}it received no weight that counts, so its incentive is 0");
         return;
     }
+
     page.step(label, "the weights that it received, the highest first:");
     let kappa = epoch.rules.kappa;
     let mut support = 0.0;
-    let row = |(voter, weight): &(&Neuron, Weight)| {
+    let mut rows = Vec::new();
+    for (voter, weight) in voters.iter().take(16) {
+        // The consensus is the weight at which this running total reaches kappa.
         support += voter.vote;
-        [
+        rows.push([
             voter.name.clone(),
             share(weight.weight),
             share(voter.vote),
@@ -463,13 +516,14 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
             if support >= kappa { "≥ κ".into() } else { String::new() },
             share(weight.clipped),
             share(voter.vote * weight.clipped),
-        ]
-    };
-    let rows: Vec<_> = voters.iter().take(16).map(row).collect();
+        ]);
+    }
     page.table(INDENT, ["VOTER", "WEIGHT", "STAKE", "SO FAR", "", "CLIPPED", "RANK"], &rows);
+
     let consensus = share(neuron.consensus);
     let kappa = percent(kappa);
     step!(page, "", "consensus {consensus}: the highest weight with κ = {kappa} of the stake behind it");
+
     let ranks: f64 = epoch.neurons.iter().map(|neuron| neuron.rank).sum();
     let incentive = share(neuron.incentive);
     let rank = share(neuron.rank);
@@ -489,6 +543,7 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
         not_counted(page, epoch, [neuron].into_iter(), None);
         return;
     }
+
     page.step(" 3 as voter", "the weights that it set, and what they earn:");
     let mut weights = neuron.weights.clone();
     weights.sort_by(|a, b| b.weight.total_cmp(&a.weight));
@@ -501,7 +556,7 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
             share(rated(weight).map_or(0.0, |rated| rated.consensus)),
             share(weight.clipped),
             share(weight.bond_before),
-            share(moved(weight)),
+            share(new_bond(weight)),
             share(weight.bond),
             share(incentive(weight)),
             share(weight.bond * incentive(weight)),
@@ -513,6 +568,7 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     page.table(INDENT, titles, &rows);
     page.more(INDENT, weights.len(), 24);
     not_counted(page, epoch, [neuron].into_iter(), None);
+
     step!(page, "", "vtrust {}: the sum of its clipped weights", share(neuron.validator_trust));
     let earned = share(weights.iter().map(|weight| weight.bond * incentive(weight)).sum());
     let stake = if epoch.rules.bond_formula == 2 { " × its stake" } else { "" };

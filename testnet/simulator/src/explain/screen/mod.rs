@@ -103,18 +103,22 @@ impl Page {
         }
     }
 
+    /// Adds a formula, if formulas are shown.
     fn formula(&mut self, text: &str) {
         if self.formulas {
             step!(self, "", "∎ {text}");
         }
     }
 
+    /// Adds a label and a text that begins in column `indent`. The text is wrapped at [`WIDTH`].
     fn paragraph(&mut self, label: &str, indent: usize, text: &str) {
         let mut line = format!("{label:<indent$}");
         let mut is_empty = true;
+
         // A number stays on one line with its unit.
         let text = text.replace(" τ", "\u{a0}τ").replace(" α", "\u{a0}α").replace(" %", "\u{a0}%");
         let text = text.replace("block ", "block\u{a0}");
+
         for word in text.split(' ') {
             if !is_empty && length(&line) + 1 + length(word) > WIDTH {
                 self.push(&line);
@@ -136,6 +140,7 @@ impl Page {
         let rows = || [&titles].into_iter().chain(rows);
         let width = |column: usize| rows().map(|row| length(&row[column])).max().unwrap_or(0);
         let widths: [usize; N] = std::array::from_fn(width);
+
         for row in rows() {
             let mut line = " ".repeat(indent);
             for (column, cell) in row.iter().enumerate() {
@@ -198,6 +203,8 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     let mut page = Page::new(formulas);
     let minted = exact(emission.minted);
     page.line(&format!("Emission of block {}: {minted} τ minted", grouped(emission.block)));
+
+    // What became of the minted TAO.
     step!(page, " became", "{} τ liquidity in pools", exact(emission.tao_in));
     step!(page, "", "{} τ that bought alpha for the chain", exact(emission.spent));
     if emission.refused > 0 {
@@ -205,6 +212,7 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     }
     let destroyed = exact(emission.destroyed);
     step!(page, "", "{destroyed} τ recycled: the remainder that went to no subnet");
+
     let verdict = match (emission.root_sells, emission.subnets.iter().any(|subnet| subnet.set_aside.root > 0))
     {
         (true, true) => "above 1, so stakers on root get dividends",
@@ -214,16 +222,14 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
         (false, _) => "not above 1, so stakers on root get no dividends",
     };
     step!(page, " root", "the moving prices sum to {:.6}, {verdict}", emission.price_sum);
+
     page.line("");
     page.line(&format!("1 Shares of the TAO: {}", emission.share_rule));
-    let follows_price = match emission.share() {
-        Some(Share::PriceAndMiners) => {
-            page.formula("share = moving price × (1 − withheld), normalized; TAO = share × minted");
-            true
-        }
-        Some(Share::Price) => true,
-        Some(Share::Flow) | None => false,
-    };
+    let share_rule = emission.share();
+    if share_rule == Some(Share::PriceAndMiners) {
+        page.formula("share = moving price × (1 − withheld), normalized; TAO = share × minted");
+    }
+
     let row = |subnet: &SubnetEmission| {
         [
             title(subnet),
@@ -236,21 +242,31 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     };
     let rows: Vec<_> = emission.subnets.iter().map(row).collect();
     page.table(2, ["SUBNET", "MOVING PRICE(τ)", "OF ALL", "WITHHELD", "SHARE", "GETS(τ)"], &rows);
+
+    // Point out where the moving price keeps a subnet's share down.
+    let follows_price = matches!(share_rule, Some(Share::PriceAndMiners | Share::Price));
     let lags =
         |subnet: &&SubnetEmission| subnet.moving_price < subnet.price.min(1.0) / 2.0 && subnet.share < 1.0;
     let lagging: Vec<String> =
-        emission.subnets.iter().filter(lags).map(|one| one.netuid.to_string()).collect();
+        emission.subnets.iter().filter(lags).map(|subnet| subnet.netuid.to_string()).collect();
     if !lagging.is_empty() && follows_price {
         step!(page, "", "← subnet {}: {SLOW_MOVING_PRICE}", lagging.join(", "));
     }
+
     // A moving price can start above 1. It then counts in full, until it has sunk.
     let is_capped = emission.subnets.iter().all(|subnet| subnet.moving_price < 1.001);
     if follows_price && is_capped && emission.subnets.iter().any(|subnet| subnet.price > 1.0) {
         page.step("", "← for the moving price, a price above 1 counts as 1, and so brings no more TAO");
     }
-    rules.gate.iter().for_each(|gate| emission_effects::gate(&mut page, emission, gate));
-    emission.subnets.iter().for_each(|subnet| of_subnet(&mut page, subnet, emission.injection_rule, rules));
+
+    if let Some(gate) = &rules.gate {
+        emission_effects::gate(&mut page, emission, gate);
+    }
+    for subnet in &emission.subnets {
+        of_subnet(&mut page, subnet, emission.injection_rule, rules);
+    }
     claims(&mut page, emission);
+
     page.line("");
     page.line(&format!(
         "✔ every part adds up, and {} changed state entries match the chain's state",
@@ -262,15 +278,16 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
 /// The claimed root dividends. Coldkeys with nothing to claim are left out.
 fn claims(page: &mut Page, emission: &Emission) {
     let mut rows = Vec::new();
-    for (claim, dividend) in
-        emission.claims.iter().flat_map(|claim| claim.paid.iter().map(move |one| (claim, one)))
-    {
-        let became = match dividend.sold_for {
-            Some(tao) => format!("{} τ of root stake", exact(tao)),
-            None => "stake on the subnet".to_owned(),
-        };
-        rows.push([claim.name.clone(), dividend.netuid.to_string(), exact(dividend.alpha), became]);
+    for claim in &emission.claims {
+        for dividend in &claim.paid {
+            let became = match dividend.sold_for {
+                Some(tao) => format!("{} τ of root stake", exact(tao)),
+                None => "stake on the subnet".to_owned(),
+            };
+            rows.push([claim.name.clone(), dividend.netuid.to_string(), exact(dividend.alpha), became]);
+        }
     }
+
     if !rows.is_empty() {
         page.line("");
         page.line("Root dividends claimed automatically, for randomly drawn coldkeys");
@@ -282,9 +299,11 @@ fn title(subnet: &SubnetEmission) -> String {
     format!("{} {}", subnet.netuid, subnet.name).trim().to_owned()
 }
 
+/// Adds what became of one subnet's TAO and alpha. `rule` is the description of the injection rule.
 fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &NewerRules) {
     page.line("");
     page.line(&format!("Subnet {}", title(subnet)));
+
     let is_capped = subnet.wanted_alpha > subnet.alpha_allowed + 1.0;
     step!(
         page,
@@ -302,13 +321,13 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
     step!(page, "", "({rule}; the root proportion is {})", percent(subnet.root_proportion));
     page.formula("added α = min(the subnet's τ / price, limit); added τ = added α × price");
     step!(page, "", "{} τ and {} α into the pool", exact(subnet.tao_in), exact(subnet.alpha_in));
-    rules
-        .reservoirs
-        .iter()
-        .filter(|one| one.netuid == subnet.netuid)
-        .for_each(|one| emission_effects::reservoir(page, one));
+    for waiting in rules.reservoirs.iter().filter(|waiting| waiting.netuid == subnet.netuid) {
+        emission_effects::reservoir(page, waiting);
+    }
+
     let fate = if rule == BY_BLOCK_EMISSION { "recycled" } else { "kept" };
     step!(page, " 3 bought", "{} α for {} τ, {fate} by the chain", exact(subnet.bought), exact(subnet.spent));
+
     let alpha_out = exact(subnet.alpha_out);
     step!(page, " 4 alpha", "{alpha_out} α for its participants, which the next epoch pays:");
     let split = rules.split(subnet.netuid);
@@ -318,6 +337,7 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
             page.formula("after the owner's cut, miners get one half; validators and root share the other");
         }
     }
+
     let aside = subnet.set_aside;
     let parts = [
         ("owner", aside.owner),
@@ -328,6 +348,7 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
         ("recycled", aside.recycled + split.map_or(0, |split| split.recycled)),
         ("dust", aside.dust),
     ];
+
     let shown =
         parts.into_iter().filter(|(name, amount)| *amount > 0 || !["burned", "recycled"].contains(name));
     let all = subnet.alpha_out.max(1) as f64;
@@ -337,13 +358,16 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
 
 /// The text about a trade.
 pub fn price(price: &Price) -> String {
-    let (verb, give, get) =
-        if price.side == "buy" { ("Buying with", "τ", "α") } else { ("Selling", "α", "τ") };
+    let is_buy = price.side == "buy";
+    let verb = if is_buy { "Buying with" } else { "Selling" };
+    let (give, get) = if is_buy { ("τ", "α") } else { ("α", "τ") };
+
     let mut page = Page::new(false);
     let amount = exact(price.amount);
     let height = grouped(price.height);
     let subnet = format!("subnet {}", crate::explain::numbered(price.netuid, &price.name));
     page.line(&format!("{verb} {amount} {give} on {subnet}, on the state after block {height}"));
+
     if price.fixed {
         page.step(" 1 price", "this subnet has no market: 1 α is 1 τ, without fee or slippage");
     } else {
@@ -351,8 +375,9 @@ pub fn price(price: &Price) -> String {
         step!(page, " 2 weights", "{:.6} for τ, {:.6} for α", price.tao_weight, 1.0 - price.tao_weight);
         step!(page, " 3 price", "{:.9} τ = (α's weight / τ's weight) × (τ reserve / α reserve)", price.price);
     }
+
     if let Some(trade) = &price.trade {
-        outcome(&mut page, price, trade, give, get);
+        trade_steps(&mut page, price, trade, give, get);
     }
     if let Some(refusal) = &price.refusal {
         step!(page, " refused", "{}: {}", refusal.name, refusal.sentence);
@@ -360,6 +385,7 @@ pub fn price(price: &Price) -> String {
             page.step("", "the steps above show what the trade would do if the chain allowed it");
         }
     }
+
     if !price.fixed {
         let most = price.most.map_or_else(|| "nothing".into(), |most| format!("{} {give}", exact(most)));
         step!(page, " limits", "{most} can be traded until the price is {} τ", price.limit);
@@ -374,11 +400,13 @@ pub fn price(price: &Price) -> String {
     page.finish()
 }
 
-fn outcome(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str) {
+/// Adds the steps of a trade. `give` and `get` are the symbols of the tokens that the trader pays and receives.
+fn trade_steps(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str) {
     let fee = exact(trade.fee);
     let fee_rate = percent(price.fee_rate);
     step!(page, " 4 fee", "{fee} {give} ({fee_rate}) for the author of the block");
     step!(page, " 5 in", "{} {give}: {} of the reserve", exact(trade.paid_in), percent(trade.input_share));
+
     let out = exact(trade.paid_out);
     if price.fixed {
         step!(page, " 6 out", "{out} {get}");
@@ -392,6 +420,7 @@ fn outcome(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str)
         );
         page.step("", "slippage arises because the trade itself moves the price");
     }
+
     let change = if price.price > 0.0 { (trade.price_after / price.price - 1.0) * 100.0 } else { 0.0 };
     let reserves = format!("{} τ and {} α", exact(trade.tao_after), exact(trade.alpha_after));
     step!(page, " 7 after", "price {:.9} τ ({change:+.4} %), reserves {reserves}", trade.price_after);

@@ -4,7 +4,7 @@
 
 use super::{
     INDENT, MAX_ENTRIES, Page, amount,
-    epoch::{VISIBLE, as_miner, header, moved, not_counted},
+    epoch::{VISIBLE, as_miner, header, new_bond, not_counted},
     exact, percent, share,
 };
 use crate::explain::{
@@ -27,6 +27,7 @@ pub struct PaymentKind {
     pub sum: fn(&Sums) -> u64,
     /// A payment is of this kind if its [`Paid::reason`] starts with this text.
     reason: &'static str,
+    /// A description of who gets this kind of payment, and how much.
     rule: &'static str,
     /// Those who can get this kind of payment.
     role: Option<Role>,
@@ -111,7 +112,7 @@ impl PaymentKind {
             None | Some(Role::Owner) => false,
             Some(role) => neuron.only_mines() == (role == Role::Miner),
         };
-        let got_none = |neuron: &&Neuron| paid.iter().all(|one| one.uid != Some(neuron.uid));
+        let got_none = |neuron: &&Neuron| paid.iter().all(|payment| payment.uid != Some(neuron.uid));
         epoch.neurons.iter().filter(could).filter(got_none).map(|neuron| neuron.summary.clone()).collect()
     }
 
@@ -126,6 +127,7 @@ impl PaymentKind {
     }
 }
 
+/// Starts a text with its answer, and the header of the epoch.
 fn begin(epoch: &Epoch, formulas: bool, answer: &str) -> Page {
     let mut page = Page::new(formulas);
     page.line(answer);
@@ -141,19 +143,20 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
     let cell = validator.weight_for(miner.uid);
     let [weight, clipped, lost] = [cell.weight, cell.clipped, cell.weight - cell.clipped].map(share);
     let counts = validator.counts_for(miner.uid);
-    let answer = match counts {
-        false => format!("{from} gave {to} no weight that counts in this epoch."),
-        true if epoch.is_null() => {
-            format!("{from} gave {weight} to {to}. All of it counts: {from} has the most stake.")
-        }
-        true if cell.weight - cell.clipped < VISIBLE && cell.clipped > 0.0 => {
-            format!("{from} gave {weight} to {to}. All of it counts: enough stake supports this weight.")
-        }
-        true => format!(
+
+    let answer = if !counts {
+        format!("{from} gave {to} no weight that counts in this epoch.")
+    } else if epoch.is_null() {
+        format!("{from} gave {weight} to {to}. All of it counts: {from} has the most stake.")
+    } else if cell.weight - cell.clipped < VISIBLE && cell.clipped > 0.0 {
+        format!("{from} gave {weight} to {to}. All of it counts: enough stake supports this weight.")
+    } else {
+        format!(
             "{from} gave {weight} to {to}. Only {clipped} counts: the validators that gave more have too little stake."
-        ),
+        )
     };
     let mut page = begin(epoch, formulas, &answer);
+
     let block = validator.last_update;
     match no_vote(epoch, validator) {
         Some(because) => step!(page, " 1 weight", "{from} does not vote: {because}"),
@@ -162,22 +165,20 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
             " 1 weight",
             "{weight} of all weights of {from}; its last update was in block {block}"
         ),
-        None if validator.ignored.iter().any(|one| one.uid == miner.uid) => {
+        None if validator.ignored.iter().any(|ignored| ignored.uid == miner.uid) => {
             step!(page, " 1 weight", "the weight of {from} for {to} counts as 0");
         }
         None => step!(page, " 1 weight", "{from} had no weight for {to}, or one that was rounded to 0"),
     }
     not_counted(&mut page, epoch, [validator].into_iter(), Some(miner.uid));
+
     as_miner(&mut page, " 2 the miner", epoch, miner);
     if counts && !epoch.is_null() {
-        let [consensus, vote, added, rank, trust] = [
-            miner.consensus,
-            validator.vote,
-            validator.vote * cell.clipped,
-            miner.rank,
-            validator.validator_trust,
-        ]
-        .map(share);
+        let consensus = share(miner.consensus);
+        let vote = share(validator.vote);
+        let added = share(validator.vote * cell.clipped);
+        let rank = share(miner.rank);
+        let trust = share(validator.validator_trust);
         step!(page, " 3 clipped", "{clipped} is the lower of weight {weight} and consensus {consensus}");
         step!(page, " 4 effect", "{to} has rank {rank}; this weight adds {clipped} × stake {vote} = {added}");
         step!(page, "", "{from} has vtrust {trust}; clipping this weight lowered the vtrust by {lost}");
@@ -190,11 +191,13 @@ pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -
     if epoch.is_null() {
         return begin(epoch, formulas, "Null consensus has no bonds: dividends follow stake alone.").finish();
     }
+
     let from = &validator.name;
     let to = &miner.name;
     let cell = validator.weight_for(miner.uid);
     let earns = |cell: &Weight| cell.bond * epoch.neurons.get(cell.uid).map_or(0.0, |rated| rated.incentive);
     let all_earn = validator.weights.iter().fold(0.0, |sum, cell| sum + earns(cell));
+
     let holds = format!("{from} holds {} of the bonds with {to}", percent(cell.bond));
     let answer = match (cell.bond > 0.0, earns(&cell) * validator.dividends > 0.0) {
         (false, _) if validator.counts_for(miner.uid) && cell.bond_rate == 0.0 && !epoch.rules.liquid => {
@@ -207,11 +210,16 @@ pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -
         }
     };
     let mut page = begin(epoch, formulas, &answer);
-    let [weight, clipped, target, rate, old, new] =
-        [cell.weight, cell.clipped, cell.bond_target, cell.bond_rate, cell.bond_before, moved(&cell)]
-            .map(share);
+
+    let weight = share(cell.weight);
+    let clipped = share(cell.clipped);
+    let target = share(cell.bond_target);
+    let rate = share(cell.bond_rate);
+    let old = share(cell.bond_before);
+    let new = share(new_bond(&cell));
     step!(page, " 1 weight", "{from} gave {weight} to {to}, which is {clipped} after clipping");
     not_counted(&mut page, epoch, [validator].into_iter(), Some(miner.uid));
+
     let by_stake =
         if epoch.rules.bond_formula == 2 { "" } else { ", times stake, normalized over all validators" };
     let penalty = percent(epoch.rules.bond_penalty);
@@ -221,8 +229,9 @@ pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -
         " 2 target",
         "{target}: weight {weight} − bonds_penalty {penalty} × clipped part {lost}{by_stake}"
     );
+
     if cell.bond > 0.0 {
-        let all = share(epoch.neurons.iter().map(|holder| moved(&holder.weight_for(miner.uid))).sum());
+        let all = share(epoch.neurons.iter().map(|holder| new_bond(&holder.weight_for(miner.uid))).sum());
         let [bond, incentive, earned, all_earn] =
             [cell.bond, miner.incentive, earns(&cell), all_earn].map(share);
         step!(page, " 3 bond", "it moves {rate} of the way from {old} to the target, and is now {new}");
@@ -247,6 +256,7 @@ pub fn payment(epoch: &Epoch, kind: &PaymentKind) -> String {
         false,
         &format!("{}: {} α, which is {part} of this epoch's alpha.", kind.title, amount(sum)),
     );
+
     let parts = [
         ("owner", pending.owner),
         ("miners", pending.miners),
@@ -261,6 +271,7 @@ pub fn payment(epoch: &Epoch, kind: &PaymentKind) -> String {
     for unearned in &epoch.unearned {
         step!(page, "", "← nobody got {} α: {}", exact(unearned.amount), unearned.because);
     }
+
     step!(page, " 3 in all", "{} α", exact(sum));
     let row = |paid: &&Paid| {
         [paid.name.clone(), percent(ratio(paid.amount, sum)), exact(paid.amount), paid.reason.to_owned()]
@@ -293,8 +304,8 @@ mod tests {
                 formulas.insert((epoch.rules.bond_formula, epoch.rules.liquid));
                 for cell in epoch.neurons.iter().flat_map(|validator| &validator.weights) {
                     let all: f64 =
-                        epoch.neurons.iter().map(|holder| moved(&holder.weight_for(cell.uid))).sum();
-                    assert!((moved(cell) - cell.bond * all).abs() < 1e-6, "{param}: {cell:?}, sum {all}");
+                        epoch.neurons.iter().map(|holder| new_bond(&holder.weight_for(cell.uid))).sum();
+                    assert!((new_bond(cell) - cell.bond * all).abs() < 1e-6, "{param}: {cell:?}, sum {all}");
                 }
                 let listed = PAYMENT_KINDS
                     .map(|kind| kind.payments(epoch).iter().map(|paid| paid.amount).sum::<u64>());

@@ -1,4 +1,4 @@
-//! Formats the explanations of three risks: a stake loses value, a neuron or subnet loses its slot, and a halving
+//! Formats the explanations of three risks: a stake loses value, a neuron or subnet is deregistered, and a halving
 //! lowers the emission.
 
 use super::{INDENT, MAX_ENTRIES, Page, amount, exact, grouped};
@@ -9,7 +9,7 @@ use crate::explain::{
 };
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
 
-/// The maximum number of past trades, or past removals, that a text lists.
+/// The maximum number of past trades, or past deregistrations, that a text lists.
 const MAX_PAST: usize = 8;
 
 /// The text about a stake. `blocks` are the first and the last block whose events are known.
@@ -23,10 +23,12 @@ pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
             "nothing. `taonet stake add` buys a subnet's alpha with TAO; the price of alpha can fall.",
         );
     }
-    for one in &stake.subnets {
+
+    for held in &stake.subnets {
         page.line("");
-        position(&mut page, one, (!stake.complete).then_some(blocks.0));
+        position(&mut page, held, (!stake.complete).then_some(blocks.0));
     }
+
     for (netuid, block, paid) in &stake.dissolved {
         let when = grouped(*block);
         let paid = amount(*paid);
@@ -37,6 +39,7 @@ pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
     page.finish()
 }
 
+/// An amount with its sign. An amount that is rounded to zero gets a plus.
 fn signed(units: i64) -> String {
     let number = amount(units.unsigned_abs());
     format!("{}{number}", if units < 0 && number != amount(0) { '-' } else { '+' })
@@ -58,61 +61,78 @@ fn trade(trade: &StakeChange) -> String {
 
 /// Adds the stake on one subnet. If the node has pruned old events, `known_from` is the oldest block whose events are
 /// still available.
-fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
-    page.line(&format!("Subnet {}", crate::explain::numbered(one.netuid, &one.name)));
-    let unit = if one.netuid == ROOT { "τ" } else { "α" };
-    let hotkeys = one.hotkeys.iter().map(|(name, alpha)| format!("{} {unit} with {name}", amount(*alpha)));
+fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
+    page.line(&format!("Subnet {}", crate::explain::numbered(held.netuid, &held.name)));
+    let unit = if held.netuid == ROOT { "τ" } else { "α" };
+    let hotkeys = held.hotkeys.iter().map(|(name, alpha)| format!("{} {unit} with {name}", amount(*alpha)));
     page.list_or(" holds", hotkeys, "nothing");
-    let back =
-        if one.received > 0 { format!(", and got {} τ back", amount(one.received)) } else { String::new() };
+
+    let back = if held.received > 0 {
+        format!(", and got {} τ back", amount(held.received))
+    } else {
+        String::new()
+    };
     let since = known_from.map(|block| format!(" since block {}; older blocks are pruned", grouped(block)));
-    step!(page, " paid", "{} τ{back}{}", amount(one.paid), since.unwrap_or_default());
+    step!(page, " paid", "{} τ{back}{}", amount(held.paid), since.unwrap_or_default());
     let older = if known_from.is_some() { ", plus any stake from pruned blocks" } else { "" };
-    if one.netuid == ROOT {
+
+    // Stake on root has no price, so its story is short.
+    if held.netuid == ROOT {
         step!(
             page,
             " result",
             "{} τ from claimed root dividends{older} (the others: taonet root claims)",
-            signed(one.gain)
+            signed(held.gain)
         );
         page.step(" risk", "none from prices: stake on root stays TAO");
         return;
     }
-    let hidden = one.trades.len().saturating_sub(MAX_PAST);
+
+    let hidden = held.trades.len().saturating_sub(MAX_PAST);
     if hidden > 0 {
         step!(page, "", "… {hidden} earlier trades (--json has all)");
     }
-    one.trades.iter().skip(hidden).for_each(|one| page.step("", &trade(one)));
-    step!(page, " if sold now", "{} τ, after price impact and the pool's fee", amount(one.sale));
+    for change in held.trades.iter().skip(hidden) {
+        page.step("", &trade(change));
+    }
+
+    step!(page, " if sold now", "{} τ, after price impact and the pool's fee", amount(held.sale));
     let at_most = if known_from.is_some() { "at most " } else { "" };
-    let has_percent = one.paid > one.gain.unsigned_abs() / 10 && known_from.is_none();
-    let percent = has_percent.then(|| format!(" ({:+.2} %)", one.gain as f64 * 100.0 / one.paid as f64));
-    let gain = signed(one.gain);
-    let percent = percent.unwrap_or_default();
+    let has_percent = held.paid > held.gain.unsigned_abs() / 10 && known_from.is_none();
+    let percent = if has_percent {
+        format!(" ({:+.2} %)", held.gain as f64 * 100.0 / held.paid as f64)
+    } else {
+        String::new()
+    };
+    let gain = signed(held.gain);
     step!(page, " result", "{at_most}{gain} τ{percent}, which is the sum of");
     let parts = [
-        (one.from_rewards, format!("rewards{older}: {} α", signed(one.rewards_alpha))),
-        (one.from_price, format!("the price, which is {} τ now", amount(one.price))),
-        (one.from_destroyed, "burned and recycled alpha".to_owned()),
-        (one.from_selling, "the sale itself, which lowers the price and pays a fee".to_owned()),
+        (held.from_rewards, format!("rewards{older}: {} α", signed(held.rewards_alpha))),
+        (held.from_price, format!("the price, which is {} τ now", amount(held.price))),
+        (held.from_destroyed, "burned and recycled alpha".to_owned()),
+        (held.from_selling, "the sale itself, which lowers the price and pays a fee".to_owned()),
     ];
     let width = parts.iter().map(|(gain, _)| signed(*gain).len()).max().unwrap_or(0);
     for (gain, cause) in parts.iter().filter(|(gain, _)| signed(*gain) != signed(0)) {
         step!(page, "", "{:>width$} τ from {cause}", signed(*gain));
     }
-    if !one.trades.is_empty() {
-        let bought = amount(one.others_bought);
-        let sold = amount(one.others_sold);
+
+    if !held.trades.is_empty() {
+        let bought = amount(held.others_bought);
+        let sold = amount(held.others_sold);
         page.step(" price", "every purchase raises the price, and every sale lowers it");
         step!(page, "", "since the first trade, others bought for {bought} τ and sold for {sold} τ");
-        one.largest.iter().for_each(|one| page.step("", &trade(one)));
+        for change in &held.largest {
+            page.step("", &trade(change));
+        }
         page.step(
             "",
             "the chain trades too: it buys with new TAO, and sells root dividends (taonet explain price)",
         );
     }
-    if !one.hotkeys.is_empty() {
-        let last = amount(one.sale_as_last);
+
+    if !held.hotkeys.is_empty() {
+        let last = amount(held.sale_as_last);
         step!(
             page,
             " risk",
@@ -121,8 +141,8 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
     }
 }
 
-/// The text about removals. If `of` gives the hotkey and the name of a neuron, the text begins with that neuron's risk
-/// of removal. `blocks` are the first and the last block whose events are known.
+/// The text about deregistrations. If `of` gives the hotkey and the name of a neuron, the text begins with that
+/// neuron's risk. `blocks` are the first and the last block whose events are known.
 pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &str)>) -> String {
     let mut page = Page::new(false);
     let netuid = removal.netuid;
@@ -130,13 +150,15 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
         page.line(&neuron_standing(removal, hotkey, name));
         page.line("");
     }
-    let (neurons, subnets): (Vec<_>, Vec<_>) = removal.removed.iter().partition(|one| one.hotkey.is_some());
+
+    let (neurons, subnets): (Vec<_>, Vec<_>) = removal.removed.iter().partition(|past| past.hotkey.is_some());
     let past = |page: &mut Page, all: Vec<&Removed>| {
         if all.is_empty() {
             step!(page, " removed", "none since block {}", grouped(blocks.0));
         }
-        page.lines(" removed", all.iter().rev().take(MAX_PAST).map(|one| removed(one, netuid)));
+        page.lines(" removed", all.iter().rev().take(MAX_PAST).map(|past| removed(past, netuid)));
     };
+
     if let Some(all) = &removal.neurons {
         page.line(&format!("Neurons of subnet {netuid} after block {}", grouped(blocks.1)));
         let rule = format!(
@@ -157,6 +179,7 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
     } else {
         page.line(&format!("Subnet {netuid} does not exist."));
     }
+
     page.line("");
     page.line("Subnets: when one is removed, all its neurons lose their UIDs");
     let rule = "in a full network, a new subnet replaces the one with the lowest moving price. In a tie, the oldest \
@@ -166,13 +189,15 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
     page.finish()
 }
 
+/// Says whether a neuron is at risk of deregistration, or how it has lost its UID.
 fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
     let all = removal.neurons.iter().flat_map(|order| &order.candidates);
     let free = removal.neurons.as_ref().map_or(0, |order| order.slots.saturating_sub(order.candidates.len()));
-    let Some((place, one)) = (1..).zip(all).find(|(_, one)| one.hotkey == Some(hotkey)) else {
-        return match removal.removed.iter().rfind(|one| one.hotkey == Some(hotkey)) {
-            Some(one) => {
-                format!("{}. It keeps its stake, and can register again.", removed(one, removal.netuid))
+    let Some((place, candidate)) = (1..).zip(all).find(|(_, candidate)| candidate.hotkey == Some(hotkey))
+    else {
+        return match removal.removed.iter().rfind(|past| past.hotkey == Some(hotkey)) {
+            Some(past) => {
+                format!("{}. It keeps its stake, and can register again.", removed(past, removal.netuid))
             }
             None => format!(
                 "{name} has no UID on subnet {}, and was not replaced in any stored block.",
@@ -180,7 +205,8 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
             ),
         };
     };
-    let standing = match (one.protected_by, free, place) {
+
+    let standing = match (candidate.protected_by, free, place) {
         (Some(protection), ..) => format!("is safe for now: {protection} protects it"),
         (None, 0, 1) => "is removed next: the subnet is full".to_owned(),
         (None, 0, _) => format!("is number {place} in the order of removal, and the subnet is full"),
@@ -190,12 +216,12 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
         ),
     };
     let score = match removal.netuid {
-        ROOT => format!("Its stake is {} τ", amount(one.score)),
-        _ => format!("Its emission in the last epoch was {} α", amount(one.score)),
+        ROOT => format!("Its stake is {} τ", amount(candidate.score)),
+        _ => format!("Its emission in the last epoch was {} α", amount(candidate.score)),
     };
-    let immunity = match one.immunity_left {
+    let immunity = match candidate.immunity_left {
         0 => "it is not immune".to_owned(),
-        _ if free == 0 && place == 1 && one.protected_by.is_none() => {
+        _ if free == 0 && place == 1 && candidate.protected_by.is_none() => {
             "its immunity does not help, because the subnet has too few non-immune neurons".to_owned()
         }
         blocks => format!("its immunity ends in {} blocks", grouped(blocks)),
@@ -203,12 +229,13 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
     format!("{name} {standing}. {score}, and {immunity}.")
 }
 
-fn removed(one: &Removed, netuid: u16) -> String {
-    let Removed { number, name, .. } = one;
-    let block = grouped(one.block);
-    let score = exact(one.score);
+/// The sentence about a past deregistration. An entry with a hotkey is a neuron, and one without is a subnet.
+fn removed(past: &Removed, netuid: u16) -> String {
+    let Removed { number, name, .. } = past;
+    let block = grouped(past.block);
+    let score = exact(past.score);
     let own = if netuid == ROOT { format!("stake of {score} τ") } else { format!("emission of {score} α") };
-    match (one.hotkey, &one.replaced_by) {
+    match (past.hotkey, &past.replaced_by) {
         (Some(_), Some(by)) => format!(
             "{name} lost UID {number} to {by} in block {block}: the subnet was full, and its {own} was the lowest of \
              all unprotected neurons"
@@ -222,6 +249,7 @@ fn removed(one: &Removed, netuid: u16) -> String {
     }
 }
 
+/// Adds a ranking as a table. The third argument has the titles of the columns for the number and the score.
 fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &str) {
     let taken = order.candidates.len();
     let slots = order.slots;
@@ -234,21 +262,23 @@ fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &st
         Some(first) => format!("a registration would remove {}: all {slots} slots are taken", first.name),
         None => format!("none: all {slots} slots are taken and protected, so a registration fails"),
     };
+
     page.step(" rule", rule);
     page.step(" next", &next);
-    let row = |(place, one): (u64, &Candidate)| {
+
+    let row = |(place, candidate): (u64, &Candidate)| {
         [
-            one.name.clone(),
-            if one.protected_by.is_none() { place.to_string() } else { "–".into() },
-            one.number.to_string(),
-            exact(one.score),
-            format!("block {}", grouped(one.registered_at)),
-            if one.immunity_left > 0 {
-                format!("{} blocks", grouped(one.immunity_left))
+            candidate.name.clone(),
+            if candidate.protected_by.is_none() { place.to_string() } else { "–".into() },
+            candidate.number.to_string(),
+            exact(candidate.score),
+            format!("block {}", grouped(candidate.registered_at)),
+            if candidate.immunity_left > 0 {
+                format!("{} blocks", grouped(candidate.immunity_left))
             } else {
                 "–".into()
             },
-            one.protected_by.unwrap_or_default().to_owned(),
+            candidate.protected_by.unwrap_or_default().to_owned(),
         ]
     };
     let rows: Vec<_> = (1..).zip(&order.candidates).take(MAX_ENTRIES).map(row).collect();
@@ -261,11 +291,13 @@ pub fn halving(halving: &Halving) -> String {
     let mut page = Page::new(false);
     let Halving { issuance, threshold, blocks, now, after } = halving;
     page.line("The next halving: a block mints half as much TAO");
+
     let issuance = amount(*issuance);
     let threshold = amount(*threshold);
     let blocks = grouped(*blocks);
     step!(page, " when", "once {threshold} τ exist, in about {blocks} blocks; now {issuance} τ exist");
     page.step(" effect", "the emission of the next block, without and with the halving:");
+
     let alpha =
         |emission: &Emission, part: fn(&SubnetEmission) -> u64| emission.subnets.iter().map(part).sum();
     let row = |name: &str, value: &dyn Fn(&Emission) -> u64| {
@@ -275,13 +307,14 @@ pub fn halving(halving: &Halving) -> String {
         row("τ minted", &|emission| emission.minted),
         row("τ added to pools as liquidity", &|emission| emission.tao_in),
         row("τ with which the chain buys alpha", &|emission| emission.spent),
-        row("α for miners", &|emission| alpha(emission, |one| one.set_aside.miners)),
+        row("α for miners", &|emission| alpha(emission, |subnet| subnet.set_aside.miners)),
         row("α for validators and stakers", &|emission| {
-            alpha(emission, |one| one.set_aside.validators + one.set_aside.root)
+            alpha(emission, |subnet| subnet.set_aside.validators + subnet.set_aside.root)
         }),
-        row("α for owners", &|emission| alpha(emission, |one| one.set_aside.owner)),
+        row("α for owners", &|emission| alpha(emission, |subnet| subnet.set_aside.owner)),
     ];
     page.table(INDENT, ["ALL SUBNETS", "NOW", "AFTER"], &rows);
+
     page.step(
         " so",
         "everybody is paid as much alpha as before: each subnet's alpha has its own halving schedule. Balances and \
@@ -296,12 +329,14 @@ pub fn alpha_halvings(subnets: &[AlphaHalving]) -> String {
     page.line(
         "The next halving of each subnet's alpha: it halves the pay of miners, validators and the owner",
     );
+
     let mut all = Vec::from_iter(subnets);
-    all.sort_by_key(|one| one.blocks.unwrap_or(u64::MAX));
-    let row = |one: &&AlphaHalving| {
-        let blocks = one.blocks.map_or_else(|| "never".into(), grouped);
-        let [emission, issuance, threshold] = [one.emission, one.issuance, one.threshold].map(amount);
-        [crate::explain::numbered(one.netuid, &one.name), emission, issuance, threshold, blocks]
+    all.sort_by_key(|subnet| subnet.blocks.unwrap_or(u64::MAX));
+    let row = |subnet: &&AlphaHalving| {
+        let blocks = subnet.blocks.map_or_else(|| "never".into(), grouped);
+        let [emission, issuance, threshold] =
+            [subnet.emission, subnet.issuance, subnet.threshold].map(amount);
+        [crate::explain::numbered(subnet.netuid, &subnet.name), emission, issuance, threshold, blocks]
     };
     let rows = Vec::from_iter(all.iter().take(MAX_ENTRIES).map(row));
     page.table(2, ["SUBNET", "α A BLOCK", "ISSUED(α)", "HALVES AT(α)", "IN BLOCKS"], &rows);

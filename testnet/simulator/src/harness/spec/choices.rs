@@ -44,7 +44,7 @@ impl Choice<'_> {
     }
 }
 
-/// The chosen numbers, with the lowest free numbers from `first` on in the place of `None`.
+/// Replaces each `None` by the lowest number from `first` on that is still free.
 fn filled(chosen: &[Option<u16>], first: u16) -> Vec<u16> {
     let taken: BTreeSet<u16> = chosen.iter().flatten().copied().collect();
     let mut free = (first..=u16::MAX).filter(|number| !taken.contains(number));
@@ -52,7 +52,7 @@ fn filled(chosen: &[Option<u16>], first: u16) -> Vec<u16> {
 }
 
 impl SubnetSpec {
-    /// Chooses the netuid, such as the one that the subnet has on the public network.
+    /// Chooses the netuid, such as the one that the subnet has on mainnet.
     pub fn netuid(self, netuid: u16) -> SubnetSpec {
         self.param(Choice::Netuid.key(), netuid)
     }
@@ -119,6 +119,8 @@ impl SubnetSpec {
         let members: Vec<Member<'_>> = self.members().filter(|member| !member.joins).collect();
         let names: BTreeSet<&str> = members.iter().map(|member| member.name).collect();
         let invalid = |name, sentence: String| Err(self.refusal(self.key_of(name, "uid"), sentence));
+
+        // Check the UIDs that were chosen.
         for (key, value) in &self.params {
             let Some(Choice::Uid(name)) = Choice::read(key) else { continue };
             if !names.contains(name) {
@@ -130,7 +132,9 @@ impl SubnetSpec {
                 return invalid(name, sentence);
             }
         }
-        let chosen: Vec<_> = members.iter().map(|one| self.chosen_uid(one.name)).collect();
+
+        // Give the other neurons the free UIDs, and put everybody in place.
+        let chosen: Vec<_> = members.iter().map(|member| self.chosen_uid(member.name)).collect();
         let uids = filled(&chosen, 0);
         let mut all = vec![None; uids.iter().max().map_or(0, |highest| usize::from(*highest) + 1)];
         for (uid, member) in uids.into_iter().zip(members) {
@@ -141,6 +145,7 @@ impl SubnetSpec {
                 );
             }
         }
+
         Ok(all)
     }
 }
@@ -167,6 +172,7 @@ impl NetworkSpec {
         self.numbered().next().map_or(1, |(netuid, _)| netuid)
     }
 
+    /// Checks that each chosen netuid is in range, and that no two subnets have the same.
     pub(super) fn check_netuids(&self) -> Result<(), Refusal> {
         let mut seen = BTreeSet::new();
         for (netuid, subnet) in self.numbered() {
@@ -176,6 +182,7 @@ impl NetworkSpec {
             if !is_valid && let Some(text) = subnet.params.get(&Choice::Netuid.key()) {
                 return invalid(format!("invalid netuid {}; use 1 to {HIGHEST}", text.0));
             }
+
             if !seen.insert(netuid) {
                 return invalid(format!("another subnet has netuid {netuid} too; change one"));
             }

@@ -16,7 +16,7 @@ const MAX_NEURONS: usize = 65_536;
 /// The maximum number of participants with the default balance of 1,000 TAO. Together they have all TAO.
 const MAX_FUNDED: usize = 21_000;
 
-/// Checks the number of neurons in each subnet. An error has the index of the first subnet that is too much.
+/// Checks the number of subnets and of their neurons. An error has the index of the first subnet that is over a limit.
 pub(crate) fn check_sizes(sizes: &[usize]) -> Result<(), (usize, String)> {
     if sizes.len() > MAX_SUBNETS {
         return Err((
@@ -24,6 +24,7 @@ pub(crate) fn check_sizes(sizes: &[usize]) -> Result<(), (usize, String)> {
             format!("there are {} subnets, and the limit is {MAX_SUBNETS}", sizes.len()),
         ));
     }
+
     let mut all = 0;
     for (index, size) in sizes.iter().enumerate() {
         if *size > usize::from(MAX_NEURONS_IN_SUBNET) {
@@ -33,17 +34,20 @@ pub(crate) fn check_sizes(sizes: &[usize]) -> Result<(), (usize, String)> {
             );
             return Err((index, sentence));
         }
+
         all += size;
         if all > MAX_NEURONS {
             let all = sizes.iter().fold(0_usize, |sum, size| sum.saturating_add(*size));
             return Err((index, format!("the subnets have {all} neurons, and the limit is {MAX_NEURONS}")));
         }
     }
+
     Ok(())
 }
 
 impl NetworkSpec {
     pub(super) fn check_limits(&self) -> Result<(), HarnessError> {
+        // The size of a subnet includes the vacant UIDs below the highest chosen one.
         let sizes = self.subnets.iter().map(|subnet| {
             // A UID that cannot be chosen has an error of its own.
             let uids = subnet.members().filter_map(|member| subnet.chosen_uid(member.name));
@@ -51,6 +55,8 @@ impl NetworkSpec {
             subnet.members().count().max(slots.into())
         });
         check_sizes(&sizes.collect::<Vec<_>>()).map_err(|(_, sentence)| HarnessError::TooLarge(sentence))?;
+
+        // A participant that is listed as an account has its own balance instead of the default.
         let listed: BTreeSet<&str> = self.accounts.iter().map(|account| account.name.as_str()).collect();
         match self.participants().difference(&listed).count() {
             0..=MAX_FUNDED => Ok(()),

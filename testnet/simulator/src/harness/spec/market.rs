@@ -1,12 +1,12 @@
-//! The key `market` of a subnet, which places it among the other subnets of the public network.
+//! The key `market` of a subnet, which gives it the competition that it would have on mainnet.
 //!
 //! Rules:
-//! 1. Two subnets without neurons or epochs stand for all others. Their moving prices are chosen so that the subnet
-//!    gets its share of the TAO, and never change. The smaller one is the bar of the emission gate.
-//! 2. Their owner has so much TAO that the issuance, and so the TAO of a block, is that of the public network.
-//! 3. From there on only the chain's rules apply: a falling price or burned pay lowers the share.
+//! 1. Two *placeholder* subnets without neurons or epochs stand for all others. Their moving prices are chosen so that
+//!    the subnet gets its share of the TAO, and never change. The smaller one is the bar of the emission gate.
+//! 2. Their owner has so much TAO that the issuance, and so the TAO of a block, is that of mainnet.
+//! 3. From there on only the chain's rules apply: a falling price or burned incentive lowers the share.
 //!
-//! The figures are those of the public network at block 8,791,253, on 7 August 2026, from the file
+//! The figures are those of mainnet at block 8,791,253, on 7 August 2026, from the file
 //! `registry/native/finney-subnets.json` of JSONbored/metagraphed. Medians are over the 75 subnets that got TAO.
 
 use super::{HarnessError, NetworkSpec, Preset, Refusal, SubnetSpec};
@@ -24,28 +24,32 @@ use taonet_subnets::{
     values,
 };
 
+/// The median share of a block's TAO, in billionths: 0.21 %.
 const MEDIAN_SHARE: u64 = 2_100_000;
 const MEDIAN_PRICE: Tao = Tao::new(7_300_000);
 const MEDIAN_POOL: Tao = Tao::whole(9_000);
 const ISSUANCE: Tao = Tao::whole(11_207_000);
-/// The pool of a stand-in at the price 1: half of the TAO in all real pools.
+/// The pool of a placeholder subnet at the price 1: half of the TAO in all real pools.
 const OTHER_POOL: Tao = Tao::whole(1_017_000);
 /// The bar of the emission gate, as a share of all moving prices.
 const BAR: f64 = 0.0082;
-/// No public figure says how much of their pay neurons sell.
+/// No public figure says how much of their rewards neurons sell.
 const ASSUMED_SALES: u64 = WHOLE / 2;
 
 const NO_PRICE: &str = "an empty pool has no price; raise `tao`";
 
+/// The parameter that says which subnet, counted from the largest, is the bar of the emission gate.
 const RANK: &str = "emission_bar_rank";
 
+/// The shares that a subnet can ask for: 0.001 % to 50 %.
 const SHARES: RangeInclusive<u64> = WHOLE / 100_000..=WHOLE / 2;
 
 /// The market's entry in [`SubnetSpec::params`], which never reaches a genesis.
 pub(super) const MARKET: Extra<Market> =
     Extra::new("market", "Write `market` beside the subnet's name, not among its `params`.");
 
-/// What a subnet keeps of its table `market`, in billionths. The rest of the table goes into its pool.
+/// The values of the table `market` that are kept in the subnet's `params`, in billionths. The table's other values
+/// only set the subnet's pool.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(super) struct Market {
     /// The subnet's share of the TAO.
@@ -146,6 +150,8 @@ impl MarketTable {
                 values::ratio(&text.0, WHOLE).map_err(|error| invalid(key, &error))
             })
         };
+
+        // Read the shares, and store them among the subnet's parameters.
         let market = Market {
             share: part("market.share", self.share, MEDIAN_SHARE)?,
             miners_sell: part("market.miners_sell", self.miners_sell, ASSUMED_SALES)?,
@@ -154,6 +160,7 @@ impl MarketTable {
         if !SHARES.contains(&market.share) {
             return Err(invalid("market.share", &"expected 0.001% to 50%"));
         }
+
         if MARKET.is_in(&subnet.params) {
             return wrong(
                 "params.market",
@@ -161,15 +168,20 @@ impl MarketTable {
             );
         }
         MARKET.write(&mut subnet.params, market);
+
+        // The pool can be set by the market's keys or by the subnet's own, but not by both.
         let sets_tao_twice = self.tao.is_some() && tao.is_some();
         if sets_tao_twice || self.price.is_some() && alpha.is_some() {
             let sentence =
                 "the market and the subnet both set the pool; remove the subnet's `tao` and `alpha`";
             return wrong(if sets_tao_twice { "tao" } else { "alpha" }, sentence);
         }
+
+        // If the pool turns out too large, the error points to the first of these keys that is set.
         let sizes = [("alpha", alpha.is_some()), ("market.tao", self.tao.is_some()), ("tao", tao.is_some())];
         let key_of_size =
             sizes.into_iter().find(|(_, is_set)| *is_set).map_or("market.price", |(key, _)| key);
+
         let amount = |key, text: Option<ParamText>, default: Tao| {
             text.map_or(Ok(default), |text| text.0.parse::<Tao>().map_err(|error| invalid(key, &error)))
         };
@@ -180,6 +192,7 @@ impl MarketTable {
         subnet.tao = amount("market.tao", self.tao, tao.unwrap_or(MEDIAN_POOL))?;
         let at_price = u128::from(subnet.tao.units()) * u128::from(WHOLE) / u128::from(price);
         subnet.alpha = alpha.unwrap_or(Alpha::new(at_price.try_into().unwrap_or(u64::MAX)));
+
         if subnet.alpha.units() >= MAX_SUPPLY / 2 {
             let sentence =
                 "the market's pool would hold half of all alpha; raise its `price`, or lower its `tao`";
@@ -195,7 +208,7 @@ impl MarketTable {
 impl SubnetSpec {
     /// The subnet's market. An invalid entry is none here, and an error of the genesis.
     fn market(&self) -> Option<Market> {
-        self.has_market().then(|| MARKET.read(&self.params, "params").ok())?
+        if self.has_market() { MARKET.read(&self.params, "params").ok() } else { None }
     }
 
     /// Whether the subnet has the key `market`.
@@ -233,26 +246,30 @@ impl NetworkSpec {
 
     /// Gives TAO to the started subnets of a market and of the preset `mainnet`, unless the description says otherwise.
     pub(super) fn enable_emission(&self, genesis: &mut Genesis) -> Result<(), HarnessError> {
-        let is_open = |params: &ParamTexts| params.keys().all(|name| names::own(name) != "emission_enabled");
+        let leaves_default =
+            |params: &ParamTexts| params.keys().all(|name| names::own(name) != "emission_enabled");
         let by_preset =
             self.network.preset == Preset::Mainnet && self.revision()?.has(Correction::StartedSubnetsEmit);
-        if (by_preset || self.subnets.iter().any(SubnetSpec::has_market)) && is_open(&self.network.new_subnet)
-        {
-            for subnet in
-                genesis.subnets.iter_mut().filter(|subnet| subnet.started && is_open(&subnet.params))
-            {
-                subnet.params.insert("emission_enabled".to_owned(), true.into());
+        let has_market = self.subnets.iter().any(SubnetSpec::has_market);
+
+        if (by_preset || has_market) && leaves_default(&self.network.new_subnet) {
+            for subnet in &mut genesis.subnets {
+                if subnet.started && leaves_default(&subnet.params) {
+                    subnet.params.insert("emission_enabled".to_owned(), true.into());
+                }
             }
         }
         Ok(())
     }
 
-    /// Adds the rest of the network to a genesis that has the described subnets and accounts.
+    /// Adds the placeholder subnets and their owner to a genesis that has the described subnets and accounts. Does
+    /// nothing if no subnet has a market.
     pub(super) fn add_market(&self, genesis: &mut Genesis) -> Result<(), Refusal> {
         let mut placed = (0..self.subnets.len()).filter(|at| self.subnets[*at].has_market());
         let Some(at) = placed.next() else { return Ok(()) };
         let Market { share, .. } = MARKET.read(&self.subnets[at].params, &format!("subnets[{at}].params"))?;
         let subnet = &self.subnets[at];
+
         if let Some(second) = placed.next() {
             let sentence =
                 "another subnet has a `market` too; keep one, and give the other `tao` and `alpha`";
@@ -265,8 +282,11 @@ impl NetworkSpec {
         if subnet.tao.is_zero() {
             return Err(subnet.refusal("tao", NO_PRICE));
         }
-        let price = |one: &SubnetSpec| one.tao.units() as f64 / one.alpha.units().max(1) as f64;
-        let rivals = self.subnets.iter().filter(|one| one.started && !one.has_market()).map(price).collect();
+
+        // Find the prices of the placeholders at which the subnet gets its share.
+        let price = |subnet: &SubnetSpec| subnet.tao.units() as f64 / subnet.alpha.units().max(1) as f64;
+        let rivals =
+            self.subnets.iter().filter(|subnet| subnet.started && !subnet.has_market()).map(price).collect();
         let prices = Prices { own: price(subnet), rivals, has_gate: self.runtime().emission_gate };
         let others = prices.others_for(share as f64 / WHOLE as f64).ok_or_else(|| {
             subnet.refusal(
@@ -277,26 +297,31 @@ impl NetworkSpec {
         if prices.has_gate && !self.network.params.contains_key(RANK) {
             genesis.params.insert(RANK.to_owned(), prices.rank(others).into());
         }
+
         let owner = Keypair::from_uri("//market//others")?.account();
         for (name, price) in [("others", others * (1.0 - BAR)), ("at-the-bar", others * BAR)] {
             let is_free = |netuid: &u16| genesis.subnets.iter().all(|subnet| subnet.netuid != *netuid);
             // Programs take netuid 1 for the subnet under test.
             let netuid = (2..u16::MAX).find(is_free).unwrap_or(u16::MAX);
-            genesis.subnets.push(stand_in(netuid, name, price, owner));
+            genesis.subnets.push(placeholder_subnet(netuid, name, price, owner));
         }
+
+        // The owner gets the TAO that is missing from mainnet's issuance.
         let pools = genesis.subnets.iter().map(|subnet| subnet.tao);
         let issued = pools
-            .chain(genesis.accounts.iter().map(|one| one.balance))
-            .chain(genesis.root.stakes.iter().map(|one| one.tao));
+            .chain(genesis.accounts.iter().map(|account| account.balance))
+            .chain(genesis.root.stakes.iter().map(|stake| stake.tao));
         let balance = issued.fold(ISSUANCE, Tao::saturating_sub).max(Tao::whole(1));
         genesis.accounts.push(GenesisAccount { account: owner, balance });
         Ok(())
     }
 }
 
-fn stand_in(netuid: u16, name: &str, price: f64, owner: AccountId) -> GenesisSubnet {
+/// A subnet that only takes its share of the TAO. It runs no epochs, and its moving price stays at `price`.
+fn placeholder_subnet(netuid: u16, name: &str, price: f64, owner: AccountId) -> GenesisSubnet {
     let params =
         [("tempo", 0), ("emission_enabled", 1), ("registration_allowed", 1), ("ema_price_halving", i64::MAX)];
+
     let moving_price = I96F32::from_bits((price * (1_u64 << 32) as f64) as i128);
     GenesisSubnet {
         netuid,
@@ -319,26 +344,31 @@ fn stand_in(netuid: u16, name: &str, price: f64, owner: AccountId) -> GenesisSub
 /// A stored chain is found by the hash of that genesis, so every bit of the result must stay. That is why
 /// [`Prices::share`] takes an exact cube, and not the rounded power of [`taonet_subnets::emission::gate`].
 struct Prices {
+    /// The price of the subnet that has the market.
     own: f64,
+    /// The prices of the other described subnets that are started.
     rivals: Vec<f64>,
     has_gate: bool,
 }
 
 impl Prices {
-    /// All prices, if those of the two stand-ins add up to `others`.
+    /// All prices, if those of the two placeholders add up to `others`.
     fn all(&self, others: f64) -> impl Iterator<Item = f64> {
         self.rivals.clone().into_iter().chain([self.own, others * (1.0 - BAR), others * BAR])
     }
 
-    /// A subnet above the bar is the bar itself. If it falls, the stand-in takes over, so the bar never gets tiny.
+    /// The bar of the emission gate: the subnet's own price, or that of the smaller placeholder if it is higher. If the
+    /// subnet's price falls later, the placeholder takes over, so the bar never gets tiny.
     fn bar(&self, others: f64) -> f64 {
         self.own.max(others * BAR)
     }
 
+    /// The value of `emission_bar_rank` that chooses this bar.
     fn rank(&self, others: f64) -> usize {
         self.all(others).filter(|price| *price >= self.bar(others)).count()
     }
 
+    /// The subnet's share of the TAO, after the emission gate if there is one.
     fn share(&self, others: f64) -> f64 {
         let kept = |price: f64| {
             let ratio = if self.has_gate { self.bar(others) / price } else { 0.0 };
@@ -347,16 +377,22 @@ impl Prices {
         kept(self.own) / self.all(others).map(kept).sum::<f64>()
     }
 
-    /// The sum of the stand-ins' prices at which the subnet gets `share`.
+    /// The sum of the placeholders' prices at which the subnet gets `share`, found by bisection. `None` if the described
+    /// subnets leave it less than that.
     fn others_for(&self, share: f64) -> Option<f64> {
         let mut low = self.own / 2.0;
         let mut high = 2.0 * self.own / share;
         if self.share(low) < share {
             return None;
         }
+
         for _ in 0..64 {
             let middle = (low + high) / 2.0;
-            (low, high) = if self.share(middle) > share { (middle, high) } else { (low, middle) };
+            if self.share(middle) > share {
+                low = middle;
+            } else {
+                high = middle;
+            }
         }
         Some(low)
     }

@@ -21,11 +21,14 @@ impl Roster {
         for (index, (netuid, subnet)) in setup.numbered().enumerate() {
             roster.subnets.entry(subnet.name.clone()).or_insert((netuid, index));
         }
+
         for member in setup.members() {
             if let Some(owner) = member.coldkey {
                 roster.owners.entry(member.name.to_owned()).or_insert_with(|| owner.to_owned());
             }
-            roster.of_sdk.extend(member.uses_sdk.then(|| member.name.to_owned()));
+            if member.uses_sdk {
+                roster.of_sdk.insert(member.name.to_owned());
+            }
         }
         roster
     }

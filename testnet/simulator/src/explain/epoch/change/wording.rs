@@ -1,4 +1,4 @@
-//! Puts the cause of a change of pay into words, with the input that has changed most.
+//! Puts the cause of a change of rewards into words, and names the input that has changed most.
 
 use super::{Inputs, Kind, Pair};
 use crate::explain::{
@@ -10,6 +10,15 @@ use crate::explain::{
 /// A weight or a share of the stake that has changed by less than this is not named.
 const NOTABLE: f64 = 0.000_1;
 
+/// A change in the weights that count.
+struct WeightChange {
+    /// Whether it concerns the neuron that is explained.
+    is_own: bool,
+    /// The size of the change, weighted by the validator's vote.
+    size: f64,
+    text: String,
+}
+
 impl Pair<'_> {
     /// The cause of this kind for the neuron that has the UID `uid` now.
     pub(super) fn because(&self, kind: Kind, uid: usize) -> String {
@@ -20,10 +29,12 @@ impl Pair<'_> {
                 later.epoch.neurons[uid].registered_at
             );
         };
+
         let with_detail = |cause: &str, detail: Option<String>| match detail {
             Some(detail) => format!("{cause}: {detail}"),
             None => cause.to_owned(),
         };
+
         match kind {
             Kind::Length => format!(
                 "this epoch pays for {} blocks, and the one before for {}",
@@ -59,34 +70,38 @@ impl Pair<'_> {
         self.earlier.epoch.neurons.get((*self.old_uids.get(uid)?)?)
     }
 
-    /// All neurons of both epochs, as they are now and as they were.
+    /// The neurons that are in both epochs, each as it is now and as it was.
     fn both(&self) -> impl Iterator<Item = (&Neuron, &Neuron)> {
         self.later.epoch.neurons.iter().filter_map(|neuron| Some((neuron, self.before(neuron.uid)?)))
     }
 
+    /// Why a block sets aside another amount of alpha.
     fn emission(&self) -> String {
         let Pair { earlier, later, .. } = *self;
+        let mut known = Vec::new();
+
         let now = later.per_block[1];
-        let halving = earlier.per_block.into_iter().find(|old| *old != now).map(|old| {
+        if let Some(old) = earlier.per_block.into_iter().find(|old| *old != now) {
             let what = if now < old { "has halved" } else { "was recycled to below its last halving" };
-            format!("the subnet's alpha {what}: a block emits {} α instead of {} α", amount(now), amount(old))
-        });
-        let split = earlier.splits.iter().any(|old| *old != later.splits[1]);
-        let split =
-            split.then(|| "the subnet's split of its alpha has changed (taonet subnets split)".to_owned());
-        let root = (earlier.recycles_root != later.recycles_root
-            && (later.recycles_root || later.epoch.pending.root > 0))
-            .then(|| {
-                if later.recycles_root {
-                    "the moving prices sum to at most 1 now, so root's part is recycled".to_owned()
-                } else {
-                    "root's part is not recycled now, as it was in the epoch before".to_owned()
-                }
-            });
-        let known = Vec::from_iter(halving.into_iter().chain(split).chain(root));
+            known.push(format!(
+                "the subnet's alpha {what}: a block emits {} α instead of {} α",
+                amount(now),
+                amount(old)
+            ));
+        }
+        if earlier.splits.iter().any(|old| *old != later.splits[1]) {
+            known.push("the subnet's split of its alpha has changed (taonet subnets split)".to_owned());
+        }
+        if later.recycles_root && !earlier.recycles_root {
+            known.push("the moving prices sum to at most 1 now, so root's part is recycled".to_owned());
+        } else if earlier.recycles_root && !later.recycles_root && later.epoch.pending.root > 0 {
+            known.push("root's part is not recycled now, as it was in the epoch before".to_owned());
+        }
         if !known.is_empty() {
             return known.join("; ");
         }
+
+        // Without a known cause, give the average amounts for a block.
         let [old, new] = [earlier, later].map(|of| {
             let pending = of.epoch.pending;
             let blocks = u64::try_from(of.blocks()).unwrap_or(1);
@@ -99,43 +114,61 @@ impl Pair<'_> {
         )
     }
 
+    /// The largest change of a weight, or of a validator's activity. A change that concerns `neuron` comes before all
+    /// others, and a change of activity concerns everybody.
     fn weights(&self, neuron: &Neuron) -> Option<String> {
-        let activity =
-            self.both().filter(|(now, was)| now.active != was.active && (now.vote > 0.0) != (was.vote > 0.0));
-        let activity = activity.map(|(now, was)| {
-            let state = if now.active { "is active again" } else { "has become inactive" };
-            (true, now.vote.max(was.vote), format!("{} {state}", now.name))
-        });
-        let voters = self.both().filter(|(voter, _)| voter.vote > 0.0);
-        let cells = voters.flat_map(|voter| self.both().map(move |rated| (voter, rated)));
-        let weights = cells.filter_map(|((voter, old_voter), (rated, old_rated))| {
-            let [now, was] =
-                [voter.weight_for(rated.uid), old_voter.weight_for(old_rated.uid)].map(|one| one.weight);
-            let text = || format!("{} gives {} {now:.4} instead of {was:.4}", voter.name, rated.name);
-            // A weight that the neuron gives or gets comes before all others.
-            let is_own = voter.uid == neuron.uid || rated.uid == neuron.uid;
-            ((now - was).abs() >= NOTABLE).then(|| (is_own, voter.vote * (now - was).abs(), text()))
-        });
-        let largest = activity.chain(weights).max_by(|a, b| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1)));
-        largest.map(|(.., text)| text)
+        let mut changes = Vec::new();
+        for (now, was) in self.both() {
+            if now.active != was.active && (now.vote > 0.0) != (was.vote > 0.0) {
+                let state = if now.active { "is active again" } else { "has become inactive" };
+                changes.push(WeightChange {
+                    is_own: true,
+                    size: now.vote.max(was.vote),
+                    text: format!("{} {state}", now.name),
+                });
+            }
+        }
+
+        for (voter, old_voter) in self.both().filter(|(voter, _)| voter.vote > 0.0) {
+            for (rated, old_rated) in self.both() {
+                let now = voter.weight_for(rated.uid).weight;
+                let was = old_voter.weight_for(old_rated.uid).weight;
+                if (now - was).abs() >= NOTABLE {
+                    changes.push(WeightChange {
+                        is_own: voter.uid == neuron.uid || rated.uid == neuron.uid,
+                        size: voter.vote * (now - was).abs(),
+                        text: format!("{} gives {} {now:.4} instead of {was:.4}", voter.name, rated.name),
+                    });
+                }
+            }
+        }
+
+        let largest =
+            changes.into_iter().max_by(|a, b| a.is_own.cmp(&b.is_own).then(a.size.total_cmp(&b.size)));
+        largest.map(|change| change.text)
     }
 
+    /// The largest change of a stake or a permit. `old` is `neuron` as it was in the earlier epoch.
     fn stakes(&self, neuron: &Neuron, old: &Neuron) -> Option<String> {
+        // A hotkey swap may have left most of the stake behind.
         if neuron.hotkey != old.hotkey && neuron.stake < old.stake / 2 {
-            let stakes = [old, neuron].map(|one| amount(one.stake));
             let old_name = self.names.of(&self.earlier.hotkey(old.uid));
             return Some(format!(
                 "it has replaced {old_name} in a swap, and has a stake weight of {} α instead of {} α",
-                stakes[1], stakes[0]
+                amount(neuron.stake),
+                amount(old.stake)
             ));
         }
+
         let moved = |(now, was): &(&Neuron, &Neuron)| {
             (now.vote - was.vote).abs().max((now.stake_share - was.stake_share).abs())
         };
         let (now, was) =
             self.both().filter(|pair| moved(pair) >= NOTABLE).max_by(|a, b| moved(a).total_cmp(&moved(b)))?;
+
         let name = &now.name;
-        let [share, old_share] = [now, was].map(|one| percent(one.stake_share));
+        let share = percent(now.stake_share);
+        let old_share = percent(was.stake_share);
         Some(match (was.permit, now.permit) {
             (false, true) => format!("{name} has got a permit"),
             (true, false) => format!("{name} has lost its permit"),
@@ -144,6 +177,7 @@ impl Pair<'_> {
         })
     }
 
+    /// The parameters that have changed, with their values.
     fn parameters(&self) -> String {
         let Inputs { params: old, .. } = self.earlier;
         let Inputs { params: new, .. } = self.later;
@@ -151,11 +185,12 @@ impl Pair<'_> {
         let changed = changed.map(|((param, old), (_, new))| {
             format!("{param} is {} instead of {}", param.display(*new), param.display(*old))
         });
-        match Vec::from_iter(changed) {
-            changed if changed.is_empty() => {
-                "the owner's hotkey or the shares of the mechanisms have changed".into()
-            }
-            changed => changed.join("; "),
+
+        let changed = Vec::from_iter(changed);
+        if changed.is_empty() {
+            "the owner's hotkey or the shares of the mechanisms have changed".into()
+        } else {
+            changed.join("; ")
         }
     }
 }
@@ -163,5 +198,5 @@ impl Pair<'_> {
 /// Whether a neuron is a child key that shares its dividends, or a parent of one.
 fn shares(epoch: &Epoch, neuron: &Neuron) -> bool {
     let is_parent = |parents: &[(String, u64)]| parents.iter().any(|(name, _)| *name == neuron.name);
-    epoch.shared.iter().any(|one| one.uid == Some(neuron.uid) || is_parent(&one.parents))
+    epoch.shared.iter().any(|child| child.uid == Some(neuron.uid) || is_parent(&child.parents))
 }

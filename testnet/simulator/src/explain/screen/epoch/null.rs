@@ -4,6 +4,7 @@ use super::{Page, VISIBLE, not_counted, percent, share};
 use crate::explain::epoch::{Epoch, Neuron};
 use std::cmp::Reverse;
 
+/// The neuron with the most stake. It has the only permit, and only its weights count.
 fn leader(epoch: &Epoch) -> Option<&Neuron> {
     epoch.neurons.iter().find(|neuron| neuron.new_permit)
 }
@@ -12,28 +13,39 @@ fn leader(epoch: &Epoch) -> Option<&Neuron> {
 pub(super) fn steps(page: &mut Page, epoch: &Epoch) {
     let Some(leader) = leader(epoch) else { return page.step(" 1 stake", "the subnet has no neurons") };
     let entry = |neuron: &Neuron, value| format!("{} {}", neuron.name, share(value));
+
     let mut staked: Vec<&Neuron> =
         epoch.neurons.iter().filter(|neuron| neuron.stake_share >= VISIBLE).collect();
     staked.sort_by_key(|neuron| Reverse(neuron.stake));
-    page.list_or(" 1 stake", staked.iter().map(|one| entry(one, one.stake_share)), "nobody has stake");
+    page.list_or(
+        " 1 stake",
+        staked.iter().map(|neuron| entry(neuron, neuron.stake_share)),
+        "nobody has stake",
+    );
     page.formula(&format!("stake = α + {:.4} × τ on root, as a share of the total", epoch.rules.tao_weight));
+
     let name = &leader.name;
     step!(page, " 2 leader", "Null consensus: {name} has the most stake, so only its weights count");
     if !leader.permit {
         step!(page, "", "← {name} gets the permit with this epoch, and can set weights from now on");
     }
     page.formula("in a tie, the lowest UID leads; there is no clipping, and there are no bonds");
+
     if leader.rates_anybody() {
         let mut rated: Vec<&Neuron> = epoch.neurons.iter().filter(|neuron| neuron.incentive > 0.0).collect();
         rated.sort_by(|a, b| b.incentive.total_cmp(&a.incentive));
-        page.list(" 3 incentive", &Vec::from_iter(rated.iter().map(|one| entry(one, one.incentive))));
+        page.list(
+            " 3 incentive",
+            &Vec::from_iter(rated.iter().map(|neuron| entry(neuron, neuron.incentive))),
+        );
     } else {
         let count = epoch.neurons.len();
         step!(page, " 3 incentive", "no weight of {name} counts, so all {count} UIDs get equal parts");
     }
     not_counted(page, epoch, epoch.neurons.iter(), None);
     page.formula("incentive = the leader's weight / the sum of its weights that count");
-    let dividends = staked.iter().map(|one| entry(one, one.dividends));
+
+    let dividends = staked.iter().map(|neuron| entry(neuron, neuron.dividends));
     page.list_or(" 4 dividends", dividends, "none: without stake, the miners get the validators' alpha too");
     page.formula("dividends = share of all stake; permits, activity and stake_threshold do not matter");
 }
