@@ -154,7 +154,11 @@ async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
         |index: u64| json!({ "index": index, field: message, "logprobs": logprobs, "finish_reason": "stop" });
 
     let completion_words = choices * words(best);
-    let usage = json!({ "prompt_tokens": prompt_words, "completion_tokens": completion_words, "total_tokens": prompt_words + completion_words });
+    let usage = json!({
+        "prompt_tokens": prompt_words,
+        "completion_tokens": completion_words,
+        "total_tokens": prompt_words + completion_words,
+    });
 
     let mut envelope = json!({
         "id": format!("chatcmpl-{}", now_ns()), "object": object, "created": now_ns() / 1_000_000_000, "model": model,

@@ -135,6 +135,8 @@ pub fn sums(
             cells.extend(question.cabals.iter().map(|&cabal| Cell { kappa, cabal, agreement }));
         }
     }
+
+    // Each worker takes the next trial from a shared counter. A cell's trials have consecutive indices.
     let trials = question.trials.max(1) as usize;
     let all = (first..cells.len() * trials).step_by(step).len();
     let next = AtomicUsize::new(first);
@@ -148,6 +150,7 @@ pub fn sums(
             progress(done.fetch_add(1, Ordering::Relaxed) + 1, all);
         }
     };
+
     let cores = thread::available_parallelism().map_or(1, NonZero::get);
     let mut sums = vec![0u64; cells.len()];
     thread::scope(|scope| {
@@ -162,6 +165,7 @@ pub fn sums(
     sums
 }
 
+/// Arranges the mean of each cell into one map for each kappa. `means` has the order of the cells in [`sums`].
 fn maps(question: &Question, means: &[u64]) -> Vec<Map> {
     let mut rows = means.chunks(question.cabals.len().max(1)).map(<[u64]>::to_vec);
     let safe_up_to = |row: &Vec<u64>| {
@@ -188,14 +192,17 @@ fn trial(question: &Question, cell: Cell, index: usize) -> u64 {
     let side = usize::from(question.validators.max(2) / 2);
     let subnet = subnet(cell, side, &mut random);
     let mut ballots = ballots(cell, side, &mut random);
+
     let mut kept = 0;
     for number in 1..=question.epochs.max(1) {
         let output = epoch(&subnet, &mut ballots, u64::from(number) * u64::from(TEMPO), EMISSION);
-        let sum = |sides: &[usize]| -> u128 {
-            let uids = sides.iter().flat_map(|first| first * side..(first + 1) * side);
+
+        // The UIDs form four groups of `side` neurons (see `subnet`). Groups 0 and 2 are the honest ones.
+        let emission_of = |groups: &[usize]| -> u128 {
+            let uids = groups.iter().flat_map(|group| group * side..(group + 1) * side);
             uids.map(|uid| u128::from(output.emission[uid])).sum()
         };
-        kept = (sum(&[0, 2]) * 1_000_000).checked_div(sum(&[0, 1, 2, 3])).unwrap_or(0) as u64;
+        kept = (emission_of(&[0, 2]) * 1_000_000).checked_div(emission_of(&[0, 1, 2, 3])).unwrap_or(0) as u64;
     }
     kept
 }
@@ -206,9 +213,11 @@ fn subnet(cell: Cell, side: usize, random: &mut Random) -> Subnet {
     let cabal = STAKE / 100 * u64::from(cell.cabal.min(100));
     let mut stakes = split(STAKE - cabal, side, random);
     stakes.extend(split(cabal, side, random));
+
     let validator = |stake: u64| Neuron { alpha_stake: stake, validator_permit: true, ..Neuron::default() };
     let mut neurons: Vec<Neuron> = stakes.into_iter().map(validator).collect();
     neurons.resize(4 * side, Neuron::default());
+
     let params = Params {
         tempo: TEMPO,
         kappa: cell.kappa,
@@ -221,18 +230,22 @@ fn subnet(cell: Cell, side: usize, random: &mut Random) -> Subnet {
     Subnet { params, neurons, ..Subnet::default() }
 }
 
+/// The weights of all neurons, by UID. The cabal's validators have an agreement of 0, and miners set no weights.
 fn ballots(cell: Cell, side: usize, random: &mut Random) -> Vec<Ballot> {
     let mut ballot = |agreement: u32| {
         let scale = 40_000 * side as u64;
         let to_honest = scale / 100 * u64::from(agreement.min(100));
         let mut weights = split(to_honest, side, random);
         weights.extend(split(scale - to_honest, side, random));
+
+        // Scale the highest weight to 65,535, as validators do. The miners' UIDs begin after the validators'.
         let highest = weights.iter().copied().max().unwrap_or(0).max(1);
         let weights = weights.into_iter().map(|weight| (weight * u64::from(u16::MAX) / highest) as u16);
         let weights = (2 * side as u16..).zip(weights).filter(|(_, weight)| *weight > 0).collect();
         // Weights count only if they were set after the miners registered, which was in block 0.
         Ballot { last_update: 1, weights, ..Ballot::default() }
     };
+
     let mut ballots: Vec<Ballot> = (0..side).map(|_| ballot(cell.agreement)).collect();
     ballots.extend((0..side).map(|_| ballot(0)));
     ballots.resize(4 * side, Ballot::default());
@@ -257,6 +270,7 @@ pub fn text(answer: &Answer, color: bool) -> String {
          Rows: the weight that honest validators give to honest miners. Columns: the cabal's part of the\n\
          stake. Cells: the honest side's emission in percent; * means at least its share of the stake.\n"
     );
+
     // Writing to a string cannot fail.
     for map in &answer.maps {
         let _ = write!(text, "\nκ = {}\n  honest\\cabal", decimal(map.kappa));
@@ -268,6 +282,7 @@ pub fn text(answer: &Answer, color: bool) -> String {
         }
         text.push('\n');
     }
+
     text += "\nThe largest cabal against which the honest side earns at least its share of the stake\n  honest give ";
     text.extend(agreements.iter().map(|agreement| format!("{agreement:>5}%")));
     for map in &answer.maps {
@@ -297,16 +312,18 @@ fn decimal(kappa: u16) -> String {
     format!("{:.2}", f64::from(kappa) / f64::from(u16::MAX))
 }
 
-/// The width and the height of a cell in the picture.
-const CELL: (usize, usize) = (40, 26);
-/// The space for labels on the left and at the top.
-const MARGIN: (usize, usize) = (70, 74);
+// The sizes in the picture, in pixels. The margins are the space for labels.
+const CELL_WIDTH: usize = 40;
+const CELL_HEIGHT: usize = 26;
+const LEFT_MARGIN: usize = 70;
+const TOP_MARGIN: usize = 74;
 
 /// Draws the results as an SVG document, with one heat map for each kappa.
 pub fn svg(answer: &Answer) -> String {
     let Question { cabals, agreements, trials, epochs, seed, .. } = &answer.question;
-    let width = MARGIN.0 + cabals.len() * CELL.0 + 20;
-    let height = MARGIN.1 + agreements.len() * CELL.1 + 30;
+    let width = LEFT_MARGIN + cabals.len() * CELL_WIDTH + 20;
+    let height = TOP_MARGIN + agreements.len() * CELL_HEIGHT + 30;
+
     let mut svg = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{}\" \
          font-family=\"sans-serif\" font-size=\"12\">\n\
@@ -315,6 +332,7 @@ pub fn svg(answer: &Answer) -> String {
          (seed {seed}, {trials} trials, {epochs} epochs)</text>\n",
         40 + height * answer.maps.len()
     );
+
     for (index, map) in answer.maps.iter().enumerate() {
         let _ = writeln!(svg, "<g transform=\"translate(0,{})\">", 40 + index * height);
         svg += &map_svg(&answer.question, map);
@@ -324,7 +342,8 @@ pub fn svg(answer: &Answer) -> String {
 }
 
 fn map_svg(question: &Question, map: &Map) -> String {
-    let (left, top) = MARGIN;
+    let left = LEFT_MARGIN;
+    let top = TOP_MARGIN;
     let above = top - 8;
     let mut svg = format!(
         "<text x=\"12\" y=\"22\" font-size=\"14\">κ = {}</text>\n\
@@ -333,17 +352,19 @@ fn map_svg(question: &Question, map: &Map) -> String {
          <text x=\"12\" y=\"{above}\">honest ↓</text>\n",
         decimal(map.kappa)
     );
+
     for (column, cabal) in question.cabals.iter().enumerate() {
-        let x = left + column * CELL.0 + CELL.0 / 2;
+        let x = left + column * CELL_WIDTH + CELL_WIDTH / 2;
         let _ = writeln!(svg, "<text x=\"{x}\" y=\"{above}\" text-anchor=\"middle\">{cabal}%</text>");
     }
+
     for (line, (agreement, row)) in question.agreements.iter().zip(&map.kept).enumerate() {
-        let y = top + line * CELL.1;
+        let y = top + line * CELL_HEIGHT;
         let x = left - 8;
-        let base = y + CELL.1 - 8;
+        let base = y + CELL_HEIGHT - 8;
         let _ = writeln!(svg, "<text x=\"{x}\" y=\"{base}\" text-anchor=\"end\">{agreement}%</text>");
         for (column, (&cabal, &kept)) in question.cabals.iter().zip(row).enumerate() {
-            svg += &cell_svg(left + column * CELL.0, y, kept, is_safe(cabal, kept));
+            svg += &cell_svg(left + column * CELL_WIDTH, y, kept, is_safe(cabal, kept));
         }
     }
     svg
@@ -354,10 +375,10 @@ fn cell_svg(x: usize, y: usize, kept: u64, is_safe: bool) -> String {
     let frame = if is_safe { " stroke=\"#000\" stroke-width=\"2\"" } else { "" };
     let left = x + 1;
     let top = y + 1;
-    let width = CELL.0 - 3;
-    let height = CELL.1 - 3;
-    let middle = x + CELL.0 / 2;
-    let base = y + CELL.1 - 8;
+    let width = CELL_WIDTH - 3;
+    let height = CELL_HEIGHT - 3;
+    let middle = x + CELL_WIDTH / 2;
+    let base = y + CELL_HEIGHT - 8;
     let percent = (kept + 5_000) / 10_000;
     format!(
         "<rect x=\"{left}\" y=\"{top}\" width=\"{width}\" height=\"{height}\" fill=\"rgb({red},{green},60)\"{frame}/>\n\

@@ -40,15 +40,14 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     voters.sort_by(|a, b| b.vote.total_cmp(&a.vote));
 
     // Step 1: the weights of the largest validator that rates the best miner.
-    let example_voter = voters.iter().find(|voter| voter.weight_for(best.uid).weight > 0.0)?;
-    let given =
-        |miner: &Neuron| format!("{:.3} to {}", example_voter.weight_for(miner.uid).weight, miner.name);
+    let rater = voters.iter().find(|voter| voter.weight_for(best.uid).weight > 0.0)?;
+    let given = |miner: &Neuron| format!("{:.3} to {}", rater.weight_for(miner.uid).weight, miner.name);
     let rated = vec![
         "Miners answer questions. Validators test each miner, and publish a rating for it, called a weight. An \
          honest validator gives more weight for better answers. The chain sees only the weights, and pays at regular \
          intervals, called epochs."
             .to_owned(),
-        format!("In epoch {}, the validator {} gave {} and {}.", epoch.index, example_voter.name, given(best), given(other)),
+        format!("In epoch {}, the validator {} gave {} and {}.", epoch.index, rater.name, given(best), given(other)),
     ];
 
     // Step 2: the votes.

@@ -505,7 +505,7 @@ impl NetworkSpec {
                 dev
             }
             Preset::Localnet => {
-                // With a block time as long as mainnet's, take the other variant of the local network.
+                // A block time as long as mainnet's selects the parameters of subtensor's image with slow blocks.
                 match self.network.slot_ms.filter(|slot_ms| *slot_ms >= Timing::MAINNET.slot_ms) {
                     Some(slot_ms) => Genesis::localnet_image(dev.id, self.network.authorities, slot_ms),
                     None => Genesis::localnet(dev.id, self.network.authorities),

@@ -1,4 +1,4 @@
-//! The participants that only trade: accounts with a policy, and the coldkeys of neurons that sell their pay.
+//! The participants that only trade: accounts with a policy, and the coldkeys of neurons that sell their rewards.
 
 use super::{
     HarnessError,
@@ -14,6 +14,7 @@ use taonet_subnets::{
     neurons::{TraderAction, TraderPolicy},
 };
 
+/// An account that buys and sells the alpha of one subnet, as its policy says.
 #[derive(Clone)]
 pub(super) struct Trader {
     pub(super) key: Keypair,
@@ -23,10 +24,12 @@ pub(super) struct Trader {
 }
 
 impl Trader {
+    /// The trade that the policy asks for after the block at `height`, with the key that signs it.
     pub(super) fn on_block(&self, state: &dyn StateRead, height: u64) -> Option<(Keypair, Call)> {
         let hotkey = self.hotkey;
         let netuid = self.netuid;
         let alpha = stakes::stake(state, netuid, &hotkey, &self.key.account()).units();
+
         let call = match self.policy.committed(height, alpha)? {
             TraderAction::Buy(rao) => Call::AddStake { hotkey, netuid, amount: Tao::new(rao) },
             TraderAction::Sell(alpha) => Call::RemoveStake { hotkey, netuid, amount: Alpha::new(alpha) },
@@ -54,9 +57,12 @@ impl SellingNeurons {
         Ok(Some(SellingNeurons { sellers, keys: keys.collect::<Result<_, _>>()?, expected: None }))
     }
 
+    /// The sales after the block at `height`, each with the key that signs it. Must be called for every block.
     pub(super) fn on_block(&mut self, state: &dyn StateRead, height: u64) -> Vec<(Keypair, Call)> {
+        // A payout is computed from the state before its block. So it is kept for one block, until it has been paid.
         let next = Payout::of_next_block(state, height, self.sellers.netuid);
         let Some(paid) = std::mem::replace(&mut self.expected, next) else { return Vec::new() };
+
         self.sellers.earn(state, &paid);
         let sales = self.sellers.sell(state, height).into_iter();
         sales.filter_map(|(coldkey, call)| Some((self.keys.get(&coldkey)?.clone(), call))).collect()

@@ -86,6 +86,7 @@ impl<'a> View<'a> {
             emission: whole(info.emission.units()),
             info,
         };
+
         let subnet = subnet.to_owned();
         let neurons = neurons.into_iter().map(view).collect();
         Ok(Metagraph { subnet, height: self.height, neurons })
@@ -203,12 +204,14 @@ impl Index<&str> for Metagraph {
 impl fmt::Display for Metagraph {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let width = self.iter().map(|neuron| neuron.name.chars().count()).max().unwrap_or(0).max(4);
+
         writeln!(f, "{} after block {}", self.subnet, self.height)?;
         let mut head = format!("{:>3}  {:<width$}", "uid", "name");
         for title in ["stake", "vtrust", "consensus", "incentive", "dividends", "emission", "permit"] {
             write!(head, "  {title:>9}")?;
         }
         writeln!(f, "{}", head.trim_end())?;
+
         for NeuronView { uid, name, stake, consensus, incentive, dividends, trust, emission, info } in
             self.iter()
         {
@@ -257,6 +260,13 @@ struct PastBlock {
     undo: Changes,
 }
 
+/// An explained epoch, with the trace of its block and the state before that block.
+struct ReplayedEpoch<'s> {
+    epoch: Epoch,
+    trace: BlockTrace,
+    before: Overlay<'s>,
+}
+
 /// The last blocks by height. Clones of the history share the blocks.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History(BTreeMap<u64, Arc<PastBlock>>);
@@ -285,6 +295,7 @@ impl History {
             let receipt = past.record.receipts.iter().find(|receipt| receipt.transaction == *id)?;
             Some((*height, *receipt, receipt.events(&past.record.events).to_vec()))
         });
+
         let Some((height, receipt, events)) = found else { return Ok(None) };
         match receipt.result {
             Ok(()) => Ok(Some(Done { height, receipt, events })),
@@ -294,39 +305,38 @@ impl History {
 
     /// Explains a subnet's most recent epoch, as of the block of `view`.
     pub(super) fn last_epoch(&self, view: &View<'_>, subnet: &str) -> Result<Epoch, HarnessError> {
-        self.executed(view, subnet).map(|(epoch, ..)| epoch)
+        Ok(self.replay_epoch(view, subnet)?.epoch)
     }
 
     /// The text of `taonet explain epoch`, as of the block of `view`.
     pub(super) fn explain_epoch(&self, view: &View<'_>, subnet: &str) -> Result<String, HarnessError> {
-        let (epoch, trace, before) = self.executed(view, subnet)?;
+        let ReplayedEpoch { epoch, trace, before } = self.replay_epoch(view, subnet)?;
         let last = Some((&epoch, &trace, &before as &dyn StateRead));
         let pay = Pay::new(epoch.netuid, last, (view.state, view.height), &view.directory.names);
         Ok(screen::with_causes(&screen::epoch(&epoch, false), &screen::told(&pay.shortfalls(None))))
     }
 
-    /// A subnet's most recent epoch, the trace of its block, and the state before that block.
-    fn executed<'s>(
-        &self,
-        view: &View<'s>,
-        subnet: &str,
-    ) -> Result<(Epoch, BlockTrace, Overlay<'s>), HarnessError> {
+    /// Executes the block of a subnet's most recent epoch again.
+    fn replay_epoch<'s>(&self, view: &View<'s>, subnet: &str) -> Result<ReplayedEpoch<'s>, HarnessError> {
         let netuid = view.netuid(subnet)?;
         let dissolved = || HarnessError::Dissolved(subnet.to_owned());
         let height = subnets::state_of(view.state, netuid).ok_or_else(dissolved)?.clock.last_step_block;
         if height == 0 {
             return Err(HarnessError::NoEpochYet(subnet.to_owned()));
         }
+
         let forgotten = || HarnessError::Forgotten(height, KEPT);
         let record = self.get(height).ok_or_else(forgotten)?;
         let before = self.state_after(view, height - 1).ok_or_else(forgotten)?;
         let after = self.state_after(view, height).ok_or_else(forgotten)?;
+
         let (epoch, trace) = View { state: &after, height, ..*view }.traced(subnet, record, &before)?;
-        Ok((epoch, trace, before))
+        Ok(ReplayedEpoch { epoch, trace, before })
     }
 
     /// The state after the block at `height`; `None` if a later block is no longer kept.
     fn state_after<'s>(&self, view: &View<'s>, height: u64) -> Option<Overlay<'s>> {
+        // Undo the later blocks, the newest first.
         let mut state = Overlay::new(view.state);
         for later in (height + 1..=view.height).rev() {
             for (key, value) in &self.0.get(&later)?.undo {
@@ -350,6 +360,7 @@ impl View<'_> {
         self.traced(subnet, block, before).map(|(epoch, _)| epoch)
     }
 
+    /// Like [`View::epoch`], and also returns the trace of the block.
     fn traced(
         &self,
         subnet: &str,
@@ -384,6 +395,7 @@ impl Directory {
             names.add(account(name, KeyName::Cold), name);
             names.add(roster.hotkey(name).ok(), name);
         }
+
         Ok(Directory { id: genesis.hash(), setup, roster, genesis, names })
     }
 
@@ -391,9 +403,14 @@ impl Directory {
     pub(super) fn in_process(mut setup: NetworkSpec) -> Result<Directory, HarnessError> {
         // Only a network of processes has sr25519 keys.
         for subnet in &mut setup.subnets {
-            subnet.validators.iter_mut().for_each(|one| one.sdk = None);
-            subnet.miners.iter_mut().for_each(|one| one.sdk = None);
+            for validator in &mut subnet.validators {
+                validator.sdk = None;
+            }
+            for miner in &mut subnet.miners {
+                miner.sdk = None;
+            }
         }
+
         let program = setup.members().find(|member| member.has_command).map(|member| member.name.to_owned());
         match program {
             Some(name) => Err(HarnessError::Program(name)),
@@ -412,7 +429,7 @@ impl Directory {
     }
 
     fn find(&self, subnet: &str) -> Result<(u16, usize), HarnessError> {
-        let names = || self.setup.subnets.iter().map(|one| one.name.as_str());
+        let names = || self.setup.subnets.iter().map(|subnet| subnet.name.as_str());
         self.roster.subnet(subnet).ok_or_else(|| HarnessError::unknown(subnet, "the subnets", names()))
     }
 
@@ -429,11 +446,15 @@ impl Directory {
         }
     }
 
+    /// The key that a name stands for. A name without `.hot` or `.cold` stands for its `default` key. The coldkey of a
+    /// neuron is that of its owner.
     fn key(&self, who: &str, default: KeyName) -> Result<Keypair, HarnessError> {
-        let node = node(who, self.setup.network.authorities);
-        if let Some(key) = node.filter(|_| !self.setup.participants().contains(who)) {
+        if let Some(key) = node(who, self.setup.network.authorities)
+            && !self.setup.participants().contains(who)
+        {
             return Ok(key);
         }
+
         match who.rsplit_once('.') {
             Some((name, "hot")) => key(name, KeyName::Hot),
             Some((name, "cold")) => key(self.roster.owner(name), KeyName::Cold),

@@ -78,9 +78,11 @@ pub trait Backend {
         if action.is_fault() {
             return self.fault(action);
         }
+
         let calls = CallBuilder::new(self.setup()).of_action(action).map_err(HarnessError::Backend)?;
         for (who, call, tip) in calls {
             let sent = self.send(&who, call, tip);
+            // With `try`, the network may refuse a call without ending the scenario.
             if !matches!(action, Action::Try(_)) {
                 sent?;
             }
@@ -92,6 +94,7 @@ pub trait Backend {
 /// A [`Sim`] as a backend.
 pub struct SimBackend {
     sim: Sim,
+    /// The time of the genesis, in milliseconds.
     started: u64,
 }
 
@@ -125,8 +128,9 @@ impl SimBackend {
         if scenario.needs_network() {
             return Err(HarnessError::Backend(NO_NETWORK.to_owned()));
         }
+
         let tasks =
-            scenario.subnets.iter().filter_map(|one| Some((one.name.clone(), task.clone()?))).collect();
+            scenario.subnets.iter().filter_map(|subnet| Some((subnet.name.clone(), task.clone()?))).collect();
         let sim = Sim::drawing_from(scenario.setup(), &tasks, draws)?;
         Ok(SimBackend { started: sim.time(), sim })
     }
@@ -185,8 +189,11 @@ impl Backend for SimBackend {
 /// actions to that node.
 pub struct ClusterBackend {
     cluster: Cluster,
+    /// The virtual time at the start, in milliseconds.
     started: u64,
+    /// The names of the nodes.
     names: Vec<String>,
+    /// The link that `heal` restores.
     link: Link,
 }
 
@@ -204,9 +211,10 @@ impl ClusterBackend {
     }
 
     /// The name and the height of the first running node that has the highest block.
-    fn first(&self) -> (&str, u64) {
+    fn best_node(&self) -> (&str, u64) {
         let up = self.names.iter().filter(|name| self.cluster.view(name).is_ok());
         let heights = up.map(|name| (name.as_str(), self.cluster.finalized(name).unwrap_or(0)));
+        // `max_by_key` returns the last of equal elements, so reverse them.
         heights.rev().max_by_key(|(_, height)| *height).unwrap_or(("n0", 0))
     }
 }
@@ -231,7 +239,7 @@ impl Backend for ClusterBackend {
     }
 
     fn send(&mut self, who: &str, call: Call, tip: Tao) -> Result<(), HarnessError> {
-        let node = self.first().0.to_owned();
+        let node = self.best_node().0.to_owned();
         self.cluster.send_with_tip(&node, who, call, tip).map(drop)
     }
 
@@ -258,19 +266,19 @@ impl Backend for ClusterBackend {
     }
 
     fn view(&self) -> Result<View<'_>, HarnessError> {
-        self.cluster.view(self.first().0)
+        self.cluster.view(self.best_node().0)
     }
 
     fn events(&self) -> &[Event] {
-        self.cluster.events_of(self.first().1)
+        self.cluster.events_of(self.best_node().1)
     }
 
     fn epoch(&self, subnet: &str) -> Result<Epoch, HarnessError> {
-        self.cluster.epoch(self.first().0, subnet)
+        self.cluster.epoch(self.best_node().0, subnet)
     }
 
     fn root(&self) -> Hash {
-        self.cluster.root_at(self.first().1).unwrap_or_default()
+        self.cluster.root_at(self.best_node().1).unwrap_or_default()
     }
 
     fn seconds(&self) -> f64 {
@@ -311,9 +319,11 @@ impl<'a> CallBuilder<'a> {
 
     /// The calls that carry out an action. The list is empty for an action that changes nodes or links.
     pub(super) fn of_action(&self, action: &Action) -> Result<Vec<Submission>, String> {
+        // Actions that name no subnet are about the first one.
         let first = self.setup.first_netuid();
         let mut calls = Vec::new();
         let mut add = |sender: &str, call| calls.push((sender.to_owned(), call, Tao::ZERO));
+
         match action {
             Action::Send(all) | Action::Try(all) => return self.of_requests(all),
             Action::SetParam { subnet, name, value } => add(SUDO, self.set_param(subnet, name, value)?),
@@ -328,7 +338,9 @@ impl<'a> CallBuilder<'a> {
                 }
             }
             Action::Claim(all) => {
-                all.iter().for_each(|who| add(who, Call::ClaimRoot { subnets: [first].into() }));
+                for who in all {
+                    add(who, Call::ClaimRoot { subnets: [first].into() });
+                }
             }
             Action::LeaveRoot(who) => {
                 add(who, Call::RemoveStakeFullLimit { hotkey: self.hot(who)?, netuid: ROOT, limit: None });
@@ -356,9 +368,9 @@ impl<'a> CallBuilder<'a> {
             let name = self.name(sender)?;
             for request in requests {
                 let tip = if let Request::Tip(tao) = request { tao.0 } else { Tao::ZERO };
-                calls.extend(
-                    self.calls(sender, request)?.into_iter().map(|call| (name.to_owned(), call, tip)),
-                );
+                for call in self.calls(sender, request)? {
+                    calls.push((name.to_owned(), call, tip));
+                }
             }
         }
         Ok(calls)
@@ -369,6 +381,7 @@ impl<'a> CallBuilder<'a> {
         keys::set_param(netuid, name, value).map_err(|error| error.to_string())
     }
 
+    /// Checks the name of a participant. `sudo` stands for the governance key, unless a participant has that name.
     fn name<'n>(&self, name: &'n str) -> Result<&'n str, String> {
         match self.names.participant(name) {
             Err(_) if name == "sudo" => Ok(SUDO),
@@ -385,28 +398,35 @@ impl<'a> CallBuilder<'a> {
     }
 
     fn netuid(&self, name: &str) -> Result<u16, String> {
-        self.names.subnet(name).map(|()| self.roster.subnet(name).unwrap_or_default().0)
+        self.names.subnet(name)?;
+        let (netuid, _) = self.roster.subnet(name).unwrap_or_default();
+        Ok(netuid)
     }
 
     fn authority(&self, node: &str) -> Result<Authority, String> {
+        self.names.node(node)?;
         let id =
             keys::node(node, self.setup.network.authorities).map(|key| key.account()).unwrap_or_default();
-        self.names.node(node).map(|()| Authority { id, power: 1 })
+        Ok(Authority { id, power: 1 })
     }
 
     fn proposal(&self, sender: &str, requests: &[Request]) -> Result<Call, String> {
         if requests.iter().any(|request| matches!(request, Request::Tip(_))) {
             return Err("a proposal cannot contain a tip".to_owned());
         }
+
         let calls: Result<Vec<_>, _> = requests.iter().map(|request| self.calls(sender, request)).collect();
         let calls: Option<_> = calls?.into_iter().flatten().map(Inner::new).collect();
         Ok(Call::Propose { calls: calls.ok_or("a proposal cannot contain another proposal")? })
     }
 
+    /// The calls that carry out one request of `sender`.
     fn calls(&self, sender: &str, request: &Request) -> Result<Vec<Call>, String> {
         use Request::*;
+        // All requests about stake and locks are about root.
         let netuid = ROOT;
         let aye = matches!(request, Aye(_) | HotkeyAye(_));
+
         let call = match request {
             Transfer { to, tao } => Call::Transfer { to: self.cold(to)?, amount: tao.0 },
             TransferAll(to) => Call::TransferAll { to: self.cold(to)?, keep_alive: false },
@@ -465,15 +485,12 @@ impl<'a> CallBuilder<'a> {
 
 /// The call that gives stake to another coldkey, on the same subnet and with the same hotkey.
 fn transfer_stake(destination_coldkey: AccountId, hotkey: AccountId, netuid: u16, amount: Alpha) -> Call {
-    let origin_netuid = netuid;
-    let destination_netuid = netuid;
-    let min_received = Alpha::ZERO;
     Call::TransferStake {
         destination_coldkey,
         hotkey,
-        origin_netuid,
-        destination_netuid,
+        origin_netuid: netuid,
+        destination_netuid: netuid,
         amount,
-        min_received,
+        min_received: Alpha::ZERO,
     }
 }

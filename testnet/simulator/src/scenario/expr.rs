@@ -134,12 +134,12 @@ impl Expr {
         }
     }
 
-    /// Evaluates the facts in this expression and adds them to `seen`, for plots. Skips `supply_conserved`, `height`
+    /// Evaluates the facts in this expression and adds them to `used`, for plots. Skips `supply_conserved`, `height`
     /// and `at_block`, which are not plotted. Also skips facts that currently have no value.
-    pub(super) fn observe(&self, facts: &dyn Facts, seen: &mut Vec<(String, Value)>) {
+    pub(super) fn observe(&self, facts: &dyn Facts, used: &mut Vec<(String, Value)>) {
         let _ = self.each_call(&mut |call| {
             if !["supply_conserved", "height", "at_block"].contains(&call.name.as_str()) {
-                let _ = call.value(facts, seen);
+                let _ = call.value(facts, used);
             }
             Ok(())
         });
@@ -150,20 +150,21 @@ impl Expr {
     /// # Errors
     /// If the value is not a boolean, a fact has no value, or an operator cannot combine its operands.
     pub fn check(&self, facts: &dyn Facts) -> Result<Evaluation, HarnessError> {
-        let mut seen = Vec::new();
-        match self.value(facts, &mut seen)? {
-            Value::Truth(holds) => Ok(Evaluation { holds, facts: seen }),
+        let mut used = Vec::new();
+        match self.value(facts, &mut used)? {
+            Value::Truth(holds) => Ok(Evaluation { holds, facts: used }),
             other => {
                 Err(error_at(self.at(), format!("expected true or false, got {other}: add a comparison")))
             }
         }
     }
 
-    fn value(&self, facts: &dyn Facts, seen: &mut Vec<(String, Value)>) -> Result<Value, HarnessError> {
+    /// Evaluates the expression. Each fact that it reads is added to `used`, with its value.
+    fn value(&self, facts: &dyn Facts, used: &mut Vec<(String, Value)>) -> Result<Value, HarnessError> {
         match self {
             Expr::Literal(value) => Ok(value.clone()),
-            Expr::Call(call) => call.value(facts, seen),
-            Expr::Unary { operator, of, at } => match (operator, of.value(facts, seen)?) {
+            Expr::Call(call) => call.value(facts, used),
+            Expr::Unary { operator, of, at } => match (operator, of.value(facts, used)?) {
                 (Unary::Not, Value::Truth(truth)) => Ok(Value::Truth(!truth)),
                 (Unary::Minus, Value::Number(number)) => Ok(Value::Number(-number)),
                 (Unary::Not, other) => Err(error_at(*at, format!("`!` expects true or false, got {other}"))),
@@ -171,8 +172,8 @@ impl Expr {
             },
             Expr::Binary { operator, sides, at } => {
                 let [left, right] = &**sides;
-                let left = left.value(facts, seen)?;
-                let right = right.value(facts, seen)?;
+                let left = left.value(facts, used)?;
+                let right = right.value(facts, used)?;
                 operator.apply(&left, &right).map_err(|sentence| error_at(*at, sentence))
             }
         }
@@ -214,17 +215,20 @@ pub struct Evaluation {
 }
 
 impl Call {
-    fn value(&self, facts: &dyn Facts, seen: &mut Vec<(String, Value)>) -> Result<Value, HarnessError> {
+    fn value(&self, facts: &dyn Facts, used: &mut Vec<(String, Value)>) -> Result<Value, HarnessError> {
         let arguments: Vec<Value> =
-            self.arguments.iter().map(|argument| argument.value(facts, seen)).collect::<Result<_, _>>()?;
+            self.arguments.iter().map(|argument| argument.value(facts, used)).collect::<Result<_, _>>()?;
         if let Some(value) = function(&self.name, &arguments) {
             return Ok(value);
         }
+
         let value = facts.fact(&self.name, &arguments).map_err(|sentence| error_at(self.at, sentence))?;
+
+        // Note the fact as it would be written, for the report of a failed assertion.
         let written: Vec<String> = arguments.iter().map(Value::to_string).collect();
         let entry = (format!("{}({})", self.name, written.join(", ")), value.clone());
-        if !seen.contains(&entry) {
-            seen.push(entry);
+        if !used.contains(&entry) {
+            used.push(entry);
         }
         Ok(value)
     }
@@ -233,6 +237,7 @@ impl Call {
 /// The names of the built-in numeric functions.
 pub(super) const FUNCTIONS: [&str; 3] = ["abs", "min", "max"];
 
+/// The value of a built-in function; `None` if there is none with this name and these arguments.
 fn function(name: &str, arguments: &[Value]) -> Option<Value> {
     let number = match (name, arguments) {
         ("abs", [Value::Number(number)]) => number.abs(),
@@ -275,6 +280,7 @@ pub fn parse(text: &str) -> Result<Expr, HarnessError> {
         let sentence = format!("the assertion is longer than {MAX_LENGTH} bytes: split it");
         return Err(error_at(MAX_LENGTH, sentence));
     }
+
     let mut parser = Parser { tokens: tokens(text)?, next: 0, end: text.len(), depth: 0 };
     let expr = parser.level(0)?;
     if parser.peek().is_some() { Err(parser.error("expected an operator")) } else { Ok(expr) }
@@ -285,7 +291,9 @@ fn tokens(text: &str) -> Result<Vec<(usize, &str)>, HarnessError> {
     let in_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '.' || letter == '_';
     let mut found = Vec::new();
     let mut at = 0;
+    // The number of open parentheses. Inside them, a comma separates arguments, not thousands.
     let mut depth = 0;
+
     while let Some(first) = text[at..].chars().next() {
         let rest = &text[at..];
         let signs = OPERATORS.iter().map(|(sign, _)| *sign).chain(["!", "(", ")", ","]);
@@ -294,6 +302,7 @@ fn tokens(text: &str) -> Result<Vec<(usize, &str)>, HarnessError> {
                 at += blank.len_utf8();
                 continue;
             }
+            // A quoted string includes both its quotes.
             '\'' | '"' => rest[1..].find(first).ok_or_else(|| error_at(at, "unclosed quote"))? + 2,
             '0'..='9' | '.' => number_length(rest, depth == 0),
             letter if in_word(letter) => rest.find(|letter| !in_word(letter)).unwrap_or(rest.len()),
@@ -306,6 +315,7 @@ fn tokens(text: &str) -> Result<Vec<(usize, &str)>, HarnessError> {
                 error_at(at, format!("unexpected `{first}`{hint}"))
             })?,
         };
+
         depth += i32::from(first == '(') - i32::from(first == ')');
         found.push((at, &rest[..length]));
         at += length;
@@ -326,10 +336,15 @@ const LEVELS: [&[Binary]; 5] = [
 /// `!(a < b)`.
 const COMPARISONS: usize = 2;
 
+/// A recursive-descent parser.
 struct Parser<'t> {
+    /// Each token with its byte offset.
     tokens: Vec<(usize, &'t str)>,
+    /// The index of the next token.
     next: usize,
+    /// The length of the text.
     end: usize,
+    /// The current nesting depth.
     depth: usize,
 }
 
@@ -347,16 +362,21 @@ impl<'t> Parser<'t> {
         error_at(self.at(), sentence)
     }
 
+    /// Skips the next token if it is `wanted`, and says whether it was.
     fn take(&mut self, wanted: &str) -> bool {
         let is_next = self.peek() == Some(wanted);
-        self.next += usize::from(is_next);
+        if is_next {
+            self.next += 1;
+        }
         is_next
     }
 
+    /// Parses an expression whose operators have at least the precedence of `LEVELS[level]`.
     fn level(&mut self, level: usize) -> Result<Expr, HarnessError> {
         if level == COMPARISONS && self.peek() == Some("!") {
             return self.unary(Unary::Not, |parser| parser.level(COMPARISONS));
         }
+
         let Some(operators) = LEVELS.get(level) else { return self.signed() };
         let mut left = self.level(level + 1)?;
         while let Some(operator) = self.operator(operators) {
@@ -371,15 +391,18 @@ impl<'t> Parser<'t> {
         Ok(left)
     }
 
+    /// The next token, if it is one of these operators.
     fn operator(&self, among: &[Binary]) -> Option<Binary> {
         let (_, operator) = OPERATORS.iter().find(|(sign, _)| self.peek() == Some(*sign))?;
         among.contains(operator).then_some(*operator)
     }
 
+    /// Parses an atom with any number of minus signs before it.
     fn signed(&mut self) -> Result<Expr, HarnessError> {
         if self.peek() == Some("-") { self.unary(Unary::Minus, Parser::signed) } else { self.atom() }
     }
 
+    /// Skips a unary operator, and parses its operand.
     fn unary(
         &mut self,
         operator: Unary,
@@ -391,12 +414,14 @@ impl<'t> Parser<'t> {
         Ok(Expr::Unary { operator, of, at })
     }
 
+    /// Parses a literal, a call, or an expression in parentheses.
     fn atom(&mut self) -> Result<Expr, HarnessError> {
         let at = self.at();
         let Some(token) = self.peek() else {
             return Err(self.error("unexpected end: expected a number, a quoted name or a fact"));
         };
         self.next += 1;
+
         Ok(Expr::Literal(match token.as_bytes()[0] {
             b'0'..=b'9' | b'.' => Value::Number(number(token).map_err(|sentence| error_at(at, sentence))?),
             b'\'' | b'"' => Value::Text(token[1..token.len() - 1].to_owned()),
@@ -410,12 +435,14 @@ impl<'t> Parser<'t> {
         }))
     }
 
+    /// Parses the arguments after the name of a fact or a function.
     fn call(&mut self, at: usize, name: &str) -> Result<Expr, HarnessError> {
         if !self.take("(") {
             let sentence =
                 format!("unexpected `{name}`: write `{name}(…)` for a fact, or `'{name}'` for a name");
             return Err(error_at(at, sentence));
         }
+
         let mut arguments = Vec::new();
         while !self.take(")") {
             if !arguments.is_empty() && !self.take(",") {
@@ -426,6 +453,7 @@ impl<'t> Parser<'t> {
         Ok(Expr::Call(Call { name: name.to_owned(), arguments, at }))
     }
 
+    /// Runs `inner` one level of nesting deeper, unless that exceeds [`MAX_DEPTH`].
     fn deeper(
         &mut self,
         inner: impl FnOnce(&mut Self) -> Result<Expr, HarnessError>,
@@ -433,6 +461,7 @@ impl<'t> Parser<'t> {
         if self.depth >= MAX_DEPTH {
             return Err(self.error(format!("more than {MAX_DEPTH} levels of nesting")));
         }
+
         self.depth += 1;
         let inner = inner(self);
         self.depth -= 1;

@@ -41,18 +41,34 @@ pub(super) enum Kind {
     Number,
 }
 
-/// The name of a fact, its meaning, and the way to read its value.
-pub(super) struct Fact(pub(super) &'static str, &'static str, Read);
+/// A function that assertions can call.
+pub(super) struct Fact {
+    name: &'static str,
+    /// What its value is, for the documentation.
+    meaning: &'static str,
+    read: Read,
+}
 
+/// A row of [`FACTS`].
+const fn fact(name: &'static str, meaning: &'static str, read: Read) -> Fact {
+    Fact { name, meaning, read }
+}
+
+/// How the value of a fact is read. This also decides which arguments the fact takes.
 enum Read {
+    /// A number about the whole network.
     Network(fn(&Current<'_>) -> Option<f64>),
     /// A boolean or a string that is read from the chain's state.
     State(fn(&View<'_>) -> Value),
     /// A fact about a proposal. The function gets `None` if the proposal does not exist.
     Proposal(fn(Option<Proposal>) -> Value),
+    /// The voting power of a coldkey on proposals.
     Voice,
+    /// Whether the chain has reached a block.
     AtBlock,
+    /// A number about the node with this name.
     Node(fn(&Current<'_>, &str) -> Option<f64>),
+    /// A number about a subnet.
     Subnet(fn(&SubnetInfo) -> f64),
     SubnetExists,
     Owner,
@@ -60,6 +76,7 @@ enum Read {
     Account(fn(&dyn StateRead, &AccountId) -> f64),
     /// A numeric fact about a neuron. The function also gets all neurons of the subnet.
     Neuron(fn(&NeuronInfo, &[NeuronInfo]) -> f64),
+    /// A boolean about a neuron. It is false if the neuron is not registered.
     NeuronIs(fn(&NeuronInfo) -> bool),
     /// An amount that a hotkey has on a subnet, in base units.
     Hotkey(fn(&View<'_>, u16, &AccountId) -> u64),
@@ -68,95 +85,95 @@ enum Read {
 }
 
 const FACTS: &[Fact] = &[
-    Fact(
+    fact(
         "incentive",
         "the neuron's share of what miners earned in the last epoch",
         Read::Neuron(|neuron, _| share_of_u16(neuron.incentive)),
     ),
-    Fact(
+    fact(
         "dividends",
         "its share of what validators earned",
         Read::Neuron(|neuron, _| share_of_u16(neuron.dividends)),
     ),
-    Fact(
+    fact(
         "consensus",
         "the highest weight for it that enough stake supports",
         Read::Neuron(|neuron, _| share_of_u16(neuron.consensus)),
     ),
-    Fact(
+    fact(
         "validator_trust",
         "the part of its weights that was not clipped",
         Read::Neuron(|neuron, _| share_of_u16(neuron.validator_trust)),
     ),
-    Fact(
+    fact(
         "emission",
         "the alpha that the last epoch gave to the neuron",
         Read::Neuron(|neuron, _| whole(neuron.emission.units())),
     ),
-    Fact(
+    fact(
         "stake",
         "the alpha that is staked to the neuron",
         Read::Neuron(|neuron, _| whole(neuron.alpha_stake.units())),
     ),
-    Fact("stake_share", "its share of the alpha that is staked to all neurons", Read::Neuron(stake_share)),
-    Fact(
+    fact("stake_share", "its share of the alpha that is staked to all neurons", Read::Neuron(stake_share)),
+    fact(
         "revenue",
         "the TAO that a miner has collected from customers",
         Read::Hotkey(|view, netuid, hotkey| channels::revenue(view.state(), hotkey, netuid).units()),
     ),
-    Fact("unclaimed", "the root dividends that a hotkey's owner can claim", Read::Hotkey(unclaimed)),
-    Fact("conviction", "the conviction of all locks for the hotkey", Read::Hotkey(conviction)),
-    Fact("collateral", "the alpha that a miner has locked as collateral", Read::Hotkey(collateral)),
-    Fact("commitment", "the block of the hotkey's last commitment; 0 without one", Read::Block(commitment)),
-    Fact("registered", "whether the neuron has a UID", Read::NeuronIs(|_| true)),
-    Fact("permit", "whether it has a validator permit", Read::NeuronIs(|neuron| neuron.validator_permit)),
-    Fact("balance", "the free TAO of a coldkey", Read::Account(balance)),
-    Fact(
+    fact("unclaimed", "the root dividends that a hotkey's owner can claim", Read::Hotkey(unclaimed)),
+    fact("conviction", "the conviction of all locks for the hotkey", Read::Hotkey(conviction)),
+    fact("collateral", "the alpha that a miner has locked as collateral", Read::Hotkey(collateral)),
+    fact("commitment", "the block of the hotkey's last commitment; 0 without one", Read::Block(commitment)),
+    fact("registered", "whether the neuron has a UID", Read::NeuronIs(|_| true)),
+    fact("permit", "whether it has a validator permit", Read::NeuronIs(|neuron| neuron.validator_permit)),
+    fact("balance", "the free TAO of a coldkey", Read::Account(balance)),
+    fact(
         "wealth",
         "its balance, plus its stake at the current prices",
         Read::Account(|state, coldkey| balance(state, coldkey) + stake_value(state, coldkey)),
     ),
-    Fact(
+    fact(
         "root_stake",
         "the TAO that a coldkey has staked on root",
         Read::Account(|state, coldkey| with_all_hotkeys(state, coldkey, stakes::root_stake_of)),
     ),
-    Fact(
+    fact(
         "basket",
         "the TAO that its shares in baskets are worth",
         Read::Account(|state, coldkey| with_all_hotkeys(state, coldkey, baskets::worth)),
     ),
-    Fact("price", "TAO for one alpha", Read::Subnet(|subnet| whole(subnet.pool.price.rao))),
-    Fact("pool_tao", "the TAO in the pool", Read::Subnet(|subnet| whole(subnet.pool.tao.units()))),
-    Fact("pool_alpha", "the alpha in the pool", Read::Subnet(|subnet| whole(subnet.pool.alpha.units()))),
-    Fact("neurons", "the number of neurons", Read::Subnet(|subnet| f64::from(subnet.neurons))),
-    Fact("epochs", "the number of epochs that ran", Read::Subnet(|subnet| subnet.epochs.ran as f64)),
-    Fact("exists", "whether the subnet exists", Read::SubnetExists),
-    Fact("owner", "the name of the subnet's owner, or `'none'`", Read::Owner),
-    Fact(
+    fact("price", "TAO for one alpha", Read::Subnet(|subnet| whole(subnet.pool.price.rao))),
+    fact("pool_tao", "the TAO in the pool", Read::Subnet(|subnet| whole(subnet.pool.tao.units()))),
+    fact("pool_alpha", "the alpha in the pool", Read::Subnet(|subnet| whole(subnet.pool.alpha.units()))),
+    fact("neurons", "the number of neurons", Read::Subnet(|subnet| f64::from(subnet.neurons))),
+    fact("epochs", "the number of epochs that ran", Read::Subnet(|subnet| subnet.epochs.ran as f64)),
+    fact("exists", "whether the subnet exists", Read::SubnetExists),
+    fact("owner", "the name of the subnet's owner, or `'none'`", Read::Owner),
+    fact(
         "issuance",
         "all TAO that exists",
         Read::Network(|current| Some(whole(issuance::issuance(current.view.state()).total.units()))),
     ),
-    Fact(
+    fact(
         "block_emission",
         "the TAO that the next block mints",
         Read::Network(|current| {
             Some(whole(block_emission(issuance::issuance(current.view.state()).total).units()))
         }),
     ),
-    Fact(
+    fact(
         "supply_conserved",
         "whether all invariants of the ledger hold exactly",
         Read::State(|view| Value::Truth(violations(view.state()).is_empty())),
     ),
-    Fact(
+    fact(
         "height",
         "the number of the last block",
         Read::Network(|current| Some(current.view.height() as f64)),
     ),
-    Fact("at_block", "whether this block has been reached", Read::AtBlock),
-    Fact(
+    fact("at_block", "whether this block has been reached", Read::AtBlock),
+    fact(
         "finalized",
         "the last final block of a node",
         Read::Node(|current, name| {
@@ -168,7 +185,7 @@ const FACTS: &[Fact] = &[
                 .map(|(_, height)| height as f64)
         }),
     ),
-    Fact(
+    fact(
         "finalized_spread",
         "the distance between the highest and the lowest node",
         Read::Network(|current| {
@@ -176,44 +193,46 @@ const FACTS: &[Fact] = &[
             Some((heights.iter().max()? - heights.iter().min()?) as f64)
         }),
     ),
-    Fact(
+    fact(
         "authorities",
         "the number of authorities",
         Read::Network(|current| Some(authorities::authorities(current.view.state()).len() as f64)),
     ),
-    Fact("power", "a node's share of the voting power", Read::Node(power)),
-    Fact("governance", "who governs: `'sudo'`, `'holders'` or a name", Read::State(who_governs)),
-    Fact(
+    fact("power", "a node's share of the voting power", Read::Node(power)),
+    fact("governance", "who governs: `'sudo'`, `'holders'` or a name", Read::State(who_governs)),
+    fact(
         "safe_mode",
         "whether safe mode is on",
         Read::State(|view| Value::Truth(governance::safe_mode(view.state()).is_on(view.height()))),
     ),
-    Fact("voice", "a holder's voting power on proposals, in TAO", Read::Voice),
-    Fact(
+    fact("voice", "a holder's voting power on proposals, in TAO", Read::Voice),
+    fact(
         "proposal",
         "the status of a proposal, or `'none'`",
-        Read::Proposal(|one| Value::Text(one.map_or("none".into(), |one| one.status.name()))),
+        Read::Proposal(|proposal| {
+            Value::Text(proposal.map_or("none".into(), |proposal| proposal.status.name()))
+        }),
     ),
-    Fact("ayes", "the votes for it, in TAO", Read::Proposal(|one| votes(one, true))),
-    Fact("nays", "the votes against it", Read::Proposal(|one| votes(one, false))),
+    fact("ayes", "the votes for it, in TAO", Read::Proposal(|proposal| votes(proposal, true))),
+    fact("nays", "the votes against it", Read::Proposal(|proposal| votes(proposal, false))),
 ];
 
 /// How each fact is called in an assertion, and what its value is.
 pub fn facts() -> impl Iterator<Item = (String, &'static str)> {
-    FACTS.iter().map(|fact| (fact.to_string(), fact.1))
+    FACTS.iter().map(|fact| (fact.to_string(), fact.meaning))
 }
 
 impl Fact {
     pub(super) fn names() -> impl Iterator<Item = &'static str> {
-        FACTS.iter().map(|fact| fact.0)
+        FACTS.iter().map(|fact| fact.name)
     }
 
     pub(super) fn by_name(name: &str) -> Option<&'static Fact> {
-        FACTS.iter().find(|fact| fact.0 == name)
+        FACTS.iter().find(|fact| fact.name == name)
     }
 
     fn all_arguments(&self) -> &'static [Kind] {
-        match self.2 {
+        match self.read {
             Read::Network(_) | Read::State(_) => &[],
             Read::AtBlock | Read::Proposal(_) => &[Kind::Number],
             Read::Node(_) => &[Kind::Node],
@@ -246,7 +265,7 @@ impl fmt::Display for Fact {
             Kind::Node => "'n0'",
             Kind::Number => "1",
         };
-        write!(f, "{}({})", self.0, self.all_arguments().iter().map(word).collect::<Vec<_>>().join(", "))
+        write!(f, "{}({})", self.name, self.all_arguments().iter().map(word).collect::<Vec<_>>().join(", "))
     }
 }
 
@@ -258,7 +277,7 @@ pub(super) struct Current<'a> {
 
 impl Facts for Current<'_> {
     fn fact(&self, name: &str, arguments: &[Value]) -> Result<Value, String> {
-        let value = Fact::by_name(name).and_then(|fact| self.read(&fact.2, arguments));
+        let value = Fact::by_name(name).and_then(|fact| self.read(&fact.read, arguments));
         value.ok_or_else(|| {
             let arguments: Vec<String> = arguments.iter().map(Value::to_string).collect();
             format!("`{name}({})` has no value here", arguments.join(", "))
@@ -267,10 +286,12 @@ impl Facts for Current<'_> {
 }
 
 impl Current<'_> {
+    /// The value of a fact; `None` if the arguments do not fit, or if the backend does not have the value.
     fn read(&self, read: &Read, arguments: &[Value]) -> Option<Value> {
         let state = self.view.state();
         let netuid = |name: &String| self.view.netuid(name).ok();
         let first = || self.backend.setup().first_netuid();
+
         Some(match (read, arguments) {
             (Read::Network(read), []) => Value::Number(read(self)?),
             (Read::State(read), []) => read(&self.view),
@@ -286,6 +307,7 @@ impl Current<'_> {
             (Read::Account(read), [Value::Text(who)]) => {
                 Value::Number(read(state, &self.view.account(who).ok()?))
             }
+            // The remaining facts are about a subnet, which is the first one unless an argument names it.
             (Read::Subnet(_) | Read::SubnetExists | Read::Owner, []) => self.of_subnet(read, first())?,
             (Read::Subnet(_) | Read::SubnetExists | Read::Owner, [Value::Text(subnet)]) => {
                 self.of_subnet(read, netuid(subnet)?)?
@@ -314,6 +336,7 @@ impl Current<'_> {
         let hotkey = self.view.account(&format!("{who}.hot")).ok()?;
         let all = query::metagraph(state, netuid).unwrap_or_default();
         let neuron = neurons::uid(state, netuid, &hotkey).and_then(|uid| all.get(usize::from(uid)));
+
         match read {
             Read::Neuron(read) => Some(Value::Number(neuron.map_or(0.0, |neuron| read(neuron, &all)))),
             Read::Hotkey(read) => Some(Value::Number(whole(read(&self.view, netuid, &hotkey)))),
@@ -354,12 +377,8 @@ fn with_all_hotkeys(
     coldkey: &AccountId,
     read: fn(&dyn StateRead, &AccountId, &AccountId) -> Tao,
 ) -> f64 {
-    whole(
-        stakes::staking_hotkeys(state, coldkey)
-            .iter()
-            .map(|hotkey| read(state, hotkey, coldkey).units())
-            .sum(),
-    )
+    let hotkeys = stakes::staking_hotkeys(state, coldkey);
+    whole(hotkeys.iter().map(|hotkey| read(state, hotkey, coldkey).units()).sum())
 }
 
 fn collateral(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {

@@ -392,7 +392,7 @@ impl HarnessError {
     }
 }
 
-/// The names in a scenario.
+/// The names in a scenario. Each method checks one name, and its error suggests the right one.
 pub(super) struct Names<'a> {
     subnets: BTreeSet<&'a str>,
     participants: BTreeSet<&'a str>,
@@ -406,6 +406,7 @@ impl<'a> Names<'a> {
             validators.chain(subnet.miners.iter().map(|miner| &miner.name)).chain([&subnet.owner])
         });
         let accounts = setup.accounts.iter().map(|account| &account.name);
+
         Names {
             subnets: setup.subnets.iter().map(|subnet| subnet.name.as_str()).collect(),
             participants: neurons.chain(accounts).map(String::as_str).collect(),
@@ -441,21 +442,27 @@ pub(super) fn known<'n>(
     if names.contains(&name) {
         return Ok(());
     }
+
     let hint = nearest(name, names.iter().copied()).map(|right| format!("did you mean `{right}`?"));
     let all = || format!("there are {}", crate::listed(names.iter().map(|name| format!("`{name}`"))));
     Err(format!("there is no {what} `{name}`; {}", hint.unwrap_or_else(all)))
 }
 
-/// The first of the names that `wrong` most likely means, in any case. From three letters on, `wrong` may be the
-/// beginning of a name, or have a letter added, dropped, changed or swapped. From eight on, one in four may be.
+/// The name that `wrong` is most likely a misspelling of, ignoring case. Of equally good names, the first is chosen.
+///
+/// From three letters on, `wrong` may be the beginning of a name, or differ by one edit: a letter that is added,
+/// dropped, changed or swapped. From eight letters on, it may have one edit for every four letters.
 pub fn nearest<'a>(wrong: &str, names: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let (wrong, letters) = (wrong.to_lowercase(), wrong.chars().count());
+    let letters = wrong.chars().count();
+    let wrong = wrong.to_lowercase();
     let most_edits = if letters < 3 { 0 } else { (letters / 4).max(1) };
-    // A beginning ranks between the same spelling and one edit.
+
+    // Each edit counts 2, so that a beginning, which counts 1, ranks between the same spelling and one edit.
     let distance = |name: &str| match strsim::osa_distance(&wrong, name) {
         1.. if most_edits > 0 && name.starts_with(&wrong) => Some(1),
         edits => (edits <= most_edits).then_some(2 * edits),
     };
+
     let near = names.into_iter().filter_map(|name| Some((distance(&name.to_lowercase())?, name)));
     near.min_by_key(|(distance, _)| *distance).map(|(_, name)| name)
 }

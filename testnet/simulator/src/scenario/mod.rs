@@ -70,6 +70,7 @@ pub const LIBRARY: [(&str, &str); 39] = [
     ("second-call-fails", include_str!("../../scenarios/second-call-fails.toml")),
 ];
 
+/// The other scenarios of the [`library`]. Add new ones here.
 const LATER: &[(&str, &str)] = &[
     ("emission-gate", include_str!("../../scenarios/emission-gate.toml")),
     ("owner-split", include_str!("../../scenarios/owner-split.toml")),

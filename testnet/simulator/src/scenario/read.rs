@@ -24,8 +24,8 @@ use super::{
     expr::{self, Call, Expr, FUNCTIONS},
     facts::{Fact, Kind},
     file::{
-        Action, Assertion, BackendKind, Change, Checked, Names, SCHEMA, Scenario, Until, When, known,
-        known_in, nearest,
+        Action, AlphaAction, Assertion, BackendKind, Change, Checked, Names, SCHEMA, Scenario, Until, When,
+        known, known_in, nearest,
     },
     runtime,
 };
@@ -78,11 +78,14 @@ pub fn read(text: &str) -> Result<Checked, HarnessError> {
     Ok(checked)
 }
 
+/// Reads and checks a scenario as it is written, without its `fails_if` change.
 fn read_unchanged(text: &str) -> Result<Checked, HarnessError> {
     let mut scenario: Scenario = parse_with_runtime(text)?;
+    // Only real processes can run custom programs, so that backend is their default.
     if scenario.setup().has_programs() && !parse::<Table>(text)?.contains_key("on") {
         scenario.on = BackendKind::Processes;
     }
+
     let setup = scenario.setup();
     runtime::check(text, &setup)?;
     let expressions = located(text, check_names(text, &scenario, &setup))?;
@@ -102,14 +105,17 @@ pub fn read_setup(text: &str) -> Result<NetworkSpec, HarnessError> {
         let sentence = "only a scenario can configure links; on a running network, use `taonet net link`";
         return Err(HarnessError::at_value(text, "network.link", sentence));
     }
+
     located(text, check_methods(&setup, OR_COMMAND).and_then(|()| check_nodes(&setup, "")))?;
     Ok(setup)
 }
 
+/// Reads the network from a network file, or from a scenario, which is recognized by its key `schema`.
 fn network_file(text: &str) -> Result<NetworkSpec, HarnessError> {
     if parse::<Table>(text)?.contains_key("schema") {
         return Ok(read_unchanged(text)?.scenario.setup());
     }
+
     let setup = parse_with_runtime(text)?;
     runtime::check(text, &setup)?;
     located(text, check_network(&setup))?;
@@ -148,6 +154,7 @@ pub fn with_network(text: &str, tables: &str) -> Result<String, HarnessError> {
         let sentence = format!("`setup` names a network file; move `{key}` into that file");
         return Err(HarnessError::at_value(text, key, sentence));
     }
+
     let (before, after) = text.split_at(taonet_chain::text::places::of(text, "setup").key);
     Ok(format!("{before}# {after}\n{tables}"))
 }
@@ -167,8 +174,11 @@ pub fn broken(checked: &Checked) -> Option<Result<Checked, HarnessError>> {
     Some(changed(&checked.text, change).ok_or_else(unknown_path).and_then(read))
 }
 
+/// The text of a scenario after a change; `None` if the path of the change does not exist.
 fn changed(text: &str, change: &Change) -> Option<String> {
     let mut root: Value = toml::from_str(text).ok()?;
+
+    // Walk to the table or array that contains the value.
     let (parents, last) = change.path.rsplit_once('.').unwrap_or(("", &change.path));
     let mut parent = &mut root;
     for key in parents.split('.').filter(|key| !key.is_empty()) {
@@ -178,19 +188,28 @@ fn changed(text: &str, change: &Change) -> Option<String> {
             _ => return None,
         };
     }
+
+    // Replace the value, or remove it if the change has no new one.
     match (parent, &change.to) {
-        (Value::Table(table), Some(value)) => drop(table.insert(last.to_owned(), value.clone())),
-        (Value::Table(table), None) => drop(table.remove(last)?),
+        (Value::Table(table), Some(value)) => {
+            table.insert(last.to_owned(), value.clone());
+        }
+        (Value::Table(table), None) => {
+            table.remove(last)?;
+        }
         (Value::Array(array), to) => {
             let index: usize = last.parse().ok()?;
             let old = array.get_mut(index)?;
             match to {
                 Some(value) => *old = value.clone(),
-                None => drop(array.remove(index)),
+                None => {
+                    array.remove(index);
+                }
             }
         }
         _ => return None,
     }
+
     Some(expect_serialized(toml::to_string(&root)))
 }
 
@@ -199,6 +218,7 @@ fn check_names(text: &str, scenario: &Scenario, setup: &NetworkSpec) -> Valid<Ve
     if scenario.schema != SCHEMA {
         return invalid("schema", format!("this program reads schema {SCHEMA} only"));
     }
+
     let name = scenario.name.get_ref();
     let plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     if name.is_empty() || name.len() > 64 || !name.bytes().all(plain) {
@@ -207,16 +227,19 @@ fn check_names(text: &str, scenario: &Scenario, setup: &NetworkSpec) -> Valid<Ve
             "a scenario's name is used in file names, so it must be 1 to 64 lower-case letters, digits or dashes",
         );
     }
+
     for (index, plot) in scenario.report.plots.iter().enumerate() {
         known("plot", plot.get_ref(), PLOTS.split(' '))
             .or_else(|error| invalid(format!("report.plots.{index}"), error))?;
     }
+
     let calls = CallBuilder::new(setup);
     let names = &calls.names;
     for (index, scheduled) in scenario.actions.iter().enumerate() {
         let found = names.check_action(&scheduled.action, &calls);
         found.map_err(|error| places::of_action_error(text, index, names, error))?;
     }
+
     let expression = |(index, assertion): (usize, &Assertion)| {
         let checked = expr::parse(&assertion.expr).and_then(|expression| {
             expression.each_call(&mut |call| names.check_call(call))?;
@@ -241,8 +264,9 @@ impl Names<'_> {
             Action::Claim(all) => all.iter().try_for_each(|who| self.participant(who)),
             Action::LeaveRoot(who) | Action::WaiveTake(who) => self.participant(who),
             Action::SetChild { parent, child } => self.participant(parent).and(self.participant(child)),
-            Action::Lock(one) | Action::TransferStake(one) => {
-                self.participant(&one.from).and(self.participant(&one.to))
+            Action::Lock(AlphaAction { from, to, .. })
+            | Action::TransferStake(AlphaAction { from, to, .. }) => {
+                self.participant(from).and(self.participant(to))
             }
             Action::Send(_) | Action::Try(_) => calls.of_action(action).map(drop),
             Action::Heal | Action::StakeMode => Ok(()),
@@ -254,10 +278,12 @@ impl Names<'_> {
         if FUNCTIONS.contains(&call.name.as_str()) {
             return Ok(());
         }
+
         let error = |sentence| expr::error_at(call.at, sentence);
         known("fact", &call.name, Fact::names()).map_err(error)?;
         let Some(fact) = Fact::by_name(&call.name) else { return Ok(()) };
         let kinds = fact.arguments(call.arguments.len()).ok_or_else(|| error(format!("usage: {fact}")))?;
+
         for (kind, argument) in kinds.iter().zip(&call.arguments) {
             match (kind, argument) {
                 (Kind::Subnet, Expr::Literal(expr::Value::Text(name))) => self.subnet(name),
@@ -282,6 +308,7 @@ fn check_network(setup: &NetworkSpec) -> Valid {
     if let Some(slot_ms) = setup.network.slot_ms.filter(|slot_ms| !(1..=MAX_SLOT_MS).contains(slot_ms)) {
         return invalid("network.slot_ms", format!("invalid slot of {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
     }
+
     let mut params = setup.network.params.clone();
     params.remove(KEY);
     // The genesis checks these settings, which are no parameters.
@@ -289,23 +316,30 @@ fn check_network(setup: &NetworkSpec) -> Valid {
     extras::REVISION.remove(&mut params);
     check_params("network.params", &params, true)?;
     check_params("network.new_subnet", &setup.network.new_subnet, false)?;
+
     for (index, subnet) in setup.subnets.iter().enumerate() {
         let mut params = subnet.chain_params();
-        // The values of another network may break today's limits.
-        let is_dump = dumps::is_dump(&params);
-        params.retain(|name, value| !is_dump || unbounded(name, &value.0).is_none());
+        // A dump holds the values of another network, which may break today's limits.
+        if dumps::is_dump(&params) {
+            params.retain(|name, value| unbounded(name, &value.0).is_none());
+        }
         check_params(&format!("subnet.{index}.params"), &params, false)?;
     }
+
     check_references(setup)?;
+
+    // Building the genesis finds all other errors.
     let built = setup.unchecked_genesis().and_then(|genesis| Ok(genesis.build()?));
     built.map(drop).map_err(|refusal| places::of_genesis_error(setup, &refusal))
 }
 
+/// Checks the table of parameters at `path`. `of_network` says whether it is the network's table or a subnet's.
 fn check_params(path: &str, params: &ParamTexts, of_network: bool) -> Valid {
-    dumps::settings(params, Runtime::LATEST).iter().try_for_each(|(name, ParamText(value))| {
+    for (name, ParamText(value)) in &dumps::settings(params, Runtime::LATEST) {
         let path = format!("{path}.{name}");
-        check_param(name, value, of_network, At::Key(path.clone()), At::Value(path)).map(drop)
-    })
+        check_param(name, value, of_network, At::Key(path.clone()), At::Value(path))?;
+    }
+    Ok(())
 }
 
 /// Checks a parameter's name and value as they are checked in a file.
@@ -328,29 +362,39 @@ fn check_param(
         if let Some(sentence) = dumps::refusal(name) {
             return Err(Invalid(value_at, sentence));
         }
-        let of_sdk = names::SDK_NAMES.into_iter().filter(|_| !of_network).map(|(name, _)| name);
-        let right =
-            nearest(name, Param::all().filter(|param| fits(param)).map(|param| param.name).chain(of_sdk));
+
+        // Suggest a similar name. A subnet's parameters can also have the names that the SDK uses.
+        let mut known_names =
+            Vec::from_iter(Param::all().filter(|param| fits(param)).map(|param| param.name));
+        if !of_network {
+            known_names.extend(names::SDK_NAMES.map(|(name, _)| name));
+        }
+        let right = nearest(name, known_names);
         let hint = right.map(|right| format!("did you mean `{right}`?"));
         let hint = hint.unwrap_or_else(|| "`taonet hparams list` shows all parameters".to_owned());
         return Err(Invalid(name_at, format!("there is no parameter `{name}`; {hint}")));
     };
+
     if !fits(param) {
         let (is, is_not) = if of_network { ("subnets", "the network") } else { ("the network", "a subnet") };
         let sentence = format!("`{name}` is a parameter of {is}, so it cannot be set for {is_not}");
         return Err(Invalid(name_at, sentence));
     }
+
     if param.who == WhoMaySet::Constant {
         return Err(Invalid(
             name_at,
             format!("`{name}` is a constant and cannot be set; it is always {}", param.default),
         ));
     }
+
     let reason = match param.read(value) {
         Ok(number) if param.allows(number) => return Ok(param),
         Ok(_) => String::new(),
         Err(error) => format!(": {error}"),
     };
+
+    // The value is invalid. Show the range in the parameter's unit, and as the chain's integers if those differ.
     let [shown, raw] = [Param::display, Param::show]
         .map(|show| format!("{} to {}", show(param, param.min), show(param, param.max)));
     let range = if shown == raw { shown } else { format!("{shown} (as the chain's integer, {raw})") };
@@ -366,10 +410,12 @@ fn check_references(setup: &NetworkSpec) -> Valid {
         for (trade_index, trade) in account.trades.iter().enumerate() {
             let path = format!("account.{index}.trades.{trade_index}");
             names.subnet(&trade.subnet).or_else(|error| invalid(format!("{path}.subnet"), error))?;
-            let with = trade.with.iter().try_for_each(participant);
-            with.or_else(|error| invalid(format!("{path}.with"), error))?;
+            if let Some(with) = &trade.with {
+                participant(with).or_else(|error| invalid(format!("{path}.with"), error))?;
+            }
         }
     }
+
     for (subnet_index, subnet) in setup.subnets.iter().enumerate() {
         for (index, validator) in subnet.validators.iter().enumerate() {
             let WeightSource::Members(members) = &validator.policy.report else { continue };
@@ -388,13 +434,13 @@ fn check_methods(setup: &NetworkSpec, hint: &str) -> Valid {
             let path = format!("subnet.{subnet_index}.questions");
             subnet.task().map(drop).or_else(|error| invalid(path, error.to_string()))?;
         }
+
         for (index, miner) in subnet.miners.iter().enumerate().filter(|(_, miner)| miner.command.is_none()) {
-            let mut methods = miner.policy.methods().filter(|method| !method.is_empty());
-            methods
-                .try_for_each(|method| known("method", method, AnyTask::methods_of(&subnet.name).1))
-                .or_else(|error| {
-                    invalid(format!("subnet.{subnet_index}.miners.{index}.policy"), error + hint)
-                })?;
+            for method in miner.policy.methods().filter(|method| !method.is_empty()) {
+                if let Err(error) = known("method", method, AnyTask::methods_of(&subnet.name).1) {
+                    return invalid(format!("subnet.{subnet_index}.miners.{index}.policy"), error + hint);
+                }
+            }
         }
     }
     Ok(())
@@ -420,6 +466,7 @@ fn check_duration(scenario: &Scenario, setup: &NetworkSpec) -> Valid {
         }
         Until::Blocks(blocks) => blocks,
     };
+
     let check_block = |block: u64, path: String| match block {
         0 => invalid(path, "a scenario begins with block 1"),
         block if block > last => {
@@ -427,17 +474,21 @@ fn check_duration(scenario: &Scenario, setup: &NetworkSpec) -> Valid {
         }
         _ => Ok(()),
     };
+
     for (index, scheduled) in scenario.actions.iter().enumerate() {
         check_block(scheduled.block, format!("at.{index}.block"))?;
         check_set_param(&scheduled.action, &format!("at.{index}.do.set-param"))?;
     }
-    scenario.assertions.iter().enumerate().try_for_each(|(index, assertion)| match assertion.when {
-        When::Block(block) => check_block(block, format!("assert.{index}.when")),
-        _ => Ok(()),
-    })
+
+    for (index, assertion) in scenario.assertions.iter().enumerate() {
+        if let When::Block(block) = assertion.when {
+            check_block(block, format!("assert.{index}.when"))?;
+        }
+    }
+    Ok(())
 }
 
-/// Fails if a scenario whose number of epochs was changed after its reading cannot reach its end.
+/// Checks again that a scenario can reach its end, for a caller that has changed the scenario after reading it.
 pub(crate) fn check_length(scenario: &Scenario) -> Result<(), HarnessError> {
     let Until::Epochs(epochs) = scenario.time.until else { return Ok(()) };
     check_epochs(scenario, &scenario.setup(), epochs).map_err(|Invalid(_, why)| HarnessError::TooLarge(why))
@@ -454,8 +505,11 @@ fn check_epochs(scenario: &Scenario, setup: &NetworkSpec, epochs: u64) -> Valid 
         Action::Dissolve(subnet) => *subnet == first.name,
         _ => false,
     });
+    if changes_tempo {
+        return Ok(());
+    }
+
     match tempo(setup) {
-        _ if changes_tempo => Ok(()),
         Some(0) => invalid("subnet.0.tempo", "with a tempo of 0 there are no epochs; use 1 or more"),
         Some(tempo) if epochs.saturating_mul(tempo) > MAX_BLOCKS => {
             let sentence =
@@ -471,9 +525,14 @@ fn tempo(setup: &NetworkSpec) -> Option<u64> {
     let genesis = setup.genesis().ok()?;
     let text = genesis.subnets.first()?.params.get("tempo").or_else(|| genesis.new_subnet.get("tempo"));
     let param = Param::by_name("tempo")?;
-    u64::try_from(text.map_or(Some(param.new), |text| param.parse(&text.0))?).ok()
+    let tempo = match text {
+        Some(text) => param.parse(&text.0)?,
+        None => param.new,
+    };
+    u64::try_from(tempo).ok()
 }
 
+/// Checks an action that sets a parameter while the network runs. Other actions pass.
 fn check_set_param(action: &Action, path: &str) -> Valid {
     let Action::SetParam { subnet, name, value } = action else { return Ok(()) };
     let at = |field| At::Value(format!("{path}.{field}"));
@@ -498,26 +557,38 @@ pub fn check_backend(checked: &Checked) -> Result<(), HarnessError> {
         BackendKind::Cluster => check_no_programs(&setup),
         BackendKind::Processes => check_nodes(&setup, "; run the scenario with `--on cluster`"),
     };
+
     let hint = if scenario.on == BackendKind::Processes { OR_COMMAND } else { "" };
     located(&checked.text, valid.and_then(|()| check_methods(&setup, hint)))
 }
 
 fn check_no_faults(scenario: &Scenario) -> Valid {
-    if let Some(index) = scenario.actions.iter().position(|one| one.action.is_fault()) {
+    if let Some(index) = scenario.actions.iter().position(|scheduled| scheduled.action.is_fault()) {
         return invalid(format!("at.{index}.do"), NO_NETWORK);
     }
+
     if scenario.network.link == Link::default() { Ok(()) } else { invalid("network.link", NO_NETWORK) }
 }
 
+/// Checks that no neuron runs a command, which a simulation cannot do.
 fn check_no_programs(setup: &NetworkSpec) -> Valid {
+    let check = |name: &str, command: Option<&str>, path: String| {
+        if command.is_none_or(str::is_empty) {
+            return Ok(());
+        }
+        invalid(path, format!("`{name}` is a custom program; run the scenario with `--on processes`"))
+    };
+
     for (index, subnet) in setup.subnets.iter().enumerate() {
-        let validators = subnet.validators.iter().map(|one| (&one.name, &one.command)).enumerate();
-        let miners = subnet.miners.iter().map(|one| (&one.name, &one.command)).enumerate();
-        let mut neurons = validators.map(|one| ("validators", one)).chain(miners.map(|one| ("miners", one)));
-        let runs = |command: &Option<String>| command.as_ref().is_some_and(|command| !command.is_empty());
-        if let Some((role, (at, (name, _)))) = neurons.find(|(_, (_, (_, command)))| runs(command)) {
-            let sentence = format!("`{name}` is a custom program; run the scenario with `--on processes`");
-            return invalid(format!("subnet.{index}.{role}.{at}.command"), sentence);
+        for (at, validator) in subnet.validators.iter().enumerate() {
+            check(
+                &validator.name,
+                validator.command.as_deref(),
+                format!("subnet.{index}.validators.{at}.command"),
+            )?;
+        }
+        for (at, miner) in subnet.miners.iter().enumerate() {
+            check(&miner.name, miner.command.as_deref(), format!("subnet.{index}.miners.{at}.command"))?;
         }
     }
     Ok(())
@@ -530,8 +601,11 @@ fn check_no_programs(setup: &NetworkSpec) -> Valid {
 pub fn check_links(checked: &Checked, check: fn(&Link) -> Result<(), String>) -> Result<(), HarnessError> {
     let at = |path: &str, link| located(&checked.text, check(link).or_else(|error| invalid(path, error)));
     at("network.link", &checked.scenario.network.link)?;
-    checked.scenario.actions.iter().enumerate().try_for_each(|(index, scheduled)| match &scheduled.action {
-        Action::Link { link, .. } => at(&format!("at.{index}.do"), link),
-        _ => Ok(()),
-    })
+
+    for (index, scheduled) in checked.scenario.actions.iter().enumerate() {
+        if let Action::Link { link, .. } = &scheduled.action {
+            at(&format!("at.{index}.do"), link)?;
+        }
+    }
+    Ok(())
 }

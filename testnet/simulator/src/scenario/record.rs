@@ -187,6 +187,8 @@ impl Series {
         }
         self.since = 0;
         self.points.push((at, value));
+
+        // When the series is full, drop every second point, and sample half as often from now on.
         if self.points.len() == MAX_POINTS {
             let mut is_kept = false;
             self.points.retain(|_| {
@@ -212,10 +214,14 @@ impl Recording {
     /// Records an epoch with its explanations.
     pub fn epoch(&mut self, epoch: &Epoch) {
         let SubnetRecord { epochs, explanations, .. } = self.subnets.entry(epoch.netuid).or_default();
+
+        // Make room for the new epoch in both lists.
         epochs.drain(..epochs.len().saturating_sub(MAX_EPOCHS - 1));
         epochs.push(epoch.into());
         explanations.drain(..explanations.len().saturating_sub(MAX_EXPLAINED_EPOCHS - 1));
         explanations.push(epoch.clone());
+
+        // Only the explained epochs keep their story.
         if let Some(old) = epochs.iter_mut().nth_back(MAX_EXPLAINED_EPOCHS) {
             old.story = None;
         }
@@ -223,10 +229,13 @@ impl Recording {
 
     /// Records the value of a fact after a block.
     pub(super) fn fact(&mut self, height: u64, fact: String, value: f64) {
-        let index = self.facts.iter().position(|(known, _)| *known == fact).unwrap_or_else(|| {
-            self.facts.push((fact, Series::default()));
-            self.facts.len() - 1
-        });
+        let index = match self.facts.iter().position(|(known, _)| *known == fact) {
+            Some(index) => index,
+            None => {
+                self.facts.push((fact, Series::default()));
+                self.facts.len() - 1
+            }
+        };
         self.facts[index].1.push(height as f64, value);
     }
 
@@ -249,6 +258,7 @@ impl Recording {
             let verb = if is_offline { "goes offline" } else { "is back" };
             (was_offline != is_offline).then(|| format!("{name} {verb}"))
         };
+
         let mut texts = Vec::new();
         for subnet in &setup.subnets {
             for validator in &subnet.validators {
@@ -257,10 +267,15 @@ impl Recording {
             for miner in &subnet.miners {
                 texts.extend(presence(&miner.name, blocks.map(|at| miner.policy.is_offline(at))));
                 let [old, new] = blocks.map(|at| miner.policy.method_at(at));
-                texts.extend((old != new).then(|| format!("{} changes to {new}", miner.name)));
+                if old != new {
+                    texts.push(format!("{} changes to {new}", miner.name));
+                }
             }
         }
-        texts.into_iter().for_each(|text| self.note(block, text));
+
+        for text in texts {
+            self.note(block, text);
+        }
     }
 
     /// Records an action of the scenario.
@@ -268,6 +283,7 @@ impl Recording {
         if let Some(text) = describe(action) {
             self.note(block, text);
         }
+
         let mut faults = Faults { block, ..self.faults.last().cloned().unwrap_or_default() };
         match action {
             Action::Partition(groups) => faults.groups = Some(groups.clone()),
@@ -299,9 +315,12 @@ impl Recording {
                 }
             }
         }
+
         self.add_marks(marks(block, sim.last_events(), &|account| view.name_of(account)));
         self.policies(block, sim.setup());
-        actions.into_iter().for_each(|text| self.note(block, text));
+        for text in actions {
+            self.note(block, text);
+        }
     }
 }
 
@@ -315,36 +334,63 @@ fn texts(epochs: &[Epoch]) -> BTreeMap<u64, BTreeMap<String, String>> {
     let mut all = BTreeMap::new();
     let mut general_bytes = 0;
     let mut part_bytes = 0;
-    let fits = |bytes: &mut usize, text: &str| {
-        *bytes += text.len();
-        *bytes <= MAX_EXPLAINED_BYTES
-    };
+
     for epoch in epochs.iter().rev() {
-        let neuron = |uid| Some((format!("neuron {uid}"), screen::neuron(epoch, uid, false)?));
-        let unpaid = epoch.neurons.iter().filter(|one| one.mined == 0 && one.validated == 0);
-        let causes = Vec::from_iter(unpaid.map(|one| one.summary.clone()));
-        let whole = screen::with_causes(&screen::epoch(epoch, false), &causes);
-        let general = [("epoch".to_owned(), whole)].into_iter().chain((0..).map_while(neuron));
-        let general = general.take_while(|(_, text)| all.is_empty() || fits(&mut general_bytes, text));
-        let payments = PAYMENT_KINDS.map(|kind| {
-            let text = screen::with_causes(&screen::payment(epoch, &kind), &kind.unpaid(epoch));
-            (format!("payment {}", kind.word), text)
-        });
-        let validators = epoch.neurons.iter().filter(|one| !one.weights.is_empty());
-        let miners = epoch.neurons.iter().filter(|one| one.weights.is_empty() || one.support > 0.0);
-        let cells =
-            validators.flat_map(|from| miners.clone().map(move |to| (from, to))).flat_map(|(from, to)| {
-                [
-                    ("weight", screen::weight(epoch, from, to, false)),
-                    ("bond", screen::bond(epoch, from, to, false)),
-                ]
-                .map(|(topic, text)| (format!("{topic} {} {}", from.uid, to.uid), text))
-            });
-        let parts = payments.into_iter().chain(cells).take_while(|(_, text)| fits(&mut part_bytes, text));
-        let texts = general.chain(parts).collect();
+        let is_latest = all.is_empty();
+        let mut texts = BTreeMap::new();
+
+        for (topic, text) in general_texts(epoch) {
+            if !is_latest {
+                general_bytes += text.len();
+                if general_bytes > MAX_EXPLAINED_BYTES {
+                    break;
+                }
+            }
+            texts.insert(topic, text);
+        }
+
+        for (topic, text) in part_texts(epoch) {
+            part_bytes += text.len();
+            if part_bytes > MAX_EXPLAINED_BYTES {
+                break;
+            }
+            texts.insert(topic, text);
+        }
+
         all.insert(epoch.block, texts);
     }
     all
+}
+
+/// The topics and texts about an epoch and each of its neurons. A neuron's text is made only when it is read.
+fn general_texts(epoch: &Epoch) -> impl Iterator<Item = (String, String)> {
+    let unpaid = epoch.neurons.iter().filter(|neuron| neuron.mined == 0 && neuron.validated == 0);
+    let causes = Vec::from_iter(unpaid.map(|neuron| neuron.summary.clone()));
+    let of_epoch = screen::with_causes(&screen::epoch(epoch, false), &causes);
+
+    let of_neuron = move |uid| Some((format!("neuron {uid}"), screen::neuron(epoch, uid, false)?));
+    [("epoch".to_owned(), of_epoch)].into_iter().chain((0..).map_while(of_neuron))
+}
+
+/// The topics and texts about each kind of payment, and about the weight and the bond of each validator for each
+/// miner. There can be very many pairs, so their texts are made only when they are read.
+fn part_texts(epoch: &Epoch) -> impl Iterator<Item = (String, String)> {
+    let payments = PAYMENT_KINDS.map(|kind| {
+        let text = screen::with_causes(&screen::payment(epoch, &kind), &kind.unpaid(epoch));
+        (format!("payment {}", kind.word), text)
+    });
+
+    let validators = epoch.neurons.iter().filter(|neuron| !neuron.weights.is_empty());
+    let miners = epoch.neurons.iter().filter(|neuron| neuron.weights.is_empty() || neuron.support > 0.0);
+    let pairs = validators.flat_map(move |from| miners.clone().map(move |to| (from, to)));
+    let of_pairs = pairs.flat_map(move |(from, to)| {
+        [
+            (format!("weight {} {}", from.uid, to.uid), screen::weight(epoch, from, to, false)),
+            (format!("bond {} {}", from.uid, to.uid), screen::bond(epoch, from, to, false)),
+        ]
+    });
+
+    payments.into_iter().chain(of_pairs)
 }
 
 /// Describes an action in a few words; `None` if the action causes a chain event, because that event gets its own mark.
@@ -379,14 +425,19 @@ fn describe(action: &Action) -> Option<String> {
 
 /// The marks for the events of a block.
 pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> String) -> Vec<Mark> {
-    let mut marks = Vec::new();
+    // An account that belongs to an Ethereum address is shown as the beginning of that address.
     let addresses = events.iter().flat_map(Event::addresses);
     let addresses: BTreeMap<_, _> =
-        addresses.map(|one| (one.account(), format!("{:.10}…", one.to_string()))).collect();
+        addresses.map(|address| (address.account(), format!("{:.10}…", address.to_string()))).collect();
     let name_of = |account: &AccountId| addresses.get(account).cloned().unwrap_or_else(|| name_of(account));
+
+    let mut marks = Vec::new();
     while let Some(event) = events.split_off_first() {
+        let mark = |netuid, kind, text| Mark { block, netuid, kind, text, command: command_for(event) };
         let trade = |who, verb, rao| format!("{} {verb} for {:.2} τ", name_of(who), whole(rao));
-        let (netuid, kind, text) = match (event, events.first()) {
+        let next_event = events.first();
+
+        let new_mark = match (event, next_event) {
             // Stake that moves within a subnet is not traded in the pool, so these two events get no mark.
             (
                 Event::StakeRemoved { netuid, tao_out, .. },
@@ -396,45 +447,49 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
                 continue;
             }
             (Event::StakeAdded { coldkey, tao_in, netuid: 0, .. }, _) if addresses.contains_key(coldkey) => {
-                (None, "event", trade(coldkey, "buys root stake", tao_in.units()))
+                mark(None, "event", trade(coldkey, "buys root stake", tao_in.units()))
             }
             (Event::StakeRemoved { coldkey, tao_out, netuid: 0, .. }, _)
                 if addresses.contains_key(coldkey) =>
             {
-                (None, "event", trade(coldkey, "sells root stake", tao_out.units()))
+                mark(None, "event", trade(coldkey, "sells root stake", tao_out.units()))
             }
             (Event::Transfer { from, to, amount }, _)
                 if addresses.contains_key(from) && amount.units() >= SMALLEST_TRADE =>
             {
                 let tao = whole(amount.units());
-                (None, "event", format!("{} sends {tao:.2} τ to {}", name_of(from), name_of(to)))
+                mark(None, "event", format!("{} sends {tao:.2} τ to {}", name_of(from), name_of(to)))
             }
             (Event::ContractCreated { account, .. }, _) => {
-                (None, "event", format!("contract {} is deployed", name_of(account)))
+                mark(None, "event", format!("contract {} is deployed", name_of(account)))
             }
             (Event::StakeAdded { coldkey, tao_in, netuid, .. }, _) if tao_in.units() >= SMALLEST_TRADE => {
-                (Some(*netuid), "buy", trade(coldkey, "buys", tao_in.units()))
+                mark(Some(*netuid), "buy", trade(coldkey, "buys", tao_in.units()))
             }
             (Event::StakeRemoved { coldkey, tao_out, netuid, .. }, _)
                 if tao_out.units() >= SMALLEST_TRADE =>
             {
-                (Some(*netuid), "sell", trade(coldkey, "sells", tao_out.units()))
+                mark(Some(*netuid), "sell", trade(coldkey, "sells", tao_out.units()))
             }
             (Event::NeuronRegistered { netuid, hotkey, .. }, _) => {
-                (Some(*netuid), "event", format!("{} registers", name_of(hotkey)))
+                mark(Some(*netuid), "event", format!("{} registers", name_of(hotkey)))
             }
             (Event::ParamSet { netuid, setting }, _) => {
                 let Some(param) = Param::by_id(setting.param) else { continue };
-                (*netuid, "event", format!("{} = {}", param.name, param.display(setting.value)))
+                mark(*netuid, "event", format!("{} = {}", param.name, param.display(setting.value)))
             }
-            (Event::NetworkAdded { netuid, .. }, _) => (None, "event", format!("subnet {netuid} is created")),
-            (Event::NetworkRemoved { netuid }, _) => (None, "event", format!("subnet {netuid} is dissolved")),
+            (Event::NetworkAdded { netuid, .. }, _) => {
+                mark(None, "event", format!("subnet {netuid} is created"))
+            }
+            (Event::NetworkRemoved { netuid }, _) => {
+                mark(None, "event", format!("subnet {netuid} is dissolved"))
+            }
             _ => match of_governance(event, &name_of) {
-                Some(text) => (None, "event", text),
+                Some(text) => mark(None, "event", text),
                 None => continue,
             },
         };
-        marks.push(Mark { block, netuid, kind, text, command: command_for(event) });
+        marks.push(new_mark);
     }
     marks
 }
@@ -461,6 +516,7 @@ fn of_governance(event: &Event, name_of: &dyn Fn(&AccountId) -> String) -> Optio
     })
 }
 
+/// The `taonet` command that shows the details of an event, if there is one.
 fn command_for(event: &Event) -> Option<String> {
     match event {
         Event::Proposed { proposal, .. }
@@ -491,11 +547,13 @@ impl From<&Epoch> for EpochRecord {
             mined: whole(neuron.mined),
             withheld: epoch.is_withheld(neuron.uid),
         };
+
         let cells = epoch.neurons.iter().flat_map(|from| {
             let row = from.weights.iter();
             row.map(|to| (from.uid, to.uid, to.weight as f32, to.clipped as f32, to.bond as f32))
         });
         let paid = PAYMENT_KINDS.iter().map(|kind| (kind.title, whole((kind.sum)(&epoch.sums)), kind.word));
+
         EpochRecord {
             block: epoch.block,
             index: epoch.index,

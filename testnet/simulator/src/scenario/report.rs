@@ -47,7 +47,7 @@ pub(crate) fn escaped(text: &str) -> String {
 
 /// Replaces the control characters that JSON leaves in its strings with U+FFFD, because a browser would obey them.
 pub fn for_page(json: &str) -> String {
-    json.replace(|one: char| is_control(one) && !one.is_ascii_whitespace(), "\u{fffd}")
+    json.replace(|c: char| is_control(c) && !c.is_ascii_whitespace(), "\u{fffd}")
 }
 
 /// The data of a report's page.
@@ -70,6 +70,7 @@ impl<'a> Page<'a> {
                 participants.insert(&validator.name, Participant { role: "validator".into(), method: None });
             }
             for miner in &subnet.miners {
+                // A miner can change its method during a run. List the methods in their order.
                 let mut methods: Vec<&str> =
                     (0..report.height).map(|at| miner.policy.method_at(at)).collect();
                 methods.dedup();
@@ -77,6 +78,7 @@ impl<'a> Page<'a> {
                 participants.insert(&miner.name, Participant { role: "miner".into(), method });
             }
         }
+
         let plots = scenario.report.plots.iter().map(toml::Spanned::get_ref).collect();
         let note = note(&report.recording);
         Page { about: &scenario.about, note, plots, participants, report, recording: &report.recording }
@@ -87,14 +89,16 @@ impl<'a> Page<'a> {
 #[doc(hidden)]
 pub fn note(recording: &Recording) -> Option<&'static str> {
     let subnets = recording.subnets.values();
-    let end = subnets.clone().map(|one| one.last_block).max()?;
-    let totals =
-        subnets.clone().map(|one| (one, one.emission.points.iter().map(|(_, tao)| tao).sum::<f64>()));
-    let remaining = subnets.filter(|one| one.last_block == end);
-    let last = remaining.filter_map(|one| Some((one, one.emission.points.last()?.1)));
+    let end = subnets.clone().map(|subnet| subnet.last_block).max()?;
+
+    let totals = subnets
+        .clone()
+        .map(|subnet| (subnet, subnet.emission.points.iter().map(|(_, tao)| tao).sum::<f64>()));
+    let remaining = subnets.filter(|subnet| subnet.last_block == end);
+    let last = remaining.filter_map(|subnet| Some((subnet, subnet.emission.points.last()?.1)));
     let mut takers = worth::unrivalled(totals).into_iter().chain(worth::unrivalled(last));
     // In a market, a subnet without epochs stands for all others.
-    takers.any(|one| !one.epochs.is_empty() || recording.subnets.len() == 1).then_some(worth::TAKES_ALL)
+    takers.any(|subnet| !subnet.epochs.is_empty() || recording.subnets.len() == 1).then_some(worth::TAKES_ALL)
 }
 
 /// The HTML file for a [`Page`] that the caller has encoded as JSON.
@@ -107,6 +111,7 @@ pub fn html(json: &str) -> String {
     styled().replace(r#"<script src="page.js">"#, &format!("{data}\n<script>{SCRIPT}{report}"))
 }
 
+/// The page's markup with its style sheet inlined.
 pub(crate) fn styled() -> String {
     HTML.replace(r#"<link rel="stylesheet" href="page.css">"#, &format!("<style>{STYLE}</style>"))
 }
@@ -115,12 +120,15 @@ pub(crate) fn styled() -> String {
 /// `Ok(true)` if all assertions held, `Ok(false)` if one failed, and `Err(reason)` if the scenario could not run.
 /// Successful runs are listed last.
 pub fn index(mut runs: Vec<(&str, &str, Result<bool, &String>)>) -> String {
-    runs.sort_by_key(|run| run.2 == Ok(true));
-    let held = runs.iter().filter(|run| run.2 == Ok(true)).count();
+    runs.sort_by_key(|(_, _, result)| *result == Ok(true));
+    let held = runs.iter().filter(|(_, _, result)| *result == Ok(true)).count();
     let all = runs.len();
+
+    // Reuse the start of the report's page, up to the logo.
     let mut html = styled().split_inclusive("</b> taonet ").next().unwrap_or_default().to_owned();
     let _ =
         writeln!(html, r#"<span>{held} of {all} scenarios held</span></h1></header><main class="index">"#);
+
     for (name, about, result) in runs {
         let name = escaped(name);
         let about = escaped(about);
@@ -135,6 +143,7 @@ pub fn index(mut runs: Vec<(&str, &str, Result<bool, &String>)>) -> String {
             r#"<section><h2>{title}</h2><b class="{class}">{verdict}</b><p>{about}</section>"#
         );
     }
+
     html + "</main></body></html>\n"
 }
 
@@ -147,6 +156,7 @@ pub fn csv(recording: &Recording) -> Vec<(&'static str, String)> {
     );
     let mut weights = String::from("netuid,block,from_uid,to_uid,weight,clipped\n");
     let mut bonds = String::from("netuid,block,from_uid,to_uid,bond\n");
+
     for (netuid, subnet) in &recording.subnets {
         let subnet_name = cell(&subnet.name);
         for ((block, tao), (_, emission)) in subnet.price.points.iter().zip(&subnet.emission.points) {
@@ -170,22 +180,26 @@ pub fn csv(recording: &Recording) -> Vec<(&'static str, String)> {
             }
         }
     }
+
     let mut facts = String::from("fact,block,value\n");
     for (fact, series) in &recording.facts {
         for (block, value) in &series.points {
             let _ = writeln!(facts, "{},{block},{value}", cell(fact));
         }
     }
+
     let mut events = String::from("block,event\n");
     for Mark { block, text, .. } in &recording.marks {
         let _ = writeln!(events, "{block},{}", cell(text));
     }
+
     let mut nodes = String::from("node,seconds,height,behind\n");
     for (name, node) in &recording.nodes {
         for ((seconds, height), (_, behind)) in node.height.points.iter().zip(&node.behind.points) {
             let _ = writeln!(nodes, "{},{seconds:.3},{height},{behind}", cell(name));
         }
     }
+
     vec![
         ("price.csv", price),
         ("epochs.csv", epochs),
@@ -197,14 +211,16 @@ pub fn csv(recording: &Recording) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Formats `text` as a CSV cell, of which a spreadsheet runs no part as a formula.
+/// Formats `text` as a CSV cell, so that a spreadsheet runs no part of it as a formula.
 ///
-/// One that expects another separator than the comma cuts the cell there, in spite of its quotes. So an apostrophe
-/// precedes the sign of a formula wherever a cell can begin. After a space, only a word that could be one gets it.
+/// A spreadsheet that expects another separator than the comma cuts the cell at that separator, in spite of the quotes.
+/// So wherever a cell could begin, the sign of a formula gets an apostrophe before it. After a space, numbers and lone
+/// operators are left alone.
 fn cell(text: &str) -> String {
     const SEPARATORS: [char; 4] = [';', '\t', '|', '\n'];
     let is_formula = |text: &str| text.trim_start_matches([' ', '"']).starts_with(['=', '+', '-', '@']);
     let text = printable_lines(text);
+
     let mut guarded = String::new();
     for part in text.split_inclusive(SEPARATORS) {
         for (index, word) in part.split_inclusive(' ').enumerate() {
@@ -216,6 +232,7 @@ fn cell(text: &str) -> String {
             guarded += word;
         }
     }
+
     let needs_quotes = guarded.contains([',', '"']) || guarded.contains(SEPARATORS);
     if needs_quotes { format!("\"{}\"", guarded.replace('"', "\"\"")) } else { guarded }
 }
@@ -241,10 +258,12 @@ pub fn junit(cases: &[Case]) -> String {
     let errors = cases.iter().filter(|case| case.error.is_some()).count();
     let tests = cases.len();
     let seconds = cases.iter().map(|case| case.seconds).sum::<f64>();
+
     let mut xml = format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuite name=\"taonet\" tests=\"{tests}\" \
          failures=\"{failures}\" errors=\"{errors}\" time=\"{seconds:.3}\">\n"
     );
+
     for Case { suite, name, seconds, failure, error } in cases {
         let suite = escaped(suite);
         let name = escaped(name);
@@ -259,6 +278,7 @@ pub fn junit(cases: &[Case]) -> String {
             }
         };
     }
+
     xml.push_str("</testsuite>\n");
     xml
 }

@@ -109,7 +109,7 @@ pub fn run(
     run_blocks(checked, backend, true, &mut |backend| backend.view().map(|view| progress(view.height())))
 }
 
-/// Sees the network after every block.
+/// A callback that is called with the network after every block.
 type Observer<'a> = &'a mut dyn FnMut(&dyn Backend) -> Result<(), HarnessError>;
 
 /// Like [`run`], but a failed assertion does not end the run. Its result stays that of its first failure.
@@ -121,6 +121,7 @@ pub(crate) fn run_to_end(
     run_blocks(checked, backend, false, observe)
 }
 
+/// Runs a scenario. With `ends_at_failure`, the run ends after the first block in which an assertion fails.
 fn run_blocks(
     checked: &Checked,
     backend: &mut dyn Backend,
@@ -134,10 +135,13 @@ fn run_blocks(
                 "the scenario did not end within {MAX_BLOCKS} blocks"
             )));
         }
+
         backend.advance()?;
         let height = backend.view()?.height();
         observe(backend)?;
         run.record(backend)?;
+
+        // Assertions see the block before the actions that are scheduled after it.
         if !run.check_block(backend)? && ends_at_failure {
             return run.report(backend);
         }
@@ -146,13 +150,16 @@ fn run_blocks(
             run.recording.action(height, &scheduled.action);
         }
     }
+
     run.check(backend, |when| when == When::End)?;
     run.report(backend)
 }
 
+/// The results of a run so far.
 struct Run<'a> {
     checked: &'a Checked,
     recording: Recording,
+    /// One result for each assertion, in the order of the file.
     results: Vec<CheckResult>,
 }
 
@@ -177,10 +184,12 @@ impl<'a> Run<'a> {
         })
     }
 
+    /// Records the subnets, the events, the facts and the nodes after a block, for the report.
     fn record(&mut self, backend: &dyn Backend) -> Result<(), HarnessError> {
         let view = backend.view()?;
         let block = view.height();
         let recording = &mut self.recording;
+
         for subnet in query::subnets(view.state()).iter().filter(|subnet| subnet.netuid != 0) {
             recording.subnet(block, subnet);
             if subnet.epochs.last_block == block {
@@ -191,10 +200,15 @@ impl<'a> Run<'a> {
                 }
             }
         }
+
         recording.add_marks(marks(block, backend.events(), &|account| view.name_of(account)));
         recording.policies(block, backend.setup());
+
+        // Plot every fact that an assertion reads, even in blocks in which it is not checked.
         let mut facts = Vec::new();
-        self.checked.expressions.iter().for_each(|one| one.observe(&Current { backend, view }, &mut facts));
+        for expression in &self.checked.expressions {
+            expression.observe(&Current { backend, view }, &mut facts);
+        }
         for (fact, value) in facts {
             match value {
                 Value::Number(number) => recording.fact(block, fact, number),
@@ -202,6 +216,7 @@ impl<'a> Run<'a> {
                 Value::Text(_) => {}
             }
         }
+
         let nodes = backend.nodes();
         let highest = nodes.iter().map(|(_, height)| *height).max().unwrap_or(0);
         for (name, height) in nodes {
@@ -223,6 +238,7 @@ impl<'a> Run<'a> {
         })
     }
 
+    /// Checks the assertions that are due and have not failed yet. Returns whether all of these held.
     fn check(&mut self, backend: &dyn Backend, is_due: impl Fn(When) -> bool) -> Result<bool, HarnessError> {
         let assertions = self.checked.scenario.assertions.iter().zip(&self.checked.expressions);
         let mut all_held = true;
@@ -256,12 +272,14 @@ impl<'a> Run<'a> {
         if self.results.iter().any(|result| !result.held) {
             return;
         }
+
         let why = |what| Some(format!("never {what}, because the run ended at block {height}"));
         for result in self.results.iter_mut().filter(|result| result.asked == 0) {
             result.held = false;
             result.block = height;
             result.missed = why("checked");
         }
+
         for scheduled in self.checked.scenario.actions.iter().filter(|scheduled| scheduled.block > height) {
             self.results.push(CheckResult {
                 expr: format!("the action after block {}", scheduled.block),
@@ -274,6 +292,7 @@ impl<'a> Run<'a> {
     }
 }
 
+/// Evaluates one assertion, and notes the outcome in `result`. Returns whether the assertion holds.
 fn check_one(
     expression: &Expr,
     result: &mut CheckResult,
@@ -287,6 +306,7 @@ fn check_one(
             error.in_assertion() + 1
         ))
     })?;
+
     result.held = evaluation.holds;
     result.asked += 1;
     result.block = view.height();
@@ -301,9 +321,12 @@ fn check_one(
 /// A name that is used twice.
 pub fn distinct<'a>(names: impl IntoIterator<Item = &'a str>) -> Result<(), String> {
     let mut seen = BTreeSet::new();
-    names.into_iter().try_for_each(|name| {
-        if seen.insert(name) { Ok(()) } else { Err(format!("two scenarios have the name `{name}`")) }
-    })
+    for name in names {
+        if !seen.insert(name) {
+            return Err(format!("two scenarios have the name `{name}`"));
+        }
+    }
+    Ok(())
 }
 
 /// Starts the network of a scenario in this process, on the backend that `scenario.on` selects.

@@ -18,14 +18,20 @@ pub(super) fn check(text: &str, setup: &NetworkSpec) -> Result<(), HarnessError>
     if let Err(taonet_chain::Error::Genesis { sentence, remedy, .. }) = setup.revision() {
         return Err(at_key(text, REVISION.key, format!("{sentence}. {}", remedy.trim_end_matches('.'))));
     }
+
+    // Look for parameters that only a newer runtime has, in every table of parameters.
     let runtime = setup.runtime();
     let network = &setup.network;
     let tables = [
         ("network.params".to_owned(), &network.params),
         ("network.new_subnet".to_owned(), &network.new_subnet),
     ];
-    let subnets =
-        setup.subnets.iter().enumerate().map(|(index, one)| (format!("subnet.{index}.params"), &one.params));
+    let subnets = setup
+        .subnets
+        .iter()
+        .enumerate()
+        .map(|(index, subnet)| (format!("subnet.{index}.params"), &subnet.params));
+
     for (path, params) in tables.into_iter().chain(subnets) {
         let is_lacking = |name: &&String| Param::by_name(name).is_some_and(|param| !runtime.has(param.id));
         if let Some(name) = dumps::settings(params, runtime).keys().find(is_lacking) {
@@ -63,8 +69,12 @@ pub(super) fn move_to_network(file: &mut Table) {
 
 /// The text of a valid scenario file with `runtime` at its top, unless a line of the file has the key already.
 pub fn name_runtime(text: &str, runtime: &Runtime) -> String {
-    let line = format!("{KEY} = {}\n", runtime.number);
     let start = places::of(text, "name").key;
     let (before, after) = text.split_at(text[..start].rfind('\n').map_or(0, |end| end + 1));
-    if text.contains(&format!("\n{KEY} = ")) { text.to_owned() } else { format!("{before}{line}{after}") }
+    if text.contains(&format!("\n{KEY} = ")) {
+        return text.to_owned();
+    }
+
+    // Insert the key before the line with `name`.
+    format!("{before}{KEY} = {}\n{after}", runtime.number)
 }

@@ -36,10 +36,20 @@ const USUAL: f64 = 0.9;
 /// A participant's own cause is named if it leaves less than this fraction. Several small ones can add up.
 const NOTABLE: f64 = 0.98;
 
-/// Causes of low rewards, each with the fraction of the rewards that it leaves: 0.7 means a loss of 30 %.
-type Losses = Vec<(f64, String)>;
+/// A cause of low rewards.
+struct Loss {
+    /// The fraction of the rewards that this cause leaves: 0.7 means a loss of 30 %.
+    left: f64,
+    cause: String,
+}
 
-/// Gives the shortfall of a participant.
+impl Loss {
+    fn new(left: f64, cause: impl Into<String>) -> Loss {
+        Loss { left, cause: cause.into() }
+    }
+}
+
+/// Gives the shortfall of a participant. The caller passes it in, so that it can add what has changed since the epoch.
 type Ask<'a> = &'a dyn Fn(Participant) -> Option<Shortfall>;
 
 /// An explained epoch, with the trace and the state in which the causes of shortfalls are looked up.
@@ -172,7 +182,9 @@ impl<'e> Causes<'e> {
                 ));
             }
 
-            let subject = if paid > 0 && role <= Role::Validator { "It" } else { name };
+            // After a sentence about what the neuron earned, do not repeat its name.
+            let is_named = paid > 0 && matches!(role, Role::Miner | Role::Validator);
+            let subject = if is_named { "It" } else { name };
             let of_role = shortfalls.iter().filter(|shortfall| shortfall.role == role);
             sentences.extend(of_role.map(|shortfall| shortfall.told_of(subject)));
         }
@@ -274,7 +286,7 @@ impl<'e> Causes<'e> {
 
         // If the validator has earned something, its take may have left nothing of that.
         if self.paid(Role::Validator.with(hotkey)) > 0 {
-            let (left, cause) = self.take(hotkey)?;
+            let Loss { left, cause } = self.loss_by_take(hotkey)?;
             return (left == 0.0).then_some(cause);
         }
 
@@ -351,20 +363,20 @@ impl<'e> Causes<'e> {
     }
 
     /// What a hotkey's take leaves to its stakers, compared with the default take.
-    fn take(&self, hotkey: AccountId) -> Option<(f64, String)> {
+    fn loss_by_take(&self, hotkey: AccountId) -> Option<Loss> {
         let take = stakes::take(self.before, &hotkey)?;
         let left = ratio((u16::MAX - take).into(), (u16::MAX - stakes::DEFAULT_TAKE).into());
         let take = percent(ratio(take.into(), u16::MAX.into()));
-        Some((left, format!("{} keeps a take of {take}", self.names.of(&hotkey))))
+        Some(Loss::new(left, format!("{} keeps a take of {take}", self.names.of(&hotkey))))
     }
 
     /// Why a participant got less than usual, the largest loss first. It is empty if the rewards are not low.
     fn why_little(&self, who: Participant) -> Vec<String> {
         let mut losses = self.losses_of_role(who.role);
         if matches!(who.role, Role::Staker | Role::RootStaker) {
-            losses.extend(self.take(who.hotkey));
+            losses.extend(self.loss_by_take(who.hotkey));
         }
-        losses.retain(|(left, _)| *left < USUAL);
+        losses.retain(|loss| loss.left < USUAL);
 
         // Add the causes for which the participant got less than others in the same role.
         let own = match who.role {
@@ -373,47 +385,49 @@ impl<'e> Causes<'e> {
             _ => self.losses_of_stake(who),
         };
         if let Some(mut own) = own {
-            own.retain(|(left, _)| *left < NOTABLE);
+            own.retain(|loss| loss.left < NOTABLE);
             if own.is_empty() {
-                own.push((USUAL, "the cause is unknown".into()));
+                own.push(Loss::new(USUAL, "the cause is unknown"));
             }
             losses.append(&mut own);
         }
 
-        losses.sort_by(|a, b| a.0.total_cmp(&b.0));
-        losses.into_iter().map(|(_, cause)| cause).collect()
+        losses.sort_by(|a, b| a.left.total_cmp(&b.left));
+        losses.into_iter().map(|loss| loss.cause).collect()
     }
 
     /// The losses that everybody in a role has. A fraction that is NaN passes no comparison, and so is left out later.
-    fn losses_of_role(&self, role: Role) -> Losses {
+    fn losses_of_role(&self, role: Role) -> Vec<Loss> {
         let epoch = self.epoch;
         let split = emission::split(self.before, self.epoch.netuid);
         let (whom, part) = part_of(role, split);
         let (_, usual) = part_of(role, Split::DEFAULT);
         let emitted = self.blocks as f64 * alpha_per_block(self.before, epoch.netuid) as f64;
 
-        // The validators' part also depends on root, so the miners' part tells how many blocks have emitted.
+        // Compare the alpha that was set aside with what a full epoch would set aside. The validators' part also
+        // depends on root, so it is judged by the miners' part.
         let filled = match role {
             Role::Owner => epoch.pending.owner as f64 / (emitted * part),
             _ => epoch.pending.miners as f64 / (emitted * part_of(Role::Miner, split).1),
         };
         let partly = "in some of the epoch's blocks, the subnet emitted no alpha or had another split";
-        let mut losses = vec![(filled, self.stopped().unwrap_or(partly.into()))];
+        let mut losses = vec![Loss::new(filled, self.stopped().unwrap_or(partly.into()))];
 
+        // An owner's split does not change root's part, so it is no cause for stakers on root.
         if role != Role::RootStaker || !added_params::runtime(self.before).owner_split {
             let [now, default] = [part, usual].map(percent);
-            losses
-                .push((part / usual, format!("the subnet's split gives {whom} {now} instead of {default}")));
+            let cause = format!("the subnet's split gives {whom} {now} instead of {default}");
+            losses.push(Loss::new(part / usual, cause));
         }
 
         if role == Role::RootStaker {
-            losses.extend(self.low_prices().map(|cause| (0.0, cause)));
+            losses.extend(self.low_prices().map(|cause| Loss::new(0.0, cause)));
         }
         if role == Role::Miner {
             for unearned in &epoch.unearned {
                 if [ABOVE_HALF, IDLE_MECHANISM].contains(&unearned.because) {
-                    losses
-                        .push((1.0 - ratio(unearned.amount, epoch.pending.miners), unearned.because.into()));
+                    let left = 1.0 - ratio(unearned.amount, epoch.pending.miners);
+                    losses.push(Loss::new(left, unearned.because));
                 }
             }
         }
@@ -421,7 +435,7 @@ impl<'e> Causes<'e> {
     }
 
     /// What a miner loses against the best one; `None` if its rewards are not low.
-    fn losses_of_miner(&self, miner: &Neuron) -> Option<Losses> {
+    fn losses_of_miner(&self, miner: &Neuron) -> Option<Vec<Loss>> {
         let epoch = self.epoch;
         let paid = epoch.neurons.iter().filter(|neuron| neuron.mined > 0);
         let mean = paid.clone().map(|neuron| neuron.mined as f64).sum::<f64>() / paid.clone().count() as f64;
@@ -435,24 +449,26 @@ impl<'e> Causes<'e> {
         let given = |rated: &Neuron| -> f64 {
             epoch.neurons.iter().map(|voter| voter.vote * voter.weight_for(rated.uid).weight).sum()
         };
+        let by_weights = given(miner) / given(best);
+        let by_clipping = miner.rank / given(miner) / (best.rank / given(best));
+
         let elsewhere =
             |neuron: &Neuron| neuron.mined as f64 - neuron.mined_by_mechanism[epoch.mechanism] as f64;
+        let by_other_mechanisms = 1.0 - (elsewhere(best) - elsewhere(miner)) / best.mined as f64;
+
         let name = &best.name;
         Some(vec![
-            (given(miner) / given(best), format!("the validators give it less weight than {name}")),
-            (
-                miner.rank / given(miner) / (best.rank / given(best)),
-                "its highest weights are clipped, as too little stake supports them".into(),
-            ),
-            (
-                1.0 - (elsewhere(best) - elsewhere(miner)) / best.mined as f64,
+            Loss::new(by_weights, format!("the validators give it less weight than {name}")),
+            Loss::new(by_clipping, "its highest weights are clipped, as too little stake supports them"),
+            Loss::new(
+                by_other_mechanisms,
                 format!("it mines less than {name} in other mechanisms (--mechanism)"),
             ),
         ])
     }
 
     /// What the stake with a hotkey loses against that with the best validator; `None` if its yield is not low.
-    fn losses_of_stake(&self, who: Participant) -> Option<Losses> {
+    fn losses_of_stake(&self, who: Participant) -> Option<Vec<Loss>> {
         let epoch = self.epoch;
         let address = who.hotkey.to_string();
         let own = epoch.earned.iter().find(|earned| earned.hotkey == address)?;
@@ -483,10 +499,10 @@ impl<'e> Causes<'e> {
         if who.role == Role::Validator
             && let Some(cause) = self.off_root(who.hotkey)
         {
-            losses.push((1.0 - usual_on_root / usual, cause));
+            losses.push(Loss::new(1.0 - usual_on_root / usual, cause));
         }
         if let Some(lends) = self.lending(who.hotkey) {
-            losses.push((USUAL, format!("{} {lends}", own.name)));
+            losses.push(Loss::new(USUAL, format!("{} {lends}", own.name)));
         }
         if let Some(neuron) = self.neuron(who.hotkey)
             && neuron.stake > 0
@@ -498,7 +514,7 @@ impl<'e> Causes<'e> {
     }
 
     /// What a validator loses through its weights and bonds, against the validator with the best yield.
-    fn losses_of_votes(&self, neuron: &Neuron) -> Losses {
+    fn losses_of_votes(&self, neuron: &Neuron) -> Vec<Loss> {
         let epoch = self.epoch;
         let name = &neuron.name;
         let best_by = |value: &dyn Fn(&Neuron) -> f64| {
@@ -511,31 +527,29 @@ impl<'e> Causes<'e> {
         let yield_overall = |other: &Neuron| ratio(other.validated, other.stake);
         let best = best_by(&yield_here);
         let left = yield_here(neuron) / yield_here(best);
-        let trusted = neuron.validator_trust / best.validator_trust;
 
-        // Clipping explains one part of the loss. The rest is put down to the bonds.
-        let mut losses = match self.why_silent(neuron) {
-            Some(cause) => vec![(
-                if neuron.stake_share > 0.0 { left } else { USUAL },
-                format!("no weight of {name} counts, because {cause}"),
-            )],
-            None => vec![
-                (
-                    trusted,
-                    format!("clipping leaves {} of the weights of {name}", percent(neuron.validator_trust)),
-                ),
-                (
-                    left / trusted.min(1.0),
-                    format!("the bonds of {name} earn less than those of {}", best.name),
-                ),
-            ],
-        };
+        let mut losses = Vec::new();
+        if let Some(cause) = self.why_silent(neuron) {
+            // Without a share of the stake, the yield is not defined.
+            let left = if neuron.stake_share > 0.0 { left } else { USUAL };
+            losses.push(Loss::new(left, format!("no weight of {name} counts, because {cause}")));
+        } else {
+            // Clipping explains one part of the loss. The rest is put down to the bonds.
+            let by_clipping = neuron.validator_trust / best.validator_trust;
+            let by_bonds = left / by_clipping.min(1.0);
+            let trust = percent(neuron.validator_trust);
+            losses.push(Loss::new(by_clipping, format!("clipping leaves {trust} of the weights of {name}")));
+            losses.push(Loss::new(
+                by_bonds,
+                format!("the bonds of {name} earn less than those of {}", best.name),
+            ));
+        }
 
+        // What this mechanism does not explain of the overall loss comes from the others.
         if epoch.mechanisms.len() > 1 {
-            let elsewhere = yield_overall(neuron)
-                / yield_overall(best_by(&yield_overall))
-                / if left > 0.0 { left } else { 1.0 };
-            losses.push((elsewhere, format!("{name} earns less in other mechanisms (--mechanism)")));
+            let overall = yield_overall(neuron) / yield_overall(best_by(&yield_overall));
+            let elsewhere = overall / if left > 0.0 { left } else { 1.0 };
+            losses.push(Loss::new(elsewhere, format!("{name} earns less in other mechanisms (--mechanism)")));
         }
         losses
     }

@@ -258,12 +258,16 @@ impl<'a> Pair<'a> {
         let new_uids: BTreeMap<usize, u16> =
             self.old_uids.iter().zip(0..).filter_map(|(old, new)| Some(((*old)?, new))).collect();
         let new_uid = |old: u16| new_uids.get(&old.into()).copied();
-        let row =
+        // Entries for neurons that have left are dropped.
+        let renumber_row =
             |row: &yuma::Row| row.iter().filter_map(|(uid, value)| Some((new_uid(*uid)?, *value))).collect();
 
         for ballots in &mut run.ran.ballots {
-            let renumber =
-                |old: &Ballot| Ballot { weights: row(&old.weights), bonds: row(&old.bonds), ..old.clone() };
+            let renumber = |old: &Ballot| Ballot {
+                weights: renumber_row(&old.weights),
+                bonds: renumber_row(&old.bonds),
+                ..old.clone()
+            };
             *ballots = self.by_new_uid(&Vec::from_iter(ballots.iter().map(renumber)));
         }
 
@@ -290,7 +294,7 @@ impl<'a> Pair<'a> {
         let Pair { earlier, later, .. } = *self;
         let both = [(earlier, old), (later, uid)];
         // These are factors: 0 if the neuron's incentive was withheld, and 1 otherwise.
-        let [was_paid, is_paid] = both.map(|(of, uid)| i128::from(!of.epoch.is_withheld(uid)));
+        let [was_paid, is_paid] = both.map(|(inputs, uid)| i128::from(!inputs.epoch.is_withheld(uid)));
         let received = |[mined, validated]: [i128; 2]| mined * is_paid + validated;
 
         // Turn the later epoch into the earlier one, one group of inputs at a time.
@@ -308,23 +312,24 @@ impl<'a> Pair<'a> {
         // The last run is the earlier epoch with today's neurons. So what still differs comes from neurons that
         // have come or gone, and from the withholding of incentive.
         let mut add = |kind, effect| *effects.entry(kind).or_default() += effect;
-        let old_earnings = earlier.run.earnings(old);
-        add(Kind::Neurons, last - received(old_earnings));
-        add(Kind::Owner, old_earnings[0] * (is_paid - was_paid));
+        let [old_mined, old_validated] = earlier.run.earnings(old);
+        add(Kind::Neurons, last - received([old_mined, old_validated]));
+        add(Kind::Owner, old_mined * (is_paid - was_paid));
 
         // The owner's cut is paid outside the consensus.
         let [old_cut, cut] =
-            both.map(|(of, uid)| i128::from(of.paid(of.hotkey(uid), |why| why == "owner's cut")));
+            both.map(|(inputs, uid)| i128::from(inputs.paid(inputs.hotkey(uid), |why| why == "owner's cut")));
         let [was_owner, is_owner] =
-            both.map(|(of, uid)| of.run.ran.subnet.owner_uid.map(usize::from) == Some(uid));
+            both.map(|(inputs, uid)| inputs.run.ran.subnet.owner_uid.map(usize::from) == Some(uid));
         add(if was_owner == is_owner { Kind::Emission } else { Kind::Owner }, cut - old_cut);
 
         // The dividends that are paid differ from those that the epoch computes, because they are shared with parent
         // keys and with root. The part of that difference that grows with the epoch's alpha counts as emission.
-        let [old_extra, extra] = both.map(|(of, uid)| {
-            i128::from(of.epoch.dividends_paid(uid)) - i128::from(of.epoch.neurons[uid].validated)
+        let [old_extra, extra] = both.map(|(inputs, uid)| {
+            i128::from(inputs.epoch.dividends_paid(uid)) - i128::from(inputs.epoch.neurons[uid].validated)
         });
-        let [old_emission, new_emission] = [earlier, later].map(|of| i128::from(of.run.ran.emission));
+        let old_emission = i128::from(earlier.run.ran.emission);
+        let new_emission = i128::from(later.run.ran.emission);
         let scaled = (extra * old_emission).checked_div(new_emission).unwrap_or(old_extra);
         add(Kind::Emission, extra - scaled);
         add(Kind::Sharing, scaled - old_extra);
@@ -365,6 +370,7 @@ pub fn change(earlier: &Inputs<'_>, later: &Inputs<'_>, uid: usize, names: &Name
     let mut causes = Vec::from_iter(effects.into_iter().filter(|(_, effect)| *effect != 0).map(cause));
     causes.sort_by_key(|cause| std::cmp::Reverse(cause.effect.unsigned_abs()));
 
+    // A changed take is mentioned only if the neuron has dividends to divide.
     let takes = old.and_then(|old| Some([*earlier.takes.get(old)?, *later.takes.get(uid)?]));
     let takes = takes.filter(|[old, new]| old != new && later.epoch.dividends_paid(uid) > 0);
     let take = takes.map(|takes| takes.map(crate::explain::share_of_u16));

@@ -243,7 +243,7 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
         if neuron.consensus > 0.0 {
             step!(page, "", "← {name} has enough stake behind it, but only for a weight below 0.0001");
         } else {
-            step!(page, "", "← {name} has only {support} of the stake behind it; κ = {kappa}")
+            step!(page, "", "← {name} has only {support} of the stake behind it; κ = {kappa}");
         }
     }
     page.formula(&format!("the highest weight that at least κ = {kappa} of the voting stake supports"));

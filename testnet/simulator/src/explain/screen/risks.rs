@@ -9,7 +9,7 @@ use crate::explain::{
 };
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
 
-/// The maximum number of past trades, or past deregistrations, that a text lists.
+/// The maximum number of past trades, or past removals, that a text lists.
 const MAX_PAST: usize = 8;
 
 /// The text about a stake. `blocks` are the first and the last block whose events are known.

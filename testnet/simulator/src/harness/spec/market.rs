@@ -377,8 +377,8 @@ impl Prices {
         kept(self.own) / self.all(others).map(kept).sum::<f64>()
     }
 
-    /// The sum of the placeholders' prices at which the subnet gets `share`, found by bisection. `None` if the described
-    /// subnets leave it less than that.
+    /// The sum of the placeholders' prices at which the subnet gets `share`, found by bisection. `None` if the
+    /// described subnets leave it less than that.
     fn others_for(&self, share: f64) -> Option<f64> {
         let mut low = self.own / 2.0;
         let mut high = 2.0 * self.own / share;

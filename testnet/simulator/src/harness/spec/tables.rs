@@ -141,18 +141,16 @@ fn max_sleep<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Duration>, D::
 }
 
 fn count<'de, D: Deserializer<'de>>(from: D) -> Result<Option<u16>, D::Error> {
-    let count = u16::try_from(i64::deserialize(from)?)
-        .ok()
-        .filter(|count| (1..=MAX_NEURONS_IN_SUBNET).contains(count));
-    count
-        .map(Some)
-        .ok_or_else(|| de::Error::custom(format!("expected a count from 1 to {MAX_NEURONS_IN_SUBNET}")))
+    match u16::try_from(i64::deserialize(from)?) {
+        Ok(count @ 1..=MAX_NEURONS_IN_SUBNET) => Ok(Some(count)),
+        _ => Err(de::Error::custom(format!("expected a count from 1 to {MAX_NEURONS_IN_SUBNET}"))),
+    }
 }
 
 /// The names and UIDs that an entry stands for. With a count, they are `name-1`, `name-2`, … from `uid` on.
 fn numbered(name: &str, uid: Option<u16>, count: Option<u16>) -> Vec<(String, Option<u16>)> {
-    let one = |at: u16| (format!("{name}-{}", at + 1), uid.map(|uid| uid.saturating_add(at)));
-    count.map_or_else(|| vec![(name.to_owned(), uid)], |count| (0..count).map(one).collect())
+    let nth = |at: u16| (format!("{name}-{}", at + 1), uid.map(|uid| uid.saturating_add(at)));
+    count.map_or_else(|| vec![(name.to_owned(), uid)], |count| (0..count).map(nth).collect())
 }
 
 /// The path of the key to which a message of the TOML reader belongs, if [`WrongKey`] has caused it. The reader knows
@@ -162,6 +160,8 @@ pub(crate) fn path_of_wrong_key(text: &str, message: &str) -> Option<String> {
     struct File {
         subnet: Vec<SubnetTable>,
     }
+
+    // Convert the tables again, and see whether the first that fails gives this message.
     let tables = read_toml::<File>(text, &[]).ok()?.subnet.into_iter().enumerate();
     let mut all = tables.filter_map(|(index, table)| Some((index, SubnetSpec::try_from(table).err()?)));
     let (index, WrongKey { key, sentence }) = all.next()?;
@@ -175,45 +175,68 @@ impl TryFrom<SubnetTable> for SubnetSpec {
         let tao = table.tao.map(|tao| tao.0);
         let alpha = table.alpha.map(|alpha| alpha.0);
         let SubnetTable { questions, tempo, shares_per_unit, params, .. } = table;
-        let usual = SubnetSpec::named(table.name);
+
+        let default = SubnetSpec::named(table.name);
         let mut subnet = SubnetSpec {
-            owner: table.owner.unwrap_or(usual.owner),
-            tao: tao.unwrap_or(usual.tao),
-            alpha: alpha.unwrap_or(usual.alpha),
-            started: table.started.unwrap_or(usual.started),
-            timeout_ms: table.timeout_ms.unwrap_or(usual.timeout_ms),
+            owner: table.owner.unwrap_or(default.owner),
+            tao: tao.unwrap_or(default.tao),
+            alpha: alpha.unwrap_or(default.alpha),
+            started: table.started.unwrap_or(default.started),
+            timeout_ms: table.timeout_ms.unwrap_or(default.timeout_ms),
             questions,
             tempo,
             shares_per_unit,
             params,
-            ..usual
+            ..default
         };
-        subnet = table.netuid.into_iter().fold(subnet, SubnetSpec::netuid);
-        subnet = table.max_sleep.into_iter().fold(subnet, SubnetSpec::max_sleep);
+        if let Some(netuid) = table.netuid {
+            subnet = subnet.netuid(netuid);
+        }
+        if let Some(limit) = table.max_sleep {
+            subnet = subnet.max_sleep(limit);
+        }
+
+        // An entry with a `count` stands for several neurons.
         for ValidatorTable { name, count, uid, stake, root, coldkey, policy, command, sdk } in
             table.validators
         {
             for (name, uid) in numbered(&name, uid, count) {
-                let coldkey = coldkey.clone();
-                let policy = policy.clone();
-                let command = command.clone();
-                subnet = uid.into_iter().fold(subnet, |subnet, uid| subnet.uid(&name, uid));
-                subnet.validators.push(ValidatorSpec { name, stake, root, coldkey, policy, command, sdk });
+                if let Some(uid) = uid {
+                    subnet = subnet.uid(&name, uid);
+                }
+                subnet.validators.push(ValidatorSpec {
+                    name,
+                    stake,
+                    root,
+                    coldkey: coldkey.clone(),
+                    policy: policy.clone(),
+                    command: command.clone(),
+                    sdk,
+                });
             }
         }
+
         for MinerTable { name, count, uid, stake, coldkey, policy, joins, command, sdk, wait } in table.miners
         {
             for (name, uid) in numbered(&name, uid, count) {
-                let coldkey = coldkey.clone();
-                let policy = policy.clone();
-                let command = command.clone();
-                subnet = uid.into_iter().fold(subnet, |subnet, uid| subnet.uid(&name, uid));
+                if let Some(uid) = uid {
+                    subnet = subnet.uid(&name, uid);
+                }
                 if wait == Some(false) {
                     subnet = subnet.not_waiting_for(&name);
                 }
-                subnet.miners.push(MinerSpec { name, stake, coldkey, policy, joins, command, sdk });
+                subnet.miners.push(MinerSpec {
+                    name,
+                    stake,
+                    coldkey: coldkey.clone(),
+                    policy: policy.clone(),
+                    joins,
+                    command: command.clone(),
+                    sdk,
+                });
             }
         }
+
         if let Some(market) = table.market {
             market.place(&mut subnet, tao, alpha)?;
         }

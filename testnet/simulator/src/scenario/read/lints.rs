@@ -16,9 +16,10 @@ use toml::{Table, Value};
 /// The maximum number of remarks or clashes that are reported for a file.
 const MAX_REPORTED: usize = 20;
 
-/// The path of a value, and what there is to say about it.
-type Found = (String, String);
+/// The path of a value in the file, and a message about it.
+type Finding = (String, String);
 
+/// The elements of a TOML array with their indices. Anything else has no elements.
 fn items(list: Option<&Value>) -> impl Iterator<Item = (usize, &Value)> {
     list.and_then(Value::as_array).into_iter().flatten().enumerate()
 }
@@ -29,31 +30,38 @@ fn name_of(table: &Value) -> &str {
 
 /// The entries for the neurons of a subnet, with their paths inside it.
 fn neurons(subnet: &Value) -> impl Iterator<Item = (String, &Value)> {
-    let of =
-        move |role: &'static str| items(subnet.get(role)).map(move |(at, one)| (format!("{role}.{at}"), one));
+    let of = move |role: &'static str| {
+        items(subnet.get(role)).map(move |(at, entry)| (format!("{role}.{at}"), entry))
+    };
     of("validators").chain(of("miners"))
 }
 
+/// A value as a count, whether it is written as a number or as text, with or without separators.
 pub(super) fn number(value: Option<&Value>) -> Option<usize> {
     let digits = value?.to_string().replace(['"', '\'', '_', ','], "");
     digits.trim().parse::<f64>().ok().map(|number| number as usize)
 }
 
-fn located(text: &str, found: Vec<Found>) -> Vec<HarnessError> {
-    let at = |(path, sentence): Found| HarnessError::at_value(text, &path, sentence);
+/// Gives the first findings their lines and columns.
+fn located(text: &str, found: Vec<Finding>) -> Vec<HarnessError> {
+    let at = |(path, sentence): Finding| HarnessError::at_value(text, &path, sentence);
     found.into_iter().take(MAX_REPORTED).map(at).collect()
 }
 
-/// Checks the number of neurons that the entries stand for (rule 1).
+/// Checks the number of neurons that the entries stand for, before the entries are expanded.
 pub(super) fn check_counts(text: &str) -> Result<(), HarnessError> {
     let file: Table = text.parse().unwrap_or_default();
     let subnets: Vec<&Value> = items(file.get("subnet")).map(|(_, subnet)| subnet).collect();
+
     let count = |entry: &Value| number(entry.get("count")).unwrap_or(1);
     let size =
-        |subnet: &&Value| neurons(subnet).fold(0_usize, |sum, (_, one)| sum.saturating_add(count(one)));
+        |subnet: &&Value| neurons(subnet).fold(0_usize, |sum, (_, entry)| sum.saturating_add(count(entry)));
+
+    // An error points to the largest `count` of the subnet that is over the limit.
     check_sizes(&subnets.iter().map(size).collect::<Vec<_>>()).map_err(|(index, sentence)| {
-        let largest =
-            neurons(subnets[index]).filter(|(_, one)| count(one) > 1).max_by_key(|(_, one)| count(one));
+        let largest = neurons(subnets[index])
+            .filter(|(_, entry)| count(entry) > 1)
+            .max_by_key(|(_, entry)| count(entry));
         let key = largest.map(|(path, _)| format!("{path}.count")).unwrap_or_default();
         HarnessError::at_value(text, &format!("subnet.{index}.{key}"), sentence)
     })
@@ -67,6 +75,7 @@ pub fn other_meaning(name: &str, nodes: usize) -> Option<&'static str> {
     // The folders of macOS ignore case.
     let folder = name.to_lowercase();
     let is_hex = |digits: &str| [40, 64].contains(&digits.len()) && hex::decode(digits).is_ok();
+
     Some(match name {
         "all" => "every process, as in `taonet kill all`",
         _ if folder == "names" => A_FILE,
@@ -86,7 +95,7 @@ pub fn uses_count(text: &str) -> bool {
     let file: Table = text.parse().unwrap_or_default();
     items(file.get("subnet"))
         .flat_map(|(_, subnet)| neurons(subnet))
-        .any(|(_, one)| one.get("count").is_some())
+        .any(|(_, entry)| entry.get("count").is_some())
 }
 
 /// Refuses the first clash that leaves a neuron without a folder of its own.
@@ -103,22 +112,29 @@ pub fn clashes(text: &str) -> Vec<HarnessError> {
     clashes_where(text, |_, _| true)
 }
 
+/// The clashes for which `is_wanted` holds. It gets the name and the name's other meaning.
 fn clashes_where(text: &str, is_wanted: fn(&str, &str) -> bool) -> Vec<HarnessError> {
     let file: Table = text.parse().unwrap_or_default();
     let nodes =
         number(file.get("network").and_then(|network| network.get("authorities"))).unwrap_or(4).min(128);
+
     let clash = |path: String, name: &str, meaning: &str| {
         let sentence = format!("on a network of processes, `{name}` means {meaning}; choose another name");
         is_wanted(name, meaning).then(|| (format!("{path}.name"), sentence))
     };
+
     let mut found = Vec::new();
     for (index, subnet) in items(file.get("subnet")) {
         let path = format!("subnet.{index}");
         let name = name_of(subnet);
+
+        // Commands read a number as a netuid.
         let netuid = number(subnet.get("netuid")).unwrap_or(index + 1);
         if name.parse::<u16>().is_ok_and(|number| usize::from(number) != netuid) {
             found.extend(clash(path.clone(), name, "the subnet with that netuid"));
         }
+
+        // Entries with a `count` are skipped, because their neurons get a suffix.
         for (place, neuron) in neurons(subnet).filter(|(_, neuron)| neuron.get("count").is_none()) {
             let name = name_of(neuron);
             let has_wallet = name == "default" && neuron.get("command").is_some();
@@ -129,22 +145,27 @@ fn clashes_where(text: &str, is_wanted: fn(&str, &str) -> bool) -> Vec<HarnessEr
     located(text, found)
 }
 
-/// Warnings about what works, but not as it seems (rule 3).
+/// Warnings about what works, but not as it seems.
 pub fn remarks(text: &str) -> Vec<HarnessError> {
     let file: Table = text.parse().unwrap_or_default();
+
     let accounts = items(file.get("account")).map(|(index, account)| (format!("account.{index}"), account));
     let mut participants = accounts.collect::<Vec<_>>();
     let mut found = Vec::new();
     for (index, subnet) in items(file.get("subnet")) {
-        found.extend(
-            on_subnet(subnet).into_iter().map(|(path, text)| (format!("subnet.{index}.{path}"), text)),
-        );
-        participants
-            .extend(neurons(subnet).map(|(place, neuron)| (format!("subnet.{index}.{place}"), neuron)));
+        for (path, sentence) in on_subnet(subnet) {
+            found.push((format!("subnet.{index}.{path}"), sentence));
+        }
+        for (place, neuron) in neurons(subnet) {
+            participants.push((format!("subnet.{index}.{place}"), neuron));
+        }
     }
+
     if text.trim().is_empty() {
         found.push((String::new(), "the file is empty".to_owned()));
     }
+
+    // Check the names of participants. `spellings` has the first spelling of each name, by its lower case.
     let mut spellings = BTreeMap::new();
     for (path, participant) in participants {
         let name = name_of(participant);
@@ -157,47 +178,58 @@ pub fn remarks(text: &str) -> Vec<HarnessError> {
         };
         found.push((format!("{path}.name"), sentence));
     }
+
     located(text, found)
 }
 
-fn on_subnet(subnet: &Value) -> Vec<Found> {
+/// The warnings about one subnet. Their paths are relative to the subnet's table.
+fn on_subnet(subnet: &Value) -> Vec<Finding> {
     let name = name_of(subnet);
     let mut found = Vec::new();
-    let words = name.split(|one: char| !one.is_alphanumeric()).filter(|word| !word.is_empty());
+
+    // `plain` is the name in lower case, with dashes between its words: `See Hear` becomes `see-hear`.
+    let words = name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
     let plain = words.collect::<Vec<_>>().join("-").to_lowercase();
     if name.is_empty() || name.trim() != name || name.starts_with('-') || name.contains('+') {
         let sentence =
             format!("commands may not find a subnet called {name:?}; use letters, digits and dashes");
         found.push(("name".to_owned(), sentence));
     }
-    if let Some(meant) = BUILT_IN.iter().find(|one| one.name == plain && one.name != name) {
+
+    if let Some(meant) = BUILT_IN.iter().find(|task| task.name == plain && task.name != name) {
         let sentence = format!(
             "the subnet `{name}` does not run the built-in task `{0}`; for that, call it `{0}`",
             meant.name
         );
         found.push(("name".to_owned(), sentence));
     }
+
     if plain == "root" {
         found.push((
             "name".to_owned(),
             format!("the subnet `{name}` is not the root network, which has netuid 0"),
         ));
     }
+
     for key in ["tempo", "netuid"] {
         let own = subnet.get(key);
         let param = subnet.get("params").and_then(|params| params.get(key));
-        if let Some((own, param)) = own.zip(param).filter(|_| number(own) != number(param)) {
+        if let (Some(own), Some(param)) = (own, param)
+            && number(Some(own)) != number(Some(param))
+        {
             let sentence =
                 format!("{key} = {param} under `params` is ignored, because the subnet has {key} = {own}");
             found.push((format!("params.{key}"), sentence));
         }
     }
+
     let is_custom = subnet.get("questions").is_some() && BuiltIn::named(name).is_none();
     let built_in = items(subnet.get("miners")).find(|(_, miner)| miner.get("command").is_none());
-    if let Some((index, miner)) = built_in.filter(|_| is_custom) {
+    if is_custom && let Some((index, miner)) = built_in {
         let sentence =
             format!("no built-in method answers your own questions; give `{}` a `command`", name_of(miner));
         found.push((format!("miners.{index}.name"), sentence));
     }
+
     found
 }

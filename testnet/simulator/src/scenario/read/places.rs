@@ -53,17 +53,21 @@ fn as_written(text: &str, path: &str) -> Option<String> {
     let ["subnet", subnet, role, neuron, key] = path.split('.').collect::<Vec<_>>()[..] else { return None };
     let file = text.parse::<Table>().ok()?;
     let neuron = neuron.parse::<usize>().ok()?;
-    let mut end = 0;
     let entries = file.get("subnet")?.get(subnet.parse::<usize>().ok()?)?.get(role)?.as_array()?;
-    let entry = entries.iter().position(|entry| {
+
+    let mut end = 0;
+    for (index, entry) in entries.iter().enumerate() {
         end += number(entry.get("count")).unwrap_or(1);
-        neuron < end
-    })?;
-    Some(format!("subnet.{subnet}.{role}.{entry}.{key}"))
+        if neuron < end {
+            return Some(format!("subnet.{subnet}.{role}.{index}.{key}"));
+        }
+    }
+    None
 }
 
 /// The place of an error in the action with this index: the key or the value that causes the same error by itself.
 pub(super) fn of_action_error(text: &str, index: usize, names: &Names<'_>, error: String) -> Invalid {
+    // The error does not say where it comes from. So check each name and each parameter on its own.
     let is_cause = |value: &Value| {
         let errors = match (value, value.get("name").and_then(Value::as_str), value.get("value")) {
             (Value::String(name), ..) => vec![names.node(name), names.subnet(name), names.participant(name)],
@@ -75,6 +79,7 @@ pub(super) fn of_action_error(text: &str, index: usize, names: &Names<'_>, error
         };
         errors.iter().any(|result| result.as_ref().err() == Some(&error))
     };
+
     let file = text.parse::<Table>().unwrap_or_default();
     let path = format!("at.{index}.do");
     let action = file.get("at").and_then(|all| all.get(index)?.get("do"));
@@ -113,38 +118,43 @@ pub(super) fn of_genesis_error(setup: &NetworkSpec, Refusal { error, key }: &Ref
         }
         _ => None,
     };
+
     Invalid(At::Value(path.unwrap_or_else(|| "subnet".to_owned())), error.to_string())
 }
 
 /// The path of the first key that has this participant as its value.
 fn first_use(setup: &NetworkSpec, wanted: &str) -> Option<String> {
-    let in_subnet = |(index, subnet): (usize, &SubnetSpec)| {
-        let of_neuron = subnet.entries().find_map(|(name, coldkey, path)| {
+    if let Some(at) = setup.accounts.iter().position(|account| account.name == wanted) {
+        return Some(format!("account.{at}.name"));
+    }
+
+    for (index, subnet) in setup.subnets.iter().enumerate() {
+        for (name, coldkey, path) in subnet.entries() {
             if name == wanted {
-                Some(format!("{path}.name"))
-            } else {
-                (coldkey == Some(wanted)).then(|| format!("{path}.coldkey"))
+                return Some(format!("subnet.{index}.{path}.name"));
             }
-        });
-        let key = of_neuron.or_else(|| (subnet.owner == wanted).then(|| "owner".to_owned()))?;
-        Some(format!("subnet.{index}.{key}"))
-    };
-    let account = setup.accounts.iter().position(|one| one.name == wanted);
-    account
-        .map(|at| format!("account.{at}.name"))
-        .or_else(|| setup.subnets.iter().enumerate().find_map(in_subnet))
+            if coldkey == Some(wanted) {
+                return Some(format!("subnet.{index}.{path}.coldkey"));
+            }
+        }
+        if subnet.owner == wanted {
+            return Some(format!("subnet.{index}.owner"));
+        }
+    }
+    None
 }
 
 /// The path of the second subnet, neuron of one subnet, or account that has this name.
 fn second_definition(setup: &NetworkSpec, wanted: &str) -> Option<String> {
     let subnets = || setup.subnets.iter().enumerate();
     let of_subnet =
-        subnets().filter(|(_, one)| one.name == wanted).nth(1).map(|(at, _)| format!("subnet.{at}"));
+        subnets().filter(|(_, subnet)| subnet.name == wanted).nth(1).map(|(at, _)| format!("subnet.{at}"));
     let of_neuron = subnets().find_map(|(at, subnet)| {
         let (.., path) = subnet.entries().filter(|(name, ..)| *name == wanted).nth(1)?;
         Some(format!("subnet.{at}.{path}"))
     });
-    let account = setup.accounts.iter().enumerate().filter(|(_, one)| one.name == wanted).nth(1);
+    let account = setup.accounts.iter().enumerate().filter(|(_, account)| account.name == wanted).nth(1);
+
     Some(of_subnet.or(of_neuron).or(account.map(|(at, _)| format!("account.{at}")))? + ".name")
 }
 
@@ -152,6 +162,9 @@ fn second_definition(setup: &NetworkSpec, wanted: &str) -> Option<String> {
 fn path_of_neuron(setup: &NetworkSpec, index: usize, uid: usize) -> Option<String> {
     let subnet = setup.subnets.get(index)?;
     let name = subnet.neuron_from(uid)?;
+
+    // Either an earlier subnet gives the neuron another owner, or its UID is too high: because it has chosen that
+    // UID, or because there are too many neurons.
     let owner = |subnet: &SubnetSpec| {
         subnet
             .entries()
@@ -170,23 +183,29 @@ fn path_of_neuron(setup: &NetworkSpec, index: usize, uid: usize) -> Option<Strin
 /// The account of the file that is to blame for an error in this field of the genesis, which sorts accounts by key.
 fn invalid_balance(setup: &NetworkSpec, field: &str) -> Option<usize> {
     let genesis = setup.unchecked_genesis().ok()?;
+
     let units = |amount: Tao| u128::from(amount.units());
-    let mut total: u128 = genesis.accounts.iter().map(|one| units(one.balance)).sum();
+    let mut total: u128 = genesis.accounts.iter().map(|account| units(account.balance)).sum();
     if field.ends_with(".tao") && setup.subnets.is_empty() {
         // The pools are the preset's.
-        total += genesis.subnets.iter().map(|one| units(one.tao)).sum::<u128>();
+        total += genesis.subnets.iter().map(|subnet| units(subnet.tao)).sum::<u128>();
     } else {
         let (index, _) = field.strip_prefix("accounts[")?.split_once(']')?;
         let failed = genesis.accounts.get(index.parse::<usize>().ok()?)?;
         if failed.balance < EXISTENTIAL_DEPOSIT {
-            return setup.accounts.iter().position(|one| cold(&one.name) == Ok(failed.account));
+            return setup.accounts.iter().position(|account| cold(&account.name) == Ok(failed.account));
         }
     }
+
+    // The total is too large. Take accounts away from the end until it fits: the last one taken is to blame.
     // The first account with which the total exceeds the supply.
-    setup.accounts.iter().rposition(|one| {
-        total = total.saturating_sub(units(one.balance));
-        total <= MAX_SUPPLY.into()
-    })
+    for (index, account) in setup.accounts.iter().enumerate().rev() {
+        total = total.saturating_sub(units(account.balance));
+        if total <= MAX_SUPPLY.into() {
+            return Some(index);
+        }
+    }
+    None
 }
 
 /// The path in a file from which a field of the genesis comes.
@@ -200,9 +219,11 @@ fn path_of_field(setup: &NetworkSpec, field: &str) -> Option<String> {
             Some(format!("subnet.{index}.{}", if lacks_alpha { "alpha".to_owned() } else { rest.join(".") }))
         }
         ["root", "stakes", index, ..] => {
-            let mut paths = setup.subnets.iter().enumerate().flat_map(|(subnet, one)| {
-                let on_root = one.validators.iter().enumerate().filter(|(_, one)| !one.root.is_zero());
-                on_root.map(move |(at, _)| format!("subnet.{subnet}.validators.{at}.root"))
+            // The genesis has one root stake for each validator that has any, in the order of the file.
+            let mut paths = setup.subnets.iter().enumerate().flat_map(|(subnet_index, subnet)| {
+                let on_root =
+                    subnet.validators.iter().enumerate().filter(|(_, validator)| !validator.root.is_zero());
+                on_root.map(move |(at, _)| format!("subnet.{subnet_index}.validators.{at}.root"))
             });
             paths.nth(index.parse().ok()?)
         }

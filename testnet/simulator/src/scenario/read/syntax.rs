@@ -26,6 +26,7 @@ fn unreadable(text: &str, span: Option<std::ops::Range<usize>>, message: &str) -
     if let Some(sentence) = dumps::unreadable(text, at) {
         return HarnessError::at(text, at, sentence);
     }
+
     let hinted = hint(text, at, message.trim_end())
         .map(|hint| format!("{}; {hint}", message.trim_end().replace('\n', "; ")));
     HarnessError::at(text, at, hinted.unwrap_or_else(|| with_nearest(message)))
@@ -34,6 +35,7 @@ fn unreadable(text: &str, span: Option<std::ops::Range<usize>>, message: &str) -
 /// If the TOML parser's message is about an unknown name, appends the most similar expected name as a suggestion.
 fn with_nearest(message: &str) -> String {
     let message = message.trim_end_matches('.').replace('\n', "; ");
+    // The message has names in backticks: first the unknown one, and then the expected ones.
     let names: Vec<&str> = message.split('`').skip(1).step_by(2).collect();
     let right = match names.split_first() {
         Some((wrong, known)) if message.starts_with("unknown") => nearest(wrong, known.iter().copied()),
@@ -44,32 +46,37 @@ fn with_nearest(message: &str) -> String {
 
 /// The hint for the TOML reader's `message` about the byte `at`.
 fn hint(text: &str, at: usize, message: &str) -> Option<String> {
+    // Find the name of the table if the error's line is a table header, and the key if the error is an unknown key.
     let start = text.get(..at)?.rfind('\n').map_or(0, |end| end + 1);
     let line = text[start..].lines().next().unwrap_or_default().trim();
     let table = line.strip_prefix('[').and_then(|rest| rest.trim_start_matches('[').split(']').next());
     let unknown = message.strip_prefix("unknown field `").and_then(|rest| rest.split('`').next());
     let file: Table = text.parse().unwrap_or_default();
+
     let is_list = |name: &str| {
         let last = name.rsplit('.').next().unwrap_or_default().trim();
         ["subnet", "account", "at", "assert", "validators", "miners", "trades"].contains(&last)
     };
-    let knows = |key: &str| message.contains(&format!("`{key}`"));
+    let mentions = |key: &str| message.contains(&format!("`{key}`"));
+
+    // These tables exist once, but `[[name]]` has made an array of them.
     let is_doubled = |name: &&str| file.get(*name).is_some_and(Value::is_array);
     if let Some(name) = ["network", "time", "report", "fails_if"].into_iter().find(is_doubled) {
         return Some(format!("write [{name}], with single brackets"));
     }
+
     Some(match (table, unknown) {
         _ if file.contains_key("sudo") && file.contains_key("id") => {
             "this file is a genesis or a fork: pass it to `taonet up --fork`".to_owned()
         }
-        _ if knows("schema") && message.starts_with("missing") && !file.contains_key("name") => {
+        _ if mentions("schema") && message.starts_with("missing") && !file.contains_key("name") => {
             "a scenario needs `schema`, `name` and `time`; pass a network file to `taonet up --setup`"
                 .to_owned()
         }
         (_, Some("nodes" | "authorities")) => {
             "the number of nodes is `authorities`, under [network]".to_owned()
         }
-        (_, Some(key @ ("preset" | "slot_ms" | "params" | "new_subnet" | "link"))) if knows("network") => {
+        (_, Some(key @ ("preset" | "slot_ms" | "params" | "new_subnet" | "link"))) if mentions("network") => {
             format!("`{key}` belongs under [network]")
         }
         (Some(name), None) if is_list(name) && !line.starts_with("[[") => {

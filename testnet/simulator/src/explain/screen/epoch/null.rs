@@ -56,9 +56,9 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
     let name = &leader.name;
     let incentive = share(neuron.incentive);
     if leader.rates_anybody() {
-        step!(page, label, "incentive {incentive}: its share of the weights of the leader {name}")
+        step!(page, label, "incentive {incentive}: its share of the weights of the leader {name}");
     } else {
-        step!(page, label, "incentive {incentive}: no weight of {name} counts, so all UIDs get equal parts")
+        step!(page, label, "incentive {incentive}: no weight of {name} counts, so all UIDs get equal parts");
     }
 }
 
