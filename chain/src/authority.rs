@@ -10,7 +10,7 @@
 //!    does not depend on the mode.
 //!
 //! Deviation: CometBFT selects proposers by priorities, which it must store from round to round. This chain computes
-//! the proposer without storing anything (rule 3).
+//! the proposer without storing anything.
 
 use crate::crypto::{AccountId, Domain, Hash};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -89,6 +89,7 @@ impl AuthoritySet {
                 set.list.push(authority);
             }
         }
+
         set
     }
 
@@ -141,6 +142,9 @@ impl AuthoritySet {
     /// The proposer of `round` at `height` on the network with this genesis hash; `None` only for the empty set.
     pub fn proposer(&self, genesis: &Hash, height: u64, round: u32) -> Option<AuthorityId> {
         let first = self.list.first()?;
+
+        // Think of the authorities as adjacent segments of a line, each as long as its power. Pick a position on
+        // that line: in turn if all powers are equal, otherwise pseudo-randomly.
         let equal = self.list.iter().all(|authority| authority.power == first.power);
         let mut position = if equal {
             (u128::from(height) + u128::from(round)) % self.list.len() as u128 * u128::from(first.power)
@@ -149,6 +153,8 @@ impl AuthoritySet {
             let (draw, _) = seed.0.split_at(16);
             u128::from_be_bytes(draw.try_into().unwrap_or_default()) % self.total()
         };
+
+        // The proposer is the authority whose segment contains the position.
         for authority in &self.list {
             let power = u128::from(authority.power);
             if position < power {
@@ -156,6 +162,7 @@ impl AuthoritySet {
             }
             position -= power;
         }
+
         None
     }
 

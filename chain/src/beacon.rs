@@ -1,7 +1,7 @@
 //! The beacon provides timelock encryption (yuma.md section 10.4). To *seal* bytes to a round means to encrypt them
 //! with the public key of that round. They can be *opened* (decrypted) once the chain reaches the round.
 //!
-//! The public network seals weights to rounds of an external beacon. Here the chain is its own beacon, so that
+//! Mainnet seals weights to rounds of an external beacon. Here the chain is its own beacon, so that
 //! timelocked weights work offline.
 //!
 //! Rules:
@@ -13,7 +13,7 @@
 //! 3. The official SDK seals in another format, which [`crate::drand`] opens. Its rounds are heights too.
 //!
 //! Deviation: the round secrets are derived from the genesis hash, which is public. So anybody can decrypt sealed bytes
-//! early. This beacon imitates the timing of the public network's reveals, but it does not keep the weights secret.
+//! early. This beacon imitates the timing of mainnet's reveals, but it does not keep the weights secret.
 
 use crate::{
     crypto::{Domain, Hash},
@@ -48,9 +48,11 @@ pub fn round_key(genesis: &Hash, round: u64) -> [u8; 32] {
 /// assert_eq!(at(20), Opened::Bytes(b"weights".to_vec()));
 /// ```
 pub fn seal(round_key: &[u8; 32], entropy: &[u8; 32], payload: &[u8]) -> Vec<u8> {
+    // The one-time key also depends on the round and the payload, which is why `entropy` can be reused.
     let secret = Hash::of_value(Domain::SEED, &("seal", entropy, round_key, payload)).0;
     let public = x25519(secret, X25519_BASEPOINT_BYTES);
     let cipher = cipher(&public, &x25519(secret, *round_key));
+
     // Encryption fails only for payloads that are too long to fit into memory.
     let ciphertext = cipher.encrypt(&Default::default(), payload).unwrap_or_default();
     [&public[..], &ciphertext].concat()
@@ -82,9 +84,13 @@ impl LocalBeacon {
         if round > self.height {
             return Opened::NotYet;
         }
-        if let Some(of_sdk) = Ciphertext::read(sealed) {
-            return of_sdk.open().map_or(Opened::Never, Opened::Bytes);
+
+        // Bytes from the official SDK have their own format.
+        if let Some(sdk_ciphertext) = Ciphertext::read(sealed) {
+            return sdk_ciphertext.open().map_or(Opened::Never, Opened::Bytes);
         }
+
+        // Otherwise the bytes come from `seal`: a one-time public key, followed by the ciphertext.
         let Some((public, ciphertext)) = sealed.split_first_chunk::<32>() else { return Opened::Never };
         let cipher = cipher(public, &x25519(round_secret(&self.genesis, round), *public));
         cipher.decrypt(&Default::default(), ciphertext).map_or(Opened::Never, Opened::Bytes)

@@ -1,8 +1,8 @@
 //! Calls: everything that an account can request.
 //!
 //! Rules:
-//! 1. Each row of the `calls!` table below defines one call: its number, its name on the public network, its fields,
-//!    its cost, the proxies by which it can be made, and its flags. The module [`calls`](crate::calls) executes it.
+//! 1. Each row of the `calls!` table below defines one call: its number, its name in subtensor, its fields, its cost,
+//!    the proxies by which it can be made, and its flags. The module [`calls`](crate::calls) executes it.
 //! 2. The number of a call never changes, because signed and stored transactions contain it.
 //! 3. A unit of cost is about a microsecond of work. Fees and block limits are based on this unit. Some calls cost more
 //!    for each stored entry that they move ([`cost_of_entries`](crate::fees::cost_of_entries)).
@@ -46,6 +46,13 @@ enum Flag {
     Governing,
 }
 
+/// Generates the enum `Call` and its methods from a table. A row has this form:
+///
+/// ```text
+/// number subtensor_name Variant { fields } costs COST, by PROXY_GROUP, Flag, Flag;
+/// ```
+///
+/// `COST` is an expression that can use the fields, by reference. `PROXY_GROUP` is a constant in `filters`.
 macro_rules! calls {
     ($(
         $(#[$doc:meta])*
@@ -256,8 +263,8 @@ calls! {
     191 set_subnet_emission_weights_v2 SetEmissionSplit { netuid: u16, slots: Vec<(u16, u64)> }
         costs 200, by OWNER, Governing;
 
-    // Governance by a single key, or by vote of the *holders*: the coldkeys that have locked stake on root. The public
-    // network does not have these calls.
+    // Governance by a single key, or by vote of the *holders*: the coldkeys that have locked stake on root. Subtensor
+    // does not have these calls.
 
     /// Lets governance offer its role to another key or to the holders. The cost covers counting the holders' voting
     /// power.
@@ -291,7 +298,7 @@ calls! {
     81 set_authorities SetAuthorities { authorities: Vec<Authority> }
         costs 200 + 8 * authorities.len() as u64, by ONLY_ANY, Governing;
 
-    // Safe mode (peripherals.md section 6) and spending limits ("guards"). The public network has no guards.
+    // Safe mode (peripherals.md section 6) and spending limits ("guards"). Subtensor has no guards.
 
     /// Lets governance or the guardian pause all calls that move value, for a limited time.
     82 enter_safe_mode EnterSafeMode costs 100, by ONLY_ANY, Safe;
@@ -360,10 +367,10 @@ calls! {
     /// Publishes a commitment of the signing hotkey. The field `ResetBonds` costs more, because it rewrites the bonds
     /// of every validator. So does a timelocked field, which must be decrypted.
     129 set_commitment SetCommitment { netuid: u16, fields: Vec<Field> }
-        costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 } + of_timelocks(fields),
+        costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 } + timelock_cost(fields),
         by VALIDATE, Free, Safe;
 
-    // Payment channels, which the public network does not have.
+    // Payment channels, which subtensor does not have.
 
     /// Lets a miner's hotkey collect what `payer` owes it. The collected TAO buys alpha, up to the price `limit`. The
     /// fee is taken from the collected amount.
@@ -372,7 +379,7 @@ calls! {
     /// Closes the signer's channel to a miner. Call it once to start a notice period, and again to withdraw the TAO.
     131 close_channel CloseChannel { payee: AccountId, netuid: u16 } costs 300, by ONLY_ANY;
 
-    // Elections of authorities, which the public network does not have.
+    // Elections of authorities, which subtensor does not have.
 
     /// Makes a hotkey a candidate in the elections of authorities; signed by the hotkey or its coldkey. The candidate's
     /// node must sign with this hotkey. The cost covers a search through a full list of candidates.
@@ -503,10 +510,12 @@ const fn on_root(netuid: u16) -> u64 {
     if netuid == ROOT { 600 } else { 0 }
 }
 
-fn of_timelocks(fields: &[Field]) -> u64 {
+/// The extra cost of decrypting the timelocked fields of a commitment.
+fn timelock_cost(fields: &[Field]) -> u64 {
     drand::COST * fields.iter().filter(|field| matches!(field, Field::Timelocked { .. })).count() as u64
 }
 
+/// `cost` plus the costs of the inner calls.
 fn with_calls(cost: u64, calls: &[Inner]) -> u64 {
     calls.iter().map(|call| call.call().cost()).fold(cost, u64::saturating_add)
 }
@@ -524,6 +533,7 @@ impl Call {
             // asks `calls::is_free`, which knows the revision.
             Call::ServeAxonTls { certificate, .. } => certificate.len() <= MAX_CERTIFICATE_BYTES,
             Call::ProxyAnnounced { .. } => false,
+            // A call that is made for another account is free if the inner call is.
             _ => self.delegated().map_or(self.has(Flag::Free), |(_, call)| call.is_free()),
         }
     }
@@ -558,12 +568,14 @@ impl Call {
         match (self, self.inner_calls()) {
             _ if self.is_development() => true,
             (_, Some(inner)) if inner.run_now => {
-                let governs =
-                    governs && inner.act_for == ActFor::Signer || inner.act_for == ActFor::Account(governing);
+                // The inner calls act as governance if they keep a governing signer, or name that account.
+                let governs = (governs && inner.act_for == ActFor::Signer)
+                    || inner.act_for == ActFor::Account(governing);
                 inner.calls.iter().all(|call| call.call().is_safe(governs, governing))
             }
+            // A hotkey swap that leaves the stake in place moves no value.
             (Call::SwapHotkeyV2 { keep_stake, .. }, _) => *keep_stake,
-            _ => self.has(Flag::Safe) || governs && self.is_governing(),
+            _ => self.has(Flag::Safe) || (governs && self.is_governing()),
         }
     }
 }

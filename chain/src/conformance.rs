@@ -1,4 +1,4 @@
-//! Direct writes to the state, for conformance tests with recorded runs of the public network.
+//! Direct writes to the state, for conformance tests with recorded runs of subtensor.
 //!
 //! A recorded run contains the calls of users. It also contains values that the recording tool wrote directly into the
 //! state, such as parameters, reserves and child links. The tool did that to reach interesting states sooner. This
@@ -63,19 +63,23 @@ pub fn record_epoch(state: &mut Overlay<'_>, netuid: u16, recorded: &[Earnings])
 #[doc(hidden)]
 pub type Commits = (u16, u16, Option<Row>, Vec<CommitTime>);
 
-/// Stores what the commits of another chain, which this one cannot open, have left for the epoch in `block`.
+/// Stores the weight commits of a recorded run as they stood at the epoch in `block`. This chain cannot decrypt those
+/// commits, so the recording supplies the revealed weights, and the times of the commits that were still open.
 #[doc(hidden)]
 pub fn record_commits(state: &mut Overlay<'_>, netuid: u16, block: u64, recorded: Vec<Commits>) {
-    let all = neurons::neurons(state, netuid);
+    let neurons = neurons::neurons(state, netuid);
     for (index, uid, revealed, mut open) in recorded {
-        let Some(neuron) = all.get(usize::from(uid)) else { continue };
+        let Some(neuron) = neurons.get(usize::from(uid)) else { continue };
+
         if let Some(row) = revealed {
             epochs::set_weights(state, index, uid, &row);
             if !params::subnet(state, netuid).commit_reveal_enabled {
                 epochs::set_last_update(state, index, uid, block);
             }
         }
-        // An epoch reads only when a commit was made, and no block opens a hash commit by itself.
+
+        // An epoch reads only when a commit was made. So a hash commit, which is never revealed automatically, can
+        // represent an open commit of any kind.
         open.sort_by_key(|time| time.block);
         let unopened = |CommitTime { epoch, block }| HashCommit { hash: Hash::ZERO, epoch, block };
         commits::put_by_hash(state, index, &neuron.hotkey, &open.into_iter().map(unopened).collect());
@@ -147,10 +151,16 @@ fn check_exists(state: &Overlay<'_>, netuid: u16) -> Result<(), String> {
 
 /// Checks that a parameter exists, and that the new value fits.
 fn check_fits(param: ParamId, old: Option<i128>, is_set: bool, value: i128) -> Result<(), String> {
-    old.ok_or_else(|| {
-        format!("no parameter {} in this scope; give a netuid only for a subnet's parameters", param.0)
-    })?;
-    if is_set { Ok(()) } else { Err(format!("{value} does not fit the parameter's type")) }
+    if old.is_none() {
+        return Err(format!(
+            "no parameter {} in this scope; give a netuid only for a subnet's parameters",
+            param.0
+        ));
+    }
+    if !is_set {
+        return Err(format!("{value} does not fit the parameter's type"));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

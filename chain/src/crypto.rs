@@ -192,17 +192,14 @@ impl AccountId {
 
     /// Whether this account signed `bytes` with sr25519, as Bittensor wallets do.
     pub fn verify_sr25519(&self, bytes: &[u8], signature: &Signature) -> bool {
-        let key = schnorrkel::PublicKey::from_bytes(&self.0);
-        let signature = schnorrkel::Signature::from_bytes(&signature.0);
-        let holds = |(key, signature): (schnorrkel::PublicKey, _)| {
-            key.verify_simple(SR25519_CONTEXT, bytes, &signature).is_ok()
-        };
-        key.ok().zip(signature.ok()).is_some_and(holds)
+        let Ok(key) = schnorrkel::PublicKey::from_bytes(&self.0) else { return false };
+        let Ok(signature) = schnorrkel::Signature::from_bytes(&signature.0) else { return false };
+        key.verify_simple(SR25519_CONTEXT, bytes, &signature).is_ok()
     }
 }
 
-/// Checks ed25519 signatures, and remembers the public key of the last signer. Decompressing a key takes a tenth of a
-/// check, and the transactions of one account often arrive together. Each result equals that of a new verifier.
+/// Checks ed25519 signatures, and caches the public key of the last signer. Decompressing a key takes a tenth of a
+/// check, and the transactions of one account often arrive together. The cache never changes a result.
 #[derive(Clone, Debug, Default)]
 pub struct Verifier {
     last: Option<VerifyingKey>,
@@ -214,6 +211,7 @@ impl Verifier {
         if self.last.is_none_or(|key| *key.as_bytes() != signer.0) {
             self.last = VerifyingKey::from_bytes(&signer.0).ok();
         }
+
         let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
         self.last.is_some_and(|key| key.verify_strict(bytes, &signature).is_ok())
     }
@@ -255,6 +253,9 @@ impl Keypair {
     pub(crate) fn sign_revealing_key(&self, domain: Domain, bytes: &[u8]) -> Signature {
         let secret = self.0.to_scalar();
         let public = self.account().0;
+
+        // The signature is `(R, S)` with `S = nonce + hash(R, public, message) * secret`. Here `R = public` and
+        // `nonce = secret`.
         let challenge = Sha512::digest([public, public, Hash::of(domain, bytes).0].as_flattened());
         let response = secret + Scalar::from_bytes_mod_order_wide(&challenge.into()) * secret;
         Signature(ed25519_dalek::Signature::from_components(public, response.to_bytes()).to_bytes())
@@ -285,6 +286,7 @@ impl Sr25519Keypair {
         Sr25519Keypair(self.expand().hard_derive_mini_secret_key(Some(code), b"").0)
     }
 
+    /// The full secret key that the seed stands for.
     fn expand(&self) -> schnorrkel::SecretKey {
         self.0.expand(schnorrkel::ExpansionMode::Ed25519)
     }
@@ -362,6 +364,7 @@ const PREFIX: u8 = 42;
 /// to decode base58 grows with the square of the length.
 pub const MAX_ADDRESS_CHARS: usize = 48;
 
+/// The SS58 checksum of a prefix followed by an account.
 fn checksum(body: &[u8]) -> [u8; 2] {
     let hash = Blake2b512::new().chain_update(b"SS58PRE").chain_update(body).finalize();
     [hash[0], hash[1]]
@@ -389,10 +392,13 @@ impl FromStr for AccountId {
         if text.len() > MAX_ADDRESS_CHARS {
             return Err(Error::NotAnAccount);
         }
+
+        // An address decodes to the prefix, the 32 bytes of the account, and the checksum of both.
         let bytes = bs58::decode(text).into_vec().map_err(|_| Error::NotBase58)?;
         let Some((body, sum)) = bytes.split_last_chunk::<2>() else { return Err(Error::NotAnAccount) };
         let Some((&PREFIX, account)) = body.split_first() else { return Err(Error::NotAnAccount) };
         let account = account.try_into().map_err(|_| Error::NotAnAccount)?;
+
         if checksum(body) == *sum { Ok(AccountId(account)) } else { Err(Error::Checksum) }
     }
 }

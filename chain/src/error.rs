@@ -1,16 +1,16 @@
-//! The errors of calls (events-errors.md section 2). Each error has a stable number, and the same name as on the public
-//! Bittensor network.
+//! The errors of calls (events-errors.md section 2). Each error has a stable number, and the same name as in subtensor.
 //!
 //! Rules:
-//! 1. A name has the same meaning as on the public network; tools and test vectors rely on that.
+//! 1. A name has the same meaning as in subtensor; tools and test vectors rely on that.
 //! 2. A number never changes and is never reused.
-//! 3. Every error has one of eighteen [`Code`]s, a sentence that says what is wrong, and a remedy. The table below is
-//!    the only place that defines them.
+//! 3. Every error has one of eighteen [`Code`]s, a sentence that says what is wrong, and a hint on what to do. The
+//!    table below is the only place that defines them.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::{fmt, io};
 
-/// Declares an error enum. Each variant has a message, which also serves as its documentation.
+/// Declares an error enum. Each row is `Variant { fields } "message", extra format arguments;`. The message can name
+/// the fields, and also serves as the variant's documentation.
 macro_rules! errors {
     ($(#[$doc:meta])* $name:ident { $(
         $variant:ident $(($($item:ident: $item_type:ty),+))? $({ $($field:ident: $field_type:ty),+ })?
@@ -37,6 +37,7 @@ macro_rules! errors {
 
 pub(crate) use errors;
 
+/// Generates [`Code`] from rows of the form `Variant = "name"`.
 macro_rules! codes {
     ($($name:ident = $text:literal),* $(,)?) => {
         /// The kind of an error. Errors of calls, of transactions and of tools all use these eighteen codes. Programs
@@ -85,6 +86,7 @@ impl fmt::Display for Code {
     }
 }
 
+/// Generates [`CallError`] from rows of the form `number Name Code "what is wrong" "what to do";`, sorted by number.
 macro_rules! call_errors {
     ($($number:literal $name:ident $code:ident $sentence:literal $remedy:literal;)*) => {
         /// Why a call failed.
@@ -445,7 +447,7 @@ call_errors! {
     826 ColdkeySwapTooHeavy LimitExceeded "The swap would join more than 256 hotkeys, or move more than 1,024 stakes."
         "Let the new coldkey run `taonet tx accept-coldkey-swap`.";
 
-    // Authorities. This group and the next four are not on the public network.
+    // Authorities. This group and the next four are not in subtensor.
     900 InvalidAuthorities InvalidArgument "The list of authorities is empty, repeats an account or is too long."
         "Send one to 128 different accounts.";
     901 AlreadyCandidate AlreadyExists "The hotkey already stands for election."

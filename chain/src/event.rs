@@ -1,10 +1,12 @@
 //! Events: everything that can be observed in a block (events-errors.md section 1).
 //!
 //! Rules:
-//! 1. Names and fields match the public Bittensor network, so that Bittensor's tools and test vectors work here. This
-//!    chain's additions include the events `PricePaid` and `NeuronRemoved`, and the amounts in `RootClaimed`.
+//! 1. Names and fields match subtensor, so that Bittensor's tools and test vectors work here. This chain's additions
+//!    include the events `PricePaid` and `NeuronRemoved`, and the amounts in `RootClaimed`.
 //! 2. A block first emits the events of its per-block logic ([`crate::step`]), and then the events of each transaction.
 //! 3. The number of an event never changes, because the number is hashed into block headers and stored by nodes.
+//!
+//! The tests read the source of [`Event`] and compare it with docs/book/events.md, so a change here needs one there.
 
 use crate::{
     authority::ConsensusMode,
@@ -469,8 +471,8 @@ impl Event {
         }
     }
 
-    /// The name of the event on the public network, if it differs from the name of the variant. The public network has
-    /// a separate event for each parameter.
+    /// The name of the event in subtensor, if it differs from the name of the variant. Subtensor has a separate event
+    /// for each parameter.
     pub fn public_name(&self) -> Option<String> {
         match self {
             Event::ParamSet { setting, .. } => setting.event_name(),

@@ -144,11 +144,15 @@ pub fn build_observed(
     observer: &mut dyn StepObserver,
 ) -> (Block, Outcome) {
     let timestamp_ms = draft.timestamp_ms.max(head.timestamp_ms.saturating_add(settings(state).slot_ms));
+
+    // Run the block. Evidence and transactions that turn out to be invalid are dropped on the way.
     let mut run = Run::start(network, state, context(head, draft.proposer), timestamp_ms);
     let evidence = run.keep_evidence(draft.evidence);
     run.step_observed(&epochs::run, observer);
     let transactions = run.keep_transactions(draft.transactions, waiting);
     let outcome = run.finish(tree);
+
+    // The header commits to the contents and to the result.
     let header = Header {
         genesis: network.genesis,
         height: head.height.saturating_add(1),
@@ -163,6 +167,7 @@ pub fn build_observed(
         next_authorities: outcome.authorities.hash(),
         beacon: draft.beacon,
     };
+
     (Block { header, evidence, transactions }, outcome)
 }
 
@@ -197,16 +202,24 @@ pub fn execute_with(
     let header = &block.header;
     let mut run = Run::start(network, state, context(head, header.proposer), header.timestamp_ms);
     check_header(network, head, &run.settings, header)?;
-    let ids =
-        block.checked_ids().filter(|_| hooks::has_right_mark(state, header)).ok_or(Error::BlockLists)?;
+
+    // The lists in the block must be those that its header commits to.
+    let ids = block.checked_ids().ok_or(Error::BlockLists)?;
+    if !hooks::has_right_mark(state, header) {
+        return Err(Error::BlockLists);
+    }
+
+    // Unlike in `build`, one invalid piece of evidence or transaction makes the whole block invalid.
     run.all_evidence(&block.evidence)?;
     run.step();
     run.all_transactions(&block.transactions, &ids, is_checked)?;
     let outcome = run.finish(tree);
-    let is_same = outcome.root == header.state_root
+
+    // Our result must be the one that the proposer has claimed.
+    let matches_header = outcome.root == header.state_root
         && receipts_root(&outcome) == header.receipts_root
         && outcome.authorities.hash() == header.next_authorities;
-    if is_same { Ok(outcome) } else { Err(Error::BlockResult) }
+    if matches_header { Ok(outcome) } else { Err(Error::BlockResult) }
 }
 
 /// Executes a committed block again. `state` is the state before the block. The `epoch` function is called to run each
@@ -224,7 +237,8 @@ pub fn replay(
     epoch: &EpochFunction<'_>,
     observer: &mut dyn StepObserver,
 ) -> Result<Replay, Error> {
-    run_again(start_again(network, state, &block.header), block, epoch, observer).map(Run::into_replay)
+    let run = start_replay(network, state, &block.header);
+    run_replay(run, block, epoch, observer).map(Run::into_replay)
 }
 
 /// Executes a committed block again, like [`replay`], and returns all its movements of TAO.
@@ -232,17 +246,19 @@ pub fn replay(
 /// # Errors
 /// The block cannot be executed on this state.
 pub fn movements(network: &Network, state: &dyn StateRead, block: &Block) -> Result<Vec<Movement>, Error> {
-    let run = start_again(network, state, &block.header).recording();
-    run_again(run, block, &crate::query::mined::run_recorded, &mut ()).map(Run::into_movements)
+    let run = start_replay(network, state, &block.header).recording();
+    run_replay(run, block, &crate::query::mined::run_recorded, &mut ()).map(Run::into_movements)
 }
 
-fn start_again<'a>(network: &'a Network, state: &'a dyn StateRead, header: &Header) -> Run<'a> {
+/// Prepares to execute a committed block again. The context comes from its header.
+fn start_replay<'a>(network: &'a Network, state: &'a dyn StateRead, header: &Header) -> Run<'a> {
     let context =
         BlockContext { number: header.height, author: Some(header.proposer), parent_hash: header.parent };
     Run::start(network, state, context, header.timestamp_ms)
 }
 
-fn run_again<'a>(
+/// Executes the contents of a committed block, without checking the signatures of its transactions.
+fn run_replay<'a>(
     mut run: Run<'a>,
     block: &Block,
     epoch: &EpochFunction<'_>,
@@ -250,6 +266,7 @@ fn run_again<'a>(
 ) -> Result<Run<'a>, Error> {
     run.all_evidence(&block.evidence)?;
     run.step_observed(epoch, observer);
+
     let ids: Vec<Hash> = block.transactions.iter().map(Transaction::id).collect();
     run.all_transactions(&block.transactions, &ids, &|_| true)?;
     Ok(run)
@@ -266,25 +283,39 @@ pub fn next_head(block: &Block, outcome: &Outcome) -> Head {
     }
 }
 
+/// The context of the block that follows `head`.
 fn context(head: &Head, author: AuthorityId) -> BlockContext {
     BlockContext { number: head.height.saturating_add(1), author: Some(author), parent_hash: head.id }
 }
 
+/// Checks everything in a header that does not depend on executing the block.
 fn check_header(network: &Network, head: &Head, settings: &Settings, header: &Header) -> Result<(), Error> {
     let height = head.height.saturating_add(1);
-    let checks = [
-        (header.genesis == network.genesis, Error::BlockNetwork),
-        (header.height == height && header.parent == head.id, Error::NotNext),
-        (head.authorities.power(&header.proposer) > 0, Error::Proposer),
-        (header.timestamp_ms >= head.timestamp_ms.saturating_add(settings.slot_ms), Error::BlockTooEarly),
-        (header.beacon == round_secret(&network.genesis, height), Error::BlockBeacon),
-        (header.authorities == head.authorities.hash(), Error::BlockAuthorities),
-    ];
-    checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, error)| Err(error))
+    if header.genesis != network.genesis {
+        return Err(Error::BlockNetwork);
+    }
+    if header.height != height || header.parent != head.id {
+        return Err(Error::NotNext);
+    }
+    if head.authorities.power(&header.proposer) == 0 {
+        return Err(Error::Proposer);
+    }
+    if header.timestamp_ms < head.timestamp_ms.saturating_add(settings.slot_ms) {
+        return Err(Error::BlockTooEarly);
+    }
+    if header.beacon != round_secret(&network.genesis, height) {
+        return Err(Error::BlockBeacon);
+    }
+    if header.authorities != head.authorities.hash() {
+        return Err(Error::BlockAuthorities);
+    }
+    Ok(())
 }
 
+/// The root of a block's receipts. The hash of a receipt also covers its transaction's events.
 fn receipts_root(outcome: &Outcome) -> Hash {
-    list_root(&outcome.receipts.iter().map(|receipt| receipt.hash(&outcome.events)).collect::<Vec<_>>())
+    let hashes: Vec<Hash> = outcome.receipts.iter().map(|receipt| receipt.hash(&outcome.events)).collect();
+    list_root(&hashes)
 }
 
 #[cfg(test)]

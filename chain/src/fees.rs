@@ -37,9 +37,11 @@ use taonet_subnets::{
 
 /// The fee of a transaction, tip included.
 pub fn fee(settings: &Settings, body: &Body) -> Tao {
+    // Some extensions price their own calls.
     if let Some(fee) = restrictions::own_fee(&settings.limits, &body.call) {
         return fee;
     }
+
     let price = if body.call.is_free() { Tao::ZERO } else { settings.limits.fee_per_cost };
     price.saturating_mul(body.cost()).saturating_add(body.tip)
 }
@@ -50,23 +52,29 @@ pub fn due(state: &dyn StateRead, settings: &Settings, body: &Body) -> Tao {
     if calls::is_free(state, &body.call) { body.tip } else { fee(settings, body) }
 }
 
-/// The part of [`fee`] that must be paid in TAO. If a stake may pay the fee (rule 2), this is only the tip. Otherwise
-/// it is the whole fee.
+/// The part of [`fee`] that must be paid in TAO. If a stake may pay the fee, this is only the tip. Otherwise it is the
+/// whole fee.
 pub fn fee_in_tao(settings: &Settings, body: &Body) -> Tao {
     if body.call.stake_taken().is_some() { body.tip } else { fee(settings, body) }
 }
 
-/// Whether the fee is certain to be paid in TAO, even if the call has the highest possible extra cost (rule 4). This
+/// Whether the fee is certain to be paid in TAO, even if the call has the highest possible cost for its entries. This
 /// check is cheap: it reads only a few state entries.
 pub(crate) fn surely_pays_in_tao(state: &dyn StateRead, settings: &Settings, body: &Body) -> bool {
     if body.call.stake_taken().is_none() {
         return true;
     }
+
+    // No call can cost more than a whole block.
     let Limits { block_cost, fee_per_cost, .. } = settings.limits;
     let balance = accounts::balance(state, &body.signer);
-    balance >= fee_per_cost.saturating_mul(block_cost).saturating_add(body.tip)
-        || balance >= fee(settings, body)
-            && !stakes::has_more_hotkeys(state, &body.signer, calls::prelude::FEW_HOTKEYS)
+    if balance >= fee_per_cost.saturating_mul(block_cost).saturating_add(body.tip) {
+        return true;
+    }
+
+    // A signer with few hotkeys pays nothing extra for reading them.
+    balance >= fee(settings, body)
+        && !stakes::has_more_hotkeys(state, &body.signer, calls::prelude::FEW_HOTKEYS)
 }
 
 /// The additional cost of the entries that a call moves or reads.
@@ -85,39 +93,52 @@ pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body)
     if !calls::can_have_entries(&body.call) {
         return EntryCost { units: 0, error: None };
     }
+
     let settings = params::settings(state);
     let Limits { block_cost, fee_per_cost, .. } = settings.limits;
+    let base_fee = fee(&settings, body);
+    // The units of cost that an amount pays for. Without fees, there is no limit.
+    let units_for = |amount: Tao| amount.units().checked_div(fee_per_cost.units()).unwrap_or(u64::MAX);
+
+    // The three limits, in units of cost. The balance is no limit if a stake can pay, or if the call may pay less.
     let room = block_cost.saturating_sub(body.cost());
-    let left =
-        accounts::balance(state, restrictions::payer(state, body)).saturating_sub(fee(&settings, body));
-    let payable = match left.units().checked_div(fee_per_cost.units()) {
-        Some(units) if body.call.stake_taken().is_none() && !restrictions::may_underpay(&body.call) => units,
-        _ => u64::MAX,
+    let balance = accounts::balance(state, restrictions::payer(state, body));
+    let payable = if body.call.stake_taken().is_none() && !restrictions::may_underpay(&body.call) {
+        units_for(balance.saturating_sub(base_fee))
+    } else {
+        u64::MAX
     };
-    let allowed = restrictions::max_fee(state, block.number, body).saturating_sub(fee(&settings, body));
-    let allowed = allowed.units().checked_div(fee_per_cost.units()).unwrap_or(u64::MAX);
-    let counted =
-        calls::count_entries(state, block, &body.signer, &body.call, room.min(payable).min(allowed));
-    match counted.map_err(|units| units.min(allowed)) {
+    let allowed = units_for(restrictions::max_fee(state, block.number, body).saturating_sub(base_fee));
+
+    let limit = room.min(payable).min(allowed);
+    match calls::count_entries(state, block, &body.signer, &body.call, limit) {
         Ok(units) => EntryCost { units, error: None },
-        Err(units) if allowed < room.min(payable) => {
-            EntryCost { units, error: Some(restrictions::FEE_NOT_ALLOWED) }
+        Err(counted) => {
+            // The error names the lowest of the limits.
+            let error = if allowed < room.min(payable) {
+                restrictions::FEE_NOT_ALLOWED
+            } else if payable < room {
+                CallError::InsufficientBalance
+            } else {
+                CallError::TooMuchForABlock
+            };
+            EntryCost { units: counted.min(allowed), error: Some(error) }
         }
-        Err(units) if payable < room => EntryCost { units, error: Some(CallError::InsufficientBalance) },
-        Err(units) => EntryCost { units, error: Some(CallError::TooMuchForABlock) },
     }
 }
 
-/// Returns `fee` plus the extra fee for the state entries that the call touches (rule 4).
+/// Returns `fee` plus the extra fee for the state entries that the call touches. Unless a stake may pay, the result is
+/// capped at the payer's balance.
 pub(crate) fn with_entries(state: &dyn StateRead, body: &Body, fee: Tao, entries: EntryCost) -> Tao {
     if entries.units == 0 {
         return fee;
     }
-    let all = params::settings(state).limits.fee_per_cost.saturating_mul(entries.units).saturating_add(fee);
+
+    let total = params::settings(state).limits.fee_per_cost.saturating_mul(entries.units).saturating_add(fee);
     if body.call.stake_taken().is_some() {
-        all
+        total
     } else {
-        all.min(accounts::balance(state, restrictions::payer(state, body)))
+        total.min(accounts::balance(state, restrictions::payer(state, body)))
     }
 }
 
@@ -132,18 +153,25 @@ pub(crate) fn pay(
 ) -> Result<(Tao, Option<Event>), Tao> {
     let payer = restrictions::payer(state, body);
     let balance = accounts::balance(state, payer);
+
+    // The usual case: the balance covers the fee.
     if accounts::withdraw(state, payer, needed).is_ok() {
         accounts::pay_fee(state, block.author, needed);
         restrictions::count_fee(state, block.number, body, needed);
-        return Ok((needed, (*payer != body.signer).then_some(Event::FeePaidBy { who: *payer })));
+        let event = if *payer == body.signer { None } else { Some(Event::FeePaidBy { who: *payer }) };
+        return Ok((needed, event));
     }
-    let due = stake_that_can_pay(state, block.number, body, needed.saturating_sub(body.tip));
-    let (position, alpha) = due.ok_or(balance)?;
+
+    // Otherwise a stake pays the fee, and the balance pays only the tip.
+    let fee_without_tip = needed.saturating_sub(body.tip);
+    let (position, alpha) = stake_that_can_pay(state, block.number, body, fee_without_tip).ok_or(balance)?;
     let worth = restrictions::worth_of_fee(state, body, position.netuid, alpha);
     restrictions::count_fee(state, block.number, body, worth);
+
     accounts::withdraw(state, &body.signer, body.tip).map_err(|_| balance)?;
     accounts::pay_fee(state, block.author, body.tip);
     let tao = pay_with_stake(state, block, position, alpha).map_err(|_| balance)?;
+
     let Position { coldkey: who, netuid, .. } = position;
     let paid = tao.saturating_add(body.tip);
     Ok((paid, Some(Event::TransactionFeePaidWithAlpha { who, netuid, alpha, tao })))
@@ -157,14 +185,12 @@ fn pay_with_stake(
     alpha: Alpha,
 ) -> Result<Tao, CallError> {
     if !added_params::runtime(state).recycled_fees {
-        return pools::sell_stake_for(
-            state,
-            block,
-            position,
-            alpha,
-            block.author.unwrap_or(accounts::BURN_ACCOUNT),
-        );
+        let receiver = block.author.unwrap_or(accounts::BURN_ACCOUNT);
+        return pools::sell_stake_for(state, block, position, alpha, receiver);
     }
+
+    // The runtime recycles fees. The proceeds stay in the subnet's account at first, and are then paid like any
+    // other fee.
     let account = accounts::subnet_account(position.netuid);
     let tao = pools::sell_stake_for(state, block, position, alpha, account)?;
     accounts::withdraw(state, &account, tao)?;
@@ -181,26 +207,42 @@ pub(crate) fn stake_that_can_pay(
     needed: Tao,
 ) -> Option<(Position, Alpha)> {
     let coldkey = body.signer;
-    let (hotkey, subnets) = body.call.stake_taken()?;
+    let (hotkey, netuids) = body.call.stake_taken()?;
+
+    // The call must take from exactly one stake, or it would be unclear which one pays.
     let has_stake = |netuid: &u16| !stakes::stake(state, *netuid, hotkey, &coldkey).is_zero();
     let mut staked = stakes::netuids_of_stake(state, hotkey, &coldkey)
-        .filter(|netuid| subnets.contains(netuid) && has_stake(netuid));
-    let netuid = staked.next().filter(|_| staked.next().is_none())?;
+        .filter(|netuid| netuids.contains(netuid) && has_stake(netuid));
+    let netuid = staked.next()?;
+    if staked.next().is_some() {
+        return None;
+    }
+
     let is_slashable = netuid == subnets::ROOT && authorities::is_slashable(state, hotkey, &coldkey, now);
     if subnets::is_dissolving(state, netuid) || is_slashable {
         return None;
     }
+
+    // Convert the fee to alpha at the current price. Only stake that is free and unlocked can be sold.
+    let position = Position { coldkey, hotkey: *hotkey, netuid };
     let pool = subnets::state_of(state, netuid)?.pool;
-    let stake = hooks::free_stake(state, &Position { coldkey, hotkey: *hotkey, netuid });
-    let most = locks::available_of(state, netuid, &coldkey, stake, now);
-    let alpha = match U64F64::from_int(needed.units()).div(pool.price()).to_u64() {
-        0 => most,
-        alpha => Some(Alpha::new(alpha)).filter(|alpha| *alpha <= most)?,
-    };
+    let stake = hooks::free_stake(state, &position);
+    let available = locks::available_of(state, netuid, &coldkey, stake, now);
+    let fee_in_alpha = Alpha::new(U64F64::from_int(needed.units()).div(pool.price()).to_u64());
+    // If the fee rounds down to no alpha at all, everything is sold.
+    let alpha = if fee_in_alpha.is_zero() { available } else { fee_in_alpha };
+    if alpha > available {
+        return None;
+    }
+
+    // The sale must bring some TAO, and must stay within the highest fee that the signer may pay.
     let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, 0).ok()?;
     let is_allowed =
         restrictions::worth_of_fee(state, body, netuid, alpha) <= restrictions::max_fee(state, now, body);
-    (is_allowed && !sale.paid_out.is_zero()).then_some((Position { coldkey, hotkey: *hotkey, netuid }, alpha))
+    if !is_allowed || sale.paid_out.is_zero() {
+        return None;
+    }
+    Some((position, alpha))
 }
 
 #[cfg(test)]

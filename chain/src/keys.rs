@@ -61,7 +61,11 @@ impl DevKey {
     /// assert!(DevKey::new(&format!("{}//Alice", "17".repeat(32))).is_none());
     /// ```
     pub fn new(uri: &str) -> Option<DevKey> {
-        Keypair::from_uri(uri).ok().filter(|_| uri.starts_with("//")).map(DevKey)
+        // A URI that begins with a junction has no phrase.
+        if !uri.starts_with("//") {
+            return None;
+        }
+        Keypair::from_uri(uri).ok().map(DevKey)
     }
 
     /// Its public key.
@@ -94,23 +98,28 @@ impl Sr25519Keypair {
 /// The root seed and the chain codes of a URI.
 fn parse(uri: &str) -> Result<([u8; 32], Vec<[u8; 32]>), Error> {
     let (phrase, path) = uri.split_at(uri.find('/').unwrap_or(uri.len()));
-    Ok((root_seed(phrase)?, junctions(path)?.into_iter().map(chain_code).collect()))
+    let seed = root_seed(phrase)?;
+    let chain_codes = junctions(path)?.into_iter().map(chain_code).collect();
+    Ok((seed, chain_codes))
 }
 
 fn root_seed(phrase: &str) -> Result<[u8; 32], Error> {
     if phrase.is_empty() {
         return Ok(DEV_SEED);
     }
+
     let mut seed = [0; 32];
     hex::decode_to_slice(phrase.strip_prefix("0x").unwrap_or(phrase), &mut seed)
         .map_err(|_| Error::Phrase)?;
     Ok(seed)
 }
 
+/// Splits a path into its junctions. `//` begins a hard junction, and `/` a soft one, which is not supported.
 fn junctions(path: &str) -> Result<Vec<&str>, Error> {
     if path.is_empty() {
         return Ok(Vec::new());
     }
+
     let path = path.strip_prefix("//").ok_or(Error::SoftJunction)?;
     path.split("//")
         .map(|junction| match junction {
@@ -121,19 +130,23 @@ fn junctions(path: &str) -> Result<Vec<&str>, Error> {
         .collect()
 }
 
+/// The 32 bytes that a junction contributes to the derivation.
 fn chain_code(junction: &str) -> [u8; 32] {
     let bytes = match junction.parse::<u64>() {
         Ok(number) => number.to_le_bytes().to_vec(),
         Err(_) => junction.encode(),
     };
+
     if bytes.len() > 32 {
         return Blake2b::<U32>::digest(&bytes).into();
     }
+
     let mut code = [0; 32];
     code[..bytes.len()].copy_from_slice(&bytes);
     code
 }
 
+/// One step of ed25519's hard derivation.
 fn derive(seed: &[u8; 32], chain_code: &[u8; 32]) -> [u8; 32] {
     Blake2b::<U32>::new()
         .chain_update("Ed25519HDKD".encode())

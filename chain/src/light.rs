@@ -65,7 +65,7 @@ impl AuthoritySetChange {
     }
 
     /// Whether the set matches the hash in the header.
-    fn is_whole(&self) -> bool {
+    fn matches_header(&self) -> bool {
         self.authorities.hash() == self.certified.header.next_authorities
     }
 }
@@ -104,11 +104,12 @@ impl LightChain {
         change: &AuthoritySetChange,
     ) -> Result<LightChain, Error> {
         let header = &change.certified.header;
+
         if header.genesis != network.genesis {
             Err(Error::OtherNetwork)
         } else if header.id() != *id {
             Err(Error::NotTheAnchor)
-        } else if !change.is_whole() {
+        } else if !change.matches_header() {
             Err(Error::NextAuthorities)
         } else {
             Ok(LightChain::at(network, header.height, change.authorities.clone()))
@@ -137,6 +138,7 @@ impl LightChain {
     /// authority set.
     pub fn check(&self, certified: &CertifiedHeader) -> Result<(), Error> {
         let CertifiedHeader { header, certificate } = certified;
+
         if header.genesis != self.network.genesis {
             Err(Error::OtherNetwork)
         } else if header.height <= self.height {
@@ -156,9 +158,10 @@ impl LightChain {
     /// Any error of [`check`](LightChain::check), or `NextAuthorities`. After an error, the client is unchanged.
     pub fn apply(&mut self, change: &AuthoritySetChange) -> Result<(), Error> {
         self.check(&change.certified)?;
-        if !change.is_whole() {
+        if !change.matches_header() {
             return Err(Error::NextAuthorities);
         }
+
         self.height = change.height();
         self.authorities = change.authorities.clone();
         Ok(())

@@ -35,6 +35,7 @@ impl MemoryChain {
         let (head, changes) = genesis.build()?;
         let mut state = MemoryState::default();
         state.apply(&changes);
+
         let tree = Tree::of(&state);
         Ok(MemoryChain { network: Network { genesis: genesis.hash(), branch: 0 }, head, state, tree })
     }

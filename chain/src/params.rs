@@ -6,8 +6,8 @@
 //!    values.
 //! 2. The number of a parameter never changes and is never reused, because transactions contain it.
 //! 3. A value is an integer in the parameter's own unit. A fixed-point number is given as its raw integer.
-//! 4. Setting a parameter emits one event, which shows the value as text. The event has the same name as on the public
-//!    network ([`Param::event_name`]).
+//! 4. Setting a parameter emits one event, which shows the value as text. The event has the same name as in subtensor
+//!    ([`Param::event_name`]).
 //!
 //! Deviation from subtensor: `alpha_low` and `alpha_high` are two separate parameters instead of one pair, so that
 //! every parameter is one number.
@@ -153,11 +153,16 @@ impl Param {
         self.unit.show(value)
     }
 
-    /// Parses a value that [`Param::show`] has written, or one in a genesis. It has the forms of [`Param::read`], but
-    /// an integer within the parameter's range is always the chain's own integer.
+    /// Parses a value that [`Param::show`] has written, or one in a genesis. It accepts the same forms as
+    /// [`Param::read`], but an integer within the parameter's range is always taken as the raw value.
     pub fn parse(&self, text: &str) -> Option<i128> {
         let value = self.read_unit(text).ok()?;
-        Some(if self.allows(value) { value } else { self.whole_number(text).unwrap_or(value) })
+        if self.allows(value) {
+            return Some(value);
+        }
+
+        // The raw value is out of range, so the text may mean a whole number of a fixed-point parameter.
+        Some(self.whole_number(text).unwrap_or(value))
     }
 }
 
@@ -168,17 +173,20 @@ impl fmt::Display for Param {
 }
 
 impl Param {
-    /// The public network's storage item that holds just this parameter's integer: `Pallet.Item`, or only `Item` in the
-    /// pallet `SubtensorModule`. No two parameters have the same.
+    /// Subtensor's storage item that holds just this parameter's integer: `Pallet.Item`, or only `Item` in the pallet
+    /// `SubtensorModule`. No two parameters have the same.
     #[doc(hidden)]
     pub fn storage_item(&self) -> Option<&'static str> {
         table::ITEMS.iter().find(|(id, _)| *id == self.id).map(|(_, item)| *item)
     }
 
-    /// The name of the event that the public network emits when this parameter is set.
+    /// The name of the event that subtensor emits when this parameter is set.
     pub fn event_name(&self) -> String {
-        let other = table::EVENTS.iter().find(|(id, _)| *id == self.id);
-        other.map_or_else(|| format!("{}Set", in_camel_case(self.name)), |(_, event)| (*event).to_owned())
+        // Most names follow a pattern. The table lists the exceptions.
+        match table::EVENTS.iter().find(|(id, _)| *id == self.id) {
+            Some((_, event)) => (*event).to_owned(),
+            None => format!("{}Set", in_camel_case(self.name)),
+        }
     }
 }
 
@@ -202,7 +210,7 @@ pub struct Setting {
 }
 
 impl Setting {
-    /// The public network's name of the event; `None` if there is no such parameter.
+    /// Subtensor's name of the event; `None` if there is no such parameter.
     pub fn event_name(&self) -> Option<String> {
         Param::by_id(self.param).map(Param::event_name)
     }
@@ -214,6 +222,7 @@ impl Serialize for Setting {
             Some(param) => (param.name.to_owned(), param.show(self.value)),
             None => (self.param.0.to_string(), self.value.to_string()),
         };
+
         let mut fields = serializer.serialize_struct("Setting", 2)?;
         fields.serialize_field("param", &name)?;
         fields.serialize_field("value", &value)?;
@@ -315,18 +324,18 @@ impl Unit {
         }
     }
 
+    /// A value of this unit as text: `true` or `false`, a decimal number, the name of a choice, or the integer itself.
     pub(crate) fn show(self, value: i128) -> String {
-        match (self, self.fraction_bits()) {
-            (Unit::Flag, _) => (value != 0).to_string(),
-            (_, Some(bits)) => {
-                let shown = decimal(value.unsigned_abs(), bits);
-                if value < 0 && shown != "0.0" { format!("-{shown}") } else { shown }
-            }
-            _ => {
-                let index = usize::try_from(value).unwrap_or(usize::MAX);
-                self.choices().get(index).map_or_else(|| value.to_string(), |name| (*name).to_owned())
-            }
+        if self == Unit::Flag {
+            return (value != 0).to_string();
         }
+        if let Some(bits) = self.fraction_bits() {
+            let shown = decimal(value.unsigned_abs(), bits);
+            return if value < 0 && shown != "0.0" { format!("-{shown}") } else { shown };
+        }
+
+        let choice = usize::try_from(value).ok().and_then(|index| self.choices().get(index));
+        choice.map_or_else(|| value.to_string(), |name| (*name).to_owned())
     }
 
     pub(crate) fn parse(self, text: &str) -> Option<i128> {
@@ -342,10 +351,14 @@ const DECIMALS: usize = 12;
 fn decimal(raw: u128, bits: u32) -> String {
     let one = 1u128 << bits;
     let scale = 10u128.pow(DECIMALS as u32);
-    // No overflow: the product is below 2^64 * 10^12 < 2^104.
+
+    // Scale the fraction bits to decimals. No overflow: the product is below 2^64 * 10^12 < 2^104.
     let rounded = ((raw & (one - 1)) * scale + one / 2) / one;
+    // Rounding up can carry into the whole part.
     let whole = (raw >> bits) + rounded / scale;
     let fraction = rounded % scale;
+
+    // Trailing zeros are dropped, but one decimal always stays.
     let text = format!("{whole}.{fraction:0DECIMALS$}");
     let shown = text.trim_end_matches('0');
     shown.strip_suffix('.').map_or_else(|| shown.to_owned(), |whole| format!("{whole}.0"))

@@ -84,9 +84,10 @@ pub struct Rules {
 impl Subnet {
     /// Reads a subnet from the state after `height`.
     pub fn read(state: &dyn StateRead, height: u64, netuid: u16) -> Option<Subnet> {
-        let fixed = subnets::subnet(state, netuid)?;
+        let subnet = subnets::subnet(state, netuid)?;
         let clock = query::epoch_info(state, netuid)?;
         let vectors = epochs::vectors(state, netuid);
+
         let all = (0..).zip(neurons::neurons(state, netuid)).map(|(uid, neuron)| Neuron {
             uid,
             hotkey: neuron.hotkey,
@@ -96,12 +97,13 @@ impl Subnet {
             incentive: query::at(&vectors.incentive, uid),
             axon: neurons::axon(state, netuid, &neuron.hotkey).and_then(|axon| address(&axon.info)),
         });
+
         Some(Subnet {
             height,
             tempo: clock.tempo.into(),
             next_epoch: clock.next_block.unwrap_or(u64::MAX),
             alpha_price: query::Price::from(subnets::state_of(state, netuid)?.pool.price()).rao,
-            owner: fixed.owner_hotkey,
+            owner: subnet.owner_hotkey,
             neurons: all.collect(),
         })
     }
@@ -116,7 +118,7 @@ impl Subnet {
     pub fn sellers(&self, buyer: Option<AccountId>) -> Vec<&Neuron> {
         let suits = |miner: &&Neuron| buyer.is_none_or(|buyer| miner.hotkey != buyer && miner.incentive > 0);
         let mut miners: Vec<&Neuron> =
-            self.neurons.iter().filter(|one| one.axon.is_some()).filter(suits).collect();
+            self.neurons.iter().filter(|neuron| neuron.axon.is_some()).filter(suits).collect();
         miners.sort_by_key(|miner| Reverse(miner.incentive));
         miners
     }
@@ -131,24 +133,26 @@ impl Subnet {
         others: Vec<PublishedWeights>,
     ) -> ValidatorView {
         let me = self.neuron(hotkey);
-        let limited = |me: &Neuron| match me.last_update {
+        // The first block in which the rate limit lets the validator set weights again.
+        let next_allowed = |me: &Neuron| match me.last_update {
             0 => 0,
             last => last.saturating_add(rules.weights_rate_limit),
         };
-        let plain = |neuron: &Neuron| NeuronView {
+        let to_view = |neuron: &Neuron| NeuronView {
             uid: neuron.uid,
             hotkey: neuron.hotkey.0,
             registered_at: neuron.registered_at,
             serves: neuron.axon.is_some(),
         };
+
         ValidatorView {
             height: self.height,
             seed: seed(hotkey, block),
             tempo: self.tempo,
             next_epoch: self.next_epoch,
             permitted: me.filter(|me| me.permit).map(|me| me.uid),
-            weights_from: me.map_or(0, limited),
-            neurons: self.neurons.iter().map(plain).collect(),
+            weights_from: me.map_or(0, next_allowed),
+            neurons: self.neurons.iter().map(to_view).collect(),
             owner: self.owner.and_then(|owner| self.neuron(&owner)).map(|owner| owner.uid),
             others,
         }
@@ -168,8 +172,9 @@ impl Subnet {
     /// The beacon round that unlocks weights submitted now; `None` if the subnet does not use commit-reveal. The beacon
     /// reveals one decryption key per block, so a round is a block height.
     pub fn sealed_to(&self, rules: &Rules) -> Option<u64> {
-        let later = |period: u64| self.tempo.saturating_mul(period.saturating_sub(1));
-        rules.reveal_period.map(|period| self.next_epoch.saturating_add(later(period)))
+        // A period of 1 means the next epoch.
+        let further_epochs = rules.reveal_period?.saturating_sub(1);
+        Some(self.next_epoch.saturating_add(self.tempo.saturating_mul(further_epochs)))
     }
 }
 
@@ -189,14 +194,15 @@ impl Rules {
 pub fn rows(state: &dyn StateRead, netuid: u16) -> Vec<PublishedWeights> {
     let Some(index) = (Mechanism { netuid, number: 0 }).index() else { return Vec::new() };
     let permits = epochs::vectors(state, netuid).permits;
-    let all = (0..).zip(neurons::neurons(state, netuid)).zip(permits);
-    all.filter(|(_, permit)| *permit)
-        .map(|((uid, neuron), _)| PublishedWeights {
-            uid,
-            stake: children::stake_weight(state, netuid, &neuron.hotkey),
-            weights: epochs::weights(state, index, uid),
-        })
-        .collect()
+
+    let mut published = Vec::new();
+    for (uid, (neuron, permit)) in (0..).zip(neurons::neurons(state, netuid).into_iter().zip(permits)) {
+        if permit {
+            let stake = children::stake_weight(state, netuid, &neuron.hotkey);
+            published.push(PublishedWeights { uid, stake, weights: epochs::weights(state, index, uid) });
+        }
+    }
+    published
 }
 
 /// Returns the calls that keep a validator active by resubmitting its current weights after block `height`. A mechanism
@@ -208,18 +214,25 @@ pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) 
     for (netuid, uid) in neurons::registrations(state, hotkey) {
         let cutoff = activity_cutoff(&epochs::yuma_params(state, netuid));
         for (mechanism, index) in (0..).zip(epochs::indices(state, netuid)) {
-            let last = query::at(&epochs::last_update(state, index), uid);
-            let is_due = (cutoff / 2..=cutoff).contains(&height.saturating_sub(last));
-            let Some(subnet) = is_due.then(|| Subnet::read(state, height, netuid)).flatten() else {
+            let last_update = query::at(&epochs::last_update(state, index), uid);
+            let is_due = (cutoff / 2..=cutoff).contains(&height.saturating_sub(last_update));
+            if !is_due {
                 continue;
-            };
+            }
+            let Some(subnet) = Subnet::read(state, height, netuid) else { continue };
+
+            // A neuron that registered after the last update has replaced the one that the weight was meant for.
             let mut weights = epochs::weights(state, index, uid);
-            weights.retain(|&(j, _)| {
-                subnet.neurons.get(usize::from(j)).is_some_and(|one| one.registered_at < last)
+            weights.retain(|&(miner, _)| {
+                subnet
+                    .neurons
+                    .get(usize::from(miner))
+                    .is_some_and(|neuron| neuron.registered_at < last_update)
             });
-            let rules = Rules::read(state, netuid);
+
             // Skip a validator that has an unrevealed commit. The resubmitted old weights would be revealed last, and
             // would overwrite the newer weights in that commit.
+            let rules = Rules::read(state, netuid);
             let has_commit = rules.reveal_period.is_some_and(|period| {
                 let all = neurons::neurons(state, netuid);
                 let epoch = commits::now_epoch(state, netuid, height);
@@ -228,26 +241,32 @@ pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) 
             if weights.is_empty() || has_commit {
                 continue;
             }
-            let ballot = Ballot { hotkey: *hotkey, netuid, version_key: rules.weights_version, weights };
+
             // These weights are public already, so sealing them needs no entropy.
+            let ballot = Ballot { hotkey: *hotkey, netuid, version_key: rules.weights_version, weights };
             let call = match subnet.sealed_to(&rules) {
                 Some(round) => {
                     ballot.sealed(round, &round_key(&params::settings(state).genesis, round), &[0; 32])
                 }
                 None => ballot.open(),
             };
-            calls.push(match call {
-                Call::SetWeights { uids, values, version_key, .. } => {
-                    Call::SetMechanismWeights { netuid, mechanism, uids, values, version_key }
-                }
-                Call::CommitTimelockedWeights { commit, round, version, .. } => {
-                    Call::CommitTimelockedWeights { netuid, mechanism, commit, round, version }
-                }
-                other => other,
-            });
+            calls.push(in_mechanism(call, mechanism));
         }
     }
     calls
+}
+
+/// Redirects a call that a [`Ballot`] has made for the first mechanism to `mechanism`.
+fn in_mechanism(call: Call, mechanism: u8) -> Call {
+    match call {
+        Call::SetWeights { netuid, uids, values, version_key } => {
+            Call::SetMechanismWeights { netuid, mechanism, uids, values, version_key }
+        }
+        Call::CommitTimelockedWeights { netuid, commit, round, version, .. } => {
+            Call::CommitTimelockedWeights { netuid, mechanism, commit, round, version }
+        }
+        other => other,
+    }
 }
 
 /// Weights that a validator submits.
@@ -276,6 +295,7 @@ impl Ballot {
         let Ballot { hotkey, netuid, version_key, weights } = self;
         let (uids, values) = weights.into_iter().unzip();
         let payload = WeightsPayload { hotkey: Some(hotkey.0), uids, values, version_key };
+
         let commit = seal(round_key, entropy, &payload.encode());
         let version = COMMIT_REVEAL_VERSION;
         Call::CommitTimelockedWeights { netuid, mechanism: 0, commit, round, version }
@@ -301,7 +321,7 @@ pub fn address(axon: &AxonInfo) -> Option<SocketAddr> {
     (axon.port != 0).then_some(SocketAddr::from((ip, axon.port)))
 }
 
-/// The seed from which a validator draws its questions (rule 2).
+/// The seed from which a validator draws its questions: the first eight bytes of a hash of the block and its hotkey.
 fn seed(hotkey: &AccountId, block: Hash) -> u64 {
     let hash = Hash::of(Domain::SEED, &[block.0, hotkey.0].concat());
     hash.0.iter().take(8).fold(0, |seed, byte| (seed << 8) | u64::from(*byte))

@@ -5,13 +5,13 @@
 //! 2. A transaction is executed at most once: its nonce must equal the signer's next nonce.
 //! 3. A transaction is valid on only one network, identified by the genesis hash, and only at the heights
 //!    `valid_from..=valid_until`.
-//! 4. The tools of the public network sign an [`Extrinsic`] instead. The transaction keeps the extrinsic's bytes, and
+//! 4. Bittensor's tools sign an [`Extrinsic`] instead. The transaction keeps the extrinsic's bytes, and
 //!    the body is decoded from them. On the wire, an extrinsic is marked by 32 leading zero bytes. The mark is
 //!    unambiguous: every other transaction begins with its signer, and the all-zero account (the burn account) cannot
 //!    sign.
 //! 5. If the call is an Ethereum transaction, the signature is an Ethereum signature, and the body is derived from the
 //!    Ethereum message.
-//! 6. All other signatures are ed25519, or sr25519 for wallets of the public network.
+//! 6. All other signatures are ed25519, or sr25519 for Bittensor wallets.
 
 use crate::{
     Error,
@@ -86,6 +86,8 @@ impl Extrinsic {
             tip: Tao::new(parts.tip),
             call: self.priced(self.as_signed(parts.decode_call()?)),
         };
+
+        // The fee is computed from the decoded body, so the extrinsic must not carry more bytes than that pays for.
         let is_paid = parts.call.len() as u64 / BYTES_PER_COST <= body.cost();
         if is_paid { Ok(body) } else { Err(Error::PaddedCall) }
     }
@@ -185,13 +187,16 @@ impl Transaction {
         self.verify_with(&mut Verifier::default())
     }
 
-    /// Equals [`Transaction::verify`], and is faster if `verifier` last checked a transaction of the same signer.
+    /// Like [`Transaction::verify`], but faster if `verifier` last checked a transaction of the same signer.
     pub fn verify_with(&self, verifier: &mut Verifier) -> bool {
+        // An Ethereum signature covers only the nonce and the message. So the rest of the body must follow from
+        // those.
         if let Some((message, signature)) = self.ethereum() {
             let Body { genesis, nonce, tip, .. } = self.body;
             return self.body == Body::ethereum(genesis, nonce, tip, message.clone())
                 && ethereum::verify(nonce, message, signature);
         }
+
         let signer = &self.body.signer;
         let hash = || Hash::of(Domain::TRANSACTION_BODY, &to_borsh(&self.body));
         match &self.proof {
@@ -213,6 +218,7 @@ impl BorshSerialize for Transaction {
     fn serialize<W: io::Write>(&self, writer: &mut W) -> io::Result<()> {
         match &self.proof {
             Proof::Signature(signature) => (&self.body, signature).serialize(writer),
+            // The burn account cannot sign, so its 32 zero bytes mark an extrinsic.
             Proof::Extrinsic(extrinsic) => (BURN_ACCOUNT, extrinsic).serialize(writer),
         }
     }
@@ -220,16 +226,26 @@ impl BorshSerialize for Transaction {
 
 impl BorshDeserialize for Transaction {
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Transaction> {
+        // A transaction begins with its signer. The burn account in that place marks an extrinsic.
         let signer = AccountId::deserialize_reader(reader)?;
         if signer == BURN_ACCOUNT {
             let extrinsic = Extrinsic::deserialize_reader(reader)?;
             return Transaction::from_extrinsic(extrinsic)
                 .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error));
         }
-        let (nonce, genesis, valid_from, valid_until, tip, call) =
-            BorshDeserialize::deserialize_reader(reader)?;
-        let body = Body { signer, nonce, genesis, valid_from, valid_until, tip, call };
-        Ok(Transaction { body, proof: Proof::Signature(Signature::deserialize_reader(reader)?) })
+
+        // The other fields of the body, in the order of their declaration.
+        let body = Body {
+            signer,
+            nonce: u64::deserialize_reader(reader)?,
+            genesis: Hash::deserialize_reader(reader)?,
+            valid_from: u64::deserialize_reader(reader)?,
+            valid_until: u64::deserialize_reader(reader)?,
+            tip: Tao::deserialize_reader(reader)?,
+            call: Call::deserialize_reader(reader)?,
+        };
+        let signature = Signature::deserialize_reader(reader)?;
+        Ok(Transaction { body, proof: Proof::Signature(signature) })
     }
 }
 

@@ -67,6 +67,7 @@ impl Vote {
         value: Option<BlockId>,
     ) -> Vote {
         let voter = key.account();
+        // The signature is not among the signed bytes, so a placeholder serves until it is known.
         let mut vote = Vote { height, round, kind, value, voter, signature: Signature([0; 64]) };
         vote.signature = key.sign(Domain::VOTE, &vote.signed_bytes(network));
         vote
@@ -124,6 +125,8 @@ impl Proposal {
         let (valid_round, polka) = justification.unzip();
         let polka = polka.unwrap_or_default();
         let proposer = key.account();
+
+        // The signature is not among the signed bytes, so a placeholder serves until it is known.
         let signature = Signature([0; 64]);
         let mut proposal = Proposal { height, round, value, valid_round, polka, proposer, signature };
         proposal.signature = key.sign(Domain::PROPOSAL, &proposal.signed_bytes(network));
@@ -160,6 +163,7 @@ impl Certificate {
     /// # Errors
     /// Fails if a signer is repeated or unknown, if the signers are not a quorum, or if a signature is invalid.
     pub fn verify(&self, network: &Network, authorities: &AuthoritySet) -> Result<(), Error> {
+        // Count the power first, which is cheap. Signatures are checked only if there is a quorum.
         let mut seen = BTreeSet::new();
         let mut power = 0u128;
         for (voter, _) in &self.signatures {
@@ -168,12 +172,13 @@ impl Certificate {
             }
             match authorities.power(voter) {
                 0 => return Err(Error::UnknownSigner),
-                own => power += u128::from(own),
+                voter_power => power += u128::from(voter_power),
             }
         }
         if !authorities.is_quorum(power) {
             return Err(Error::NoQuorum);
         }
+
         let holds = self.votes().all(|vote| vote.verify(network));
         if holds { Ok(()) } else { Err(Error::CertificateSignature) }
     }
@@ -219,6 +224,8 @@ impl Evidence {
             Evidence::Proposals(a, b) => {
                 let same = (a.height, a.round, a.proposer) == (b.height, b.round, b.proposer);
                 let differ = (a.value, a.valid_round) != (b.value, b.valid_round);
+                // The signatures do not cover the prevotes, so they must be left out. Otherwise evidence could be
+                // of any size.
                 let bare = a.polka.is_empty() && b.polka.is_empty();
                 same && differ && bare && a.verify(network) && b.verify(network)
             }

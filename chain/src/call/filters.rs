@@ -1,10 +1,12 @@
 //! The types of proxies, and the calls that each type may make (proxies.md section 2).
 //!
+//! A *proxy* is a key that an account allows to make calls in its name. The proxy's type limits which calls.
+//!
 //! Rules:
 //! 1. Each row of `calls!` names one of the groups of types at the end of this file. `Any` may make all calls.
-//! 2. A filter judges only the call itself. The calls inside it are judged one by one when they are made.
+//! 2. A filter checks only the call itself. The calls inside it are checked one by one when they are made.
 //! 3. A proxy can add or remove only a proxy whose type its own type [covers](ProxyType::covers).
-//! 4. These are the filters of the public network's newest runtime, whichever runtime the network has. Only
+//! 4. These are the filters of subtensor's newest runtime, whichever runtime the network has. Only
 //!    `ledger::proxies::may_batch` depends on the runtime.
 
 use super::{BatchMode, Call};
@@ -46,7 +48,7 @@ proxy_types! {
 }
 
 impl ProxyType {
-    /// Whether the public network has retired this type. Such a proxy can be added, but can make no call.
+    /// Whether subtensor has retired this type. Such a proxy can be added, but can make no call.
     pub const fn is_deprecated(self) -> bool {
         matches!(self, Senate | Triumvirate | Governance | RootWeights)
     }
@@ -55,24 +57,28 @@ impl ProxyType {
     pub fn allows(self, call: &Call) -> bool {
         match (self, call) {
             (Any, _) => true,
+            // Nearly every type may make an atomic batch, because the calls inside it are checked again.
             (_, Call::Batch { mode: BatchMode::All, .. }) => !self.is_deprecated() && self != GammaSpend,
             (SmallTransfer, Call::Transfer { amount, .. } | Call::TransferKeepAlive { amount, .. }) => {
                 amount.units() < SMALL_TRANSFER
             }
+            // Besides TAO, this type may give a small amount of stake to another coldkey.
             (SmallTransfer, _) => call.stake_flow().is_some_and(|flow| {
                 flow.recipient.is_some() && flow.amount.is_some_and(|amount| amount.units() < SMALL_TRANSFER)
             }),
+            // A proxy must not grant or revoke more rights than it has itself.
             (_, Call::AddProxy { proxy_type, .. } | Call::RemoveProxy { proxy_type, .. })
                 if !self.covers(*proxy_type) =>
             {
                 false
             }
             (Owner | SubnetLeaseBeneficiary, Call::SetParam { param, .. }) => is_for_owners(*param),
+            // All other cases follow the call's row in `calls!`.
             _ => call.proxy_types().contains(&self),
         }
     }
 
-    /// Whether a proxy of this type may hand out the type `other`.
+    /// Whether a proxy of this type may add or remove a proxy of the type `other`.
     pub fn covers(self, other: ProxyType) -> bool {
         let is_below_non_transfer = !matches!(
             other,
@@ -84,16 +90,18 @@ impl ProxyType {
                 | BasketTrading
                 | GammaSpend
         );
-        self == other || self == Any || self == NonTransfer && is_below_non_transfer
+
+        self == other || self == Any || (self == NonTransfer && is_below_non_transfer)
     }
 }
 
+/// Whether the proxy of a subnet owner may ask to set this parameter.
 fn is_for_owners(param: ParamId) -> bool {
     matches!(param, ParamId::difficulty | ParamId::min_difficulty)
         || Param::by_id(param).is_some_and(|param| matches!(param.who, WhoMaySet::Owner(..)))
 }
 
-/// The types of all proxies through which a call has come. Each of them must allow it.
+/// The types of all proxies through which a call has come, as one bit per type. Each of them must allow the call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Filter(u32);
 
@@ -101,14 +109,16 @@ impl Filter {
     /// Allows every call.
     pub(crate) const OPEN: Filter = Filter(1 << Any as u8);
 
-    /// The filter behind one more proxy.
+    /// The filter after the call has passed through one more proxy.
     pub(crate) const fn and(self, proxy_type: ProxyType) -> Filter {
         Filter(self.0 | 1 << proxy_type as u8)
     }
 
     /// Whether `allows` holds for each of the types.
     pub(crate) fn all(self, allows: impl Fn(ProxyType) -> bool) -> bool {
-        self == Filter::OPEN || ProxyType::ALL.iter().all(|one| self.and(*one) != self || allows(*one))
+        let contains = |proxy_type: ProxyType| self.and(proxy_type) == self;
+        self == Filter::OPEN
+            || ProxyType::ALL.iter().all(|&proxy_type| !contains(proxy_type) || allows(proxy_type))
     }
 }
 
@@ -123,7 +133,7 @@ pub(super) const REGISTRATION: &[ProxyType] = &[Registration, NonTransfer];
 pub(super) const NON_TRANSFER: &[ProxyType] = &[NonTransfer];
 pub(super) const CRITICAL: &[ProxyType] = &[NonTransfer, NonFungible];
 
-// These groups include the three broad types.
+// These groups include the three broad types: `NonCritical`, `NonTransfer` and `NonFungible`.
 pub(super) const WORK: &[ProxyType] = &[Registration, NonCritical, NonTransfer, NonFungible];
 pub(super) const ROOT_CLAIM: &[ProxyType] = &[RootClaim, Staking, NonCritical, NonTransfer, NonFungible];
 pub(super) const CLAIM_TYPE: &[ProxyType] = &[Staking, NonCritical, NonTransfer, NonFungible];

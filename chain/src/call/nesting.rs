@@ -1,8 +1,8 @@
-//! Calls inside calls.
+//! Calls that contain other calls: batches, proxy calls and governance proposals.
 //!
 //! Rules:
 //! 1. [`Call::inner_calls`] says which calls a call contains, for whom they act, and when. Fees, restrictions and
-//!    limits ask that method, and name no such call themselves.
+//!    limits use that method, so that they need no list of such calls.
 //! 2. Calls nest at most [`MAX_CALL_DEPTH`] levels deep. The decoder counts the levels, so no input can cause deep
 //!    recursion.
 //! 3. A development call is never inside another call.
@@ -39,17 +39,18 @@ pub enum ActFor<'a> {
 impl Call {
     /// The calls directly inside this call; `None` if it is not a kind of call that has any.
     pub fn inner_calls(&self) -> Option<InnerCalls<'_>> {
-        let (calls, act_for, run_now) = match self {
-            Call::Batch { calls, .. } => (&calls[..], ActFor::Signer, true),
-            Call::Propose { calls } => (&calls[..], ActFor::Holders, false),
+        match self {
+            Call::Batch { calls, .. } => Some(InnerCalls { calls, act_for: ActFor::Signer, run_now: true }),
+            Call::Propose { calls } => Some(InnerCalls { calls, act_for: ActFor::Holders, run_now: false }),
             Call::DevImpersonate { account, call }
             | Call::Proxy { real: account, call, .. }
-            | Call::ProxyAnnounced { real: account, call, .. } => {
-                (std::slice::from_ref(call), ActFor::Account(account), true)
-            }
-            _ => return None,
-        };
-        Some(InnerCalls { calls, act_for, run_now })
+            | Call::ProxyAnnounced { real: account, call, .. } => Some(InnerCalls {
+                calls: std::slice::from_ref(call),
+                act_for: ActFor::Account(account),
+                run_now: true,
+            }),
+            _ => None,
+        }
     }
 
     /// If this call only makes one call for another account, that account and that call.
@@ -65,8 +66,16 @@ impl Call {
     /// Whether `test` is true of this call, or of a call at any depth that it makes now. A development call hides
     /// the calls inside it.
     pub(crate) fn makes(&self, test: &dyn Fn(&Call) -> bool) -> bool {
-        let own = self.inner_calls().filter(|inner| inner.run_now && !self.is_development());
-        test(self) || own.is_some_and(|inner| inner.calls.iter().any(|call| call.call().makes(test)))
+        if test(self) {
+            return true;
+        }
+
+        match self.inner_calls() {
+            Some(inner) if inner.run_now && !self.is_development() => {
+                inner.calls.iter().any(|call| call.call().makes(test))
+            }
+            _ => false,
+        }
     }
 
     /// How many levels of calls are inside this call.
@@ -89,7 +98,10 @@ impl Inner {
     /// Wraps a call that may have inner calls itself; `None` for a development call, and if one more level would exceed
     /// [`MAX_CALL_DEPTH`].
     pub fn nested(call: Call) -> Option<Inner> {
-        (!call.is_development() && call.depth() < MAX_CALL_DEPTH).then(|| Inner(Box::new(call)))
+        if call.is_development() || call.depth() >= MAX_CALL_DEPTH {
+            return None;
+        }
+        Some(Inner(Box::new(call)))
     }
 
     /// The call.
@@ -104,7 +116,7 @@ impl BorshDeserialize for Inner {
     }
 }
 
-/// The type of a field of a call.
+/// A type that a field of a call can have. Unlike plain Borsh, its decoder keeps track of the nesting depth.
 pub(super) trait Argument: BorshDeserialize {
     /// Decodes the field of a call that is inside `depth` other calls.
     fn read(reader: &mut impl io::Read, _depth: usize) -> io::Result<Self> {
@@ -121,6 +133,7 @@ impl Argument for Inner {
             );
             return Err(io::Error::new(io::ErrorKind::InvalidData, error));
         }
+
         Ok(Inner(Box::new(Call::read(reader, number, depth + 1)?)))
     }
 }

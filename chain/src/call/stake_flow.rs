@@ -1,4 +1,5 @@
-//! Which stake a call takes, and where it brings stake. Fees, limits and the command line's warnings follow from this.
+//! Describes how each call moves stake: from where, to where, and within which limits. Fees, spending limits and the
+//! command line's warnings are derived from this description.
 
 use super::{AccountId, Alpha, Call, ROOT, RangeInclusive};
 
@@ -7,7 +8,7 @@ use super::{AccountId, Alpha, Call, ROOT, RangeInclusive};
 #[non_exhaustive]
 pub struct StakeFlow<'a> {
     pub kind: Kind,
-    /// The hotkey and the netuid of the signer's stake that falls.
+    /// The hotkey and the netuid of the signer's stake that shrinks.
     pub from: Option<(&'a AccountId, u16)>,
     /// The hotkey and the netuid of the stake that grows.
     pub to: Option<(&'a AccountId, u16)>,
@@ -20,6 +21,7 @@ pub struct StakeFlow<'a> {
     pub min_received: u64,
 }
 
+/// The kind of change that a call makes to stake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     Buy,
@@ -85,10 +87,13 @@ impl Call {
     #[rustfmt::skip]
     pub fn stake_flow(&self) -> Option<StakeFlow<'_>> {
         use {Call::*, Kind::*};
+
+        // Shorthands for the table below: a stake's location, a flow without limits, and a move between two stakes.
         let at = |hotkey, netuid: &u16| Some((hotkey, *netuid));
         let flow = |kind, from, to, amount|
             StakeFlow { kind, from, to, amount, recipient: None, limit: None, min_received: 0 };
         let moves = |kind, from, to, amount: &Alpha| flow(Move(kind), from, to, Some(*amount));
+
         Some(match self {
             AddStake { hotkey, netuid, .. } => flow(Buy, None, at(hotkey, netuid), None),
             AddStakeLimit { hotkey, netuid, limit, allow_partial, .. } =>
@@ -102,6 +107,7 @@ impl Call {
                 flow(Sell, at(hotkey, netuid), None, None).within(*limit, false),
             UnstakeAll { hotkey, min_received } =>
                 flow(SellAll, at(hotkey, &ROOT), None, None).at_least(min_received.units()),
+            // Root has netuid 0, so selling from netuid 1 on leaves root stake alone.
             UnstakeAllAlpha { hotkey, min_received } =>
                 flow(SellAll, at(hotkey, &1), at(hotkey, &ROOT), None).at_least(min_received.units()),
             RecycleAlpha { hotkey, netuid, amount } | BurnAlpha { hotkey, netuid, amount } =>
@@ -126,6 +132,8 @@ impl Call {
                 amount, min_received,
             } => moves(MoveKind::TransferAndMove, at(origin_hotkey, from), at(destination_hotkey, to), amount)
                 .given_to(destination_coldkey).at_least(min_received.units()),
+
+            // No wildcard: whoever adds a call must decide here whether it moves stake.
             Transfer { .. } | TransferKeepAlive { .. } | TransferAll { .. } | Batch { .. } | Remark { .. }
             | Ethereum { .. } | TryAssociateHotkey { .. } | SetColdkeyAutoStakeHotkey { .. } | IncreaseTake { .. }
             | DecreaseTake { .. } | RegisterNetwork { .. } | StartCall { .. } | RegisterNetworkWithIdentity { .. }
@@ -159,6 +167,7 @@ impl Call {
     /// paid from that stake.
     pub(crate) fn stake_taken(&self) -> Option<(&AccountId, RangeInclusive<u16>)> {
         let StakeFlow { kind, from: Some((hotkey, netuid)), .. } = self.stake_flow()? else { return None };
-        Some((hotkey, netuid..=if kind == Kind::SellAll { u16::MAX } else { netuid }))
+        let last_netuid = if kind == Kind::SellAll { u16::MAX } else { netuid };
+        Some((hotkey, netuid..=last_netuid))
     }
 }

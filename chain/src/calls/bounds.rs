@@ -1,4 +1,4 @@
-//! Setting a subnet's parameter beyond one of its bounds (hyperparameters.md).
+//! Checks a new value of a subnet's parameter against its bounds (hyperparameters.md).
 //!
 //! Some parameters have bounds with errors of their own. They are checked in the order of [`BOUNDS`], and before the
 //! parameter's range.
@@ -18,9 +18,10 @@ pub(super) struct Change<'a> {
     pub(super) shared_uids: Option<u16>,
 }
 
-/// Whether a change is within a bound, given the subnet's present values.
+/// Whether a change (`new`) is within a bound, given the subnet's present values (`old`).
 type Holds = fn(&Change<'_>, &SubnetParams) -> bool;
 
+/// Each row has a parameter, the error for breaking the bound, and the condition that a valid change meets.
 const BOUNDS: &[(Id, CallError, Holds)] = &[
     (Id::max_allowed_uids, CallError::MaxAllowedUidsLessThanMinAllowedUids, |new, old| {
         new.value >= i128::from(old.min_allowed_uids)
@@ -38,7 +39,7 @@ const BOUNDS: &[(Id, CallError, Holds)] = &[
     (Id::min_allowed_uids, CallError::MinAllowedUidsGreaterThanCurrentUids, |new, _| {
         new.value < new.neurons()
     }),
-    // Null consensus has one validator.
+    // Null consensus, the only mode without `shared_uids`, has exactly one validator.
     (Id::max_allowed_validators, CallError::InvalidValue, |new, _| {
         new.shared_uids.is_some() || new.value == 1
     }),
@@ -73,21 +74,27 @@ impl Change<'_> {
     /// Checks the new value against the bounds and the range of its parameter.
     pub(super) fn check(&self) -> Result<(), CallError> {
         let Change { state, netuid, param, value, is_by_owner, .. } = *self;
-        let range =
+
+        // The result of the range check is held back, so that the more specific errors below take precedence.
+        let range_check =
             ensure(if is_by_owner { param.allows_owner(value) } else { param.allows(value) }, param.error);
         if old_rules::setters::checks_only_range(state) {
-            return range;
+            return range_check;
         }
+
         if netuid == ROOT {
             self.check_on_root()?;
         }
+
         let old = params::subnet(state, netuid);
         for (_, error, holds) in BOUNDS.iter().filter(|(id, ..)| *id == param.id) {
             ensure(holds(self, &old), *error)?;
         }
-        range
+
+        range_check
     }
 
+    /// Rejects the parameters that cannot be set on the root subnet.
     fn check_on_root(&self) -> Result<(), CallError> {
         match self.param.id {
             Id::epoch_consensus => Err(CallError::InvalidValue),
@@ -98,10 +105,12 @@ impl Change<'_> {
         }
     }
 
+    /// The number of neurons that the subnet has now.
     fn neurons(&self) -> i128 {
         neurons::count(self.state, self.netuid) as i128
     }
 
+    /// Whether the new value times `factor` is at most `shared_uids`. This bounds UIDs times mechanisms.
     fn fits_times(&self, factor: u16) -> bool {
         self.shared_uids.is_none_or(|most| self.value.saturating_mul(factor.into()) <= i128::from(most))
     }

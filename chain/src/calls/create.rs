@@ -40,20 +40,23 @@ const SYMBOLS: &str = "\
     アイウエオカキクケコサシスセソタチツテトナニヌネノハヒフヘホマミムメモヤユヨラリルレロワヲン\
     ⴰⴱⴲⴳⴴⴵⴶⴷⴸⴹⴺⴻⴼⴽⴾⴿⵀⵁⵂⵃⵄⵅⵆⵇⵈⵉⵊⵋⵌⵍⵎⵏⵐⵑⵒⵓඅආඉඊඋඌඍඎඏඐඑඒඓඔඕඖකඛගඝඞචඡජඣඤටඥඦඩඨඪණඬතථදධ";
 
-/// The netuid of a new subnet.
-pub(super) enum Number {
+/// The netuid that a new subnet will get.
+pub(super) enum NewNetuid {
     /// A netuid that no subnet has.
     Free(u16),
     /// The netuid of an existing subnet, which must be dissolved to make room.
-    Of(u16),
+    Occupied(u16),
 }
 
 /// The cost of creating a subnet in block `now`.
 pub fn lock_cost(state: &dyn StateRead, now: u64) -> Tao {
     let network = params::network(state);
     let Creation { last_block, last_lock } = subnets::creation(state);
+
+    // The cost decays from its last peak to the minimum. The speed depends on the current block emission.
     let emission = block_emission(issuance::issuance(state).total);
     let interval = reduction_interval(network.lock_reduction_interval, emission);
+
     LockPrice { min: Tao::new(network.network_min_lock), last: last_lock, last_block, interval }.at(now)
 }
 
@@ -63,6 +66,7 @@ pub(crate) fn check_price_signed(state: &dyn StateRead, body: &Body) -> Result<(
     let is_creation =
         |call: &Call| matches!(call, Call::RegisterNetwork { .. } | Call::RegisterNetworkWithIdentity { .. });
     let creates = body.call.makes(&is_creation);
+
     let was_raised = creates && body.valid_from > 0 && subnets::creation(state).last_block > body.valid_from;
     ensure(!was_raised, CallError::LockCostHasRisen)
 }
@@ -79,25 +83,21 @@ pub(super) fn register_network(
     if has_revised_checks(state) {
         ensure(identity.is_none_or(SubnetIdentity::is_valid), CallError::InvalidIdentity)?;
     }
-    let (cost, number) = check_creation(state, now, origin)?;
-    let (netuid, mut events) = match number {
-        Number::Free(netuid) => (netuid, Vec::new()),
-        Number::Of(netuid) => {
-            let price = subnets::state_of(state, netuid).unwrap_or_default().moving_price;
-            let moving_price = Tao::new(Price::from(price.convert::<U64F64>()).rao);
-            let name = identities::subnet_name(state, netuid);
-            let mut events = vec![Event::NetworkPruned { netuid, name, moving_price, by: *origin }];
-            events.extend(dissolve::dissolve(state, netuid));
-            // If the dissolution takes several blocks, the old subnet still has its netuid.
-            let free = if subnets::exists(state, netuid) { free_number(state) } else { Some(netuid) };
-            (free.ok_or(CallError::SubnetLimitReached)?, events)
-        }
+
+    let (cost, new_netuid) = check_creation(state, now, origin)?;
+    let (netuid, mut events) = match new_netuid {
+        NewNetuid::Free(netuid) => (netuid, Vec::new()),
+        NewNetuid::Occupied(netuid) => prune(state, netuid, origin)?,
     };
-    // The new subnet does not count for the median.
+
+    // The new token starts at the median price of the existing subnets.
     let median = median_price(dissolve::live(state).into_iter().map(|(_, subnet)| subnet.pool.price()));
+
+    // The creator pays the lock cost. Recording the payment raises the cost of the next subnet.
     accounts::transfer(state, origin, &accounts::subnet_account(netuid), cost)?;
     events.push(Event::PricePaid { who: *origin, amount: cost });
     subnets::set_creation(state, &Creation { last_block: now, last_lock: cost });
+
     stakes::own(state, hotkey, origin);
     let subnet = Subnet {
         name: format!("subnet {netuid}"),
@@ -107,19 +107,39 @@ pub(super) fn register_network(
         registered_at: now,
         locked: cost,
     };
+
+    // The pool starts with the TAO of the lock, and with as much alpha as gives it the median price.
     let tao = cost.max(Tao::new(params::network(state).network_min_lock));
     let alpha = U64F64::from_int(tao.units()).div(median).to_u64();
     let values = params::new_subnet(state);
     added_params::start_subnet(state, netuid);
     create_subnet(state, netuid, &subnet, &values, Pool::new(tao, Alpha::new(alpha)));
     issuance::stake(state, tao);
+
+    // The owner hotkey is the first neuron. Root validators lend it their stake weight.
     registration::append(state, netuid, hotkey, now);
     if let Some(identity) = identity {
         events.extend(store_identity(state, netuid, identity)?);
     }
     events.extend(keys::lend_to_new_subnet(state, now, netuid, hotkey));
     events.push(Event::NetworkAdded { netuid, mechanism: 1 });
+
     Ok(events)
+}
+
+/// Dissolves the subnet `netuid` to make room for a subnet of `creator`. Returns the netuid for the new subnet, and the
+/// events.
+fn prune(state: &mut Overlay<'_>, netuid: u16, creator: &AccountId) -> Result<(u16, Vec<Event>), CallError> {
+    let price = subnets::state_of(state, netuid).unwrap_or_default().moving_price;
+    let moving_price = Tao::new(Price::from(price.convert::<U64F64>()).rao);
+    let name = identities::subnet_name(state, netuid);
+    let mut events = vec![Event::NetworkPruned { netuid, name, moving_price, by: *creator }];
+
+    events.extend(dissolve::dissolve(state, netuid));
+
+    // If the dissolution takes several blocks, the old subnet still has its netuid.
+    let free = if subnets::exists(state, netuid) { free_netuid(state) } else { Some(netuid) };
+    Ok((free.ok_or(CallError::SubnetLimitReached)?, events))
 }
 
 /// Stores a new subnet without neurons. If a dissolved subnet had the same netuid, the new subnet inherits some of its
@@ -136,6 +156,7 @@ pub(crate) fn create_subnet(
         Some(remains) => dissolve::inherited(values.clone(), &remains.params),
         None => values.clone(),
     };
+
     let start = SubnetState {
         pool,
         clock: Counters::new(netuid, values.tempo, subnet.registered_at).into(),
@@ -143,6 +164,7 @@ pub(crate) fn create_subnet(
         root_proportion: remains.unwrap_or_default().root_proportion,
         ..SubnetState::default()
     };
+
     params::put_subnet(state, netuid, &values);
     subnets::insert(state, netuid, subnet, &start);
 }
@@ -152,20 +174,22 @@ pub(super) fn check_creation(
     state: &dyn StateRead,
     now: u64,
     origin: &AccountId,
-) -> Result<(Tao, Number), CallError> {
+) -> Result<(Tao, NewNetuid), CallError> {
     let network = params::network(state);
-    let number = if dissolve::live(state).len() >= usize::from(network.subnet_limit) {
-        dissolve::weakest_subnet(state, now).map(Number::Of)
+    let new_netuid = if dissolve::live(state).len() >= usize::from(network.subnet_limit) {
+        dissolve::weakest_subnet(state, now).map(NewNetuid::Occupied)
     } else {
-        free_number(state).map(Number::Free)
+        free_netuid(state).map(NewNetuid::Free)
     };
-    let number = number.ok_or(CallError::SubnetLimitReached)?;
+    let new_netuid = new_netuid.ok_or(CallError::SubnetLimitReached)?;
+
     let cost = lock_cost(state, now);
     // The creator must pay the whole cost and still keep the existential deposit.
     ensure(accounts::spendable(state, origin) >= cost, CallError::CannotAffordLockCost)?;
     // A pool without TAO has no price.
     ensure(!cost.is_zero(), CallError::InsufficientBalance)?;
-    Ok((cost, number))
+
+    Ok((cost, new_netuid))
 }
 
 /// Checks that `origin` may create a subnet with this owner hotkey now.
@@ -177,6 +201,7 @@ pub(super) fn check_creator(
 ) -> Result<(), CallError> {
     ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
     check_hotkey(hotkey)?;
+
     let start = params::network(state).network_registration_start_block;
     ensure(now >= start, CallError::SubNetRegistrationDisabled)?;
     check_creation_rate(state, now)
@@ -189,7 +214,8 @@ pub(crate) fn check_creation_rate(state: &dyn StateRead, now: u64) -> Result<(),
     ensure(params::has_waited(last, now, limit), CallError::NetworkTxRateLimitExceeded)
 }
 
-fn free_number(state: &dyn StateRead) -> Option<u16> {
+/// The lowest netuid that no subnet has. Netuid 0 belongs to root.
+fn free_netuid(state: &dyn StateRead) -> Option<u16> {
     let taken = subnets::netuids(state);
     (1..=u16::MAX).find(|netuid| taken.binary_search(netuid).is_err())
 }
@@ -205,11 +231,13 @@ pub(super) fn taken_symbols(state: &dyn StateRead) -> BTreeSet<String> {
     subnets.map(|subnet| subnet.symbol).collect()
 }
 
-/// The symbol of a new subnet's token.
+/// The symbol of a new subnet's token: the one at its netuid, else the first free one, else root's.
 pub(crate) fn free_symbol(taken: &BTreeSet<String>, netuid: u16) -> String {
     let is_free = |symbol: &String| !taken.contains(symbol);
-    let own = symbols().nth(usize::from(netuid)).filter(is_free);
-    own.or_else(|| symbols().skip(1).find(is_free)).or_else(|| symbols().next()).unwrap_or_default()
+    if let Some(own) = symbols().nth(usize::from(netuid)).filter(is_free) {
+        return own;
+    }
+    symbols().skip(1).find(is_free).or_else(|| symbols().next()).unwrap_or_default()
 }
 
 /// Checks and stores the identity of a subnet.

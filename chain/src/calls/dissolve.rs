@@ -1,4 +1,4 @@
-//! Dissolving subnets (registration.md section 9).
+//! Dissolving a subnet: its pool's TAO is paid out, and its state is removed (registration.md section 9).
 //!
 //! Rules, in this order:
 //! 1. Unclaimed root dividends of the subnet are lost. Baskets sell their holdings on the subnet.
@@ -60,6 +60,7 @@ pub(super) fn dissolve_network(state: &mut Overlay<'_>, origin: Origin<'_>, netu
     ensure(netuid != ROOT && subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     let is_dissolving = subnets::is_dissolving(state, netuid);
     ensure(!is_dissolving || old_rules::subnet_calls::may_dissolve_again(state), CallError::SubnetNotExists)?;
+
     Ok(dissolve(state, netuid))
 }
 
@@ -88,29 +89,31 @@ pub fn subnet_slots(state: &dyn StateRead) -> Vec<SubnetSlot> {
 
 /// Adds the work of dissolving a subnet in this block to `meter`.
 pub(super) fn count(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
-    let mut at_once = CostMeter::new(meter.most.min(most_at_once(state)));
+    let mut at_once = CostMeter::new(meter.most.min(max_single_block_cost(state)));
     count_entries(state, netuid, &mut at_once);
     meter.include(&at_once);
 }
 
 /// The maximum cost of a dissolution that happens in a single block: two fifths of the block's cost limit.
-fn most_at_once(state: &dyn StateRead) -> u64 {
+fn max_single_block_cost(state: &dyn StateRead) -> u64 {
     params::settings(state).limits.block_cost / 5 * 2
 }
 
 /// Whether a dissolution takes several blocks.
 fn is_too_large(state: &dyn StateRead, netuid: u16) -> bool {
-    let mut meter = CostMeter::new(most_at_once(state));
+    let mut meter = CostMeter::new(max_single_block_cost(state));
     count_entries(state, netuid, &mut meter);
     meter.total().is_none()
 }
 
+/// Adds the cost of removing all of a subnet's state entries to `meter`.
 fn count_entries(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
     let [high, low] = netuid.to_be_bytes();
     for table in tables().filter(|table| table.is_counted) {
         let cost = if table.prefix == STAKE_SHARES_PREFIX { PER_HOLDER } else { PER_ENTRY };
         meter.add(cost, state.scan(&[table.prefix, high, low]));
     }
+
     // The table of root dividend rates is keyed by hotkey first. So finding one subnet's rates requires a full scan.
     meter.add(1, state.scan(&[ROOT_RATES_PREFIX]));
 }
@@ -119,24 +122,33 @@ fn count_entries(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
 pub(super) fn dissolve(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     emission::empty_reservoir(state, netuid);
     let is_too_large = is_too_large(state, netuid);
+
     let mut events = lifecycle::leave_subnet(state, netuid);
     if is_too_large {
         start_dissolution(state, netuid);
     } else {
         events.extend(dissolve_now(state, netuid));
     }
+
     events
 }
 
+/// Begins a dissolution that takes several blocks. [`continue_dissolution`] does the rest.
 fn start_dissolution(state: &mut Overlay<'_>, netuid: u16) {
+    // Stop trading and registration, so that the stakes no longer grow.
     let mut params = params::subnet(state, netuid);
     params.subtoken_enabled = false;
     params.registration_allowed = false;
     params::put_subnet(state, netuid, &params);
+
+    // Drop root dividends and pending emissions. The owner's pending cut still counts against the refund of the
+    // lock.
     claims::forget_rates(state, netuid);
     let cut = subnets::state_of(state, netuid).unwrap_or_default().pending.owner;
     emission::count_owner_cut(state, netuid, cut);
     subnets::update(state, netuid, |subnet| subnet.pending = Default::default());
+
+    // Fix the TAO that will be divided, and begin to add up all claims on it, starting with the protocol's.
     let claims = protocol_claim(state, netuid).units().into();
     let pot = subnets::state_of(state, netuid).unwrap_or_default().pool.tao;
     sum_pools(state, netuid, Dissolution { pot, claims, summed_to: None });
@@ -148,6 +160,8 @@ fn sum_pools(state: &mut Overlay<'_>, netuid: u16, before: Dissolution) {
     let totals = stakes::totals_after(state, netuid, before.summed_to, PER_BLOCK);
     let claims =
         totals.iter().fold(before.claims, |sum, (_, total)| sum.saturating_add(total.units().into()));
+
+    // Only a full batch can be followed by another. `None` means that the sum is complete.
     let summed_to = totals.get(PER_BLOCK - 1).map(|(hotkey, _)| *hotkey);
     subnets::put_dissolution(state, netuid, &Dissolution { claims, summed_to, ..before });
 }
@@ -156,6 +170,7 @@ fn sum_pools(state: &mut Overlay<'_>, netuid: u16, before: Dissolution) {
 /// attacker could delay these payments by making the cleanup of another subnet take very long.
 fn next_dissolution(state: &dyn StateRead) -> Option<(u16, Dissolution)> {
     let is_paid = |(netuid, _): &(u16, _)| stakes::first_stakes(state, *netuid, 1).is_empty();
+    // `false` sorts before `true`.
     subnets::dissolutions(state).into_iter().min_by_key(is_paid)
 }
 
@@ -167,17 +182,23 @@ pub fn is_dissolution_pending(state: &dyn StateRead, netuid: u16) -> bool {
 /// Does one block's work on one ongoing dissolution.
 pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
     let Some((netuid, dissolution)) = next_dissolution(state) else { return Vec::new() };
+
+    // Phase 1: add up all stake, to know each staker's share.
     let Dissolution { pot, claims, summed_to: None } = dissolution else {
         sum_pools(state, netuid, dissolution);
         return Vec::new();
     };
+
+    // Phase 2: pay out a batch of stakers.
     let stakes = stakes::first_stakes(state, netuid, PER_BLOCK);
-    let is_full = stakes.len() == PER_BLOCK;
+    let may_have_more_stakers = stakes.len() == PER_BLOCK;
     for (hotkey, coldkey) in stakes {
         let alpha = stakes::leave(state, netuid, &hotkey, &coldkey);
         let part = u128::from(pot.units()).saturating_mul(alpha.units().into()) / claims.max(1);
         let mut part = Tao::new(u64::try_from(part).unwrap_or(u64::MAX));
+
         subnets::update(state, netuid, |subnet| {
+            // Never pay more than is left in the pool.
             part = part.min(subnet.pool.tao);
             subnet.pool.tao = subnet.pool.tao.saturating_sub(part);
             subnet.alpha_out = subnet.alpha_out.saturating_sub(alpha);
@@ -185,13 +206,21 @@ pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
         issuance::unstake(state, part);
         pay(state, netuid, &coldkey, part);
     }
-    let is_full = (is_full || stakes::forget_some(state, netuid, PER_BLOCK))
-        | claims::forget_some(state, netuid, PER_BLOCK)
-        | locks::forget_some(state, netuid, PER_BLOCK)
-        | children::forget_some(state, netuid, PER_BLOCK)
-        | identities::forget_some(state, netuid, PER_BLOCK)
-        | lifecycle::forget_some(state, netuid, PER_BLOCK);
-    if is_full { Vec::new() } else { dissolve_now(state, netuid) }
+
+    // Meanwhile, remove a batch from each of the other tables. The other stake tables must wait until all stakers are
+    // paid. Each function tells whether entries may remain.
+    let mut has_more = may_have_more_stakers || stakes::forget_some(state, netuid, PER_BLOCK);
+    has_more |= claims::forget_some(state, netuid, PER_BLOCK);
+    has_more |= locks::forget_some(state, netuid, PER_BLOCK);
+    has_more |= children::forget_some(state, netuid, PER_BLOCK);
+    has_more |= identities::forget_some(state, netuid, PER_BLOCK);
+    has_more |= lifecycle::forget_some(state, netuid, PER_BLOCK);
+    if has_more {
+        return Vec::new();
+    }
+
+    // Phase 3: the rest fits into this block.
+    dissolve_now(state, netuid)
 }
 
 /// Pays TAO out of a subnet's account. If the receiver would be left below the existential deposit, the TAO stays and
@@ -200,13 +229,17 @@ fn pay(state: &mut Overlay<'_>, netuid: u16, to: &AccountId, amount: Tao) {
     let _ = accounts::transfer(state, &subnet_account(netuid), to, amount);
 }
 
+/// Dissolves a subnet completely, in this block.
 fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
+    // Pay the stakers and the owner, and recycle the TAO that is left.
     claims::forget_subnet(state, netuid);
     pay_holders(state, netuid);
     refund_lock(state, netuid);
     let subnet = subnets::state_of(state, netuid).unwrap_or_default();
     issuance::unstake(state, subnet.pool.tao);
     recycle_rest(state, netuid);
+
+    // Keep what the next subnet with this netuid inherits, and remove everything else.
     let remains = Remains { params: params::subnet(state, netuid), root_proportion: subnet.root_proportion };
     stakes::forget_subnet(state, netuid);
     locks::forget_subnet(state, netuid);
@@ -219,8 +252,13 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     lifecycle::forget_subnet(state, netuid);
     let had_identity = identities::forget_subnet(state, netuid);
     subnets::remove(state, netuid, &remains);
-    let identity_removed = had_identity.then_some(Event::SubnetIdentityRemoved { netuid });
-    identity_removed.into_iter().chain([Event::NetworkRemoved { netuid }]).collect()
+
+    let mut events = Vec::new();
+    if had_identity {
+        events.push(Event::SubnetIdentityRemoved { netuid });
+    }
+    events.push(Event::NetworkRemoved { netuid });
+    events
 }
 
 /// The parameters of a new subnet that reuses the netuid of a dissolved subnet.
@@ -240,13 +278,15 @@ fn pay_holders(state: &mut Overlay<'_>, netuid: u16) {
     let pot = subnets::state_of(state, netuid).unwrap_or_default().pool.tao;
     let holders = stakes::final_claims(state, netuid);
     let protocol = protocol_claim(state, netuid);
+
+    // The protocol's claim comes last, so the `zip` leaves its part unpaid.
     let claims: Vec<u64> = holders.iter().map(|(_, claim)| claim.units()).chain([protocol.units()]).collect();
     for ((coldkey, _), part) in holders.iter().zip(divide_pot(pot, &claims)) {
         pay(state, netuid, coldkey, part);
     }
 }
 
-/// The protocol's alpha on a subnet (rule 2). This is the alpha that the protocol has bought. On most subnets it also
+/// The protocol's alpha on a subnet. This is the alpha that the protocol has bought. On most subnets it also
 /// includes the alpha in the pool.
 fn protocol_claim(state: &dyn StateRead, netuid: u16) -> Alpha {
     let subnet = subnets::state_of(state, netuid).unwrap_or_default();
@@ -258,17 +298,24 @@ fn protocol_claim(state: &dyn StateRead, netuid: u16) -> Alpha {
     }
 }
 
-/// Refunds the lock cost if the subnet was created before `network_registration_start_block` (rule 3).
+/// Refunds the lock cost to the owner, if the subnet was created before `network_registration_start_block`.
 fn refund_lock(state: &mut Overlay<'_>, netuid: u16) {
     let network = params::network(state);
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();
     let is_old = subnet.registered_at < network.network_registration_start_block;
-    let Some(owner) = subnet.owner.filter(|_| is_old) else { return };
+    if !is_old {
+        return;
+    }
+    let Some(owner) = subnet.owner else { return };
+
+    // The owner's cut is deducted from the refund: all cuts if the runtime records them, otherwise that of the last
+    // epoch. It is valued at the pool's price.
     let emitted: u128 = epochs::emission(state, netuid).into_iter().map(u128::from).sum();
     let cut = emitted * u128::from(network.subnet_owner_cut) / u128::from(u16::MAX);
     let cut = emission::owner_cut_accrued(state, netuid).map_or(cut, |all| all.units().into());
     let price = subnets::state_of(state, netuid).unwrap_or_default().pool.price();
     let worth = U96F32::from_int(i128::try_from(cut).unwrap_or(i128::MAX)).mul(price.convert()).to_u64();
+
     let spendable = accounts::spendable(state, &subnet_account(netuid));
     pay(state, netuid, &owner, subnet.locked.saturating_sub(Tao::new(worth)).min(spendable));
 }

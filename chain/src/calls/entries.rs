@@ -11,7 +11,7 @@
 //!    stops as soon as the cost is too high. The signer then pays one unit of cost for each entry that was counted.
 
 use super::{
-    create::{self, Number},
+    create::{self, NewNetuid},
     dissolve,
     locking::MAX_CLAIMED_SUBNETS,
     prelude::*,
@@ -70,8 +70,10 @@ pub fn can_have_entries(call: &Call) -> bool {
             | Call::TrimSubnet { .. }
             | Call::SetParam { .. }
     );
+
     let reads_stakes =
         call.stake_flow().is_some_and(|flow| flow.kind != Kind::Buy || matches!(flow.to, Some((_, ROOT))));
+
     has_few || reads_stakes || call.delegated().is_some() || can_have_many_entries(call)
 }
 
@@ -86,19 +88,22 @@ pub fn count_entries(
     call: &Call,
     most: u64,
 ) -> Result<u64, u64> {
+    // A call for another account moves the entries of that account.
     if let Some((account, call)) = call.delegated() {
         return count_entries(state, block, account, call, most);
     }
     if !can_have_entries(call) {
         return Ok(0);
     }
+
     let now = block.number;
     let mut meter = CostMeter::new(most);
     restrictions::count_entries(state, now, origin, call, &mut meter);
     match call {
+        // A creation has entries only if it will dissolve another subnet to make room.
         Call::RegisterNetwork { hotkey } | Call::RegisterNetworkWithIdentity { hotkey, .. } => {
             if create::check_creator(state, now, origin, hotkey).is_ok()
-                && let Ok((_, Number::Of(netuid))) = create::check_creation(state, now, origin)
+                && let Ok((_, NewNetuid::Occupied(netuid))) = create::check_creation(state, now, origin)
             {
                 count_dissolution(state, netuid, &mut meter);
             }
@@ -124,9 +129,11 @@ pub fn count_entries(
         }
         _ => {}
     }
+
     meter.total().ok_or(meter.entries)
 }
 
+/// Counts the entries that dissolving a subnet removes, including those of extensions.
 fn count_dissolution(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
     dissolve::count(state, netuid, meter);
     restrictions::count_dissolution(state, netuid, meter);
@@ -135,15 +142,17 @@ fn count_dissolution(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) 
 /// Counts a coldkey's hotkeys, except the first `FEW_HOTKEYS`. A call that removes stake may read all hotkeys of the
 /// coldkey. `UnstakeAll` and `UnstakeAllAlpha` read them again for each subnet on which the coldkey has a lock.
 fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: &mut CostMeter) {
-    let many = stakes::staking_hotkeys(state, origin).into_iter().skip(FEW_HOTKEYS);
-    let leaves_all = call.stake_flow().is_some_and(|flow| flow.kind == Kind::SellAll);
-    let locked = if leaves_all && many.len() > 0 {
+    let extra_hotkeys = stakes::staking_hotkeys(state, origin).into_iter().skip(FEW_HOTKEYS);
+
+    let sells_all = call.stake_flow().is_some_and(|flow| flow.kind == Kind::SellAll);
+    let locked_subnets = if sells_all && extra_hotkeys.len() > 0 {
         let is_locked = |netuid: &u16| locks::lock(state, *netuid, origin).is_some();
         subnets::netuids(state).into_iter().filter(is_locked).count()
     } else {
         0
     };
-    meter.add(PER_HOTKEY.saturating_mul(locked as u64 + 1), many);
+
+    meter.add(PER_HOTKEY.saturating_mul(locked_subnets as u64 + 1), extra_hotkeys);
 }
 
 /// The work of checking whether a stake can pay the fee of a transaction. The check reads the signer's list of hotkeys,
@@ -151,9 +160,11 @@ fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: 
 /// the signer's locks on all subnets.
 pub(crate) fn cost_of_fee_check(state: &dyn StateRead, body: &Body) -> u64 {
     let Some((hotkey, _)) = body.call.stake_taken() else { return 0 };
+
     let hotkeys = stakes::staking_hotkeys(state, &body.signer).len();
     let stakes = stakes::netuids_of_stake(state, hotkey, &body.signer).count();
     let locks = if hotkeys > FEW_HOTKEYS { subnets::netuids(state).len() } else { 0 };
+
     FEE_CHECK.saturating_add(PER_HOTKEY.saturating_mul((hotkeys + stakes + locks) as u64))
 }
 
@@ -168,13 +179,17 @@ fn count_claim(state: &dyn StateRead, origin: &AccountId, subnets: &BTreeSet<u16
     if subnets.len() > MAX_CLAIMED_SUBNETS || added_params::runtime(state).baskets {
         return;
     }
+
     let hotkeys = stakes::staking_hotkeys(state, origin);
     meter.add(2, hotkeys.iter().skip(FEW_HOTKEYS));
+
+    // Without root stake, a hotkey matters only under a payout rule that still owes dividends to former stakers.
     let has_stake = |hotkey: &AccountId| !stakes::root_stake_of(state, hotkey, origin).is_zero();
     let (earning, others): (Vec<_>, Vec<_>) = hotkeys.into_iter().partition(has_stake);
     if params::network(state).payout().owes_former_stakers() {
         count_dividends(state, others, meter);
     }
+
     for hotkey in earning.into_iter().skip(1) {
         if meter.is_over() {
             break;

@@ -34,7 +34,7 @@ use crate::{
 pub(crate) enum Setter<'a> {
     /// An ordinary account, whose rights are checked.
     Account(Origin<'a>),
-    /// A developer, who needs no rights and has no rate limits (rule 3).
+    /// A caller on a development network, who needs no rights and has no rate limits.
     Developer,
 }
 
@@ -55,9 +55,11 @@ impl Setter<'_> {
     ) -> Result<(), CallError> {
         let owns = matches!(self, Setter::Account(origin) if owner == Some(*origin.account));
         ensure(
-            self.is_sudo(state) || owns && matches!(param.who, WhoMaySet::Owner(..)),
+            self.is_sudo(state) || (owns && matches!(param.who, WhoMaySet::Owner(..))),
             CallError::BadOrigin,
         )?;
+
+        // Some parameters cannot be set by this call, even with the rights.
         match (param.who, self) {
             (WhoMaySet::Constant, _) | (WhoMaySet::Fixed, Setter::Account(_)) => Err(CallError::CallDisabled),
             _ if param.id == ParamId::runtime || SPLIT_PARAMS.contains(&param.id) => {
@@ -78,6 +80,8 @@ pub(crate) fn set_param(
 ) -> CallResult {
     let param = Param::by_id(id).ok_or(CallError::InvalidValue)?;
     old_rules::setters::check_param(state, param, netuid)?;
+
+    // The network's runtime must already have the parameter, and must not have retired it.
     let runtime = added_params::runtime(state);
     let too_new = match id {
         ParamId::pow_registration_allowed => CallError::POWRegistrationDisabled,
@@ -85,23 +89,29 @@ pub(crate) fn set_param(
     };
     ensure(runtime.has(id), too_new)?;
     ensure(!runtime.has_retired(id), CallError::Deprecated)?;
+
     let before = params::network(state);
     match (param.scope, netuid) {
         (Scope::Network, None) => set_network(state, setter, param, value)?,
         (Scope::Subnet | Scope::UserSubnet, Some(netuid)) => {
-            set_subnet(state, block.number, setter, netuid, (param, value))?;
+            set_subnet(state, block.number, setter, netuid, param, value)?;
         }
         _ => return Err(CallError::InvalidValue),
     }
+
     let mut events = vec![Event::ParamSet { netuid, setting: Setting { param: id, value } }];
+
+    // Raising the minimum nomination unstakes the nominations that are now too small. As in subtensor, the new
+    // value (a factor) is compared with the old minimum (in RAO).
     let old_minimum = old_rules::setters::min_nomination(state, &before).unwrap_or(before.min_nomination());
     if id == ParamId::nominator_min_required_stake && value > i128::from(old_minimum) {
         events.extend(clear_all_small(state, block));
     }
+
     Ok(events)
 }
 
-/// Sets `alpha_low` and `alpha_high`, the bounds of liquid alpha.
+/// Sets `alpha_low` and `alpha_high`. They bound *liquid alpha*, the variable rate at which validators' bonds move.
 pub(super) fn set_alpha_values(
     state: &mut Overlay<'_>,
     now: u64,
@@ -110,18 +120,22 @@ pub(super) fn set_alpha_values(
     (low, high): (u16, u16),
 ) -> CallResult {
     authorize_change(state, now, origin, netuid, (ParamId::alpha_high, Rate::Setting))?;
+
     let mut values = params::subnet(state, netuid);
     ensure(values.liquid_alpha_enabled, CallError::LiquidAlphaDisabled)?;
     let least = choices::min_alpha(state);
     ensure(high >= least, CallError::AlphaHighTooLow)?;
     ensure((least..=high).contains(&low), CallError::AlphaLowOutOfRange)?;
+
     values.alpha_low = low;
     values.alpha_high = high;
     params::put_subnet(state, netuid, &values);
+
     let event = |param, value| Event::ParamSet { netuid: Some(netuid), setting: Setting { param, value } };
     Ok(vec![event(ParamId::alpha_low, low.into()), event(ParamId::alpha_high, high.into())])
 }
 
+/// Sets a parameter of the whole network.
 fn set_network(
     state: &mut Overlay<'_>,
     setter: Setter<'_>,
@@ -129,34 +143,46 @@ fn set_network(
     value: i128,
 ) -> Result<(), CallError> {
     setter.ensure_may_set(state, param, None)?;
+
+    // The parameter is either a field of the network's parameters, or one that was added later and is stored apart.
     let mut network = params::network(state);
     let is_set = network.set(param.id, value) || added_params::set(state, Place::Network, param.id, value);
     ensure(param.allows(value) && is_set, param.error)?;
     params::put_network(state, &network);
+
+    // The stored bar of the emission gate was computed with the old setting, so it is reset.
     if matches!(param.id, ParamId::emission_bar_rank | ParamId::emission_bar_quantile) {
         emission::set_gate_bar(state, U64F64::ZERO);
     }
+
     Ok(())
 }
 
+/// Sets a parameter of one subnet.
 fn set_subnet(
     state: &mut Overlay<'_>,
     now: u64,
     setter: Setter<'_>,
     netuid: u16,
-    (param, value): (&Param, i128),
+    param: &Param,
+    value: i128,
 ) -> Result<(), CallError> {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetDoesNotExist)?;
+    // The parameter's range and rights can depend on the runtime and on the subnet's own choices.
     let param = &choices::terms(state, netuid, param);
     let before = added_params::subnet(state, netuid);
     setter.ensure_may_set(state, param, subnet.owner)?;
-    let is_root = setter.is_sudo(state);
-    let shared_uids = (!is_null(state, netuid)).then_some(MAX_UIDS);
-    let change = Change { state: &*state, netuid, param, value, is_by_owner: !is_root, shared_uids };
+
+    // Check the value by itself. Only accounts are subject to rate limits and to the freeze before an epoch.
+    let is_sudo = setter.is_sudo(state);
+    let shared_uids = if is_null(state, netuid) { None } else { Some(MAX_UIDS) };
+    let change = Change { state: &*state, netuid, param, value, is_by_owner: !is_sudo, shared_uids };
     match setter {
         Setter::Account(origin) => check_limits(&change, origin.account, now)?,
         Setter::Developer => change.check()?,
     }
+
+    // Apply the value, and check it against the subnet's other parameters.
     let mut values = params::subnet(state, netuid);
     let is_set =
         values.set(param.id, value) || added_params::set(state, Place::Subnet(netuid), param.id, value);
@@ -164,6 +190,8 @@ fn set_subnet(
     old_rules::setters::check_consistent(state, netuid, param.id, &values, shared_uids)?;
     check_consistent(state, param, &values)?;
     choices::complete(state, (netuid, param.id), &before, &mut values)?;
+
+    // Store the parameters, together with the state that depends on them.
     if param.id == ParamId::mechanism_count {
         epochs::set_mechanism_count(state, netuid, values.mechanism_count);
     }
@@ -171,7 +199,9 @@ fn set_subnet(
     if param.id == ParamId::tempo {
         subnets::update(state, netuid, |subnet| subnet.clock.last_epoch_block = now);
     }
-    if !is_root {
+
+    // The owner's rate limit starts anew.
+    if !is_sudo {
         set_owner_clock(state, netuid, param.id, now);
     }
     Ok(())
@@ -183,6 +213,7 @@ fn check_limits(change: &Change<'_>, origin: &AccountId, now: u64) -> Result<(),
     let Change { state, netuid, param, is_by_owner, .. } = *change;
     let rate =
         if is_by_owner { check_owner_rate(state, netuid, (param.id, param.rate), now) } else { Ok(()) };
+
     let can_be_frozen = match param.window {
         Window::Open => false,
         Window::Frozen => true,
@@ -190,7 +221,9 @@ fn check_limits(change: &Change<'_>, origin: &AccountId, now: u64) -> Result<(),
     };
     let is_frozen = can_be_frozen && is_frozen(state, origin, netuid, now);
     let window = ensure(!is_frozen, CallError::AdminActionProhibitedDuringWeightsWindow);
+
     let value = change.check();
+    // All three checks have run. The order only decides which error is reported.
     match param.id {
         ParamId::tempo | ParamId::activity_cutoff_factor => value.and(window).and(rate),
         _ => rate.and(window).and(value),
@@ -219,8 +252,11 @@ pub(super) fn set_authorities(
     list: &[Authority],
 ) -> CallResult {
     ensure_sudo(state, origin)?;
+
+    // `AuthoritySet::new` drops invalid entries, so a shorter set means that the list had some.
     let set = AuthoritySet::new(list.iter().copied());
     ensure(!set.is_empty() && set.len() == list.len(), CallError::InvalidAuthorities)?;
+
     authorities::appoint(state, now, &set);
     Ok(vec![Event::AuthoritiesSet { hash: set.hash() }])
 }
@@ -234,6 +270,7 @@ pub(super) fn set_consensus_mode(
     ensure_sudo(state, origin)?;
     let era = authorities::era(state);
     ensure(era.next_mode != mode, CallError::ConsensusModeUnchanged)?;
+
     authorities::set_mode(state, mode);
     Ok(vec![Event::ConsensusModeSet { mode, last_block: era.last_block(&params::network(state)) }])
 }
@@ -244,12 +281,20 @@ pub(super) fn join(state: &mut Overlay<'_>, now: u64, origin: &AccountId, hotkey
     ensure_key_of(state, origin, hotkey)?;
     ensure(!authorities::is_candidate(state, hotkey), CallError::AlreadyCandidate)?;
     ensure(authorities::jail_term(state, hotkey).is_none(), CallError::AuthorityIsJailed)?;
+
     let stake = stakes::root_stake(state, hotkey);
     let least = Tao::new(params::network(state).authority_min_stake);
     ensure(stake >= least, CallError::NotEnoughAuthorityStake)?;
+
     let replaced = authorities::add_candidate(state, now, hotkey).ok_or(CallError::TooManyCandidates)?;
-    let left = replaced.map(|hotkey| Event::CandidateLeft { hotkey });
-    Ok(left.into_iter().chain([Event::CandidateJoined { hotkey: *hotkey, stake }]).collect())
+
+    // If the list of candidates was full, another candidate had to leave.
+    let mut events = Vec::new();
+    if let Some(hotkey) = replaced {
+        events.push(Event::CandidateLeft { hotkey });
+    }
+    events.push(Event::CandidateJoined { hotkey: *hotkey, stake });
+    Ok(events)
 }
 
 /// Ends the candidacy of a hotkey.
@@ -260,6 +305,7 @@ pub(super) fn leave(state: &mut Overlay<'_>, origin: &AccountId, hotkey: &Accoun
     Ok(vec![Event::CandidateLeft { hotkey: *hotkey }])
 }
 
+/// Releases an authority from jail, once its term is over.
 pub(super) fn unjail(
     state: &mut Overlay<'_>,
     now: u64,
@@ -269,6 +315,7 @@ pub(super) fn unjail(
     ensure_key_of(state, origin, authority)?;
     let term = authorities::jail_term(state, authority).ok_or(CallError::NotJailed)?;
     ensure(now >= term.until, CallError::JailNotOver)?;
+
     authorities::free(state, authority);
     Ok(vec![Event::AuthorityUnjailed { authority: *authority }])
 }

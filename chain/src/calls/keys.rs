@@ -1,8 +1,11 @@
 //! Hotkeys of a coldkey: ownership, takes, child keys and identity (staking.md sections 1, 7, 8 and 9, registration.md
 //! section 10).
 //!
+//! A *coldkey* holds funds and owns *hotkeys*, which mine and validate. A hotkey's *take* is the part of its dividends
+//! that its owner keeps; the rest goes to its stakers (*nominators*). A hotkey can lend stake weight to *child keys*.
+//!
 //! Rules:
-//! 1. A coldkey can make itself the owner of an unowned hotkey with `try_associate_hotkey`. As on the public network,
+//! 1. A coldkey can make itself the owner of an unowned hotkey with `try_associate_hotkey`. As in subtensor,
 //!    the hotkey does not have to agree. To get rid of an unwanted owner, the hotkey can sign `try_associate_hotkey`
 //!    itself and become its own owner. This works only if the coldkey has not used the hotkey (see `is_unused_by`).
 //! 2. Each coldkey has a bounded list of the hotkeys that it owns or stakes to. Other accounts can add to this list by
@@ -29,13 +32,27 @@ use std::{cmp::Ordering, collections::BTreeSet};
 /// this limit, others could make the swap too large for a block.
 const MAX_GIVEN_ON_ROOT: usize = 32;
 
-/// If the call can add to a coldkey's list of hotkeys: the coldkey, the hotkey, and how long the list may become.
-pub(super) fn added_hotkey(
-    state: &dyn StateRead,
-    origin: &AccountId,
-    call: &Call,
-) -> Option<(AccountId, AccountId, usize)> {
-    let (coldkey, hotkey, most) = match call {
+/// A hotkey that a call can add to a coldkey's list of hotkeys.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct AddedHotkey {
+    pub(super) coldkey: AccountId,
+    pub(super) hotkey: AccountId,
+    /// How long the list may become through this call.
+    pub(super) max_hotkeys: usize,
+}
+
+/// The hotkey that `call` can add to a coldkey's list of hotkeys, if there is one.
+pub(super) fn added_hotkey(state: &dyn StateRead, origin: &AccountId, call: &Call) -> Option<AddedHotkey> {
+    let to_signer =
+        |hotkey: &AccountId| AddedHotkey { coldkey: *origin, hotkey: *hotkey, max_hotkeys: MAX_HOTKEYS };
+    // Other accounts can fill only half of a list, so that they cannot lock its owner out.
+    let to_other = |coldkey: &AccountId, hotkey: &AccountId| AddedHotkey {
+        coldkey: *coldkey,
+        hotkey: *hotkey,
+        max_hotkeys: MAX_HOTKEYS / 2,
+    };
+
+    match call {
         Call::TryAssociateHotkey { hotkey }
         | Call::SetColdkeyAutoStakeHotkey { hotkey, .. }
         | Call::BurnedRegister { hotkey, .. }
@@ -48,24 +65,31 @@ pub(super) fn added_hotkey(
         | Call::SetOwnerHotkey { hotkey, .. }
         | Call::SwapHotkey { new_hotkey: hotkey, .. }
         | Call::SwapHotkeyV2 { new_hotkey: hotkey, .. }
-        | Call::StakeIntoBasket { hotkey, .. } => (origin, hotkey, MAX_HOTKEYS),
+        | Call::StakeIntoBasket { hotkey, .. } => Some(to_signer(hotkey)),
         Call::ClaimRootWithHotkey { hotkey } if baskets::owed(state, hotkey, origin) > 0 => {
-            (origin, hotkey, MAX_HOTKEYS)
+            Some(to_signer(hotkey))
         }
-        Call::Register { coldkey, .. } => (coldkey, origin, MAX_HOTKEYS / 2),
+        // The hotkey signs this call, and names its coldkey.
+        Call::Register { coldkey, .. } => Some(to_other(coldkey, origin)),
         _ => match call.stake_flow()? {
             // These keep their hotkey.
-            StakeFlow { kind: Kind::SellAll | Kind::Move(MoveKind::Swap), .. } => return None,
-            StakeFlow { to, recipient: Some(coldkey), .. } => (coldkey, to?.0, MAX_HOTKEYS / 2),
-            StakeFlow { to, recipient: None, .. } => (origin, to?.0, MAX_HOTKEYS),
+            StakeFlow { kind: Kind::SellAll | Kind::Move(MoveKind::Swap), .. } => None,
+            StakeFlow { to: None, .. } => None,
+            StakeFlow { to: Some((hotkey, _)), recipient: Some(coldkey), .. } => {
+                Some(to_other(coldkey, hotkey))
+            }
+            StakeFlow { to: Some((hotkey, _)), recipient: None, .. } => Some(to_signer(hotkey)),
         },
-    };
-    Some((*coldkey, *hotkey, most))
+    }
 }
 
 /// If the call adds a hotkey to a coldkey's list of hotkeys, checks that the list has room for it.
 pub(crate) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call) -> Result<(), CallError> {
-    let Some((ref coldkey, ref hotkey, most)) = added_hotkey(state, origin, call) else { return Ok(()) };
+    let Some(added) = added_hotkey(state, origin, call) else { return Ok(()) };
+    let coldkey = &added.coldkey;
+    let hotkey = &added.hotkey;
+
+    // Transfers of root stake have a limit of their own.
     if let Some(StakeFlow { to: Some((_, ROOT)), recipient: Some(_), .. }) = call.stake_flow() {
         let has_stake = |hotkey: &AccountId| !stakes::root_stake_of(state, hotkey, coldkey).is_zero();
         let hotkeys = stakes::staking_hotkeys(state, coldkey);
@@ -73,11 +97,14 @@ pub(crate) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call)
         let has_room = is_known || hotkeys.into_iter().filter(has_stake).count() < MAX_GIVEN_ON_ROOT;
         ensure(has_room, CallError::TooManyHotkeys)?;
     }
+
+    // Newer runtimes halve the limit, but count only the hotkeys that are in use.
     if added_params::runtime(state).fewer_hotkeys {
-        let most = if coldkey == origin { MAX_HOTKEYS } else { most };
+        let most = if coldkey == origin { MAX_HOTKEYS } else { added.max_hotkeys };
         ensure(uses_fewer(state, coldkey, hotkey, most / 2), CallError::TooManyStakingHotkeys)?;
     }
-    ensure(stakes::has_room(state, coldkey, hotkey, most), CallError::TooManyHotkeys)
+
+    ensure(stakes::has_room(state, coldkey, hotkey, added.max_hotkeys), CallError::TooManyHotkeys)
 }
 
 /// Whether a coldkey uses `hotkey` already, or uses fewer than `most` hotkeys. It uses those that it owns, and those
@@ -88,6 +115,8 @@ fn uses_fewer(state: &dyn StateRead, coldkey: &AccountId, hotkey: &AccountId, mo
             || stakes::netuids_of_stake(state, hotkey, coldkey).next().is_some()
             || baskets::watermark(state, hotkey, coldkey) < 0
     };
+
+    // The cheap tests come first: a short list needs no counting.
     !stakes::has_more_hotkeys(state, coldkey, most.saturating_sub(1))
         || is_used(&hotkey)
         || stakes::staking_hotkeys(state, coldkey).iter().filter(is_used).take(most).count() < most
@@ -97,10 +126,17 @@ fn uses_fewer(state: &dyn StateRead, coldkey: &AccountId, hotkey: &AccountId, mo
 /// owner is removed first, provided that this owner has not used the hotkey.
 pub(super) fn try_associate(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId) -> CallResult {
     check_hotkey(hotkey)?;
-    let other_owner = stakes::owner(state, hotkey).filter(|owner| coldkey == hotkey && owner != hotkey);
-    if other_owner.is_some_and(|owner| is_unused_by(state, &owner, hotkey)) {
+
+    // A hotkey that signs this call itself can shed an owner that it never agreed to.
+    let is_signed_by_hotkey = coldkey == hotkey;
+    if let Some(owner) = stakes::owner(state, hotkey)
+        && is_signed_by_hotkey
+        && owner != *hotkey
+        && is_unused_by(state, &owner, hotkey)
+    {
         stakes::disown(state, hotkey);
     }
+
     stakes::own(state, hotkey, coldkey);
     Ok(Vec::new())
 }
@@ -116,6 +152,7 @@ fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) ->
         let has_slot = netuid != ROOT && neurons::uid(state, netuid, hotkey).is_some();
         has_slot || subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*hotkey))
     });
+
     !has_stake && !has_role && locks::lockers(state, ROOT, hotkey).next().is_none()
 }
 
@@ -130,6 +167,7 @@ pub(super) fn set_auto_stake(
     ensure(neurons::uid(state, netuid, hotkey).is_some(), CallError::HotKeyNotRegisteredInSubNet)?;
     let is_new = stakes::auto_stake(state, coldkey, netuid) != Some(*hotkey);
     ensure(is_new, CallError::SameAutoStakeHotkeyAlreadySet)?;
+
     stakes::set_auto_stake(state, coldkey, netuid, hotkey);
     Ok(vec![Event::AutoStakeDestinationSet { coldkey: *coldkey, netuid, hotkey: *hotkey }])
 }
@@ -143,11 +181,13 @@ pub(super) fn increase_take(
     take: u16,
 ) -> CallResult {
     check_take(state, coldkey, hotkey, take, Ordering::Greater)?;
+
     let last = stakes::take_set_at(state, hotkey);
     let limit = params::network(state).tx_delegate_take_rate_limit;
-    // On the public network, this rate limit lasts one block longer than most others.
+    // In subtensor, this rate limit lasts one block longer than most others.
     let has_waited = limit == 0 || has_waited(last, now, limit.saturating_add(1));
     ensure(has_waited, CallError::DelegateTxRateLimitExceeded)?;
+
     stakes::set_take(state, hotkey, take, now);
     Ok(vec![Event::TakeIncreased { coldkey: *coldkey, hotkey: *hotkey, take }])
 }
@@ -173,9 +213,11 @@ fn check_take(
     take: u16,
     direction: Ordering,
 ) -> Result<(), CallError> {
-    if let Some(old) = old_rules::staking::check_take(state, coldkey, hotkey, take, direction) {
-        return old;
+    // Older revisions of the rules have their own check, which replaces the one below.
+    if let Some(old_result) = old_rules::staking::check_take(state, coldkey, hotkey, take, direction) {
+        return old_result;
     }
+
     check_range_and_owner(state, coldkey, hotkey, take)?;
     let has_direction = stakes::take(state, hotkey).is_none_or(|current| take.cmp(&current) == direction);
     ensure(has_direction, CallError::DelegateTakeTooLow)
@@ -203,18 +245,25 @@ pub(super) fn set_children(
     links: &[Link],
 ) -> CallResult {
     let Position { coldkey, hotkey, netuid } = position;
+
     let last = children::clock(state, netuid, &hotkey);
     let limit = params::network(state).set_children_rate_limit;
     ensure(has_waited(last, now, limit), CallError::TxRateLimitExceeded)?;
+
     ensure(netuid != ROOT, CallError::RegistrationNotPermittedOnRootSubnet)?;
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetNotExists)?;
     ensure(stakes::owner(state, &hotkey) == Some(coldkey), CallError::NonAssociatedColdKey)?;
+
+    // The list itself must be valid.
     let distinct: BTreeSet<&AccountId> = links.iter().map(|(_, child)| child).collect();
     ensure(distinct.len() == links.len(), CallError::DuplicateChild)?;
     children::check(state, netuid, &hotkey, links)?;
+
+    // Lending needs a minimum stake, except for the subnet's owner hotkey. Removing all children is always allowed.
     let is_exempt = links.is_empty() || subnet.owner_hotkey == Some(hotkey);
     let has_stake = is_exempt || children::reaches_threshold(state, &hotkey);
     ensure(has_stake, CallError::NotEnoughStakeToSetChildkeys)?;
+
     let event = children::request(state, netuid, &hotkey, links.to_vec(), now)?;
     Ok(event.into_iter().collect())
 }
@@ -228,14 +277,18 @@ pub(super) fn set_childkey_take(
 ) -> CallResult {
     let Position { coldkey, hotkey, netuid } = position;
     let network = params::network(state);
+
     ensure(stakes::owner(state, &hotkey) == Some(coldkey), CallError::NonAssociatedColdKey)?;
     ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     let allowed = children::min_take(state, netuid)..=network.childkey_take_max;
     ensure(allowed.contains(&take), CallError::InvalidChildkeyTake)?;
+
+    // Only a raise is rate-limited.
     let is_raise = take > children::take(state, netuid, &hotkey);
     let last = children::take_set_at(state, netuid, &hotkey);
     let has_waited = has_waited(last, now, network.tx_childkey_take_rate_limit);
     ensure(!is_raise || has_waited, CallError::TxChildkeyTakeRateLimitExceeded)?;
+
     children::set_take(state, netuid, &hotkey, take);
     children::set_take_set_at(state, netuid, &hotkey, now);
     Ok(vec![Event::ChildKeyTakeSet { hotkey, take }])
@@ -255,6 +308,7 @@ pub(super) fn set_auto_parent_delegation(
         may_choose_early || neurons::uid(state, ROOT, hotkey).is_some(),
         CallError::HotKeyNotRegisteredInSubNet,
     )?;
+
     children::set_lends_to_new_subnets(state, hotkey, enabled);
     Ok(vec![Event::AutoParentDelegationEnabledSet { hotkey: *hotkey, enabled }])
 }
@@ -273,6 +327,7 @@ pub(super) fn lend_to_new_subnet(
         if added_params::runtime(state).priced_root_slots {
             events.extend(root_seats::lend(state, netuid, &hotkey));
         } else if hotkey != *owner_hotkey && children::lends_to_new_subnets(state, &hotkey) {
+            // `u64::MAX` is the proportion 100%.
             let position = Position { coldkey, hotkey, netuid };
             let lent = set_children(state, now, position, &[(u64::MAX, *owner_hotkey)]);
             events.extend(lent.unwrap_or_default());
@@ -287,6 +342,7 @@ pub(super) fn set_identity(state: &mut Overlay<'_>, origin: &AccountId, identity
     let has_slot = hotkeys.iter().any(|hotkey| !neurons::registrations(state, hotkey).is_empty());
     ensure(has_slot, CallError::HotKeyNotRegisteredInNetwork)?;
     ensure(identity.is_valid(), CallError::InvalidIdentity)?;
+
     identities::set_identity(state, origin, identity);
     Ok(vec![Event::ChainIdentitySet { coldkey: *origin }])
 }

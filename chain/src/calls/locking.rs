@@ -1,5 +1,8 @@
 //! Locks on stake, and claims of root dividends (staking.md section 10, emission.md section 9).
 //!
+//! Locked stake cannot be unstaked. In return, a lock builds up *conviction*, a weight that grows with time, for one
+//! hotkey. *Root dividends* are the alpha that stakers on the root subnet earn on the other subnets.
+//!
 //! Rules:
 //! 1. A coldkey can increase its lock and move it to another hotkey. There is no call to unlock: a lock ends only by
 //!    decaying.
@@ -21,6 +24,7 @@ pub(super) fn lock_stake(state: &mut Overlay<'_>, now: u64, position: Position, 
     ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     ensure(!amount.is_zero(), CallError::AmountTooLow)?;
     ensure(stakes::owner(state, &hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
+
     locks::add(state, netuid, &coldkey, &hotkey, amount, now)?;
     Ok(vec![Event::StakeLocked { coldkey, hotkey, netuid, amount }])
 }
@@ -35,8 +39,10 @@ pub(super) fn move_lock(
 ) -> CallResult {
     ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     ensure(stakes::owner(state, destination).is_some(), CallError::HotKeyAccountNotExists)?;
+
     let origin_hotkey =
         locks::redirect(state, netuid, origin, destination, now).ok_or(CallError::NoExistingLock)?;
+
     let coldkey = *origin;
     let destination_hotkey = *destination;
     Ok(vec![Event::LockMoved { coldkey, origin_hotkey, destination_hotkey, netuid }])
@@ -69,7 +75,9 @@ pub(super) fn set_reject_locked_alpha(
 /// If `payout_rule` is `fair`, the rest of the claim still succeeds.
 pub(super) fn claim_root(state: &mut Overlay<'_>, origin: &AccountId, subnets: &BTreeSet<u16>) -> CallResult {
     ensure((1..=MAX_CLAIMED_SUBNETS).contains(&subnets.len()), CallError::InvalidSubnetNumber)?;
+
     claims::enter_by_call(state, origin);
+    // A claim by call has no limit on its work, because the signer pays for it.
     let mut room = usize::MAX;
     let paid = claims::claim(state, origin, Some(subnets), &mut room)?;
     Ok(vec![claims::Claimed::event(*origin, &paid)])
@@ -84,6 +92,7 @@ pub(super) fn set_root_claim_type(
     if let RootClaimType::KeepSubnets { subnets } = claim_type {
         ensure((1..=MAX_KEPT_SUBNETS).contains(&subnets.len()), CallError::InvalidSubnetNumber)?;
     }
+
     claims::enter_by_call(state, origin);
     claims::set_claim_type(state, origin, claim_type);
     Ok(vec![Event::RootClaimTypeSet { coldkey: *origin, claim_type: claim_type.clone() }])

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. Calls enter through [`dispatch()`], after the checks of signature, nonce and fee. A failed call changes nothing.
-//! 2. The checks of a call run in the same order as on the public network, so that a call fails with the same error.
+//! 2. The checks of a call run in the same order as in subtensor, so that a call fails with the same error.
 
 mod bounds;
 mod create;

@@ -11,7 +11,8 @@
 //!    because an early epoch would make commits expire.
 //! 4. The *split* lists each mechanism's share of the subnet's emission. The shares must sum to 65,535. Under runtime
 //!    495, the list cannot leave a mechanism out.
-//! 5. A subnet that does not exist has no owner, so only governance hears that it is missing.
+//! 5. A subnet that does not exist has no owner. So only governance is told that the subnet is missing; everybody else
+//!    gets `BadOrigin`.
 
 use super::{
     create::{store_identity, symbols, taken_symbols},
@@ -31,18 +32,25 @@ use taonet_subnets::{registration::NeuronSlot, yuma::mechanisms::is_valid_split}
 /// Neurons that cannot be removed must hold less than this percentage of the slots after a trim.
 const MAX_IMMUNE_PERCENTAGE: usize = 80;
 
-/// Replaces `SubnetDoesNotExist` by the error that this call has for this origin (rule 5).
+/// Replaces `SubnetDoesNotExist` by the error that subtensor returns for this call and origin. Other errors pass
+/// through.
 pub(super) fn name_missing_subnet(
     state: &dyn StateRead,
     origin: Origin<'_>,
     call: &Call,
     error: CallError,
 ) -> CallError {
-    let is_own = call.inner_calls().is_none() && !call.is_development();
-    if error != CallError::SubnetDoesNotExist || !is_own || old_rules::setters::has_plain_errors(state) {
+    // The error of an inner call has been translated already, and development calls keep theirs.
+    let is_direct_call = call.inner_calls().is_none() && !call.is_development();
+    if error != CallError::SubnetDoesNotExist
+        || !is_direct_call
+        || old_rules::setters::has_plain_errors(state)
+    {
         return error;
     }
+
     match call {
+        // Subtensor checks the ownership first, and nobody owns a missing subnet.
         _ if ensure_sudo(state, origin).is_err() => CallError::BadOrigin,
         Call::SetParam { param: ParamId::mechanism_count | ParamId::fee_rate, .. }
         | Call::SetMechanismSplit { .. } => CallError::MechanismDoesNotExist,
@@ -64,13 +72,15 @@ pub(super) fn name_missing_subnet(
     }
 }
 
-/// Starts a subnet.
+/// Starts a subnet: its token can be traded at once, and its emission begins in the next block.
 pub(super) fn start_call(state: &mut Overlay<'_>, now: u64, origin: &AccountId, netuid: u16) -> CallResult {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetNotExists)?;
     ensure(subnet.owner == Some(*origin), CallError::BadOrigin)?;
     ensure(!subnets::is_dissolving(state, netuid), CallError::SubnetNotExists)?;
     let first = subnets::state_of(state, netuid).unwrap_or_default().first_emission_block;
     ensure(first.is_none(), CallError::FirstEmissionBlockNumberAlreadySet)?;
+
+    // A new subnet must wait for some blocks. Runtimes differ only in the name of the error.
     let start = subnet.registered_at.saturating_add(params::network(state).start_call_delay);
     let too_early = if has_revised_checks(state) {
         CallError::StartCallNotReady
@@ -78,14 +88,17 @@ pub(super) fn start_call(state: &mut Overlay<'_>, now: u64, origin: &AccountId, 
         CallError::NeedWaitingMoreBlocksToStarCall
     };
     ensure(now >= start, too_early)?;
+
     let first = now.saturating_add(1);
     subnets::update(state, netuid, |subnet| subnet.first_emission_block = Some(first));
     let mut params = params::subnet(state, netuid);
     params.subtoken_enabled = true;
     params::put_subnet(state, netuid, &params);
+
     Ok(vec![Event::FirstEmissionBlockNumberSet { netuid, block: first }])
 }
 
+/// Sets the identity of a subnet. Only its owner can do that.
 pub(super) fn set_subnet_identity(
     state: &mut Overlay<'_>,
     origin: &AccountId,
@@ -108,9 +121,11 @@ pub(super) fn update_symbol(
     role_over(state, origin, netuid)?;
     ensure(symbols().any(|known| known == symbol), CallError::SymbolDoesNotExist)?;
     ensure(!taken_symbols(state).contains(symbol), CallError::SymbolAlreadyInUse)?;
+
     let mut subnet = subnets::subnet(state, netuid).unwrap_or_default();
     subnet.symbol = symbol.to_owned();
     subnets::put_subnet(state, netuid, &subnet);
+
     Ok(vec![Event::SymbolUpdated { netuid, symbol: symbol.to_owned() }])
 }
 
@@ -127,20 +142,25 @@ pub(super) fn set_owner_hotkey(
     hotkey: &AccountId,
 ) -> CallResult {
     role_over(state, origin, netuid)?;
+
     let rate = Rate::Blocks(params::network(state).owner_hotkey_rate_limit);
     check_owner_rate(state, netuid, (OWNER_HOTKEY, rate), now)?;
     set_owner_clock(state, netuid, OWNER_HOTKEY, now);
+
     check_hotkey(hotkey)?;
     let mut subnet = subnets::subnet(state, netuid).unwrap_or_default();
     if let Some(owner) = subnet.owner {
         ensure(stakes::is_new_or_owned(state, hotkey, &owner), CallError::NonAssociatedColdKey)?;
         stakes::own(state, hotkey, &owner);
     }
+
+    // The owner hotkey has a special role in locks and child keys, which passes from the old hotkey to the new one.
     let mut events = Vec::new();
     if let Some(old) = subnet.owner_hotkey.replace(*hotkey) {
         locks::swap_roles(state, netuid, &old, hotkey, now);
         events = children::follow_owner(state, netuid, &old, hotkey);
     }
+
     subnets::put_subnet(state, netuid, &subnet);
     events.push(Event::SubnetOwnerHotkeySet { netuid, hotkey: *hotkey });
     Ok(events)
@@ -159,6 +179,7 @@ pub(crate) fn authorize_change(
         check_owner_rate(state, netuid, (clock, rate), now)?;
         set_owner_clock(state, netuid, clock, now);
     }
+
     ensure(
         !is_frozen(state, origin.account, netuid, now),
         CallError::AdminActionProhibitedDuringWeightsWindow,
@@ -175,17 +196,22 @@ pub(super) fn trim(
 ) -> CallResult {
     let rate = Rate::Blocks(params::network(state).trim_rate_limit);
     authorize_change(state, now, origin, netuid, (TRIM, rate))?;
+
     let mut values = params::subnet(state, netuid);
     let allowed = values.min_allowed_uids..=values.max_allowed_uids;
     ensure(allowed.contains(&max_n), CallError::InvalidValue)?;
+
+    // If there are more neurons than slots, deregister the surplus.
     let mut events = Vec::new();
     if neurons::count(state, netuid) > usize::from(max_n) {
         let kept = survivors(state, netuid, now, usize::from(max_n))?;
         events = registration::removals(state, netuid, |uid| kept.binary_search(&uid).is_err(), None);
         registration::keep(state, netuid, &kept);
     }
+
     values.max_allowed_uids = max_n;
     params::put_subnet(state, netuid, &values);
+
     let setting = Setting { param: ParamId::max_allowed_uids, value: i128::from(max_n) };
     events.push(Event::ParamSet { netuid: Some(netuid), setting });
     Ok(events)
@@ -198,22 +224,26 @@ pub(crate) fn survivors(
     now: u64,
     max: usize,
 ) -> Result<Vec<u16>, CallError> {
-    let (slots, immortal) = registration::pruning_scores(state, netuid);
+    // The owner's protected neurons and those in their immunity period always stay.
+    let (slots, owner_uids) = registration::pruning_scores(state, netuid);
     let immunity_period = u64::from(params::subnet(state, netuid).immunity_period);
     let is_immune = |slot: &NeuronSlot| {
-        immortal.contains(&slot.uid) || now.saturating_sub(slot.registered) < immunity_period
+        owner_uids.contains(&slot.uid) || now.saturating_sub(slot.registered) < immunity_period
     };
     let (mut kept, mut others): (Vec<NeuronSlot>, Vec<NeuronSlot>) = slots.into_iter().partition(is_immune);
     let have_room = kept.len() * 100 < max.max(1) * MAX_IMMUNE_PERCENTAGE;
     ensure(have_room, CallError::TrimmingWouldExceedMaxImmunePercentage)?;
+
+    // The remaining slots go to the highest earners. In a tie, the lower UID stays.
     others.sort_by_key(|slot| (Reverse(slot.emission), slot.uid));
     kept.extend(others.into_iter().take(max.saturating_sub(kept.len())));
+
     let mut uids: Vec<u16> = kept.iter().map(|slot| slot.uid).collect();
     uids.sort_unstable();
     Ok(uids)
 }
 
-/// Requests an early epoch, which runs `admin_freeze_window` blocks from now (rule 3).
+/// Requests an early epoch, which runs `admin_freeze_window` blocks from now.
 pub(super) fn trigger_epoch(
     state: &mut Overlay<'_>,
     now: u64,
@@ -222,14 +252,18 @@ pub(super) fn trigger_epoch(
 ) -> CallResult {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetDoesNotExist)?;
     ensure(subnet.owner == Some(*origin), CallError::BadOrigin)?;
-    let rules = params::subnet(state, netuid);
-    ensure(!rules.commit_reveal_enabled, CallError::DynamicTempoBlockedByCommitReveal)?;
+
+    let subnet_params = params::subnet(state, netuid);
+    ensure(!subnet_params.commit_reveal_enabled, CallError::DynamicTempoBlockedByCommitReveal)?;
+
+    // The early epoch must be the only one requested, and the regular epoch must not come before it.
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     ensure(clock.pending_epoch_at == 0, CallError::EpochTriggerAlreadyPending)?;
     let window = u64::from(params::network(state).admin_freeze_window);
-    let left = clock.counters(rules.tempo).blocks_until_epoch(now);
+    let left = clock.counters(subnet_params.tempo).blocks_until_epoch(now);
     ensure(left.is_none_or(|left| left >= window), CallError::AutoEpochAlreadyImminent)?;
     check_owner_rate(state, netuid, (TRIGGER, Rate::Setting), now)?;
+
     let fires_at = now.saturating_add(window);
     subnets::update(state, netuid, |subnet| subnet.clock.pending_epoch_at = fires_at);
     set_owner_clock(state, netuid, TRIGGER, now);
@@ -246,10 +280,12 @@ pub(super) fn set_split(
 ) -> CallResult {
     ensure(netuid != ROOT, CallError::SubnetDoesNotExist)?;
     authorize_change(state, now, origin, netuid, (SPLIT, Rate::Mechanisms))?;
+
     let count = params::subnet(state, netuid).mechanism_count;
     ensure(split.is_none_or(|split| is_valid_split(split, count)), CallError::InvalidValue)?;
     let is_complete = split.is_none_or(|split| split.len() == usize::from(count));
     ensure(is_complete || !has_revised_checks(state), CallError::InvalidValue)?;
+
     epochs::set_split(state, netuid, split);
     Ok(vec![Event::MechanismSplitSet { netuid, split: split.map(<[u16]>::to_vec) }])
 }

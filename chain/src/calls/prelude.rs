@@ -1,6 +1,4 @@
-//! The origin of a call and its rights.
-//!
-//! This file has what all calls share: their imports, their origin, and the meter of their cost.
+//! What all calls share: common imports, the [`Origin`] of a call with its rights, and the [`CostMeter`].
 
 use crate::call::Filter;
 pub(crate) use crate::{
@@ -41,11 +39,11 @@ pub(crate) struct Origin<'a> {
     pub(crate) account: &'a AccountId,
     /// Whether the account uses the rights of governance, if it has them.
     pub(crate) may_govern: bool,
-    /// What the proxies allow through which the call has come.
+    /// The restrictions of the proxies through which the call has come.
     pub(crate) filter: Filter,
     /// The position of the transaction in its block, counted from 1; 0 if it is not known.
     pub(crate) position: u32,
-    /// Whether the call has come in an extrinsic.
+    /// Whether the call has come in an *extrinsic* (a transaction in Substrate's format, as the SDK sends them).
     pub(crate) is_extrinsic: bool,
 }
 
@@ -71,6 +69,7 @@ pub(crate) fn role_over(state: &dyn StateRead, origin: Origin<'_>, netuid: u16) 
     if ensure_sudo(state, origin).is_ok() {
         return Ok(Role::Root);
     }
+
     ensure(subnet.owner == Some(*origin.account), CallError::BadOrigin)?;
     Ok(Role::Owner)
 }
@@ -92,8 +91,11 @@ pub(crate) const FEW_HOTKEYS: usize = 16;
 /// Adds up the extra cost of the state entries that a call touches (see `entries.rs`). The meter stops counting once
 /// the sum exceeds its bound, `most`.
 pub(crate) struct CostMeter {
+    /// The cost so far.
     pub(crate) sum: u64,
+    /// The bound on `sum`.
     pub(crate) most: u64,
+    /// The number of entries that have been counted.
     pub(crate) entries: u64,
 }
 

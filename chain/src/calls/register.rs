@@ -1,10 +1,10 @@
-//! Registering neurons (registration.md sections 2 to 6). A slot on a subnet costs TAO or a proof of work. Slots on
-//! root go to the hotkeys with the most stake.
+//! Registering neurons (registration.md sections 2 to 6). A *neuron* is a hotkey that holds a slot (a UID) on a subnet.
+//! A slot costs TAO or a proof of work. Slots on root go to the hotkeys with the most stake.
 //!
 //! Rules:
 //! 1. The TAO that is paid for a registration buys alpha from the subnet's pool, and that alpha is destroyed. The
 //!    pool's fee stays in the subnet's account (matches subtensor).
-//! 2. Setting `registration_rule` to `interval` selects the rule that the public network used earlier. Under that rule,
+//! 2. Setting `registration_rule` to `interval` selects the rule that mainnet used earlier. Under that rule,
 //!    a registration does not raise the price immediately. Instead the number of registrations per block and per
 //!    interval is limited.
 //! 3. Root accepts any hotkey while it has free slots. Once root is full, a new hotkey replaces the member with the
@@ -47,41 +47,58 @@ pub(super) fn burned_register(
     limit: Tao,
 ) -> CallResult {
     old_rules::subnet_calls::check_limit_on_root(state, netuid, limit)?;
-    let (subnet, rules) = open_subnet(state, netuid)?;
+
+    let (subnet, subnet_params) = load_subnet(state, netuid)?;
     ensure(subnet.burn <= limit, CallError::RegistrationPriceLimitExceeded)?;
-    ensure(rules.registration_allowed, CallError::SubNetRegistrationDisabled)?;
-    if rules.uses_intervals() {
-        check_counts(&subnet.registrations, &rules)?;
+    ensure(subnet_params.registration_allowed, CallError::SubNetRegistrationDisabled)?;
+    if subnet_params.uses_intervals() {
+        check_counts(&subnet.registrations, &subnet_params)?;
     }
     ensure(neurons::uid(state, netuid, hotkey).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
+
+    // A subnet can lock a part of the price as collateral. The rest is burned.
     let now = block.number;
     let position = Position { coldkey: *origin, hotkey: *hotkey, netuid };
     let charge = collateral::charge(state, &position, subnet.burn);
-    let (burned, total) = charge.map_or((subnet.burn, subnet.burn), |charge| (charge.burned, charge.total()));
-    let is_revised = has_revised_checks(state);
-    let funds =
-        if is_revised { accounts::spendable(state, origin) } else { accounts::balance(state, origin) };
+    let burned = charge.map_or(subnet.burn, |charge| charge.burned);
+    let total = charge.map_or(subnet.burn, |charge| charge.total());
+
+    // In newer runtimes, the payer must keep the existential deposit.
+    let funds = if has_revised_checks(state) {
+        accounts::spendable(state, origin)
+    } else {
+        accounts::balance(state, origin)
+    };
     ensure(funds >= total, CallError::NotEnoughBalanceToStake)?;
     check_hotkey(hotkey)?;
     ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
-    let slot = uid.map_or_else(|| choose_slot(state, netuid, now), |uid| named_slot(state, netuid, uid))?;
+
+    let slot = match uid {
+        Some(uid) => named_slot(state, netuid, uid)?,
+        None => choose_slot(state, netuid, now)?,
+    };
+
+    // Pay, and take the slot. On a full subnet, this deregisters the previous holder.
     stakes::own(state, hotkey, origin);
     let paid = match charge {
         Some(charge) => collateral::pay(state, block, position, charge)?,
         None if burned.is_zero() && !old_rules::subnet_calls::refuses_free_slots(state) => Vec::new(),
-        None => vec![pay_burn(state, origin, netuid, burned, rules.fee_rate)?],
+        None => vec![pay_burn(state, origin, netuid, burned, subnet_params.fee_rate)?],
     };
     let mut events = take_slot(state, netuid, hotkey, slot, now);
+
+    // Count the registration. Unless the subnet uses intervals, each registration raises the price at once.
     subnets::update(state, netuid, |subnet| {
         let counts = &mut subnet.registrations;
         counts.this_block = counts.this_block.saturating_add(1);
-        if rules.uses_intervals() {
+        if subnet_params.uses_intervals() {
             counts.this_interval = counts.this_interval.saturating_add(1);
         } else {
-            subnet.burn = burn_rule(&rules).bumped(subnet.burn);
+            subnet.burn = burn_rule(&subnet_params).bumped(subnet.burn);
         }
         subnet.totals.registrations_paid = subnet.totals.registrations_paid.saturating_add(burned);
     });
+
     events.extend(paid);
     Ok(events)
 }
@@ -94,7 +111,7 @@ fn named_slot(state: &dyn StateRead, netuid: u16, uid: u16) -> Result<SlotChoice
     Ok(SlotChoice::Of(uid))
 }
 
-/// Buys alpha with the price of a registration, and destroys it (rule 1).
+/// Buys alpha with the price of a registration, and destroys it.
 fn pay_burn(
     state: &mut Overlay<'_>,
     origin: &AccountId,
@@ -104,15 +121,17 @@ fn pay_burn(
 ) -> Result<Event, CallError> {
     let paid = price.min(accounts::spendable(state, origin));
     ensure(!paid.is_zero(), CallError::InsufficientBalance)?;
+
     accounts::transfer(state, origin, &accounts::subnet_account(netuid), paid)?;
     let trade = pools::buy(state, netuid, paid, DEFAULT_BUY_LIMIT, fee_rate)?;
     subnets::update(state, netuid, |subnet| subnet.recycle(trade.paid_out));
     subnets::add_user_flow(state, netuid, paid);
+
     Ok(Event::PricePaid { who: *origin, amount: paid })
 }
 
 /// The state and the parameters of a subnet other than root.
-fn open_subnet(state: &dyn StateRead, netuid: u16) -> Result<(SubnetState, SubnetParams), CallError> {
+fn load_subnet(state: &dyn StateRead, netuid: u16) -> Result<(SubnetState, SubnetParams), CallError> {
     ensure(netuid != ROOT, CallError::RegistrationNotPermittedOnRootSubnet)?;
     let subnet = subnets::state_of(state, netuid).ok_or(CallError::SubnetNotExists)?;
     Ok((subnet, params::subnet(state, netuid)))
@@ -126,17 +145,22 @@ pub(super) fn register_by_work(
     work: &Work,
     coldkey: &AccountId,
 ) -> CallResult {
-    let (subnet, rules) = open_subnet(state, netuid)?;
-    let accepts_work = params::network(state).pow_registration && rules.uses_intervals();
-    ensure(accepts_work && rules.registration_allowed, CallError::SubNetRegistrationDisabled)?;
-    check_counts(&subnet.registrations, &rules)?;
+    let (subnet, subnet_params) = load_subnet(state, netuid)?;
+    let accepts_work = params::network(state).pow_registration && subnet_params.uses_intervals();
+    ensure(accepts_work && subnet_params.registration_allowed, CallError::SubNetRegistrationDisabled)?;
+    check_counts(&subnet.registrations, &subnet_params)?;
     ensure(neurons::uid(state, netuid, origin).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
-    let hash = registration::workable(state, work.number, now).ok_or(CallError::InvalidWorkBlock)?;
-    ensure(historic::meets(&work.seal.0, rules.difficulty), CallError::InvalidDifficulty)?;
-    let is_own = historic::Work::new(&hash.0, &origin.0).seal(work.nonce) == work.seal.0;
+
+    // The work must be based on a recent block, be hard enough, belong to this hotkey, and not have been used
+    // before.
+    let block_hash = registration::workable(state, work.number, now).ok_or(CallError::InvalidWorkBlock)?;
+    ensure(historic::meets(&work.seal.0, subnet_params.difficulty), CallError::InvalidDifficulty)?;
+    let is_own = historic::Work::new(&block_hash.0, &origin.0).seal(work.nonce) == work.seal.0;
     ensure(is_own && !registration::is_used(state, work.number, &work.seal), CallError::InvalidSeal)?;
+
     check_hotkey(origin)?;
     ensure(stakes::is_new_or_owned(state, origin, coldkey), CallError::NonAssociatedColdKey)?;
+
     registration::use_up(state, work.number, &work.seal);
     stakes::own(state, origin, coldkey);
     let events = registration::register_neuron(state, netuid, origin, now)?;
@@ -144,6 +168,7 @@ pub(super) fn register_by_work(
         subnet.registrations.count();
         subnet.registrations.works = subnet.registrations.works.saturating_add(1);
     });
+
     Ok(events)
 }
 
@@ -162,35 +187,45 @@ pub(super) fn root_register(
     check_hotkey(hotkey)?;
     let is_own = stakes::is_new_or_owned(state, hotkey, origin);
     ensure(is_own || !has_revised_checks(state), CallError::NonAssociatedColdKey)?;
+
+    // Depending on the runtime, a slot is bought, or won by having more stake than the weakest member.
     let is_priced = added_params::runtime(state).priced_root_slots;
     let (slot, mut events) = if is_priced {
         root_seats::buy(state, now, origin)?
     } else {
         (slot_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?, Vec::new())
     };
+
+    // A third party must not make the hotkey lend its stake weight without its owner's consent.
     if !is_own && origin != hotkey {
         children::set_lends_to_new_subnets(state, hotkey, false);
     }
+
     stakes::own(state, hotkey, origin);
     events.extend(take_slot(state, ROOT, hotkey, slot, now));
     stakes::become_delegate(state, hotkey);
     subnets::update(state, ROOT, |root| root.registrations.count());
+    // With bought slots, the new member also lends its stake weight on the subnets that exist already.
     if is_priced {
         let netuids = subnets::netuids(state).into_iter();
         events.extend(netuids.filter_map(|netuid| root_seats::lend(state, netuid, hotkey)));
     }
+
     Ok(events)
 }
 
 /// Chooses the slot on root for `hotkey`. If root is full, `hotkey` replaces the member with the least root stake,
 /// provided that `hotkey` has more root stake.
 fn slot_on_root(state: &dyn StateRead, hotkey: &AccountId, max: usize) -> Result<SlotChoice, CallError> {
-    let all = neurons::neurons(state, ROOT);
-    if all.len() < max {
+    let members = neurons::neurons(state, ROOT);
+    if members.len() < max {
         return Ok(SlotChoice::Free);
     }
-    let ranks = (0..).zip(&all).map(|(uid, neuron)| (stakes::root_stake(state, &neuron.hotkey), uid));
-    match ranks.min() {
+
+    // In a tie, the member with the lower UID is replaced.
+    let stakes_and_uids =
+        (0..).zip(&members).map(|(uid, neuron)| (stakes::root_stake(state, &neuron.hotkey), uid));
+    match stakes_and_uids.min() {
         Some((least, uid)) if stakes::root_stake(state, hotkey) > least => Ok(SlotChoice::Of(uid)),
         _ => Err(CallError::StakeTooLowForRoot),
     }

@@ -1,5 +1,8 @@
 //! Publishing the addresses and commitments of neurons (peripherals.md sections 1 and 2).
 //!
+//! An *axon* is the server at which a miner answers requests. A *commitment* is a small piece of data that a neuron
+//! publishes on the chain.
+//!
 //! Rules:
 //! 1. Only a hotkey that is registered on the subnet can publish. The hotkey itself signs the call.
 //! 2. Broadcast and loopback addresses are rejected. The address 0 is allowed for axons only, and means that the axon
@@ -24,9 +27,11 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// An address to publish.
 struct Endpoint {
+    /// 4 or 6.
     ip_type: u8,
     ip: u128,
     port: u16,
+    /// Whether the address 0, which means "offline", is allowed.
     may_be_zero: bool,
 }
 
@@ -40,10 +45,11 @@ pub(super) fn serve_axon(
     certificate: Option<Certificate>,
 ) -> CallResult {
     let endpoint = Endpoint { ip_type: info.ip_type, ip: info.ip, port: info.port, may_be_zero: true };
-    check_slot(state, netuid, origin)?;
+    check_registered(state, netuid, origin)?;
     check_address(state, &endpoint)?;
     let last = neurons::axon(state, netuid, origin).map(|axon| axon.block);
     check_rate_and_port(state, now, netuid, &endpoint, last)?;
+
     if let Some(certificate) = certificate {
         neurons::certify(state, netuid, origin, &certificate);
     }
@@ -63,14 +69,15 @@ pub(super) fn serve_prometheus(
     old_rules::subnet_calls::check_slot_for_prometheus(state, netuid, origin)?;
     // Unlike that of an axon, this address is checked before the registration.
     check_address(state, &endpoint)?;
-    check_slot(state, netuid, origin)?;
+    check_registered(state, netuid, origin)?;
     let last = neurons::prometheus(state, netuid, origin).map(|prometheus| prometheus.block);
     check_rate_and_port(state, now, netuid, &endpoint, last)?;
+
     neurons::serve_prometheus(state, netuid, origin, &Prometheus { info: *info, block: now });
     Ok(vec![Event::PrometheusServed { netuid, hotkey: *origin }])
 }
 
-fn check_slot(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Result<(), CallError> {
+fn check_registered(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Result<(), CallError> {
     ensure(neurons::uid(state, netuid, hotkey).is_some(), CallError::HotKeyNotRegisteredInNetwork)
 }
 
@@ -88,15 +95,18 @@ fn check_rate_and_port(
     ensure(endpoint.port != 0, CallError::InvalidPort)
 }
 
+/// Checks that an IP address is one at which others can reach a server.
 fn check_address(state: &dyn StateRead, endpoint: &Endpoint) -> Result<(), CallError> {
     let (largest, loopback) = match endpoint.ip_type {
         4 => (u128::from(u32::MAX), u128::from(Ipv4Addr::LOCALHOST.to_bits())),
         6 => (u128::MAX, Ipv6Addr::LOCALHOST.to_bits()),
         _ => return Err(CallError::InvalidIpType),
     };
-    let is_allowed =
-        endpoint.ip != loopback || params::settings(state).dev && added_params::network(state).loopback_axons;
+
+    let is_allowed = endpoint.ip != loopback
+        || (params::settings(state).dev && added_params::network(state).loopback_axons);
     let is_set = endpoint.ip != 0 || endpoint.may_be_zero;
+    // The largest address is the broadcast address.
     ensure(endpoint.ip < largest && is_allowed && is_set, CallError::InvalidIpAddress)
 }
 
@@ -111,8 +121,11 @@ pub(super) fn set_commitment(
 ) -> CallResult {
     let uid = neurons::uid(state, netuid, origin).ok_or(CallError::AccountNotAllowedCommit)?;
     ensure(fields.len() <= MAX_FIELDS, CallError::TooManyFieldsInCommitmentInfo)?;
-    let is_marked = |field: &Field| matches!(field, Field::NotRevealed { .. });
-    ensure(!fields.iter().any(is_marked), CallError::TimelockRevealFailedNotAllowed)?;
+    // Only the chain itself marks a field as not revealed.
+    let is_failed_reveal = |field: &Field| matches!(field, Field::NotRevealed { .. });
+    ensure(!fields.iter().any(is_failed_reveal), CallError::TimelockRevealFailedNotAllowed)?;
+
+    // Each hotkey has a budget of bytes per epoch. Timelocked fields have a size limit of their own.
     let epoch = commits::now_epoch(state, netuid, now);
     let bytes = fields.iter().map(|field| field.size() as u64).sum::<u64>().max(MIN_COUNTED_BYTES);
     let used = identities::used(state, netuid, origin, epoch).saturating_add(bytes);
@@ -120,11 +133,13 @@ pub(super) fn set_commitment(
     let fits = |field: &Field| matches!(field, Field::Timelocked { .. }) || field.size() <= MAX_FIELD_BYTES;
     ensure(fields.iter().all(fits) && used <= space, CallError::SpaceLimitExceeded)?;
     let first_round = check_timelocks(state, fields)?;
+
     let commitment = Commitment { block: now, fields: fields.to_vec() };
     identities::publish(state, netuid, origin, &commitment, Space { epoch, used });
     if fields.contains(&Field::ResetBonds) && params::subnet(state, netuid).bonds_reset_enabled {
         epochs::forget_bonds_to(state, netuid, uid);
     }
+
     Ok(vec![match first_round {
         Some(reveal_round) => Event::TimelockCommitment { netuid, who: *origin, reveal_round },
         None => Event::Commitment { netuid, who: *origin },
@@ -140,5 +155,6 @@ fn check_timelocks(state: &dyn StateRead, fields: &[Field]) -> Result<Option<u64
         timelocks::check_beacon(state, Ciphertext::read_field(encrypted))?;
         first_round = first_round.or(Some(*round));
     }
+
     Ok(first_round)
 }

@@ -6,7 +6,7 @@
 //! 2. The owner or governance may call, but not shortly before an epoch. The owner waits `split_rate_limit` blocks
 //!    between two changes.
 //!
-//! Deviation: on the public network, further slots buy the credits of other subnets ("gamma"). Here no subnet is
+//! Deviation: in subtensor, further slots buy the credits of other subnets ("gamma"). Here no subnet is
 //! approved for that.
 
 use super::{owner::authorize_change, prelude::*};
@@ -26,12 +26,15 @@ pub(super) fn change(
 ) -> CallResult {
     authorize(state, now, origin, netuid)?;
     ensure(uids.len() == values.len(), CallError::EmissionWeightsLengthMismatch)?;
+
+    // Start from the current split, so that the slots that are not named keep their parts.
     let mut parts = emission::split(state, netuid).parts();
     for (index, (slot, value)) in uids.iter().zip(values).enumerate() {
         let part = parts.get_mut(usize::from(*slot)).ok_or(CallError::EmissionWeightIndexOutOfRange)?;
         ensure(!uids[..index].contains(slot), CallError::EmissionWeightIndexDuplicated)?;
         *part = *value;
     }
+
     store(state, netuid, parts)
 }
 
@@ -44,14 +47,18 @@ pub(super) fn replace(
     slots: &[(u16, u64)],
 ) -> CallResult {
     authorize(state, now, origin, netuid)?;
-    ensure(slots.is_sorted_by(|one, next| one.0 < next.0), CallError::EmissionSlotsNotAscending)?;
+    ensure(slots.is_sorted_by(|slot, next| slot.0 < next.0), CallError::EmissionSlotsNotAscending)?;
+
     let mut parts = [0; 5];
     for (slot, value) in slots {
+        // In subtensor, a slot above 4 names another subnet, hence this error.
         *parts.get_mut(usize::from(*slot)).ok_or(CallError::GammaEmissionTargetNotWhitelisted)? = *value;
     }
+
     store(state, netuid, parts)
 }
 
+/// Checks that the runtime has splits, and that `origin` may change this one now. Restarts the owner's rate limit.
 fn authorize(state: &mut Overlay<'_>, now: u64, origin: Origin<'_>, netuid: u16) -> Result<(), CallError> {
     ensure(added_params::runtime(state).owner_split, CallError::NeedsNewerRuntime)?;
     let rate = Rate::Blocks(added_params::network(state).split_rate_limit);
@@ -59,6 +66,7 @@ fn authorize(state: &mut Overlay<'_>, now: u64, origin: Origin<'_>, netuid: u16)
     ensure(netuid != ROOT, CallError::EmissionWeightsNotSettableOnRoot)
 }
 
+/// Checks the five parts against the limits of a split, and stores them.
 fn store(state: &mut Overlay<'_>, netuid: u16, parts: [u64; 5]) -> CallResult {
     let split = Split::from_parts(parts);
     split.check(emission::root_baseline(state, netuid))?;

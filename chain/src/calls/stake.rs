@@ -1,7 +1,11 @@
 //! Adding, removing, burning and recycling stake (staking.md sections 3, 4, 6 and 9).
 //!
+//! Staking is a trade: TAO buys the subnet's token, *alpha*, from the subnet's pool, and unstaking sells it again. A
+//! [`Position`] names one stake by its coldkey, hotkey and subnet. A *nominator* stakes to a hotkey that it does not
+//! own, and such a hotkey is a *delegate*.
+//!
 //! Rules:
-//! 1. A trade is simulated before anything moves. Its checks run in the same order as on the public network.
+//! 1. A trade is simulated before anything moves. Its checks run in the same order as in subtensor.
 //! 2. With a limit price, a call first computes how much it can trade within the limit. If that computation fails, its
 //!    error takes precedence over the later checks.
 //! 3. If a nominator unstakes and the remaining stake is below the minimum nomination, the remaining stake is sold too.
@@ -58,6 +62,7 @@ pub(super) fn add_stake(
     buy_stake(state, block, position, amount, limit).map(|(_, event)| vec![event])
 }
 
+/// Like [`add_stake`], but also returns the alpha that was bought.
 pub(crate) fn buy_stake(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -69,6 +74,7 @@ pub(crate) fn buy_stake(
     if limit.is_some() {
         become_delegate(state, &position);
     }
+
     let terms = Terms::up_to(limit.map_or(DEFAULT_BUY_LIMIT, |limit| limit.price));
     pools::stake_into_subnet(state, block, position, amount, terms)
 }
@@ -91,21 +97,31 @@ fn check_add(
     let (pool, fee_rate) = market(state, netuid);
     let is_too_large = is_too_large(&pool, amount.units(), pool.tao.units());
     ensure(!is_too_large, CallError::InsufficientLiquidity)?;
-    let max = limit.map_or(Ok(Tao::MAX), |limit| pool.max_buy(limit.price, fee_rate))?;
+
+    // The most TAO that can be traded before the price passes the limit.
+    let max = match limit {
+        Some(limit) => pool.max_buy(limit.price, fee_rate)?,
+        None => Tao::MAX,
+    };
+
     ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     ensure(params::subnet(state, netuid).subtoken_enabled, CallError::SubtokenDisabled)?;
     ensure(amount >= least_stake(state, netuid), CallError::AmountTooLow)?;
+
     let may_be_partial = limit.is_none_or(|limit| limit.allow_partial);
     ensure(may_be_partial || amount <= max, CallError::SlippageTooHigh)?;
     let amount = amount.min(max);
     ensure(accounts::balance(state, &coldkey) >= amount, CallError::NotEnoughBalanceToStake)?;
     ensure(stakes::owner(state, &hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
+
+    // Simulate the trade. It must buy some alpha, and the hotkey's share pool must be able to issue shares for it.
     let trade = pool.quote_buy(amount, DEFAULT_BUY_LIMIT, fee_rate);
     let trade = trade.map_err(|_| CallError::InsufficientLiquidity)?;
     ensure(trade.paid_in >= min_stake(state), CallError::AmountTooLow)?;
     ensure(!trade.paid_out.is_zero(), CallError::InsufficientLiquidity)?;
     let shares = stakes::share_pool(state, netuid, &hotkey);
     ensure(shares.accepts(trade.paid_out), CallError::InsufficientLiquidity)?;
+
     Ok(amount)
 }
 
@@ -120,6 +136,8 @@ pub(super) fn remove_stake(
     let amount = check_remove(state, block.number, &position, amount, limit)?;
     let terms = Terms::up_to(limit.map_or(DEFAULT_SELL_LIMIT, |limit| limit.price));
     let (_, removed) = pools::unstake_from_subnet(state, block, position, amount, terms)?;
+
+    // Less stake can mean that the rest is too small to keep, or that the hotkey's pending children are dropped.
     let mut events = vec![removed];
     events.extend(clear_if_small(state, block, position));
     children::forget_pending_below_threshold(state, &position.hotkey);
@@ -137,6 +155,7 @@ pub(super) fn remove_whole_stake(
     if has_rule(state, RuntimeRule::BoundedUnstaking) {
         ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     }
+
     let all = stakes::stake(state, netuid, &hotkey, &coldkey);
     remove_stake(state, block, position, all, limit)
 }
@@ -157,15 +176,22 @@ fn check_remove(
     let is_started = params::subnet(state, netuid).subtoken_enabled;
     // While a subnet is being dissolved, its TAO belongs to all stakers. A sale would reduce the other stakers'
     // payouts.
-    let is_open = is_started || limit.is_some() && !subnets::is_dissolving(state, netuid);
+    let is_open = is_started || (limit.is_some() && !subnets::is_dissolving(state, netuid));
     ensure(is_open, CallError::SubtokenDisabled)?;
+
     let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
     let amount = if limit.is_some() { amount } else { amount.min(stake) };
     let is_too_large = is_too_large(&pool, amount.units(), pool.alpha.units());
     ensure(!is_too_large, CallError::InsufficientLiquidity)?;
-    let max = limit.map_or(Ok(Alpha::MAX), |limit| pool.max_sell(limit.price, fee_rate))?;
+
+    // The most alpha that can be sold before the price passes the limit.
+    let max = match limit {
+        Some(limit) => pool.max_sell(limit.price, fee_rate)?,
+        None => Alpha::MAX,
+    };
     let may_be_partial = limit.is_none_or(|limit| limit.allow_partial);
     check_unstake(state, now, position, amount, if may_be_partial { Alpha::MAX } else { max })?;
+
     Ok(amount.min(max))
 }
 
@@ -183,12 +209,16 @@ fn check_unstake(
     ensure(!amount.is_zero(), CallError::AmountTooLow)?;
     let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
     ensure(stake >= amount, CallError::NotEnoughStakeToWithdraw)?;
+
+    // Simulate the sale. It must bring the minimum stake, unless it sells the whole stake.
     let (pool, fee_rate) = market(state, netuid);
     let trade = pool.quote_sell(amount, DEFAULT_SELL_LIMIT, fee_rate);
     let trade = trade.map_err(|_| CallError::InsufficientLiquidity)?;
     ensure(amount == stake || trade.paid_out >= min_stake(state), CallError::AmountTooLow)?;
     ensure(amount <= max, CallError::SlippageTooHigh)?;
     ensure(stakes::owner(state, &hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
+
+    // Stake cannot leave while it can be slashed, serves as collateral, or is locked.
     check_not_bound(state, now, position)?;
     collateral::check_free(state, position, amount)?;
     locks::check_available(state, netuid, &coldkey, amount, now)
@@ -208,11 +238,12 @@ pub(super) fn check_not_bound(state: &dyn StateRead, now: u64, position: &Positi
 pub(super) fn unstake_all(
     state: &mut Overlay<'_>,
     block: &BlockContext,
-    keys: (&AccountId, &AccountId),
+    (coldkey, hotkey): (&AccountId, &AccountId),
     min_received: Tao,
 ) -> CallResult {
     let netuids = subnets::netuids(state);
-    leave(state, block, keys, netuids, min_received).map(|(_, events)| events)
+    let (_, events) = sell_all(state, block, coldkey, hotkey, netuids, min_received)?;
+    Ok(events)
 }
 
 /// Sells everything that a coldkey has staked to a hotkey, except root stake. Then stakes the proceeds on root.
@@ -224,7 +255,8 @@ pub(super) fn unstake_all_alpha(
 ) -> CallResult {
     let mut netuids = subnets::netuids(state);
     netuids.retain(|netuid| *netuid != ROOT);
-    let (tao, mut events) = leave(state, block, (coldkey, hotkey), netuids, min_received)?;
+    let (tao, mut events) = sell_all(state, block, coldkey, hotkey, netuids, min_received)?;
+
     let position = Position { coldkey: *coldkey, hotkey: *hotkey, netuid: ROOT };
     let (_, added) = pools::stake_into_subnet(state, block, position, tao, Terms::up_to(DEFAULT_BUY_LIMIT))?;
     events.push(added);
@@ -237,14 +269,18 @@ pub fn max_unstaked(state: &dyn StateRead) -> Option<usize> {
     has_rule(state, RuntimeRule::BoundedUnstaking).then_some(MAX_UNSTAKED)
 }
 
-fn leave(
+/// Sells the whole stake of `coldkey` with `hotkey` on each of `netuids`. Returns the proceeds and the events.
+fn sell_all(
     state: &mut Overlay<'_>,
     block: &BlockContext,
-    (coldkey, hotkey): (&AccountId, &AccountId),
+    coldkey: &AccountId,
+    hotkey: &AccountId,
     mut netuids: Vec<u16>,
     min_received: Tao,
 ) -> Result<(Tao, Vec<Event>), CallError> {
     ensure(stakes::owner(state, hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
+
+    // Newer runtimes sell only the first few stakes, which bounds the work.
     if let Some(most) = max_unstaked(state) {
         netuids.retain(|&netuid| {
             !stakes::stake(state, netuid, hotkey, coldkey).is_zero()
@@ -252,7 +288,8 @@ fn leave(
         });
         netuids.truncate(most);
     }
-    let mut sum = Tao::ZERO;
+
+    let mut proceeds = Tao::ZERO;
     let mut events = Vec::new();
     for netuid in netuids {
         let position = Position { coldkey: *coldkey, hotkey: *hotkey, netuid };
@@ -261,14 +298,16 @@ fn leave(
         if !is_started || check_unstake(state, block.number, &position, stake, Alpha::MAX).is_err() {
             continue;
         }
+
         let terms = Terms::up_to(DEFAULT_SELL_LIMIT);
         let (tao, removed) = pools::unstake_from_subnet(state, block, position, stake, terms)?;
-        sum = sum.saturating_add(tao);
+        proceeds = proceeds.saturating_add(tao);
         events.push(removed);
         events.extend(clear_if_small(state, block, position));
     }
-    ensure(sum >= min_received, CallError::SlippageTooHigh)?;
-    Ok((sum, events))
+
+    ensure(proceeds >= min_received, CallError::SlippageTooHigh)?;
+    Ok((proceeds, events))
 }
 
 /// Stakes TAO and burns the alpha that it buys. With a limit price, the whole amount must trade within the limit.
@@ -316,11 +355,13 @@ fn destroy(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha)
     ensure(netuid != ROOT, CallError::CannotBurnOrRecycleOnRootSubnet)?;
     ensure(params::subnet(state, netuid).subtoken_enabled, CallError::SubtokenDisabled)?;
     ensure(stakes::owner(state, &hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
+
     let amount = amount.min(stakes::stake(state, netuid, &hotkey, &coldkey));
     let alpha_out = subnets::state_of(state, netuid).unwrap_or_default().alpha_out;
     ensure(alpha_out >= amount, CallError::InsufficientLiquidity)?;
     collateral::check_free(state, &position, amount)?;
     locks::check_available(state, netuid, &coldkey, amount, now)?;
+
     stakes::decrease(state, netuid, &hotkey, &coldkey, amount);
     Ok(amount)
 }
@@ -331,15 +372,18 @@ fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Posit
     let Position { coldkey, hotkey, netuid } = position;
     let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
     let minimum = params::network(state).min_nomination();
-    let price = market(state, netuid).0.price();
-    let is_small = stake.units() < U64F64::from_int(minimum).div(price).to_u64();
-    if stake.is_zero()
-        || !is_small
-        || stakes::owner(state, &hotkey) == Some(coldkey)
-        || baskets::is_escrow(state, &coldkey)
-    {
+    let (pool, _) = market(state, netuid);
+    // The minimum is in TAO, so it is converted to alpha at the pool's price.
+    let is_small = stake.units() < U64F64::from_int(minimum).div(pool.price()).to_u64();
+    if stake.is_zero() || !is_small {
         return None;
     }
+
+    // The stakes of the hotkey's owner and of a basket's escrow account are not nominations.
+    if stakes::owner(state, &hotkey) == Some(coldkey) || baskets::is_escrow(state, &coldkey) {
+        return None;
+    }
+
     let paid = pools::unstake_from_subnet(state, block, position, stake, Terms::up_to(DEFAULT_SELL_LIMIT));
     locks::reduce(state, netuid, &coldkey, stake, block.number);
     paid.ok().map(|(_, removed)| removed)
@@ -348,7 +392,9 @@ fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Posit
 /// Sells all nominations below the minimum, ordered by hotkey, then coldkey, then subnet. This runs when the minimum is
 /// raised.
 pub(super) fn clear_all_small(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
-    let shares = stakes::shares_after(state, None, usize::MAX).into_iter();
-    let positions = shares.map(|(hotkey, coldkey, netuid)| Position { coldkey, hotkey, netuid });
-    positions.filter_map(|position| clear_if_small(state, block, position)).collect()
+    let mut events = Vec::new();
+    for (hotkey, coldkey, netuid) in stakes::shares_after(state, None, usize::MAX) {
+        events.extend(clear_if_small(state, block, Position { coldkey, hotkey, netuid }));
+    }
+    events
 }

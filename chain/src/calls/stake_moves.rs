@@ -1,8 +1,8 @@
 //! Moving stake to another hotkey, coldkey or subnet (staking.md section 5).
 //!
 //! Rules:
-//! 1. The amount is capped at the current stake. Under runtime 495 only the largest number is; any other amount above
-//!    the stake is an error.
+//! 1. The amount is capped at the current stake. Under runtime 495, only `Alpha::MAX` means "everything"; any other
+//!    amount above the stake is an error.
 //! 2. Within a subnet nothing is traded: the alpha moves directly, and must be worth at least the minimum stake.
 //! 3. Between subnets the alpha is sold at the origin, and the TAO buys alpha at the destination. The pool fee is paid
 //!    once: at the origin, or at the destination if the origin is root. If the sale brings less than the minimum stake,
@@ -22,9 +22,10 @@ use crate::{
 };
 use taonet_subnets::pool::{Mechanism, max_move};
 
-/// The minimum of rule 5.
+/// The least that a transfer, or a move within a subnet, must be worth under runtime 495.
 const LEAST_TRANSFER: Tao = Tao::new(100_000);
 
+/// A request to move stake. All calls that move stake are converted to this form.
 #[derive(Clone, Copy, Debug)]
 struct Move {
     kind: MoveKind,
@@ -37,11 +38,21 @@ struct Move {
     min_received: Alpha,
 }
 
+/// What a move has done.
+struct Moved {
+    /// The value of the stake that left the origin.
+    tao: Tao,
+    /// The alpha that arrived at the destination.
+    received: Alpha,
+    events: Vec<Event>,
+}
+
 impl Move {
     /// The move that a call of `origin` requests; `None` if the call is no move.
     fn of(origin: &AccountId, call: &Call) -> Option<Move> {
         let StakeFlow { kind, from, to, recipient, amount, limit, min_received } = call.stake_flow()?;
         let Kind::Move(kind) = kind else { return None };
+
         let position = |&coldkey, (&hotkey, netuid)| Position { coldkey, hotkey, netuid };
         let from = position(origin, from?);
         let to = position(recipient.unwrap_or(origin), to?);
@@ -98,6 +109,7 @@ impl Move {
     }
 }
 
+/// Executes any of the calls that move, swap or transfer stake.
 pub(super) fn move_stake(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -106,12 +118,14 @@ pub(super) fn move_stake(
 ) -> CallResult {
     let request = &Move::of(origin, call).ok_or(CallError::InvalidValue)?;
     let amount = check(state, block.number, request)?;
-    let (tao, received, mut events) = if request.is_within_subnet() {
+
+    let Moved { tao, received, mut events } = if request.is_within_subnet() {
         within_subnet(state, block, request, amount)?
     } else {
         across_subnets(state, block, request, amount)?
     };
     ensure(received >= request.min_received, CallError::SlippageTooHigh)?;
+
     events.push(request.event(tao));
     Ok(events)
 }
@@ -122,6 +136,7 @@ fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallE
     let amount = request.amount.min(stakes::stake(state, from.netuid, &from.hotkey, &from.coldkey));
     let max = max_amount(state, request)?;
     ensure(from != to, CallError::SameNetuid)?;
+
     let ends = [from, to];
     let exist = ends.iter().all(|end| subnets::exists(state, end.netuid));
     ensure(exist, CallError::SubnetNotExists)?;
@@ -129,9 +144,12 @@ fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallE
     ensure(are_started, CallError::SubtokenDisabled)?;
     let are_owned = ends.iter().all(|end| stakes::owner(state, &end.hotkey).is_some());
     ensure(are_owned, CallError::HotKeyAccountNotExists)?;
-    let is_covered =
-        [amount, Alpha::MAX].contains(&request.amount) || !added_params::runtime(state).exact_moves;
-    ensure(is_covered, CallError::NotEnoughStakeToWithdraw)?;
+
+    // Older runtimes silently cap an amount that is above the stake.
+    let is_covered = request.amount == amount || request.amount == Alpha::MAX;
+    ensure(is_covered || !added_params::runtime(state).exact_moves, CallError::NotEnoughStakeToWithdraw)?;
+
+    // A move to another subnet begins with a sale, which is simulated here.
     if !request.is_within_subnet() {
         let (pool, fee_rate) = market(state, from.netuid);
         let trade = pool.quote_sell(amount, DEFAULT_SELL_LIMIT, fee_rate);
@@ -140,24 +158,34 @@ fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallE
         let may_be_partial = request.limit.is_none_or(|limit| limit.allow_partial);
         ensure(may_be_partial || amount <= max, CallError::SlippageTooHigh)?;
     }
+
     let are_allowed = ends.iter().all(|end| params::subnet(state, end.netuid).transfers_enabled);
     ensure(!request.is_transfer() || are_allowed, CallError::TransferDisallowed)?;
-    let is_given = from.coldkey != to.coldkey;
-    let is_swapped = is_given
+
+    // Unless the runtime can merge coldkeys in a swap, a coldkey that has announced a swap cannot receive stake.
+    let changes_coldkey = from.coldkey != to.coldkey;
+    let is_blocked_by_swap = changes_coldkey
         && !has_rule(state, RuntimeRule::MergingSwaps)
         && swaps::announcement(state, &to.coldkey).is_some();
-    ensure(!is_swapped, CallError::ColdkeySwapAnnounced)?;
+    ensure(!is_blocked_by_swap, CallError::ColdkeySwapAnnounced)?;
+
+    // Stake cannot leave while it can be slashed or serves as collateral. Locked stake must stay on its subnet.
     check_not_bound(state, now, from)?;
     collateral::check_free(state, from, amount)?;
     if !request.is_within_subnet() {
         locks::check_available(state, from.netuid, &from.coldkey, amount, now)?;
     }
+
     Ok(amount.min(max))
 }
 
 /// The maximum alpha that can move within the limit.
 fn max_amount(state: &dyn StateRead, request: &Move) -> Result<Alpha, CallError> {
-    let (Some(limit), false) = (request.limit, request.is_within_subnet()) else { return Ok(Alpha::MAX) };
+    let Some(limit) = request.limit else { return Ok(Alpha::MAX) };
+    if request.is_within_subnet() {
+        return Ok(Alpha::MAX);
+    }
+
     let (origin, origin_fee) = market(state, request.from.netuid);
     let (destination, destination_fee) = market(state, request.to.netuid);
     // The fee rate matters only if one end is root. Then the rate of the other subnet applies.
@@ -165,57 +193,59 @@ fn max_amount(state: &dyn StateRead, request: &Move) -> Result<Alpha, CallError>
     Ok(max_move(&origin, &destination, limit.price, fee_rate)?)
 }
 
-/// Moves alpha without a trade. Returns the alpha's value in TAO, the moved alpha, and the events `StakeRemoved` and
-/// `StakeAdded` with a fee of 0.
+/// Moves alpha without a trade. The events are `StakeRemoved` and `StakeAdded`, with a fee of 0.
 fn within_subnet(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     request: &Move,
     amount: Alpha,
-) -> Result<(Tao, Alpha, Vec<Event>), CallError> {
+) -> Result<Moved, CallError> {
     let Position { coldkey, hotkey, netuid } = request.from;
     let to = request.to;
-    let follows = has_rule(state, RuntimeRule::LocksFollowStake);
-    locks::transfer(
-        state,
-        netuid,
-        &coldkey,
-        &to.coldkey,
-        follows.then_some(to.hotkey),
-        amount,
-        block.number,
-    )?;
-    if follows {
+
+    // A lock moves to the new coldkey with its stake. In newer runtimes, it also takes on the new hotkey.
+    let locks_follow_stake = has_rule(state, RuntimeRule::LocksFollowStake);
+    let lock_hotkey = if locks_follow_stake { Some(to.hotkey) } else { None };
+    locks::transfer(state, netuid, &coldkey, &to.coldkey, lock_hotkey, amount, block.number)?;
+    if locks_follow_stake {
         become_delegate(state, &to);
     }
+
     stakes::decrease(state, netuid, &hotkey, &coldkey, amount);
     stakes::increase(state, netuid, &to.hotkey, &to.coldkey, amount);
     if netuid == ROOT {
+        // Root stake is TAO at a price of 1, and the records of root dividends depend on it.
         let tao = Tao::new(amount.units());
         claims::root_stake_removed(state, &hotkey, &coldkey, tao);
         claims::root_stake_added(state, &to.hotkey, &to.coldkey, tao);
     }
+
     let tao = market(state, netuid).0.worth(amount);
     ensure(tao >= request.minimum(state), CallError::AmountTooLow)?;
+
     let removed =
         Event::StakeRemoved { coldkey, hotkey, tao_out: tao, alpha_in: amount, netuid, fee: Alpha::ZERO };
     let Position { coldkey, hotkey, .. } = to;
     let added = Event::StakeAdded { coldkey, hotkey, tao_in: tao, alpha_out: amount, netuid, fee: Tao::ZERO };
-    Ok((tao, amount, vec![removed, added]))
+    Ok(Moved { tao, received: amount, events: vec![removed, added] })
 }
 
-/// Sells at the origin and buys at the destination. Returns the sale's proceeds, the bought alpha, and the events.
+/// Sells at the origin and buys at the destination.
 fn across_subnets(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     request: &Move,
     amount: Alpha,
-) -> Result<(Tao, Alpha, Vec<Event>), CallError> {
+) -> Result<Moved, CallError> {
     let Move { from, to, .. } = *request;
+
+    // The pool fee is paid once: on the sale, or on the purchase if the origin is root.
     let is_from_root = from.netuid == ROOT;
     let sale = Terms { limit: DEFAULT_SELL_LIMIT, with_fee: !is_from_root };
     let (tao, removed) = pools::unstake_from_subnet(state, block, from, amount, sale)?;
     accounts::transfer(state, &from.coldkey, &to.coldkey, tao)?;
+
+    // If the proceeds are too small to stake, they stay in the free balance.
     let mut bought = Alpha::ZERO;
     let mut events = vec![removed];
     if tao >= request.minimum(state) {
@@ -225,5 +255,6 @@ fn across_subnets(
         bought = alpha;
         events.push(added);
     }
-    Ok((tao, bought, events))
+
+    Ok(Moved { tao, received: bought, events })
 }

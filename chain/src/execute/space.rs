@@ -21,11 +21,14 @@ use crate::{
 /// Tracks how much of a block's capacity its transactions have used.
 pub(super) struct BlockSpace {
     limits: Limits,
+    /// What all transactions have used.
     all: Used,
+    /// What the transactions without a fee have used. This is a part of `all`.
     free: Used,
     pub(super) budget: Budget,
 }
 
+/// An amount of a block's capacity.
 #[derive(Clone, Copy, Debug, Default)]
 struct Used {
     bytes: u64,
@@ -45,8 +48,12 @@ impl Used {
 
 impl BlockSpace {
     pub(super) fn new(settings: &Settings) -> BlockSpace {
-        let (all, free) = Default::default();
-        BlockSpace { limits: settings.limits, all, free, budget: Budget::new(settings) }
+        BlockSpace {
+            limits: settings.limits,
+            all: Used::default(),
+            free: Used::default(),
+            budget: Budget::new(settings),
+        }
     }
 
     /// Whether the transaction's bytes and base cost fit into what is left.
@@ -58,13 +65,15 @@ impl BlockSpace {
         } else {
             self.free
         };
+
+        // All transactions may fill the whole block, and those without a fee half of it.
         size <= MAX_TRANSACTION_BYTES
             && self.budget.covers(transaction)
             && self.all.with(size as u64, cost).fits(&self.limits, 1)
             && free.fits(&self.limits, 2)
     }
 
-    /// Counts a transaction that has run and has used `cost`. Only its base cost counts towards limit 2.
+    /// Counts a transaction that has run and has used `cost`. The half for free calls is charged only the base cost.
     pub(super) fn add(&mut self, transaction: &Transaction, cost: u64, is_free: bool) {
         let size = transaction.size() as u64;
         self.all = self.all.with(size, cost);

@@ -1,4 +1,4 @@
-//! The state of block 0.
+//! Builds the state of block 0 from a [`Genesis`], and checks each field on the way.
 //!
 //! Rules:
 //! 1. A hotkey belongs to the first coldkey that the genesis lists with it.
@@ -50,10 +50,13 @@ impl Genesis {
         let empty = MemoryState::default();
         let mut state = Overlay::new(&empty);
         params::init_revision(&mut state, extras::REVISION.read(&self.params, "params")?);
+
         self.check_id()?;
         self.check_timing()?;
         self.check_runtime()?;
         let listed = self.listed_authorities()?;
+
+        // The settings of the chain itself.
         let settings = Settings {
             genesis: self.hash(),
             dev: self.dev,
@@ -66,27 +69,39 @@ impl Genesis {
         }
         contracts::init_deployer(&mut state);
         put_governance(&mut state, &Governance { account: self.sudo, ..Governance::default() });
+
+        // The economy. The order matters: subnets need the parameters, and root stakes need the hotkeys of the
+        // subnets' neurons.
         self.add_accounts(&mut state)?;
         self.add_params(&mut state)?;
         self.add_subnets(&mut state)?;
         self.add_emission(&mut state)?;
         self.add_root_stakes(&mut state)?;
-        self.elect_leaders(&mut state);
+        self.start_null_consensus(&mut state);
+
         // A fork copies the members of root.
         if !extras::FORK.is_in(&self.params) {
             crate::ledger::baskets::seat_validators(&mut state);
         }
         crate::ledger::burned::start(&mut state);
+
         self.restore_fork(&mut state)?;
         let authorities = self.choose_authorities(&mut state, &listed)?;
+
+        // The state tree starts empty, so the changes are the whole state.
         let changes = state.into_changes();
         let tree = Tree::default();
         let state_root = tree.root_with(&tree.preview(&changes));
-        // The genesis itself is the parent of block 1.
-        let height = self.height;
-        let id = self.hash();
-        let timestamp_ms = self.timestamp_ms;
-        Ok((Head { height, id, timestamp_ms, state_root, authorities }, changes))
+
+        // The genesis itself is the parent of block 1, so its hash serves as the id.
+        let head = Head {
+            height: self.height,
+            id: self.hash(),
+            timestamp_ms: self.timestamp_ms,
+            state_root,
+            authorities,
+        };
+        Ok((head, changes))
     }
 
     fn check_id(&self) -> Result<(), Error> {
@@ -94,8 +109,9 @@ impl Genesis {
         if !self.id.is_empty() && self.id.len() <= MAX_ID && self.id.bytes().all(is_allowed) {
             return Ok(());
         }
-        let remedy = "Use 1 to 64 letters, digits, dots, dashes or underscores.";
-        Err(Error::genesis("id", format!("invalid network name {:?}", self.id), remedy))
+
+        let hint = "Use 1 to 64 letters, digits, dots, dashes or underscores.";
+        Err(Error::genesis("id", format!("invalid network name {:?}", self.id), hint))
     }
 
     fn check_timing(&self) -> Result<(), Error> {
@@ -103,22 +119,27 @@ impl Genesis {
         if propose_ms > 0 && vote_ms > 0 && max_timeout_ms >= propose_ms.max(vote_ms) {
             return Ok(());
         }
-        let remedy = "Set propose_ms and vote_ms above 0, and max_timeout_ms to at least the larger one.";
-        Err(Error::genesis("timing", "a timeout is zero or above max_timeout_ms", remedy))
+
+        let hint = "Set propose_ms and vote_ms above 0, and max_timeout_ms to at least the larger one.";
+        Err(Error::genesis("timing", "a timeout is zero or above max_timeout_ms", hint))
     }
 
+    /// The authorities that the genesis lists, if the list is valid.
     fn listed_authorities(&self) -> Result<AuthoritySet, Error> {
         let set = AuthoritySet::new(self.authorities.iter().map(|&authority| authority.into()));
         if set.is_empty() {
-            let remedy = "List at least one authority.";
-            return Err(Error::genesis("authorities", "the list of authorities is empty", remedy));
+            let hint = "List at least one authority.";
+            return Err(Error::genesis("authorities", "the list of authorities is empty", hint));
         }
+
+        // `AuthoritySet::new` drops invalid entries.
         if set.len() != self.authorities.len() {
             let sentence =
                 format!("the list has a duplicate, a power of 0, or more than {MAX_AUTHORITIES} entries");
-            let remedy = "List each account once, with a power above 0.";
-            return Err(Error::genesis("authorities", sentence, remedy));
+            let hint = "List each account once, with a power above 0.";
+            return Err(Error::genesis("authorities", sentence, hint));
         }
+
         Ok(set)
     }
 
@@ -135,27 +156,32 @@ impl Genesis {
                 authorities::add_candidate(state, 0, &authority.id);
             }
         }
-        authorities::init(state, self.consensus, listed).map_err(|few| {
-            let sentence =
-                format!("only {} authorities can be elected; {} are needed", few.found, few.needed);
-            let remedy =
-                "In [root], stake authority_min_stake with each authority, or lower min_authorities.";
-            Error::genesis("authorities", sentence, remedy)
+
+        authorities::init(state, self.consensus, listed).map_err(|shortfall| {
+            let sentence = format!(
+                "only {} authorities can be elected; {} are needed",
+                shortfall.found, shortfall.needed
+            );
+            let hint = "In [root], stake authority_min_stake with each authority, or lower min_authorities.";
+            Error::genesis("authorities", sentence, hint)
         })
     }
 
+    /// Mints the initial balances.
     fn add_accounts(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         for (index, account) in self.accounts.iter().enumerate() {
             if !accounts::balance(state, &account.account).is_zero() {
                 let sentence = format!("the account {} is listed twice", account.account);
-                let remedy = "List the account once, with its total balance.";
-                return Err(Error::genesis(format!("accounts[{index}]"), sentence, remedy));
+                let hint = "List the account once, with its total balance.";
+                return Err(Error::genesis(format!("accounts[{index}]"), sentence, hint));
             }
+
             mint(state, &account.account, account.balance, &format!("accounts[{index}].balance"))?;
         }
         Ok(())
     }
 
+    /// Stores the parameters of the network, and those with which every new subnet starts.
     fn add_params(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let mut network = NetworkParams::fresh();
         if extras::SUBSTRATE_HASHES.read(&self.params, "params")? {
@@ -163,21 +189,28 @@ impl Genesis {
         }
         set_params(state, Place::Network, "params", &self.params, |id, value| network.set(id, value))?;
         params::put_network(state, &network);
-        let mut new = SubnetParams::fresh();
-        new.emission_enabled |= added_params::has_rule(state, RuntimeRule::NewSubnetsEmit);
-        set_params(state, Place::NewSubnet, "new_subnet", &self.new_subnet, |id, value| new.set(id, value))?;
-        check_slots(&new, false, "new_subnet")?;
-        params::put_new_subnet(state, &new);
+
+        let mut defaults = SubnetParams::fresh();
+        defaults.emission_enabled |= added_params::has_rule(state, RuntimeRule::NewSubnetsEmit);
+        set_params(state, Place::NewSubnet, "new_subnet", &self.new_subnet, |id, value| {
+            defaults.set(id, value)
+        })?;
+        check_slots(&defaults, false, "new_subnet")?;
+        params::put_new_subnet(state, &defaults);
+
+        // The cost of creating a subnet starts at its minimum.
         let last_lock = Tao::new(network.network_min_lock);
         subnets::set_creation(state, &Creation { last_block: 0, last_lock });
         Ok(())
     }
 
+    /// Creates root, and then the listed subnets.
     fn add_subnets(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let mut values = SubnetParams::ROOT;
         let place = Place::Subnet(ROOT);
         set_params(state, place, "root.params", &self.root.params, |id, value| values.set(id, value))?;
         check_slots(&values, false, "root.params")?;
+
         let root = Subnet {
             name: "root".to_owned(),
             symbol: free_symbol(&BTreeSet::new(), ROOT),
@@ -186,22 +219,27 @@ impl Genesis {
             ..Subnet::default()
         };
         create_subnet(state, ROOT, &root, &values, Pool::stable(Tao::ZERO, Alpha::ZERO));
-        // Once all symbols are taken, every subnet gets the same one.
+
+        // Once all symbols are taken, every further subnet gets the same one, so the search can stop.
         let mut taken = BTreeSet::from([root.symbol]);
-        let mut shared = None::<String>;
+        let mut last_resort: Option<String> = None;
         for (index, subnet) in self.subnets.iter().enumerate() {
-            let symbol = shared.clone().unwrap_or_else(|| free_symbol(&taken, subnet.netuid));
-            shared = taken.replace(symbol.clone());
+            let symbol = last_resort.clone().unwrap_or_else(|| free_symbol(&taken, subnet.netuid));
+            // `replace` returns the symbol only if it was taken already.
+            last_resort = taken.replace(symbol.clone());
             subnet.add(state, &format!("subnets[{index}]"), self.height, symbol)?;
         }
+
         // Assign each subnet's owner hotkey to the subnet's owner. In a copied subnet, that hotkey may already belong
         // to another coldkey, and `own` then changes nothing.
-        self.subnets.iter().for_each(|subnet| stakes::own(state, &subnet.owner_hotkey, &subnet.owner));
+        for subnet in &self.subnets {
+            stakes::own(state, &subnet.owner_hotkey, &subnet.owner);
+        }
         Ok(())
     }
 
-    /// Gives each subnet that starts with Null consensus its only permit. A copied subnet keeps the permits it had.
-    fn elect_leaders(&self, state: &mut Overlay<'_>) {
+    /// Gives each subnet that starts with Null consensus its only validator permit. A copied subnet keeps its permits.
+    fn start_null_consensus(&self, state: &mut Overlay<'_>) {
         for GenesisSubnet { netuid, .. } in self.subnets.iter().filter(|subnet| subnet.history.is_none()) {
             if null::is_null(state, *netuid) {
                 let mut values = params::subnet(state, *netuid);
@@ -211,16 +249,22 @@ impl Genesis {
         }
     }
 
+    /// Mints the TAO that is staked on root, and records the stakes.
     fn add_root_stakes(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+        // In stake mode, authorities need root stake, and only a hotkey with an owner can have any.
         if self.consensus == ConsensusMode::Stake {
-            self.authorities.iter().for_each(|one| stakes::own(state, &one.account, &one.account));
+            for authority in &self.authorities {
+                stakes::own(state, &authority.account, &authority.account);
+            }
         }
+
         for (index, stake) in self.root.stakes.iter().enumerate() {
             let field = format!("root.stakes[{index}]");
             if stake.hotkey == stake.coldkey {
                 stakes::own(state, &stake.hotkey, &stake.coldkey);
             }
             check_owned(state, &field, &stake.hotkey)?;
+
             mint(state, &accounts::subnet_account(ROOT), stake.tao, &format!("{field}.tao"))?;
             pools::add_root_stake(state, &stake.hotkey, &stake.coldkey, stake.tao);
             claims::enter(state, &stake.coldkey);
@@ -230,19 +274,23 @@ impl Genesis {
 }
 
 impl GenesisSubnet {
-    /// Adds the subnet to a genesis at `height`.
+    /// Adds the subnet to a genesis at `height`. `field` is its place in the file, for error messages.
     fn add(&self, state: &mut Overlay<'_>, field: &str, height: u64, symbol: String) -> Result<(), Error> {
         let has_index = Mechanism { netuid: self.netuid, number: 0 }.index().is_some();
         if self.netuid == ROOT || !has_index || subnets::exists(state, self.netuid) {
             let sentence = format!("the netuid {} is 0 (root), used twice, or above 4095", self.netuid);
-            let remedy = "Give each subnet its own number from 1 to 4095.";
-            return Err(Error::genesis(format!("{field}.netuid"), sentence, remedy));
+            let hint = "Give each subnet its own number from 1 to 4095.";
+            return Err(Error::genesis(format!("{field}.netuid"), sentence, hint));
         }
+
+        // A subnet with a history is a copy from another network, and is exempt from some checks.
         let is_new = self.history.is_none();
         if is_new && (self.tao.is_zero() || self.alpha.is_zero()) {
-            let remedy = "Put both TAO and alpha into the pool; their ratio is the price.";
-            return Err(Error::genesis(format!("{field}.tao"), "an empty pool has no price", remedy));
+            let hint = "Put both TAO and alpha into the pool; their ratio is the price.";
+            return Err(Error::genesis(format!("{field}.tao"), "an empty pool has no price", hint));
         }
+
+        // The parameters: the defaults for new subnets, overridden by the subnet's own.
         let mut values = params::new_subnet(state);
         added_params::start_subnet(state, self.netuid);
         let place = Place::Subnet(self.netuid);
@@ -253,6 +301,8 @@ impl GenesisSubnet {
             check_slots(&values, null::is_null(state, self.netuid), &table)?;
         }
         values.subtoken_enabled |= self.started;
+
+        // The subnet, and the TAO behind its pool.
         let subnet = Subnet {
             name: self.name.clone(),
             symbol,
@@ -265,12 +315,14 @@ impl GenesisSubnet {
         let held = if is_new { self.tao } else { self.tao.max(accounts::EXISTENTIAL_DEPOSIT) };
         mint(state, &accounts::subnet_account(self.netuid), held, &format!("{field}.tao"))?;
         issuance::stake(state, self.tao);
+
         if self.started {
             subnets::update(state, self.netuid, |subnet| {
                 subnet.first_emission_block = Some(height.saturating_add(1));
                 subnet.moving_price = subnet.pool.price().convert();
             });
         }
+
         if is_new {
             set_owner(state, field, &self.owner_hotkey, &self.owner)?;
         }
@@ -278,6 +330,8 @@ impl GenesisSubnet {
         if let Some(history) = &self.history {
             self.restore(state, history, field)?;
         }
+
+        // The listed stakes are new alpha outside the pool.
         for (index, stake) in self.stakes.iter().enumerate() {
             check_owned(state, &format!("{field}.stakes[{index}]"), &stake.hotkey)?;
             stakes::increase(state, self.netuid, &stake.hotkey, &stake.coldkey, stake.alpha);
@@ -285,33 +339,35 @@ impl GenesisSubnet {
                 subnet.alpha_out = subnet.alpha_out.saturating_add(stake.alpha);
             });
         }
+
         Ok(())
     }
 }
 
+/// Checks that a subnet has no more slots than Yuma consensus allows, unless it uses Null consensus.
 fn check_slots(values: &SubnetParams, is_null: bool, field: &str) -> Result<(), Error> {
     if is_null || values.max_allowed_uids <= MAX_UIDS {
         return Ok(());
     }
     let sentence = format!("only a subnet with Null consensus can have more than {MAX_UIDS} slots");
-    let remedy = "Lower the value, or set it for one subnet, together with epoch_consensus = \"null\".";
-    Err(Error::genesis(format!("{field}.max_allowed_uids"), sentence, remedy))
+    let hint = "Lower the value, or set it for one subnet, together with epoch_consensus = \"null\".";
+    Err(Error::genesis(format!("{field}.max_allowed_uids"), sentence, hint))
 }
 
 /// Creates TAO in an account.
 fn mint(state: &mut Overlay<'_>, to: &AccountId, amount: Tao, field: &str) -> Result<(), Error> {
-    let sentence = if issuance::mint(state, amount) != amount {
-        format!("the issuance would exceed {} TAO", Tao::new(MAX_SUPPLY))
-    } else if accounts::deposit(state, to, amount).is_err() {
-        format!("{amount} TAO is below the existential deposit of {}", accounts::EXISTENTIAL_DEPOSIT)
-    } else {
-        return Ok(());
-    };
-    Err(Error::genesis(
-        field,
-        sentence,
-        "Use an amount of at least the existential deposit, and keep the total within the maximum supply.",
-    ))
+    let hint =
+        "Use an amount of at least the existential deposit, and keep the total within the maximum supply.";
+    if issuance::mint(state, amount) != amount {
+        let sentence = format!("the issuance would exceed {} TAO", Tao::new(MAX_SUPPLY));
+        return Err(Error::genesis(field, sentence, hint));
+    }
+    if accounts::deposit(state, to, amount).is_err() {
+        let sentence =
+            format!("{amount} TAO is below the existential deposit of {}", accounts::EXISTENTIAL_DEPOSIT);
+        return Err(Error::genesis(field, sentence, hint));
+    }
+    Ok(())
 }
 
 fn check_owned(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result<(), Error> {
@@ -322,6 +378,7 @@ fn check_owned(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result
     Err(Error::genesis(field, sentence, "List the hotkey and its coldkey as a neuron of a subnet."))
 }
 
+/// Makes `coldkey` the owner of `hotkey`, unless the genesis has already given the hotkey to somebody else.
 pub(super) fn set_owner(
     state: &mut Overlay<'_>,
     field: &str,
@@ -336,7 +393,8 @@ pub(super) fn set_owner(
     Ok(())
 }
 
-/// Sets parameters by name. Added parameters go into the state, and the others to `set`.
+/// Sets parameters by name. `set` stores a value in a struct of parameters, and returns whether that has such a field.
+/// The parameters that were added after those structs are written directly into the state.
 fn set_params(
     state: &mut Overlay<'_>,
     place: Place,
@@ -347,30 +405,41 @@ fn set_params(
     let texts = dumps::settings(texts, added_params::runtime(state));
     for (name, ParamText(text)) in texts.iter().filter(|(name, _)| !extras::is_extra(place, name)) {
         let field = format!("{field}.{name}");
+
+        // The file may use another name for the parameter, such as subtensor's.
         let (own, text) = names::own_setting(name, text);
         if own != name && texts.contains_key(own) {
             return Err(Error::genesis(field, format!("it is also set as {own}"), "Keep one of the two."));
         }
-        let Some(param) = Param::by_name(own) else {
-            if let Some(sentence) = dumps::refusal(name) {
-                return Err(Error::genesis(field, sentence, "Write false, or leave it out."));
-            }
-            let hint = names::similar(name).map(|right| format!("; did you mean `{right}`?"));
-            let sentence = format!("there is no such parameter{}", hint.unwrap_or_default());
-            return Err(Error::genesis(field, sentence, "`taonet hparams list` shows the names."));
-        };
+        let param = Param::by_name(own).ok_or_else(|| unknown_param(&field, name))?;
+
+        // Root may also have some values that are outside the range for other subnets.
         let is_allowed =
-            |value| param.allows(value) || place == Place::Subnet(ROOT) && Runtime::has_on_root(own, value);
-        let value = param.parse(text).filter(|value| param.who != WhoMaySet::Constant && is_allowed(*value));
-        if !value
-            .is_some_and(|value| set(param.id, value) || added_params::set(state, place, param.id, value))
-        {
-            let remedy = "Use a value within the allowed range. Put network parameters under [params].";
+            |value| param.allows(value) || (place == Place::Subnet(ROOT) && Runtime::has_on_root(own, value));
+        let is_set = match param.parse(text) {
+            Some(value) if param.who != WhoMaySet::Constant && is_allowed(value) => {
+                set(param.id, value) || added_params::set(state, place, param.id, value)
+            }
+            _ => false,
+        };
+        if !is_set {
+            let hint = "Use a value within the allowed range. Put network parameters under [params].";
             let reason = param.read(text).err().map(|error| format!(": {error}")).unwrap_or_default();
-            return Err(Error::genesis(field, format!("invalid value {text}{reason}"), remedy));
+            return Err(Error::genesis(field, format!("invalid value {text}{reason}"), hint));
         }
     }
     Ok(())
+}
+
+/// The error for a name that is not a parameter's.
+fn unknown_param(field: &str, name: &str) -> Error {
+    if let Some(sentence) = dumps::refusal(name) {
+        return Error::genesis(field, sentence, "Write false, or leave it out.");
+    }
+
+    let suggestion = names::similar(name).map(|right| format!("; did you mean `{right}`?"));
+    let sentence = format!("there is no such parameter{}", suggestion.unwrap_or_default());
+    Error::genesis(field, sentence, "`taonet hparams list` shows the names.")
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The entries among the parameters of a genesis that are no parameters.
+//! Extra data that a genesis keeps in its maps of parameters, although it is not a parameter.
 //!
 //! The structs of a genesis cannot get more fields, because programs build them with literals. So newer data is text in
 //! their maps of parameters, where the genesis hash covers it. Only this file knows the keys.
@@ -17,10 +17,12 @@ use taonet_subnets::values;
 pub struct Extra<T> {
     /// Its name in files.
     pub key: &'static str,
-    remedy: &'static str,
+    /// What to do if the value is invalid.
+    hint: &'static str,
     value: PhantomData<T>,
 }
 
+/// The hint for an entry that is an integer.
 const INTEGER: &str = "Write an integer.";
 
 /// The revision of the rules.
@@ -46,6 +48,7 @@ pub const ALPHA_RESERVOIR: Extra<u64> = Extra::new("alpha_reservoir", INTEGER);
 /// All alpha that a subnet has set aside for its owner.
 pub const OWNER_CUT: Extra<u64> = Extra::new("owner_cut_accrued", INTEGER);
 
+/// The keys that belong among the parameters of a subnet. All others belong among those of the network.
 pub(crate) const OF_SUBNET: [&str; 3] = [TAO_RESERVOIR.key, ALPHA_RESERVOIR.key, OWNER_CUT.key];
 
 /// Whether `key` names one of these entries at `place`.
@@ -63,8 +66,8 @@ pub(super) fn is_extra(place: Place, key: &str) -> bool {
 impl<T: FromStr<Err: Display> + Display + Default + PartialEq> Extra<T> {
     /// Declares an entry. Another crate must take its own entries out of the parameters before it builds a genesis.
     #[doc(hidden)]
-    pub const fn new(key: &'static str, remedy: &'static str) -> Extra<T> {
-        Extra { key, remedy, value: PhantomData }
+    pub const fn new(key: &'static str, hint: &'static str) -> Extra<T> {
+        Extra { key, hint, value: PhantomData }
     }
 
     /// Whether `params` have the entry.
@@ -76,15 +79,19 @@ impl<T: FromStr<Err: Display> + Display + Default + PartialEq> Extra<T> {
     pub fn read(&self, params: &ParamTexts, field: &str) -> Result<T, Error> {
         let Some(ParamText(text)) = params.get(self.key) else { return Ok(T::default()) };
         let field = format!("{field}.{}", self.key);
+
+        // A boolean has more spellings in files than `bool::from_str` accepts.
         let as_boolean = || values::boolean(text).ok()?.to_string().parse::<T>().ok();
         let value = text.parse::<T>().or_else(|why| as_boolean().ok_or(why));
-        value.map_err(|why| Error::genesis(field, format!("invalid value {text}: {why}"), self.remedy))
+        value.map_err(|why| Error::genesis(field, format!("invalid value {text}: {why}"), self.hint))
     }
 
     /// Sets the value. The default has no entry, so that it changes no genesis hash.
     pub fn write(&self, params: &mut ParamTexts, value: T) {
         self.remove(params);
-        params.extend((value != T::default()).then(|| (self.key.to_owned(), value.into())));
+        if value != T::default() {
+            params.insert(self.key.to_owned(), value.into());
+        }
     }
 
     /// Removes the entry.

@@ -1,10 +1,11 @@
-//! The table `[fork]` of a genesis: where a fork comes from, and the copied state for which the histories of subnets
-//! and neurons have no field.
+//! A *fork* is a network whose genesis copies one subnet from another network, such as mainnet. This module defines the
+//! table `[fork]` of that genesis: where the fork comes from, and the copied state for which the histories of subnets
+//! and neurons ([`super::history`]) have no field.
 //!
 //! Rules:
-//! 1. In memory, the table is an entry of [`Genesis::params`] (`extras.rs`).
-//! 2. The file of a fork begins with a comment that announces its last line. A file with the first but not the second
-//!    was cut short.
+//! 1. In memory, the table is one entry of [`Genesis::params`]: the hex of its Borsh encoding (`extras.rs`).
+//! 2. The file of a fork begins with a comment that announces its last line. If that last line is missing, the file was
+//!    truncated.
 //! 3. State that the genesis's runtime does not have is not restored. So a fork can run under another runtime.
 
 mod restore;
@@ -36,6 +37,7 @@ use taonet_subnets::{amount::Alpha, yuma::Row};
 /// The name of the table, and of its entry in [`Genesis::params`].
 pub const KEY: &str = FORK.key;
 
+// The comments that begin and end the file of a fork.
 const FIRST_LINE: &str =
     "# A fork of a subnet. The file is whole if it has the line \"# The end of the fork.\"";
 const LAST_LINE: &str = "# The end of the fork.";
@@ -170,14 +172,20 @@ records! {
 impl ForkCommitment {
     /// The commitment that has these encoded fields; `None` if this chain cannot store them.
     pub fn new(uid: u16, block: u64, fields: &[u8]) -> Option<ForkCommitment> {
-        Some(ForkCommitment { uid, block, fields: hex::encode(fields) }).filter(|one| one.fields().is_some())
+        let commitment = ForkCommitment { uid, block, fields: hex::encode(fields) };
+        commitment.fields()?;
+        Some(commitment)
     }
 
+    /// Decodes the fields; `None` if they are malformed, too many, or too long.
     fn fields(&self) -> Option<Vec<Field>> {
-        let all = Vec::<Data>::decode_all(&mut &*hex::decode(&self.fields).ok()?).ok()?;
-        let fields: Vec<Field> = all.into_iter().map(Field::from).collect();
-        (fields.len() <= MAX_FIELDS && fields.iter().all(|field| field.size() <= MAX_TIMELOCKED_FIELD_BYTES))
-            .then_some(fields)
+        let bytes = hex::decode(&self.fields).ok()?;
+        let decoded = Vec::<Data>::decode_all(&mut bytes.as_slice()).ok()?;
+        let fields: Vec<Field> = decoded.into_iter().map(Field::from).collect();
+
+        let fits = fields.len() <= MAX_FIELDS
+            && fields.iter().all(|field| field.size() <= MAX_TIMELOCKED_FIELD_BYTES);
+        fits.then_some(fields)
     }
 }
 
@@ -191,27 +199,40 @@ impl ForkRevealed {
 impl ForkRecord {
     /// Replaces a hotkey.
     pub fn change_hotkey(&mut self, old: &AccountId, new: &AccountId) {
-        let hotkeys = self.root_members.iter_mut().map(|member| &mut member.hotkey);
-        let hotkeys = hotkeys
-            .chain(self.baskets.iter_mut().map(|basket| &mut basket.hotkey))
-            .chain(&mut self.suspended);
-        hotkeys.filter(|hotkey| *hotkey == old).for_each(|hotkey| *hotkey = *new);
+        let of_members = self.root_members.iter_mut().map(|member| &mut member.hotkey);
+        let of_baskets = self.baskets.iter_mut().map(|basket| &mut basket.hotkey);
+        for hotkey in of_members.chain(of_baskets).chain(&mut self.suspended) {
+            if hotkey == old {
+                *hotkey = *new;
+            }
+        }
     }
 }
 
 impl Genesis {
     /// The table `[fork]`; `None` if this is no fork, or a fork of version 0.1.0.
     pub fn fork(&self) -> Option<ForkRecord> {
-        borsh::from_slice(&hex::decode(FORK.read(&self.params, "params").ok()?).ok()?).ok()
+        let text = FORK.read(&self.params, "params").ok()?;
+        let bytes = hex::decode(text).ok()?;
+        borsh::from_slice(&bytes).ok()
     }
 
     /// The subnet that was forked; `None` if this is no fork.
     #[doc(hidden)]
     pub fn forked_netuid(&self) -> Option<u16> {
-        let chosen = FORKED_NETUID.read(&self.params, "params").ok().filter(|netuid| *netuid > 0);
-        // A fork of version 0.1.0 has no table.
-        let with_neurons = self.subnets.iter().find(|subnet| self.height > 0 && !subnet.neurons.is_empty());
-        chosen.or(self.fork().map(|record| record.netuid)).or(with_neurons.map(|subnet| subnet.netuid))
+        // `--netuid` overrides the table. The entry reads as 0 if it is absent.
+        if let Ok(netuid @ 1..) = FORKED_NETUID.read(&self.params, "params") {
+            return Some(netuid);
+        }
+        if let Some(record) = self.fork() {
+            return Some(record.netuid);
+        }
+
+        // A fork of version 0.1.0 has no table. It starts above height 0, and only the forked subnet has neurons.
+        if self.height == 0 {
+            return None;
+        }
+        self.subnets.iter().find(|subnet| !subnet.neurons.is_empty()).map(|subnet| subnet.netuid)
     }
 
     /// Sets the table `[fork]`.
@@ -222,15 +243,17 @@ impl Genesis {
     /// Adds an account to a fork, unless it is there. Its TAO comes out of the burn account while that has enough, so
     /// that the issuance, and with it the emission, stays that of the source.
     pub fn fund_in_fork(&mut self, new: GenesisAccount) {
-        if self.accounts.iter().all(|old| old.account != new.account) {
-            let enough = new.balance.saturating_add(EXISTENTIAL_DEPOSIT);
-            let rest = self
-                .accounts
-                .iter_mut()
-                .filter(|rest| rest.account == BURN_ACCOUNT && rest.balance >= enough);
-            rest.for_each(|rest| rest.balance = rest.balance.saturating_sub(new.balance));
-            self.accounts.push(new);
+        if self.accounts.iter().any(|old| old.account == new.account) {
+            return;
         }
+
+        let needed = new.balance.saturating_add(EXISTENTIAL_DEPOSIT);
+        for source in &mut self.accounts {
+            if source.account == BURN_ACCOUNT && source.balance >= needed {
+                source.balance = source.balance.saturating_sub(new.balance);
+            }
+        }
+        self.accounts.push(new);
     }
 
     /// The file of a fork; `None` if the genesis has no table `[fork]`.
@@ -239,9 +262,12 @@ impl Genesis {
         struct Table {
             fork: ForkRecord,
         }
+
+        // The file has a readable table instead of the hex entry.
         let fork = self.fork()?;
         let mut rest = self.clone();
         FORK.remove(&mut rest.params);
+
         let table = expect_serialized(toml::to_string(&Table { fork }));
         Some(format!("{FIRST_LINE}\n{}\n{table}\n{LAST_LINE}\n", rest.to_toml()))
     }
@@ -249,25 +275,33 @@ impl Genesis {
     /// Parses a genesis file, with or without the table `[fork]`. An error is a message and its place in the file.
     pub(super) fn parse(text: &str) -> Result<Genesis, (String, Option<Range<usize>>)> {
         let mut file = toml::de::DeTable::parse(text).map_err(located)?;
+
+        // `Genesis` has no field for the table, so it is taken out first, and stored among the parameters
+        // afterwards.
         let record: Option<ForkRecord> = file.get_mut().remove(KEY).map(spellings::read).transpose()?;
         let mut genesis: Genesis = spellings::read(runtime::as_parameter(text, file, &["params"])?)?;
-        record.iter().for_each(|record| genesis.set_fork(record));
+        if let Some(record) = &record {
+            genesis.set_fork(record);
+        }
         Ok(genesis)
     }
 }
 
-/// Checks that the file of a fork is whole (rule 2).
+/// Checks that the file of a fork was not truncated: if it has the opening comment, it must have the closing one.
 pub(super) fn check_whole(text: &str) -> Result<(), Error> {
     let has = |wanted| text.lines().any(|line| line.trim() == wanted);
     if has(FIRST_LINE) && !has(LAST_LINE) { Err(cut_short()) } else { Ok(()) }
 }
 
-/// Checks what can be checked of a fork of version 0.1.0, which marks no end. A subnet's history is the last of its
-/// tables, so a subnet whose neurons have histories and which has none itself was cut.
+/// Detects a truncated fork of version 0.1.0, whose file has no closing comment. A subnet's history is the last of its
+/// tables. So the file was truncated if the last subnet has no history although its neurons have.
 pub fn check_whole_subnets(genesis: &Genesis) -> Result<(), Error> {
-    let last = genesis.subnets.last().filter(|last| genesis.height > 0 && last.history.is_none());
-    let is_cut = last.is_some_and(|last| last.neurons.iter().any(|neuron| neuron.history.is_some()));
-    if is_cut { Err(cut_short()) } else { Ok(()) }
+    let Some(last) = genesis.subnets.last() else { return Ok(()) };
+    let neurons_have_history = last.neurons.iter().any(|neuron| neuron.history.is_some());
+    if genesis.height > 0 && last.history.is_none() && neurons_have_history {
+        return Err(cut_short());
+    }
+    Ok(())
 }
 
 fn cut_short() -> Error {

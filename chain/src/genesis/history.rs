@@ -40,10 +40,10 @@ use taonet_subnets::{
     yuma::Row,
 };
 
-/// Parameters that the public network does not have. A copied network takes their values from the development preset.
+/// Parameters that subtensor does not have. A copied network takes their values from the development preset.
 const OWN_PARAMS: [&str; 3] = ["era_length", "min_authorities", "jail_blocks"];
 
-/// The parameters whose range binds only their setters: the rules work with every value of their type.
+/// The parameters whose range only limits the calls that set them. The rules work with every value of their type.
 #[doc(hidden)]
 pub const UNBOUNDED: [ParamId; 13] = [
     ParamId::activity_cutoff,
@@ -65,7 +65,8 @@ pub const UNBOUNDED: [ParamId; 13] = [
 #[doc(hidden)]
 pub fn unbounded(name: &str, text: &str) -> Option<(&'static Param, i128)> {
     let param = Param::by_name(names::own(name)).filter(|param| UNBOUNDED.contains(&param.id))?;
-    param.parse(text).filter(|value| !param.allows(*value)).map(|value| (param, value))
+    let value = param.parse(text)?;
+    if param.allows(value) { None } else { Some((param, value)) }
 }
 
 pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -201,14 +202,19 @@ pub(super) mod text {
 }
 
 impl GenesisSubnet {
-    /// The parameters that are outside their ranges by rule 4, with their values.
+    /// The parameters of [`UNBOUNDED`] that are outside their ranges, with their values. Only a subnet that is copied
+    /// from another network may have any.
     #[doc(hidden)]
     pub fn out_of_range(&self) -> Vec<(&'static Param, i128)> {
         let is_copied = self.history.is_some() || dumps::is_dump(&self.params);
-        self.params.iter().filter(|_| is_copied).filter_map(|(name, text)| unbounded(name, &text.0)).collect()
+        if !is_copied {
+            return Vec::new();
+        }
+        self.params.iter().filter_map(|(name, text)| unbounded(name, &text.0)).collect()
     }
 
-    /// Sets the parameters that are out of range but fit their types. Returns the others.
+    /// Sets the parameters that are out of range but fit their types. Returns the remaining parameters, which the
+    /// caller sets with the usual checks.
     pub(super) fn restore_params(&self, state: &mut Overlay<'_>, values: &mut SubnetParams) -> ParamTexts {
         let mut others = self.params.clone();
         for (param, value) in self.out_of_range() {
@@ -229,10 +235,11 @@ impl GenesisSubnet {
         field: &str,
     ) -> Result<(), Error> {
         let netuid = self.netuid;
-        let record = subnets::subnet(state, netuid).unwrap_or_default();
+        let stored = subnets::subnet(state, netuid).unwrap_or_default();
         let registered_at = history.registered_at;
         let locked = history.locked;
-        subnets::put_subnet(state, netuid, &Subnet { registered_at, locked, ..record });
+        subnets::put_subnet(state, netuid, &Subnet { registered_at, locked, ..stored });
+
         subnets::update(state, netuid, |subnet| {
             if let Some(weight) = QuoteWeight::new(history.quote_weight) {
                 subnet.pool.quote_weight = weight;
@@ -246,6 +253,7 @@ impl GenesisSubnet {
             subnet.clock = history.clock;
             subnet.burn = history.burn;
         });
+
         if let Some(identity) = &history.identity {
             if !identity.is_valid() {
                 let remedy = "Shorten names to 256 bytes, and the other fields to 1,024 bytes.";
@@ -253,14 +261,18 @@ impl GenesisSubnet {
             }
             identities::set_subnet_identity(state, netuid, identity);
         }
+
+        // The share pools must have their starting rate before the stakes are added.
         for stake in &self.stakes {
             stakes::start_pool(state, netuid, &stake.hotkey, history.shares_per_unit);
         }
+
         for GenesisChild { parent, coldkey, take, child, proportion } in &history.children {
             stakes::own(state, parent, coldkey);
             restore_take(state, parent, *take);
             children::link(state, netuid, parent, (*proportion, *child));
         }
+
         Ok(())
     }
 }
@@ -277,12 +289,14 @@ impl GenesisNeuron {
     ) -> Result<Slot, Error> {
         for (name, row) in [("weights", &history.weights), ("bonds", &history.bonds)] {
             let mut seen = BTreeSet::new();
+            // `insert` returns false for a UID that was seen before.
             if let Some((twice, _)) = row.iter().find(|(uid, _)| !seen.insert(*uid)) {
                 let field = format!("{field}.history.{name}");
                 let sentence = format!("UID {twice} is listed twice");
                 return Err(Error::genesis(field, sentence, "List each UID once."));
             }
         }
+
         let slot = Slot {
             last_update: history.last_update,
             incentive: history.incentive,
@@ -294,9 +308,11 @@ impl GenesisNeuron {
             validator_trust: history.validator_trust,
             emission: history.emission,
         };
+
         // Weights and bonds are stored by mechanism index. For the first mechanism, that index equals the netuid.
         epochs::set_weights(state, netuid, uid, &history.weights);
         epochs::set_bonds(state, netuid, uid, &history.bonds);
+
         restore_take(state, &self.hotkey, history.take);
         if history.childkey_take > 0 {
             children::set_take(state, netuid, &self.hotkey, history.childkey_take);
@@ -333,14 +349,19 @@ impl Genesis {
     pub fn continuing(id: String, other: Continued) -> Genesis {
         let mut genesis = Genesis::dev(DevOptions { id, ..DevOptions::default() });
         genesis.height = other.height;
+
+        // Take over the other network's parameters, except for those that only this chain has.
         genesis.params.retain(|name, _| OWN_PARAMS.contains(&name.as_str()));
         genesis.params.extend(changed(|id| other.params.get(id), |id| NetworkParams::fresh().get(id)));
         genesis.new_subnet = ParamTexts::new();
         genesis.root.stakes = other.root_stakes;
         genesis.subnets = other.subnets;
+
         let keys = DEV_ACCOUNTS.iter().flat_map(|uri| presets::accounts(uri));
         genesis.accounts =
             keys.map(|account| GenesisAccount { account, balance: Tao::whole(10_000) }).collect();
+
+        // Whatever part of the issuance is not listed goes to the burn account.
         let staked = genesis.root.stakes.iter().map(|stake| stake.tao);
         let pools = genesis.subnets.iter().map(|subnet| subnet.tao);
         let held = genesis.accounts.iter().map(|account| account.balance).chain(staked).chain(pools);
@@ -348,6 +369,7 @@ impl Genesis {
         if balance >= EXISTENTIAL_DEPOSIT {
             genesis.accounts.push(GenesisAccount { account: BURN_ACCOUNT, balance });
         }
+
         genesis
     }
 
@@ -357,8 +379,13 @@ impl Genesis {
         let subnets: Vec<_> = self.subnets.iter().map(|subnet| &subnet.history).collect();
         let neurons = self.subnets.iter().flat_map(|subnet| &subnet.neurons);
         let neurons: Vec<_> = neurons.map(|neuron| &neuron.history).collect();
-        let is_new = subnets.iter().all(|one| one.is_none()) && neurons.iter().all(|one| one.is_none());
-        (self.height > 0 || !is_new).then_some((self.height, subnets, neurons))
+
+        let is_new = subnets.iter().all(|history| history.is_none())
+            && neurons.iter().all(|history| history.is_none());
+        if self.height == 0 && is_new {
+            return None;
+        }
+        Some((self.height, subnets, neurons))
     }
 }
 
@@ -368,12 +395,18 @@ pub fn changed(
     value: impl Fn(ParamId) -> Option<i128>,
     usual: impl Fn(ParamId) -> Option<i128>,
 ) -> ParamTexts {
-    let text = |param: &Param| {
-        let value = value(param.id)?.clamp(param.min, param.max);
+    let mut texts = ParamTexts::new();
+    for param in Param::all().filter(|param| param.who != WhoMaySet::Constant) {
+        let Some(value) = value(param.id) else { continue };
+        let value = value.clamp(param.min, param.max);
+        if usual(param.id) == Some(value) {
+            continue;
+        }
+
         // If the decimal form would lose precision, the raw integer is written instead.
-        let shown = Some(param.show(value)).filter(|text| param.parse(text) == Some(value));
-        let text = ParamText(shown.unwrap_or_else(|| value.to_string()));
-        (usual(param.id) != Some(value)).then(|| (param.name.to_owned(), text))
-    };
-    Param::all().filter(|param| param.who != WhoMaySet::Constant).filter_map(text).collect()
+        let decimal = param.show(value);
+        let text = if param.parse(&decimal) == Some(value) { decimal } else { value.to_string() };
+        texts.insert(param.name.to_owned(), ParamText(text));
+    }
+    texts
 }

@@ -31,6 +31,7 @@ pub const LOCALNET_KEYS: [(&str, &str); 2] = [
     ),
 ];
 
+/// The gas limit of a block in the image.
 const BLOCK_GAS: u64 = 75_000_000;
 
 impl Genesis {
@@ -67,6 +68,8 @@ impl Genesis {
             chain_id: Some(LOCALNET_CHAIN_ID),
             ..Genesis::dev(DevOptions { id, authorities, ..DevOptions::default() })
         };
+
+        // The build for fast blocks has shorter waits, and an owner of root.
         if slot_ms < Timing::MAINNET.slot_ms {
             genesis.params.extend(texts([
                 ("coldkey_swap_delay", 50),
@@ -87,16 +90,24 @@ impl Genesis {
     }
 }
 
+/// The funded accounts. The hash of the genesis depends on their order.
 fn accounts() -> Vec<GenesisAccount> {
-    let with = |tao| move |account| GenesisAccount { account, balance: Tao::whole(tao) };
-    let rich = ["//Alice", "//Bob", "//Charlie"].map(sr25519_account);
-    let others = ["//Dave", "//Eve", "//Ferdie", "//One", "//Two", "//Three"].map(sr25519_account);
-    let of_ethereum =
-        LOCALNET_KEYS.iter().filter_map(|(address, _)| Some(Address::from_hex(address)?.account()));
+    let mut accounts = Vec::new();
+    let mut fund = |account, tao| accounts.push(GenesisAccount { account, balance: Tao::whole(tao) });
+
+    for uri in ["//Alice", "//Bob", "//Charlie"] {
+        fund(sr25519_account(uri), 1_000_000);
+    }
+    for uri in ["//Dave", "//Eve", "//Ferdie", "//One", "//Two", "//Three"] {
+        fund(sr25519_account(uri), 2_000);
+    }
+    for address in LOCALNET_KEYS.iter().filter_map(|(address, _)| Address::from_hex(address)) {
+        fund(address.account(), 2_000);
+    }
+
     // The image lacks this account. `taonet dev` signs with it, because `taonet` derives an ed25519 key from `//Alice`.
-    let own = with(1_000)(dev_account("//Alice"));
-    let others = others.into_iter().chain(of_ethereum).map(with(2_000));
-    rich.into_iter().map(with(1_000_000)).chain(others).chain([own]).collect()
+    fund(dev_account("//Alice"), 1_000);
+    accounts
 }
 
 /// A subnet that was never started. Its owner and its only neuron are both the burn account, which has no key. It was

@@ -4,13 +4,13 @@
 //! 1. A genesis is plain data in TOML. Its hash identifies the network.
 //! 2. The state of block 0 depends only on the genesis: the same genesis gives the same root everywhere.
 //! 3. The issuance at block 0 is the sum of all balances, including those of subnet accounts.
-//! 4. The error for an invalid genesis names the field, the reason, and the remedy.
+//! 4. The error for an invalid genesis names the field, the reason, and what to do.
 //! 5. There are three presets. [`Genesis::dev`] has a subnet that works from block 1. [`Genesis::mainnet`] has no
 //!    subnets. [`Genesis::localnet`] equals the container image `subtensor-localnet`.
 //! 6. A network can continue from the state of another network. The genesis then contains the old network's last height
 //!    and the [`history`] of each subnet. These fields affect the genesis hash only if they are present.
-//! 7. The presets name no revision, so their hashes still open the chains that programs have stored. What starts a new
-//!    network adds the newest one to `params`, as `revision`.
+//! 7. A *revision* is a version of the chain's rules. The presets name none, so that their hashes still match stored
+//!    chains. The code that starts a new network adds the newest one to `params`, as `revision`.
 
 mod build;
 #[doc(hidden)]
@@ -37,7 +37,7 @@ use crate::{
 };
 use borsh::BorshSerialize;
 use serde::{Deserialize, Serialize};
-use std::io;
+use std::{io, ops::Range};
 use taonet_subnets::amount::{Alpha, Tao};
 
 pub use history::{Continued, NeuronHistory, SubnetHistory};
@@ -107,8 +107,13 @@ fn is_zero(number: &u64) -> bool {
     *number == 0
 }
 
+/// Encodes the value without Borsh's tag for options, and nothing for `None`. So a field that is not set leaves the
+/// genesis hash as it was before the field existed.
 fn if_set<W: io::Write>(field: &Option<impl BorshSerialize>, writer: &mut W) -> io::Result<()> {
-    field.iter().try_for_each(|value| BorshSerialize::serialize(value, writer))
+    match field {
+        Some(value) => BorshSerialize::serialize(value, writer),
+        None => Ok(()),
+    }
 }
 
 /// The owner of a subnet.
@@ -285,14 +290,9 @@ impl Genesis {
     /// The TOML is invalid, or a field has an invalid value. The error names the line or the field.
     pub fn from_toml(text: &str) -> Result<Genesis, Error> {
         fork::check_whole(text)?;
-        let genesis = Genesis::parse(text).map_err(|(message, span)| {
-            let before = span.and_then(|span| text.get(..span.start));
-            let line = before.map(|before| crate::text::places::line_at(text, before.len()));
-            let pasted = before.and_then(|before| dumps::unreadable(text, before.len()));
-            let sentence = pasted.unwrap_or(message).trim_end_matches('.').replace('\n', "; ");
-            let remedy = "Correct this line; for an example, see the genesis.toml that `taonet up` writes.";
-            Error::Genesis { line, field: String::new(), sentence: crate::text::shortened(sentence), remedy }
-        })?;
+        let genesis = Genesis::parse(text).map_err(|(message, span)| syntax_error(text, message, span))?;
+
+        // Building block 0 checks the values. Its error names only a field, so the line is added here.
         genesis.build().map_err(|mut error| {
             if let Error::Genesis { line, field, .. } = &mut error {
                 *line = line_of_field(text, field);
@@ -333,8 +333,8 @@ impl Genesis {
         extras::SUBSTRATE_HASHES.read(&self.params, "params") == Ok(true)
     }
 
-    /// The header that the tools of the public network read for the genesis. The state contains the genesis hash, so
-    /// the hash of this file stands in for the root of the state.
+    /// The header that Substrate's tools read for the genesis. The state contains the genesis hash, so this header
+    /// cannot contain the real state root. It has the hash of the genesis data instead.
     pub fn substrate_header(&self) -> SubstrateHeader {
         let hash = Hash::of_value(Domain::GENESIS, self);
         let state_root =
@@ -356,6 +356,19 @@ impl Genesis {
     pub fn timing(&self) -> Timing {
         self.timing
     }
+}
+
+/// The error for a file that cannot be parsed. `span` is the place in `text` at which the parser stopped.
+fn syntax_error(text: &str, message: String, span: Option<Range<usize>>) -> Error {
+    let offset = span.and_then(|span| text.get(..span.start)).map(str::len);
+    let line = offset.map(|offset| crate::text::places::line_at(text, offset));
+
+    // Text that was pasted from a dump of hyperparameters gets a more helpful message than the parser's.
+    let pasted = offset.and_then(|offset| dumps::unreadable(text, offset));
+    let sentence = pasted.unwrap_or(message).trim_end_matches('.').replace('\n', "; ");
+
+    let remedy = "Correct this line; for an example, see the genesis.toml that `taonet up` writes.";
+    Error::Genesis { line, field: String::new(), sentence: crate::text::shortened(sentence), remedy }
 }
 
 /// The line of a field such as `subnets[0].tao`. The runtime and the revision may be at the top, or among `params`.

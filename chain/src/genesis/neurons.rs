@@ -20,13 +20,16 @@ impl GenesisSubnet {
         max: u16,
         height: u64,
     ) -> Result<(), Error> {
-        let mut all = Vec::new();
+        let mut registered = Vec::new();
+        // `slots` has each neuron's permit and its results of the last epoch.
         let mut slots = Vec::new();
         let mut hotkeys = BTreeSet::new();
+
         for (index, neuron) in self.neurons.iter().enumerate() {
             let field = format!("{field}.neurons[{index}]");
             let hotkey = neuron.hotkey;
             set_owner(state, &field, &hotkey, &neuron.coldkey)?;
+
             if !hotkeys.insert(hotkey) {
                 let sentence = format!("the hotkey {hotkey} is listed twice");
                 return Err(Error::genesis(field, sentence, "List each hotkey of a subnet once."));
@@ -37,16 +40,18 @@ impl GenesisSubnet {
                     "Remove neurons, or raise max_allowed_uids: up to 256, or to 2500 with Null consensus.";
                 return Err(Error::genesis(field, sentence, remedy));
             };
+
             let registered_at = neuron.history.as_ref().map_or(height, |history| history.registered_at);
-            all.push(Neuron { hotkey, registered_at });
+            registered.push(Neuron { hotkey, registered_at });
             slots.push(match &neuron.history {
                 Some(history) => neuron.restore(state, self.netuid, uid, history, &field)?,
                 None => Slot { permit: neuron.permit, ..Slot::new(height) },
             });
         }
+
         // A subnet without neurons has no lists in the state.
-        if !all.is_empty() {
-            neurons::fill(state, self.netuid, &all);
+        if !registered.is_empty() {
+            neurons::fill(state, self.netuid, &registered);
             epochs::put_slots(state, self.netuid, 0, &slots);
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! Parameters as a file has them.
+//! The values of parameters as text, in the form in which a genesis file has them.
 
 use borsh::BorshSerialize;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -28,6 +28,7 @@ impl<'de> Deserialize<'de> for ParamText {
             Large(u64),
             Text(String),
         }
+
         Ok(match Value::deserialize(deserializer)? {
             Value::Flag(flag) => flag.into(),
             Value::Number(number) => number.into(),

@@ -65,6 +65,7 @@ impl DevOptions {
     /// The secret URI of the authority with this index: `//Bob`, `//Charlie`, `//Dave`, `//Eve`, then `//authority//4`
     /// and so on.
     pub fn authority_uri(index: u16) -> String {
+        // The first development account, `//Alice`, is the sudo account and is skipped.
         match DEV_ACCOUNTS.get(usize::from(index) + 1) {
             Some(&uri) if index < 4 => uri.to_owned(),
             _ => format!("//authority//{index}"),
@@ -72,7 +73,7 @@ impl DevOptions {
     }
 }
 
-/// The options for a network like the public one.
+/// The options for a network like mainnet.
 #[derive(Clone, Debug)]
 pub struct MainnetOptions {
     /// The name of the network.
@@ -90,11 +91,13 @@ impl Genesis {
     pub fn dev(options: DevOptions) -> Genesis {
         let authority =
             |index| GenesisAuthority { account: dev_account(&DevOptions::authority_uri(index)), power: 1 };
+        // `//Alice` is richer than the others.
         let account = |(index, uri): (usize, &&str)| GenesisAccount {
             account: dev_account(uri),
             balance: Tao::whole(if index == 0 { 1_000_000 } else { 100_000 }),
         };
         let root = dev_root(&options);
+
         Genesis {
             id: options.id,
             dev: true,
@@ -131,10 +134,11 @@ impl Genesis {
         }
     }
 
-    /// A network with the public network's timing and defaults, and without subnets.
+    /// A network with mainnet's timing and defaults, and without subnets.
     pub fn mainnet(options: MainnetOptions) -> Genesis {
         let authority = |account| GenesisAuthority { account, power: 1 };
         let account = |(account, balance)| GenesisAccount { account, balance };
+
         Genesis {
             id: options.id,
             dev: false,
@@ -156,10 +160,12 @@ impl Genesis {
     }
 }
 
+/// Converts pairs of name and value to parameters.
 pub(super) fn texts<const N: usize>(values: [(&str, i128); N]) -> ParamTexts {
     values.map(|(name, value)| (name.to_owned(), ParamText::from(value))).into()
 }
 
+/// The stakes on root of a development network: those of the validators, and in stake mode those of the authorities.
 fn dev_root(options: &DevOptions) -> GenesisRoot {
     let stake = |&(hotkey, coldkey, _, tao): &(&str, &str, u64, u64)| GenesisRootStake {
         hotkey: dev_account(hotkey),
@@ -171,11 +177,13 @@ fn dev_root(options: &DevOptions) -> GenesisRoot {
         let tao = Tao::whole(10_000 + 1_000 * u64::from(index));
         GenesisRootStake { hotkey: account, coldkey: account, tao }
     };
+
     let elected = if options.consensus == ConsensusMode::Stake { options.authorities } else { 0 };
     let stakes = DEV_VALIDATORS.iter().map(stake).chain((0..elected).map(authority)).collect();
     GenesisRoot { params: ParamTexts::new(), stakes }
 }
 
+/// The subnet of a development network, with its validators, miners and stakes.
 fn dev_subnet() -> GenesisSubnet {
     let neuron = |hotkey: &str, coldkey: &str, permit| GenesisNeuron {
         hotkey: dev_account(hotkey),
@@ -188,10 +196,13 @@ fn dev_subnet() -> GenesisSubnet {
         coldkey: dev_account(coldkey),
         alpha: Alpha::whole(alpha),
     };
+
     let validators = DEV_VALIDATORS.iter().map(|(hotkey, coldkey, ..)| neuron(hotkey, coldkey, true));
     let miners = DEV_MINERS.iter().map(|(hotkey, coldkey)| neuron(hotkey, coldkey, false));
-    let own = DEV_VALIDATORS.iter().map(|&(hotkey, coldkey, alpha, _)| stake(hotkey, coldkey, alpha));
-    let (nominator, trusted, alpha) = DEV_NOMINATOR;
+    let validator_stakes =
+        DEV_VALIDATORS.iter().map(|&(hotkey, coldkey, alpha, _)| stake(hotkey, coldkey, alpha));
+    let (nominator, delegate, alpha) = DEV_NOMINATOR;
+
     GenesisSubnet {
         netuid: DEV_NETUID,
         name: "tour".to_owned(),
@@ -202,7 +213,7 @@ fn dev_subnet() -> GenesisSubnet {
         started: true,
         params: ParamTexts::new(),
         neurons: validators.chain(miners).collect(),
-        stakes: own.chain([stake(trusted, nominator, alpha)]).collect(),
+        stakes: validator_stakes.chain([stake(delegate, nominator, alpha)]).collect(),
         history: None,
     }
 }

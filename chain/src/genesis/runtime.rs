@@ -1,12 +1,15 @@
 //! The runtime that a genesis names, and what follows from it for block 0.
 //!
+//! A *runtime* is a release of subtensor's rules, known by its number, such as 425 or 495.
+//!
 //! Rules:
 //! 1. The runtime is the parameter `runtime`. A file may also have that key at its top. Without it, a genesis has the
-//!    first runtime, and the hash that it had before there were others.
-//! 2. A parameter of a rule that the runtime lacks is an error, because it would silently do nothing.
-//! 3. If the runtime has splits, a subnet that names no part of its split gets the one that equals its owner's cut. The
-//!    public network converted its subnets in the same way.
-//! 4. A copy of another network also names what the emission has stored there (`extras.rs`).
+//!    first runtime, and its hash is the same as before other runtimes were added.
+//! 2. Setting a parameter that the runtime lacks is an error, because it would silently do nothing.
+//! 3. In newer runtimes, a *split* divides a subnet's alpha among burning, recycling, the owner, validators and miners.
+//!    A subnet that names no part of its split gets the one that equals its owner's cut. Mainnet converted its subnets
+//!    in the same way.
+//! 4. A copy of another network also has the values that the emission had stored there (`extras.rs`).
 
 use super::{
     Genesis, GenesisSubnet, ParamText, ParamTexts, dumps,
@@ -46,23 +49,33 @@ impl Runtime {
         params.get(KEY).and_then(|text| Runtime::parse(&text.0).ok()).unwrap_or(Runtime::FIRST)
     }
 
-    /// Names this runtime in the parameters of a network. Removes the parameters that it lacks from these, and from
-    /// those of `subnets`.
+    /// Makes this the runtime in the parameters of a network. Removes the parameters that this runtime lacks, both from
+    /// `network` and from `subnets`.
     pub fn replace_in<'a>(
         &self,
         network: &mut ParamTexts,
         subnets: impl IntoIterator<Item = &'a mut ParamTexts>,
     ) {
         network.retain(|name, _| name != KEY && self.has_name(name));
-        network.extend((self != Runtime::FIRST).then(|| (KEY.to_owned(), self.number.into())));
-        subnets.into_iter().for_each(|params| params.retain(|name, _| self.has_name(name)));
+        // The first runtime is the default. Naming it would change the genesis hash.
+        if self != Runtime::FIRST {
+            network.insert(KEY.to_owned(), self.number.into());
+        }
+
+        for params in subnets {
+            params.retain(|name, _| self.has_name(name));
+        }
     }
 
+    /// Whether this runtime has the parameter or the extra entry `name`. Unknown names pass, because they get an error
+    /// of their own later.
     fn has_name(&self, name: &str) -> bool {
-        match name {
-            _ if name == GATE_BAR.key => self.emission_gate,
-            _ if OF_SUBNET.contains(&name) => self.reservoirs && self.owner_split,
-            _ => Param::by_name(name).is_none_or(|param| self.has(param.id)),
+        if name == GATE_BAR.key {
+            self.emission_gate
+        } else if OF_SUBNET.contains(&name) {
+            self.reservoirs && self.owner_split
+        } else {
+            Param::by_name(name).is_none_or(|param| self.has(param.id))
         }
     }
 }
@@ -81,13 +94,15 @@ impl Genesis {
         self
     }
 
-    /// Adds the settings that the public network had under this network's runtime, where the genesis names no others.
+    /// Adds the settings that mainnet had under this network's runtime, unless the genesis sets them already.
     #[must_use]
     pub fn with_live_settings(mut self) -> Genesis {
         let runtime = self.runtime();
         for (name, value) in runtime.live_settings {
             self.params.entry((*name).to_owned()).or_insert_with(|| value.into());
         }
+
+        // Old revisions of the rules did not have the following settings, and must keep their genesis hash.
         let revision = REVISION.read(&self.params, "params");
         if revision.is_ok_and(|revision| !old_rules::settings::has_fewer_live_settings(revision)) {
             add_missing(&mut self.params, runtime.corrected_settings);
@@ -97,26 +112,34 @@ impl Genesis {
     }
 
     /// Checks that the runtime and the revision are named by their numbers, and that the runtime has all parameters
-    /// that the genesis names (rule 2).
+    /// that the genesis names.
     pub(super) fn check_runtime(&self) -> Result<(), Error> {
         let runtime = self.runtime();
         let revision = REVISION.read(&self.params, "params")?.to_string();
+
         // A stored chain needs the same genesis under the next release, in which `latest` means something else.
         if self.params.get(REVISION.key).is_some_and(|text| text.0 != revision) {
             let sentence = format!("a genesis must name its revision by number; the latest is {revision}");
             return Err(Error::genesis(REVISION.key, sentence, "Write that number."));
         }
-        if let Some(ParamText(text)) =
-            self.params.get(KEY).filter(|text| text.0 != runtime.number.to_string())
+        if let Some(ParamText(text)) = self.params.get(KEY)
+            && *text != runtime.number.to_string()
         {
             let sentence = format!("`{text}` is not the number of a runtime; {}", Runtime::choices());
             return Err(Error::genesis(KEY, sentence, "Write one of these numbers."));
         }
-        let fixed =
-            [("params", &self.params), ("new_subnet", &self.new_subnet), ("root.params", &self.root.params)];
-        let subnets = self.subnets.iter().enumerate();
-        let subnets = subnets.map(|(index, subnet)| (format!("subnets[{index}].params"), &subnet.params));
-        for (field, params) in fixed.into_iter().map(|(field, all)| (field.to_owned(), all)).chain(subnets) {
+
+        // Every table of parameters, with its path in the file.
+        let mut tables = vec![
+            ("params".to_owned(), &self.params),
+            ("new_subnet".to_owned(), &self.new_subnet),
+            ("root.params".to_owned(), &self.root.params),
+        ];
+        for (index, subnet) in self.subnets.iter().enumerate() {
+            tables.push((format!("subnets[{index}].params"), &subnet.params));
+        }
+
+        for (field, params) in tables {
             if let Some(name) = dumps::settings(params, runtime).keys().find(|name| !runtime.has_name(name)) {
                 let sentence = format!("runtime {} does not have this parameter", runtime.number);
                 let remedy = "Name a newer runtime at the top of the file, or leave the parameter out.";
@@ -126,23 +149,28 @@ impl Genesis {
         Ok(())
     }
 
-    /// Adds the splits and the stored values of the emission (rules 3 and 4). The subnets must be in the state.
+    /// Gives each subnet its split, and restores the emission's stored values. The subnets must be in the state.
     pub(super) fn add_emission(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         emission::set_gate_bar(state, U64F64::from_bits(GATE_BAR.read(&self.params, "params")?));
+
         let has_splits = self.runtime().owner_split;
         if has_splits && !names_split(&self.new_subnet) {
             let is_enabled = params::new_subnet(state).owner_cut_enabled;
             convert_cut(state, Place::NewSubnet, is_enabled)?;
         }
+
         for (index, subnet) in self.subnets.iter().enumerate() {
             let netuid = subnet.netuid;
             let field = format!("subnets[{index}].params");
             let values = params::subnet(state, netuid);
+
             if values.mechanism_count > added_params::network(state).max_mechanism_count.max(2) {
                 let field = format!("{field}.mechanism_count");
                 let sentence = "it is above max_mechanism_count";
                 return Err(Error::genesis(field, sentence, "Raise max_mechanism_count under [params]."));
             }
+
+            // A split that the file names is checked. Otherwise it is derived from the owner's cut.
             if names_split(&subnet.params) || names_split(&self.new_subnet) {
                 let split = emission::split(state, netuid);
                 let checked =
@@ -151,6 +179,7 @@ impl Genesis {
             } else if has_splits {
                 convert_cut(state, Place::Subnet(netuid), values.owner_cut_enabled)?;
             }
+
             subnet.add_stored_values(state, &field)?;
         }
         Ok(())
@@ -158,10 +187,12 @@ impl Genesis {
 }
 
 impl GenesisSubnet {
+    /// Restores the subnet's reservoir and the total of its owner's cuts.
     fn add_stored_values(&self, state: &mut Overlay<'_>, field: &str) -> Result<(), Error> {
-        let [tao, alpha, cut] =
-            [TAO_RESERVOIR, ALPHA_RESERVOIR, OWNER_CUT].map(|extra| extra.read(&self.params, field));
-        let reservoir = Reservoir { tao: Tao::new(tao?), alpha: Alpha::new(alpha?) };
+        // The reservoir holds emission that waits to enter the pool. Its TAO is kept in the subnet's account.
+        let tao = Tao::new(TAO_RESERVOIR.read(&self.params, field)?);
+        let alpha = Alpha::new(ALPHA_RESERVOIR.read(&self.params, field)?);
+        let reservoir = Reservoir { tao, alpha };
         if reservoir != Reservoir::default() {
             let account = accounts::subnet_account(self.netuid);
             let is_minted = issuance::mint(state, reservoir.tao) == reservoir.tao;
@@ -172,13 +203,16 @@ impl GenesisSubnet {
             }
             emission::put_reservoir(state, self.netuid, &reservoir);
         }
+
+        // The file's total includes the cut that is still pending, which the state keeps separately.
+        let owner_cut = Alpha::new(OWNER_CUT.read(&self.params, field)?);
         let pending = subnets::state_of(state, self.netuid).unwrap_or_default().pending.owner;
-        emission::count_owner_cut(state, self.netuid, Alpha::new(cut?).saturating_sub(pending));
+        emission::count_owner_cut(state, self.netuid, owner_cut.saturating_sub(pending));
         Ok(())
     }
 }
 
-/// Adds the settings that `params` have under none of their names.
+/// Adds each of `settings` to `params`, unless it is there already, perhaps under another name.
 fn add_missing(params: &mut ParamTexts, settings: &[(&str, u64)]) {
     for (name, value) in settings {
         if params.keys().all(|other| names::own(other) != *name) {
@@ -187,16 +221,18 @@ fn add_missing(params: &mut ParamTexts, settings: &[(&str, u64)]) {
     }
 }
 
+/// Whether `params` set any part of a split.
 fn names_split(params: &ParamTexts) -> bool {
     params.keys().filter_map(|name| Param::by_name(name)).any(|param| SPLIT_PARAMS.contains(&param.id))
 }
 
+/// Stores the split that is equivalent to the network's `subnet_owner_cut`. If not `is_enabled`, the cut is 0.
 fn convert_cut(state: &mut Overlay<'_>, place: Place, is_enabled: bool) -> Result<(), Error> {
     let split = emission::split_of_cut(state, is_enabled);
-    let is_set = emission::set_split(state, place, &split);
-    is_set
-        .then_some(())
-        .ok_or_else(|| refused("params.subnet_owner_cut", CallError::OwnerEmissionAboveMaximum))
+    if !emission::set_split(state, place, &split) {
+        return Err(refused("params.subnet_owner_cut", CallError::OwnerEmissionAboveMaximum));
+    }
+    Ok(())
 }
 
 /// The error for a value that a call would be refused for.
@@ -213,7 +249,8 @@ pub fn read_toml<T: DeserializeOwned>(
     text: &str,
     path: &[&'static str],
 ) -> Result<T, (String, Option<Range<usize>>)> {
-    spellings::read(as_parameter(text, DeTable::parse(text).map_err(located)?, path)?)
+    let file = DeTable::parse(text).map_err(located)?;
+    spellings::read(as_parameter(text, file, path)?)
 }
 
 /// Moves the keys `runtime` and `revision` into the table at `path`.
@@ -227,6 +264,8 @@ pub(super) fn as_parameter<'t>(
     Ok(Spanned::new(file.span(), DeValue::Table(file.into_inner())))
 }
 
+/// Moves the key `wanted` from `table`, or from any table along `path`, down into the last table of `path`. `text` is
+/// the whole file. Fails if the key occurs twice with different values.
 fn move_key(
     text: &str,
     mut table: &mut DeTable<'_>,
@@ -234,14 +273,17 @@ fn move_key(
     wanted: &str,
 ) -> Result<(), Located> {
     for name in path {
+        // Each round pushes the key one level down. The inner table is created if the file lacks it.
         let moved = table.remove_entry(wanted);
         let span = moved.as_ref().map_or(0..0, |(key, _)| key.span());
         if moved.is_some() && !table.contains_key(*name) {
             let empty = Spanned::new(span.clone(), DeValue::Table(DeTable::new()));
             table.insert(Spanned::new(span.clone(), (*name).into()), empty);
         }
+
         let Some(DeValue::Table(inner)) = table.get_mut(*name).map(Spanned::get_mut) else { break };
         if let Some((key, value)) = moved {
+            // Values are compared as they are written, so that `495` equals `"495"`.
             let written =
                 |value: &Spanned<DeValue<'_>>| text.get(value.span()).map(|text| text.trim_matches('"'));
             if inner.get(wanted).is_some_and(|other| written(other) != written(&value)) {

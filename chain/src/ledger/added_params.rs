@@ -1,4 +1,5 @@
-//! The values of the parameters that were added after version 0.1.0.
+//! The values of the parameters that were added after version 0.1.0. The older ones are stored as whole structs, which
+//! cannot grow without changing the state root (`params.rs`).
 //!
 //! Rules:
 //! 1. Each value is an entry of its own, and exists only while it differs from the parameter's default. So a state that
@@ -32,12 +33,12 @@ impl Key for ParamId {
     }
 }
 
-/// Whose parameter is set.
+/// Where a parameter is set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Place {
     Network,
     Subnet(u16),
-    /// What subnets start with.
+    /// The values with which new subnets start.
     NewSubnet,
 }
 
@@ -86,17 +87,21 @@ pub fn value(state: &dyn StateRead, netuid: Option<u16>, id: ParamId) -> Option<
 /// is out of range.
 #[must_use]
 pub(crate) fn set(state: &mut Overlay<'_>, place: Place, id: ParamId, value: i128) -> bool {
-    let fits = |param: &&Param| {
-        param.id == id && param.allows(value) && (param.scope == Scope::Network) == (place == Place::Network)
-    };
-    let Some(param) = Param::added().find(fits) else { return false };
-    match (place, value == param.default) {
-        (Place::Network, true) => ADDED_NETWORK_PARAMS.remove(state, &id),
-        (Place::Network, false) => ADDED_NETWORK_PARAMS.put(state, &id, &value),
-        (Place::Subnet(netuid), true) => ADDED_SUBNET_PARAMS.remove(state, &(netuid, id)),
-        (Place::Subnet(netuid), false) => ADDED_SUBNET_PARAMS.put(state, &(netuid, id), &value),
-        (Place::NewSubnet, true) => ADDED_NEW_SUBNET.remove(state, &id),
-        (Place::NewSubnet, false) => ADDED_NEW_SUBNET.put(state, &id, &value),
+    let Some(param) = Param::added().find(|param| param.id == id) else { return false };
+    let belongs_here = (param.scope == Scope::Network) == (place == Place::Network);
+    if !belongs_here || !param.allows(value) {
+        return false;
+    }
+
+    // A default is not stored.
+    let is_default = value == param.default;
+    match place {
+        Place::Network if is_default => ADDED_NETWORK_PARAMS.remove(state, &id),
+        Place::Network => ADDED_NETWORK_PARAMS.put(state, &id, &value),
+        Place::Subnet(netuid) if is_default => ADDED_SUBNET_PARAMS.remove(state, &(netuid, id)),
+        Place::Subnet(netuid) => ADDED_SUBNET_PARAMS.put(state, &(netuid, id), &value),
+        Place::NewSubnet if is_default => ADDED_NEW_SUBNET.remove(state, &id),
+        Place::NewSubnet => ADDED_NEW_SUBNET.put(state, &id, &value),
     }
     true
 }
@@ -112,7 +117,7 @@ pub(crate) fn restore(state: &mut Overlay<'_>, netuid: u16, id: ParamId, value: 
     fits
 }
 
-/// Gives a new subnet its values (rule 2).
+/// Gives a new subnet the values that the genesis has chosen for new subnets.
 pub(crate) fn start_subnet(state: &mut Overlay<'_>, netuid: u16) {
     for (id, value) in Vec::from_iter(ADDED_NEW_SUBNET.iter(state)) {
         ADDED_SUBNET_PARAMS.put(state, &(netuid, id), &value);

@@ -43,7 +43,7 @@
 //!     `2/3 * 2/3 = 4/9` of the initial power. With that much power they could halt the network anyway.
 //! 13. If `max_missed_slots` is 0, missed slots are not counted.
 //!
-//! Deviation: the public network has only an appointed list of authorities. It has no elections, eras or jail.
+//! Deviation: mainnet has only an appointed list of authorities. It has no elections, eras or jail.
 
 use super::{
     accounts, issuance,
@@ -157,16 +157,17 @@ pub fn candidates(state: &dyn StateRead) -> Vec<(AccountId, u64)> {
 pub fn ranked(state: &dyn StateRead) -> Vec<Authority> {
     let NetworkParams { authority_min_stake, era_length, .. } = params::network(state);
     let middle = era(state).first_block.saturating_add(era_length / 2);
-    let mut ranked: Vec<Authority> = CANDIDATES
-        .iter(state)
-        .filter(|(_, candidate)| candidate.since <= middle)
-        .map(|(id, candidate)| Authority {
-            id,
-            power: candidate.least_stake.min(root_stake(state, &id)).units(),
-        })
-        .collect();
-    ranked.retain(|one| one.power >= authority_min_stake && jail_term(state, &one.id).is_none());
-    ranked.sort_by_key(|one| (Reverse(one.power), one.id));
+
+    let mut ranked = Vec::new();
+    for (id, candidate) in CANDIDATES.iter(state).filter(|(_, candidate)| candidate.since <= middle) {
+        // Only the lowest stake of the era counts, so that stake cannot be borrowed for the election.
+        let power = candidate.least_stake.min(root_stake(state, &id)).units();
+        if power >= authority_min_stake && jail_term(state, &id).is_none() {
+            ranked.push(Authority { id, power });
+        }
+    }
+
+    ranked.sort_by_key(|authority| (Reverse(authority.power), authority.id));
     ranked
 }
 
@@ -179,6 +180,7 @@ pub(crate) fn init(
     APPOINTED.put(state, &(), list);
     let set = choose(state, mode)?;
     install(state, 0, &set);
+
     let era = Era { mode, next_mode: mode, number: 1, first_block: 1, power: set.total() };
     ERA.put(state, &(), &era);
     Ok(set)
@@ -188,7 +190,10 @@ pub(crate) fn init(
 /// the list has no effect until the network switches back to authority mode.
 pub(crate) fn appoint(state: &mut Overlay<'_>, number: u64, list: &AuthoritySet) {
     APPOINTED.put(state, &(), list);
-    list.iter().for_each(|authority| free(state, &authority.id));
+    for authority in list.iter() {
+        free(state, &authority.id);
+    }
+
     let era = era(state);
     if era.mode == ConsensusMode::Authority {
         install(state, number, list);
@@ -211,17 +216,20 @@ pub(crate) fn add_candidate(
     hotkey: &AccountId,
 ) -> Option<Option<AccountId>> {
     let least_stake = root_stake(state, hotkey);
+
+    // If the list is full, the candidate with the least stake must leave. In a tie, that is the highest account.
     let all = candidates(state);
     let mut replaced = None;
     if all.len() >= MAX_CANDIDATES {
         let ranks = all.into_iter().map(|(account, _)| (root_stake(state, &account), Reverse(account)));
-        let (stake, Reverse(poorest)) = ranks.min()?;
+        let (stake, Reverse(weakest)) = ranks.min()?;
         if stake >= least_stake {
             return None;
         }
-        remove_candidate(state, &poorest);
-        replaced = Some(poorest);
+        remove_candidate(state, &weakest);
+        replaced = Some(weakest);
     }
+
     CANDIDATES.put(state, hotkey, &Candidate { since: number, least_stake });
     Some(replaced)
 }
@@ -249,9 +257,12 @@ pub(crate) fn end_era(state: &mut Overlay<'_>, number: u64, evidence_window: u64
     if number < era.last_block(&params::network(state)) {
         return Vec::new();
     }
+
     forget_terms(state, number.saturating_sub(evidence_window));
     forget_offenses(state, number.saturating_sub(evidence_window));
+
     let mut events = Vec::new();
+    // If too few qualify, the old authorities and the old mode stay.
     let (mode, set) = match choose(state, era.next_mode) {
         Ok(set) => (era.next_mode, set),
         Err(TooFew { found, needed }) => {
@@ -259,9 +270,11 @@ pub(crate) fn end_era(state: &mut Overlay<'_>, number: u64, evidence_window: u64
             (era.mode, authorities(state))
         }
     };
+
     install(state, number, &set);
     forget_missed_slots_of_others(state, &set);
     update_least_stakes(state, true);
+
     let next = Era {
         mode,
         next_mode: era.next_mode,
@@ -270,6 +283,7 @@ pub(crate) fn end_era(state: &mut Overlay<'_>, number: u64, evidence_window: u64
         power: set.total(),
     };
     ERA.put(state, &(), &next);
+
     events.push(Event::EraStarted {
         era: next.number,
         first_block: next.first_block,
@@ -283,19 +297,24 @@ pub(crate) fn end_era(state: &mut Overlay<'_>, number: u64, evidence_window: u64
 /// Updates the lowest stake of each candidate in this era. If `era_begins` is true, resets that value to the
 /// candidate's current stake.
 fn update_least_stakes(state: &mut Overlay<'_>, era_begins: bool) {
-    let changed: Vec<_> = CANDIDATES
-        .iter(state)
-        .map(|(hotkey, candidate)| (hotkey, candidate, root_stake(state, &hotkey)))
-        .filter(|(_, old, stake)| *stake < old.least_stake || era_begins && *stake != old.least_stake)
-        .collect();
-    for (hotkey, candidate, least_stake) in changed {
-        CANDIDATES.put(state, &hotkey, &Candidate { least_stake, ..candidate });
+    let mut changed = Vec::new();
+    for (hotkey, candidate) in CANDIDATES.iter(state) {
+        let stake = root_stake(state, &hotkey);
+        let least_stake = if era_begins { stake } else { stake.min(candidate.least_stake) };
+        if least_stake != candidate.least_stake {
+            changed.push((hotkey, Candidate { least_stake, ..candidate }));
+        }
+    }
+
+    for (hotkey, candidate) in changed {
+        CANDIDATES.put(state, &hotkey, &candidate);
     }
 }
 
 /// The set that the elections will settle on if no stake, candidate or parameter changes. `None` if too few qualify.
 #[doc(hidden)]
 pub fn lasting_choice(state: &dyn StateRead) -> Option<AuthoritySet> {
+    // Run the election on a scratch copy of the state, in which every candidate has long had its present stake.
     let mut later = Overlay::new(state);
     for (hotkey, _) in candidates(state) {
         CANDIDATES.put(&mut later, &hotkey, &Candidate { since: 0, least_stake: root_stake(state, &hotkey) });
@@ -316,6 +335,7 @@ fn choose(state: &dyn StateRead, mode: ConsensusMode) -> Result<AuthoritySet, To
             (AuthoritySet::new(elected), network.min_authorities.min(network.max_authorities))
         }
     };
+
     let found = count(&set);
     if found < needed { Err(TooFew { found, needed }) } else { Ok(set) }
 }
@@ -328,8 +348,9 @@ fn count(set: &AuthoritySet) -> u16 {
 /// ends the term of each account that leaves it.
 fn install(state: &mut Overlay<'_>, number: u64, set: &AuthoritySet) {
     let before = authorities(state);
-    for left in before.iter().filter(|authority| set.power(&authority.id) == 0) {
-        let open = TERMS.iter_from(state, &left.id).find(|(_, last)| *last == OPEN);
+
+    for leaving in before.iter().filter(|authority| set.power(&authority.id) == 0) {
+        let open = TERMS.iter_from(state, &leaving.id).find(|(_, last)| *last == OPEN);
         match open {
             // This account leaves the set before its term has begun, so its term is removed.
             Some((key, _)) if key.1 > number => TERMS.remove(state, &key),
@@ -337,9 +358,11 @@ fn install(state: &mut Overlay<'_>, number: u64, set: &AuthoritySet) {
             None => {}
         }
     }
+
     for new in set.iter().filter(|authority| before.power(&authority.id) == 0) {
         TERMS.put(state, &(new.id, number.saturating_add(1)), &OPEN);
     }
+
     AUTHORITIES.put(state, &(), set);
 }
 
@@ -361,7 +384,9 @@ pub(super) fn open_terms(state: &dyn StateRead) -> Vec<AuthorityId> {
 /// Forgets the terms that ended before `height`.
 fn forget_terms(state: &mut Overlay<'_>, height: u64) {
     let ended: Vec<_> = TERMS.iter(state).filter(|(_, last)| *last < height).map(|(key, _)| key).collect();
-    ended.iter().for_each(|key| TERMS.remove(state, key));
+    for key in &ended {
+        TERMS.remove(state, key);
+    }
 }
 
 /// Why an account is jailed, and until when.
@@ -406,7 +431,8 @@ pub(crate) fn is_punishable(
 ) -> bool {
     let (accused, height) = evidence.accused();
     let is_recent = height < number && number - height <= window;
-    let is_new = OFFENSES.get(state, &accused).is_none_or(|settled| height > settled);
+    // A punishment settles all misbehavior up to its block.
+    let is_new = OFFENSES.get(state, &accused).is_none_or(|punished_at| height > punished_at);
     is_recent && is_new && served(state, &accused, height) && evidence.verify(network)
 }
 
@@ -428,8 +454,11 @@ pub(crate) fn punish(
 ) -> Event {
     let (authority, height) = evidence.accused();
     OFFENSES.put(state, &authority, &block.number);
-    let burned = burn_balance(state, &authority, limits.jail_burn)
-        .saturating_add(burn_stake(state, block, &authority).unwrap_or_default());
+
+    let from_balance = burn_balance(state, &authority, limits.jail_burn);
+    let from_stake = burn_stake(state, block, &authority).unwrap_or_default();
+    let burned = from_balance.saturating_add(from_stake);
+
     if without(state, &authority).is_empty() {
         return Event::LastAuthoritySpared { authority, height, burned };
     }
@@ -441,16 +470,28 @@ pub(crate) fn punish(
 /// jailed as a result.
 pub(crate) fn note_proposer(state: &mut Overlay<'_>, genesis: &Hash, block: &BlockContext) -> Option<Event> {
     let limit = params::network(state).max_missed_slots;
-    let author = block.author.filter(|_| limit > 0)?;
+    if limit == 0 {
+        return None;
+    }
+
+    // Building a block ends the author's own run of missed slots.
+    let author = block.author?;
     MISSED_SLOTS.remove(state, &author);
-    let due = authorities(state).proposer(genesis, block.number, 0);
-    let authority = due.filter(|due| *due != author)?;
+
+    let authority = authorities(state).proposer(genesis, block.number, 0)?;
+    if authority == author {
+        return None;
+    }
     let missed = missed_slots(state, &authority).saturating_add(1);
     MISSED_SLOTS.put(state, &authority, &missed);
+
+    // The others must keep more than two thirds of the era's power. Otherwise attackers could take over by getting
+    // honest proposers jailed.
     let keeps_quorum = without(state, &authority).total() * 3 > era(state).power * 2;
     if missed < limit || !keeps_quorum {
         return None;
     }
+
     MISSED_SLOTS.remove(state, &authority);
     let JailTerm { cause, until, .. } = jail(state, block.number, &authority, JailCause::MissedSlots);
     let height = block.number;
@@ -477,6 +518,7 @@ fn burn_balance(state: &mut Overlay<'_>, account: &AuthorityId, amount: Tao) -> 
     if accounts::withdraw(state, account, burned).is_err() {
         return Tao::ZERO;
     }
+
     issuance::destroy(state, burned);
     burned
 }
@@ -484,16 +526,19 @@ fn burn_balance(state: &mut Overlay<'_>, account: &AuthorityId, amount: Tao) -> 
 /// In stake mode, sells a share of the owner's root stake and destroys the TAO; returns the destroyed amount.
 fn burn_stake(state: &mut Overlay<'_>, block: &BlockContext, hotkey: &AuthorityId) -> Result<Tao, CallError> {
     let share = params::network(state).jail_burn_share;
-    let Some(coldkey) = stakes::owner(state, hotkey).filter(|_| era(state).mode == ConsensusMode::Stake)
-    else {
+    if era(state).mode != ConsensusMode::Stake {
         return Ok(Tao::ZERO);
-    };
+    }
+    let Some(coldkey) = stakes::owner(state, hotkey) else { return Ok(Tao::ZERO) };
+
+    // The share is in 65,535ths.
     let stake = stakes::stake(state, ROOT, hotkey, &coldkey).units();
     let part = u128::from(stake) * u128::from(share) / u128::from(u16::MAX);
     let amount = Alpha::new(u64::try_from(part).unwrap_or(stake));
     if amount.is_zero() {
         return Ok(Tao::ZERO);
     }
+
     let position = Position { coldkey, hotkey: *hotkey, netuid: ROOT };
     state.attempt(|state| {
         let sold = pools::sell_stake_for(state, block, position, amount, coldkey)?;
@@ -506,14 +551,18 @@ fn burn_stake(state: &mut Overlay<'_>, block: &BlockContext, hotkey: &AuthorityI
 /// Forgets the punishments before `height`.
 fn forget_offenses(state: &mut Overlay<'_>, height: u64) {
     let old: Vec<_> =
-        OFFENSES.iter(state).filter(|(_, settled)| *settled < height).map(|(key, _)| key).collect();
-    old.iter().for_each(|key| OFFENSES.remove(state, key));
+        OFFENSES.iter(state).filter(|(_, punished_at)| *punished_at < height).map(|(key, _)| key).collect();
+    for authority in &old {
+        OFFENSES.remove(state, authority);
+    }
 }
 
 /// Forgets the missed slots of all accounts that are not in `set`.
 fn forget_missed_slots_of_others(state: &mut Overlay<'_>, set: &AuthoritySet) {
     let gone: Vec<_> = MISSED_SLOTS.iter(state).map(|(id, _)| id).filter(|id| set.power(id) == 0).collect();
-    gone.iter().for_each(|id| MISSED_SLOTS.remove(state, id));
+    for authority in &gone {
+        MISSED_SLOTS.remove(state, authority);
+    }
 }
 
 #[cfg(test)]

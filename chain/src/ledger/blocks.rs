@@ -18,13 +18,13 @@ pub const KNOWN_BLOCKS: u64 = 256;
 /// The hash of block `number`; `None` unless that block is one of the [`KNOWN_BLOCKS`] blocks before block `now`.
 pub fn recent(state: &dyn StateRead, number: u64, now: u64) -> Option<Hash> {
     let is_recent = (1..=KNOWN_BLOCKS).contains(&now.checked_sub(number)?);
-    if is_recent { RECENT_BLOCKS.get(state, &place(number)) } else { None }
+    if is_recent { RECENT_BLOCKS.get(state, &slot_of(number)) } else { None }
 }
 
 /// Stores the hash of the block before `now`, and overwrites the hash that has just become too old.
 pub(crate) fn remember_parent(state: &mut Overlay<'_>, now: u64, parent: &Hash) {
     if let Some(number) = now.checked_sub(1) {
-        RECENT_BLOCKS.put(state, &place(number), parent);
+        RECENT_BLOCKS.put(state, &slot_of(number), parent);
     }
 }
 
@@ -37,6 +37,7 @@ pub(crate) fn init_substrate_hashes(state: &mut Overlay<'_>) {
     SUBSTRATE_HASHES.put(state, &(), &true);
 }
 
-const fn place(number: u64) -> u8 {
+/// The key of a block in the ring buffer `RECENT_BLOCKS`: `number % 256`.
+const fn slot_of(number: u64) -> u8 {
     number.to_le_bytes()[0]
 }

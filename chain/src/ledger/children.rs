@@ -102,7 +102,7 @@ pub fn min_take(state: &dyn StateRead, netuid: u16) -> u16 {
     params::network(state).childkey_take_min.max(params::subnet(state, netuid).min_childkey_take)
 }
 
-/// The childkey take of a hotkey (rule 3), in 65,535ths.
+/// The part of its parents' dividends that a hotkey keeps, in 65,535ths. It is at least the subnet's minimum.
 pub fn take(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u16 {
     CHILDKEY_TAKES.read(state, &(netuid, *hotkey)).max(min_take(state, netuid))
 }
@@ -127,13 +127,16 @@ pub fn lends_to_new_subnets(state: &dyn StateRead, hotkey: &AccountId) -> bool {
 pub fn inherited(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> (Alpha, Tao) {
     let lent: Vec<u64> = counted_children(state, netuid, hotkey).iter().map(|link| link.0).collect();
     let parents = counted_parents(state, netuid, hotkey);
-    let on = |netuid| {
+
+    // The links of this subnet apply both to the stake on it and to the stake on root.
+    let stake_on = |netuid| {
         let total = |hotkey: &AccountId| stakes::hotkey_total(state, netuid, hotkey).units();
         let borrowed: Vec<(u64, u64)> =
             parents.iter().map(|(proportion, parent)| (total(parent), *proportion)).collect();
         stake::inherited(total(hotkey), &lent, &borrowed)
     };
-    (Alpha::new(on(netuid)), Tao::new(on(ROOT)))
+
+    (Alpha::new(stake_on(netuid)), Tao::new(stake_on(ROOT)))
 }
 
 /// The stake weight of a hotkey on a subnet, in alpha: its inherited alpha and a part of its inherited root stake.
@@ -158,8 +161,11 @@ pub(crate) fn check(
 ) -> Result<(), CallError> {
     ensure(!contains(children, hotkey), CallError::InvalidChild)?;
     ensure(children.len() <= MAX_CHILDREN, CallError::TooManyChildren)?;
+
     let sum: u128 = children.iter().map(|link| u128::from(link.0)).sum();
     ensure(sum <= u128::from(u64::MAX), CallError::ProportionOverflow)?;
+
+    // Two hotkeys cannot lend to each other.
     let parents = parents(state, netuid, hotkey);
     let lends_back = children.iter().any(|(_, child)| contains(&parents, child));
     ensure(!lends_back, CallError::ChildParentInconsistency)
@@ -180,10 +186,12 @@ pub(crate) fn request(
     let waits = params::subnet(state, netuid).subtoken_enabled;
     let has_room = !waits || make_room_for_request(state, netuid, hotkey);
     ensure(has_room || children.is_empty(), CallError::NotEnoughStakeToSetChildkeys)?;
+
     CHILDREN_CLOCKS.put(state, &(netuid, *hotkey), &now);
     if !waits || !has_room {
         return Ok(set(state, netuid, hotkey, children));
     }
+
     let cool_down = now.saturating_add(params::network(state).pending_childkey_cooldown);
     PENDING_CHILDREN.put(state, &(netuid, *hotkey), &Pending { children: children.clone(), cool_down });
     Ok(Some(Event::SetChildrenScheduled { hotkey: *hotkey, netuid, block: cool_down, children }))
@@ -193,10 +201,15 @@ pub(crate) fn request(
 /// is dropped.
 pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Vec<Event> {
     let is_started = params::subnet(state, netuid).subtoken_enabled;
-    let due: Vec<_> = requests(state, netuid).filter(|(_, one)| one.cool_down < now || !is_started).collect();
+    let due: Vec<_> =
+        requests(state, netuid).filter(|(_, request)| request.cool_down < now || !is_started).collect();
+
     let mut events = Vec::new();
     for (hotkey, Pending { children, .. }) in due {
         PENDING_CHILDREN.remove(state, &(netuid, hotkey));
+
+        // In newer runtimes, the stake is checked now. With too little, only the subnet's owner hotkey may have
+        // children.
         if is_checked_when_due(state) && !children.is_empty() {
             if reaches_threshold(state, &hotkey) {
                 suspension::end(state, &hotkey);
@@ -209,6 +222,7 @@ pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> 
     events
 }
 
+/// Whether the runtime checks a hotkey's stake when its request is due, instead of after each unstake.
 fn is_checked_when_due(state: &dyn StateRead) -> bool {
     has_rule(state, RuntimeRule::ChildrenCheckedWhenDue)
 }
@@ -224,9 +238,11 @@ pub(crate) fn follow_owner(
     if old == new || !has_rule(state, RuntimeRule::LendingFollowsOwner) {
         return Vec::new();
     }
+
     let mut events = Vec::new();
     for member in neurons::neurons(state, ROOT).into_iter().map(|neuron| neuron.hotkey) {
         if children(state, netuid, &member) == [(u64::MAX, *old)] {
+            // A hotkey cannot be its own child.
             let links = if member == *new { Vec::new() } else { vec![(u64::MAX, *new)] };
             events.extend(set(state, netuid, &member, links));
         }
@@ -241,6 +257,7 @@ pub fn set(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, children: V
     if !make_room_for_parent(state, netuid, hotkey, &children) {
         return None;
     }
+
     let parents = parents(state, netuid, hotkey);
     relink(state, netuid, hotkey, sorted(&children), sorted(&parents));
     Some(Event::SetChildren { hotkey: *hotkey, netuid, children })
@@ -269,7 +286,8 @@ pub(crate) fn set_lends_to_new_subnets(state: &mut Overlay<'_>, hotkey: &Account
     NO_AUTO_PARENT.set(state, hotkey, !lends);
 }
 
-/// Drops the requests of a hotkey on all subnets if its stake is too low (rule 7). Call this after an unstake.
+/// Drops the requests of a hotkey on all subnets if its stake is too low, unless the runtime checks that later. Call
+/// this after an unstake.
 pub(crate) fn forget_pending_below_threshold(state: &mut Overlay<'_>, hotkey: &AccountId) {
     if !is_checked_when_due(state) && !reaches_threshold(state, hotkey) {
         for netuid in subnets::netuids(state) {
@@ -293,11 +311,15 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     let lending: Vec<AccountId> =
         CHILDREN.iter_from(state, &netuid).take(most).map(|((_, hotkey), _)| hotkey).collect();
-    lending.iter().for_each(|hotkey| relink_side(state, (&CHILDREN, &PARENTS), netuid, hotkey, Vec::new()));
-    (lending.len() == most)
-        | CHILDKEY_TAKES.clear_some(state, &netuid, most)
-        | CHILDREN_CLOCKS.clear_some(state, &netuid, most)
-        | CHILDKEY_TAKE_SET_AT.clear_some(state, &netuid, most)
+    for hotkey in &lending {
+        relink_side(state, &CHILDREN, &PARENTS, netuid, hotkey, Vec::new());
+    }
+
+    let mut has_more = lending.len() == most;
+    has_more |= CHILDKEY_TAKES.clear_some(state, &netuid, most);
+    has_more |= CHILDREN_CLOCKS.clear_some(state, &netuid, most);
+    has_more |= CHILDKEY_TAKE_SET_AT.clear_some(state, &netuid, most);
+    has_more
 }
 
 /// Moves the child key data on a subnet from `old` to `new`, for a hotkey swap. This data consists of the links, the
@@ -315,19 +337,28 @@ pub(crate) fn rename(
     let children = children(state, netuid, old);
     let parents = parents(state, netuid, old);
     ensure(!contains(&children, new) && !contains(&parents, new), CallError::InvalidChild)?;
+
     relink(state, netuid, old, Vec::new(), Vec::new());
     relink(state, netuid, new, sorted(&children), sorted(&parents));
+
+    // Requests: that of the old hotkey, and those that name it as a child.
     let from = (netuid, *old);
     let to = (netuid, *new);
     PENDING_CHILDREN.rename(state, &from, &to);
     let for_old = Vec::from_iter(requests(state, netuid).filter(|(_, request)| request.names(old)));
     for (hotkey, mut pending) in for_old {
-        pending.children.iter_mut().filter(|(_, child)| child == old).for_each(|(_, child)| *child = *new);
+        for (_, child) in &mut pending.children {
+            if child == old {
+                *child = *new;
+            }
+        }
         PENDING_CHILDREN.put(state, &(netuid, hotkey), &pending);
     }
+
     CHILDKEY_TAKES.rename(state, &from, &to);
     CHILDREN_CLOCKS.rename(state, &from, &to);
     CHILDKEY_TAKE_SET_AT.rename(state, &from, &to);
+
     if netuid == ROOT && !lends_to_new_subnets(state, old) {
         set_lends_to_new_subnets(state, old, true);
         set_lends_to_new_subnets(state, new, false);
@@ -350,23 +381,29 @@ type Side = Table<(u16, AccountId), Vec<Link>>;
 
 /// Replaces all links of a hotkey, at both ends.
 fn relink(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, children: Vec<Link>, parents: Vec<Link>) {
-    relink_side(state, (&CHILDREN, &PARENTS), netuid, hotkey, children);
-    relink_side(state, (&PARENTS, &CHILDREN), netuid, hotkey, parents);
+    relink_side(state, &CHILDREN, &PARENTS, netuid, hotkey, children);
+    relink_side(state, &PARENTS, &CHILDREN, netuid, hotkey, parents);
 }
 
+/// Replaces the list of `hotkey` in the table `near` by `links`. Every link is also stored under the other hotkey in
+/// the opposite table, `far`, which is updated to match.
 fn relink_side(
     state: &mut Overlay<'_>,
-    (near, far): (&Side, &Side),
+    near: &Side,
+    far: &Side,
     netuid: u16,
     hotkey: &AccountId,
     links: Vec<Link>,
 ) {
+    // Remove the other end of each link that is dropped.
     let before = near.read(state, &(netuid, *hotkey));
     for (_, other) in before.iter().filter(|(_, other)| !contains(&links, other)) {
         let mut theirs = far.read(state, &(netuid, *other));
         theirs.retain(|(_, back)| back != hotkey);
         far.put_or_remove(state, &(netuid, *other), &theirs);
     }
+
+    // Write the other end of each link that stays or is new. A new one goes to the end of its list.
     for (part, other) in &links {
         let mut theirs = far.read(state, &(netuid, *other));
         match theirs.iter_mut().find(|(_, back)| back == hotkey) {
@@ -375,6 +412,7 @@ fn relink_side(
         }
         far.put_or_remove(state, &(netuid, *other), &theirs);
     }
+
     near.put_or_remove(state, &(netuid, *hotkey), &links);
 }
 
@@ -388,9 +426,10 @@ fn weaker(
 ) -> Option<AccountId> {
     let tao_weight = params::network(state).tao_weight;
     let weight = |hotkey: &AccountId| {
-        let on = |netuid| stakes::hotkey_total(state, netuid, hotkey).units();
-        stake::total(on(netuid), on(ROOT), tao_weight).to_u64()
+        let stake_on = |netuid| stakes::hotkey_total(state, netuid, hotkey).units();
+        stake::total(stake_on(netuid), stake_on(ROOT), tao_weight).to_u64()
     };
+
     let (least, hotkey) = hotkeys.map(|hotkey| (weight(&hotkey), hotkey)).min()?;
     (weight(newcomer) > least).then_some(hotkey)
 }
@@ -401,6 +440,7 @@ fn make_room_for_request(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountI
     if waiting.len() < MAX_PENDING || waiting.contains(hotkey) {
         return true;
     }
+
     let Some(weaker) = weaker(state, netuid, waiting.into_iter(), hotkey) else { return false };
     PENDING_CHILDREN.remove(state, &(netuid, weaker));
     true
@@ -414,10 +454,13 @@ fn make_room_for_parent(
     hotkey: &AccountId,
     new_children: &[Link],
 ) -> bool {
+    // Newer runtimes never replace a parent.
     if is_checked_when_due(state) {
         let mut lists = new_children.iter().map(|(_, child)| parents(state, netuid, child));
         return lists.all(|parents| parents.len() < MAX_LASTING_PARENTS || contains(&parents, hotkey));
     }
+
+    // Find a weaker parent for each full list first, so that nothing changes if one of them has none.
     let mut leaving = Vec::new();
     for (_, child) in new_children {
         let parents = parents(state, netuid, child);
@@ -429,6 +472,7 @@ fn make_room_for_parent(
             None => return false,
         }
     }
+
     for (parent, child) in leaving {
         let mut kept = children(state, netuid, &parent);
         kept.retain(|(_, other)| *other != child);

@@ -1,5 +1,8 @@
 //! Root dividends: the subnet alpha that stakers on root earn and can claim (emission.md section 9).
 //!
+//! A hotkey can have thousands of stakers, so an epoch does not pay them one by one. It raises a single number, the
+//! hotkey's rate, and each staker's share is computed from that when it is claimed.
+//!
 //! Rules:
 //! 1. Each (hotkey, subnet) pair has a *rate*: the total dividends so far per unit of root stake. The rate only grows.
 //! 2. Each (subnet, hotkey, coldkey) triple has a *watermark*. A staker is owed `root_stake * rate - watermark`.
@@ -13,10 +16,10 @@
 //!    then fills the gap. A coldkey that receives root stake from another coldkey is not always added. To find these
 //!    missing coldkeys, each block scans a few stakes.
 //! 5. Unclaimed dividends of a dissolved subnet are lost.
-//! 6. By default, this module reproduces three flaws of the public Bittensor network. First, a coldkey that unstakes
+//! 6. By default, this module reproduces three flaws of subtensor. First, a coldkey that unstakes
 //!    loses part of its unclaimed dividends. Second, one failing sale stops all claims of a coldkey. Third, accounts
 //!    without stake can fill the list of claimants. Setting `payout_rule` to `fair` fixes all three.
-//! 7. Under runtime 495 there are no rates. The functions that the minimal chain calls pass the work on to [`baskets`].
+//! 7. Under runtime 495, [`baskets`] replace the rates. The functions here pass their work on to that module.
 
 mod pay;
 
@@ -52,7 +55,7 @@ tables! {
 
 pub use crate::call::RootClaimType;
 
-/// The number of stakes that each block scans in search of new claimants (rule 4).
+/// The number of stakes that each block scans in search of claimants that are missing from the list.
 const SWEPT_PER_BLOCK: usize = 30;
 
 impl RootClaimType {
@@ -95,11 +98,16 @@ pub fn owed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &Ac
 
 /// The total unclaimed root dividends of a subnet. Each staker's amount is rounded down before it is added.
 pub fn unclaimed(state: &dyn StateRead, netuid: u16) -> Alpha {
-    let hotkeys = ROOT_RATES.iter(state).map(|(key, _)| key).filter(|(_, subnet)| *subnet == netuid);
-    hotkeys.fold(baskets::waiting_on(state, netuid), |sum, (hotkey, _)| {
-        let stakers = stakes::holders(state, ROOT, &hotkey);
-        stakers.fold(sum, |sum, coldkey| sum.saturating_add(owed(state, netuid, &hotkey, &coldkey)))
-    })
+    let mut sum = baskets::waiting_on(state, netuid);
+    for ((hotkey, subnet), _) in ROOT_RATES.iter(state) {
+        if subnet != netuid {
+            continue;
+        }
+        for coldkey in stakes::holders(state, ROOT, &hotkey) {
+            sum = sum.saturating_add(owed(state, netuid, &hotkey, &coldkey));
+        }
+    }
+    sum
 }
 
 /// The coldkeys that unstaked from a hotkey and are still owed dividends. Such coldkeys exist only with baskets, or if
@@ -113,8 +121,11 @@ pub(crate) fn former_stakers(
     let rates = if is_owed { rates(state, hotkey) } else { Vec::new() };
     let watermarks =
         rates.into_iter().flat_map(move |(netuid, _)| ROOT_CLAIMED.iter_from(state, &(netuid, *hotkey)));
+
+    // Without stake, `root_stake * rate - watermark` is positive only if the watermark is negative.
     let former = watermarks.map(move |((.., coldkey), watermark)| {
-        (watermark < 0 && stakes::share(state, ROOT, hotkey, &coldkey).is_zero()).then_some(coldkey)
+        let is_former_staker = watermark < 0 && stakes::share(state, ROOT, hotkey, &coldkey).is_zero();
+        is_former_staker.then_some(coldkey)
     });
     former.chain(baskets::holders_without_stake(state, hotkey))
 }
@@ -141,12 +152,16 @@ pub(crate) fn credit(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, a
     if runtime(state).baskets {
         return baskets::credit(state, netuid, hotkey, amount);
     }
+
     let rate = ROOT_RATES.read(state, &(*hotkey, netuid));
     // For most neurons `amount` is 0. The root stake does not matter then, so it is not read.
     let root_stake = if amount.is_zero() { Tao::ZERO } else { root_stake(state, hotkey) };
+
     let most = Alpha::new(root_stake.units());
     let is_capped = amount > most && params::network(state).payout().credits_up_to_root_stake();
     let credited = if is_capped { most } else { amount };
+
+    // Raise the rate. `credit` refuses an amount that would raise it by more than 1.
     let rest = match claims::credit(rate, credited, root_stake) {
         Some(rate) => {
             ROOT_RATES.put(state, &(*hotkey, netuid), &rate);
@@ -154,6 +169,8 @@ pub(crate) fn credit(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, a
         }
         None => amount,
     };
+
+    // What could not be credited goes to the hotkey's owner, or is recycled if there is none.
     if rest.is_zero() {
         return;
     }
@@ -182,17 +199,18 @@ pub(crate) fn move_rates(state: &mut Overlay<'_>, from: &AccountId, to: &Account
 /// pairs of hotkey and coldkey.
 pub(crate) fn move_watermarks(
     state: &mut Overlay<'_>,
-    from: (&AccountId, &AccountId),
-    to: (&AccountId, &AccountId),
+    (from_hotkey, from_coldkey): (&AccountId, &AccountId),
+    (to_hotkey, to_coldkey): (&AccountId, &AccountId),
 ) {
-    baskets::move_watermark(state, from, to);
+    baskets::move_watermark(state, (from_hotkey, from_coldkey), (to_hotkey, to_coldkey));
+
     // Only the subnets with a rate for this hotkey can have a watermark.
-    for (netuid, _) in rates(state, from.0) {
-        let key = (netuid, *from.0, *from.1);
+    for (netuid, _) in rates(state, from_hotkey) {
+        let key = (netuid, *from_hotkey, *from_coldkey);
         if let Some(moved) = ROOT_CLAIMED.get(state, &key) {
             ROOT_CLAIMED.remove(state, &key);
-            let sum = claimed(state, netuid, to.0, to.1).saturating_add(moved);
-            ROOT_CLAIMED.put(state, &(netuid, *to.0, *to.1), &sum);
+            let sum = claimed(state, netuid, to_hotkey, to_coldkey).saturating_add(moved);
+            ROOT_CLAIMED.put(state, &(netuid, *to_hotkey, *to_coldkey), &sum);
         }
     }
 }
@@ -213,12 +231,16 @@ pub(crate) fn root_stake_removed(
     removed: Tao,
 ) {
     baskets::follow_stake(state, hotkey, coldkey, i128::from(removed.units()).saturating_neg());
-    let below_zero = params::network(state).payout().owes_former_stakers();
+
+    // A negative watermark keeps the unclaimed dividends of the removed stake. Only the fair payout rule allows
+    // one.
+    let may_be_negative = params::network(state).payout().owes_former_stakers();
     adjust_watermarks(state, hotkey, coldkey, |claimed, rate| {
-        claims::watermark_after_unstake(claimed, rate, removed, below_zero)
+        claims::watermark_after_unstake(claimed, rate, removed, may_be_negative)
     });
 }
 
+/// Replaces a stake's watermark on each subnet by `adjusted(watermark, rate)`.
 fn adjust_watermarks(
     state: &mut Overlay<'_>,
     hotkey: &AccountId,
@@ -235,7 +257,9 @@ fn adjust_watermarks(
 pub(crate) fn forget_rates(state: &mut Overlay<'_>, netuid: u16) {
     let keys: Vec<(AccountId, u16)> =
         ROOT_RATES.iter(state).map(|(key, _)| key).filter(|(_, subnet)| *subnet == netuid).collect();
-    keys.iter().for_each(|key| ROOT_RATES.remove(state, key));
+    for key in &keys {
+        ROOT_RATES.remove(state, key);
+    }
 }
 
 /// Removes the rates and watermarks of a dissolved subnet.
@@ -263,7 +287,7 @@ pub fn claimant(state: &dyn StateRead, index: u64) -> Option<AccountId> {
 pub(crate) fn enter(state: &mut Overlay<'_>, coldkey: &AccountId) {
     if !CLAIMANT_INDICES.contains(state, coldkey) {
         let count = claimants(state);
-        place(state, count, coldkey);
+        put_claimant(state, count, coldkey);
         CLAIMANT_COUNT.put(state, &(), &count.saturating_add(1));
     }
 }
@@ -282,9 +306,11 @@ pub(crate) fn leave_without_stake(state: &mut Overlay<'_>, coldkey: &AccountId) 
         return;
     }
     let Some(gap) = CLAIMANT_INDICES.get(state, coldkey) else { return };
+
+    // The list must have no gaps, so its last entry takes the free index.
     let last = claimants(state).saturating_sub(1);
-    if let Some(mover) = claimant(state, last) {
-        place(state, gap, &mover);
+    if let Some(last_claimant) = claimant(state, last) {
+        put_claimant(state, gap, &last_claimant);
     }
     CLAIMANTS.remove(state, &last);
     CLAIMANT_INDICES.remove(state, coldkey);
@@ -297,7 +323,8 @@ pub(crate) fn has_root_stake(state: &dyn StateRead, coldkey: &AccountId) -> bool
     hotkeys.iter().any(|hotkey| !root_stake_of(state, hotkey, coldkey).is_zero())
 }
 
-fn place(state: &mut Overlay<'_>, index: u64, coldkey: &AccountId) {
+/// Stores a claimant at `index`, in both directions.
+fn put_claimant(state: &mut Overlay<'_>, index: u64, coldkey: &AccountId) {
     CLAIMANTS.put(state, &index, coldkey);
     CLAIMANT_INDICES.put(state, coldkey, &index);
 }
@@ -306,7 +333,13 @@ fn place(state: &mut Overlay<'_>, index: u64, coldkey: &AccountId) {
 /// scan starts again.
 pub(crate) fn sweep(state: &mut Overlay<'_>) {
     let shares = stakes::shares_after(state, CLAIMANT_SWEEP.get(state, &()).as_ref(), SWEPT_PER_BLOCK);
-    shares.iter().filter(|share| share.2 == ROOT).for_each(|share| enter(state, &share.1));
+    for (_, coldkey, netuid) in &shares {
+        if *netuid == ROOT {
+            enter(state, coldkey);
+        }
+    }
+
+    // A short batch means that the scan has reached the end.
     match shares.last() {
         Some(last) if shares.len() == SWEPT_PER_BLOCK => CLAIMANT_SWEEP.put(state, &(), last),
         _ => CLAIMANT_SWEEP.remove(state, &()),

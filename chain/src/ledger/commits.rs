@@ -1,5 +1,8 @@
 //! Committed weights that are not revealed yet (yuma.md sections 10.3 and 10.4).
 //!
+//! With *commit-reveal*, a validator first publishes its weights in hidden form, and they take effect only some epochs
+//! later. The delay keeps other validators from copying them.
+//!
 //! Rules:
 //! 1. A commit is either a *hash commit*, which the validator reveals later, or a *timelocked commit*, which the chain
 //!    decrypts. Like weights, commits are stored by *index*, a number that identifies one mechanism of one subnet (see
@@ -91,6 +94,13 @@ pub(crate) fn epochs_of(waiting: &BTreeSet<(u16, u64)>, index: u16) -> impl Iter
     waiting.range((index, 0)..=(index, u64::MAX)).map(|(_, epoch)| *epoch)
 }
 
+/// When a hotkey has made its commits.
+#[derive(Default)]
+struct CommitTimes {
+    hashed: Vec<CommitTime>,
+    timelocked: Vec<CommitTime>,
+}
+
 /// Returns the block of each neuron's oldest open commit. A commit is *open* if it can still be revealed. `epoch` is
 /// the subnet's current epoch number.
 pub fn oldest_open(
@@ -100,24 +110,30 @@ pub fn oldest_open(
     epoch: u64,
     reveal_period: u64,
 ) -> BTreeMap<AccountId, u64> {
-    let mut times = BTreeMap::<AccountId, (Vec<CommitTime>, Vec<CommitTime>)>::new();
+    let mut times = BTreeMap::<AccountId, CommitTimes>::new();
+
     // A commit stays when its hotkey is deregistered, so the table can be much longer than the list of neurons. Looking
     // up each neuron's hotkey avoids a scan of the whole table.
     if HASH_COMMITS.iter_from(state, &index).next().is_some() {
         for Neuron { hotkey, .. } in neurons {
-            let (hashed, _) = times.entry(*hotkey).or_default();
-            hashed.extend(by_hash(state, index, hotkey).iter().map(HashCommit::time));
+            let commits = by_hash(state, index, hotkey);
+            times.entry(*hotkey).or_default().hashed.extend(commits.iter().map(HashCommit::time));
         }
     }
+
     for epoch in epochs_of(&waiting(state), index) {
         for Timelocked { hotkey, block, .. } in timelocked(state, index, epoch) {
-            times.entry(hotkey).or_default().1.push(CommitTime { epoch, block });
+            times.entry(hotkey).or_default().timelocked.push(CommitTime { epoch, block });
         }
     }
-    let oldest = |(hotkey, (hashed, timelocked)): (AccountId, (Vec<CommitTime>, Vec<CommitTime>))| {
-        Some((hotkey, oldest_open_commit(&hashed, &timelocked, epoch, reveal_period)?))
-    };
-    times.into_iter().filter_map(oldest).collect()
+
+    let mut oldest = BTreeMap::new();
+    for (hotkey, CommitTimes { hashed, timelocked }) in times {
+        if let Some(block) = oldest_open_commit(&hashed, &timelocked, epoch, reveal_period) {
+            oldest.insert(hotkey, block);
+        }
+    }
+    oldest
 }
 
 /// Appends a timelocked commit to the list of a mechanism and an epoch. The commit was made in `block`, and cannot be
@@ -132,6 +148,7 @@ pub(crate) fn push_timelocked(
     let mut all = timelocked(state, index, epoch);
     let number = all.last().map_or(0, |last| last.number.saturating_add(1));
     all.push(Timelocked { hotkey: *hotkey, block, round, number });
+
     SEALED.put(state, &(index, epoch, number), &bytes.to_vec());
     put_timelocked(state, index, epoch, &all);
 }
@@ -144,13 +161,16 @@ pub(crate) fn keep_timelocked(state: &mut Overlay<'_>, index: u16, epoch: u64, k
     for commit in old.iter().filter(|commit| !numbers.contains(&commit.number)) {
         SEALED.remove(state, &(index, epoch, commit.number));
     }
+
     if old != *kept {
         put_timelocked(state, index, epoch, kept);
     }
 }
 
+/// Stores the timelocked commits of an epoch, and keeps `WAITING` up to date.
 fn put_timelocked(state: &mut Overlay<'_>, index: u16, epoch: u64, all: &Vec<Timelocked>) {
     TIMELOCKED.put_or_remove(state, &(index, epoch), all);
+
     let mut waiting = waiting(state);
     let has_changed =
         if all.is_empty() { waiting.remove(&(index, epoch)) } else { waiting.insert((index, epoch)) };
@@ -173,9 +193,12 @@ pub(crate) fn put_by_hash(
 pub(crate) fn rename(state: &mut Overlay<'_>, index: u16, old: &AccountId, new: &AccountId) {
     HASH_COMMITS.rename(state, &(index, *old), &(index, *new));
     timelocks::rename_dropped(state, index, old, new);
+
     for epoch in epochs_of(&waiting(state), index) {
         let mut all = timelocked(state, index, epoch);
-        all.iter_mut().filter(|commit| commit.hotkey == *old).for_each(|commit| commit.hotkey = *new);
+        for commit in all.iter_mut().filter(|commit| commit.hotkey == *old) {
+            commit.hotkey = *new;
+        }
         put_timelocked(state, index, epoch, &all);
     }
 }

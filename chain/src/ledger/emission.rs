@@ -1,8 +1,11 @@
-//! What the emission of runtime 495 stores: the bar of the gate, the owners' splits, and the reservoirs (emission.md
-//! sections 11 to 13).
+//! The state that the emission of runtime 495 needs (emission.md sections 11 to 13):
+//!
+//! - The *gate* cuts the TAO emission of the subnets whose share is near or below a threshold, the *bar*.
+//! - A subnet's *split* divides its new alpha into five parts: burned, recycled, owner, validators and miners.
+//! - A subnet's *reservoir* holds the TAO and alpha that were emitted for its pool, but do not fit into it yet.
 //!
 //! Rules:
-//! 1. A split is stored as four parameters. The miners' part is what they leave, so a split always adds up.
+//! 1. A split is stored as four parameters. The miners get the rest, so a split always adds up.
 //! 2. The TAO of a reservoir is in the subnet's account, and its alpha counts as issued.
 //! 3. The owner's cuts are added up at each epoch, so that other blocks need not write the sum.
 
@@ -36,7 +39,7 @@ tables! {
     OWNER_CUTS: Table<u16, Alpha> = 187, "The sum of the owner's cuts that a subnet's epochs have paid.";
 }
 
-/// The parameters that store a split, in the order of its parts (rule 1).
+/// The parameters that store a split, in the order of its parts. The miners' part is not stored.
 pub(crate) const SPLIT_PARAMS: [ParamId; 4] =
     [ParamId::split_burn, ParamId::split_recycle, ParamId::split_owner, ParamId::split_validator];
 
@@ -45,13 +48,15 @@ pub const SPLIT_CLOCK: ParamId = ParamId::split_owner;
 
 /// The settings of the emission gate; `None` if the runtime has no gate.
 pub fn gate(state: &dyn StateRead) -> Option<Gate> {
-    added_params::runtime(state).emission_gate.then(|| {
-        let values = added_params::network(state);
-        Gate {
-            rank: values.emission_bar_rank,
-            quantile: U64F64::from_bits(values.emission_bar_quantile),
-            exponent: U64F64::from_bits(values.emission_gate_exponent),
-        }
+    if !added_params::runtime(state).emission_gate {
+        return None;
+    }
+
+    let values = added_params::network(state);
+    Some(Gate {
+        rank: values.emission_bar_rank,
+        quantile: U64F64::from_bits(values.emission_bar_quantile),
+        exponent: U64F64::from_bits(values.emission_gate_exponent),
     })
 }
 
@@ -71,19 +76,25 @@ pub fn split(state: &dyn StateRead, netuid: u16) -> Split {
     if !added_params::runtime(state).owner_split {
         return split_of_cut(state, params::subnet(state, netuid).owner_cut_enabled);
     }
-    let of = added_params::subnet(state, netuid);
-    let [burn, recycle, owner, validator] =
-        [of.split_burn, of.split_recycle, of.split_owner, of.split_validator];
+
+    let values = added_params::subnet(state, netuid);
+    let burn = values.split_burn;
+    let recycle = values.split_recycle;
+    let owner = values.split_owner;
+    let validator = values.split_validator;
     let miner = [burn, recycle, owner, validator].into_iter().fold(WHOLE, u64::saturating_sub);
     Split { burn, recycle, owner, validator, miner }
 }
 
-/// How an epoch that pays `pending` rounds (emission.md section 12.3).
+/// How the epoch that distributes `pending` rounds the neurons' rewards (emission.md section 12.3). With the default
+/// split, which gives miners half, each reward is rounded down. Otherwise the rewards add up to each part exactly.
 #[doc(hidden)]
 pub fn rounding(state: &dyn StateRead, netuid: u16, pending: &Pending) -> Rounding {
-    // Each block of a tempo can round the validators' and root's parts one unit further down than the miners'.
+    // Each block of a tempo can round the validators' and root's parts one unit further down than the miners'
+    // (`server`). So "half" allows for a difference of one unit per block of the longest tempo.
     let others = pending.validator.saturating_add(pending.root);
     let is_half = pending.server.units().abs_diff(others.units()) <= u16::MAX.into();
+
     let is_default = is_half && split(state, netuid) == Split::DEFAULT;
     if is_default && !old_rules::block_step::pays_exact_budgets(state) {
         Rounding::Down
@@ -143,11 +154,14 @@ pub(crate) fn empty_reservoir(state: &mut Overlay<'_>, netuid: u16) {
 
 /// All alpha that the splits of a subnet have set aside for its owner; `None` if the runtime has no splits.
 pub fn owner_cut_accrued(state: &dyn StateRead, netuid: u16) -> Option<Alpha> {
-    let subnet = subnets::state_of(state, netuid).filter(|_| added_params::runtime(state).owner_split)?;
+    let subnet = subnets::state_of(state, netuid)?;
+    if !added_params::runtime(state).owner_split {
+        return None;
+    }
     Some(OWNER_CUTS.read(state, &netuid).saturating_add(subnet.pending.owner))
 }
 
-/// Counts an owner's cut that is no longer pending (rule 3).
+/// Adds an owner's cut that is no longer pending to the subnet's sum.
 pub(crate) fn count_owner_cut(state: &mut Overlay<'_>, netuid: u16, cut: Alpha) {
     if added_params::runtime(state).owner_split && !cut.is_zero() {
         let sum = OWNER_CUTS.read(state, &netuid).saturating_add(cut);

@@ -1,5 +1,8 @@
 //! Weights, bonds, and the results of epochs (yuma.md sections 3, 8 and 11).
 //!
+//! Validators score miners with *weights*. At regular intervals, an *epoch* turns these into rewards. *Bonds* are the
+//! validators' running shares in the miners that they have backed, and decide the validators' dividends.
+//!
 //! Rules:
 //! 1. The function [`yuma::mechanisms::epochs`] computes an epoch for all mechanisms of a subnet, and updates the
 //!    bonds in its input. This file reads the input from the state, and stores the bonds and the output.
@@ -134,7 +137,7 @@ pub fn vectors(state: &dyn StateRead, netuid: u16) -> Vectors {
 pub fn existing(state: &dyn StateRead, mechanism: Mechanism) -> Option<u16> {
     let Mechanism { netuid, number } = mechanism;
     let exists = subnets::exists(state, netuid) && number < params::subnet(state, netuid).mechanism_count;
-    mechanism.index().filter(|_| exists)
+    if exists { mechanism.index() } else { None }
 }
 
 /// The indices of all mechanisms of a subnet, ascending.
@@ -182,8 +185,9 @@ pub fn emission(state: &dyn StateRead, netuid: u16) -> Vec<u64> {
 /// mechanism. A *ballot* holds the weights and bonds of one neuron.
 pub fn epoch_input(state: &dyn StateRead, netuid: u16) -> (yuma::Subnet, Vec<Vec<Ballot>>) {
     let permits = PERMITS.read(state, &netuid);
-    let all = neurons::neurons(state, netuid);
+    let members = neurons::neurons(state, netuid);
     let owner_hotkey = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey);
+
     let neuron = |(uid, neuron): (usize, &neurons::Neuron)| {
         let (alpha, tao) = children::inherited(state, netuid, &neuron.hotkey);
         yuma::Neuron {
@@ -193,34 +197,42 @@ pub fn epoch_input(state: &dyn StateRead, netuid: u16) -> (yuma::Subnet, Vec<Vec
             validator_permit: permits.get(uid).copied().unwrap_or(false),
         }
     };
+
     let subnet = yuma::Subnet {
         params: yuma_params(state, netuid),
         owner_uid: owner_hotkey.and_then(|hotkey| neurons::uid(state, netuid, &hotkey)),
         last_step_block: null::last_yuma_epoch(state, netuid),
-        neurons: all.iter().enumerate().map(neuron).collect(),
+        neurons: members.iter().enumerate().map(neuron).collect(),
     };
-    let ballots = indices(state, netuid).map(|index| ballots(state, netuid, index, &all)).collect();
+
+    let ballots = indices(state, netuid).map(|index| ballots(state, netuid, index, &members)).collect();
     (subnet, ballots)
 }
 
 /// The ballots of a mechanism, by UID. Unrevealed commits are considered only if the subnet uses commit-reveal.
-fn ballots(state: &dyn StateRead, netuid: u16, index: u16, all: &[neurons::Neuron]) -> Vec<Ballot> {
-    let rules = params::subnet(state, netuid);
-    let oldest = if rules.commit_reveal_enabled {
+fn ballots(state: &dyn StateRead, netuid: u16, index: u16, members: &[neurons::Neuron]) -> Vec<Ballot> {
+    let subnet_params = params::subnet(state, netuid);
+    let oldest = if subnet_params.commit_reveal_enabled {
         let epoch = subnets::state_of(state, netuid).unwrap_or_default().clock.epoch_index;
-        commits::oldest_open(state, index, all, epoch, rules.reveal_period)
+        commits::oldest_open(state, index, members, epoch, subnet_params.reveal_period)
     } else {
         BTreeMap::new()
     };
+
     let last_update = last_update(state, index);
-    let rows = rows(&WEIGHTS, state, index, all.len()).into_iter().zip(rows(&BONDS, state, index, all.len()));
-    let ballot = |(uid, (neuron, (weights, bonds))): (usize, (&neurons::Neuron, (Row, Row)))| Ballot {
-        last_update: last_update.get(uid).copied().unwrap_or(0),
-        oldest_commit: oldest.get(&neuron.hotkey).copied(),
-        weights,
-        bonds,
-    };
-    all.iter().zip(rows).enumerate().map(ballot).collect()
+    let weight_rows = rows(&WEIGHTS, state, index, members.len());
+    let bond_rows = rows(&BONDS, state, index, members.len());
+
+    let mut ballots = Vec::with_capacity(members.len());
+    for (uid, (weights, bonds)) in weight_rows.into_iter().zip(bond_rows).enumerate() {
+        ballots.push(Ballot {
+            last_update: last_update.get(uid).copied().unwrap_or(0),
+            oldest_commit: oldest.get(&members[uid].hotkey).copied(),
+            weights,
+            bonds,
+        });
+    }
+    ballots
 }
 
 /// The rows of the first `count` neurons in a mechanism, by UID. Their keys are adjacent, so one scan reads them all.
@@ -234,6 +246,7 @@ fn rows(table: &Table<(u16, u16), Row>, state: &dyn StateRead, index: u16, count
     rows
 }
 
+/// The parameters of a subnet and of the network that an epoch uses.
 pub(crate) fn yuma_params(state: &dyn StateRead, netuid: u16) -> yuma::Params {
     let subnet = params::subnet(state, netuid);
     let network = params::network(state);
@@ -271,6 +284,8 @@ pub(crate) fn with_budgets<T>(
     if !super::added_params::runtime(state).owner_split {
         return pay(state);
     }
+
+    // `EpochFunction` has no argument for the budgets, so they are passed through the state.
     BUDGETS.put(state, &netuid, pending);
     let result = pay(state);
     BUDGETS.remove(state, &netuid);
@@ -282,8 +297,13 @@ pub(crate) fn with_budgets<T>(
 pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) -> Vec<Earnings> {
     let (subnet, mut ballots) = epoch_input(state, netuid);
     let split = split(state, netuid);
+
+    // The epoch updates the bonds in place. The old ones are kept, so that only changed rows are written.
     let bonds = |ballots: &Vec<Ballot>| ballots.iter().map(|ballot| ballot.bonds.clone()).collect();
     let old_bonds: Vec<Vec<Row>> = ballots.iter().map(bonds).collect();
+
+    // Compute the epoch. Under Null consensus, a single validator decides; otherwise Yuma consensus runs for each
+    // mechanism.
     let combined = if null::is_null(state, netuid) {
         null::run(state, netuid, (&subnet, &ballots, split.as_deref()), block, emission)
     } else {
@@ -293,6 +313,8 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
         let miners = (pending.map(|pending| pending.server.units()), rounding);
         let indices = Vec::from_iter(indices(state, netuid));
         null::yuma_ran(state, netuid);
+
+        // Liquid alpha can use the consensus of the previous epoch, so each mechanism stores its own.
         let epoch = |number: usize, part| {
             let previous = liquid::previous(state, indices[number]);
             let output = yuma::epoch_after(&previous, &subnet, &mut ballots[number], block, part, &mut ());
@@ -301,9 +323,11 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
         };
         mechanisms::rounded_epochs_with(count, split.as_deref(), emission.units(), miners, epoch)
     };
-    for ((index, incentive), (old_bonds, ballots)) in
-        indices(state, netuid).zip(&combined.incentive).zip(old_bonds.iter().zip(&ballots))
-    {
+
+    // Store the results of each mechanism.
+    let bonds_by_mechanism = old_bonds.iter().zip(&ballots);
+    let results_by_index = indices(state, netuid).zip(&combined.incentive);
+    for ((index, incentive), (old_bonds, ballots)) in results_by_index.zip(bonds_by_mechanism) {
         for (uid, (old, ballot)) in (0..).zip(old_bonds.iter().zip(ballots)) {
             if *old != ballot.bonds {
                 BONDS.put_or_remove(state, &(index, uid), &ballot.bonds);
@@ -311,6 +335,8 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
         }
         INCENTIVE.put(state, &index, incentive);
     }
+
+    // Store the results of the subnet as a whole.
     let total = &combined.total;
     ACTIVE.put(state, &netuid, &total.active);
     PERMITS.put(state, &netuid, &total.validator_permit);
@@ -319,6 +345,8 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
     DIVIDENDS.put(state, &netuid, &total.dividends);
     VALIDATOR_TRUST.put(state, &netuid, &total.validator_trust);
     EMISSION.put(state, &netuid, &total.emission);
+
+    // Subtensor calls a miner a server.
     let paid = total.server_emission.iter().zip(&total.validator_emission);
     let earnings = neurons::neurons(state, netuid).into_iter().zip(paid);
     earnings
@@ -355,11 +383,13 @@ pub(crate) fn set_mechanism_count(state: &mut Overlay<'_>, netuid: u16, count: u
     for index in (count..old).filter_map(|number| Mechanism { netuid, number }.index()) {
         forget_mechanism(state, index);
     }
-    let n = neurons::count(state, netuid);
+
+    let neuron_count = neurons::count(state, netuid);
     for index in (old..count).filter_map(|number| Mechanism { netuid, number }.index()) {
-        LAST_UPDATE.put(state, &index, &vec![0; n]);
-        INCENTIVE.put(state, &index, &vec![0; n]);
+        LAST_UPDATE.put(state, &index, &vec![0; neuron_count]);
+        INCENTIVE.put(state, &index, &vec![0; neuron_count]);
     }
+
     if count != old {
         set_split(state, netuid, None);
     }
@@ -460,6 +490,7 @@ pub(crate) fn forget_slot(state: &mut Overlay<'_>, netuid: u16, uid: u16) {
         WEIGHTS.remove(state, &(index, uid));
         BONDS.remove(state, &(index, uid));
         liquid::forget_slot(state, index, uid);
+
         let (keys, mut rows): (Vec<_>, Vec<Row>) = WEIGHTS.iter_from(state, &index).unzip();
         submission::forget_weights_to(&mut rows, uid);
         for (key, row) in keys.iter().zip(&rows) {
@@ -485,21 +516,24 @@ pub(crate) fn renumber(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     for index in indices(state, netuid) {
         renumber_rows(&WEIGHTS, state, index, kept);
         renumber_rows(&BONDS, state, index, kept);
-        pick(&LAST_UPDATE, state, index, kept);
-        pick(&INCENTIVE, state, index, kept);
+        renumber_vector(&LAST_UPDATE, state, index, kept);
+        renumber_vector(&INCENTIVE, state, index, kept);
         liquid::renumber(state, index, kept);
     }
-    pick(&ACTIVE, state, netuid, kept);
-    pick(&PERMITS, state, netuid, kept);
-    pick(&EMISSION, state, netuid, kept);
+
+    renumber_vector(&ACTIVE, state, netuid, kept);
+    renumber_vector(&PERMITS, state, netuid, kept);
+    renumber_vector(&EMISSION, state, netuid, kept);
     for table in [&STAKE_WEIGHT, &CONSENSUS, &DIVIDENDS, &VALIDATOR_TRUST] {
-        pick(table, state, netuid, kept);
+        renumber_vector(table, state, netuid, kept);
     }
 }
 
+/// Renumbers a table of weights or bonds: both the UID that owns a row, and the UIDs within the row.
 fn renumber_rows(table: &Table<(u16, u16), Row>, state: &mut Overlay<'_>, index: u16, kept: &[u16]) {
     let new_uids: BTreeMap<u16, u16> = kept.iter().copied().zip(0..).collect();
     let new_uid = |old| new_uids.get(&old).copied();
+
     let rows: Vec<((u16, u16), Row)> = table.iter_from(state, &index).collect();
     table.clear(state, &index);
     for ((_, old), row) in rows {
@@ -510,7 +544,8 @@ fn renumber_rows(table: &Table<(u16, u16), Row>, state: &mut Overlay<'_>, index:
     }
 }
 
-fn pick<T: Clone + BorshSerialize + BorshDeserialize>(
+/// Keeps only the elements at the UIDs in `kept` of the vector at `key`.
+fn renumber_vector<T: Clone + BorshSerialize + BorshDeserialize>(
     table: &Table<u16, Vec<T>>,
     state: &mut Overlay<'_>,
     key: u16,
@@ -521,6 +556,7 @@ fn pick<T: Clone + BorshSerialize + BorshDeserialize>(
     table.put(state, &key, &after);
 }
 
+/// Removes all data of a mechanism.
 fn forget_mechanism(state: &mut Overlay<'_>, index: u16) {
     WEIGHTS.clear(state, &index);
     BONDS.clear(state, &index);

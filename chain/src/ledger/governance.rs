@@ -28,7 +28,7 @@ pub const DEPOSITS: AccountId = AccountId(*b"taonet/deposits\0\0\0\0\0\0\0\0\0\0
 /// The accounts with rights over the whole network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Governance {
-    /// The account that governs; the public network calls it the sudo key.
+    /// The account that governs; subtensor calls it the sudo key.
     pub account: AccountId,
     /// The account that has been offered the role of governance, and has not accepted yet.
     pub successor: Option<AccountId>,
@@ -77,7 +77,12 @@ pub fn safe_mode(state: &dyn StateRead) -> SafeMode {
 
 /// The total of an account's transaction tips since safe mode was entered or last extended; `None` outside safe mode.
 pub(crate) fn tips(state: &dyn StateRead, account: &AccountId, now: u64) -> Option<Tao> {
-    let current = Some(safe_mode(state)).filter(|mode| mode.is_on(now))?;
+    let current = safe_mode(state);
+    if !current.is_on(now) {
+        return None;
+    }
+
+    // An entry from an earlier safe mode is never removed, so it must be ignored here.
     let (since, tips) = SAFE_MODE_TIPS.read(state, account);
     Some(if since == current.since { tips } else { Tao::ZERO })
 }

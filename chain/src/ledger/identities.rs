@@ -114,9 +114,9 @@ pub fn subnet_identity(state: &dyn StateRead, netuid: u16) -> Option<SubnetIdent
 /// The name of a subnet, as a single line. This is the name in the subnet's identity if there is one, and otherwise the
 /// name given at creation. Returns an empty string if the subnet does not exist.
 pub fn subnet_name(state: &dyn StateRead, netuid: u16) -> String {
-    let own = subnet_identity(state, netuid).unwrap_or_default().subnet_name;
-    let own: String = own.trim().chars().filter(|one| !one.is_control()).take(MAX_SHOWN_NAME).collect();
-    if own.is_empty() { subnets::subnet(state, netuid).unwrap_or_default().name } else { own }
+    let name = subnet_identity(state, netuid).unwrap_or_default().subnet_name;
+    let shown: String = name.trim().chars().filter(|c| !c.is_control()).take(MAX_SHOWN_NAME).collect();
+    if shown.is_empty() { subnets::subnet(state, netuid).unwrap_or_default().name } else { shown }
 }
 
 /// The commitment of a hotkey on a subnet.
@@ -172,7 +172,7 @@ pub(crate) fn publish(
     }
 }
 
-/// Replaces or removes the commitment of a hotkey.
+/// Replaces or removes the commitment of a hotkey, and updates the queue of timelocked fields.
 pub(crate) fn replace_commitment(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -209,13 +209,17 @@ pub(crate) fn rename(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new:
 
 /// Removes the first `most` commitments of a subnet that is being dissolved. Returns whether more may be left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
-    let first: Vec<AccountId> =
-        COMMITMENTS.iter_from(state, &netuid).take(most).map(|(key, _)| key.1).collect();
-    first.iter().for_each(|hotkey| replace_commitment(state, netuid, hotkey, None));
-    (first.len() == most)
-        | COMMITMENT_SPACE.clear_some(state, &netuid, most)
-        | BONDS_RESETS.clear_some(state, &netuid, most)
-        | timelocks::forget_revealed(state, netuid, most)
+    let hotkeys: Vec<AccountId> =
+        COMMITMENTS.iter_from(state, &netuid).take(most).map(|((_, hotkey), _)| hotkey).collect();
+    for hotkey in &hotkeys {
+        replace_commitment(state, netuid, hotkey, None);
+    }
+
+    let mut has_more = hotkeys.len() == most;
+    has_more |= COMMITMENT_SPACE.clear_some(state, &netuid, most);
+    has_more |= BONDS_RESETS.clear_some(state, &netuid, most);
+    has_more |= timelocks::forget_revealed(state, netuid, most);
+    has_more
 }
 
 /// Removes the identity and all commitments of a dissolved subnet. Returns whether the subnet had an identity.

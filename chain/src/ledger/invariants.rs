@@ -58,6 +58,7 @@ pub fn violations(state: &dyn StateRead) -> Vec<Error> {
             _ => alpha_violation(state, netuid, &subnet),
         });
     }
+
     found.extend(owner_violations(state));
     found.extend(dust(state));
     found.extend(slot_violations(state));
@@ -70,43 +71,59 @@ pub fn violations(state: &dyn StateRead) -> Vec<Error> {
     found
 }
 
+/// Checks that the issuance is within the cap, and equals the sum of all balances.
 fn issuance_violations(state: &dyn StateRead) -> Vec<Error> {
     let issued = issuance::issuance(state).total;
     let reserved = accounts::total_reserved(state);
     let held = accounts::balances(state).iter().fold(reserved, |sum, (_, held)| sum.saturating_add(*held));
-    let above = (issued.units() > MAX_SUPPLY).then_some(Error::AboveCap { issued });
-    let differs = (issued != held).then_some(Error::Issuance { issued, held });
-    above.into_iter().chain(differs).collect()
+
+    let mut found = Vec::new();
+    if issued.units() > MAX_SUPPLY {
+        found.push(Error::AboveCap { issued });
+    }
+    if issued != held {
+        found.push(Error::Issuance { issued, held });
+    }
+    found
 }
 
+/// Checks that a subnet's account holds the TAO of its pool and its reservoir.
 fn backing_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Option<Error> {
     let held = accounts::balance(state, &accounts::subnet_account(netuid));
     let reserve = subnet.pool.tao.saturating_add(super::emission::reservoir(state, netuid).tao);
     (held < reserve).then_some(Error::Backing { netuid, held, reserve })
 }
 
+/// Checks that the stakes with each hotkey add up to the value of its share pool, except for rounding.
 fn share_violations(state: &dyn StateRead, netuid: u16) -> Vec<Error> {
-    let check = |(hotkey, pool): (AccountId, SharePool)| {
-        let stakers = stakes::stakers(state, netuid, &hotkey);
-        let owned = stakers.iter().fold(Alpha::ZERO, |sum, (_, stake)| sum.saturating_add(*stake));
-        let total = pool.value;
-        let rounding = pool.rounding(stakers.len());
-        if owned > total.saturating_add(rounding.min(EXCESS_TOLERANCE.saturating_add(Alpha::new(1)))) {
-            return Some(Error::Shares { netuid, hotkey, owned, total });
-        }
-        // A hotkey without stakers can hold dividends, which its next staker gets.
-        let is_short =
-            !stakers.is_empty() && owned.saturating_add(rounding) < total.saturating_sub(pool.unowned());
-        is_short.then_some(Error::Short { netuid, hotkey, owned, total })
-    };
-    stakes::share_pools(state, netuid).into_iter().filter_map(check).collect()
+    let pools = stakes::share_pools(state, netuid);
+    pools.into_iter().filter_map(|(hotkey, pool)| share_violation(state, netuid, hotkey, &pool)).collect()
 }
 
+fn share_violation(state: &dyn StateRead, netuid: u16, hotkey: AccountId, pool: &SharePool) -> Option<Error> {
+    let stakers = stakes::stakers(state, netuid, &hotkey);
+    let owned = stakers.iter().fold(Alpha::ZERO, |sum, (_, stake)| sum.saturating_add(*stake));
+    let total = pool.value;
+    let rounding = pool.rounding(stakers.len());
+
+    let allowed_excess = rounding.min(EXCESS_TOLERANCE.saturating_add(Alpha::new(1)));
+    if owned > total.saturating_add(allowed_excess) {
+        return Some(Error::Shares { netuid, hotkey, owned, total });
+    }
+
+    // A hotkey without stakers can hold dividends, which its next staker gets.
+    let is_short =
+        !stakers.is_empty() && owned.saturating_add(rounding) < total.saturating_sub(pool.unowned());
+    is_short.then_some(Error::Short { netuid, hotkey, owned, total })
+}
+
+/// All stake on a subnet.
 fn staked(state: &dyn StateRead, netuid: u16) -> Alpha {
     let pools = stakes::share_pools(state, netuid);
     pools.iter().fold(Alpha::ZERO, |sum, (_, pool)| sum.saturating_add(pool.value))
 }
 
+/// Checks that each alpha on root is backed by one TAO, and that no more than that is staked.
 fn root_violation(state: &dyn StateRead, root: &SubnetState) -> Option<Error> {
     let tao = root.pool.tao;
     let alpha_out = root.alpha_out;
@@ -115,6 +132,7 @@ fn root_violation(state: &dyn StateRead, root: &SubnetState) -> Option<Error> {
     (!holds).then_some(Error::Root { tao, alpha_out, staked })
 }
 
+/// Checks that the alpha outside a subnet's pool covers all alpha that the subnet owes.
 fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Option<Error> {
     let parts = [
         staked(state, netuid),
@@ -125,18 +143,23 @@ fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> 
         lifecycle::owed_alpha(state, netuid),
     ];
     let owed = parts.into_iter().fold(Alpha::ZERO, Alpha::saturating_add);
+
+    // With `ck_burn`, some alpha is subtracted from `alpha_out` although stakers get it. It is added back here.
     let alpha_out = subnet.alpha_out.saturating_add(subnet.totals.recycled_and_paid);
     (owed > alpha_out).then_some(Error::AlphaOut { netuid, owed, alpha_out })
 }
 
+/// Checks that the authorities are exactly the accounts with an open term, and that none of them is jailed.
 fn authority_violations(state: &dyn StateRead) -> Vec<Error> {
-    let set: BTreeSet<AccountId> = authorities::authorities(state).iter().map(|one| one.id).collect();
+    let set: BTreeSet<AccountId> =
+        authorities::authorities(state).iter().map(|authority| authority.id).collect();
     let serving: BTreeSet<AccountId> = authorities::open_terms(state).into_iter().collect();
     let jailed = set.iter().filter(|id| authorities::jail_term(state, id).is_some());
     let wrong: BTreeSet<AccountId> = set.symmetric_difference(&serving).chain(jailed).copied().collect();
     wrong.into_iter().map(|authority| Error::Authority { authority }).collect()
 }
 
+/// Checks that the table of owners and the coldkeys' lists of owned hotkeys agree, in both directions.
 fn owner_violations(state: &dyn StateRead) -> Vec<Error> {
     let unlisted = OWNERS.iter(state).filter(|(hotkey, owner)| !OWNED.contains(state, &(*owner, *hotkey)));
     let unowned = OWNED.iter(state).filter(|((owner, hotkey), ())| OWNERS.get(state, hotkey) != Some(*owner));
@@ -144,30 +167,40 @@ fn owner_violations(state: &dyn StateRead) -> Vec<Error> {
     hotkeys.map(|hotkey| Error::Owner { hotkey }).collect()
 }
 
+/// Finds the accounts with less than the existential deposit.
 fn dust(state: &dyn StateRead) -> Vec<Error> {
     let balances = accounts::balances(state).into_iter();
     let below = balances.filter(|(_, held)| *held < EXISTENTIAL_DEPOSIT);
     below.map(|(account, held)| Error::Dust { account, held }).collect()
 }
 
+/// Checks that each subnet's list of neurons agrees with the index of UIDs, and with the results of its epochs.
 fn slot_violations(state: &dyn StateRead) -> Vec<Error> {
     let mut found = Vec::new();
     let mut slots = 0;
     for netuid in subnets::netuids(state) {
-        let all = neurons::neurons(state, netuid);
-        slots += all.len();
-        let misplaced =
-            (0..).zip(&all).filter(|(uid, neuron)| neurons::uid(state, netuid, &neuron.hotkey) != Some(*uid));
-        found.extend(misplaced.map(|(_, neuron)| Error::Slot { netuid, hotkey: neuron.hotkey }));
-        if !vectors_fit(state, netuid, all.len()) {
-            found.push(Error::Vectors { netuid, slots: all.len() });
+        let members = neurons::neurons(state, netuid);
+        slots += members.len();
+
+        for (uid, neuron) in (0..).zip(&members) {
+            if neurons::uid(state, netuid, &neuron.hotkey) != Some(uid) {
+                found.push(Error::Slot { netuid, hotkey: neuron.hotkey });
+            }
+        }
+        if !vectors_fit(state, netuid, members.len()) {
+            found.push(Error::Vectors { netuid, slots: members.len() });
         }
     }
+
+    // The loop has checked that each neuron is in the index. The index must have no further entries.
     let indexed = UIDS.iter(state).count();
-    found.extend((indexed != slots).then_some(Error::Index { indexed, slots }));
+    if indexed != slots {
+        found.push(Error::Index { indexed, slots });
+    }
     found
 }
 
+/// Whether each result vector of a subnet has one entry per slot.
 fn vectors_fit(state: &dyn StateRead, netuid: u16, slots: usize) -> bool {
     let vectors = epochs::vectors(state, netuid);
     let lengths = [
@@ -189,28 +222,34 @@ fn link_violations(state: &dyn StateRead) -> Vec<Error> {
     let mut found = Vec::new();
     for (near, far) in [(&CHILDREN, &PARENTS), (&PARENTS, &CHILDREN)] {
         for ((netuid, hotkey), links) in near.iter(state) {
-            let is_same = |(part, other): &Link| {
+            // The other hotkey must have exactly one link back, with the same proportion.
+            let is_mirrored = |(part, other): &Link| {
                 let back = far.read(state, &(netuid, *other));
                 back.iter().filter(|(_, end)| *end == hotkey).eq([&(*part, hotkey)])
             };
-            found.extend((!links.iter().all(is_same)).then_some(Error::Link { netuid, hotkey }));
+            if !links.iter().all(is_mirrored) {
+                found.push(Error::Link { netuid, hotkey });
+            }
         }
     }
     found
 }
 
+/// Checks that the index of locks lists exactly the locks that exist.
 fn lock_violations(state: &dyn StateRead) -> Vec<Error> {
-    let netuids = subnets::netuids(state).into_iter();
-    let held: BTreeSet<(u16, AccountId, AccountId)> = netuids
-        .flat_map(|netuid| {
-            locks::locks(state, netuid).into_iter().map(move |(cold, hot, _)| (netuid, hot, cold))
-        })
-        .collect();
+    let mut held = BTreeSet::new();
+    for netuid in subnets::netuids(state) {
+        for (coldkey, hotkey, _) in locks::locks(state, netuid) {
+            held.insert((netuid, hotkey, coldkey));
+        }
+    }
+
     let indexed: BTreeSet<_> = LOCKERS.iter(state).map(|(key, ())| key).collect();
     let differing = held.symmetric_difference(&indexed);
     differing.map(|(netuid, _, coldkey)| Error::Lock { netuid: *netuid, coldkey: *coldkey }).collect()
 }
 
+/// Checks that the list of root claimants, its stored length and its index agree.
 fn claimant_violation(state: &dyn StateRead) -> Option<Error> {
     let listed = claims::claimants(state);
     let indexed = CLAIMANT_INDICES
@@ -218,8 +257,9 @@ fn claimant_violation(state: &dyn StateRead) -> Option<Error> {
         .filter(|(coldkey, index)| *index < listed && claims::claimant(state, *index) == Some(*coldkey));
     let indexed = indexed.count();
     let entries = CLAIMANTS.iter(state).count();
-    let holds =
-        [indexed, entries, CLAIMANT_INDICES.iter(state).count()].map(|count| count as u64) == [listed; 3];
+    let index_entries = CLAIMANT_INDICES.iter(state).count();
+
+    let holds = [indexed, entries, index_entries].into_iter().all(|count| count as u64 == listed);
     (!holds).then_some(Error::Claimants { listed, indexed, entries })
 }
 
@@ -228,9 +268,10 @@ fn leftovers(state: &dyn StateRead) -> Vec<Error> {
     let existing: BTreeSet<u16> = subnets::netuids(state).into_iter().collect();
     let mut found = Vec::new();
     for table in tables() {
-        let of: BTreeSet<u16> =
+        let netuids_in_table: BTreeSet<u16> =
             state.scan(&[table.prefix]).filter_map(|(key, _)| (table.subnet)(&key)).collect();
-        let gone = of.difference(&existing).filter(|netuid| !outlives(state, table.prefix, **netuid));
+        let gone =
+            netuids_in_table.difference(&existing).filter(|netuid| !outlives(state, table.prefix, **netuid));
         found.extend(gone.map(|&netuid| Error::Leftover { table: table.name, netuid }));
     }
     found
@@ -242,9 +283,10 @@ fn outlives(state: &dyn StateRead, prefix: u8, netuid: u16) -> bool {
     let inherited = [CREATIONS.prefix(), REMAINS.prefix(), AUTO_STAKE.prefix()];
     let shares = [STAKE_POOLS.prefix(), STAKE_SHARES.prefix(), SHARE_ORDER.prefix()];
     let is_empty = || stakes::share_pools(state, netuid).iter().all(|(_, pool)| pool.value.is_zero());
+
     inherited.contains(&prefix)
         || lifecycle::INHERITED_TABLES.contains(&prefix)
-        || shares.contains(&prefix) && is_empty()
+        || (shares.contains(&prefix) && is_empty())
 }
 
 #[cfg(test)]

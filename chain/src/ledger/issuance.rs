@@ -42,6 +42,7 @@ fn update(state: &mut Overlay<'_>, change: impl FnOnce(&mut Issuance)) {
 pub(crate) fn mint(state: &mut Overlay<'_>, amount: Tao) -> Tao {
     let total = issuance(state).total;
     let minted = amount.min(Tao::new(MAX_SUPPLY).saturating_sub(total));
+
     update(state, |totals| totals.total = total.saturating_add(minted));
     state.record((!minted.is_zero()).then_some(Movement::Minted(minted)));
     minted

@@ -60,14 +60,15 @@ pub(super) struct HotkeyLock {
 /// Identifies a group of locks that are added up in one sum. The locks in a group have the same subnet, hotkey and
 /// terms of decay.
 #[derive(Clone, Copy, Debug)]
-struct Class {
+struct LockGroup {
     netuid: u16,
     hotkey: AccountId,
     terms: LockTerms,
 }
 
-fn class(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perpetual: bool) -> Class {
-    Class { netuid, hotkey: *hotkey, terms: terms(state, netuid, hotkey, perpetual) }
+/// The group of the perpetual or the decaying locks for a hotkey.
+fn group(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perpetual: bool) -> LockGroup {
+    LockGroup { netuid, hotkey: *hotkey, terms: terms(state, netuid, hotkey, perpetual) }
 }
 
 /// The terms that determine how a lock for this hotkey changes over time.
@@ -80,12 +81,13 @@ pub(crate) fn terms(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perp
 
 /// The subnet's owner hotkey, or `None` on root. Locks for this hotkey get their full conviction immediately.
 fn owner_hotkey(state: &dyn StateRead, netuid: u16) -> Option<AccountId> {
-    subnets::subnet(state, netuid).filter(|_| netuid != ROOT)?.owner_hotkey
+    let subnet = subnets::subnet(state, netuid)?;
+    if netuid == ROOT { None } else { subnet.owner_hotkey }
 }
 
-/// The [`Class`] of the lock that `coldkey` holds for `hotkey`.
-fn class_of(state: &dyn StateRead, netuid: u16, coldkey: &AccountId, hotkey: &AccountId) -> Class {
-    class(state, netuid, hotkey, is_perpetual(state, netuid, coldkey))
+/// The [`LockGroup`] of the lock that `coldkey` holds for `hotkey`.
+fn group_of(state: &dyn StateRead, netuid: u16, coldkey: &AccountId, hotkey: &AccountId) -> LockGroup {
+    group(state, netuid, hotkey, is_perpetual(state, netuid, coldkey))
 }
 
 fn empty(now: u64) -> Lock {
@@ -96,12 +98,14 @@ fn is_empty(lock: &Lock) -> bool {
     lock.mass.is_zero() && lock.conviction == U64F64::ZERO
 }
 
+/// `lock` plus the mass and the conviction of `other`.
 fn sum(lock: Lock, other: &Lock) -> Lock {
     let mass = lock.mass.saturating_add(other.mass);
     let conviction = lock.conviction.add(other.conviction);
     Lock { mass, conviction, ..lock }
 }
 
+/// `lock` minus the mass and the conviction of `other`. Neither falls below 0.
 fn difference(lock: Lock, other: &Lock) -> Lock {
     let mass = lock.mass.saturating_sub(other.mass);
     let conviction = lock.conviction.sub(other.conviction);
@@ -122,7 +126,7 @@ pub fn lock_at(
     now: u64,
 ) -> Option<(AccountId, Lock)> {
     let (hotkey, lock) = lock(state, netuid, coldkey)?;
-    Some((hotkey, lock.rolled(now, &class_of(state, netuid, coldkey, &hotkey).terms)))
+    Some((hotkey, lock.rolled(now, &group_of(state, netuid, coldkey, &hotkey).terms)))
 }
 
 /// All locks on a subnet as `(coldkey, hotkey, lock)`, sorted by coldkey. Each lock has the values of its last change.
@@ -205,9 +209,9 @@ pub(crate) fn check_available(
 /// Rolls a coldkey's lock to block `now`, and updates the hotkey's sum of locks.
 pub(crate) fn roll(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, now: u64) {
     let Some((hotkey, before)) = lock(state, netuid, coldkey) else { return };
-    let class = class_of(state, netuid, coldkey, &hotkey);
-    let after = before.rolled(now, &class.terms);
-    sums::follow(state, &class, &before, &after);
+    let group = group_of(state, netuid, coldkey, &hotkey);
+    let after = before.rolled(now, &group.terms);
+    sums::follow(state, &group, &before, &after);
     put(state, netuid, coldkey, &hotkey, after);
 }
 
@@ -222,13 +226,16 @@ pub(crate) fn add(
 ) -> Result<(), CallError> {
     let held = lock_at(state, netuid, coldkey, now);
     ensure(held.is_none_or(|(other, _)| other == *hotkey), CallError::LockHotkeyMismatch)?;
+
     let before = held.map_or(empty(now), |(_, lock)| lock);
     let after = Lock { mass: before.mass.saturating_add(amount), ..before };
     ensure(total_alpha(state, netuid, coldkey) >= after.mass, CallError::InsufficientStakeForLock)?;
+
     roll(state, netuid, coldkey, now);
-    let class = class_of(state, netuid, coldkey, hotkey);
-    put(state, netuid, coldkey, hotkey, after.settled(class.terms.owner));
-    sums::add(state, &class, &Lock { mass: amount, ..empty(now) });
+    let group = group_of(state, netuid, coldkey, hotkey);
+    // `settled` gives a lock for the owner hotkey its full conviction.
+    put(state, netuid, coldkey, hotkey, after.settled(group.terms.owner));
+    sums::add(state, &group, &Lock { mass: amount, ..empty(now) });
     Ok(())
 }
 
@@ -237,6 +244,7 @@ pub(crate) fn add(
 pub(crate) fn reduce(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, amount: Alpha, now: u64) {
     roll(state, netuid, coldkey, now);
     let Some((hotkey, before)) = lock(state, netuid, coldkey) else { return };
+
     let mass = before.mass.saturating_sub(amount);
     let conviction = if mass.is_zero() {
         U64F64::ZERO
@@ -245,9 +253,10 @@ pub(crate) fn reduce(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, 
         before.conviction.mul(U64F64::ONE.sub(removed))
     };
     let after = Lock { mass, conviction, last_update: now };
+
     put(state, netuid, coldkey, &hotkey, after);
     let lost = Lock { last_update: now, ..difference(before, &after) };
-    sums::subtract(state, &class_of(state, netuid, coldkey, &hotkey), &lost);
+    sums::subtract(state, &group_of(state, netuid, coldkey, &hotkey), &lost);
 }
 
 /// Moves a coldkey's lock to another hotkey. The conviction is lost if the two hotkeys have different owners. Returns
@@ -260,10 +269,12 @@ pub(crate) fn redirect(
     now: u64,
 ) -> Option<AccountId> {
     let (from, before) = lock_at(state, netuid, coldkey, now)?;
-    let old = class_of(state, netuid, coldkey, &from);
-    let new = class_of(state, netuid, coldkey, to);
+    let old = group_of(state, netuid, coldkey, &from);
+    let new = group_of(state, netuid, coldkey, to);
+
     let after = for_hotkey(state, before, &from, to).settled(new.terms.owner);
     put(state, netuid, coldkey, to, after);
+
     sums::subtract(state, &old, &before);
     sums::add(state, &new, &after);
     Some(from)
@@ -286,9 +297,13 @@ pub(crate) fn set_perpetual(
 ) {
     let changes = is_perpetual(state, netuid, coldkey) != perpetual;
     roll(state, netuid, coldkey, now);
-    if let Some((hotkey, lock)) = lock(state, netuid, coldkey).filter(|_| changes) {
-        sums::subtract(state, &class(state, netuid, &hotkey, !perpetual), &lock);
-        sums::add(state, &class(state, netuid, &hotkey, perpetual), &lock);
+
+    // An existing lock moves to the sum of its new mode.
+    if let Some((hotkey, lock)) = lock(state, netuid, coldkey)
+        && changes
+    {
+        sums::subtract(state, &group(state, netuid, &hotkey, !perpetual), &lock);
+        sums::add(state, &group(state, netuid, &hotkey, perpetual), &lock);
     }
     PERPETUAL_LOCKS.set(state, &(netuid, *coldkey), perpetual);
 }
@@ -311,23 +326,30 @@ pub(crate) fn transfer(
     if from == to || amount.is_zero() {
         return Ok(());
     }
+
     let Some((hotkey, sender)) = lock_at(state, netuid, from, now) else { return Ok(()) };
     let target = target.unwrap_or(hotkey);
     let receiver = lock_at(state, netuid, to, now);
+
+    // Unlocked stake moves first. Only the rest takes a part of the lock with it, which the receiver must allow.
     let unlocked = total_alpha(state, netuid, from).saturating_sub(sender.mass);
-    let beyond = amount.saturating_sub(unlocked);
+    let beyond_unlocked = amount.saturating_sub(unlocked);
     let has_other_lock = receiver.is_some_and(|(other, _)| other != target);
-    ensure(beyond.is_zero() || !has_other_lock, CallError::LockHotkeyMismatch)?;
-    let mass = beyond.min(sender.mass);
+    ensure(beyond_unlocked.is_zero() || !has_other_lock, CallError::LockHotkeyMismatch)?;
+    let mass = beyond_unlocked.min(sender.mass);
     ensure(mass.is_zero() || accepts_locked_alpha(state, to), CallError::AccountRejectsLockedAlpha)?;
+
+    // Conviction moves in proportion to the mass. It can be lost on the way if the hotkey changes.
     let fraction = U64F64::from_ratio(mass.units(), sender.mass.units());
     let moved = Lock { mass, conviction: sender.conviction.mul(fraction), ..sender };
     let arrived = if target == hotkey { moved } else { for_hotkey(state, moved, &hotkey, &target) };
-    let (receivers, receiver) = receiver.unwrap_or((target, empty(now)));
-    let source = class_of(state, netuid, from, &hotkey);
-    let destination = class_of(state, netuid, to, &receivers);
+
+    // Both locks are written even if no mass moves, which rolls them to this block.
+    let (receiver_hotkey, receiver) = receiver.unwrap_or((target, empty(now)));
+    let source = group_of(state, netuid, from, &hotkey);
+    let destination = group_of(state, netuid, to, &receiver_hotkey);
     put(state, netuid, from, &hotkey, difference(sender, &moved).settled(source.terms.owner));
-    put(state, netuid, to, &receivers, sum(receiver, &arrived).settled(destination.terms.owner));
+    put(state, netuid, to, &receiver_hotkey, sum(receiver, &arrived).settled(destination.terms.owner));
     if !mass.is_zero() {
         sums::subtract(state, &source, &moved);
         sums::add(state, &destination, &arrived);
@@ -358,24 +380,29 @@ pub(crate) fn swap_coldkey(
     now: u64,
 ) -> Result<(), CallError> {
     check_swap(state, old, new, now)?;
+
     for netuid in subnets::netuids(state) {
+        // Take the lock and the choice of mode away from the old coldkey.
         let held = lock_at(state, netuid, old, now);
         let perpetual = is_perpetual(state, netuid, old);
         if let Some((hotkey, lock)) = &held {
             put(state, netuid, old, hotkey, empty(now));
-            sums::subtract(state, &class_of(state, netuid, old, hotkey), lock);
+            sums::subtract(state, &group_of(state, netuid, old, hotkey), lock);
         }
         PERPETUAL_LOCKS.remove(state, &(netuid, *old));
-        let own = locked(state, netuid, new, now);
+
+        // Give them to the new coldkey. Unless its own lock is larger, that lock first takes on the hotkey and the
+        // mode of the old one.
+        let own_mass = locked(state, netuid, new, now);
         match held {
             Some((hotkey, lock)) => {
-                if own <= lock.mass {
+                if own_mass <= lock.mass {
                     set_perpetual(state, netuid, new, perpetual, now);
                     redirect(state, netuid, new, &hotkey, now);
                 }
-                join(state, netuid, new, (hotkey, lock), now);
+                merge_into(state, netuid, new, &hotkey, lock, now);
             }
-            None if perpetual && own.is_zero() => set_perpetual(state, netuid, new, true, now),
+            None if perpetual && own_mass.is_zero() => set_perpetual(state, netuid, new, true, now),
             None => {}
         }
     }
@@ -383,18 +410,20 @@ pub(crate) fn swap_coldkey(
 }
 
 /// Merges a lock into the existing lock of `coldkey`. If there is no existing lock, stores the given lock.
-fn join(
+fn merge_into(
     state: &mut Overlay<'_>,
     netuid: u16,
     coldkey: &AccountId,
-    (hotkey, lock): (AccountId, Lock),
+    hotkey: &AccountId,
+    lock: Lock,
     now: u64,
 ) {
-    let (target, own) = lock_at(state, netuid, coldkey, now).unwrap_or((hotkey, empty(now)));
-    let joined = for_hotkey(state, lock, &hotkey, &target);
-    let class = class_of(state, netuid, coldkey, &target);
-    put(state, netuid, coldkey, &target, sum(own, &joined).settled(class.terms.owner));
-    sums::add(state, &class, &joined);
+    let (target, existing) = lock_at(state, netuid, coldkey, now).unwrap_or((*hotkey, empty(now)));
+    let added = for_hotkey(state, lock, hotkey, &target);
+
+    let group = group_of(state, netuid, coldkey, &target);
+    put(state, netuid, coldkey, &target, sum(existing, &added).settled(group.terms.owner));
+    sums::add(state, &group, &added);
 }
 
 /// Handles a hotkey swap on a subnet: all locks for `old` become locks for `new`. If `old` is the subnet's owner
@@ -402,9 +431,10 @@ fn join(
 /// changes.
 pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
     let lockers: Vec<AccountId> = lockers(state, netuid, old).collect();
-    let before = class(state, netuid, old, false);
-    let mut after = class(state, netuid, new, false);
+    let before = group(state, netuid, old, false);
+    let mut after = group(state, netuid, new, false);
     after.terms.owner |= before.terms.owner;
+
     for coldkey in lockers {
         if let Some((_, lock)) = lock_at(state, netuid, &coldkey, now) {
             put(state, netuid, &coldkey, new, lock.settled(after.terms.owner));
@@ -425,22 +455,28 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
 /// left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     let first: Vec<_> = LOCKS.iter_from(state, &netuid).take(most).collect();
-    let is_full = first.len() == most;
+    let mut has_more = first.len() == most;
     for ((_, coldkey), held) in first {
         LOCKS.remove(state, &(netuid, coldkey));
         LOCKERS.remove(state, &(netuid, held.hotkey, coldkey));
     }
-    is_full | PERPETUAL_LOCKS.clear_some(state, &netuid, most) | sums::forget_some(state, netuid, most)
+
+    has_more |= PERPETUAL_LOCKS.clear_some(state, &netuid, most);
+    has_more |= sums::forget_some(state, netuid, most);
+    has_more
 }
 
 /// Stores the lock of a coldkey, or removes the lock if only dust is left.
 fn put(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, hotkey: &AccountId, lock: Lock) {
+    // Locks on root are votes, so the open proposals must know about the change.
     if netuid == ROOT {
         proposals::remember_lock(state, coldkey);
     }
+
     if let Some(held) = LOCKS.get(state, &(netuid, *coldkey)) {
         LOCKERS.remove(state, &(netuid, held.hotkey, *coldkey));
     }
+
     if is_empty(&lock.settled(false)) {
         LOCKS.remove(state, &(netuid, *coldkey));
     } else {

@@ -35,6 +35,7 @@ pub mod stakes;
 pub mod subnets;
 pub mod timelocks;
 
+// The tables of the extensions, under the names by which the rest of the ledger uses them.
 pub use crate::extensions::baskets::tables as baskets;
 pub use crate::extensions::channels::tables as channels;
 pub use crate::extensions::collateral::tables as collateral;
@@ -56,6 +57,7 @@ pub use crate::state::table::Keys;
 
 use crate::{extensions::lifecycle, state::table::TableInfo};
 
+/// Collects the tables that the listed modules declare with `tables!`. A new module with tables must be added below.
 macro_rules! modules_with_tables {
     ($($module:ident),*) => {
         /// The keys of each table, for tools that list them.

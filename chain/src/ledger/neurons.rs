@@ -4,7 +4,7 @@
 //! Rules:
 //! 1. The UIDs of a subnet are 0 to n-1, without gaps. A hotkey holds at most one slot of a subnet.
 //! 2. A new neuron inherits nothing from the neuron that it replaces. The replaced hotkey keeps its stake.
-//! 3. When a hotkey loses its slot, its published addresses are removed. In a hotkey swap, the addresses move to the
+//! 3. When a hotkey is deregistered, its published addresses are removed. In a hotkey swap, the addresses move to the
 //!    new hotkey.
 
 use crate::{
@@ -64,7 +64,10 @@ impl Certificate {
     /// Decodes a certificate: the first byte names the algorithm, and the rest is the key. Returns `None` if `bytes` is
     /// empty or too long.
     pub fn read(bytes: &[u8]) -> Option<Certificate> {
-        let (algorithm, key) = bytes.split_first().filter(|_| bytes.len() <= MAX_CERTIFICATE_BYTES)?;
+        if bytes.len() > MAX_CERTIFICATE_BYTES {
+            return None;
+        }
+        let (algorithm, key) = bytes.split_first()?;
         Some(Certificate { algorithm: *algorithm, public_key: key.to_vec() })
     }
 }
@@ -117,7 +120,9 @@ pub(super) fn append(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, b
 /// Gives the slots of an empty subnet to these neurons; only the genesis uses this.
 pub(crate) fn fill(state: &mut Overlay<'_>, netuid: u16, all: &Vec<Neuron>) {
     NEURONS.put(state, &netuid, all);
-    (0..).zip(all).for_each(|(uid, neuron)| UIDS.put(state, &(neuron.hotkey, netuid), &uid));
+    for (uid, neuron) in (0..).zip(all) {
+        UIDS.put(state, &(neuron.hotkey, netuid), &uid);
+    }
 }
 
 /// Gives an occupied slot to a hotkey.
@@ -134,12 +139,18 @@ pub(super) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &A
 pub(super) fn keep(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     let before = neurons(state, netuid);
     let stays: BTreeSet<u16> = kept.iter().copied().collect();
-    for (_, neuron) in (0..).zip(&before).filter(|(uid, _)| !stays.contains(uid)) {
-        forget(state, netuid, &neuron.hotkey);
+    for (uid, neuron) in (0..).zip(&before) {
+        if !stays.contains(&uid) {
+            forget(state, netuid, &neuron.hotkey);
+        }
     }
+
+    // The index is rewritten only for the neurons whose UID changes.
     let after: Vec<Neuron> = kept.iter().filter_map(|uid| before.get(usize::from(*uid)).copied()).collect();
-    for ((uid, neuron), _) in (0..).zip(&after).zip(kept).filter(|((uid, _), old)| uid != *old) {
-        UIDS.put(state, &(neuron.hotkey, netuid), &uid);
+    for (new_uid, (neuron, old_uid)) in (0..).zip(after.iter().zip(kept)) {
+        if new_uid != *old_uid {
+            UIDS.put(state, &(neuron.hotkey, netuid), &new_uid);
+        }
     }
     NEURONS.put(state, &netuid, &after);
 }
@@ -154,6 +165,7 @@ pub(crate) fn rename(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new:
         UIDS.remove(state, &(*old, netuid));
         put(state, netuid, &all, uid, new);
     }
+
     AXONS.rename(state, &(netuid, *old), &(netuid, *new));
     PROMETHEUS.rename(state, &(netuid, *old), &(netuid, *new));
     CERTIFICATES.rename(state, &(netuid, *old), &(netuid, *new));
@@ -187,12 +199,13 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     lifecycle::forget_slots(state, netuid);
 }
 
-/// Removes the UID, the addresses and the certificate of a hotkey that loses its slot. Under runtime 495, its
-/// commitment goes too.
+/// Removes the UID, the addresses and the certificate of a deregistered hotkey. Under runtime 495, its commitment is
+/// removed too.
 fn forget(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
     if super::added_params::runtime(state).commitments_end_with_uid {
         super::identities::forget_commitment(state, netuid, hotkey);
     }
+
     UIDS.remove(state, &(*hotkey, netuid));
     AXONS.remove(state, &(netuid, *hotkey));
     PROMETHEUS.remove(state, &(netuid, *hotkey));
@@ -200,6 +213,7 @@ fn forget(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
     lifecycle::forget_neuron(state, netuid, hotkey);
 }
 
+/// Stores a subnet's list of neurons, and records in the index that `hotkey` has `uid`.
 fn put(state: &mut Overlay<'_>, netuid: u16, all: &Vec<Neuron>, uid: u16, hotkey: &AccountId) {
     NEURONS.put(state, &netuid, all);
     UIDS.put(state, &(*hotkey, netuid), &uid);

@@ -119,7 +119,8 @@ pub fn settings(state: &dyn StateRead) -> Settings {
     SETTINGS.read(state, &())
 }
 
-/// The revision of the network's rules.
+/// The revision of the network's rules. A later revision corrects bugs of the earlier ones, which stay available so
+/// that old blocks can be executed again.
 pub(super) fn revision(state: &dyn StateRead) -> Revision {
     REVISION.read(state, &())
 }
@@ -130,7 +131,8 @@ pub fn is_corrected(state: &dyn StateRead, correction: Correction) -> bool {
     revision(state).has(correction)
 }
 
-/// Whether `key` is what [`revision`] reads. That read must be free, or asking would change the gas of old blocks.
+/// Whether `key` is the one that [`revision`] reads. Contracts are not charged for that read. Otherwise, adding a
+/// check of the revision would change the gas that old blocks have used.
 pub(crate) fn is_revision_key(key: &[u8]) -> bool {
     key == [REVISION.prefix()]
 }
@@ -181,6 +183,7 @@ pub(crate) fn check_owner_rate(
         Rate::Blocks(blocks) => blocks,
         Rate::Mechanisms => super::added_params::network(state).mechanisms_rate_limit,
     };
+
     let last = OWNER_CLOCKS.read(state, &(netuid, clock.0));
     ensure(has_waited(last, now, interval), CallError::TxRateLimitExceeded)
 }
@@ -195,6 +198,7 @@ pub(crate) fn init_settings(state: &mut Overlay<'_>, settings: &Settings) {
     SETTINGS.put(state, &(), settings);
 }
 
+/// Stores the revision. The first one is not stored, so that the states from before revisions keep their roots.
 pub(crate) fn init_revision(state: &mut Overlay<'_>, revision: Revision) {
     if revision != Revision::FIRST {
         REVISION.put(state, &(), &revision);

@@ -1,5 +1,7 @@
 //! Executes trades with a subnet's pool and does their bookkeeping (pools.md section 8, staking.md sections 3 and 4).
 //!
+//! Each subnet has a *pool* of TAO and of its own token, alpha. Staking buys alpha there, and unstaking sells it.
+//!
 //! Rules:
 //! 1. `alpha_out` is the alpha outside the pool. A buy adds the bought alpha to `alpha_out`. The buyer's whole payment,
 //!    including the fee, is added to the total of staked TAO and to the trading volume, as in subtensor.
@@ -78,6 +80,7 @@ pub(crate) fn buy(
 ) -> Result<Buy, CallError> {
     let mut subnet = subnets::state_of(state, netuid).ok_or(CallError::SubnetNotExists)?;
     let trade = subnet.pool.buy(amount, limit, fee_rate)?;
+
     count_buy(&mut subnet, amount, trade.paid_out);
     subnets::put_state(state, netuid, &subnet);
     issuance::stake(state, amount);
@@ -100,6 +103,7 @@ pub(crate) fn sell(
 ) -> Result<Sell, CallError> {
     let mut subnet = subnets::state_of(state, netuid).ok_or(CallError::SubnetNotExists)?;
     let trade = subnet.pool.sell(amount, limit, fee_rate)?;
+
     subnet.alpha_out = subnet.alpha_out.saturating_sub(trade.paid_in);
     subnet.volume = subnet.volume.saturating_add(trade.paid_out.units().into());
     subnets::put_state(state, netuid, &subnet);
@@ -128,10 +132,14 @@ pub(crate) fn stake_into_subnet(
     terms: Terms,
 ) -> Result<(Alpha, Event), CallError> {
     let Position { coldkey, hotkey, netuid } = position;
-    let most = amount.min(accounts::spendable(state, &coldkey));
-    ensure(!most.is_zero() || amount.is_zero(), CallError::InsufficientBalance)?;
-    let tao_in = accepted(state, netuid, most, terms)?;
+
+    // The coldkey keeps its existential deposit, and pays only what the pool accepts within the limit price.
+    let affordable = amount.min(accounts::spendable(state, &coldkey));
+    ensure(!affordable.is_zero() || amount.is_zero(), CallError::InsufficientBalance)?;
+    let tao_in = accepted(state, netuid, affordable, terms)?;
     accounts::transfer(state, &coldkey, &subnet_account(netuid), tao_in)?;
+
+    // Trade, and add the bought alpha to the stake.
     let trade = buy(state, netuid, tao_in, terms.limit, terms.fee_rate(state, netuid))?;
     let alpha_out = trade.paid_out;
     let fee = trade.fee;
@@ -139,6 +147,8 @@ pub(crate) fn stake_into_subnet(
     let shares = stakes::share_pool(state, netuid, &hotkey);
     ensure(shares.accepts(alpha_out), CallError::InsufficientLiquidity)?;
     stakes::increase(state, netuid, &hotkey, &coldkey, alpha_out);
+
+    // Bookkeeping: the fee, the subnet's flow of TAO, the coldkey's lock, and its root dividends.
     pay_author(state, block, netuid, fee)?;
     subnets::add_user_flow(state, netuid, trade.paid_in);
     locks::roll(state, netuid, &coldkey, block.number);
@@ -146,6 +156,7 @@ pub(crate) fn stake_into_subnet(
         claims::root_stake_added(state, &hotkey, &coldkey, Tao::new(alpha_out.units()));
         claims::enter(state, &coldkey);
     }
+
     Ok((alpha_out, Event::StakeAdded { coldkey, hotkey, tao_in, alpha_out, netuid, fee }))
 }
 
@@ -158,8 +169,10 @@ fn accepted(state: &dyn StateRead, netuid: u16, amount: Tao, terms: Terms) -> Re
         // The real trade will fail in the same way and report the error.
         return Ok(amount);
     };
+
     let is_emptied = pool.mechanism == Mechanism::Dynamic && trade.paid_out >= pool.alpha;
     ensure(!is_emptied, CallError::InsufficientLiquidity)?;
+
     let accepted = trade.paid_in.saturating_add(trade.fee);
     let is_rounding = amount.saturating_sub(accepted) < accounts::EXISTENTIAL_DEPOSIT;
     Ok(if is_rounding { amount } else { accepted })
@@ -174,7 +187,8 @@ pub(crate) fn unstake_from_subnet(
     amount: Alpha,
     terms: Terms,
 ) -> Result<(Tao, Event), CallError> {
-    let trade = unstake(state, block, position, amount, (terms, position.coldkey))?;
+    let trade = unstake(state, block, position, amount, terms, position.coldkey)?;
+
     let tao_out = trade.paid_out;
     let alpha_in = trade.paid_in;
     let fee = trade.fee;
@@ -191,23 +205,30 @@ pub(crate) fn sell_stake_for(
     receiver: AccountId,
 ) -> Result<Tao, CallError> {
     let terms = Terms { limit: DEFAULT_SELL_LIMIT, with_fee: false };
-    unstake(state, block, position, amount, (terms, receiver)).map(|trade| trade.paid_out)
+    unstake(state, block, position, amount, terms, receiver).map(|trade| trade.paid_out)
 }
 
 /// Sells stake and pays the receiver and the block's author.
 fn unstake(
     state: &mut Overlay<'_>,
     block: &BlockContext,
-    Position { coldkey, hotkey, netuid }: Position,
+    position: Position,
     amount: Alpha,
-    (terms, receiver): (Terms, AccountId),
+    terms: Terms,
+    receiver: AccountId,
 ) -> Result<Sell, CallError> {
+    let Position { coldkey, hotkey, netuid } = position;
+
+    // Take the whole amount from the stake, and put back what could not be sold within the limit price.
     stakes::decrease(state, netuid, &hotkey, &coldkey, amount);
     let trade = sell(state, netuid, amount, terms.limit, terms.fee_rate(state, netuid))?;
     let unsold = amount.saturating_sub(trade.paid_in).saturating_sub(trade.fee);
     stakes::increase(state, netuid, &hotkey, &coldkey, unsold);
+
     accounts::transfer(state, &subnet_account(netuid), &receiver, trade.paid_out)?;
     let to_author = sell_fee(state, block, netuid, trade.fee)?;
+
+    // Bookkeeping: the coldkey's root dividends, the subnet's flow of TAO, and the coldkey's lock.
     if netuid == ROOT {
         claims::root_stake_removed(state, &hotkey, &coldkey, Tao::new(amount.units()));
         claims::leave_without_stake(state, &coldkey);

@@ -56,7 +56,8 @@ pub(crate) fn check_hotkey(hotkey: &AccountId) -> Result<(), CallError> {
     ensure(!accounts::is_subnet_account(hotkey), CallError::CannotUseSystemAccount)
 }
 
-/// Checks that another registration is allowed in this block and in this interval.
+/// Checks that another registration is allowed in this block and in this interval. An interval allows three times its
+/// target.
 pub(crate) fn check_counts(counts: &Registrations, limits: &SubnetParams) -> Result<(), CallError> {
     let block_has_room = counts.this_block < limits.max_registrations_per_block;
     ensure(block_has_room, CallError::TooManyRegistrationsThisBlock)?;
@@ -67,19 +68,23 @@ pub(crate) fn check_counts(counts: &Registrations, limits: &SubnetParams) -> Res
 /// A free slot, or the slot of the neuron that will be replaced.
 pub(crate) fn choose_slot(state: &dyn StateRead, netuid: u16, now: u64) -> Result<SlotChoice, CallError> {
     let limits = params::subnet(state, netuid);
-    let place = match usize::from(limits.max_allowed_uids) {
-        0 => None,
-        max if neurons::count(state, netuid) < max => Some(SlotChoice::Free),
-        _ => {
-            let (slots, immortal) = pruning_scores(state, netuid);
-            let rule = PruneRule {
-                immunity_period: u64::from(limits.immunity_period),
-                min_non_immune: usize::from(limits.min_non_immune_uids),
-            };
-            neuron_to_prune(&slots, &immortal, now, rule).map(SlotChoice::Of)
-        }
+    let max_uids = usize::from(limits.max_allowed_uids);
+    if max_uids == 0 {
+        return Err(CallError::NoNeuronIdAvailable);
+    }
+    if neurons::count(state, netuid) < max_uids {
+        return Ok(SlotChoice::Free);
+    }
+
+    // The subnet is full, so a neuron must be deregistered.
+    let (slots, protected_uids) = pruning_scores(state, netuid);
+    let rule = PruneRule {
+        immunity_period: u64::from(limits.immunity_period),
+        min_non_immune: usize::from(limits.min_non_immune_uids),
     };
-    place.ok_or(CallError::NoNeuronIdAvailable)
+    neuron_to_prune(&slots, &protected_uids, now, rule)
+        .map(SlotChoice::Of)
+        .ok_or(CallError::NoNeuronIdAvailable)
 }
 
 /// Returns the two inputs for choosing which neuron to prune (replace). The first input holds the emission and the
@@ -89,21 +94,29 @@ pub fn pruning_scores(state: &dyn StateRead, netuid: u16) -> (Vec<NeuronSlot>, V
     let all = neurons::neurons(state, netuid);
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();
     let emission = epochs::emission(state, netuid);
+
     let slot = |(uid, neuron): (u16, &neurons::Neuron)| NeuronSlot {
         uid,
         emission: emission.get(usize::from(uid)).copied().unwrap_or(0),
         registered: neuron.registered_at,
     };
     let slots: Vec<NeuronSlot> = (0..).zip(&all).map(slot).collect();
-    let is_owners = |neuron: &neurons::Neuron| {
+
+    // A limited number of the subnet owner's own neurons is protected.
+    let belongs_to_owner = |neuron: &neurons::Neuron| {
         subnet.owner.is_some() && stakes::owner(state, &neuron.hotkey) == subnet.owner
     };
-    let owned: Vec<NeuronSlot> =
-        slots.iter().zip(&all).filter(|(_, neuron)| is_owners(neuron)).map(|(slot, _)| *slot).collect();
+    let owned: Vec<NeuronSlot> = slots
+        .iter()
+        .zip(&all)
+        .filter(|(_, neuron)| belongs_to_owner(neuron))
+        .map(|(slot, _)| *slot)
+        .collect();
     let owner_uid = subnet.owner_hotkey.and_then(|hotkey| neurons::uid(state, netuid, &hotkey));
     let limit = params::subnet(state, netuid).immune_owner_uids_limit;
-    let immortal = immortal_uids(&owned, owner_uid, usize::from(limit));
-    (slots, immortal)
+    let protected_uids = immortal_uids(&owned, owner_uid, usize::from(limit));
+
+    (slots, protected_uids)
 }
 
 /// Gives a slot to a hotkey that is not yet registered on this subnet.
@@ -113,8 +126,8 @@ pub(crate) fn register_neuron(
     hotkey: &AccountId,
     block: u64,
 ) -> Result<Vec<Event>, CallError> {
-    let place = choose_slot(state, netuid, block)?;
-    Ok(take_slot(state, netuid, hotkey, place, block))
+    let choice = choose_slot(state, netuid, block)?;
+    Ok(take_slot(state, netuid, hotkey, choice, block))
 }
 
 /// Gives the chosen slot to the hotkey, unless the subnet's owner hotkey holds that slot.
@@ -122,15 +135,16 @@ pub(crate) fn take_slot(
     state: &mut Overlay<'_>,
     netuid: u16,
     hotkey: &AccountId,
-    place: SlotChoice,
+    choice: SlotChoice,
     block: u64,
 ) -> Vec<Event> {
     let mut events = Vec::new();
-    let uid = match place {
+    let uid = match choice {
         SlotChoice::Free => append(state, netuid, hotkey, block),
         SlotChoice::Of(uid) => {
             let owner_hotkey = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey);
             let holder = neurons::neurons(state, netuid).get(usize::from(uid)).map(|neuron| neuron.hotkey);
+            // The owner hotkey keeps its slot. As in subtensor, the event below is emitted even then.
             if holder.is_none() || holder != owner_hotkey {
                 events = removals(state, netuid, |other| other == uid, Some(*hotkey));
                 replace(state, netuid, uid, hotkey, block);
@@ -138,11 +152,12 @@ pub(crate) fn take_slot(
             uid
         }
     };
+
     events.push(Event::NeuronRegistered { netuid, uid, hotkey: *hotkey });
     events
 }
 
-/// The events for the neurons that are about to lose their UIDs.
+/// The events for the neurons that are about to be deregistered. `is_removed` selects them by UID.
 pub(crate) fn removals(
     state: &dyn StateRead,
     netuid: u16,
@@ -150,14 +165,21 @@ pub(crate) fn removals(
     replaced_by: Option<AccountId>,
 ) -> Vec<Event> {
     let emission = epochs::emission(state, netuid);
-    let event = |(uid, neurons::Neuron { hotkey, .. }): (u16, _)| {
+
+    let mut events = Vec::new();
+    for (uid, neurons::Neuron { hotkey, .. }) in (0..).zip(neurons::neurons(state, netuid)) {
+        if !is_removed(uid) {
+            continue;
+        }
+
+        // Root has no epochs, so its members are ranked by stake.
         let score = match netuid {
             subnets::ROOT => stakes::root_stake(state, &hotkey).units(),
             _ => emission.get(usize::from(uid)).copied().unwrap_or(0),
         };
-        Event::NeuronRemoved { netuid, uid, hotkey, score: Alpha::new(score), replaced_by }
-    };
-    (0..).zip(neurons::neurons(state, netuid)).filter(|(uid, _)| is_removed(*uid)).map(event).collect()
+        events.push(Event::NeuronRemoved { netuid, uid, hotkey, score: Alpha::new(score), replaced_by });
+    }
+    events
 }
 
 /// Returns the hash of block `number`, if that block can be the base of a proof of work in block `now`.

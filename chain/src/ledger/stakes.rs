@@ -44,7 +44,7 @@ tables! {
 /// The key of a share: subnet, hotkey, coldkey.
 pub type ShareKey = (u16, AccountId, AccountId);
 
-/// A [`ShareKey`] in a different order: hotkey, coldkey, subnet. The public network iterates over shares in this order.
+/// A [`ShareKey`] in a different order: hotkey, coldkey, subnet. Subtensor iterates over shares in this order.
 pub type SharePlace = (AccountId, AccountId, u16);
 
 /// The default take: 18 %, in 65,535ths.
@@ -112,8 +112,10 @@ pub(crate) fn totals_after(
     after: Option<AccountId>,
     most: usize,
 ) -> Vec<(AccountId, Alpha)> {
-    let total =
-        |((of, hotkey), pool): ((u16, AccountId), SharePool)| (of == netuid).then_some((hotkey, pool.value));
+    // `iter_after` runs on into the next subnet, so the list ends at the first pool with another netuid.
+    let total = |((subnet, hotkey), pool): ((u16, AccountId), SharePool)| {
+        (subnet == netuid).then_some((hotkey, pool.value))
+    };
     match after {
         Some(after) => STAKE_POOLS.iter_after(state, &(netuid, after)).take(most).map_while(total).collect(),
         None => STAKE_POOLS.iter_from(state, &netuid).take(most).map_while(total).collect(),
@@ -180,8 +182,9 @@ pub fn of_subnet(state: &dyn StateRead, netuid: u16) -> Vec<((AccountId, Account
     let pools = share_pools(state, netuid);
     let mut all = Vec::new();
     for ((_, hotkey, coldkey), share) in STAKE_SHARES.iter_from(state, &netuid) {
-        if let Ok(at) = pools.binary_search_by_key(&hotkey, |(of, _)| *of) {
-            all.push(((hotkey, coldkey), pools[at].1.value_of(share)));
+        if let Ok(index) = pools.binary_search_by_key(&hotkey, |(hotkey, _)| *hotkey) {
+            let (_, pool) = &pools[index];
+            all.push(((hotkey, coldkey), pool.value_of(share)));
         }
     }
     all
@@ -311,6 +314,7 @@ pub(crate) fn increase(
     if amount.is_zero() {
         return;
     }
+
     let mut pool = share_pool(state, netuid, hotkey);
     let share = pool.deposit(share(state, netuid, hotkey, coldkey), amount);
     put(state, (netuid, *hotkey, *coldkey), &pool, share);
@@ -359,6 +363,7 @@ pub(crate) fn distribute(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountI
 pub(crate) fn final_claims(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Alpha)> {
     let mut claims = Vec::new();
     let payout = params::network(state).payout();
+
     for (hotkey, pool) in share_pools(state, netuid).into_iter().filter(|(_, pool)| !pool.value.is_zero()) {
         for ((.., coldkey), share) in STAKE_SHARES.iter_from(state, &(netuid, hotkey)) {
             let worth = match pool.value_of(share) {
@@ -368,6 +373,7 @@ pub(crate) fn final_claims(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId
             claims.push((coldkey, worth));
         }
     }
+
     claims.retain(|(_, claim)| !claim.is_zero());
     claims
 }
@@ -389,14 +395,18 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
     STAKE_POOLS.clear_some(state, &netuid, most)
 }
 
+/// Stores a share together with its pool.
 fn put(state: &mut Overlay<'_>, key: ShareKey, pool: &SharePool, share: SafeFloat) {
-    STAKE_POOLS.put_or_remove(state, &(key.0, key.1), pool);
+    let (netuid, hotkey, _) = key;
+    STAKE_POOLS.put_or_remove(state, &(netuid, hotkey), pool);
     put_share(state, &key, share);
 }
 
 /// Stores a share, and updates the index `SHARE_ORDER`.
 fn put_share(state: &mut Overlay<'_>, key: &ShareKey, share: SafeFloat) {
-    let place = (key.1, key.2, key.0);
+    let (netuid, hotkey, coldkey) = *key;
+    let place = (hotkey, coldkey, netuid);
+
     if share.is_zero() {
         STAKE_SHARES.remove(state, key);
         SHARE_ORDER.remove(state, &place);
@@ -423,6 +433,7 @@ pub(crate) fn follow_swap(
     } else if !has_room(state, coldkey, new, MAX_HOTKEYS / 2) {
         return false;
     }
+
     note_staking(state, coldkey, new);
     true
 }
@@ -438,22 +449,26 @@ pub(crate) fn move_stakes(
 ) {
     let dissolution = subnets::dissolution(state, netuid);
     let mut moved = 0u128;
+
     for coldkey in holders(state, netuid, old).collect::<Vec<AccountId>>() {
         if baskets::is_escrow(state, &coldkey) || !follow_swap(state, &coldkey, old, new, replaces) {
             continue;
         }
+
         // Each withdrawal slightly changes the value of the remaining shares, so the values cannot be read in advance.
         let value = leave(state, netuid, old, &coldkey);
         increase(state, netuid, new, &coldkey, value);
         moved = moved.saturating_add(value.units().into());
     }
+
     // A dissolution adds up the subnet's pools over several blocks, in order of hotkey. The stake may have moved
     // between a counted pool and an uncounted pool. Correct the running sum, so that the moved alpha is counted exactly
     // once.
     if let Some(mut dissolution) = dissolution {
-        let [left, came] =
-            [old, new].map(|hotkey| if Some(*hotkey) <= dissolution.summed_to { moved } else { 0 });
-        dissolution.claims = dissolution.claims.saturating_add(came).saturating_sub(left);
+        let is_counted = |hotkey: &AccountId| dissolution.summed_to.is_some_and(|last| *hotkey <= last);
+        let left_sum = if is_counted(old) { moved } else { 0 };
+        let entered_sum = if is_counted(new) { moved } else { 0 };
+        dissolution.claims = dissolution.claims.saturating_add(entered_sum).saturating_sub(left_sum);
         subnets::put_dissolution(state, netuid, &dissolution);
     }
 }
@@ -462,11 +477,11 @@ pub(crate) fn move_stakes(
 /// take that the moved stakers pay. The rate limit for changing the take then counts from the most recent change by
 /// either hotkey.
 pub(crate) fn keep_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
-    let taken = |hotkey| take(state, hotkey).unwrap_or(DEFAULT_TAKE);
-    let lower = taken(old);
+    let take_of = |hotkey| take(state, hotkey).unwrap_or(DEFAULT_TAKE);
+    let old_take = take_of(old);
     let clock = take_set_at(state, old).max(take_set_at(state, new));
-    if lower < taken(new) {
-        set_take(state, new, lower, clock);
+    if old_take < take_of(new) {
+        set_take(state, new, old_take, clock);
     }
 }
 
@@ -476,6 +491,7 @@ pub(crate) fn rename(state: &mut Overlay<'_>, owner: &AccountId, old: &AccountId
     OWNERS.remove(state, old);
     OWNED.remove(state, &(*owner, *old));
     set_owner(state, new, owner);
+
     if take(state, new).is_some_and(|own| take(state, old).is_some_and(|moved| own < moved)) {
         TAKES.remove(state, old);
         TAKE_SET_AT.remove(state, old);
@@ -491,6 +507,7 @@ pub(crate) fn redirect_auto_stake(state: &mut Overlay<'_>, netuid: u16, old: &Ac
     let neurons = neurons::neurons(state, netuid);
     let coldkeys: BTreeSet<AccountId> =
         neurons.iter().filter_map(|neuron| owner(state, &neuron.hotkey)).collect();
+
     for coldkey in coldkeys {
         if AUTO_STAKE.get(state, &(coldkey, netuid)) == Some(*old) {
             AUTO_STAKE.put(state, &(coldkey, netuid), new);
@@ -508,7 +525,9 @@ pub(crate) fn replace_coldkey(
     staying: &[AccountId],
 ) {
     let moves = |hotkey: &AccountId| !staying.contains(hotkey);
-    let has_chosen = !owned_hotkeys(state, new).is_empty();
+    let keeps_own_settings = !owned_hotkeys(state, new).is_empty();
+
+    // The stakes. Shares are added up as they are, so the pools do not change.
     for hotkey in staking_hotkeys(state, old).into_iter().filter(moves) {
         let staked: Vec<u16> = netuids_of_stake(state, &hotkey, old).collect();
         for netuid in staked {
@@ -519,16 +538,20 @@ pub(crate) fn replace_coldkey(
         STAKING.remove(state, &(*old, hotkey));
         note_staking(state, new, &hotkey);
     }
+
+    // The ownership of hotkeys.
     for hotkey in owned_hotkeys(state, old).into_iter().filter(moves) {
         OWNED.remove(state, &(*old, hotkey));
         set_owner(state, &hotkey, new);
     }
-    let chosen: Vec<u16> = AUTO_STAKE.iter_from(state, old).map(|((_, netuid), _)| netuid).collect();
-    for netuid in chosen {
-        if has_chosen {
-            AUTO_STAKE.remove(state, &(*old, netuid))
+
+    // The auto-stake settings.
+    let netuids: Vec<u16> = AUTO_STAKE.iter_from(state, old).map(|((_, netuid), _)| netuid).collect();
+    for netuid in netuids {
+        if keeps_own_settings {
+            AUTO_STAKE.remove(state, &(*old, netuid));
         } else {
-            AUTO_STAKE.rename(state, &(*old, netuid), &(*new, netuid))
+            AUTO_STAKE.rename(state, &(*old, netuid), &(*new, netuid));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Subnets. Each is stored as two records: one that rarely changes, and one that changes in every block.
+//! Subnets. Each is stored as two records: [`Subnet`] rarely changes, and [`SubnetState`] changes in every block.
 //!
 //! Rules:
 //! 1. Netuid 0 is root: it has no market (one alpha is one TAO) and no epochs.
@@ -306,6 +306,7 @@ pub(crate) fn insert(state: &mut Overlay<'_>, netuid: u16, subnet: &Subnet, star
     let count = creations(state, netuid).saturating_add(1);
     CREATIONS.put(state, &netuid, &count);
     REMAINS.remove(state, &netuid);
+
     put_subnet(state, netuid, subnet);
     put_state(state, netuid, start);
 }

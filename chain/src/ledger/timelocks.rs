@@ -1,5 +1,8 @@
 //! Timelocked fields of commitments, what they have revealed, and timelocked weights that never took effect.
 //!
+//! *Timelocked* data is encrypted for a future *round* of a beacon, and the chain decrypts it when that round has come.
+//! Mainnet uses the public drand beacon; this chain is its own beacon.
+//!
 //! Rules:
 //! 1. A timelocked field stays in its commitment until its round has come. `QUEUE` lists such fields in the order in
 //!    which they are due, so a block reads only those that it opens.
@@ -28,18 +31,23 @@ tables! {
     DROPPED: Table<(u16, AccountId), Dropped> = 172, "Timelocked weights that were dropped, by index and hotkey.";
 }
 
+// The first part of a key in `QUEUE`: whether the field waits for a block height or for a timestamp.
+const BY_HEIGHT: u8 = 0;
+const BY_TIME: u8 = 1;
+
 /// The maximum number of bytes of a timelocked field of a commitment. Encryption takes 244 of them.
 pub const MAX_TIMELOCKED_FIELD_BYTES: usize = 1_024;
 
 /// The maximum number of revealed payloads that a hotkey keeps on a subnet. A new one replaces the oldest.
 pub const MAX_REVEALED: usize = 10;
 
-/// Whether the network accepts what is encrypted for the public beacon (rule 4).
+/// Whether the network accepts data that is encrypted for the public beacon, although it can never open such data.
 pub(crate) fn accepts_public(state: &dyn StateRead) -> bool {
     !old_rules::settings::ignores_public_timelocks(state) && added_params::network(state).public_timelocks
 }
 
-/// Applies rule 4. `sealed` is `None` for bytes in another format than drand's.
+/// Refuses data that is encrypted for the public beacon, unless the network accepts it. `sealed` is `None` for bytes in
+/// another format than drand's.
 pub(crate) fn check_beacon(state: &dyn StateRead, sealed: Option<Ciphertext<'_>>) -> Result<(), CallError> {
     ensure(
         sealed.is_none_or(|sealed| accepts_public(state) || sealed.is_local()),
@@ -78,12 +86,13 @@ pub fn all_revealed(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Revea
     REVEALED.iter_from(state, &netuid).map(|((_, hotkey), revealed)| (hotkey, revealed)).collect()
 }
 
-/// The last commit of a validator that was dropped in a mechanism (rule 3).
+/// The last commit of a validator that was dropped in a mechanism, unless a later one has been revealed.
 pub fn dropped(state: &dyn StateRead, index: u16, hotkey: &AccountId) -> Option<Dropped> {
     DROPPED.get(state, &(index, *hotkey))
 }
 
-/// The subnets and hotkeys that have a timelocked field: first those that wait for a height, each by its round.
+/// The subnets and hotkeys that have a timelocked field. Those that wait for a height come first, and then those that
+/// wait for a time, each in the order in which they are due.
 pub fn waiting(state: &dyn StateRead) -> impl Iterator<Item = (Due, (u16, AccountId))> + '_ {
     QUEUE.iter(state).map(entry)
 }
@@ -95,11 +104,16 @@ pub(crate) fn due(
     timestamp_ms: u64,
 ) -> impl Iterator<Item = (Due, (u16, AccountId))> + '_ {
     let has_come = move |(due, _): &(Due, _)| due.has_come(height, timestamp_ms);
-    [0u8, 1].into_iter().flat_map(move |clock| QUEUE.iter_from(state, &clock).map(entry).take_while(has_come))
+    // Each half of the queue is sorted, so its scan can stop at the first field that is not due.
+    [BY_HEIGHT, BY_TIME]
+        .into_iter()
+        .flat_map(move |clock| QUEUE.iter_from(state, &clock).map(entry).take_while(has_come))
 }
 
+/// Converts an entry of `QUEUE` to when it is due, and the subnet and hotkey that it belongs to.
 fn entry(((clock, at, owner), ()): ((u8, u64, (u16, AccountId)), ())) -> (Due, (u16, AccountId)) {
-    (if clock == 0 { Due::Height(at) } else { Due::Time(at) }, owner)
+    let due = if clock == BY_HEIGHT { Due::Height(at) } else { Due::Time(at) };
+    (due, owner)
 }
 
 /// Adds the timelocked fields of a commitment to the queue, or removes them from it.
@@ -112,15 +126,16 @@ pub(super) fn set_queued(
     for field in &commitment.fields {
         if let Field::Timelocked { round, .. } = field {
             let key = match Due::of(*round, commitment.block) {
-                Due::Height(height) => (0, height, owner),
-                Due::Time(time) => (1, time, owner),
+                Due::Height(height) => (BY_HEIGHT, height, owner),
+                Due::Time(time) => (BY_TIME, time, owner),
             };
             QUEUE.set(state, &key, is_queued);
         }
     }
 }
 
-/// Appends a payload that was committed and revealed in these blocks.
+/// Appends a payload that was committed in the block `committed` and revealed in `block`. Drops the oldest payloads
+/// beyond [`MAX_REVEALED`].
 pub(crate) fn push_revealed(
     state: &mut Overlay<'_>,
     owner: (u16, AccountId),

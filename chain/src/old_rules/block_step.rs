@@ -1,4 +1,5 @@
-//! The block step under old revisions.
+//! How the block step differed under old revisions. Each flag is true on a network that lacks the named correction, and
+//! its comment describes the old behavior.
 
 use super::{Correction, lacks};
 use crate::state::StateRead;
@@ -8,12 +9,12 @@ flags! {
     ignores_reservoirs until RootProportionWithReservoir;
     /// No event says that a timelocked commit was dropped, unless it is in the SDK's format.
     drops_commits_silently until DroppedCommits;
-    /// The chain records nothing for clients alone: no dividends of stakers, no lineage of keys, and so on.
+    /// The chain does not keep the records that only clients read, such as stakers' dividends and the history of keys.
     keeps_no_records until Records;
-    /// The emission gate of a small network keeps a bar at which it overflows.
+    /// On a small network, the emission gate keeps its bar even if the gate's formula overflows with it.
     lets_gate_overflow until SmallNetworkBar;
-    /// A pool that gets no liquidity, and for which none waits, keeps its weights to the last unit.
+    /// A pool is left untouched, with exactly the same weights, if it gets no liquidity and its reservoir is empty.
     skips_idle_pools until IdlePools;
-    /// The amounts of an epoch add up to its budgets under the default split too.
+    /// An epoch's rewards add up to its budgets exactly, even under the default split, instead of being rounded down.
     pays_exact_budgets until DefaultSplitRounding;
 }

@@ -1,4 +1,5 @@
-//! Extrinsics, their admission and their fees under old revisions.
+//! How extrinsics (transactions in Substrate's format), their admission and their fees differed under old revisions.
+//! Each flag is true on a network that lacks the named correction, and its comment describes the old behavior.
 
 use super::{Correction, lacks};
 use crate::state::StateRead;

@@ -1,4 +1,4 @@
-//! Swaps of hotkeys under revision 1.
+//! How hotkey swaps differed under revision 1. Under today's rules, each function here returns `None` or `false`.
 
 use super::{Correction, lacks};
 use crate::{
@@ -19,12 +19,13 @@ fn is_old(state: &dyn StateRead) -> bool {
     lacks(state, Correction::KeySwapChecks)
 }
 
-/// The price of a swap, also that of a coldkey, can take the existential deposit.
+/// Whether the price of a swap, of a hotkey or of a coldkey, can be paid out of the existential deposit.
 pub(crate) fn may_spend_deposit(state: &dyn StateRead) -> bool {
     is_old(state)
 }
 
-/// The checks of a swap. Both runtimes have one order, in which the new hotkey's slots come before the rate limit.
+/// The old checks of a swap from `old` to `new`, on one subnet or on all. Both runtimes check in the same order, in
+/// which the new hotkey's slots come before the rate limit.
 pub(crate) fn check(
     state: &dyn StateRead,
     now: u64,
@@ -33,40 +34,60 @@ pub(crate) fn check(
     netuid: Option<u16>,
     keep_stake: bool,
 ) -> Option<Result<(), CallError>> {
-    is_old(state).then(|| {
-        let is_own =
-            stakes::owner(state, old) == Some(*origin) && stakes::is_new_or_owned(state, new, origin);
-        ensure(is_own, CallError::NonAssociatedColdKey)?;
-        ensure(old != new, CallError::NewHotKeyIsSameWithOld)?;
-        let netuids = || netuid.map_or_else(|| subnets::netuids(state), |netuid| vec![netuid]);
-        let has_collateral = |netuid| collateral::collateral(state, netuid, old, origin).is_some();
-        let is_blocked = keep_stake
-            && added_params::runtime(state).collateral
-            && netuids().into_iter().any(has_collateral);
-        ensure(!is_blocked, CallError::KeepStakeBlockedByCollateral)?;
-        check_hotkey(new)?;
-        ensure(netuid.is_none_or(|netuid| subnets::exists(state, netuid)), CallError::SubnetNotExists)?;
-        let is_swapped_on = |on| netuid.is_none_or(|netuid| netuid == on);
-        let counts = |on| on != ROOT || children::lends_to_new_subnets(state, new);
-        let mut slots = neurons::registrations(state, new).into_iter().map(|(on, _)| on);
-        let has_slot = slots.any(|on| is_swapped_on(on) && counts(on));
-        ensure(!has_slot, CallError::HotKeyAlreadyRegisteredInSubNet)?;
-        let limit = params::network(state).tx_rate_limit;
-        let has_waited = limit == 0 || has_waited(swaps::clock(state, origin), now, limit);
-        ensure(has_waited, CallError::HotKeySetTxRateLimitExceeded)?;
-        if !is_swapped_on(ROOT) {
-            return Ok(());
-        }
-        let is_clean =
-            stakes::stake(state, ROOT, new, origin).is_zero() && claims::rates(state, new).is_empty();
-        let has_room_for_basket = keep_stake || baskets::basket(state, new).is_none();
-        ensure(is_clean && has_room_for_basket, CallError::NewHotKeyNotCleanForRootSwap)?;
-        let is_bound = !keep_stake && authorities::is_slashable(state, old, origin, now);
-        ensure(!is_bound, CallError::StakeUnavailable)
-    })
+    is_old(state).then(|| check_as_before(state, now, origin, old, new, netuid, keep_stake))
 }
 
-/// Only a swap on one subnet has an interval, and its price is checked first.
+fn check_as_before(
+    state: &dyn StateRead,
+    now: u64,
+    origin: &AccountId,
+    old: &AccountId,
+    new: &AccountId,
+    netuid: Option<u16>,
+    keep_stake: bool,
+) -> Result<(), CallError> {
+    let is_own = stakes::owner(state, old) == Some(*origin) && stakes::is_new_or_owned(state, new, origin);
+    ensure(is_own, CallError::NonAssociatedColdKey)?;
+    ensure(old != new, CallError::NewHotKeyIsSameWithOld)?;
+
+    // Collateral must follow its UID, so the stake that contains it cannot stay with the old hotkey.
+    if keep_stake && added_params::runtime(state).collateral {
+        let netuids = netuid.map_or_else(|| subnets::netuids(state), |netuid| vec![netuid]);
+        let has_collateral = |netuid| collateral::collateral(state, netuid, old, origin).is_some();
+        ensure(!netuids.into_iter().any(has_collateral), CallError::KeepStakeBlockedByCollateral)?;
+    }
+
+    check_hotkey(new)?;
+    ensure(netuid.is_none_or(|netuid| subnets::exists(state, netuid)), CallError::SubnetNotExists)?;
+
+    // The new hotkey must have no slot on the swapped subnets. A slot on root is ignored if the hotkey does not lend
+    // to new subnets, as after a registration by a third party.
+    let is_swapped_on = |subnet| netuid.is_none_or(|netuid| netuid == subnet);
+    let counts = |subnet| subnet != ROOT || children::lends_to_new_subnets(state, new);
+    let slots = neurons::registrations(state, new);
+    let has_slot = slots.into_iter().any(|(subnet, _)| is_swapped_on(subnet) && counts(subnet));
+    ensure(!has_slot, CallError::HotKeyAlreadyRegisteredInSubNet)?;
+
+    let limit = params::network(state).tx_rate_limit;
+    let has_waited = limit == 0 || has_waited(swaps::clock(state, origin), now, limit);
+    ensure(has_waited, CallError::HotKeySetTxRateLimitExceeded)?;
+
+    if !is_swapped_on(ROOT) {
+        return Ok(());
+    }
+
+    // On root, the new hotkey must have no stake of the signer, no dividends and no basket to collide with.
+    let is_clean = stakes::stake(state, ROOT, new, origin).is_zero() && claims::rates(state, new).is_empty();
+    let has_room_for_basket = keep_stake || baskets::basket(state, new).is_none();
+    ensure(is_clean && has_room_for_basket, CallError::NewHotKeyNotCleanForRootSwap)?;
+
+    // Stake that can still be slashed must not move.
+    let is_bound = !keep_stake && authorities::is_slashable(state, old, origin, now);
+    ensure(!is_bound, CallError::StakeUnavailable)
+}
+
+/// The old check of the wait between two swaps. Only a swap on one subnet has such a wait, and its price is checked
+/// first. Returns the subnets to which the wait applies.
 pub(crate) fn check_intervals(
     state: &dyn StateRead,
     now: u64,
@@ -75,18 +96,22 @@ pub(crate) fn check_intervals(
 ) -> Option<Result<Vec<u16>, CallError>> {
     is_old(state).then(|| {
         let Some(netuid) = netuid else { return Ok(Vec::new()) };
+
         let network = params::network(state);
         let can_pay = accounts::balance(state, origin) >= Tao::new(network.key_swap_on_subnet_cost);
         ensure(can_pay, CallError::NotEnoughBalanceToPaySwapHotKey)?;
+
         let last = swaps::subnet_clock(state, netuid, origin);
         ensure(
             has_waited(last, now, network.hotkey_swap_interval),
             CallError::HotKeySwapOnSubnetIntervalNotPassed,
         )?;
+
         Ok(vec![netuid])
     })
 }
 
+/// Whether more than `interval` blocks have passed since the block `last`, if there was one.
 fn has_waited(last: Option<u64>, now: u64, interval: u64) -> bool {
     last.is_none_or(|last| now.saturating_sub(last) > interval)
 }

@@ -1,16 +1,17 @@
-//! What only networks of old revisions do. A reader of today's rules can skip this folder.
+//! The behavior of networks with old revisions of the rules. A reader of today's rules can skip this folder.
 //!
-//! Stored blocks must give their old results, even where a rule was wrong. So a corrected rule leaves its old form
-//! here, and the rule itself says only what holds today. [`revisions`](crate::params::revisions) lists the corrections.
+//! Stored blocks must give their old results, even where a rule was wrong. So when a rule is corrected, its old form
+//! moves here, and the rule itself shows only what holds today. [`revisions`](crate::params::revisions) lists the
+//! corrections.
 //!
 //! Rules:
-//! 1. A rule reaches this folder in one line. On a network with the correction, that line has no effect: it gets
-//!    `None`, `false` or `Ok(())`.
-//! 2. What a function does without its correction never changes, even if it is a copy of a rule that has moved on.
-//! 3. These files use the ledger, and nothing above it. Those that the ledger itself asks use only the revision.
+//! 1. Today's code calls into this folder with a single line. On a network with the correction, that call has no
+//!    effect: it returns `None`, `false` or `Ok(())`.
+//! 2. The old behavior must never change, even where it is a copy of code that has changed since.
+//! 3. These files use the ledger, and nothing above it. The files that the ledger itself calls use only the revision.
 
-/// Declares the old rules that are a mere yes or no. A row `name until Correction` is a function of the state, which is
-/// true on a network that lacks the correction.
+/// Declares the old rules that are a simple yes or no. A row `name until Correction` becomes a function of the state,
+/// which returns true on a network that lacks the correction.
 macro_rules! flags {
     ($($(#[$doc:meta])* $name:ident until $correction:ident;)*) => {$(
         $(#[$doc])*

@@ -1,23 +1,24 @@
-//! What precompiles answer under revision 1.
+//! How precompiles (the built-in contracts of the EVM) differed under revision 1. Under today's rules, each function
+//! here returns `None` or `false`.
 //!
-//! A contract pays gas for each read of the state, except for that of the revision. So a precompile must ask here
-//! before it reads anything that its old form did not read.
+//! A contract pays gas for each read of the state, except for the read of the revision. So a precompile must call this
+//! module before it reads anything that its old form did not read.
 
 use super::{Correction, lacks};
 use crate::state::StateRead;
 use taonet_subnets::pool::Reservoir;
 
-/// Every reservoir looks empty.
+/// The reservoir that a contract sees: always an empty one.
 pub(crate) fn reservoir(state: &dyn StateRead) -> Option<Reservoir> {
     lacks(state, Correction::ContractsSeeReservoirs).then(Reservoir::default)
 }
 
-/// The limit of mechanisms is always 2.
+/// The limit of mechanisms that a contract sees: always 2.
 pub(crate) fn mechanism_limit(state: &dyn StateRead) -> Option<u8> {
     lacks(state, Correction::ContractsSeeMechanismLimit).then_some(2)
 }
 
-/// `owner_cut_enabled` says whether the owner has a cut, even if a split decides that.
+/// Whether a contract sees the parameter `owner_cut_enabled` itself, even if a split decides the owner's cut.
 pub(crate) fn ignores_split(state: &dyn StateRead) -> bool {
     lacks(state, Correction::ContractsSeeOwnerCut)
 }

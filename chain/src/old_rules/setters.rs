@@ -1,4 +1,5 @@
-//! Setting parameters under revision 1.
+//! How setting parameters differed under revision 1. Each comment describes the old behavior. Under today's rules, the
+//! functions here return `None`, `false` or `Ok(())`.
 
 use super::{Correction, lacks};
 use crate::{
@@ -10,9 +11,9 @@ use crate::{
 };
 
 flags! {
-    /// No bound has an error of its own. [`check_consistent`] finds the conflicts afterwards.
+    /// Only the range of a parameter is checked at first. [`check_consistent`] finds conflicts afterwards.
     checks_only_range until SetterChecks;
-    /// `SubnetDoesNotExist` and `InvalidValue` keep their names, whatever the call and its origin.
+    /// `SubnetDoesNotExist` and `InvalidValue` are not replaced by more specific errors.
     has_plain_errors until SetterChecks;
 }
 
@@ -20,21 +21,23 @@ fn is_old(state: &dyn StateRead) -> bool {
     lacks(state, Correction::SetterChecks)
 }
 
-/// There is no call that writes storage items.
+/// Rejects `DevSetStorage`, which did not exist yet.
 pub(crate) fn check_call_is_known(state: &dyn StateRead, call: &Call) -> Result<(), CallError> {
     let is_unknown =
         matches!(call, Call::DevSetStorage { .. }) && lacks(state, Correction::StorageWritesParams);
     ensure(!is_unknown, CallError::NeedsNewerRevision)
 }
 
-/// The first checks of `set_param`. A parameter that a correction brought is unknown. Proof of work has no error of
-/// its own, and a parameter that root lacks is refused before the setter's rights are checked.
+/// The first checks of `set_param`. A parameter that came with a later correction is unknown. Proof of work has no
+/// error of its own, and a parameter that root lacks is refused before the setter's rights are checked.
 pub(crate) fn check_param(
     state: &dyn StateRead,
     param: &Param,
     netuid: Option<u16>,
 ) -> Result<(), CallError> {
-    ensure(!param.id.correction().is_some_and(|one| lacks(state, one)), CallError::InvalidValue)?;
+    let is_too_new = param.id.correction().is_some_and(|correction| lacks(state, correction));
+    ensure(!is_too_new, CallError::InvalidValue)?;
+
     if is_old(state) {
         let runtime = added_params::runtime(state);
         ensure(runtime.has(param.id), CallError::NeedsNewerRuntime)?;
@@ -44,16 +47,21 @@ pub(crate) fn check_param(
     Ok(())
 }
 
-/// A parameter has the range and the rights of its row, except for an owner's `registration_allowed`.
-/// `max_allowed_uids` has today's terms.
+/// A parameter's range and who may set it on this subnet. These are the same as in the table of parameters, except for
+/// an owner's `registration_allowed`. `max_allowed_uids` follows today's rules.
 pub(crate) fn terms(state: &dyn StateRead, netuid: u16, param: &Param) -> Option<Param> {
-    (is_old(state) && param.id != ParamId::max_allowed_uids).then(|| match param.id {
-        ParamId::registration_allowed if netuid != ROOT && added_params::runtime(state).work_registration => {
-            let who = WhoMaySet::Owner(param.min, 1);
-            Param { max: 1, who, rate: Rate::Setting, window: Window::FrozenOwner, ..*param }
-        }
-        _ => *param,
-    })
+    if !is_old(state) || param.id == ParamId::max_allowed_uids {
+        return None;
+    }
+
+    if param.id == ParamId::registration_allowed
+        && netuid != ROOT
+        && added_params::runtime(state).work_registration
+    {
+        let who = WhoMaySet::Owner(param.min, 1);
+        return Some(Param { max: 1, who, rate: Rate::Setting, window: Window::FrozenOwner, ..*param });
+    }
+    Some(*param)
 }
 
 /// A new value that conflicts with the subnet's other `values` or its neurons is an `InvalidValue`. `shared_uids` is
@@ -68,10 +76,12 @@ pub(crate) fn check_consistent(
     if !is_old(state) {
         return Ok(());
     }
+
     let count = neurons::count(state, netuid);
     let min = values.min_allowed_uids;
     let max = values.max_allowed_uids;
     let uids_fit = shared_uids.is_none_or(|most| max.saturating_mul(values.mechanism_count.into()) <= most);
+
     let holds = match id {
         ParamId::max_allowed_uids => max >= min && usize::from(max) >= count && uids_fit,
         ParamId::mechanism_count => {
@@ -87,7 +97,8 @@ pub(crate) fn check_consistent(
     ensure(holds, CallError::InvalidValue)
 }
 
-/// A new factor of the minimum nomination is compared with the old factor, and not with the old minimum in RAO.
+/// The value above which a new factor of the minimum nomination counts as a raise: the old factor, and not the old
+/// minimum in RAO.
 pub(crate) fn min_nomination(state: &dyn StateRead, before: &NetworkParams) -> Option<u64> {
     is_old(state).then_some(before.nominator_min_required_stake)
 }

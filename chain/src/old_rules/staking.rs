@@ -1,4 +1,5 @@
-//! Takes, lending and claims under revision 1.
+//! How takes, lending of stake weight and claims differed under revision 1. Each comment describes the old behavior.
+//! Under today's rules, the functions here return `None` or `false`.
 
 use super::{Correction, lacks};
 use crate::{
@@ -12,7 +13,7 @@ use crate::{
 };
 use std::cmp::Ordering;
 
-/// The checks of a new take. The range comes last, and only the end towards which the take moves.
+/// The old checks of a new take. The range is checked last, and only at the end towards which the take moves.
 pub(crate) fn check_take(
     state: &dyn StateRead,
     coldkey: &AccountId,
@@ -23,8 +24,10 @@ pub(crate) fn check_take(
     lacks(state, Correction::TakeRange).then(|| {
         let owner = stakes::owner(state, hotkey).ok_or(CallError::HotKeyAccountNotExists)?;
         ensure(owner == *coldkey, CallError::NonAssociatedColdKey)?;
+
         let has_direction = stakes::take(state, hotkey).is_none_or(|current| take.cmp(&current) == direction);
         ensure(has_direction, CallError::DelegateTakeTooLow)?;
+
         let network = params::network(state);
         match direction {
             Ordering::Greater => ensure(take <= network.max_delegate_take, CallError::DelegateTakeTooHigh),
@@ -33,10 +36,15 @@ pub(crate) fn check_take(
     })
 }
 
-/// A replaced member of root keeps lending everything to `child`, unless that is the subnet's owner hotkey.
+/// Whether a deregistered member of root keeps lending all its stake weight to `child`. It did, unless that is the
+/// subnet's owner hotkey.
 pub(crate) fn keeps_lending(state: &dyn StateRead, netuid: u16, child: &AccountId) -> bool {
-    let owner_hotkey = || subnets::subnet(state, netuid).filter(|_| netuid != ROOT)?.owner_hotkey;
-    lacks(state, Correction::RootLending) && owner_hotkey() != Some(*child)
+    if !lacks(state, Correction::RootLending) {
+        return false;
+    }
+    let subnet = subnets::subnet(state, netuid);
+    let is_owner_hotkey = netuid != ROOT && subnet.is_some_and(|subnet| subnet.owner_hotkey == Some(*child));
+    !is_owner_hotkey
 }
 
 /// The error for setting a subnet's `root_claim_threshold` on a network with baskets.

@@ -1,4 +1,5 @@
-//! Registrations, addresses and dissolutions under revision 1.
+//! How registrations, addresses and dissolutions differed under revision 1. Each comment describes the old behavior.
+//! Under today's rules, the functions here return `None`, `false` or `Ok(())`.
 
 use super::{Correction, lacks};
 use crate::{
@@ -25,11 +26,11 @@ fn is_old(state: &dyn StateRead) -> bool {
 
 /// `register_limit` compares its limit with root's price before it refuses root.
 pub(crate) fn check_limit_on_root(state: &dyn StateRead, netuid: u16, limit: Tao) -> Result<(), CallError> {
-    let is_too_expensive = || subnets::state_of(state, ROOT).is_some_and(|root| root.burn > limit);
-    ensure(
-        !(netuid == ROOT && is_old(state) && is_too_expensive()),
-        CallError::RegistrationPriceLimitExceeded,
-    )
+    if netuid != ROOT || !is_old(state) {
+        return Ok(());
+    }
+    let is_too_expensive = subnets::state_of(state, ROOT).is_some_and(|root| root.burn > limit);
+    ensure(!is_too_expensive, CallError::RegistrationPriceLimitExceeded)
 }
 
 /// The error for a coldkey that cannot pay for a slot on root.

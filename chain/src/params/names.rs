@@ -22,17 +22,20 @@ pub const SDK_NAMES: [(&str, &str); 16] = [
     ("weights_version", "weights_version_key"),
 ];
 
-/// The parameter's own name for a name of the SDK. Any other name stays.
+/// Translates a name of the SDK to the parameter's own name. Any other name is returned unchanged.
 ///
 /// ```
 /// assert_eq!(taonet_chain::params::names::own("weights_rate_limit"), "weights_set_rate_limit");
 /// ```
 pub fn own(name: &str) -> &str {
-    let renamed = SDK_NAMES.iter().find(|(of_sdk, _)| *of_sdk == name);
-    renamed.map_or(if name == "yuma_version" { "yuma3_enabled" } else { name }, |(_, own)| own)
+    // The SDK has a version number here instead of a flag. `own_setting` translates its values.
+    if name == "yuma_version" {
+        return "yuma3_enabled";
+    }
+    SDK_NAMES.iter().find(|(sdk_name, _)| *sdk_name == name).map_or(name, |(_, own)| own)
 }
 
-/// Like [`own`], for a name with its value. For two flags, the SDK has other values too.
+/// Like [`own`], but also translates the value. For two flags, the SDK uses other values than true and false.
 pub fn own_setting<'a>(name: &'a str, value: &'a str) -> (&'a str, &'a str) {
     let value = match (name, value) {
         ("yuma_version", "3") | ("recycle_or_burn", "Recycle" | "recycle") => "true",
@@ -44,24 +47,28 @@ pub fn own_setting<'a>(name: &'a str, value: &'a str) -> (&'a str, &'a str) {
 
 /// The name of a parameter, its own or the SDK's, that `wrong` most likely means.
 pub fn similar(wrong: &str) -> Option<&'static str> {
+    // The cut bounds the work for a very long input.
     let wrong = wrong.get(..wrong.len().min(64))?.to_ascii_lowercase();
-    let all = Param::all().map(|param| param.name).chain(SDK_NAMES.map(|(name, _)| name));
-    let near = all.filter_map(|name| {
+
+    // A name is close if one contains the other, or if at most about a third of its letters differ.
+    let names = Param::all().map(|param| param.name).chain(SDK_NAMES.map(|(name, _)| name));
+    let close = names.filter_map(|name| {
         let edits = edits(wrong.as_bytes(), name.as_bytes());
         let is_part = wrong.len() > 3 && (name.contains(&wrong) || wrong.contains(name));
         (is_part || 3 * edits <= name.len() + 1).then_some((edits, name))
     });
-    near.min().map(|(_, name)| name)
+    close.min().map(|(_, name)| name)
 }
 
-/// The Levenshtein distance.
+/// The Levenshtein distance, computed with a single row of the usual table.
 fn edits(from: &[u8], to: &[u8]) -> usize {
     let mut row: Vec<usize> = (0..=to.len()).collect();
     for (done, letter) in from.iter().enumerate() {
         let mut diagonal = std::mem::replace(&mut row[0], done + 1);
         for (at, other) in to.iter().enumerate() {
-            let best = (diagonal + usize::from(letter != other)).min(row[at].min(row[at + 1]) + 1);
-            diagonal = std::mem::replace(&mut row[at + 1], best);
+            let substitution = diagonal + usize::from(letter != other);
+            let insertion_or_deletion = row[at].min(row[at + 1]) + 1;
+            diagonal = std::mem::replace(&mut row[at + 1], substitution.min(insertion_or_deletion));
         }
     }
     row[to.len()]

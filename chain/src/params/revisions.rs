@@ -1,11 +1,12 @@
-//! Revisions: which corrections of taonet's own mistakes a network has.
+//! Revisions of the chain's rules. Each revision adds some *corrections*: fixes of taonet's own mistakes. A network
+//! keeps the revision with which it began, so that its stored blocks still give the same results.
 //!
 //! Rules:
-//! 1. The genesis names a revision, and no call changes it. Without a name, it is the first one.
+//! 1. The genesis names a revision, and no call changes it. If it names none, the network has the first one.
 //! 2. A correction is a row of the table below. A released revision never gains or loses a row, because stored blocks
 //!    are executed again.
-//! 3. A rule does not ask for a correction. What a revision does without one is in `old_rules`, which asks by name and
-//!    never compares numbers. The parameters and the rules of a runtime that a correction brought are listed here.
+//! 3. Today's rules never test for a correction themselves. The behavior without it is in `old_rules`, which tests for
+//!    it by name and never compares numbers. The parameters and runtime rules that need a correction are listed here.
 
 use super::{
     ParamId,
@@ -15,6 +16,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 use std::{fmt, str::FromStr};
 
+/// Generates [`Correction`] from rows of the form `first_revision Name "what the corrected rule does";`.
 macro_rules! corrections {
     ($($revision:literal $name:ident $text:literal;)*) => {
         /// A rule that older revisions have wrong.
@@ -95,6 +97,7 @@ impl Runtime {
             RuntimeRule::RevisedSubnetChecks => Correction::SubnetChecks,
             RuntimeRule::RevisedPoolChecks => Correction::PoolChecks,
         };
+
         revision.has(correction) && self.rules.contains(&rule)
     }
 }

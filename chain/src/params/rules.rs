@@ -1,12 +1,13 @@
-//! The economic rules between which a parameter chooses.
+//! The alternative economic rules that a parameter can select, such as the way in which subnets share the emission.
 //!
 //! Rules:
 //! 1. Each choice is declared here once, with its stored number and its name. The range of the parameter and the names
 //!    that tools accept follow from this declaration.
 //! 2. Numbers and names never change. A new choice gets the next number.
-//! 3. Code matches these enums without `_`, or asks a question that does. So a new choice does not compile until every
-//!    place has said what the choice means.
+//! 3. Code matches these enums without `_`, or calls one of the methods below, which do. So a new choice does not
+//!    compile until every place has said what the choice means.
 
+/// Generates one enum for each rule. A row `number Variant "name";` declares a choice.
 macro_rules! rules {
     ($($(#[$doc:meta])* $rule:ident { $($(#[$meaning:meta])* $number:literal $choice:ident $name:literal;)* })*) => {$(
         $(#[$doc])*

@@ -1,23 +1,23 @@
-//! Runtimes: the versions of the public network's rules that a network can follow.
+//! Runtimes: the versions of subtensor's rules that a network can follow.
 //!
 //! Rules:
-//! 1. The genesis names a runtime by the public network's number for it. Without a name, it is the first one.
-//! 2. A runtime is a row of [`Runtime::ALL`]. A row never changes, because stored blocks are executed again.
-//! 3. Code asks the row for a rule, and never compares numbers. So the next runtime changes only what is new in it.
+//! 1. The genesis names a runtime by subtensor's number for it. If it names none, the network has the first one.
+//! 2. Each runtime is an entry of [`Runtime::ALL`]. An entry never changes, because stored blocks are executed again.
+//! 3. Code tests the flag of a feature, and never compares numbers. So adding a runtime touches only what is new in it.
 
 use super::ParamId;
 
-/// A version of the public network's rules.
+/// A version of subtensor's rules, as a set of feature flags.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Runtime {
-    /// The public network's `spec_version`.
+    /// Subtensor's `spec_version`.
     pub number: u16,
     /// The last `spec_version` that is known to have the same rules.
     pub(crate) last_alike: u16,
-    /// When the public network ran it.
+    /// When mainnet ran it.
     pub month: &'static str,
-    /// The parameters in which the public network differed from the defaults. The preset `mainnet` has these values.
+    /// The parameters in which mainnet differed from the defaults. The preset `mainnet` has these values.
     pub live_settings: &'static [(&'static str, u64)],
     /// More such parameters, which a network of revision 1 does not get.
     pub(crate) corrected_settings: &'static [(&'static str, u64)],
@@ -43,9 +43,9 @@ pub struct Runtime {
     pub liquid_alpha_modes: bool,
     /// Root dividends go into the baskets of validators, instead of being claimed subnet by subnet.
     pub baskets: bool,
-    /// More rules. `added_params::has_rule` reads them, because a network needs a revision that knows them, too.
+    /// Further features, which also need a revision that implements them. Test for them with `added_params::has_rule`.
     pub(super) rules: &'static [RuntimeRule],
-    /// A move of more than the stake fails, unless the amount is the largest number. The least move is smaller.
+    /// A move of more than the stake fails, unless the amount is `Alpha::MAX`. The minimum for a move is lower.
     pub exact_moves: bool,
     /// `set_tempo` and `set_activity_cutoff_factor` of `SubtensorModule` succeed and do nothing.
     pub retired_owner_calls: bool,
@@ -65,11 +65,11 @@ pub struct Runtime {
     pub commitments_end_with_uid: bool,
     /// A coldkey can own or stake to half as many hotkeys.
     pub fewer_hotkeys: bool,
-    /// The public network's tools get an event of its own when a dissolution is complete.
+    /// Subtensor's tools get a separate event when a dissolution is complete.
     pub cleanup_event: bool,
 }
 
-/// A rule of a runtime that not every revision knows.
+/// A feature of a runtime that older revisions of taonet did not implement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RuntimeRule {
     /// A batch of weights has a limited length, and more checks of weights come before the call.
@@ -86,7 +86,7 @@ pub(crate) enum RuntimeRule {
     BoundedUnstaking,
     /// Stake that arrives without a trade brings its lock to the hotkey, and makes the hotkey a delegate.
     LocksFollowStake,
-    /// The bounds of liquid alpha cannot be just below 2.5 %.
+    /// The bounds of liquid alpha must be at least 1,639, which is just above 2.5 %.
     HigherMinAlpha,
     /// A coldkey can be swapped into a used one.
     MergingSwaps,
@@ -137,7 +137,7 @@ const R495: Runtime = Runtime {
     // The notes of the releases 496 to 498 name no new call, migration or parameter.
     last_alike: 498,
     month: "November 2026",
-    // The public network's settings at block 9,579,058.
+    // Mainnet's settings at block 9,579,058.
     live_settings: &[
         ("emission_bar_quantile", 3 << 62),
         ("emission_bar_rank", 48),
@@ -218,8 +218,12 @@ impl Runtime {
     /// # Errors
     /// A sentence that lists the runtimes.
     pub fn parse(text: &str) -> Result<&'static Runtime, String> {
-        let named = text.trim().eq_ignore_ascii_case("latest").then_some(Runtime::LATEST);
-        let found = named.or_else(|| Runtime::by_number(text.trim().parse().ok()?));
+        let trimmed = text.trim();
+        if trimmed.eq_ignore_ascii_case("latest") {
+            return Ok(Runtime::LATEST);
+        }
+
+        let found = trimmed.parse().ok().and_then(Runtime::by_number);
         found.ok_or_else(|| format!("there is no runtime `{text}`; {}", Runtime::choices()))
     }
 
@@ -229,18 +233,18 @@ impl Runtime {
         format!("the runtimes are {}", numbers.join(", "))
     }
 
-    /// Whether a parameter has given way to another rule in this runtime. Only a genesis can still set it.
+    /// Whether this runtime has replaced a parameter by another rule. Only a genesis can still set it.
     pub const fn has_retired(&self, param: ParamId) -> bool {
         matches!(param, ParamId::subnet_owner_cut | ParamId::owner_cut_enabled) && self.owner_split
     }
 
-    /// Whether root has had this value on the public network. An upgrade can write what no call may set.
+    /// Whether root has had this value on mainnet. A runtime upgrade can write a value that no call may set.
     pub(crate) fn has_on_root(name: &str, value: i128) -> bool {
         let mut settings = Runtime::ALL.iter().flat_map(|runtime| runtime.root_settings);
         settings.any(|&(other, known)| other == name && i128::from(known) == value)
     }
 
-    /// Whether the public network's runtime with this number is known to have these rules.
+    /// Whether subtensor's runtime with this number is known to have these rules.
     #[doc(hidden)]
     pub fn has_rules_of(&self, number: u32) -> bool {
         (self.number.into()..=self.last_alike.into()).contains(&number)

@@ -1,11 +1,23 @@
-//! The table of all parameters. A row starts with `number name type = default, range`, or with `default / new` if a new
-//! subnet has another value. Next come the [`Unit`], the [`Scope`], the rights ([`WhoMaySet`]), the freeze [`Window`]
-//! before an epoch, the [`Rate`] limit for the owner, and the error for an out-of-range value. Three columns are
-//! optional: `as` names the public network's storage item, `emits` its event unless that is `<Name>Set`, and `if` the
-//! flag that a [`Runtime`] needs to have the parameter. The row ends with a description.
+//! The table of all parameters. A row has these columns, in this order:
 //!
-//! [`SubnetParams`] and [`NetworkParams`] are stored field after field, so they can never get another line. A new
-//! parameter is a line in [`AddedSubnetParams`] or [`AddedNetworkParams`], at the end of this file. Such a parameter is
+//! | column | example | meaning |
+//! |---|---|---|
+//! | number, name, type | `1 tempo u16` | The number never changes. The type is the stored one. |
+//! | default | `= 360` | `default / new` if a new subnet starts with another value. |
+//! | range | `0..=65_535` | The allowed values. |
+//! | [`Unit`] | `Blocks` | What the integer counts. |
+//! | [`Scope`] | `Subnet` | What the parameter belongs to. |
+//! | [`WhoMaySet`] | `Owner(360, 50_400)` | Who may set it, and the owner's range. |
+//! | [`Window`] | `Frozen` | Who may not set it shortly before an epoch. |
+//! | [`Rate`] | `Blocks(360)` | How often the owner may set it. |
+//! | error | `TempoOutOfBounds` | The error for a value that is out of range. |
+//! | `as` (optional) | `as "Tempo"` | Subtensor's storage item. |
+//! | `emits` (optional) | `emits "RegistrationAllowed"` | Subtensor's event, unless that is `<Name>Set`. |
+//! | `if` (optional) | `if emission_gate` | The flag that a [`Runtime`] needs to have the parameter. |
+//! | description | `"Blocks between two epochs."` | Shown by the tools and in the docs. |
+//!
+//! [`SubnetParams`] and [`NetworkParams`] are stored field after field, so they can never get another row. A new
+//! parameter is a row in [`AddedSubnetParams`] or [`AddedNetworkParams`], at the end of the table. Such a parameter is
 //! stored only while it differs from its default. So it needs no migration, and changes no existing state root. For the
 //! same reason it has no other value in a new subnet, and its default must mean what the chain did before.
 
@@ -50,6 +62,7 @@ macro_rules! params {
 
             /// The initial values for a newly created subnet or network.
             pub fn fresh() -> $name {
+                // The first element is the value for new subnets if the row has one, and otherwise the default.
                 $name { $($field: [$($new,)? $default][0]),* }
             }
 
@@ -465,7 +478,7 @@ impl NetworkParams {
     }
 
     /// Whether `payout_rule` is `fair`. That rule closes the known loopholes through which stakers lose dividends or
-    /// take the dividends of others. The chain itself asks the questions of [`Payout`].
+    /// take the dividends of others. The chain itself uses the more specific methods of [`Payout`].
     pub const fn pays_fairly(&self) -> bool {
         matches!(self.payout(), Payout::Fair)
     }

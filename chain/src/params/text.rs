@@ -2,10 +2,11 @@
 //!
 //! Rules:
 //! 1. A number with a point or a unit means what it says: `0.5`, `50%`, `0.5 TAO`.
-//! 2. An integer without a unit is the chain's own integer, as on the public network. `32767 raw` says so explicitly.
+//! 2. An integer without a unit is the *raw* value that the chain stores, as in subtensor. `32767 raw` says so
+//!    explicitly.
 //! 3. For a fixed-point parameter, a whole number of a plausible size is an exception: `2` is 2.0.
-//! 4. A stored genesis must keep its state. So [`Param::parse`] makes that exception only where the chain's integer
-//!    would be out of range. What a person has typed goes through [`Param::read`].
+//! 4. A stored genesis must keep its state. So [`Param::parse`] makes that exception only where the raw value would be
+//!    out of range. What a person has typed goes through [`Param::read`].
 
 use super::{Param, ParamId, Unit};
 use taonet_subnets::{
@@ -40,7 +41,7 @@ impl Unit {
         }
     }
 
-    /// What a value looks like.
+    /// What a value looks like, for error messages.
     const fn form(self) -> &'static str {
         match self {
             Unit::Rao => "an amount, such as 0.5 TAO or 500 RAO",
@@ -53,17 +54,32 @@ impl Unit {
         }
     }
 
-    /// Reads a value by rules 1 and 2.
+    /// Reads a value of this unit. A number with a point or a unit is converted, and a plain integer is the raw value.
     pub(crate) fn read(self, text: &str) -> Result<i128, Error> {
-        let choices = self.choices();
         if self == Unit::Flag {
             return values::boolean(text).map(i128::from);
-        } else if !choices.is_empty() {
-            let index = choices.iter().position(|name| name.eq_ignore_ascii_case(text.trim()));
-            let unknown = |_| Error::expected(&format!("one of {}", choices.join(", ")));
-            return index.map_or_else(|| values::count(text).map_err(unknown), |index| Ok(index as i128));
         }
+        if !self.choices().is_empty() {
+            return self.read_choice(text);
+        }
+        self.read_number(text)
+    }
+
+    /// Reads the name or the number of a choice.
+    fn read_choice(self, text: &str) -> Result<i128, Error> {
+        let choices = self.choices();
+        match choices.iter().position(|name| name.eq_ignore_ascii_case(text.trim())) {
+            Some(index) => Ok(index as i128),
+            None => {
+                values::count(text).map_err(|_| Error::expected(&format!("one of {}", choices.join(", "))))
+            }
+        }
+    }
+
+    fn read_number(self, text: &str) -> Result<i128, Error> {
         let invalid = || Error::expected(self.form());
+
+        // A currency can be written before the number, as a symbol. A *bare* number has no unit on either side.
         let (number, unit) = Number::split(text.trim().trim_start_matches(['τ', 'α']), self.form())?;
         let is_bare = unit.is_empty() && !text.contains(['τ', 'α']);
         let is_own_unit = match self {
@@ -71,10 +87,15 @@ impl Unit {
             Unit::Epochs => is_one_of(unit, "raw epoch epochs"),
             _ => is_one_of(unit, "raw"),
         };
+
         match (self.currency(), self.one()) {
+            // The raw value: marked as such, in a unit that needs no conversion, or a plain integer.
             _ if is_own_unit => number.integer(),
             (None, None) if is_bare => number.integer(),
             _ if is_bare && number.is_plain() => number.check_comma().and_then(|()| number.integer()),
+
+            // An amount that is whole but not plain digits, such as one with an exponent, could be in tokens or in
+            // RAO.
             (Some(_), _) if is_bare && number.is_whole() && !number.has_point() => {
                 let text = text.trim();
                 let whole = if self == Unit::Rao { "TAO" } else { "alpha" };
@@ -83,6 +104,8 @@ impl Unit {
                 )))
             }
             (Some(currency), _) => values::amount(text, currency).map(i128::from),
+
+            // A ratio or a factor, possibly in percent, is scaled by the integer that stands for 1.
             (None, Some(one)) if is_bare || unit == "%" => {
                 number.check_comma()?;
                 let number = if is_bare { number } else { number.shifted(-2) };
@@ -91,15 +114,19 @@ impl Unit {
                 let size = size.and_then(|size| i128::try_from(size).ok()).ok_or_else(invalid)?;
                 Ok(if number.is_negative { -size } else { size })
             }
+
             _ => Err(invalid()),
         }
     }
 }
 
-/// The integer in a text that has nothing else.
+/// The integer in a text that has nothing else: no unit, and only plain digits.
 fn bare_integer(text: &str) -> Option<i128> {
     let (number, unit) = Number::split(text, "").ok()?;
-    number.integer().ok().filter(|_| unit.is_empty() && number.is_plain())
+    if !unit.is_empty() || !number.is_plain() {
+        return None;
+    }
+    number.integer().ok()
 }
 
 impl Param {
@@ -112,7 +139,8 @@ impl Param {
         }
     }
 
-    /// The value of a fixed-point parameter that is written as a whole number (rule 3).
+    /// The value of a fixed-point parameter that is written as a whole number, such as `2` for 2.0. `None` if the
+    /// number is so large that it more likely is the raw value.
     pub(super) fn whole_number(&self, text: &str) -> Option<i128> {
         let whole = bare_integer(text)?;
         let value = whole.checked_mul(1 << self.unit.fraction_bits()?)?;
@@ -131,7 +159,12 @@ impl Param {
     /// # Errors
     /// The text is no value of this parameter's unit, or it has two meanings.
     pub fn read(&self, text: &str) -> Result<i128, Error> {
-        let value = self.whole_number(text).map_or_else(|| self.read_unit(text), Ok)?;
+        let value = match self.whole_number(text) {
+            Some(value) => value,
+            None => self.read_unit(text)?,
+        };
+
+        // A tiny number must not silently become 0.
         let is_nonzero = Number::split(text, "").is_ok_and(|(number, _)| number.times(u128::MAX) != Some(0));
         if value == 0 && is_nonzero {
             return Err(Error::Parse(format!(
@@ -147,8 +180,10 @@ impl Param {
     pub fn display(&self, value: i128) -> String {
         let sign = if value < 0 { "-" } else { "" };
         let size = value.unsigned_abs();
-        let part =
+        let percent =
             |one: u128| Some(values::show_percent(u64::try_from(size).ok()?, u64::try_from(one).ok()?));
+
+        // `None` means that only the raw integer can express the value.
         let shown = match (self.unit, self.unit.one()) {
             (Unit::Rao, _) => Some(values::show_decimal(size, 9) + " τ"),
             (Unit::Alpha, _) => Some(values::show_decimal(size, 9) + " α"),
@@ -157,10 +192,12 @@ impl Param {
                 let shown = values::show_decimal(size, one.ilog10());
                 Some(if shown.contains('.') { shown } else { shown + ".0" })
             }
-            (Unit::Part16 | Unit::Part63 | Unit::Part64, Some(one)) => part(one),
+            (Unit::Part16 | Unit::Part63 | Unit::Part64, Some(one)) => percent(one),
             (Unit::Fixed32 | Unit::Fixed64, _) if value != 0 && self.show(value) == "0.0" => None,
             _ => return self.show(value),
         };
+
+        // A tiny fraction is easier to read as the raw integer too.
         let shown = shown.filter(|shown| !shown.starts_with("0.0000000000"));
         format!("{sign}{}", shown.unwrap_or_else(|| format!("{size} raw")))
     }
@@ -170,23 +207,23 @@ impl Param {
         self.parse(shown).map_or_else(|| shown.to_owned(), |value| self.display(value))
     }
 
-    /// Says how `text` was read as `value`, if it was taken as the chain's integer (rule 2).
+    /// A note for the user if `text` was taken as the raw `value`, although it may have been meant in another unit.
     pub fn remark(&self, text: &str, value: i128) -> Option<String> {
         let raw = bare_integer(text).filter(|raw| *raw == value && value != 0)?;
-        let other = match (self.unit, self.unit.one()) {
-            (Unit::Rao, _) => Some(format!("{raw} TAO")),
-            (Unit::Alpha, _) => Some(format!("{raw} alpha")),
+
+        // What the user may have meant instead.
+        let alternative = match (self.unit, self.unit.one()) {
+            (Unit::Rao, _) => format!("{raw} TAO"),
+            (Unit::Alpha, _) => format!("{raw} alpha"),
             (Unit::Part16 | Unit::Part63 | Unit::Part64 | Unit::Millionths, _) if raw != 1 => {
-                Some(format!("{raw}%"))
+                format!("{raw}%")
             }
-            (_, Some(_)) => Some(format!("{raw}.0")),
-            (_, None) => None,
-        }?;
-        let is_possible = self.unit.read(&other).is_ok_and(|value| self.allows(value));
-        let other = if is_possible { format!("; for more, write `{other}`") } else { String::new() };
-        Some(format!(
-            "{self} = {raw} is read as the chain's integer, which is {}{other}",
-            self.display(value)
-        ))
+            (_, Some(_)) => format!("{raw}.0"),
+            (_, None) => return None,
+        };
+        let is_possible = self.unit.read(&alternative).is_ok_and(|value| self.allows(value));
+        let hint = if is_possible { format!("; for more, write `{alternative}`") } else { String::new() };
+
+        Some(format!("{self} = {raw} is read as the chain's integer, which is {}{hint}", self.display(value)))
     }
 }

@@ -1,4 +1,4 @@
-//! Accounts, coldkeys and hotkeys.
+//! Queries about accounts, coldkeys and hotkeys. A coldkey holds funds and stake; a hotkey mines or validates.
 
 use crate::{
     call::{Identity, RootClaimType},
@@ -65,6 +65,7 @@ pub fn account(state: &dyn StateRead, account: &AccountId) -> AccountInfo {
     for hotkey in stakes::staking_hotkeys(state, account) {
         stakes.extend(netuids.iter().filter_map(|&netuid| stake(state, netuid, &hotkey, account)));
     }
+
     AccountInfo {
         account: *account,
         balance: accounts::balance(state, account),
@@ -77,12 +78,14 @@ pub fn account(state: &dyn StateRead, account: &AccountId) -> AccountInfo {
     }
 }
 
+/// One stake of a coldkey; `None` if it has neither alpha nor unclaimed root dividends there.
 fn stake(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &AccountId) -> Option<StakeInfo> {
     let alpha = stakes::stake(state, netuid, hotkey, coldkey);
     let claimable = claims::owed(state, netuid, hotkey, coldkey);
     if alpha.is_zero() && claimable.is_zero() {
         return None;
     }
+
     let pool = subnets::state_of(state, netuid)?.pool;
     let worth = pool.worth(alpha);
     let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, params::subnet(state, netuid).fee_rate);
@@ -132,7 +135,9 @@ pub struct LockInfo {
 pub fn coldkey(state: &dyn StateRead, coldkey: &AccountId, height: u64) -> ColdkeyInfo {
     let netuids = subnets::netuids(state);
     let auto_stake = |&netuid: &u16| Some((netuid, stakes::auto_stake(state, coldkey, netuid)?));
-    let lock = |&netuid: &u16| lock(state, netuid, coldkey, height.saturating_add(1));
+    let next_block = height.saturating_add(1);
+    let lock = |&netuid: &u16| lock(state, netuid, coldkey, next_block);
+
     ColdkeyInfo {
         coldkey: *coldkey,
         root_claim_type: claims::claim_type(state, coldkey),
@@ -140,7 +145,8 @@ pub fn coldkey(state: &dyn StateRead, coldkey: &AccountId, height: u64) -> Coldk
         locks: netuids.iter().filter_map(lock).collect(),
         accepts_locked_alpha: locks::accepts_locked_alpha(state, coldkey),
         swap: swaps::announcement(state, coldkey),
-        guard: Some(guards::guard(state, coldkey, height.saturating_add(1)))
+        // A guard with the default terms restricts nothing.
+        guard: Some(guards::guard(state, coldkey, next_block))
             .filter(|guard| guard.terms != Default::default()),
         identity: identities::identity(state, coldkey),
     }
@@ -212,6 +218,7 @@ pub fn hotkey(state: &dyn StateRead, hotkey: &AccountId, netuid: Option<u16>) ->
     }
 }
 
+/// A hotkey on one subnet; `None` if it has nothing there.
 fn on_subnet(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<HotkeySubnetInfo> {
     let info = HotkeySubnetInfo {
         netuid,
@@ -223,6 +230,7 @@ fn on_subnet(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<H
         pending: children::pending(state, netuid, hotkey),
         commitment: identities::commitment(state, netuid, hotkey),
     };
+
     let has_links = !info.children.is_empty() || !info.parents.is_empty() || info.pending.is_some();
     let is_known = has_links || info.uid.is_some() || !info.stake.is_zero() || info.commitment.is_some();
     is_known.then_some(info)

@@ -1,4 +1,7 @@
-//! What miners earn in each mechanism of a subnet. An epoch's event has only the sums.
+//! What miners earn in each mechanism of a subnet.
+//!
+//! A subnet can have several incentive mechanisms, but its epoch reports only each miner's total. When a block is
+//! replayed for its movements, this module computes each mechanism's epoch separately, to record the parts.
 
 use crate::{
     ledger::{
@@ -23,18 +26,23 @@ pub(crate) fn run_recorded(
 ) -> Vec<Earnings> {
     let indices = Vec::from_iter(epochs::indices(state, netuid));
     if indices.len() > 1 {
-        for (index, amounts) in indices.iter().zip(mined(state, netuid, &indices, block, emission.units())) {
-            state.record(amounts.into_iter().map(|amount| Movement::Mined { netuid, index: *index, amount }));
+        let rewards = mined(state, netuid, &indices, block, emission.units());
+        for (&index, amounts) in indices.iter().zip(rewards) {
+            state.record(amounts.into_iter().map(|amount| Movement::Mined { netuid, index, amount }));
         }
     }
+
     epochs::run(state, netuid, block, emission)
 }
 
-/// Runs the epoch of each mechanism alone, with that mechanism's part of the budgets. Returns the pay of miners by UID.
+/// Computes the epoch of each mechanism alone, without changing the state. Returns the miners' rewards, by mechanism
+/// and then by UID.
 fn mined(state: &dyn StateRead, netuid: u16, indices: &[u16], block: u64, emission: u64) -> Vec<Vec<u64>> {
     let (subnet, ballots) = epochs::epoch_input(state, netuid);
     let split = epochs::split(state, netuid);
     let count = u8::try_from(indices.len()).unwrap_or(u8::MAX);
+
+    // What miners, validators and root get in total. Without a split by the owner, miners get half.
     let pending = epochs::budgets(state, netuid);
     let budgets = pending.map_or(Budgets::halves(emission), |pending| Budgets {
         miners: pending.server.units(),
@@ -42,15 +50,23 @@ fn mined(state: &dyn StateRead, netuid: u16, indices: &[u16], block: u64, emissi
         root: pending.root.units(),
     });
     let rounding = emission::rounding(state, netuid, &pending.unwrap_or_default());
+
+    // Each mechanism gets its share of the emission and of the budgets.
     let parts = mechanisms::split_emission(emission, count, split.as_deref());
-    let each = parts.into_iter().zip(budgets.by_mechanism(count, split.as_deref()));
-    let alone = |((mut ballots, index), (part, budgets)): ((Vec<_>, &u16), (u64, Budgets))| {
-        if null::is_null(state, netuid) {
-            return taonet_subnets::null::epochs(&subnet, &[ballots], None, block, budgets);
-        }
-        let previous = liquid::previous(state, *index);
-        let run = |_, part| yuma::epoch_after(&previous, &subnet, &mut ballots, block, part, &mut ());
-        mechanisms::rounded_epochs_with(1, None, part, (pending.map(|_| budgets.miners), rounding), run)
-    };
-    ballots.into_iter().zip(indices).zip(each).map(alone).map(|one| one.total.server_emission).collect()
+    let shares = parts.into_iter().zip(budgets.by_mechanism(count, split.as_deref()));
+
+    let mut rewards = Vec::new();
+    for ((mut ballots, &index), (part, budgets)) in ballots.into_iter().zip(indices).zip(shares) {
+        let result = if null::is_null(state, netuid) {
+            taonet_subnets::null::epochs(&subnet, &[ballots], None, block, budgets)
+        } else {
+            let previous = liquid::previous(state, index);
+            let run = |_, part| yuma::epoch_after(&previous, &subnet, &mut ballots, block, part, &mut ());
+            let miners_budget = pending.is_some().then_some(budgets.miners);
+            mechanisms::rounded_epochs_with(1, None, part, (miners_budget, rounding), run)
+        };
+        // Subtensor calls a miner a server.
+        rewards.push(result.total.server_emission);
+    }
+    rewards
 }

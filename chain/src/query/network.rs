@@ -1,4 +1,5 @@
-//! The network: its totals, its authorities and its parameters, and how a proposal would change them.
+//! Queries about the network as a whole: its totals, its authorities (the accounts that make blocks), its parameters,
+//! and a preview of what a governance proposal would change.
 
 use crate::{
     authority::ConsensusMode,
@@ -57,6 +58,7 @@ pub fn network(state: &dyn StateRead, height: u64) -> NetworkInfo {
     let totals = issuance::issuance(state);
     let settings = params::settings(state);
     let count = subnets::netuids(state).iter().filter(|netuid| **netuid != ROOT).count();
+
     NetworkInfo {
         issuance: totals.total,
         staked: totals.staked,
@@ -73,9 +75,15 @@ pub fn network(state: &dyn StateRead, height: u64) -> NetworkInfo {
 /// account receives the added TAO.
 pub fn at_next_halving(state: &dyn StateRead) -> Overlay<'_> {
     let issued = issuance::issuance(state).total;
+
+    // The emission halves whenever half of the remaining supply has been issued. So at halving `n`, the part of the
+    // supply that is still unissued is `1 / 2^n`.
+    let next_halving = halvings(issued.units()).saturating_add(1);
+    let unissued = MAX_SUPPLY.checked_shr(next_halving).unwrap_or(0);
+    let target = Tao::new(MAX_SUPPLY.saturating_sub(unissued));
+
     let mut later = Overlay::new(state);
-    let rest = MAX_SUPPLY.checked_shr(halvings(issued.units()).saturating_add(1)).unwrap_or(0);
-    issuance::mint(&mut later, Tao::new(MAX_SUPPLY.saturating_sub(rest)).saturating_sub(issued));
+    issuance::mint(&mut later, target.saturating_sub(issued));
     later
 }
 
@@ -124,14 +132,14 @@ pub fn authorities(state: &dyn StateRead) -> AuthoritiesInfo {
     let set = authorities::authorities(state);
     let appointed = authorities::appointed(state);
     let candidates: BTreeMap<AccountId, u64> = authorities::candidates(state).into_iter().collect();
-    let jailed = authorities::jail_terms(state).into_iter().map(|(account, _)| account);
-    let others: BTreeSet<AccountId> = appointed
-        .iter()
-        .map(|one| one.id)
-        .chain(candidates.keys().copied())
-        .chain(jailed)
-        .filter(|account| set.power(account) == 0)
-        .collect();
+
+    // The accounts that are appointed, candidates or jailed, but are not authorities now.
+    let mut others = BTreeSet::new();
+    others.extend(appointed.iter().map(|authority| authority.id));
+    others.extend(candidates.keys().copied());
+    others.extend(authorities::jail_terms(state).into_iter().map(|(account, _)| account));
+    others.retain(|account| set.power(account) == 0);
+
     let standing = |account: AccountId| StandingInfo {
         account,
         coldkey: stakes::owner(state, &account),
@@ -144,13 +152,14 @@ pub fn authorities(state: &dyn StateRead) -> AuthoritiesInfo {
     };
     let mut others: Vec<StandingInfo> = others.into_iter().map(standing).collect();
     others.sort_by_key(|other| Reverse(other.stake));
+
     AuthoritiesInfo {
         mode: era.mode,
         next_mode: era.next_mode,
         era: era.number,
         first_block: era.first_block,
         last_block: era.last_block(&params::network(state)),
-        accounts: set.iter().map(|one| standing(one.id)).chain(others).collect(),
+        accounts: set.iter().map(|authority| standing(authority.id)).chain(others).collect(),
     }
 }
 
@@ -191,12 +200,23 @@ pub fn parameters(state: &dyn StateRead, netuid: Option<u16>) -> Option<Vec<Para
     if netuid.is_some_and(|netuid| !subnets::exists(state, netuid)) {
         return None;
     }
-    let applies = |param: &&Param| netuid != Some(ROOT) || param.scope != Scope::UserSubnet;
-    let info = |param: &'static Param| {
-        let value = added_params::value(state, netuid, param.id)?;
-        Some(param_info(&netuid.map_or(*param, |netuid| terms(state, netuid, param)), value))
-    };
-    Some(Param::all().filter(applies).filter_map(info).collect())
+
+    let mut infos = Vec::new();
+    for param in Param::all() {
+        if netuid == Some(ROOT) && param.scope == Scope::UserSubnet {
+            continue;
+        }
+        // A subnet has no value for a parameter of the network, and vice versa.
+        let Some(value) = added_params::value(state, netuid, param.id) else { continue };
+
+        // On a subnet, the range and the rights can differ from those in the table of parameters.
+        let param = match netuid {
+            Some(netuid) => terms(state, netuid, param),
+            None => *param,
+        };
+        infos.push(param_info(&param, value));
+    }
+    Some(infos)
 }
 
 fn param_info(param: &Param, value: i128) -> ParamInfo {
@@ -206,6 +226,7 @@ fn param_info(param: &Param, value: i128) -> ParamInfo {
         WhoMaySet::Fixed => ("fixed", None),
         WhoMaySet::Constant => ("constant", None),
     };
+
     ParamInfo {
         id: param.id.0,
         name: param.name,
@@ -249,6 +270,12 @@ pub struct Change {
     pub after: String,
 }
 
+/// A value of one state, as text for people.
+struct Labeled {
+    label: String,
+    value: String,
+}
+
 /// Shows what `calls` would do after the block at `height`. Executes the calls on an overlay, and compares the states
 /// before and after.
 pub fn preview(state: &dyn StateRead, height: u64, calls: &[Inner]) -> Preview {
@@ -259,57 +286,107 @@ pub fn preview(state: &dyn StateRead, height: u64, calls: &[Inner]) -> Preview {
         Ok(events) => events,
         Err(failure) => return Preview { failure: Some(failure), ..Preview::default() },
     };
+
+    // Both the written keys and the resulting state are needed, so the writes are applied to a second overlay.
     let written = trial.into_changes();
     let mut after = Overlay::new(state);
     after.apply(written.clone());
-    let scope = |event: &Event| if let Event::ParamSet { netuid, .. } = event { Some(*netuid) } else { None };
-    let scopes: BTreeSet<_> = events.iter().filter_map(scope).collect();
-    let of_scope = |netuid| parameter_values(state, netuid).into_iter().zip(parameter_values(&after, netuid));
+
+    // Compare governance, and the parameters of the network or the subnets in which an event reports a change.
+    let mut changes = Vec::new();
+    changes.extend(differences(governance_values(state, now), governance_values(&after, now)));
+    for netuid in netuids_with_set_params(&events) {
+        changes.extend(differences(parameter_values(state, netuid), parameter_values(&after, netuid)));
+    }
+
+    // Compare the first balances and stakes that were written. The others are only counted.
     let mut holdings = written.keys().filter_map(|key| holding(state, key).zip(holding(&after, key)));
-    let changes = (rights(state, now).into_iter().zip(rights(&after, now)))
-        .chain(scopes.into_iter().flat_map(of_scope))
-        .chain(holdings.by_ref().take(MAX_PREVIEWED))
-        .map(|((what, before), (_, after))| Change { what, before, after })
-        .filter(|change| change.before != change.after)
-        .collect();
-    let omitted = holdings.count().saturating_add(events.len().saturating_sub(MAX_PREVIEWED)) as u64;
+    for (old, new) in holdings.by_ref().take(MAX_PREVIEWED) {
+        changes.extend(difference(old, new));
+    }
+
+    let omitted_events = events.len().saturating_sub(MAX_PREVIEWED);
+    let omitted = holdings.count().saturating_add(omitted_events) as u64;
     events.truncate(MAX_PREVIEWED);
     Preview { failure: None, events, changes, omitted }
 }
 
-fn rights(state: &dyn StateRead, now: u64) -> [(String, String); 5] {
+/// The change from one value to another; `None` if they are equal.
+fn difference(before: Labeled, after: Labeled) -> Option<Change> {
+    if before.value == after.value {
+        return None;
+    }
+    Some(Change { what: before.label, before: before.value, after: after.value })
+}
+
+/// The changes between two lists that have the same labels in the same order.
+fn differences(before: Vec<Labeled>, after: Vec<Labeled>) -> impl Iterator<Item = Change> {
+    before.into_iter().zip(after).filter_map(|(before, after)| difference(before, after))
+}
+
+/// The subnets in which `events` have set a parameter. `None` stands for the network.
+fn netuids_with_set_params(events: &[Event]) -> BTreeSet<Option<u16>> {
+    let mut netuids = BTreeSet::new();
+    for event in events {
+        if let Event::ParamSet { netuid, .. } = event {
+            netuids.insert(*netuid);
+        }
+    }
+    netuids
+}
+
+/// The settings of governance and of the authorities in block `now`.
+fn governance_values(state: &dyn StateRead, now: u64) -> Vec<Labeled> {
     let governance = governance(state);
-    let safe_mode = safe_mode(state);
+    let offer = governance.successor.map(|account| account.to_string());
     let guardian = governance.guardian.filter(|(_, until)| now < *until);
+    let guardian = guardian.map(|(account, until)| format!("{account} until block {until}"));
+
+    let safe_mode = safe_mode(state);
+    let safe_mode =
+        if safe_mode.is_on(now) { Some(format!("until block {}", safe_mode.until)) } else { None };
+
     let appointed = authorities::appointed(state);
-    let appointed: Vec<_> = appointed.iter().map(|one| format!("{} (power {})", one.id, one.power)).collect();
-    [
-        ("offer of governance", governance.successor.map(|account| account.to_string())),
-        ("guardian", guardian.map(|(account, until)| format!("{account} until block {until}"))),
-        ("safe mode", safe_mode.is_on(now).then(|| format!("until block {}", safe_mode.until))),
-        ("appointed authorities", Some(appointed.join(", "))),
-        ("consensus mode", Some(authorities::era(state).next_mode.to_string())),
+    let appointed: Vec<_> =
+        appointed.iter().map(|authority| format!("{} (power {})", authority.id, authority.power)).collect();
+
+    let labeled = |label: &str, value: Option<String>| Labeled {
+        label: label.to_owned(),
+        value: value.unwrap_or_else(|| "none".to_owned()),
+    };
+    vec![
+        labeled("offer of governance", offer),
+        labeled("guardian", guardian),
+        labeled("safe mode", safe_mode),
+        labeled("appointed authorities", Some(appointed.join(", "))),
+        labeled("consensus mode", Some(authorities::era(state).next_mode.to_string())),
     ]
-    .map(|(what, value)| (what.to_owned(), value.unwrap_or_else(|| "none".to_owned())))
 }
 
-fn parameter_values(state: &dyn StateRead, netuid: Option<u16>) -> Vec<(String, String)> {
-    let of = netuid.map(|netuid| format!(" of subnet {netuid}")).unwrap_or_default();
-    let all = parameters(state, netuid).unwrap_or_default();
-    all.into_iter().map(|param| (format!("{}{of}", param.name), param.value)).collect()
+/// The parameters of a subnet, or of the network if `netuid` is `None`.
+fn parameter_values(state: &dyn StateRead, netuid: Option<u16>) -> Vec<Labeled> {
+    let suffix = netuid.map(|netuid| format!(" of subnet {netuid}")).unwrap_or_default();
+    let params = parameters(state, netuid).unwrap_or_default();
+    params
+        .into_iter()
+        .map(|param| Labeled { label: format!("{}{suffix}", param.name), value: param.value })
+        .collect()
 }
 
-/// The balance or the stake that is stored under a raw key.
-fn holding(state: &dyn StateRead, key: &[u8]) -> Option<(String, String)> {
+/// The balance or the stake that is stored under a raw key; `None` for a key of any other table. The first byte of a
+/// key names its table.
+fn holding(state: &dyn StateRead, key: &[u8]) -> Option<Labeled> {
     match key.split_first()? {
         (&BALANCES_PREFIX, mut key) => {
             let account = AccountId::decode(&mut key)?;
-            Some((format!("balance of {account}"), format!("{} τ", accounts::balance(state, &account))))
+            let balance = accounts::balance(state, &account);
+            Some(Labeled { label: format!("balance of {account}"), value: format!("{balance} τ") })
         }
         (&STAKE_SHARES_PREFIX, mut key) => {
             let (netuid, hotkey, coldkey) = ShareKey::decode(&mut key)?;
             let stake = stakes::stake(state, netuid, &hotkey, &coldkey);
-            Some((format!("stake of {coldkey} with {hotkey} on subnet {netuid}"), format!("{stake} α")))
+            let label = format!("stake of {coldkey} with {hotkey} on subnet {netuid}");
+            Some(Labeled { label, value: format!("{stake} α") })
         }
         _ => None,
     }

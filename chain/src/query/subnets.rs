@@ -1,4 +1,4 @@
-//! Subnets: their pools, epochs, neurons, locks, and open commits.
+//! Queries about subnets: their pools, epochs, neurons, locks, and open commits.
 
 use super::keys::{LockInfo, lock};
 use crate::{
@@ -46,6 +46,7 @@ impl From<U64F64> for Price {
     }
 }
 
+/// Serializes a number as a decimal string, because it can be too wide for a JSON number.
 fn as_text<S: Serializer>(number: &u128, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_str(number)
 }
@@ -156,6 +157,7 @@ pub fn subnet(state: &dyn StateRead, netuid: u16) -> Option<SubnetInfo> {
     let current = subnets::state_of(state, netuid)?;
     let values = params::subnet(state, netuid);
     let can_emit = values.subtoken_enabled && hooks::can_be_joined(state, netuid, &values);
+
     Some(SubnetInfo {
         netuid,
         name: identities::subnet_name(state, netuid),
@@ -195,10 +197,12 @@ pub fn subnet(state: &dyn StateRead, netuid: u16) -> Option<SubnetInfo> {
     })
 }
 
+/// Each mechanism's part of a subnet's emission, in 65,535ths.
 fn mechanism_split(state: &dyn StateRead, netuid: u16, count: u8) -> Vec<u16> {
     if netuid == ROOT {
         return Vec::new();
     }
+
     // Splitting an emission of 65,535 gives the parts in 65,535ths.
     let parts = split_emission(WHOLE.into(), count, epochs::split(state, netuid).as_deref());
     parts.into_iter().map(|part| u16::try_from(part).unwrap_or(WHOLE)).collect()
@@ -211,11 +215,13 @@ pub fn epoch_info(state: &dyn StateRead, netuid: u16) -> Option<EpochInfo> {
 }
 
 fn epochs_of(netuid: u16, subnet: &subnets::SubnetState, tempo: u16) -> EpochInfo {
+    // An epoch is due one tempo after the last one, or sooner if the owner has triggered one.
     let due = subnet.clock.last_epoch_block.saturating_add(u64::from(tempo));
     let next = match subnet.clock.pending_epoch_at {
         0 => due,
         pending => due.min(pending),
     };
+
     EpochInfo {
         tempo,
         index: subnet.clock.epoch_index,
@@ -266,9 +272,11 @@ pub struct NeuronInfo {
 /// The neurons of a subnet, by UID.
 pub fn metagraph(state: &dyn StateRead, netuid: u16) -> Option<Vec<NeuronInfo>> {
     subnets::subnet(state, netuid)?;
+
     let vectors = epochs::vectors(state, netuid);
     let all = neurons::neurons(state, netuid);
     let tao_weight = params::network(state).tao_weight;
+
     let info = |(uid, neuron)| neuron_info(state, netuid, uid, neuron, &vectors, tao_weight);
     Some((0..).zip(&all).map(info).collect())
 }
@@ -315,11 +323,17 @@ pub fn weights(state: &dyn StateRead, netuid: u16) -> Option<Vec<Vec<(u16, u16)>
 
 /// The weights that each neuron set in a mechanism, by UID.
 pub fn mechanism_weights(state: &dyn StateRead, mechanism: Mechanism) -> Option<Vec<Vec<(u16, u16)>>> {
-    let index = match mechanism.number {
+    let index = if mechanism.number == 0 {
         // Root has no mechanisms, but its weights can be read under mechanism 0.
-        0 => mechanism.index().filter(|_| subnets::exists(state, mechanism.netuid)),
-        _ => epochs::existing(state, mechanism),
-    }?;
+        let index = mechanism.index()?;
+        if !subnets::exists(state, mechanism.netuid) {
+            return None;
+        }
+        index
+    } else {
+        epochs::existing(state, mechanism)?
+    };
+
     let count = u16::try_from(neurons::count(state, mechanism.netuid)).unwrap_or(u16::MAX);
     Some((0..count).map(|uid| epochs::weights(state, index, uid)).collect())
 }
@@ -336,16 +350,22 @@ pub struct LocksInfo {
 /// The locks of a subnet after the block at `height`.
 pub fn subnet_locks(state: &dyn StateRead, netuid: u16, height: u64) -> Option<LocksInfo> {
     subnets::subnet(state, netuid)?;
+
     let now = height.saturating_add(1);
-    let convictions = locks::convictions(state, netuid, now).into_iter();
-    let convictions = convictions.map(|(hotkey, conviction)| (hotkey, conviction.to_u64()));
-    let mut convictions: Vec<_> = convictions.filter(|(_, conviction)| *conviction > 0).collect();
+
+    let mut convictions: Vec<_> = locks::convictions(state, netuid, now)
+        .into_iter()
+        .map(|(hotkey, conviction)| (hotkey, conviction.to_u64()))
+        .filter(|(_, conviction)| *conviction > 0)
+        .collect();
     convictions.sort_by_key(|(_, conviction)| Reverse(*conviction));
-    let all = locks::locks(state, netuid).into_iter();
+
+    let stored = locks::locks(state, netuid);
     let mut locks: Vec<LockInfo> =
-        all.filter_map(|(coldkey, ..)| lock(state, netuid, &coldkey, now)).collect();
+        stored.into_iter().filter_map(|(coldkey, ..)| lock(state, netuid, &coldkey, now)).collect();
     locks.sort_by_key(|lock| Reverse(lock.mass));
     locks.truncate(MAX_LISTED_LOCKS);
+
     Some(LocksInfo { convictions, locks })
 }
 
@@ -402,12 +422,14 @@ pub fn open_commits(
         Some(hotkey) => vec![*hotkey],
         None => neurons::neurons(state, netuid).into_iter().map(|neuron| neuron.hotkey).collect(),
     };
+
     let mut by_hash = Vec::new();
     for hotkey in hotkeys {
         for HashCommit { hash, epoch, block } in commits::by_hash(state, index, &hotkey) {
             by_hash.push(CommitInfo { hotkey, hash, epoch, block });
         }
     }
+
     let mut timelocked = Vec::new();
     for epoch in commits::epochs_of(&commits::waiting(state), index) {
         for Timelocked { hotkey, block, round, .. } in commits::timelocked(state, index, epoch) {
@@ -416,6 +438,7 @@ pub fn open_commits(
             }
         }
     }
+
     Some(CommitsInfo {
         epoch: commits::now_epoch(state, netuid, height.saturating_add(1)),
         reveal_period: params::subnet(state, netuid).reveal_period,

@@ -85,6 +85,7 @@ impl ChannelView {
 
     /// Signs the voucher that pays `price` for the request `question`. `last` is the voucher that the miner showed.
     pub fn pay(&self, payer: &Keypair, last: Option<&Voucher>, price: Tao, question: &[u8]) -> Voucher {
+        // The miner supplies `last`, so it counts only if it has the payer's own signature.
         let total = self.total(last.filter(|last| self.is_valid(last))).saturating_add(price);
         let branch = self.branch;
         let question = Hash::of(Domain::QUESTION, question);
@@ -99,10 +100,12 @@ impl ChannelView {
         (!missing.is_zero()).then_some(missing.max(DEPOSIT))
     }
 
+    /// The total that the payer has promised so far, given its last voucher. It is at least what has been collected.
     fn total(&self, last: Option<&Voucher>) -> Tao {
         last.map_or(self.collected, |last| last.total.max(self.collected))
     }
 
+    /// Whether the payer has signed this voucher for this channel, network and branch.
     fn is_valid(&self, voucher: &Voucher) -> bool {
         voucher.branch == self.branch && self.channel.verifies(self.genesis, voucher)
     }
@@ -122,9 +125,16 @@ pub struct Seller {
     /// a payer may have started closing when the tempo was shorter. The initial value is the default tempo, because the
     /// chain uses the default after a subnet is dissolved.
     tempo: u64,
-    /// The last voucher of each payer, with the height of the last attempt to collect. Before the first attempt, the
-    /// height of the payer's first purchase is stored instead.
-    vouchers: BTreeMap<AccountId, (Voucher, u64)>,
+    /// What the miner remembers about each payer.
+    vouchers: BTreeMap<AccountId, LastPayment>,
+}
+
+/// The last payment of one payer.
+#[derive(Clone, Copy, Debug)]
+struct LastPayment {
+    voucher: Voucher,
+    /// The height of the last attempt to collect. Before the first attempt, the height of the payer's first purchase.
+    since: u64,
 }
 
 impl Seller {
@@ -137,7 +147,7 @@ impl Seller {
     /// Returns the price of an answer, together with the payer's last voucher. The price is always high enough to cover
     /// the fee for collecting the payment.
     pub fn offer(&self, view: &ChannelView) -> (Tao, Option<Voucher>) {
-        let last = self.vouchers.get(&view.channel.payer).map(|(voucher, _)| *voucher);
+        let last = self.vouchers.get(&view.channel.payer).map(|payment| payment.voucher);
         (self.price.max(view.minimum()), last.filter(|last| last.branch == view.branch))
     }
 
@@ -152,6 +162,7 @@ impl Seller {
         question: &[u8],
     ) -> Result<(), &'static str> {
         let (price, last) = self.offer(view);
+
         if view.closes_at.is_some() {
             return Err("the channel is closing; finish closing it, then fund it again");
         }
@@ -167,7 +178,11 @@ impl Seller {
         if last.is_none() && self.vouchers.len() >= MAX_PAYERS {
             return Err("this miner has too many customers; ask another one");
         }
-        self.vouchers.entry(view.channel.payer).or_insert((voucher, view.height)).0 = voucher;
+
+        // A further voucher does not postpone the next collection.
+        let payment =
+            self.vouchers.entry(view.channel.payer).or_insert(LastPayment { voucher, since: view.height });
+        payment.voucher = voucher;
         Ok(())
     }
 
@@ -176,10 +191,13 @@ impl Seller {
         let now = subnet.height;
         let before_epoch = subnet.next_epoch.saturating_sub(LEAD);
         self.tempo = self.tempo.min(subnet.tempo);
+
         let mut payers = Vec::new();
-        for (payer, (_, since)) in &mut self.vouchers {
+        for (payer, LastPayment { since, .. }) in &mut self.vouchers {
             // After a development network was reverted, `since` can be in the future.
-            if now.abs_diff(*since) >= self.tempo.max(LEAD) || *since < before_epoch && now >= before_epoch {
+            let has_waited_a_tempo = now.abs_diff(*since) >= self.tempo.max(LEAD);
+            let is_epoch_near = *since < before_epoch && now >= before_epoch;
+            if has_waited_a_tempo || is_epoch_near {
                 *since = now;
                 payers.push(*payer);
             }
@@ -191,12 +209,16 @@ impl Seller {
     /// above `alpha_price`. If nothing can be collected, the miner forgets the payer.
     pub fn collect(&mut self, view: &ChannelView, alpha_price: u64) -> Option<Call> {
         let Channel { payer, netuid, .. } = view.channel;
+        let (_, last) = self.offer(view);
+
+        // Collecting is worthwhile only if it brings more than its fee.
         let can_pay =
             |last: &Voucher| last.total.saturating_sub(view.collected).min(view.balance) >= view.minimum();
-        let Some(voucher) = self.offer(view).1.filter(can_pay) else {
+        let Some(voucher) = last.filter(can_pay) else {
             self.vouchers.remove(&payer);
             return None;
         };
+
         let limit = alpha_price.saturating_add(alpha_price / 20);
         Some(Call::CollectPayment { payer, netuid, voucher: Box::new(voucher), limit })
     }

@@ -34,25 +34,29 @@ pub fn chunk_hash(chunk: u16, entries: &[Entry]) -> Option<Hash> {
     if !entries.is_sorted_by(|a, b| a.0 < b.0) {
         return None;
     }
+
+    // Sorting by the hash of the key groups the entries by bucket, as in the state tree.
     let hash =
         |(key, value): &Entry| (Hash::of(Domain::STATE_KEY, key), Hash::of(Domain::STATE_VALUE, value));
     let mut hashes: Vec<(Hash, Hash)> = entries.iter().map(hash).collect();
     hashes.sort_unstable();
+
+    // Compute each bucket's leaf. A bucket outside this chunk has no valid index.
     let mut leaves = vec![Hash::ZERO; BUCKETS];
     for bucket in hashes.chunk_by(|a, b| bucket_of(&a.0) == bucket_of(&b.0)) {
         let index = bucket_of(&bucket.first()?.0).checked_sub(usize::from(chunk) * BUCKETS)?;
         *leaves.get_mut(index)? = leaf(bucket);
     }
-    Some(folded(leaves))
+    Some(merkle_root(leaves))
 }
 
 /// The state root that follows from the hashes of all chunks; `None` if there are not exactly [`CHUNKS`] hashes.
 pub fn root_of(chunks: &[Hash]) -> Option<Hash> {
-    (chunks.len() == CHUNKS).then(|| folded(chunks.to_vec()))
+    (chunks.len() == CHUNKS).then(|| merkle_root(chunks.to_vec()))
 }
 
 /// The root of the binary tree that has `nodes` as its leaves. The number of nodes must be a power of two.
-fn folded(mut nodes: Vec<Hash>) -> Hash {
+fn merkle_root(mut nodes: Vec<Hash>) -> Hash {
     while nodes.len() > 1 {
         nodes = nodes.as_chunks().0.iter().map(|[left, right]| inner(left, right)).collect();
     }

@@ -1,11 +1,11 @@
 //! Movements: every change of a balance, in order.
 //!
-//! Receipts show only some movements of TAO. The public network has an event for each. So a block that is executed
-//! again can record them all ([`crate::execute::movements`]).
+//! Receipts show only some movements of TAO, but subtensor has an event for each. To provide those events, a block can
+//! be executed again with recording turned on ([`crate::execute::movements`]).
 //!
 //! Rules:
 //! 1. Recording changes no result, and is off when a block is built or checked.
-//! 2. The movements of an attempt that fails are dropped, like its writes.
+//! 2. An *attempt* is a group of writes that is reverted if it fails. Its movements are then dropped too.
 
 use super::Overlay;
 use crate::crypto::AccountId;
@@ -50,12 +50,15 @@ pub(crate) struct Movements {
 }
 
 impl Movements {
+    /// Called when an attempt begins.
     pub(super) fn begin(&mut self) {
         self.marks.push(self.all.len());
     }
 
+    /// Called when the innermost attempt ends. Unless `keeps` is true, its movements are dropped.
     pub(super) fn end(&mut self, keeps: bool) {
-        if let Some(mark) = self.marks.pop().filter(|_| !keeps) {
+        let Some(mark) = self.marks.pop() else { return };
+        if !keeps {
             self.all.truncate(mark);
         }
     }
@@ -72,6 +75,7 @@ impl Overlay<'_> {
         self.movements.is_some()
     }
 
+    /// Appends movements, if recording is on.
     pub(crate) fn record(&mut self, movements: impl IntoIterator<Item = Movement>) {
         if let Some(recorded) = &mut self.movements {
             recorded.all.extend(movements);

@@ -32,6 +32,7 @@ pub trait Key: Sized {
     fn decode(bytes: &mut &[u8]) -> Option<Self>;
 }
 
+/// Implements [`Key`] for integers. Each type comes with a function that maps a value to its subnet, if it has one.
 macro_rules! integer_key {
     ($($integer:ty: $subnet:expr),*) => {$(
         impl Key for $integer {
@@ -52,6 +53,7 @@ macro_rules! integer_key {
 }
 integer_key!(u8: |_| None, u16: |number| Some(netuid_of(number)), u32: |_| None, u64: |_| None);
 
+/// Implements [`Key`] for wrappers of byte arrays, which are encoded as they are.
 macro_rules! bytes_key {
     ($($wrapper:ident),*) => {$(
         impl Key for $wrapper {
@@ -197,7 +199,9 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
         let raw = raw_key(self.prefix, start);
         let keys: Vec<Vec<u8>> = state.scan(&raw).take(most).map(|(key, _)| key).collect();
         let is_full = keys.len() == most;
-        keys.into_iter().for_each(|key| state.remove(key));
+        for key in keys {
+            state.remove(key);
+        }
         is_full
     }
 
@@ -224,21 +228,22 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
         state.scan_from(&[self.prefix], &from).map(|(key, value)| self.entry(&key, &value))
     }
 
+    /// Decodes a raw key, whose first byte is the table's prefix, and its value.
     fn entry(&self, key: &[u8], value: &[u8]) -> (K, V) {
-        let Some(key) = K::decode(&mut key.get(1..).unwrap_or_default()) else { self.broken() };
+        let Some(key) = K::decode(&mut key.get(1..).unwrap_or_default()) else { self.corrupt() };
         (key, self.decode(value))
     }
 
     fn decode(&self, bytes: &[u8]) -> V {
         match V::try_from_slice(bytes) {
             Ok(value) => value,
-            Err(_) => self.broken(),
+            Err(_) => self.corrupt(),
         }
     }
 
-    /// The one place where a broken state ends the process (rule 3).
+    /// Stops the process, because an entry that does not decode means that the state is corrupt.
     #[allow(clippy::panic)]
-    fn broken(&self) -> ! {
+    fn corrupt(&self) -> ! {
         panic!(
             "the state is corrupt: an entry of table {} does not decode; delete the data and sync again",
             self.prefix
@@ -289,7 +294,8 @@ impl<K: Key> Keys<K> {
 }
 
 /// Declares the tables of one file of the [`ledger`](crate::ledger). Also generates the list `TABLES` and the module
-/// `keys`.
+/// `keys`. A row is `NAME: Table<Key, Value> = prefix, "description";`, with `, counted` before the semicolon if the
+/// entries count toward the fee for dissolving their subnet.
 macro_rules! tables {
     (@is) => { false };
     (@is counted) => { true };

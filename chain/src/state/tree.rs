@@ -33,6 +33,7 @@ pub const MAX_PROOF_ENTRIES: usize = 1 << 17;
 type Entry = (Hash, Hash);
 /// A key's hash and the hash of its new value; `None` if the key is removed.
 type Update = (Hash, Option<Hash>);
+/// The entries of a leaf, ascending by key hash.
 type Bucket = Arc<[Entry]>;
 
 /// The commitment to one state. Copies are cheap and independent.
@@ -79,6 +80,7 @@ impl Tree {
             let update = hashed(&key, Some(&value));
             lists[usize::from(update.0.0[0])].push(update);
         }
+
         let mut tree = Tree::default();
         for updates in lists {
             tree.apply(tree.delta(updates));
@@ -96,23 +98,28 @@ impl Tree {
         self.delta(changes.iter().map(|(key, value)| hashed(key, value.as_deref())).collect())
     }
 
+    /// Computes the buckets and nodes that `updates` change. The last node of the result is the new root.
     fn delta(&self, mut updates: Vec<Update>) -> Delta {
         updates.sort_unstable();
         let mut delta = Delta::default();
         delta.nodes.reserve((updates.len() * (DEPTH + 1)).min(2 * BUCKETS));
+
         // The first bits of a key's hash select the bucket, so sorting by hash has grouped the updates by bucket.
-        // Equals collecting the updates in a map from bucket to updates.
+        // This gives the same result as collecting the updates in a map from bucket to updates.
         for updates in updates.chunk_by(|a, b| bucket_of(&a.0) == bucket_of(&b.0)) {
             let bucket = updates.first().map_or(0, |(key, _)| bucket_of(key));
             let entries = self.updated(bucket, updates);
             delta.nodes.push((BUCKETS + bucket, leaf(&entries)));
             delta.buckets.push((bucket, entries));
         }
+
         // The list of changed nodes serves as a queue, ordered level by level and ascending within a level. The loop
-        // takes one node at a time, or two if they are siblings, and appends their parent. Equals computing every
-        // level in full by rule 3, because a node without a changed child keeps its hash.
+        // takes one node at a time, or two if they are siblings, and appends their parent. It stops at the root, node
+        // 1. The result is the same as hashing every level in full, because a node without a changed child keeps its
+        // hash.
         let mut next = 0;
         while let Some(&(index @ 2.., node)) = delta.nodes.get(next) {
+            // `index ^ 1` is the sibling. If it has changed too, it is next in the queue.
             let changed = delta.nodes.get(next + 1).filter(|(other, _)| *other == index ^ 1);
             next += 1 + usize::from(changed.is_some());
             let sibling = changed.map_or_else(|| self.node(index ^ 1), |&(_, sibling)| sibling);
@@ -120,6 +127,7 @@ impl Tree {
                 if index.is_multiple_of(2) { inner(&node, &sibling) } else { inner(&sibling, &node) };
             delta.nodes.push((index / 2, parent));
         }
+
         delta
     }
 
@@ -141,12 +149,14 @@ impl Tree {
     /// The proof of the presence or absence of `key`.
     pub fn prove(&self, key: &[u8]) -> Proof {
         let bucket = bucket_of(&Hash::of(Domain::STATE_KEY, key));
+
         let mut node = BUCKETS + bucket;
         let mut siblings = Vec::with_capacity(DEPTH);
         while node > 1 {
             siblings.push(self.node(node ^ 1));
             node /= 2;
         }
+
         Proof {
             entries: self.buckets.get(bucket).map(|entries| entries.to_vec()).unwrap_or_default(),
             siblings,
@@ -157,17 +167,19 @@ impl Tree {
         self.nodes.get(index).copied().unwrap_or_default()
     }
 
-    /// The entries of a bucket after applying `updates`, which must be sorted by key hash. Equals inserting and
-    /// removing each key in a sorted map of the entries.
+    /// The entries of a bucket after applying `updates`, which must be sorted by key hash. Merging the two sorted lists
+    /// gives the same result as inserting and removing each key in a sorted map of the entries.
     fn updated(&self, bucket: usize, updates: &[Update]) -> Bucket {
         let mut present: &[Entry] = self.buckets.get(bucket).map_or(&[], |entries| entries);
         let mut entries = Vec::with_capacity(present.len() + updates.len());
         for &(key, value) in updates {
+            // Copy the entries below the key, add the new value if there is one, and skip the key's old entry.
             let (before, rest) = present.split_at(present.partition_point(|entry| entry.0 < key));
             entries.extend_from_slice(before);
             entries.extend(value.map(|value| (key, value)));
             present = rest.split_first().filter(|(old, _)| old.0 == key).map_or(rest, |(_, after)| after);
         }
+
         entries.extend_from_slice(present);
         entries.into()
     }
@@ -178,12 +190,14 @@ impl Proof {
     pub fn verify(&self, root: &Hash, key: &[u8], value: Option<&[u8]>) -> bool {
         let key = Hash::of(Domain::STATE_KEY, key);
         let value = value.map(|value| Hash::of(Domain::STATE_VALUE, value));
+
         let ascending = self.entries.is_sorted_by(|a, b| a.0 < b.0);
         let found = self.entries.iter().find(|entry| entry.0 == key).map(|entry| entry.1);
         let bounded = self.entries.len() <= MAX_PROOF_ENTRIES && self.siblings.len() == DEPTH;
         ascending && bounded && found == value && self.folds_to(root, bucket_of(&key))
     }
 
+    /// Whether hashing the proof's bucket with its siblings, from the leaf upwards, gives `root`.
     fn folds_to(&self, root: &Hash, bucket: usize) -> bool {
         let mut index = bucket;
         let mut node = leaf(&self.entries);
@@ -195,18 +209,22 @@ impl Proof {
     }
 }
 
+/// Hashes a key and its new value.
 pub(super) fn hashed(key: &[u8], value: Option<&[u8]>) -> Update {
     (Hash::of(Domain::STATE_KEY, key), value.map(|value| Hash::of(Domain::STATE_VALUE, value)))
 }
 
+/// The bucket of a key's hash: its first [`DEPTH`] bits.
 pub(super) fn bucket_of(key: &Hash) -> usize {
     usize::from(u16::from_be_bytes([key.0[0], key.0[1]]) >> (16 - DEPTH))
 }
 
+/// The hash of a bucket.
 pub(super) fn leaf(entries: &[Entry]) -> Hash {
     if entries.is_empty() { Hash::ZERO } else { Hash::of_value(Domain::STATE_BUCKET, &entries) }
 }
 
+/// The hash of an inner node. An empty subtree is zero at every level, so an empty tree needs no hashing.
 pub(super) fn inner(left: &Hash, right: &Hash) -> Hash {
     if *left == Hash::ZERO && *right == Hash::ZERO {
         Hash::ZERO
@@ -226,7 +244,7 @@ type Group<T> = Arc<[Chunk<T>]>;
 
 /// A copy-on-write vector. The elements are stored in chunks of 32, and the chunks in groups of 64. Cloning the vector
 /// copies one pointer per group. A write copies the affected chunk and its group, if a clone still shares them.
-/// Reads, writes and clones equal those of a `Vec`.
+/// It behaves like a `Vec` in reads, writes and clones.
 #[derive(Clone, Debug)]
 struct CowVec<T> {
     groups: Vec<Group<T>>,

@@ -55,7 +55,7 @@ pub enum StepEvent {
     Claimed { coldkey: AccountId, paid: Vec<Claimed> },
     /// The shares of the TAO passed the emission gate.
     Gated { gate: Gate, bar: U64F64 },
-    /// What waits in a subnet's reservoir changed. The liquidity of `Placed` went through the reservoir.
+    /// The contents of a subnet's reservoir changed. The liquidity of `Placed` went through the reservoir.
     Waits { netuid: u16, reservoir: Reservoir },
     /// A subnet's split burned and recycled some of its alpha. `SetAside` follows with the rest.
     Divided { netuid: u16, split: Split, root_baseline: U96F32, burned: Alpha, recycled: Alpha },
@@ -88,7 +88,7 @@ pub trait StepObserver {
     /// Called after each action.
     fn note(&mut self, event: StepEvent);
 
-    /// Called when the epochs of a block have paid, if it has any.
+    /// Called after the epochs of a block have paid their rewards, if the block has any epochs.
     #[doc(hidden)]
     fn after_epochs(&mut self, _state: &dyn StateRead) {}
 }

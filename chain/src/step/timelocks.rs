@@ -1,5 +1,8 @@
 //! Opens (decrypts) timelocked weights and commitments (yuma.md section 10.4, peripherals.md section 2).
 //!
+//! Timelocked data is encrypted for a future round of the beacon ([`crate::beacon`]). Validators timelock their weights
+//! so that others cannot copy them in time, and the chain decrypts them here, without a further transaction.
+//!
 //! Rules for weights:
 //! 1. A commit is opened exactly `reveal_period` epochs after the epoch in which it was made. Commits are opened in the
 //!    order of their arrival. Commits that missed their reveal epoch are removed unopened. If a subnet's epoch will be
@@ -8,8 +11,8 @@
 //!    has come by the block that runs the epoch, the weights count in that epoch. The official SDK names a round three
 //!    blocks later, so its weights count from the epoch after.
 //! 3. A commit is removed if it cannot be decrypted, is malformed, names another hotkey, or contains invalid weights.
-//!    An event says why, and so it does when the commit expires. For a commit in the SDK's format ([`crate::drand`]),
-//!    the state keeps the reason too.
+//!    An event says why, also when a commit expires. For a commit in the SDK's format ([`crate::drand`]), the state
+//!    keeps the reason too.
 //!
 //! Rules for commitments:
 //! 4. A timelocked field whose round has come leaves its commitment, and its payload is published. A commitment that
@@ -52,12 +55,12 @@ const MAX_OPENED_OF_SDK: usize = 64;
 /// commitments wait for the next block.
 const MAX_OPENED_COMMITMENTS: usize = 16;
 
-/// How many more commits a block may open.
-struct Room {
-    /// Of the commits of the subnet at hand, in any format.
-    any: usize,
-    /// Of the commits in the SDK's format.
-    of_sdk: usize,
+/// How many more commits a block may open. Decryption is slow, and no transaction pays for it.
+struct Allowance {
+    /// Commits of the current subnet, in any format.
+    commits: usize,
+    /// Commits in the SDK's format, of all subnets.
+    sdk_commits: usize,
 }
 
 /// Opens the timelocked commits of weights that are due.
@@ -71,75 +74,144 @@ pub(super) fn open_weights(
     if waiting.is_empty() {
         return Vec::new();
     }
+
     let deferred = super::epochs::deferred(state, live, network, height);
     let beacon = LocalBeacon { genesis: params::settings(state).genesis, height };
+    let mut late_commits = MAX_OPENED_LATE;
+    let mut sdk_commits = MAX_OPENED_OF_SDK;
+
     let mut events = Vec::new();
-    let mut late = MAX_OPENED_LATE;
-    let mut of_sdk = MAX_OPENED_OF_SDK;
-    for live in live.iter().filter(|live| !deferred.contains(&live.netuid)) {
-        let has_epoch = live.subnet.clock.counters(live.params.tempo).due(height);
-        let mut room = Room { any: if has_epoch { usize::MAX } else { late }, of_sdk };
-        events.extend(open_subnet(state, live, &waiting, &beacon, &mut room));
-        late = if has_epoch { late } else { room.any };
-        of_sdk = room.of_sdk;
+    for loaded in live.iter().filter(|loaded| !deferred.contains(&loaded.netuid)) {
+        // An epoch needs its weights now, so its subnet is exempt from the limit on late commits.
+        let has_epoch = loaded.subnet.clock.counters(loaded.params.tempo).due(height);
+        let commits = if has_epoch { usize::MAX } else { late_commits };
+
+        let mut allowance = Allowance { commits, sdk_commits };
+        events.extend(open_subnet(state, loaded, &waiting, &beacon, &mut allowance));
+
+        if !has_epoch {
+            late_commits = allowance.commits;
+        }
+        sdk_commits = allowance.sdk_commits;
     }
     events
 }
 
-/// Opens the commits of a subnet while there is room, and removes those that have expired.
+/// Opens the commits of a subnet as far as `allowance` permits, and removes those that have expired.
 fn open_subnet(
     state: &mut Overlay<'_>,
-    LoadedSubnet { netuid, params, subnet, .. }: &LoadedSubnet,
+    loaded: &LoadedSubnet,
     waiting: &BTreeSet<(u16, u64)>,
     beacon: &LocalBeacon,
-    room: &mut Room,
+    allowance: &mut Allowance,
 ) -> Vec<Event> {
-    let now = subnet.clock.counters(params.tempo).epoch_of_transactions(beacon.height);
-    let Some(due) = now.checked_sub(params.reveal_period) else { return Vec::new() };
+    let LoadedSubnet { netuid, params, subnet, .. } = loaded;
+
+    // The commits of exactly one epoch are due. Older ones have expired, and newer ones wait.
+    let current_epoch = subnet.clock.counters(params.tempo).epoch_of_transactions(beacon.height);
+    let Some(due_epoch) = current_epoch.checked_sub(params.reveal_period) else { return Vec::new() };
+
     let mut events = Vec::new();
-    for mechanism in (0..params.mechanism_count).map(|number| Mechanism { netuid: *netuid, number }) {
+    for number in 0..params.mechanism_count {
+        let mechanism = Mechanism { netuid: *netuid, number };
         let Some(index) = mechanism.index() else { continue };
-        for epoch in commits::epochs_of(waiting, index).take_while(|epoch| *epoch <= due) {
-            let mut kept = Vec::new();
-            let mut is_held_up = false;
-            for commit in commits::timelocked(state, index, epoch) {
-                let has_expired = epoch < due;
-                if !has_expired && (commit.round > beacon.height || room.any == 0 || is_held_up) {
-                    kept.push(commit);
-                    continue;
-                }
-                let sealed = commits::sealed(state, index, epoch, &commit);
-                let is_of_sdk = Ciphertext::read(&sealed).is_some();
-                let result = if has_expired {
-                    Err(cause_of_expiry(state, &commit))
-                } else if is_of_sdk && room.of_sdk == 0 {
-                    // Later commits wait too, so that a validator's older weights never replace its newer ones.
-                    is_held_up = true;
-                    kept.push(commit);
-                    continue;
-                } else {
-                    room.any -= 1;
-                    room.of_sdk -= usize::from(is_of_sdk);
-                    set_opened(state, beacon, mechanism, &commit, &sealed)
-                };
-                let error = result.as_ref().err().copied();
-                if is_of_sdk {
-                    let dropped =
-                        error.map(|error| Dropped { committed: commit.block, block: beacon.height, error });
-                    timelocks::set_dropped(state, index, &commit.hotkey, dropped);
-                }
-                let is_told =
-                    |_: &CallError| is_of_sdk || !old_rules::block_step::drops_commits_silently(state);
-                events.extend(error.filter(is_told).map(|error| dropped_event(mechanism, &commit, error)));
-                events.extend(result.unwrap_or_default());
+
+        for epoch in commits::epochs_of(waiting, index).take_while(|epoch| *epoch <= due_epoch) {
+            let list = CommitList { mechanism, index, epoch };
+            if epoch < due_epoch {
+                events.extend(drop_expired(state, list, beacon.height));
+            } else {
+                events.extend(open_due(state, list, beacon, allowance));
             }
-            commits::keep_timelocked(state, index, epoch, &kept);
         }
     }
     events
 }
 
-/// Why the round of a commit has not come in time. Without the shim, the SDK names a round of the public beacon.
+/// Identifies the timelocked commits that were made in one mechanism during one epoch.
+#[derive(Clone, Copy)]
+struct CommitList {
+    mechanism: Mechanism,
+    /// The mechanism's storage index.
+    index: u16,
+    epoch: u64,
+}
+
+/// Removes all commits of a list unopened, because the epoch for their reveal has passed.
+fn drop_expired(state: &mut Overlay<'_>, list: CommitList, height: u64) -> Vec<Event> {
+    let mut events = Vec::new();
+    for commit in commits::timelocked(state, list.index, list.epoch) {
+        let sealed = commits::sealed(state, list.index, list.epoch, &commit);
+        let is_sdk_format = Ciphertext::read(&sealed).is_some();
+        let error = cause_of_expiry(state, &commit);
+        events.extend(report(state, list, &commit, is_sdk_format, height, Err(error)));
+    }
+
+    commits::keep_timelocked(state, list.index, list.epoch, &Vec::new());
+    events
+}
+
+/// Opens the commits of a list in the order of their arrival. Those that cannot be opened yet stay for a later block.
+fn open_due(
+    state: &mut Overlay<'_>,
+    list: CommitList,
+    beacon: &LocalBeacon,
+    allowance: &mut Allowance,
+) -> Vec<Event> {
+    let mut events = Vec::new();
+    let mut kept = Vec::new();
+    let mut is_held_up = false;
+
+    for commit in commits::timelocked(state, list.index, list.epoch) {
+        if commit.round > beacon.height || allowance.commits == 0 || is_held_up {
+            kept.push(commit);
+            continue;
+        }
+
+        let sealed = commits::sealed(state, list.index, list.epoch, &commit);
+        let is_sdk_format = Ciphertext::read(&sealed).is_some();
+        if is_sdk_format && allowance.sdk_commits == 0 {
+            // Later commits wait too, so that a validator's older weights never replace its newer ones.
+            is_held_up = true;
+            kept.push(commit);
+            continue;
+        }
+
+        allowance.commits -= 1;
+        allowance.sdk_commits -= usize::from(is_sdk_format);
+        let result = set_opened(state, beacon, list.mechanism, &commit, &sealed);
+        events.extend(report(state, list, &commit, is_sdk_format, beacon.height, result));
+    }
+
+    commits::keep_timelocked(state, list.index, list.epoch, &kept);
+    events
+}
+
+/// Records what has become of a commit in the block at `height`, and returns the events that report it.
+fn report(
+    state: &mut Overlay<'_>,
+    list: CommitList,
+    commit: &Timelocked,
+    is_sdk_format: bool,
+    height: u64,
+    result: Result<Vec<Event>, CallError>,
+) -> Vec<Event> {
+    // For the SDK's commits, the state keeps the reason of a failure until the validator's next success.
+    if is_sdk_format {
+        let dropped =
+            result.as_ref().err().map(|&error| Dropped { committed: commit.block, block: height, error });
+        timelocks::set_dropped(state, list.index, &commit.hotkey, dropped);
+    }
+
+    match result {
+        Ok(events) => events,
+        Err(_) if !is_sdk_format && old_rules::block_step::drops_commits_silently(state) => Vec::new(),
+        Err(error) => vec![dropped_event(list.mechanism, commit, error)],
+    }
+}
+
+/// Why the round of a commit has not come in time. The SDK names a round of the public beacon, unless taonet's *shim*
+/// has redirected it to this chain's beacon.
 fn cause_of_expiry(state: &Overlay<'_>, commit: &Timelocked) -> CallError {
     match Due::of(commit.round, commit.block) {
         Due::Time(_) if timelocks::accepts_public(state) => CallError::TimelockNeedsShim,
@@ -152,27 +224,28 @@ fn set_opened(
     state: &mut Overlay<'_>,
     beacon: &LocalBeacon,
     mechanism: Mechanism,
-    &Timelocked { hotkey, round, .. }: &Timelocked,
+    commit: &Timelocked,
     sealed: &[u8],
 ) -> Result<Vec<Event>, CallError> {
+    let Timelocked { hotkey, round, .. } = *commit;
     let Opened::Bytes(bytes) = beacon.open(round, sealed) else { return Err(CallError::UnreadableTimelock) };
     let payload = WeightsPayload::decode(&bytes).ok_or(CallError::UnreadableTimelock)?;
+    // The payload may name its validator, so that nobody else can commit a copy of the ciphertext.
     ensure(payload.hotkey.is_none_or(|key| key == hotkey.0), CallError::UnreadableTimelock)?;
+
     let submission =
         Submission { uids: &payload.uids, values: &payload.values, version_key: payload.version_key };
     let now = beacon.height;
     let mut events =
         state.attempt(|state| check_and_store_weights(state, now, &hotkey, mechanism, submission))?;
+
     let Mechanism { netuid, number } = mechanism;
     events.push(Event::TimelockedWeightsRevealed { netuid, mechanism: number, hotkey });
     Ok(events)
 }
 
-const fn dropped_event(
-    Mechanism { netuid, number }: Mechanism,
-    commit: &Timelocked,
-    error: CallError,
-) -> Event {
+const fn dropped_event(mechanism: Mechanism, commit: &Timelocked, error: CallError) -> Event {
+    let Mechanism { netuid, number } = mechanism;
     let Timelocked { hotkey, block: committed, .. } = *commit;
     Event::TimelockedWeightsDropped { netuid, mechanism: number, hotkey, committed, error }
 }
@@ -181,42 +254,47 @@ const fn dropped_event(
 pub(crate) fn open_commitments(state: &mut Overlay<'_>, height: u64, timestamp_ms: u64) -> Vec<Event> {
     let due = timelocks::due(state, height, timestamp_ms).take(MAX_OPENED_COMMITMENTS);
     let owners: BTreeSet<(u16, AccountId)> = due.map(|(_, owner)| owner).collect();
+
     let mut events = Vec::new();
     for (netuid, who) in owners {
         let Some(Commitment { block, fields }) = identities::commitment(state, netuid, &who) else {
             continue;
         };
-        let mut left = Vec::new();
+
+        // A field that opens leaves the commitment. One that fails stays, marked so that it is not tried again.
+        let mut remaining = Vec::new();
         for field in fields {
-            match field {
+            let (encrypted, round) = match field {
                 Field::Timelocked { encrypted, round }
                     if Due::of(round, block).has_come(height, timestamp_ms) =>
                 {
-                    match open_field(&encrypted) {
-                        Ok(payload) => {
-                            timelocks::push_revealed(state, (netuid, who), payload, (block, height));
-                            events.push(Event::CommitmentRevealed { netuid, who });
-                        }
-                        Err(error) => {
-                            left.push(Field::NotRevealed { encrypted, round });
-                            events.push(Event::CommitmentRevealFailed {
-                                netuid,
-                                who,
-                                reveal_round: round,
-                                error,
-                            });
-                        }
-                    }
+                    (encrypted, round)
                 }
-                other => left.push(other),
+                other => {
+                    remaining.push(other);
+                    continue;
+                }
+            };
+
+            match open_field(&encrypted) {
+                Ok(payload) => {
+                    timelocks::push_revealed(state, (netuid, who), payload, (block, height));
+                    events.push(Event::CommitmentRevealed { netuid, who });
+                }
+                Err(error) => {
+                    remaining.push(Field::NotRevealed { encrypted, round });
+                    events.push(Event::CommitmentRevealFailed { netuid, who, reveal_round: round, error });
+                }
             }
         }
-        let rest = (!left.is_empty()).then_some(Commitment { block, fields: left });
+
+        let rest = if remaining.is_empty() { None } else { Some(Commitment { block, fields: remaining }) };
         identities::replace_commitment(state, netuid, &who, rest.as_ref());
     }
     events
 }
 
+/// Decrypts a timelocked field of a commitment.
 fn open_field(encrypted: &[u8]) -> Result<Vec<u8>, RevealFailure> {
     let sealed = Ciphertext::read_field(encrypted).ok_or(RevealFailure::CiphertextDeserialize)?;
     let payload = sealed.open().ok_or(RevealFailure::Decrypt)?;

@@ -6,7 +6,7 @@ use toml::{
     de::{DeTable, DeValue},
 };
 
-/// Where a path leads.
+/// The position in a file to which a path leads.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Place {
     /// The byte offset of the key.
@@ -23,6 +23,9 @@ pub fn of(text: &str, path: &str) -> Place {
     let span = root.span();
     let mut place = Place { key: span.start, value: span.start, steps: 0 };
     let mut found = &Spanned::new(span, DeValue::Table(root.into_inner()));
+
+    // Follow the path for as long as the file has it. An element of an array has no key, so its value serves as
+    // both.
     for step in path.split('.') {
         let next = match found.get_ref() {
             DeValue::Table(table) => table.get_key_value(step).map(|(name, value)| (name.span(), value)),
@@ -39,7 +42,8 @@ pub fn of(text: &str, path: &str) -> Place {
     place
 }
 
-/// Separates lines of TOML that are one line in the user's file, such as the entries of pasted JSON.
+/// A marker that ends a generated line of TOML if the next entry is on the same line in the user's file, as in pasted
+/// JSON. [`line_at`] does not count such line breaks.
 pub(crate) const SAME_LINE: &str = " # in one line with the next entry\n";
 
 /// The line of the byte `at` in the user's file. Lines count from 1.
@@ -50,5 +54,9 @@ pub fn line_at(text: &str, at: usize) -> usize {
 
 /// The line of the key at `path`, or of what would hold it. `None` if the file has not even the first key.
 pub fn line_of(text: &str, path: &str) -> Option<usize> {
-    Some(of(text, path)).filter(|place| place.steps > 0).map(|place| line_at(text, place.key))
+    let place = of(text, path);
+    if place.steps == 0 {
+        return None;
+    }
+    Some(line_at(text, place.key))
 }

@@ -1,4 +1,7 @@
 //! Writes the table `[fork]` into the state of block 0.
+//!
+//! The table holds state that was copied from another network. People can edit the file, so every entry is checked. A
+//! feature that the fork's runtime does not have is skipped.
 
 use super::{
     ForkBallot, ForkBasket, ForkCollateral, ForkMechanism, ForkRecord, ForkRevealed, ForkRootMember, KEY,
@@ -13,7 +16,9 @@ use crate::{
         collateral::{self, Collateral},
         epochs::{self, Mechanism},
         identities::{self, Commitment, Space},
-        liquid, neurons, null, params,
+        liquid,
+        neurons::{self, Neuron},
+        null, params,
         pools::Position,
         registration, stakes,
         subnets::{self, ROOT},
@@ -30,13 +35,26 @@ use taonet_subnets::{
     yuma::{Row, mechanisms::is_valid_split},
 };
 
+/// The error for an invalid `field` of the table.
 fn invalid(field: &str, sentence: impl Into<String>) -> Error {
     Error::genesis(format!("{KEY}.{field}"), sentence, "Correct the table [fork], or fork the subnet again.")
 }
 
-/// The owner of a hotkey that `field` names.
+/// The coldkey that owns a hotkey. If there is none, the error blames `field`.
 fn owner(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result<AccountId, Error> {
     stakes::owner(state, hotkey).ok_or_else(|| invalid(field, format!("no coldkey owns the hotkey {hotkey}")))
+}
+
+/// The hotkey of the neuron with this UID. If there is none, the error blames `field`.
+fn hotkey_of(neurons: &[Neuron], field: &str, uid: u16) -> Result<AccountId, Error> {
+    let neuron =
+        neurons.get(usize::from(uid)).ok_or_else(|| invalid(field, format!("there is no UID {uid}")))?;
+    Ok(neuron.hotkey)
+}
+
+/// Whether a row of weights or bonds lists each UID at most once.
+fn has_unique_uids(row: &Row) -> bool {
+    BTreeSet::from_iter(row.iter().map(|(uid, _)| uid)).len() == row.len()
 }
 
 /// A vector with one entry for each of `count` neurons. Neurons that were added to the file get 0.
@@ -58,91 +76,112 @@ impl Genesis {
 impl ForkRecord {
     fn restore(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let netuid = self.netuid;
-        let rules = runtime(state);
+        let features = runtime(state);
         if netuid == ROOT || !subnets::exists(state, netuid) {
             return Err(invalid("netuid", format!("the genesis has no subnet {netuid}")));
         }
-        for &(other, quote) in &self.untraded_pools {
-            let weight = QuoteWeight::new(quote).filter(|_| other != ROOT && subnets::exists(state, other));
-            let weight =
-                weight.ok_or_else(|| invalid("untraded_pools", "a netuid or a weight is invalid"))?;
-            subnets::update(state, other, |subnet| subnet.pool.quote_weight = weight);
-        }
+
+        self.restore_pool_weights(state)?;
         self.restore_mechanisms(state)?;
-        let all = neurons::neurons(state, netuid);
-        let hotkey = |field, uid: u16| {
-            let neuron = all.get(usize::from(uid));
-            neuron.map(|neuron| neuron.hotkey).ok_or_else(|| invalid(field, format!("there is no UID {uid}")))
-        };
-        for one in &self.commitments {
-            let fields = one.fields().ok_or_else(|| invalid("commitments", "some fields cannot be read"))?;
-            let commitment = Commitment { block: one.block, fields };
-            identities::publish(
-                state,
-                netuid,
-                &hotkey("commitments", one.uid)?,
-                &commitment,
-                Space::default(),
-            );
+
+        // The table refers to neurons by UID, but the state by hotkey.
+        let neurons = neurons::neurons(state, netuid);
+        self.restore_commitments(state, &neurons)?;
+        if features.collateral {
+            for entry in &self.collateral {
+                entry.restore(state, netuid, hotkey_of(&neurons, "collateral", entry.uid)?)?;
+            }
         }
-        for ForkRevealed { uid, block, payload } in &self.revealed {
-            let payload = hex::decode(payload).ok().filter(|bytes| bytes.len() <= MAX_TIMELOCKED_FIELD_BYTES);
-            let payload = payload.ok_or_else(|| invalid("revealed", "a payload is no hex, or too long"))?;
-            timelocks::push_revealed(state, (netuid, hotkey("revealed", *uid)?), payload, (*block, *block));
+
+        if features.suspended_parents {
+            for hotkey in &self.suspended {
+                suspension::restore(state, hotkey);
+            }
         }
-        for entry in self.collateral.iter().filter(|_| rules.collateral) {
-            entry.restore(state, netuid, hotkey("collateral", entry.uid)?)?;
-        }
-        for hotkey in self.suspended.iter().filter(|_| rules.suspended_parents) {
-            suspension::restore(state, hotkey);
-        }
-        self.restore_root(state)?;
+        self.restore_root_members(state)?;
+        self.restore_baskets(state)?;
+
+        // Null consensus chooses its one validator by stake, so it starts only after all stakes are in place.
         if null::is_null(state, netuid) {
             let mut values = params::subnet(state, netuid);
             null::enter(state, netuid, &mut values);
             params::put_subnet(state, netuid, &values);
-            self.last_yuma_epoch.iter().for_each(|block| null::set_last_yuma_epoch(state, netuid, *block));
+            if let Some(block) = self.last_yuma_epoch {
+                null::set_last_yuma_epoch(state, netuid, block);
+            }
         }
-        if let Some(amount) = self.burned.filter(|_| rules.takeover_by_leader) {
+
+        if features.takeover_by_leader
+            && let Some(amount) = self.burned
+        {
             burned::restore(state, netuid, amount);
         }
         Ok(())
     }
 
-    /// Restores the mechanisms that the subnet's parameter `mechanism_count` leaves it.
+    /// Restores the weights of the pools that have never traded. The other pools have theirs in their subnet's history.
+    fn restore_pool_weights(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+        for &(netuid, weight) in &self.untraded_pools {
+            match QuoteWeight::new(weight) {
+                Some(weight) if netuid != ROOT && subnets::exists(state, netuid) => {
+                    subnets::update(state, netuid, |subnet| subnet.pool.quote_weight = weight);
+                }
+                _ => return Err(invalid("untraded_pools", "a netuid or a weight is invalid")),
+            }
+        }
+        Ok(())
+    }
+
+    /// Restores the commitments of `neurons`, and the payloads that their timelocked commitments have revealed.
+    fn restore_commitments(&self, state: &mut Overlay<'_>, neurons: &[Neuron]) -> Result<(), Error> {
+        for entry in &self.commitments {
+            let fields =
+                entry.fields().ok_or_else(|| invalid("commitments", "some fields cannot be read"))?;
+            let hotkey = hotkey_of(neurons, "commitments", entry.uid)?;
+            let commitment = Commitment { block: entry.block, fields };
+            identities::publish(state, self.netuid, &hotkey, &commitment, Space::default());
+        }
+
+        for ForkRevealed { uid, block, payload } in &self.revealed {
+            let payload = hex::decode(payload).ok().filter(|bytes| bytes.len() <= MAX_TIMELOCKED_FIELD_BYTES);
+            let payload = payload.ok_or_else(|| invalid("revealed", "a payload is no hex, or too long"))?;
+            let hotkey = hotkey_of(neurons, "revealed", *uid)?;
+            timelocks::push_revealed(state, (self.netuid, hotkey), payload, (*block, *block));
+        }
+        Ok(())
+    }
+
+    /// Restores the subnet's mechanisms, but no more of them than its parameter `mechanism_count` says.
     fn restore_mechanisms(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let netuid = self.netuid;
         let count = params::subnet(state, self.netuid).mechanism_count;
-        // A new number of mechanisms makes the shares equal, as on a running network.
+
+        // The recorded shares apply only if the number of mechanisms is unchanged. Otherwise the shares are equal, as
+        // after such a change on a running network. `self.mechanisms` does not include the first mechanism.
         if !self.mechanism_split.is_empty() && self.mechanisms.len().saturating_add(1) == usize::from(count) {
             if !is_valid_split(&self.mechanism_split, count) {
-                return Err(invalid(
-                    "mechanism_split",
-                    "it has too many parts, or they do not add up to 65535",
-                ));
+                let sentence = "it has too many parts, or they do not add up to 65535";
+                return Err(invalid("mechanism_split", sentence));
             }
             epochs::set_split(state, netuid, Some(&self.mechanism_split));
         }
+
         let neurons = neurons::count(state, netuid);
         for (index, consensus) in epochs::indices(state, netuid).zip(&self.consensus) {
             liquid::store(state, index, &resized(consensus, neurons.min(consensus.len())));
         }
+
+        // The first mechanism has been restored from the neurons' histories.
         let indices = (1..count).filter_map(|number| Mechanism { netuid, number }.index());
         for (index, ForkMechanism { last_update, incentive, ballots }) in indices.zip(&self.mechanisms) {
-            epochs::restore_mechanism(
-                state,
-                index,
-                resized(last_update, neurons),
-                resized(incentive, neurons),
-            );
+            let last_update = resized(last_update, neurons);
+            let incentive = resized(incentive, neurons);
+            epochs::restore_mechanism(state, index, last_update, incentive);
+
             for ForkBallot { uid, weights, bonds } in ballots {
-                let is_unique =
-                    |row: &Row| BTreeSet::from_iter(row.iter().map(|(uid, _)| uid)).len() == row.len();
-                if usize::from(*uid) >= neurons || !is_unique(weights) || !is_unique(bonds) {
-                    return Err(invalid(
-                        "mechanisms",
-                        format!("there is no UID {uid}, or it lists a UID twice"),
-                    ));
+                if usize::from(*uid) >= neurons || !has_unique_uids(weights) || !has_unique_uids(bonds) {
+                    let sentence = format!("there is no UID {uid}, or it lists a UID twice");
+                    return Err(invalid("mechanisms", sentence));
                 }
                 epochs::set_weights(state, index, *uid, weights);
                 epochs::set_bonds(state, index, *uid, bonds);
@@ -151,9 +190,10 @@ impl ForkRecord {
         Ok(())
     }
 
-    /// Restores root's neurons and the baskets. Without baskets, their holdings become stakes of the hotkeys' owners.
-    fn restore_root(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+    /// Registers the recorded members of root, unless they are there already.
+    fn restore_root_members(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         for ForkRootMember { hotkey, registered_at } in &self.root_members {
+            // Only a hotkey with an owner can be registered.
             owner(state, "root_members", hotkey)?;
             if neurons::uid(state, ROOT, hotkey).is_none() {
                 if neurons::count(state, ROOT) >= params::subnet(state, ROOT).max_allowed_uids.into() {
@@ -162,41 +202,55 @@ impl ForkRecord {
                 registration::append(state, ROOT, hotkey, *registered_at);
             }
         }
+        Ok(())
+    }
+
+    /// Restores the *baskets*: the funds in which root validators hold their stakers' dividends. If the runtime has no
+    /// baskets, their holdings become stakes of the hotkeys' owners.
+    fn restore_baskets(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let has_baskets = runtime(state).baskets;
-        let mut unowned = BTreeMap::new();
-        let mut take = |state: &Overlay<'_>, netuid: u16, alpha: Alpha| {
-            let left: &mut Alpha = unowned.entry(netuid).or_insert_with(|| burned::unowned(state, netuid));
-            if netuid == ROOT || !subnets::exists(state, netuid) || alpha > *left {
-                return Err(invalid(
-                    "baskets",
-                    format!("they hold more than the other_alpha of subnet {netuid}"),
-                ));
-            }
-            *left = left.saturating_sub(alpha);
-            Ok(())
-        };
+        let mut unowned = UnownedAlpha::default();
+
         for ForkBasket { hotkey, shares, holdings, waiting } in &self.baskets {
             let coldkey = owner(state, "baskets", hotkey)?;
+
+            // The holdings of a basket are stakes of the escrow account.
+            let holder = if has_baskets { &ESCROW } else { &coldkey };
             for (netuid, alpha) in holdings {
-                take(state, *netuid, *alpha)?;
-                stakes::increase(
-                    state,
-                    *netuid,
-                    hotkey,
-                    if has_baskets { &ESCROW } else { &coldkey },
-                    *alpha,
-                );
+                unowned.take(state, *netuid, *alpha)?;
+                stakes::increase(state, *netuid, hotkey, holder, *alpha);
             }
+
             if has_baskets {
-                take(state, self.netuid, *waiting)?;
+                unowned.take(state, self.netuid, *waiting)?;
                 baskets::credit(state, self.netuid, hotkey, *waiting);
-                let all = baskets::basket(state, hotkey).unwrap_or_default().shares.saturating_add(*shares);
-                baskets::put(state, hotkey, &Basket { shares: all, ..Basket::default() });
+
+                // All shares go to the hotkey's owner. A negative watermark records shares that a coldkey holds.
+                let total = baskets::basket(state, hotkey).unwrap_or_default().shares.saturating_add(*shares);
+                baskets::put(state, hotkey, &Basket { shares: total, ..Basket::default() });
                 baskets::raise_watermark(state, hotkey, &coldkey, i128::from(*shares).saturating_neg());
             }
         }
-        // The holdings are not burned.
+
+        // Alpha without an owner counts as burned. The holdings now have an owner, so count again.
         burned::start(state);
+        Ok(())
+    }
+}
+
+/// The alpha of each subnet that belongs to no stake, and that no basket has taken yet.
+#[derive(Default)]
+struct UnownedAlpha(BTreeMap<u16, Alpha>);
+
+impl UnownedAlpha {
+    /// Takes `alpha` for a basket. Fails if the subnet does not have that much.
+    fn take(&mut self, state: &Overlay<'_>, netuid: u16, alpha: Alpha) -> Result<(), Error> {
+        let left = self.0.entry(netuid).or_insert_with(|| burned::unowned(state, netuid));
+        if netuid == ROOT || !subnets::exists(state, netuid) || alpha > *left {
+            let sentence = format!("they hold more than the other_alpha of subnet {netuid}");
+            return Err(invalid("baskets", sentence));
+        }
+        *left = left.saturating_sub(alpha);
         Ok(())
     }
 }
@@ -206,6 +260,7 @@ impl ForkCollateral {
         let coldkey = owner(state, "collateral", &hotkey)?;
         let bits =
             self.drain_ratio.parse().map_err(|_| invalid("collateral", "a drain_ratio is no integer"))?;
+
         let entry = Collateral {
             // A stake is rounded down, so it can be a unit below what is locked.
             locked: self.locked.min(stakes::stake(state, netuid, &hotkey, &coldkey)),

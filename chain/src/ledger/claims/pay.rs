@@ -56,9 +56,9 @@ pub struct Claimed {
 impl Claimed {
     /// Builds the `RootClaimed` event that sums up the payments in `paid`.
     pub(crate) fn event(coldkey: AccountId, paid: &[Claimed]) -> Event {
-        let tao = paid.iter().filter_map(|one| one.sold_for).fold(Tao::ZERO, Tao::saturating_add);
-        let kept = paid.iter().filter(|one| one.sold_for.is_none());
-        let alpha = kept.map(|one| one.amount).fold(Alpha::ZERO, Alpha::saturating_add);
+        let tao = paid.iter().filter_map(|payment| payment.sold_for).fold(Tao::ZERO, Tao::saturating_add);
+        let kept = paid.iter().filter(|payment| payment.sold_for.is_none());
+        let alpha = kept.map(|payment| payment.amount).fold(Alpha::ZERO, Alpha::saturating_add);
         Event::RootClaimed { coldkey, tao, alpha }
     }
 }
@@ -77,30 +77,33 @@ pub(crate) fn claim(
         let choice = claim_type(state, coldkey);
         let payout = params::network(state).payout();
         let mut paid = Vec::new();
+
         for hotkey in stakes::staking_hotkeys(state, coldkey) {
             if *room == 0 {
                 break;
             }
             *room = room.saturating_sub(1);
+
             let root_stake = root_stake_of(state, &hotkey, coldkey);
             // Normally nothing is owed without root stake. But if `payout_rule` is `fair`, a coldkey can still claim
             // dividends after it has unstaked.
             if !root_stake.is_zero() || payout.owes_former_stakers() {
                 let claim = Claim::open(state, hotkey, *coldkey, root_stake);
-                *room = room.saturating_sub(claim.lines.len());
-                claim.run(state, (&choice, payout), only, &mut paid)?;
+                *room = room.saturating_sub(claim.subnets.len());
+                claim.run(state, &choice, payout, only, &mut paid)?;
             }
         }
         Ok(paid)
     })
 }
 
-/// The dividends of one subnet.
-struct Line {
+/// A staker's dividends from one subnet, as held in memory during a claim.
+struct SubnetDividends {
     netuid: u16,
     rate: I96F32,
+    /// The watermark.
     claimed: i128,
-    /// Whether the watermark must be written.
+    /// Whether the watermark must be written back.
     is_changed: bool,
 }
 
@@ -109,75 +112,89 @@ struct Claim {
     hotkey: AccountId,
     coldkey: AccountId,
     root_stake: Tao,
-    /// One line for each subnet, sorted by netuid.
-    lines: Vec<Line>,
+    /// The subnets on which the hotkey has a rate, sorted by netuid.
+    subnets: Vec<SubnetDividends>,
 }
 
 impl Claim {
+    /// Reads the rates of `hotkey` and the watermarks of `coldkey`.
     fn open(state: &dyn StateRead, hotkey: AccountId, coldkey: AccountId, root_stake: Tao) -> Claim {
-        let line = |(netuid, rate)| {
+        let read = |(netuid, rate)| {
             let claimed = claimed(state, netuid, &hotkey, &coldkey);
-            Line { netuid, rate, claimed, is_changed: false }
+            SubnetDividends { netuid, rate, claimed, is_changed: false }
         };
-        Claim { hotkey, coldkey, root_stake, lines: rates(state, &hotkey).into_iter().map(line).collect() }
+        Claim { hotkey, coldkey, root_stake, subnets: rates(state, &hotkey).into_iter().map(read).collect() }
     }
 
+    /// Pays what is due on each subnet, and appends the payments to `paid`.
     fn run(
         mut self,
         state: &mut Overlay<'_>,
-        (choice, payout): (&RootClaimType, Payout),
+        choice: &RootClaimType,
+        payout: Payout,
         only: Option<&BTreeSet<u16>>,
         paid: &mut Vec<Claimed>,
     ) -> Result<(), CallError> {
-        for index in 0..self.lines.len() {
+        // A sale changes the watermarks of all subnets, so the loop uses indices instead of borrowing the entries.
+        for index in 0..self.subnets.len() {
             let Some((netuid, amount)) = self.due(state, index, only) else { continue };
+
+            // Keep the dividends as alpha, or sell them for root stake.
             let sold_for = if choice.keeps(netuid) {
                 stakes::increase(state, netuid, &self.hotkey, &self.coldkey, amount);
                 None
             } else {
-                match state.attempt(|state| self.swap(state, netuid, amount)) {
+                match state.attempt(|state| self.sell(state, netuid, amount)) {
+                    Ok(tao) => Some(tao),
                     Err(_) if payout.skips_failed_sales() => continue,
-                    swapped => Some(swapped?),
+                    Err(error) => return Err(error),
                 }
             };
+
+            // Raise the watermark, so that this amount cannot be claimed again.
             paid.push(Claimed { netuid, hotkey: self.hotkey, amount, sold_for });
-            if let Some(line) = self.lines.get_mut(index) {
-                line.claimed = line.claimed.saturating_add(amount.units().into());
-                line.is_changed = true;
+            if let Some(entry) = self.subnets.get_mut(index) {
+                entry.claimed = entry.claimed.saturating_add(amount.units().into());
+                entry.is_changed = true;
             }
         }
-        for line in self.lines.iter().filter(|line| line.is_changed) {
-            ROOT_CLAIMED.put(state, &(line.netuid, self.hotkey, self.coldkey), &line.claimed);
+
+        for entry in self.subnets.iter().filter(|entry| entry.is_changed) {
+            ROOT_CLAIMED.put(state, &(entry.netuid, self.hotkey, self.coldkey), &entry.claimed);
         }
         Ok(())
     }
 
-    /// Returns the netuid and the claimable alpha of `self.lines[index]`, or `None` if there is nothing to claim.
+    /// Returns the netuid and the claimable alpha of `self.subnets[index]`, or `None` if there is nothing to claim.
     fn due(&self, state: &dyn StateRead, index: usize, only: Option<&BTreeSet<u16>>) -> Option<(u16, Alpha)> {
-        let line = self.lines.get(index)?;
-        let owed = claims::owed(line.rate, self.root_stake, line.claimed);
-        let is_wanted = only.is_none_or(|only| only.contains(&line.netuid));
+        let entry = self.subnets.get(index)?;
+        let owed = claims::owed(entry.rate, self.root_stake, entry.claimed);
+        let is_wanted = only.is_none_or(|only| only.contains(&entry.netuid));
+
         // The threshold is read only if there is something to claim.
         if !is_wanted || owed.to_u64() == 0 {
             return None;
         }
-        let threshold = I96F32::from_int(params::subnet(state, line.netuid).root_claim_threshold);
-        claims::claimable(owed, threshold).map(|amount| (line.netuid, amount))
+
+        let threshold = I96F32::from_int(params::subnet(state, entry.netuid).root_claim_threshold);
+        claims::claimable(owed, threshold).map(|amount| (entry.netuid, amount))
     }
 
     /// Sells `amount` alpha and stakes the TAO on root. Returns the staked TAO.
-    fn swap(&mut self, state: &mut Overlay<'_>, netuid: u16, amount: Alpha) -> Result<Tao, CallError> {
+    fn sell(&mut self, state: &mut Overlay<'_>, netuid: u16, amount: Alpha) -> Result<Tao, CallError> {
         let tao = pools::sell(state, netuid, amount, DEFAULT_SELL_LIMIT, 0)?.paid_out;
         accounts::transfer(state, &subnet_account(netuid), &subnet_account(ROOT), tao)?;
         subnets::update(state, netuid, |subnet| {
             subnet.protocol_flow = subnet.protocol_flow.saturating_sub(subnets::signed(tao));
             subnet.last.root_sold = subnet.last.root_sold.saturating_add(tao);
         });
+
+        // The new root stake must not earn the dividends of the past, so all watermarks rise.
         pools::add_root_stake(state, &self.hotkey, &self.coldkey, tao);
         self.root_stake = root_stake_of(state, &self.hotkey, &self.coldkey);
-        for line in &mut self.lines {
-            line.claimed = claims::watermark_after_stake(line.claimed, line.rate, tao);
-            line.is_changed = true;
+        for entry in &mut self.subnets {
+            entry.claimed = claims::watermark_after_stake(entry.claimed, entry.rate, tao);
+            entry.is_changed = true;
         }
         Ok(tao)
     }

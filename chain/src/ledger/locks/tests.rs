@@ -37,7 +37,7 @@ fn held(state: &Overlay<'_>, coldkey: &str) -> Option<(u64, u64)> {
 
 /// The sum of the locks for a hotkey, as `(mass, conviction, last_update)`.
 fn summed(state: &Overlay<'_>, hotkey: &str, perpetual: bool) -> Option<(u64, u64, u64)> {
-    let lock = read(state, &class(state, NETUID, &account(hotkey), perpetual))?;
+    let lock = read(state, &group(state, NETUID, &account(hotkey), perpetual))?;
     Some((lock.mass.units(), lock.conviction.to_u64(), lock.last_update))
 }
 
