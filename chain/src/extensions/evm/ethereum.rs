@@ -48,7 +48,7 @@ pub const DEV_KEYS: [(&str, &str); 2] = [
 pub struct Address(pub [u8; 20]);
 
 impl Address {
-    /// The account that holds this address's TAO and stake. The mapping is the same as on the public network.
+    /// The account that holds this address's TAO and stake. The mapping is the same as on mainnet.
     pub fn account(&self) -> AccountId {
         AccountId(Blake2b::<U32>::new_with_prefix("evm:").chain_update(self.0).finalize().into())
     }
@@ -57,6 +57,8 @@ impl Address {
     pub fn from_hex(text: &str) -> Option<Address> {
         let digits = text.strip_prefix("0x")?;
         let address = Address(hex::decode(digits).ok()?.try_into().ok()?);
+
+        // In EIP-55, a letter is in upper case if the digit at its place in the address's hash is 8 or more.
         let checksum = hex::encode(keccak(digits.to_lowercase().as_bytes()).0);
         let fits =
             |(digit, sum): (u8, u8)| digit.is_ascii_digit() || digit.is_ascii_uppercase() == (sum >= b'8');
@@ -128,17 +130,22 @@ pub(crate) fn as_hex<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok
 
 /// Decodes a raw transaction from a wallet. Returns the nonce, the message and the signature.
 pub(crate) fn decode(bytes: &[u8]) -> Result<(u64, Message, Signature), Error> {
+    // A typed transaction begins with its type. A legacy one begins with the header of an RLP list.
     let (kind, list) = match bytes {
         [1, list @ ..] => (AccessList, list),
         [2, list @ ..] => (DynamicFee, list),
         [..0x80, ..] => return Err(Error::EthereumType),
         _ => (Legacy, bytes),
     };
+
     let mut message = Message { kind, ..Message::default() };
     let (nonce, signature) = read(&Rlp::new(list), &mut message).ok_or(Error::Rlp)?;
+
+    // Accept only the canonical encoding, because the signature is later checked on the re-encoded message.
     if encode(nonce, &message, Some(&signature)) != bytes {
         return Err(Error::Rlp);
     }
+
     message.from = sender(nonce, &message, &signature).ok_or(Error::EthereumSignature)?;
     Ok((nonce, message, signature))
 }
@@ -179,6 +186,7 @@ pub(crate) fn recover(hash: Hash, signature: &[u8], y_parity: bool) -> Option<Ad
 }
 
 fn sender(nonce: u64, message: &Message, signature: &Signature) -> Option<Address> {
+    // A signature whose `s` is in the upper half is refused (rule 2).
     let mut low = ecdsa::Signature::from_compact(&signature.0).ok()?;
     low.normalize_s();
     let address = recover(keccak(&encode(nonce, message, None)), &signature.0, message.y_parity);
@@ -200,9 +208,12 @@ fn read(list: &Rlp<'_>, message: &mut Message) -> Option<(u64, Signature)> {
     message.to = items.next()?.as_val().ok().map(|to: H160| Address(to.0));
     message.value = items.next()?.as_val().ok()?;
     message.input = items.next()?.as_val().ok()?;
+
+    // A legacy transaction packs the chain id into `v` (EIP-155).
     if message.kind == Legacy {
         let v = items.next()?.as_val::<u128>().ok()?.checked_sub(35)?;
-        (message.chain_id, message.y_parity) = ((v / 2).try_into().ok()?, v % 2 == 1);
+        message.chain_id = (v / 2).try_into().ok()?;
+        message.y_parity = v % 2 == 1;
     } else {
         for entry in &items.next()? {
             let keys = entry.list_at::<H256>(1).ok()?.into_iter().map(|key| Hash(key.0));
@@ -210,6 +221,7 @@ fn read(list: &Rlp<'_>, message: &mut Message) -> Option<(u64, Signature)> {
         }
         message.y_parity = items.next()?.as_val::<u64>().ok()? == 1;
     }
+
     let mut number = || Some(items.next()?.as_val::<U256>().ok()?.to_h256().0);
     Some((nonce, Signature([number()?, number()?].concat().try_into().ok()?)))
 }
@@ -220,6 +232,7 @@ pub(crate) fn encode(nonce: u64, message: &Message, signature: Option<&Signature
     let is_typed = message.kind != Legacy;
     let mut list = rlp::RlpStream::new();
     list.begin_unbounded_list();
+
     if is_typed {
         list.append(&message.chain_id);
     }
@@ -230,6 +243,7 @@ pub(crate) fn encode(nonce: u64, message: &Message, signature: Option<&Signature
     let to = message.to.map_or(Vec::new(), |to| to.0.to_vec());
     list.append(&message.max_fee).append(&message.gas_limit).append(&to);
     list.append(&message.value).append(&message.input);
+
     if is_typed {
         list.begin_list(message.access_list.len());
         for (address, keys) in &message.access_list {
@@ -237,12 +251,14 @@ pub(crate) fn encode(nonce: u64, message: &Message, signature: Option<&Signature
             list.begin_list(2).append(&H160(address.0)).append_list::<H256, _>(&keys);
         }
     }
+
     if let Some(Signature(bytes)) = signature {
         let (r, s) = bytes.split_at(32);
         list.append(&message.v()).append(&U256::from_big_endian(r)).append(&U256::from_big_endian(s));
     } else if !is_typed {
         list.append(&message.chain_id).append(&0u64).append(&0u64);
     }
+
     list.finalize_unbounded_list();
     is_typed.then_some(message.kind as u8).into_iter().chain(list.out()).collect()
 }
