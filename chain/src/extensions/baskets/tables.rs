@@ -117,11 +117,8 @@ pub fn baskets(state: &dyn StateRead) -> Vec<(AccountId, Basket)> {
 
 /// The holdings of a basket, sorted by subnet.
 pub fn holdings(state: &dyn StateRead, hotkey: &AccountId) -> Vec<Holding> {
-    if !runtime(state).baskets {
-        return Vec::new();
-    }
-
     stakes::netuids_of_stake(state, hotkey, &ESCROW)
+        .filter(|_| runtime(state).baskets)
         .map(|netuid| holding(state, hotkey, netuid))
         .filter(|holding| !holding.alpha.is_zero())
         .collect()
@@ -172,11 +169,12 @@ pub fn watermark(state: &dyn StateRead, hotkey: &AccountId, coldkey: &AccountId)
 
 /// The shares that a coldkey has in a hotkey's basket (rule 4).
 pub fn owed(state: &dyn StateRead, hotkey: &AccountId, coldkey: &AccountId) -> u64 {
+    // The read comes first: contracts pay gas for it, so skipping it would change the results of stored blocks.
+    let Some(basket) = basket(state, hotkey) else { return 0 };
     if *coldkey == ESCROW {
         return 0;
     }
 
-    let Some(basket) = basket(state, hotkey) else { return 0 };
     claims::owed(basket.rate, root_stake_of(state, hotkey, coldkey), watermark(state, hotkey, coldkey))
         .to_u64()
 }
