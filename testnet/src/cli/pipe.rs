@@ -104,12 +104,13 @@ enum Request {
     Sim(sim::Control),
 }
 
+/// The state that is kept between requests.
 struct Pipe {
     names: Names,
     node: node::Node,
     sim: Option<sim::Simulation>,
     follower: Follower,
-    /// The command line. It is built for the first transaction.
+    /// The chain commands and the parser of the command line. They are built for the first transaction.
     grammar: Option<(Vec<ChainCommand>, Command)>,
 }
 
@@ -118,21 +119,26 @@ pub(super) fn run(names: &Names) -> CommandResult {
     let node = node::Node::new(names);
     let follower = Follower::default();
     let mut pipe = Pipe { names: names.clone(), node, sim: None, follower, grammar: None };
+
     while let Some(line) = read_line()? {
         let request = serde_json::from_slice(&line).map_err(|error| {
             let remedy =
                 "Check the types of the arguments, and that the package and the program have one version.";
             ApiError::invalid(format!("invalid request: {error}"), remedy)
         });
+
         let answer = match request.and_then(|request| pipe.answer(request)) {
             Ok(result) => Value::Object([("result".to_owned(), result)].into_iter().collect()),
             Err(error) => json!({ "error": error.to_detail() }),
         };
+
+        // A line without a newline is too long or cut off, so the rest of the input cannot be read as requests.
         let text = format!("{answer}\n");
         if io::stdout().lock().write_all(text.as_bytes()).is_err() || !line.ends_with(b"\n") {
             return Ok(ExitCode::FAILURE);
         }
     }
+
     Ok(ExitCode::SUCCESS)
 }
 
@@ -147,7 +153,9 @@ impl Pipe {
     fn answer(&mut self, request: Request) -> Answer {
         match (request, &mut self.sim) {
             (Request::Read { file }, _) => read(&file),
-            (Request::Write { description }, _) => checked(&description).map(|(text, _)| text.into()),
+            (Request::Write { description }, _) => {
+                check_description(&description).map(|(text, _)| text.into())
+            }
             (Request::Unit { name }, _) => {
                 let param = Param::by_name(params::names::own(&name)).ok_or_else(|| {
                     ApiError::invalid(format!("unknown parameter `{name}`"), &names::parameter_hint(&name))
@@ -175,17 +183,18 @@ impl Pipe {
                 Ok(json!(account))
             }
             (Request::Simulate { description }, sim) => {
-                let (text, setup) = checked(&description)?;
+                let (text, setup) = check_description(&description)?;
                 spellings::remark_on_file("the description", &text, false);
                 Ok(sim.insert(sim::Simulation::new(setup, &self.names)?).neurons())
             }
             (Request::Send { words }, sim) => {
                 let (all, line) = self.grammar.get_or_insert_with(|| grammar(&self.names));
                 let matches = parse(line, words)?;
-                let signs =
-                    |(one, _): &(&ChainCommand, _)| matches!(one.action, Action::Call(_) | Action::Plan(_));
-                let (command, arguments) =
-                    commands::typed(all, &matches).filter(signs).ok_or_else(no_transaction)?;
+                let (command, arguments) = commands::typed(all, &matches).ok_or_else(no_transaction)?;
+                if !matches!(command.action, Action::Call(_) | Action::Plan(_)) {
+                    return Err(no_transaction());
+                }
+
                 let key = key_of(arguments)?;
                 match sim {
                     Some(sim) => sim.send(command, arguments, key),
@@ -209,17 +218,20 @@ impl Pipe {
     }
 }
 
-/// Whether a text is an account without a key, or an address or a key. A mistyped one must not become a participant.
+/// Whether a text is not a participant's name: it is an account without a key, or it looks like an address or a key.
+/// Look-alikes count too, so that a mistyped address does not become a new participant.
 fn is_other_account(text: &str) -> bool {
     let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
     let is_like_address =
         text.starts_with(|first: char| first.is_ascii_digit()) && !text.contains(['-', '_']);
+
     ["holders", "deposits"].contains(&text)
         || text.to_lowercase().starts_with("0x")
         || text.parse::<AccountId>().is_ok()
         || (text.len() > 40 && (is_hex || is_like_address))
 }
 
+/// Builds all chain commands, and a parser for command lines without the leading `taonet`.
 fn grammar(names: &Names) -> (Vec<ChainCommand>, Command) {
     let all = chain_commands();
     let line = commands::add_to(Taonet::command(), &all, names).no_binary_name(true);
@@ -238,8 +250,10 @@ fn no_transaction() -> ApiError {
 /// The key that a transaction's command names. Refuses the other options of signing, which would have no effect.
 fn key_of(arguments: &ArgMatches) -> Result<Option<String>, ApiError> {
     let key = arguments.get_one::<String>("key").cloned();
+
     let is_given = |id: &str| {
-        arguments.ids().any(|one| one == id) && arguments.value_source(id) == Some(ValueSource::CommandLine)
+        arguments.ids().any(|known| known == id)
+            && arguments.value_source(id) == Some(ValueSource::CommandLine)
     };
     let signing = Signing::augment_args(Command::new(""));
     let mut others = signing.get_arguments().filter(|option| option.get_id() != "key");
@@ -249,20 +263,25 @@ fn key_of(arguments: &ArgMatches) -> Result<Option<String>, ApiError> {
     }
 }
 
+/// Answers [`Request::Read`].
 fn read(file: &Path) -> Answer {
     let source = Source::read(file).map_err(|error| error.error)?;
     let invalid = |error| ApiError::invalid(format!("{}: {error}", source.name), "Correct the file.");
     let mut description: Table = source.text.parse().map_err(invalid)?;
+
+    // The key `schema` marks a scenario, of which only the network is wanted.
     if description.contains_key("schema") {
         description.retain(|key, _| NETWORK_KEYS.contains(&key));
     }
     Ok(json!({ "description": description, "folder": source.folder.to_string_lossy() }))
 }
 
-/// The text of a description, and its network. Nobody has seen that text, so an error quotes its line.
-fn checked(description: &Table) -> Result<(String, NetworkSpec), ApiError> {
+/// Turns a description into the text of a network file, and parses it. The user has never seen that text, so an error
+/// quotes the line instead of giving its number.
+fn check_description(description: &Table) -> Result<(String, NetworkSpec), ApiError> {
     let text = questions::included("the description", &description.to_string(), Path::new("."));
     let text = text.map_err(|error| error.error)?;
+
     let setup = read_setup(&text).map_err(|error| {
         let (line, _, sentence) = error.in_file();
         let line = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
@@ -272,7 +291,7 @@ fn checked(description: &Table) -> Result<(String, NetworkSpec), ApiError> {
     Ok((text, setup))
 }
 
-/// An error of the chain keeps the name that it has on a node.
+/// Converts an error of the simulator. An error of the chain keeps the name that it has on a node.
 fn of_harness(error: HarnessError) -> ApiError {
     match error {
         HarnessError::Failed { who, error, .. } => {

@@ -79,16 +79,28 @@ struct Buyer {
     limits: BuyerArgs,
 }
 
+/// A buyer that is connected to a node.
+struct Connection {
+    client: Client,
+    market: Market,
+    payer: AccountId,
+}
+
 impl Buyer {
-    async fn connect(&self, names: &Names) -> Result<(Client, Market, AccountId), ApiError> {
+    async fn connect(&self, names: &Names) -> Result<Connection, ApiError> {
         let global = names.global();
         let client = global.access.connect(&lookup::address(global)?).await?;
         let status = client.status().await?;
+
         let output = Output::from(global);
         let key = names.key(&names.as_ed25519(&signing::key_name(self.key.clone(), &status, output)?))?;
         let payer = key.account();
+
+        // Both checks come before any payment is signed.
         names.require_trusted(&status)?;
         signing::confirm(global.yes, &format!("payments to miners by {payer}"), &status)?;
+
+        // A payment channel opens with a deposit, which needs a block. Tell the user why there may be a wait.
         if status.dev && client.control().await.is_ok_and(|now| now.production() == Production::Manual) {
             output.warn(
                 "blocks are made manually: to confirm a deposit, run `taonet dev mine 1` in another window",
@@ -96,7 +108,9 @@ impl Buyer {
         } else if !status.dev {
             output.note("the first payment to each miner must wait until its deposit is in a block");
         }
-        Ok((client.clone(), Market::new(client, key, self.limits), payer))
+
+        let market = Market::new(client.clone(), key, self.limits);
+        Ok(Connection { client, market, payer })
     }
 }
 
@@ -105,14 +119,18 @@ impl Gateway {
         let global = names.global();
         block_on(async {
             let mut signals = Signals::listen()?;
-            let (_, market, payer) = self.buyer.connect(names).await?;
+
+            let Connection { market, payer, .. } = self.buyer.connect(names).await?;
             let gateway = roles::Gateway::bind(market, self.listen, self.api_key.as_deref()).await?;
+
             let url = format!("http://{}/v1", gateway.address);
             Output::from(global).line(&json!({ "url": url, "payer": payer }), || format!("serving at {url}"));
+
             tokio::select! {
                 () = gateway.serve() => (),
                 _ = signals.next() => (),
             }
+
             Ok(ExitCode::SUCCESS)
         })
     }
@@ -128,7 +146,7 @@ struct Report {
     beliefs: Vec<Belief>,
     trip: Option<Trip>,
     purchases: Vec<Purchase>,
-    subnets: Vec<Effect>,
+    subnets: Vec<SubnetSpending>,
 }
 
 /// The shortest round trip that a miner found.
@@ -143,7 +161,7 @@ struct Trip {
 
 /// The effect of the payments on a subnet. Amounts are in base units.
 #[derive(Default, Serialize)]
-struct Effect {
+struct SubnetSpending {
     netuid: u16,
     name: String,
     paid: u64,
@@ -158,25 +176,31 @@ impl Ask {
     pub(crate) fn run(self, names: &Names) -> CommandResult {
         let global = names.global();
         block_on(async {
-            let (client, market, payer) = self.buyer.connect(names).await?;
+            let Connection { client, market, payer } = self.buyer.connect(names).await?;
             let output = Output::from(global);
+
             let subnets = market.subnets(&self.subnets).await?;
+            // Refuse a question that the miners cannot answer before anything is paid for it.
+            let (first_netuid, first_name) = &subnets[0];
             let has_no_gap =
-                subnets[0].1 == "text" && self.input.as_ref().is_some_and(|one| !one.contains(GAP));
-            if has_no_gap && has_only_word_counters(&client, subnets[0].0, names).await? {
+                first_name == "text" && self.input.as_ref().is_some_and(|input| !input.contains(GAP));
+            if has_no_gap && has_only_word_counters(&client, *first_netuid, names).await? {
                 let remedy =
                     format!("Write {GAP} for the missing word: taonet ask text \"off with her {GAP}\"");
                 return Err(
                     ApiError::invalid("these miners only fill gaps, so nothing was bought", &remedy).into()
                 );
             }
+
             let start = client.status().await?.height;
             let buying = stalled::needing_blocks(global, &client, self.buy(&market, &subnets));
             let mut report =
                 stalled::waiting_for(output, "the payments and the miners' answers", buying).await?;
+
             if has_no_gap && report.beliefs == [Belief::default()] {
                 output.note(format!("the built-in miners only fill gaps: write {GAP} for the missing word"));
             }
+
             if self.wait {
                 output.note("waiting for the miners to collect the payments; they do so before each epoch");
                 if client.control().await.is_ok_and(|now| now.production() != Production::Interval) {
@@ -185,8 +209,9 @@ impl Ask {
                     );
                 }
             }
+
             for (netuid, name) in subnets {
-                let mut effect = Effect { netuid, name, ..Effect::default() };
+                let mut effect = SubnetSpending { netuid, name, ..SubnetSpending::default() };
                 stalled::needing_blocks(
                     global,
                     &client,
@@ -195,15 +220,20 @@ impl Ask {
                 .await?;
                 report.subnets.push(effect);
             }
+
             output.result(&report, || report.text(&names.all()));
             Ok(ExitCode::SUCCESS)
         })
     }
 
+    /// Buys the answers. Every subnet except `tour` is an expert that answers questions. If both kinds are named, the
+    /// experts first recognize the digits of the coordinates, and `tour` then plans a trip through those places.
     async fn buy(&self, market: &Market, subnets: &[(u16, String)]) -> Result<Report, ApiError> {
         let (tours, experts): (Vec<_>, Vec<_>) = subnets.iter().cloned().partition(|(_, name)| name == TOUR);
         let mut report = Report::default();
+
         if !experts.is_empty() {
+            // Each place needs four digits.
             let count = if tours.is_empty() { 1 } else { 4 * PLACES };
             (report.questions, report.truths) = match self.input.clone() {
                 Some(input) if count == 1 => (vec![Question { input, options: Vec::new() }], Vec::new()),
@@ -213,16 +243,22 @@ impl Ask {
                         "Leave out the input.",
                     ));
                 }
-                None => examples(&experts, count)?.into_iter().map(|one| (one.question, one.truth)).unzip(),
+                None => {
+                    let examples = examples(&experts, count)?;
+                    examples.into_iter().map(|example| (example.question, example.truth)).unzip()
+                }
             };
+
             if count > 1 && report.truths.iter().any(|truth| truth.parse::<u16>().is_err()) {
                 return Err(ApiError::invalid(
                     "`tour` can only be combined with subnets that recognize digits",
                     "Use see+hear+tour.",
                 ));
             }
+
             (report.beliefs, report.purchases) = market.beliefs(&experts, &report.questions).await?;
         }
+
         if let Some((netuid, _)) = tours.first() {
             let challenge = match &self.input {
                 Some(input) => Tour::read_challenge(input),
@@ -230,13 +266,16 @@ impl Ask {
                 None => Challenge::new(report.beliefs.chunks(4).map(place).collect()),
             };
             let challenge = challenge.map_err(|error| ApiError::invalid(error, "Correct the input."))?;
+
             let order = Order::new::<Tour>(&netuid.to_string(), &challenge);
             let purchases = market.buy(&order).await?;
+
             let places = order.challenge.parse().unwrap_or_default();
             let best = purchases.iter().filter_map(|purchase| round_trip(purchase, &challenge)).min();
             report.trip = best.map(|(length, order)| Trip { places, order, length, challenge });
             report.purchases.extend(purchases);
         }
+
         Ok(report)
     }
 }
@@ -246,14 +285,16 @@ impl Ask {
 async fn has_only_word_counters(client: &Client, netuid: u16, names: &Names) -> Result<bool, ApiError> {
     let Some(record) = lookup::record(names.global()) else { return Ok(false) };
     let counts_words = |hotkey: &str| {
-        let known = record.neurons.iter().find(|one| one.hotkey == hotkey && one.netuid == netuid);
-        known.is_some_and(|one| matches!(one.method.as_deref(), Some("frequency" | "left" | "sides")))
+        let neuron = record.neurons.iter().find(|neuron| neuron.hotkey == hotkey && neuron.netuid == netuid);
+        neuron.is_some_and(|neuron| matches!(neuron.method.as_deref(), Some("frequency" | "left" | "sides")))
     };
+
     let mut serving = client.metagraph(netuid).await?.neurons;
-    serving.retain(|one| one.axon.is_some());
-    Ok(!serving.is_empty() && serving.iter().all(|one| counts_words(&one.hotkey)))
+    serving.retain(|neuron| neuron.axon.is_some());
+    Ok(!serving.is_empty() && serving.iter().all(|neuron| counts_words(&neuron.hotkey)))
 }
 
+/// A random number below `end`.
 fn random(end: usize) -> Result<usize, ApiError> {
     Ok(keys::entropy()?.iter().fold(0, |number, byte| number << 8 | usize::from(*byte)) % end)
 }
@@ -261,17 +302,18 @@ fn random(end: usize) -> Result<usize, ApiError> {
 /// Draws random examples from the test sets. With several subnets, each example combines one input per subnet. The
 /// combined inputs have the same correct answer, such as a written 7 and a spoken 7.
 fn examples(subnets: &[(u16, String)], count: usize) -> Result<Vec<Example>, ApiError> {
-    let none = || {
+    let no_examples = || {
         ApiError::invalid("taonet has no example input for these subnets", "Add an input, or ask see+hear.")
     };
     let sets: Option<Vec<_>> =
         subnets.iter().map(|(_, name)| Some(BuiltIn::named(name)?.test_set())).collect();
-    let sets = sets.ok_or_else(none)?;
+    let sets = sets.ok_or_else(no_examples)?;
+
     let example = |_| {
         let mut example = sets[0][random(sets[0].len())?].clone();
         for set in &sets[1..] {
             let same: Vec<&Example> = set.iter().filter(|other| other.truth == example.truth).collect();
-            let other = same.get(random(same.len().max(1))?).ok_or_else(none)?;
+            let other = same.get(random(same.len().max(1))?).ok_or_else(no_examples)?;
             example.question.input.extend([" ", &other.question.input]);
         }
         Ok(example)
@@ -293,7 +335,7 @@ fn round_trip(purchase: &Purchase, challenge: &Challenge) -> Option<(u64, Vec<u1
     challenge.fault(&order).is_none().then(|| (challenge.length(&order), order))
 }
 
-impl Effect {
+impl SubnetSpending {
     /// Estimates how much alpha the payments will buy. If `wait_from` is set, also watches the blocks after that height
     /// until the miners have collected the payments. The real amount then replaces the estimate. Stops waiting after
     /// two tempos.
@@ -306,11 +348,16 @@ impl Effect {
     ) -> Result<(), ApiError> {
         let netuid = self.netuid;
         let subnet = client.subnet(self.netuid).await?;
-        let paid: Vec<_> =
-            purchases.iter().filter(|one| one.netuid == netuid && !one.price.is_zero()).collect();
+        let paid: Vec<_> = purchases
+            .iter()
+            .filter(|purchase| purchase.netuid == netuid && !purchase.price.is_zero())
+            .collect();
         let fee = client.channel(&Channel { payer, payee: payer, netuid }).await?.fee;
+
         self.paid = paid.iter().map(|purchase| purchase.price.units()).sum();
         self.alpha_price = subnet.pool.map_or(0, |pool| pool.price);
+
+        // The chain deducts a fee from each payment, and the rest buys alpha. The price is scaled by 10^9.
         let proceeds = self.paid.saturating_sub(fee * paid.len() as u64);
         self.alpha = (proceeds as f64 * 1e9 / self.alpha_price.max(1) as f64) as u64;
 
@@ -321,16 +368,20 @@ impl Effect {
         while let Some(block) = blocks.message().await?
             && block.height <= subnet.height + 2 * u64::from(subnet.tempo)
         {
-            for payment in collections(&block).filter(|one| (one.payer, one.netuid) == (payer, netuid)) {
+            for payment in
+                collections(&block).filter(|payment| (payment.payer, payment.netuid) == (payer, netuid))
+            {
                 payees.remove(&payment.payee);
                 alpha += payment.alpha;
             }
+
             if payees.is_empty() {
                 self.alpha = alpha;
                 self.collected_at = Some(block.height);
                 break;
             }
         }
+
         Ok(())
     }
 }
@@ -355,30 +406,34 @@ impl Report {
     fn text(&self, names: &explain::Names) -> String {
         let mut lines = Vec::new();
         if let [question] = &self.questions[..] {
-            for (index, Effect { name, .. }) in self.subnets.iter().enumerate() {
+            for (index, SubnetSpending { name, .. }) in self.subnets.iter().enumerate() {
                 lines.extend(BuiltIn::named(name).map(|subnet| subnet.question.to_owned()));
                 lines.push(picture(name, &question.part(index, self.subnets.len()).input));
             }
         }
+
         let table = Table::new(&self.purchases)
-            .text("MINER", |one| names.of(&one.hotkey))
-            .text("METHOD", |one| &one.method)
-            .number("INCENTIVE", |one| format!("{:.2}", f64::from(one.incentive) / 65_535.0))
-            .number("PRICE τ", |one| amount(one.price.units()))
-            .text("ANSWER", |one| self.answer(one));
+            .text("MINER", |purchase| names.of(&purchase.hotkey))
+            .text("METHOD", |purchase| &purchase.method)
+            .number("INCENTIVE", |purchase| format!("{:.2}", f64::from(purchase.incentive) / 65_535.0))
+            .number("PRICE τ", |purchase| amount(purchase.price.units()))
+            .text("ANSWER", |purchase| self.answer(purchase));
         lines.push(table.to_string());
+
         if !self.beliefs.is_empty() {
             lines.push(format!("together   {}", self.summary(&self.beliefs)));
         }
         if let [truth] = &self.truths[..] {
             lines.push(format!("truth      {truth}"));
         }
+
         if let Some(Trip { places, order, length, .. }) = &self.trip {
             let stops: Vec<String> = order.iter().map(|at| places[usize::from(*at)].to_string()).collect();
             let text = format!("length {length}: {}", stops.join(" "));
             lines.push(output::wrap("trip       ", 11, &text).trim_end().to_owned());
         }
-        for Effect { name, paid, alpha, alpha_price, collected_at, .. } in &self.subnets {
+
+        for SubnetSpending { name, paid, alpha, alpha_price, collected_at, .. } in &self.subnets {
             let alpha = amount(*alpha);
             let price = amount(*alpha_price);
             let effect = match collected_at {
@@ -387,6 +442,7 @@ impl Report {
             };
             lines.push(format!("paid       {} τ to {}; {effect}", exact(*paid), without_control_codes(name)));
         }
+
         let deposits: u64 = self.purchases.iter().map(|purchase| purchase.deposit.units()).sum();
         if deposits > 0 {
             lines.push(format!(
@@ -394,6 +450,7 @@ impl Report {
                 exact(deposits)
             ));
         }
+
         lines.join("\n")
     }
 
@@ -412,9 +469,11 @@ impl Report {
                 beliefs.iter().zip(&self.truths).filter(|(belief, truth)| belief.best() == Some(truth));
             return format!("{} of {} digits right", right.count(), self.truths.len());
         }
+
         let mut shares: Vec<(&str, u64)> = beliefs.iter().take(1).flat_map(Belief::shares).collect();
         shares.sort_by_key(|(_, share)| Reverse(*share));
         let likely = shares.iter().take(3).filter(|(_, share)| share * 100 >= WHOLE);
+        // Only the three best guesses are shown, and only if they reach 1 %.
         let shown: Vec<String> = likely
             .map(|(guess, share)| format!("{} ({} %)", without_control_codes(guess), share * 100 / WHOLE))
             .collect();
@@ -424,6 +483,7 @@ impl Report {
 
 /// Formats an input for the terminal: images and measurements become shades of gray, and text stays text.
 fn picture(subnet: &str, input: &str) -> String {
+    // The number of values in one row of the picture.
     let width = match (subnet, input.split_once(' ')) {
         ("see-hear", Some((see, hear))) => return [picture("see", see), picture("hear", hear)].join("\n"),
         ("see", _) => 8,
@@ -431,6 +491,7 @@ fn picture(subnet: &str, input: &str) -> String {
         ("health", _) => 10,
         _ => return output::wrap("  ", 2, input),
     };
+
     let shade = |level: u32| ["  ", "░░", "▒▒", "▓▓", "██"][(level as usize + 2) / 4];
     let pixels: Vec<&str> = input.chars().filter_map(|digit| digit.to_digit(16)).map(shade).collect();
     pixels.chunks(width).map(|row| format!("  {}\n", row.concat().trim_end())).collect()

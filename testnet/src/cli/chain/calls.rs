@@ -39,17 +39,23 @@ pub(crate) struct Arguments {
 pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), ApiError> {
     let names = &session.names;
     let Arguments { account, since, until, last } = arguments;
+
     let mut accounts = vec![names.account(&account)?];
+    // The name of a neuron also stands for its coldkey.
     accounts.extend(names.find_account(&format!("{account}.cold")).filter(|coldkey| *coldkey != accounts[0]));
+
     let calls =
         list(names, &session.client, Wanted { accounts: accounts.clone(), since, until, last: last.into() })
             .await?;
+
     let mut value = json!(calls);
     value["accounts"] = json!(accounts);
     let addresses = calls.calls.iter().flat_map(|row| [&row.account, &row.signer]);
-    value["names"] = json!(BTreeMap::from_iter(addresses.filter_map(|one| Some((one, names.get(one)?)))));
+    value["names"] =
+        json!(BTreeMap::from_iter(addresses.filter_map(|address| Some((address, names.get(address)?)))));
     let connection = connection(names, &accounts[0]).await;
     value["connection"] = json!(connection);
+
     let about = |traffic: &Traffic| format!("\nThe program of {}: {traffic}", traffic.name);
     session.output.result(&value, || {
         text(&calls, &accounts, since, names) + &connection.as_ref().map(about).unwrap_or_default()
@@ -65,6 +71,7 @@ async fn connection(names: &Names, hotkey: &AccountId) -> Option<Traffic> {
     traffic(&record).await.into_iter().find(|traffic| traffic.name == neuron.name)
 }
 
+/// Collects the calls from all nodes if the network is on this computer, and otherwise from the one node.
 async fn list(names: &Names, client: &Client, wanted: Wanted) -> Result<Calls, ApiError> {
     match lookup::record(names.global()) {
         Some(record) => wanted.in_network(&record).await,
@@ -82,6 +89,7 @@ pub(super) async fn first_refusal(
     let calls =
         list(names, client, Wanted { accounts: vec![hotkey], since: 0, until, last: MAX_CALLS }).await?;
     let Some(first) = calls.first_refusal() else { return Ok(None) };
+
     let counted =
         calls.calls.iter().filter(|row| row.block >= first.block).filter_map(|row| row.counted_in).max();
     let since = match counted {
@@ -89,6 +97,7 @@ pub(super) async fn first_refusal(
         Some(block) => format!(" Its weights last counted in block {block}."),
         None => " No weights that it sent since then have counted.".into(),
     };
+
     let among = if calls.is_cut { " among its newest calls" } else { "" };
     let name = names.show(&hotkey);
     let sentence =
@@ -98,6 +107,7 @@ pub(super) async fn first_refusal(
 
 fn text(calls: &Calls, accounts: &[AccountId], since: u64, names: &Names) -> String {
     let whose = Vec::from_iter(accounts.iter().map(|account| names.show(account))).join(" and ");
+
     let call = |row: &Row| {
         let by =
             if row.signer == row.account { String::new() } else { format!(" by {}", names.of(&row.signer)) };
@@ -105,42 +115,54 @@ fn text(calls: &Calls, accounts: &[AccountId], since: u64, names: &Names) -> Str
             if row.within.is_empty() { String::new() } else { format!(" in {}", row.within.join(", ")) };
         format!("{}{within}{by}", row.call)
     };
-    let result =
-        |row: &Row| row.error.iter().fold(row.fate(), |fate, error| format!("{fate}: {}", error.name));
+    let result = |row: &Row| match &row.error {
+        Some(error) => format!("{}: {}", row.fate(), error.name),
+        None => row.fate(),
+    };
+
     let table = Table::new(&calls.calls)
         .uncut()
         .number("BLOCK", |row| row.block)
         .text("ACCOUNT", |row| names.of(&row.account))
         .text("CALL", call)
         .text("RESULT", result)
-        .text("ARGUMENTS", |row| brief(&row.arguments, names));
+        .text("ARGUMENTS", |row| short_arguments(&row.arguments, names));
+
     let mut text = if calls.calls.is_empty() {
         format!("No calls of {whose}.\n")
     } else {
         format!("Calls of {whose}, up to block {}\n{table}\n", calls.height)
     };
+
+    // Explain each kind of error once, below the table.
     let errors =
-        BTreeMap::from_iter(calls.calls.iter().flat_map(|row| &row.error).map(|one| (&one.name, one)));
+        BTreeMap::from_iter(calls.calls.iter().flat_map(|row| &row.error).map(|error| (&error.name, error)));
     for (name, error) in errors {
         text += &format!("{name}: {}. {}\n", error.sentence.trim_end_matches('.'), error.remedy);
     }
-    text += &match calls.calls.first().filter(|_| calls.is_cut) {
-        Some(first) => format!("Older calls are left out: use --last, or --until {}.", first.block),
-        None if since > 1 && calls.first_block <= since => {
+
+    // Say which older calls are missing from the list.
+    text += &match calls.calls.first() {
+        Some(first) if calls.is_cut => {
+            format!("Older calls are left out: use --last, or --until {}.", first.block)
+        }
+        _ if since > 1 && calls.first_block <= since => {
             format!("Blocks before {since} are left out: use an earlier --since.")
         }
-        None => format!("The record begins at block {}.", calls.first_block),
+        _ => format!("The record begins at block {}.", calls.first_block),
     };
+
     text + &calls.gaps()
 }
 
 /// The arguments of a call in one short line. `--json` has them whole.
-fn brief(arguments: &Value, names: &Names) -> String {
+fn short_arguments(arguments: &Value, names: &Names) -> String {
     const LONGEST_VALUE: usize = 24;
     let field = |(key, value): (&String, &Value)| {
         let text = value.as_str().and_then(|address| names.get(address)).unwrap_or_else(|| value.to_string());
         let cut = if text.chars().count() > LONGEST_VALUE { "…" } else { "" };
         format!("{key}={}{cut}", String::from_iter(text.chars().take(LONGEST_VALUE)))
     };
+
     Vec::from_iter(arguments.as_object().into_iter().flatten().map(field)).join(" ")
 }

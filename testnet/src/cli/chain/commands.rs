@@ -88,6 +88,7 @@ impl ChainCommand {
                 ("tx", |command| Signing::augment_args(T::augment_args(command)))
             }
         };
+
         let name = if name.contains(' ') { name.to_owned() } else { format!("{group} {name}") };
         ChainCommand {
             names: vec![name],
@@ -110,7 +111,7 @@ impl ChainCommand {
         ChainCommand { reads_state: false, ..self }
     }
 
-    /// Reads the signer's name as `taonet ask` does, which opens the channels.
+    /// Resolves the signer's name to its ed25519 key. `taonet ask` opens payment channels with that key.
     pub(crate) fn signed_by_payer(self) -> ChainCommand {
         ChainCommand { needs_ed25519: true, ..self }
     }
@@ -137,10 +138,13 @@ impl ChainCommand {
         match &self.action {
             Action::Call(call) => {
                 let call = call(matches, signer, &session.names)?;
+
+                // Announcing a coldkey swap blocks the old key's other calls, so first check that the swap can succeed.
                 if let Some(swap) = Swap::of(&call, matches, signer, &session.names) {
-                    let forecast = session.read(move |state, height| swap.outlook(state, height)).await?;
+                    let forecast = session.read(move |state, height| swap.forecast(state, height)).await?;
                     swap.check(forecast, &session.names)?;
                 }
+
                 Ok(call.into())
             }
             Action::Plan(plan) => plan(session, matches, signer).await,
@@ -164,6 +168,7 @@ impl ChainCommand {
 
         let signed = session.sign(signing, async |signer| self.plan(session, matches, signer).await);
         match stalled::needing_blocks(session.names.global(), &session.client, signed).await {
+            // If the transaction was already submitted, the error also says what became of it.
             Err(error) if session.submitted.get().is_some() => {
                 Err(stalled::with_fate(error, &session.client, session.submitted.get()).await)
             }
@@ -175,20 +180,27 @@ impl ChainCommand {
     pub(crate) fn run(&self, matches: &ArgMatches, names: &Names, makes_blocks: bool) -> CommandResult {
         let global = names.global();
         let output = Output::from(global);
+        // The session stores the transaction's ID here once it is submitted, so that it can be printed after
+        // Ctrl-C.
         let submitted = Rc::new(OnceCell::new());
+
         let work = async {
             if let Action::Local(run) = &self.action {
                 return run(output, matches, names);
             }
+
             let mut client = global.access.connect(&lookup::address(global)?).await?;
             if self.reads_state
                 && let Some(height) = read::<BlockOption>(matches)?.after_block
             {
                 client = client.at(height);
             }
+
             let session = Session::new(client, names, makes_blocks, Rc::clone(&submitted));
             stalled::naming_silent_node(output, &session.client, self.run_at_node(&session, matches)).await
         };
+
+        // Resolves when the user interrupts the command. A query also ends when the reader of its output is gone.
         let interrupted = async {
             if let Action::Query(_) = self.action {
                 tokio::select! {
@@ -197,6 +209,7 @@ impl ChainCommand {
                 }
                 return ExitCode::SUCCESS;
             }
+
             let _ = tokio::signal::ctrl_c().await;
             if let Some(id) = submitted.get() {
                 let reply = SubmitTransactionReply { id: id.to_string() };
@@ -206,6 +219,7 @@ impl ChainCommand {
             }
             ExitCode::from(EXIT_INTERRUPTED)
         };
+
         block_on(async {
             tokio::select! {
                 result = work => Ok(result.map(|()| ExitCode::SUCCESS)?),
@@ -298,12 +312,16 @@ pub(crate) fn add_to(mut line: Command, commands: &[ChainCommand], names: &Names
         let group = Command::new("").about(about).subcommand_required(true).arg_required_else_help(true);
         line = insert(line, name, &group);
     }
+
     for command in commands {
         let empty =
             if command.reads_state { BlockOption::augment_args(Command::new("")) } else { Command::new("") };
         let arguments = (command.arguments)(empty).about(command.about).long_about(None::<&str>);
-        line = command.names.iter().fold(line, |line, name| insert(line, name, &arguments));
+        for name in &command.names {
+            line = insert(line, name, &arguments);
+        }
     }
+
     names.for_subnets(spellings::add_to(line))
 }
 
@@ -315,6 +333,7 @@ fn insert(parent: Command, name: &str, command: &Command) -> Command {
             |child: Command| if child.get_name() == group { insert(child, name, command) } else { child };
         return parent.mut_subcommands(enter);
     }
+
     let names: Vec<String> = name.split('|').map(str::to_owned).collect();
     let with_underscores = names.iter().filter(|name| name.contains('-')).map(|name| name.replace('-', "_"));
     let command = command.clone().name(&names[0]).aliases(with_underscores);
@@ -331,6 +350,7 @@ pub(crate) fn typed<'c, 'm>(
         typed.push(name);
         matches = inner;
     }
+
     let typed = typed.join(" ");
     let is_typed = |name: &String| name.split('|').next() == Some(&typed);
     Some((commands.iter().find(|command| command.names.iter().any(is_typed))?, matches))

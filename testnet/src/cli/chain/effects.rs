@@ -1,9 +1,9 @@
-//! What a successful transaction also did, or left behind, where its signer would not expect it.
+//! Prints remarks about a successful transaction: side effects and leftovers that its signer may not expect.
 //!
-//! Rules:
-//! 1. A remark comes from the transaction's events, or from the states before and after its block.
-//! 2. Remarks go to stderr. They never change the result: if a state cannot be read, there is no remark.
-//! 3. The dry run of a hotkey's swap has its remarks too, from a copy of the state.
+//! A remark is derived from the transaction's events, or from the states before and after its block. Remarks go to
+//! stderr and never change the command's result: if a state cannot be read, its remarks are left out.
+//!
+//! The dry run of a hotkey swap also prints remarks. It derives them from a copy of the state.
 
 mod keys;
 mod stakes;
@@ -26,21 +26,22 @@ use taonet_chain::{
 use taonet_node::proto::ExecutedTransaction;
 
 /// A call that succeeded, and the account for which it was made.
-struct Done {
+struct ExecutedCall {
     names: Names,
+    /// The signer, or the account that the signer acts for as a proxy or by impersonation.
     actor: AccountId,
     call: Call,
     executed: ExecutedTransaction,
 }
 
 /// Finds remarks in a state.
-type Rule = fn(&dyn StateRead, &Done) -> Vec<String>;
+type RemarkFinder = fn(&dyn StateRead, &ExecutedCall) -> Vec<String>;
 
-/// The rules for a call: one for the state before its block, and one for the state after it.
-fn rules(call: &Call) -> [Option<Rule>; 2] {
+/// Selects the finders for a call: one for the state before its block, and one for the state after it.
+fn remark_finders(call: &Call) -> [Option<RemarkFinder>; 2] {
     use Call::*;
     let flow = call.stake_flow();
-    let (before, after): (Option<Rule>, Option<Rule>) = match call {
+    let (before, after): (Option<RemarkFinder>, Option<RemarkFinder>) = match call {
         _ if flow.is_some_and(|flow| flow.amount.is_some()) => (Some(stakes::before), Some(stakes::after)),
         _ if flow.is_some_and(|flow| flow.kind != Kind::BuyAndBurn) => (None, Some(stakes::after)),
         SwapHotkey { .. } | SwapHotkeyV2 { .. } | SwapColdkey { .. } | SwapColdkeyAnnounced { .. } => {
@@ -60,28 +61,44 @@ pub(crate) async fn print(session: &Session, signer: AccountId, call: &Call, exe
     if session.output.quiet {
         return;
     }
+
     let (actor, call) = acting(signer, call);
-    let done =
-        || Done { names: session.names.clone(), actor, call: call.clone(), executed: executed.clone() };
-    let mut remarks = stakes::of_trade(&done());
-    remarks.extend(always(call).map(str::to_owned));
-    for (rule, height) in rules(call).into_iter().zip([executed.height.saturating_sub(1), executed.height]) {
-        let (Some(rule), done) = (rule, done()) else { continue };
-        remarks.extend(
-            session.read_at(Some(height), move |state, _| rule(state, &done)).await.unwrap_or_default(),
-        );
+    let executed_call = || ExecutedCall {
+        names: session.names.clone(),
+        actor,
+        call: call.clone(),
+        executed: executed.clone(),
+    };
+
+    let mut remarks = stakes::of_trade(&executed_call());
+    remarks.extend(fixed_remark(call).map(str::to_owned));
+
+    let heights = [executed.height.saturating_sub(1), executed.height];
+    for (finder, height) in remark_finders(call).into_iter().zip(heights) {
+        let Some(finder) = finder else { continue };
+        let done = executed_call();
+        let found = session.read_at(Some(height), move |state, _| finder(state, &done)).await;
+        remarks.extend(found.unwrap_or_default());
     }
-    show(session, &remarks);
+
+    print_remarks(session, &remarks);
 }
 
-/// Prints the remarks about a dry run (rule 3).
+/// Prints the remarks for a dry run. Only hotkey swaps have any.
 pub(crate) async fn foresee(session: &Session, signer: AccountId, call: &Call) {
     let (actor, call) = acting(signer, call);
     if session.output.quiet || !matches!(call, Call::SwapHotkey { .. } | Call::SwapHotkeyV2 { .. }) {
         return;
     }
-    let mut done =
-        Done { names: session.names.clone(), actor, call: call.clone(), executed: Default::default() };
+
+    let mut done = ExecutedCall {
+        names: session.names.clone(),
+        actor,
+        call: call.clone(),
+        executed: Default::default(),
+    };
+
+    // Execute the call on an overlay as if it were in the next block, and examine the states before and after it.
     let read = move |before: &dyn StateRead, height: u64| {
         done.executed.height = height + 1;
         let mut after = Overlay::new(before);
@@ -89,10 +106,11 @@ pub(crate) async fn foresee(session: &Session, signer: AccountId, call: &Call) {
         dispatch(&mut after, &block, &actor, &done.call).ok()?;
         Some([keys::before(before, &done), keys::after(&after, &done)].concat())
     };
-    show(session, &session.read(read).await.ok().flatten().unwrap_or_default());
+
+    print_remarks(session, &session.read(read).await.ok().flatten().unwrap_or_default());
 }
 
-/// The call inside proxies and an impersonation, and the account for which it is made.
+/// Unwraps proxy calls and an impersonation. Returns the account for which the inner call is made, and that call.
 pub(super) fn acting(signer: AccountId, call: &Call) -> (AccountId, &Call) {
     match proxied::innermost(signer, call) {
         (_, Call::DevImpersonate { account, call }) => (*account, call.call()),
@@ -100,14 +118,14 @@ pub(super) fn acting(signer: AccountId, call: &Call) -> (AccountId, &Call) {
     }
 }
 
-fn show(session: &Session, remarks: &[String]) {
+fn print_remarks(session: &Session, remarks: &[String]) {
     for remark in remarks {
         session.output.warn(wrap("note: ", 6, remark).trim_end());
     }
 }
 
-/// What a call does every time.
-fn always(call: &Call) -> Option<&'static str> {
+/// The remark that applies to every call of this kind, whatever the state is.
+fn fixed_remark(call: &Call) -> Option<&'static str> {
     Some(match call {
         Call::LockStake { .. } => "no call ends a lock: the alpha becomes free only as the lock decays",
         Call::TrimSubnet { .. } => "the remaining neurons were numbered anew, so their UIDs may have changed",
@@ -126,72 +144,101 @@ fn always(call: &Call) -> Option<&'static str> {
     })
 }
 
-fn transfers(state: &dyn StateRead, Done { actor, call, names, .. }: &Done) -> Vec<String> {
+/// Remarks about a transfer: the recipient is a hotkey, or the sender has something left or nothing left.
+fn transfers(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &ExecutedCall) -> Vec<String> {
     let (Call::Transfer { to, .. } | Call::TransferKeepAlive { to, .. } | Call::TransferAll { to, .. }) =
         call
     else {
         return Vec::new();
     };
-    let owner = ledger_stakes::owner(state, to).filter(|owner| owner != to);
-    let mut remarks = Vec::from_iter(owner.map(|owner| {
+
+    let mut remarks = Vec::new();
+    if let Some(owner) = ledger_stakes::owner(state, to)
+        && owner != *to
+    {
         let to = names.show(to);
-let owner = names.show(&owner);
-        format!("{to} is a hotkey. The TAO is in its own balance: it is not staked, and not with its coldkey {owner}")
-    }));
+        let owner = names.show(&owner);
+        remarks.push(format!(
+            "{to} is a hotkey. The TAO is in its own balance: it is not staked, and not with its coldkey {owner}"
+        ));
+    }
+
     if matches!(call, Call::TransferAll { .. }) {
-        remarks.extend(
-            keys::holdings(state, actor).map(|what| format!("{} still has {what}", names.show(actor))),
-        );
+        if let Some(holdings) = keys::holdings(state, actor) {
+            remarks.push(format!("{} still has {holdings}", names.show(actor)));
+        }
     } else if accounts::balance(state, actor).is_zero() {
         remarks.push(format!(
             "{} is empty now; a rest below the existential deposit is destroyed",
             names.show(actor)
         ));
     }
+
     remarks
 }
 
-fn delegations(state: &dyn StateRead, Done { call, names, .. }: &Done) -> Vec<String> {
-    Vec::from_iter(match call {
-        Call::SetChildren { hotkey, netuid, .. } => children::pending(state, *netuid, hotkey).map(|pending| {
-            format!("nothing changes until the first epoch after block {}", grouped(pending.cool_down))
-        }),
+/// Remarks about setting child hotkeys, registering on root, and applying to become an authority.
+fn delegations(state: &dyn StateRead, ExecutedCall { call, names, .. }: &ExecutedCall) -> Vec<String> {
+    match call {
+        Call::SetChildren { hotkey, netuid, .. } => {
+            let Some(pending) = children::pending(state, *netuid, hotkey) else { return Vec::new() };
+            vec![format!("nothing changes until the first epoch after block {}", grouped(pending.cool_down))]
+        }
         Call::RootRegister { hotkey } => {
+            // Whether the hotkey's only child is the subnet's owner, with the full proportion (`u64::MAX`).
             let lends = |netuid: &u16| {
                 let owner = subnets::subnet(state, *netuid).and_then(|subnet| subnet.owner_hotkey);
                 owner.is_some_and(|owner| children::children(state, *netuid, hotkey) == [(u64::MAX, owner)])
             };
             let count = subnets::netuids(state).into_iter().filter(lends).count();
-            (count > 0).then(|| {
-                format!(
-                    "{} lends all its stake weight to the owners of subnets ({count} of them), and can lose its \
-                     permits there. To take it back: taonet stake child revoke",
-                    names.show(hotkey)
-                )
-            })
+            if count == 0 {
+                return Vec::new();
+            }
+
+            vec![format!(
+                "{} lends all its stake weight to the owners of subnets ({count} of them), and can lose its \
+                 permits there. To take it back: taonet stake child revoke",
+                names.show(hotkey)
+            )]
         }
-        _ => (query::authorities(state).next_mode != ConsensusMode::Stake).then(|| {
+        // The remaining call is `JoinAuthorities`, which matters only if authorities are elected by stake.
+        _ if query::authorities(state).next_mode == ConsensusMode::Stake => Vec::new(),
+        _ => vec![
             "governance appoints the authorities of this network, so a candidate is not elected. To change that: \
              taonet authorities set-mode stake"
-                .to_owned()
-        }),
-    })
+                .to_owned(),
+        ],
+    }
 }
 
-fn publications(state: &dyn StateRead, Done { actor, call, .. }: &Done) -> Vec<String> {
-    Vec::from_iter(match call {
+/// Remarks about parts of the published weights or axon that the chain ignores.
+fn publications(state: &dyn StateRead, ExecutedCall { actor, call, .. }: &ExecutedCall) -> Vec<String> {
+    let mut remarks = Vec::new();
+
+    match call {
         Call::SetWeights { netuid, uids, .. } | Call::SetMechanismWeights { netuid, uids, .. } => {
+            // Only the subnet's owner may give weight to itself.
             let is_owner =
-                subnets::subnet(state, *netuid).is_some_and(|one| one.owner_hotkey == Some(*actor));
-            let own = neurons::uid(state, *netuid, actor).filter(|uid| uids.contains(uid) && !is_owner);
-            own.map(|uid| format!("UID {uid} is the signer's own, and Yuma consensus ignores such a weight"))
+                subnets::subnet(state, *netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*actor));
+            if let Some(uid) = neurons::uid(state, *netuid, actor)
+                && uids.contains(&uid)
+                && !is_owner
+            {
+                remarks
+                    .push(format!("UID {uid} is the signer's own, and Yuma consensus ignores such a weight"));
+            }
         }
         Call::ServeAxonTls { netuid, certificate, .. } => {
+            // A certificate is one byte for the algorithm, followed by the public key.
             let stored = neurons::certificate(state, *netuid, actor);
-            let is_stored = stored.is_some_and(|one| certificate.get(1..) == Some(&one.public_key[..]));
-            (!is_stored)
-                .then(|| "the axon is published, but the chain ignored the invalid certificate".to_owned())
+            let is_stored = stored.is_some_and(|stored| certificate.get(1..) == Some(&stored.public_key[..]));
+            if !is_stored {
+                remarks
+                    .push("the axon is published, but the chain ignored the invalid certificate".to_owned());
+            }
         }
-        _ => None,
-    })
+        _ => {}
+    }
+
+    remarks
 }

@@ -21,7 +21,7 @@ use crate::{
     network::record::NeuronRecord,
 };
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
-use market::OneTrade;
+use market::TradeOptions;
 use serde_json::json;
 use std::{fmt::Display, path::Path, process::ExitCode};
 use taonet_chain::{AccountId, Event, Genesis, Hash, Network, memory::MemoryChain, query, state::StateRead};
@@ -63,7 +63,7 @@ enum Topic {
         /// The name or UID of the neuron
         neuron: String,
         #[command(flatten)]
-        epoch: OneEpoch,
+        epoch: EpochOptions,
     },
     /// The payments of the last epoch: stake, weights, consensus, bonds, dividends
     Epoch {
@@ -71,12 +71,12 @@ enum Topic {
         #[arg(long, value_name = "NEURON")]
         uid: Option<String>,
         #[command(flatten)]
-        epoch: OneEpoch,
+        epoch: EpochOptions,
     },
     /// A validator's weight for a miner: how much of it counted in the last epoch, and why
-    Weight(Pair),
+    Weight(PairOptions),
     /// How the last epoch changed a validator's bond with a miner, and what the bond earned
-    Bond(Pair),
+    Bond(PairOptions),
     /// One kind of payment in the last epoch: how it is computed, and who received it
     Payment {
         /// The kind of payment
@@ -87,7 +87,7 @@ enum Topic {
         netuid: Option<u16>,
     },
     /// How the built-in validators on this computer score the miners, and why
-    Scores(Neurons),
+    Scores(NeuronOptions),
     /// What was paid for a stake, what it would sell for, and which events changed it
     Stake {
         /// A coldkey, or one of its hotkeys [default: the neuron that runs this program, or //Alice]
@@ -100,7 +100,7 @@ enum Topic {
         hotkey: String,
     },
     /// Which neuron and which subnet will be removed next, and the reasons for past removals
-    Removal(Neurons),
+    Removal(NeuronOptions),
     /// The TAO and alpha that a block emitted, subnet by subnet
     Emission {
         /// Show the formulas too
@@ -111,7 +111,7 @@ enum Topic {
     #[command(visible_alias = "supply")]
     Halving,
     /// Why the price of alpha moves, or what a trade would do to it
-    Price(OneTrade),
+    Price(TradeOptions),
     /// The effects of a transaction (including calls to contracts), or why it failed
     Transaction {
         /// The id of the transaction, or its Ethereum hash
@@ -126,7 +126,7 @@ enum Topic {
 }
 
 #[derive(Debug, Default, Args)]
-struct OneEpoch {
+struct EpochOptions {
     /// The subnet [default: the neuron's subnet, or the forked or the first subnet]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
@@ -139,17 +139,17 @@ struct OneEpoch {
 }
 
 #[derive(Debug, Args)]
-struct Pair {
+struct PairOptions {
     /// The name or UID of the validator
     validator: String,
     /// The name or UID of the miner
     miner: String,
     #[command(flatten)]
-    epoch: OneEpoch,
+    epoch: EpochOptions,
 }
 
 #[derive(Debug, Args)]
-struct Neurons {
+struct NeuronOptions {
     /// The name or UID of a neuron [default: all]
     neuron: Option<String>,
     /// The subnet [default: the neuron's subnet, or the forked or the first subnet]
@@ -162,25 +162,35 @@ impl Explain {
     pub(crate) fn run(self, names: &Names) -> CommandResult {
         let global = names.global();
         let node = || Node::connect(names, self.block);
-        let paid = |netuid, neuron: Option<&str>| node()?.after_first_epoch(netuid, neuron);
+        // Topics about rewards need an epoch, so they wait for the subnet's first one if it is near.
+        let node_with_epoch = |netuid, neuron: Option<&str>| node()?.after_first_epoch(netuid, neuron);
+
+        // Without a subcommand, the words are the name of a neuron, an account or a subnet, or else a term to define.
         let term = self.term.join(" ");
         let mut what = self.what;
         if what.is_none() {
             what = terms::topic_of_name(&term, names)?;
         }
         let Some(what) = what else { return terms::explain(&term, global.into()) };
+
         match what {
             Topic::Stakers { hotkey } => node()?.stakers(&hotkey)?,
             Topic::Error { word } => error(&word, global.into())?,
             Topic::Neuron { neuron, epoch } => {
-                paid(epoch.netuid, Some(&neuron))?.epoch(&epoch, Some(&neuron))?;
+                node_with_epoch(epoch.netuid, Some(&neuron))?.epoch(&epoch, Some(&neuron))?;
             }
             Topic::Epoch { uid, epoch } => {
-                paid(epoch.netuid, uid.as_deref())?.epoch(&epoch, uid.as_deref())?;
+                node_with_epoch(epoch.netuid, uid.as_deref())?.epoch(&epoch, uid.as_deref())?;
             }
-            Topic::Weight(pair) => paid(pair.epoch.netuid, Some(&pair.miner))?.pair(&pair, screen::weight)?,
-            Topic::Bond(pair) => paid(pair.epoch.netuid, Some(&pair.miner))?.pair(&pair, screen::bond)?,
-            Topic::Payment { kind, netuid } => paid(netuid, None)?.payment(&kind, names.netuid(netuid))?,
+            Topic::Weight(pair) => {
+                node_with_epoch(pair.epoch.netuid, Some(&pair.miner))?.pair(&pair, screen::weight)?;
+            }
+            Topic::Bond(pair) => {
+                node_with_epoch(pair.epoch.netuid, Some(&pair.miner))?.pair(&pair, screen::bond)?;
+            }
+            Topic::Payment { kind, netuid } => {
+                node_with_epoch(netuid, None)?.payment(&kind, names.netuid(netuid))?;
+            }
             Topic::Scores(of) => node()?.scores(&of)?,
             Topic::Stake { account } => node()?.stake(account)?,
             Topic::Removal(of) => node()?.removal(&of)?,
@@ -192,16 +202,19 @@ impl Explain {
             Topic::Halving => node()?.halving()?,
             Topic::Price(trade) => node()?.price(&trade)?,
         }
+
         Ok(ExitCode::SUCCESS)
     }
 }
 
+/// `taonet explain error`: prints the errors that match `word`.
 fn error(word: &str, output: Output) -> Result<(), CliError> {
     let errors = explain::error::explain(word);
     if errors.is_empty() {
         let hint = "Use the error's number or name from a failed command, or a kind such as rate_limited.";
         return Err(CliError::new(format!("no error matches `{word}`"), hint));
     }
+
     output.result(&errors, || screen::errors(&errors).trim_end().to_owned());
     Ok(())
 }
@@ -213,14 +226,16 @@ pub(crate) fn disagreement(what: impl Display) -> CliError {
     CliError::new(what, hint)
 }
 
-/// Executes a block again, starting from the state before the block.
+/// Executes a block again, starting from the state before it. Returns that state and the trace of the execution.
 pub(crate) fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<'_>, BlockTrace), CliError> {
     let raw = client.raw_block(block)?;
     let network = Network { genesis: raw.committed.block.header.genesis, branch: 0 };
     let record = Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events };
+
     let before = client.state_after(block.saturating_sub(1));
     let after = client.state_after(block);
     let trace = explain::trace(&network, &before, &after, &record);
+
     // A failed read of the state also makes `trace` fail. Check for read errors first, so that the user sees the real
     // cause.
     before.finish()?;
@@ -246,7 +261,9 @@ impl<'c> Executed<'c> {
     ) -> Result<Executed<'c>, CliError> {
         let (before, trace) = execute(client, block)?;
         let explained = epoch(&trace, &before, netuid, mechanism, names);
+        // A failed read of the state would be the real cause of any error, so it is reported first.
         before.finish()?;
+
         let epoch = explained.map_err(|error| match error {
             HarnessError::NoMechanism(..) => {
                 CliError::new(error, "Leave out --mechanism to use mechanism 0.")
@@ -278,6 +295,7 @@ fn wait_for_epoch(subnet: &proto::Subnet) -> String {
     )
 }
 
+/// The sentence that says why a subnet emits no alpha.
 fn stopped(netuid: u16, cause: &str) -> String {
     format!("Subnet {netuid} emits no alpha, so its epochs run and pay nothing, because {cause}.")
 }
@@ -288,6 +306,7 @@ impl Node {
         let global = names.global();
         let client = BlockingClient::connect(&address(global)?, &global.access)?;
         let output = Output::from(global);
+
         let status = client.ask(Client::status)?;
         let own = env!("CARGO_PKG_VERSION");
         if status.version != own {
@@ -295,6 +314,7 @@ impl Node {
                 format!("the node has version {}, but this program has version {own}", status.version);
             output.note(format!("warning: {versions}; explanations may fail"));
         }
+
         Ok(Node {
             names: names.clone(),
             output,
@@ -323,6 +343,8 @@ impl Node {
         Ok((netuid, Some(hotkey)))
     }
 
+    /// Reads the events whose variant indices are in `numbers`. Returns the first block that was read, and each event
+    /// with its block.
     fn past_events(&self, numbers: &[u8]) -> Result<(u64, Vec<(u64, Event)>), CliError> {
         let mut screen = self.output.screen();
         screen.status(" reading past blocks");
@@ -331,71 +353,95 @@ impl Node {
         Ok(events?)
     }
 
+    /// Executes the subnet's last epoch again, and prints notes about anything that limits the subnet's emissions.
     fn last_epoch(&self, netuid: u16, mechanism: usize) -> Result<(proto::Subnet, Executed<'_>), CliError> {
         let subnet = self.client.ask(async |client| client.at(self.height).subnet(netuid).await)?;
         let stopped =
             pay::why_no_alpha(netuid, subnet.started, subnet.emits).map(|cause| stopped(netuid, &cause));
+
         if subnet.last_epoch_block <= subnet.registered_at {
             let message = format!("subnet {netuid} has had no epoch up to block {}", self.height);
             return Err(CliError::new(message, &stopped.unwrap_or_else(|| wait_for_epoch(&subnet))));
         }
-        stopped.into_iter().for_each(|stopped| self.output.note(format!("note: {stopped}")));
+
+        if let Some(stopped) = stopped {
+            self.output.note(format!("note: {stopped}"));
+        }
         self.note_halvings([netuid])?;
+
         let explained =
             Executed::new(&self.client, subnet.last_epoch_block, netuid, mechanism, &self.names.all())?;
         Ok((subnet, explained))
     }
 
-    /// Names those of the subnets whose alpha has halved.
+    /// Prints a note for each of these subnets whose alpha emission has halved.
     fn note_halvings(&self, netuids: impl IntoIterator<Item = u16>) -> Result<(), CliError> {
-        let note = |state: &dyn StateRead, netuid| explain::emission::halved_note(state, netuid);
-        let notes =
-            self.read(|state| Vec::from_iter(netuids.into_iter().filter_map(|one| note(state, one))))?;
-        notes.into_iter().for_each(|note| self.output.note(note));
+        let notes: Vec<_> = self.read(|state| {
+            netuids.into_iter().filter_map(|netuid| explain::emission::halved_note(state, netuid)).collect()
+        })?;
+        for note in notes {
+            self.output.note(note);
+        }
         Ok(())
     }
 
-    fn pair(&self, pair: &Pair, text: fn(&Epoch, &Neuron, &Neuron, bool) -> String) -> Result<(), CliError> {
+    /// `taonet explain weight` and `taonet explain bond`. `text` formats the result for the validator and the miner.
+    fn pair(
+        &self,
+        pair: &PairOptions,
+        text: fn(&Epoch, &Neuron, &Neuron, bool) -> String,
+    ) -> Result<(), CliError> {
         let (netuid, miner) = self.find(pair.epoch.netuid, Some(&pair.miner))?;
         let (netuid, validator) = self.find(netuid, Some(&pair.validator))?;
         let (_, last) = self.last_epoch(self.names.netuid(netuid), pair.epoch.mechanism)?;
+
         let epoch = &last.epoch;
-        let neuron = |hotkey: Option<AccountId>| {
-            let hotkey = hotkey.unwrap_or_default();
-            let netuid = epoch.netuid;
-            let (uid, swap) = self.uid_in(epoch, hotkey)?.ok_or_else(|| {
-                let name = self.names.of(&hotkey.to_string());
-                let message = format!("{name} had no UID in the last epoch of subnet {netuid}");
-                CliError::new(message, &format!("`taonet explain epoch -u {netuid}` shows who took part."))
-            })?;
-            swap.into_iter().for_each(|swap| self.output.note(format!("note: {swap}")));
-            Ok::<_, CliError>(&epoch.neurons[uid])
-        };
-        let validator = neuron(validator)?;
-        let miner = neuron(miner)?;
-        let (since, shortfalls) = self.pay((epoch.netuid, self.height), Some(&last), |pay| {
-            let own = |neuron: &Neuron, role| {
-                pay.of_neuron(neuron.uid).into_iter().filter(move |one| one.role == role)
+        let validator = self.participant(epoch, validator.unwrap_or_default())?;
+        let miner = self.participant(epoch, miner.unwrap_or_default())?;
+
+        let (since, shortfalls) = self.with_rewards(epoch.netuid, self.height, Some(&last), |pay| {
+            let in_role = |neuron: &Neuron, role| {
+                pay.of_neuron(neuron.uid).into_iter().filter(move |shortfall| shortfall.role == role)
             };
-            let shortfalls = own(miner, Role::Miner).chain(own(validator, Role::Validator));
+            let shortfalls = in_role(miner, Role::Miner).chain(in_role(validator, Role::Validator));
             (pay.weight_since(validator.uid, miner.uid), Vec::from_iter(shortfalls))
         })?;
-        let told = Vec::from_iter(since.into_iter().chain(screen::told(&shortfalls)));
+        let sentences = Vec::from_iter(since.into_iter().chain(screen::told(&shortfalls)));
+
         let value = json!({
             "block": epoch.block, "netuid": epoch.netuid, "rules": epoch.rules, "validator": validator, "miner": miner,
             "weight": validator.weights.iter().find(|weight| weight.uid == miner.uid), "shortfalls": shortfalls,
         });
         self.output.result(&value, || {
-            screen::with_causes(&text(epoch, validator, miner, pair.epoch.formulas), &told)
+            screen::with_causes(&text(epoch, validator, miner, pair.epoch.formulas), &sentences)
         });
         Ok(())
     }
 
+    /// Finds a hotkey among the neurons of an epoch. Prints a note if it has its UID from a later hotkey swap.
+    fn participant<'e>(&self, epoch: &'e Epoch, hotkey: AccountId) -> Result<&'e Neuron, CliError> {
+        let Some((uid, swap)) = self.uid_in(epoch, hotkey)? else {
+            let netuid = epoch.netuid;
+            let name = self.names.of(&hotkey.to_string());
+            let message = format!("{name} had no UID in the last epoch of subnet {netuid}");
+            let hint = format!("`taonet explain epoch -u {netuid}` shows who took part.");
+            return Err(CliError::new(message, &hint));
+        };
+
+        if let Some(swap) = swap {
+            self.output.note(format!("note: {swap}"));
+        }
+        Ok(&epoch.neurons[uid])
+    }
+
+    /// `taonet explain payment`: explains the kind of payment that `word` names.
     fn payment(&self, word: &str, netuid: u16) -> Result<(), CliError> {
         let (_, last) = self.last_epoch(netuid, 0)?;
         let epoch = &last.epoch;
+
         for kind in screen::PAYMENT_KINDS.iter().filter(|kind| kind.word == word) {
-            let shortfalls = self.pay((netuid, self.height), Some(&last), |pay| kind.shortfalls(&pay))?;
+            let shortfalls =
+                self.with_rewards(netuid, self.height, Some(&last), |pay| kind.shortfalls(&pay))?;
             let value = json!({
                 "block": epoch.block, "netuid": netuid, "pending": epoch.pending, "sum": (kind.sum)(&epoch.sums),
                 "payments": kind.payments(epoch), "unearned": epoch.unearned, "shortfalls": shortfalls,
@@ -404,56 +450,90 @@ impl Node {
                 screen::with_causes(&screen::payment(epoch, kind), &screen::told(&shortfalls))
             });
         }
+
         Ok(())
     }
 
-    fn epoch(&self, wanted: &OneEpoch, neuron: Option<&str>) -> Result<(), CliError> {
+    /// `taonet explain epoch` and `taonet explain neuron`: explains the last epoch, or one neuron's part in it.
+    fn epoch(&self, wanted: &EpochOptions, neuron: Option<&str>) -> Result<(), CliError> {
         let (netuid, hotkey) = self.find(wanted.netuid, neuron)?;
         let netuid = self.names.netuid(netuid);
         let (subnet, last) = self.last_epoch(netuid, wanted.mechanism)?;
-        let Some(key) = hotkey else {
-            let told =
-                self.pay((netuid, self.height), Some(&last), |pay| screen::told(&pay.shortfalls(None)))?;
-            self.output.result(&last.epoch, || {
-                screen::with_causes(&screen::epoch(&last.epoch, wanted.formulas), &told)
-            });
-            return Ok(());
-        };
-        let (uid, taken_over) = self.find_in_epoch(&last.epoch, &subnet, key)?;
-        let all = if self.is_past { Vec::new() } else { self.ask_validators(netuid, None) };
-        let scores: Vec<_> = all.iter().filter(|(_, score)| score.hotkey == hotkey).cloned().collect();
-        let rating = scores.first().and_then(|(_, own)| screens::rating(&all, own.uid));
+
+        if let Some(hotkey) = hotkey {
+            return self.neuron_in_epoch(wanted, netuid, &subnet, last, hotkey);
+        }
+
+        let sentences =
+            self.with_rewards(netuid, self.height, Some(&last), |pay| screen::told(&pay.shortfalls(None)))?;
+        self.output.result(&last.epoch, || {
+            screen::with_causes(&screen::epoch(&last.epoch, wanted.formulas), &sentences)
+        });
+        Ok(())
+    }
+
+    /// Explains one neuron's rewards in the epoch `last`, together with everything that may have caused them.
+    fn neuron_in_epoch(
+        &self,
+        wanted: &EpochOptions,
+        netuid: u16,
+        subnet: &proto::Subnet,
+        last: Executed<'_>,
+        hotkey: AccountId,
+    ) -> Result<(), CliError> {
+        let (uid, taken_over) = self.find_in_epoch(&last.epoch, subnet, hotkey)?;
+
+        // Scores are kept off chain, and validators have only their current ones. So a past block has no scores.
+        let all_scores = if self.is_past { Vec::new() } else { self.ask_validators(netuid, None) };
+        let scores: Vec<_> =
+            all_scores.iter().filter(|(_, score)| score.hotkey == Some(hotkey)).cloned().collect();
+        let rating = scores.first().and_then(|(_, own)| screens::rating(&all_scores, own.uid));
         let why_zero = screens::why_zero(&scores);
-        let (summary, shortfalls) = self.pay((netuid, self.height), Some(&last), |pay| {
+
+        // Summarize the rewards, and find out why any are missing.
+        let (summary, shortfalls) = self.with_rewards(netuid, self.height, Some(&last), |pay| {
             let pay = pay.with_score(uid, why_zero.as_deref());
             (pay.summary(uid), pay.of_neuron(uid))
         })?;
-        let is_rating_told = why_zero.is_some_and(|cause| summary.contains(&cause));
+        let summary_covers_rating = why_zero.is_some_and(|cause| summary.contains(&cause));
         let mut explained = last.epoch;
         explained.neurons[uid].summary = Vec::from_iter(taken_over.into_iter().chain([summary])).join(" ");
+
         let neuron = &explained.neurons[uid];
-        let (change, about_change) = self.change_of_pay(&explained, uid);
+        let (change, about_change) = self.change_in_rewards(&explained, uid);
         let payments: Vec<_> =
             explained.payments.iter().filter(|paid| paid.uid == Some(neuron.uid)).collect();
-        let ignored = explained.neurons.iter().flat_map(|voter| {
-            let own = voter.ignored.iter().filter(|one| one.uid == neuron.uid);
-            own.map(|one| json!({ "validator": voter.name, "weight": one.weight, "because": one.because }))
-        });
-        let hotkey = hotkey.unwrap_or_default();
+        let ignored = ignored_weights(&explained, neuron);
+
+        // A refused call, such as one that sets weights, may be the cause. If the calls cannot be listed, only warn.
         let until = self.is_past.then_some(self.height);
         let refusal = self.client.ask(|client| calls::first_refusal(&self.names, client, hotkey, until));
-        let unknown = |error: &_| self.output.warn(format!("its refused calls are unknown: {error}"));
-        let (refusal, about_refusal) = refusal.inspect_err(unknown).ok().flatten().unzip();
+        let (refusal, about_refusal) = match refusal {
+            Ok(refusal) => refusal.unzip(),
+            Err(error) => {
+                self.output.warn(format!("its refused calls are unknown: {error}"));
+                (None, None)
+            }
+        };
+
         let value = json!({
             "block": explained.block, "netuid": netuid, "index": explained.index, "rules": explained.rules,
-            "neuron": neuron, "payments": payments, "ignored": ignored.collect::<Vec<_>>(),
+            "neuron": neuron, "payments": payments, "ignored": ignored,
             "scores": scores_json(&scores), "rating": rating, "first_refusal": refusal, "change": change,
             "shortfalls": shortfalls,
         });
         self.output.result(&value, || {
             let mut explained = explained.clone();
-            let more = about_refusal.into_iter().chain(rating.filter(|_| !is_rating_told));
-            explained.neurons[neuron.uid].summary.extend(more.map(|sentence| format!(" {sentence}")));
+            let summary = &mut explained.neurons[neuron.uid].summary;
+            if let Some(sentence) = about_refusal {
+                *summary += &format!(" {sentence}");
+            }
+            if let Some(sentence) = rating
+                && !summary_covers_rating
+            {
+                *summary += &format!(" {sentence}");
+            }
+
             let text =
                 screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default() + &about_change;
             let heading =
@@ -468,6 +548,7 @@ impl Node {
                 text
             }
         });
+
         Ok(())
     }
 
@@ -476,8 +557,8 @@ impl Node {
     fn validators(&self, netuid: u16) -> Vec<NeuronRecord> {
         let neurons = lookup::record(self.names.global()).into_iter().flat_map(|record| record.neurons);
         neurons
-            .filter(|one| one.netuid == netuid)
-            .filter(|one| one.scores.is_some() || one.scores_file().exists())
+            .filter(|neuron| neuron.netuid == netuid)
+            .filter(|neuron| neuron.scores.is_some() || neuron.scores_file().exists())
             .collect()
     }
 
@@ -498,16 +579,19 @@ impl Node {
                     .note(format!("{name} does not show its scores; see `taonet status` ({error})")),
             }
         }
+
         all.retain(|(_, score)| only.is_none() || score.hotkey == only);
         all.sort_by_key(|(_, score)| score.uid);
         all
     }
 
-    fn scores(&self, of: &Neurons) -> Result<(), CliError> {
+    /// `taonet explain scores`.
+    fn scores(&self, of: &NeuronOptions) -> Result<(), CliError> {
         if self.is_past {
             let hint = "See the weights of that block: taonet weights show --block HEIGHT";
             return Err(CliError::new("validators keep only their current scores", hint));
         }
+
         let (netuid, hotkey) = self.find(of.netuid, of.neuron.as_deref())?;
         let scores = self.ask_validators(self.names.netuid(netuid), hotkey);
         if scores.is_empty() {
@@ -515,75 +599,100 @@ impl Node {
                         $TAONET_SCORES_FILE. A built-in one scores the miners that have published an address.";
             return Err(CliError::new("no validator on this computer has matching scores yet", hint));
         }
+
         self.output.result(&scores_json(&scores), || screens::scores(&scores, &self.names));
         Ok(())
     }
 
+    /// `taonet explain stake`: what a coldkey's stakes cost and are worth, with its basket shares and its collateral.
     fn stake(&self, account: Option<String>) -> Result<(), CliError> {
         let account = self.names.account(account.or_else(keys::of_neuron).as_deref().unwrap_or("//Alice"))?;
         let (first, events) = self.past_events(&[&stake::EVENTS[..], &stake::NEWER_EVENTS].concat())?;
+
+        // If the events reach back to the first block, the genesis state completes the history.
         let mut genesis = None;
         if first == 1 {
             let file = Genesis::from_toml(&self.client.ask(Client::genesis)?.toml);
             genesis = Some(file.and_then(|file| MemoryChain::new(&file)).map_err(disagreement)?.state);
         }
+
+        // An account without stakes may be a hotkey. In that case, explain the stakes of its owner.
         let names = self.names.all();
-        let (explained, shares, locked, earning) = self.read(|state| {
-            let info = query::account(state, &account);
-            let coldkey = if info.stakes.is_empty() { info.owner.unwrap_or(account) } else { account };
-            let genesis = genesis.as_ref().map(|state| state as &dyn StateRead);
-            let explained = stake::stake(state, genesis, &events, &coldkey, &names);
-            let locked = collateral::collateral(state, &coldkey, &names);
-            (explained, baskets::shares(state, &coldkey), locked, pay::of_coldkey(state, coldkey))
+        let state = self.client.state_after(self.height);
+        let info = query::account(&state, &account);
+        let coldkey = if info.stakes.is_empty() { info.owner.unwrap_or(account) } else { account };
+
+        let genesis = genesis.as_ref().map(|state| state as &dyn StateRead);
+        let explained = stake::stake(&state, genesis, &events, &coldkey, &names);
+        let locked = collateral::collateral(&state, &coldkey, &names);
+        let shares = baskets::shares(&state, &coldkey);
+        let earning = pay::of_coldkey(&state, coldkey);
+        state.finish()?;
+
+        let missing = self.shortfalls(&earning);
+        let note = self.read(|state| {
+            explained.subnets.iter().find_map(|subnet| explain::worth::note(state, subnet.netuid))
         })?;
-        let (shortfalls, told) = self.shortfalls(&earning);
+
         let mut json = json!(explained);
-        json["shortfalls"] = json!(shortfalls);
-        json["baskets"] = serde_json::json!(shares);
-        json["collateral"] = serde_json::json!(locked);
-        let note = self
-            .read(|state| explained.subnets.iter().find_map(|one| explain::worth::note(state, one.netuid)))?;
+        json["shortfalls"] = json!(missing.shortfalls);
+        json["baskets"] = json!(shares);
+        json["collateral"] = json!(locked);
         json["note"] = note.into();
-        note.into_iter().for_each(|note| self.output.note(note));
+
+        if let Some(note) = note {
+            self.output.note(note);
+        }
         self.output.result(&json, || {
             let gap = if shares.is_empty() { "" } else { "\n" };
             let shares = screen::shares(&shares, &|hotkey| names.of(hotkey));
             let locked = screen::collateral(&locked);
-            let stake = screen::with_causes(&screen::stake(&explained, (first, self.height)), &told);
+            let stake =
+                screen::with_causes(&screen::stake(&explained, (first, self.height)), &missing.sentences);
             format!("{stake}{gap}{shares}{locked}")
         });
         Ok(())
     }
 
+    /// `taonet explain emission`: the TAO and alpha that one block emitted.
     fn emission(&self, formulas: bool) -> Result<(), CliError> {
         if self.height == 0 {
             let message = "block 0 is the genesis, which has no emission";
             return Err(CliError::new(message, "Use one of the last 1,000 blocks."));
         }
+
         let (before, trace) = execute(&self.client, self.height)?;
         let explained = explain::emission::emission(&trace, &before);
         before.finish()?;
         let explained = explained.map_err(disagreement)?.named(&self.names.all());
+
         self.note_halvings(explained.subnets.iter().map(|subnet| subnet.netuid))?;
+
+        // The JSON document has the fields of the explanation and of the rules side by side.
         let rules = explain::emission::NewerRules::of(&trace);
         let mut value = serde_json::json!(explained);
         for (key, more) in serde_json::json!(rules).as_object().into_iter().flatten() {
             value[key] = more.clone();
         }
-        let idle = Vec::from_iter(query::subnets(&before).into_iter().filter_map(|one| {
-            Some(stopped(one.netuid, &pay::why_no_alpha(one.netuid, one.started, one.emits)?))
+
+        let idle = Vec::from_iter(query::subnets(&before).into_iter().filter_map(|subnet| {
+            let cause = pay::why_no_alpha(subnet.netuid, subnet.started, subnet.emits)?;
+            Some(stopped(subnet.netuid, &cause))
         }));
         before.finish()?;
+
         self.output.result(&value, || {
             screen::with_causes(&screen::emission_with(&explained, &rules, formulas), &idle)
         });
         Ok(())
     }
 
+    /// `taonet explain halving`: the next halving of TAO, and of each subnet's alpha.
     fn halving(&self) -> Result<(), CliError> {
         let explained =
             self.read(|state| explain::emission::halving(state, self.height))?.map_err(disagreement)?;
         let subnets = self.read(|state| explain::emission::alpha_halvings(state, self.height))?;
+
         let mut value = json!(explained);
         value["subnets"] = json!(subnets);
         self.output.result(&value, || {
@@ -593,6 +702,20 @@ impl Node {
     }
 }
 
+/// The weights for `miner` that the epoch ignored, each with its validator and the reason.
+fn ignored_weights(epoch: &Epoch, miner: &Neuron) -> Vec<serde_json::Value> {
+    let mut weights = Vec::new();
+    for validator in &epoch.neurons {
+        for ignored in validator.ignored.iter().filter(|ignored| ignored.uid == miner.uid) {
+            weights.push(
+                json!({ "validator": validator.name, "weight": ignored.weight, "because": ignored.because }),
+            );
+        }
+    }
+    weights
+}
+
+/// Reads the scores that a custom validator program has written to a file.
 fn reported_scores(file: &Path) -> Result<Vec<MinerScore>, String> {
     let text = files::read(file).map_err(|error| error.to_string())?;
     serde_json::from_str(&text).map_err(|error| format!("{}: {error}", file.display()))

@@ -15,7 +15,7 @@ use super::{
 use crate::cli::output::{amount, share, table::Table};
 use clap::Args;
 use serde_json::{Map, Value, json};
-use taonet_chain::{Code, Event, step::Payment};
+use taonet_chain::{AccountId, Code, Event, step::Payment};
 use taonet_node::{ApiError, Client, proto};
 use taonet_simulator::explain::{
     numbered,
@@ -64,9 +64,11 @@ MOVING_PRICE  a moving average of the price; the subnet with the lowest average 
 MINED         what all miners earned in the epoch
 REGISTRATION  the cost of registering a neuron";
 
+/// Prints the history as a table, as CSV or as JSON.
 pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiError> {
     let client = &session.client;
     let mut screen = session.output.screen();
+
     let (netuid, hotkey) = match &wanted.neuron {
         Some(text) => {
             let (netuid, hotkey) = session.names.neuron(client, wanted.netuid, text).await?;
@@ -76,6 +78,8 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     };
     let netuid = session.names.netuid(netuid);
     let now = client.subnet(netuid).await?;
+
+    // Walk backwards from the last epoch, as far as the subnet's registration.
     let mut rows = Vec::new();
     let mut block = now.last_epoch_block;
     for _ in 0..wanted.epochs {
@@ -87,12 +91,13 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
             Ok((row, earlier)) => {
                 if let Some(mut row) = row {
                     if wanted.csv || session.output.json {
-                        row.extend(paid(session, netuid, block, hotkey.as_deref()).await?);
+                        row.extend(received_and_withheld(session, netuid, block, hotkey.as_deref()).await?);
                     }
                     rows.push(row);
                 }
                 block = earlier;
             }
+            // The node has pruned the state of this epoch, so the history ends here.
             Err(error) if error.code == Code::NotFound && block < now.last_epoch_block => {
                 screen.line(format!(
                     "the series begins after block {block}; `taonet up --archive` keeps all states"
@@ -104,20 +109,24 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     }
     screen.end_status();
     rows.reverse();
+
     if rows.is_empty() {
         let with = hotkey.map(|hotkey| format!(" with {}", session.names.of(&hotkey))).unwrap_or_default();
         let next = now.next_epoch_block.unwrap_or(now.height);
         let hint = format!("Check --netuid, or wait for the next epoch: taonet query block {next} --wait");
         return Err(ApiError::not_found(format!("subnet {netuid} has had no epoch{with} yet"), &hint));
     }
+
     let of = hotkey.as_ref().map(|hotkey| format!("{} on ", session.names.of(hotkey))).unwrap_or_default();
     let legend = if hotkey.is_some() { NEURON_LEGEND } else { SUBNET_LEGEND };
-    let is_chosen = |one: &proto::Neuron| hotkey.as_ref().is_none_or(|hotkey| *hotkey == one.hotkey);
+    let is_chosen = |neuron: &proto::Neuron| hotkey.as_ref().is_none_or(|hotkey| *hotkey == neuron.hotkey);
     let withheld = screens::withheld(&client.metagraph(netuid).await?, is_chosen);
-    // The history of a neuron has no TAO.
+
+    // The note is about amounts in TAO, and the history of a neuron has none.
     let note = if hotkey.is_none() { MarketNote::read(client).await?.about(now.netuid) } else { None };
     market_note::print(note, session.output);
-    let epochs: Vec<_> = rows.iter().map(object).collect();
+
+    let epochs: Vec<_> = rows.iter().map(json_object).collect();
     let value = json!({ "netuid": netuid, "hotkey": hotkey, "epochs": epochs, "note": note });
     session.output.result(&value, || {
         if wanted.csv {
@@ -133,7 +142,8 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     Ok(())
 }
 
-/// Reads the row of the epoch that ran in `block`. Also returns the block of the previous epoch.
+/// Reads the row of the epoch that ran in `block`, for one hotkey or for the whole subnet. There is no row if the
+/// hotkey was not registered before that block. Also returns the block of the previous epoch.
 async fn epoch(
     client: &Client,
     netuid: u16,
@@ -142,11 +152,14 @@ async fn epoch(
 ) -> Result<(Option<Row>, u64), ApiError> {
     let proto::Metagraph { subnet, neurons } = client.at(block).metagraph(netuid).await?;
     let earlier = client.at(block - 1).subnet(netuid).await?.last_epoch_block;
+
+    // What each UID mined is in an event of the block, and not in the state.
     let mined = client.raw_block(block).await?.events.into_iter().find_map(|event| match event {
         Event::IncentiveAlphaEmittedToMiners { netuid: of, amounts } if of == netuid => Some(amounts),
         _ => None,
     });
     let mined: Vec<u64> = mined.into_iter().flatten().map(Alpha::units).collect();
+
     let subnet = subnet.unwrap_or_default();
     let mut row = vec![("epoch", Cell::Count(subnet.epoch_index)), ("block", Cell::Count(block))];
     let Some(hotkey) = hotkey else {
@@ -162,6 +175,7 @@ async fn epoch(
         ]);
         return Ok((Some(row), earlier));
     };
+
     let neuron = neurons.iter().find(|neuron| neuron.hotkey == hotkey && neuron.registered_at < block);
     let row = neuron.map(|neuron| {
         row.extend([
@@ -179,20 +193,27 @@ async fn epoch(
     Ok((row, earlier))
 }
 
-/// The columns of rule 4, for one hotkey or for all.
-async fn paid(session: &Session, netuid: u16, block: u64, hotkey: Option<&str>) -> Result<Row, ApiError> {
+/// The extra columns of CSV and JSON: how much alpha became stake, and how much was withheld. They cover one hotkey, or
+/// all of them.
+async fn received_and_withheld(
+    session: &Session,
+    netuid: u16,
+    block: u64,
+    hotkey: Option<&str>,
+) -> Result<Row, ApiError> {
     let payout =
         session.read_at(Some(block - 1), move |state, height| Payout::of_next_block(state, height, netuid));
     let payout = payout.await?.unwrap_or_default();
-    let hotkeys = || {
-        payout.payments.keys().flatten().filter(|one| hotkey.is_none_or(|hotkey| one.to_string() == hotkey))
+
+    let is_chosen = |account: &&AccountId| hotkey.is_none_or(|hotkey| account.to_string() == hotkey);
+    let sum = |counts: fn(Payment) -> bool| {
+        let accounts = payout.payments.keys().flatten().filter(is_chosen);
+        Cell::Amount(accounts.map(|account| payout.sum(*account, counts)).sum(), 'α')
     };
-    let sum =
-        |counts: fn(Payment) -> bool| Cell::Amount(hotkeys().map(|one| payout.sum(*one, counts)).sum(), 'α');
     Ok(vec![("received", sum(is_received)), ("withheld", sum(is_withheld))])
 }
 
-fn object(row: &Row) -> Map<String, Value> {
+fn json_object(row: &Row) -> Map<String, Value> {
     let number = |cell| match cell {
         Cell::Count(number) | Cell::Amount(number, _) => number,
         Cell::Share(share) => share.into(),
@@ -206,21 +227,29 @@ fn csv(rows: &[Row]) -> String {
         Cell::Share(share) => format!("{:.6}", f64::from(share) / f64::from(u16::MAX)),
         Cell::Amount(units, _) => Tao::new(units).to_string(),
     };
-    let titles = rows.iter().take(1).map(|row| row.iter().map(|(name, _)| (*name).to_owned()).collect());
-    let lines = titles.chain(rows.iter().map(|row| row.iter().map(cell).collect()));
-    lines.map(|cells: Vec<String>| cells.join(",") + "\n").collect()
+
+    let Some(first) = rows.first() else { return String::new() };
+    let titles: Vec<&str> = first.iter().map(|(name, _)| *name).collect();
+    let mut text = titles.join(",") + "\n";
+    for row in rows {
+        let cells: Vec<String> = row.iter().map(cell).collect();
+        text += &(cells.join(",") + "\n");
+    }
+    text
 }
 
 fn table(rows: &[Row]) -> Table<'_, Row> {
-    rows.iter().take(1).flatten().enumerate().fold(
-        Table::new(rows).uncut(),
-        |table, (column, (name, cell))| {
-            let unit = if let Cell::Amount(_, symbol) = cell { format!("({symbol})") } else { String::new() };
-            table.number(&(name.to_uppercase() + &unit), |row| match row[column].1 {
-                Cell::Count(number) => number.to_string(),
-                Cell::Share(value) => share(value),
-                Cell::Amount(units, _) => amount(units),
-            })
-        },
-    )
+    let mut table = Table::new(rows).uncut();
+    let Some(first) = rows.first() else { return table };
+
+    // All rows have the same columns, so the first one gives the titles and units.
+    for (column, (name, cell)) in first.iter().enumerate() {
+        let unit = if let Cell::Amount(_, symbol) = cell { format!("({symbol})") } else { String::new() };
+        table = table.number(&(name.to_uppercase() + &unit), |row| match row[column].1 {
+            Cell::Count(number) => number.to_string(),
+            Cell::Share(value) => share(value),
+            Cell::Amount(units, _) => amount(units),
+        });
+    }
+    table
 }

@@ -1,21 +1,23 @@
-//! The note beside results in TAO, if one subnet takes all new TAO.
+//! The note that accompanies results in TAO when a single subnet receives all newly emitted TAO.
 //!
-//! It goes to stderr, so that tables and CSV keep their form. JSON has it as `note`, which is otherwise null.
+//! The note goes to stderr, so that tables and CSV keep their form. In JSON it is the field `note`, or null.
 
 use crate::cli::output::{Output, wrap};
 use taonet_node::{ApiError, Client, proto};
 use taonet_simulator::explain::worth::{TAKES_ALL, unrivalled};
 
-/// The subnet that takes all new TAO, if there is one.
+/// The netuid of the subnet that receives all new TAO, if there is one.
 #[derive(Clone, Copy)]
 pub(crate) struct MarketNote(Option<u32>);
 
 impl MarketNote {
     pub(crate) fn of(subnets: &[proto::Subnet]) -> MarketNote {
         let tao = |new: &proto::Emission| new.tao_in.saturating_add(new.bought) as f64;
-        let taker = unrivalled(subnets.iter().map(|one| (one, one.last_block.as_ref().map_or(0.0, tao))));
-        // In a market, a subnet without neurons stands for all others.
-        MarketNote(taker.filter(|one| one.neurons > 0).map(|one| one.netuid))
+        let taker =
+            unrivalled(subnets.iter().map(|subnet| (subnet, subnet.last_block.as_ref().map_or(0.0, tao))));
+
+        // A subnet without neurons is a placeholder for the rest of the market, so it needs no note.
+        MarketNote(taker.filter(|subnet| subnet.neurons > 0).map(|subnet| subnet.netuid))
     }
 
     pub(crate) async fn read(client: &Client) -> Result<MarketNote, ApiError> {

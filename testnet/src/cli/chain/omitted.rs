@@ -10,7 +10,7 @@ use taonet_node::ApiError;
 /// The ids of the arguments that name a hotkey and default to the signer, each with its flag.
 const HOTKEY_ARGUMENTS: [(&str, &str); 2] = [("hotkey", "-H"), ("origin_hotkey", "--origin-hotkey")];
 
-/// The errors of calls that need an existing hotkey, and get another account.
+/// The errors that a call returns if it needs an existing hotkey but is given another account.
 const HOTKEY_ERRORS: [CallError; 6] = [
     CallError::HotKeyAccountNotExists,
     CallError::NonAssociatedColdKey,
@@ -23,8 +23,9 @@ const HOTKEY_ERRORS: [CallError; 6] = [
 
 /// The flag for a hotkey, if `command` has one and the user has left it out.
 pub(super) fn hotkey_flag(command: &Command, matches: &ArgMatches) -> Option<&'static str> {
-    let is_omitted =
-        |id: &str| command.get_arguments().any(|one| one.get_id() == id) && !matches.contains_id(id);
+    let is_omitted = |id: &str| {
+        command.get_arguments().any(|argument| argument.get_id() == id) && !matches.contains_id(id)
+    };
     HOTKEY_ARGUMENTS.into_iter().find(|(id, _)| is_omitted(id)).map(|(_, flag)| flag)
 }
 

@@ -60,6 +60,8 @@ pub(super) async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiErr
             ApiError::invalid(format!("invalid key `{text}`: {error}"), hint)
         })?,
     };
+
+    // A genesis from the node is only as trustworthy as that node, so the report names the source and the hash.
     let client = session.client.clone();
     let (genesis, source) = match &wanted.genesis {
         Some(file) => (load_genesis(file)?, "file"),
@@ -68,6 +70,8 @@ pub(super) async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiErr
             (genesis.map_err(ApiError::invalid_genesis)?, "node")
         }
     };
+
+    // The light client verifies every change of authorities, starting from the trusted block or from the genesis.
     let (mut light, trusted) = match wanted.trust {
         Some(block) => (LightClient::at_block(client, genesis.hash(), block), format!("block {block}")),
         None => {
@@ -75,9 +79,11 @@ pub(super) async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiErr
             (LightClient::at_genesis(client, &genesis)?, trusted)
         }
     };
+
     let proven = light.value(&key, wanted.height).await?;
     let value = proven.value.as_deref();
     let balance = if wanted.what == BALANCE { accounts::balance_of_value(value) } else { None };
+
     let report = Report {
         key: hex::encode(&key),
         value: value.map(hex::encode),
@@ -89,6 +95,7 @@ pub(super) async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiErr
         genesis: genesis.hash().to_string(),
         trusted,
     };
+
     session.output.result(&report, || text(&report));
     Ok(())
 }
@@ -99,6 +106,7 @@ fn text(report: &Report) -> String {
         (None, Some(value)) => format!("value       {value}"),
         (None, None) => "value       none: the proof shows that the key has no value".into(),
     };
+
     format!(
         "{value}\nkey         {}\nafter       block {} ({})\nstate root  {}\nproven from {}\n",
         report.key, report.height, report.hash, report.state_root, report.trusted

@@ -26,7 +26,8 @@ pub(crate) async fn through(
     Ok(PlannedCall { call: Call::Proxy { real, force_proxy_type, call }, ..plan })
 }
 
-/// Wraps a call, and chooses the type with the shortest delay among those that allow it (rule 1).
+/// Prepares a call for a proxy. Returns the proxy type to use and the nested call. Among the delegate's grants that
+/// allow the call, the one with the shortest delay is chosen.
 pub(crate) async fn with_type(
     session: &Session,
     real: AccountId,
@@ -34,13 +35,15 @@ pub(crate) async fn with_type(
     call: Call,
 ) -> Result<(Option<ProxyType>, Inner), ApiError> {
     let fitting =
-        grants(session, real, delegate).await?.into_iter().filter(|one| one.proxy_type.allows(&call));
-    let best = fitting.min_by_key(|one| one.delay).map(|one| one.proxy_type);
+        grants(session, real, delegate).await?.into_iter().filter(|grant| grant.proxy_type.allows(&call));
+    let best = fitting.min_by_key(|grant| grant.delay).map(|grant| grant.proxy_type);
+
     let refused =
         || ApiError::invalid("a proxy cannot make a development call", "Make it without --proxy-for.");
     Ok((best, Inner::nested(call).ok_or_else(refused)?))
 }
 
+/// The proxy rights that `real` has granted to `delegate`.
 pub(crate) async fn grants(
     session: &Session,
     real: AccountId,
@@ -60,7 +63,8 @@ pub(crate) fn innermost(signer: AccountId, call: &Call) -> (AccountId, &Call) {
     }
 }
 
-/// The error of a call behind a proxy, given the events of the transaction (rule 2).
+/// Finds the error of a proxied call in the transaction's events. The transaction itself succeeds even if that call
+/// fails.
 pub(crate) fn inner_error(events: &[proto::Event]) -> Option<ApiError> {
     events.iter().filter(|event| event.name == "ProxyExecuted").find_map(|event| {
         let name = screens::fields(event).remove("error")?;

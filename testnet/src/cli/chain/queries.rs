@@ -188,10 +188,12 @@ async fn stakes(session: &Session, of: Account) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// An account and its JSON. Prints the note about the worth of its stakes.
+/// Fetches an account and builds its JSON. If it has stake on a subnet that receives all new TAO, also prints the
+/// [`MarketNote`].
 async fn account_with_note(session: &Session, of: Account) -> Result<(proto::Account, Value), ApiError> {
     let account = session.client.account(&of.account(&session.names)?).await?;
     let mut json = json!(account);
+
     if !account.stakes.is_empty() {
         let note = MarketNote::read(&session.client).await?;
         for (index, stake) in account.stakes.iter().enumerate() {
@@ -199,6 +201,7 @@ async fn account_with_note(session: &Session, of: Account) -> Result<(proto::Acc
         }
         market_note::print(account.stakes.iter().find_map(|stake| note.about(stake.netuid)), session.output);
     }
+
     Ok((account, json))
 }
 
@@ -224,6 +227,7 @@ struct Block {
     wait: bool,
 }
 
+/// Prints a block, which is given by its height or its hash. The default is the last block.
 async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
     let client = &session.client;
     let text = wanted.block.unwrap_or_default();
@@ -240,6 +244,7 @@ async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
         (_, Some(hash)) => client.block_with_hash(&hash).await,
         _ => Err(ApiError::invalid(format!("invalid block `{text}`"), "Use a height, or 64 hex digits.")),
     }?;
+
     screens::add_hotkeys(client, session.output, Some(block.height), &mut block.events).await;
     session.output.result(&block, || screens::block(&block, &session.names));
     Ok(())
@@ -285,21 +290,32 @@ struct EventAt {
     event: proto::Event,
 }
 
+/// Prints events as their blocks arrive, until the block `--to` or until the output is closed.
 async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
+    // `--block N` is short for `--from N --to N`.
     let wanted = Events { from: wanted.block.or(wanted.from), to: wanted.block.or(wanted.to), ..wanted };
+
     let is_wanted = |event: &proto::Event| {
-        let is_notable = session.output.json || !screens::is_empty_claim(event);
-        (wanted.names.is_empty() && is_notable || wanted.names.contains(&event.name))
-            && (wanted.netuid.is_none() || wanted.netuid.map(u32::from) == event.netuid)
+        let name_matches = if wanted.names.is_empty() {
+            // Most blocks have empty root claims, which would flood the text output.
+            session.output.json || !screens::is_empty_claim(event)
+        } else {
+            wanted.names.contains(&event.name)
+        };
+        let subnet_matches = wanted.netuid.is_none() || wanted.netuid.map(u32::from) == event.netuid;
+        name_matches && subnet_matches
     };
+
     let last = wanted.to.unwrap_or(u64::MAX);
     if wanted.from.is_some_and(|first| first > last) {
         return Ok(());
     }
     session.warn_if_no_block_comes(last).await;
+
     // Subscribe to blocks rather than to events. The event stream skips blocks that have no events, so the loop might
     // never see the height `last`.
     let mut blocks = session.client.blocks(wanted.from).await?;
+
     let mut next = async || {
         let block = async { Ok(blocks.message().await?) };
         match wanted.to {
@@ -307,14 +323,17 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
             None => block.await,
         }
     };
+
     while let Some(block) = next().await?.filter(|block| block.height <= last) {
         let height = block.height;
         let mut events: Vec<_> = block.events.into_iter().filter(is_wanted).collect();
         screens::add_hotkeys(&session.client, session.output, Some(height), &mut events).await;
+
         for event in events {
             let at = EventAt { height, event };
             session.output.line(&at, || screens::event(&format!("{height:>8} "), &at.event, &session.names));
         }
+
         if height == last || stdout::has_failed() {
             break;
         }
@@ -349,7 +368,7 @@ impl Account {
         names.account(&self.text())
     }
 
-    /// Only an ed25519 key can sign the vouchers of a channel.
+    /// The account as the payer of a channel. It is the ed25519 key, because no other can sign the channel's vouchers.
     fn payer(self, names: &Names) -> Result<AccountId, ApiError> {
         names.account(&names.as_ed25519(&self.text()))
     }
@@ -380,12 +399,16 @@ impl Hotkey {
     }
 }
 
+/// Prints the root dividends that an account can claim. In a runtime with baskets, these are its shares of baskets.
 async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
     let key = of.account(&session.names)?;
     let answer = (session.client.account(&key).await?, session.client.coldkey(&key).await?);
+
+    // `shares` is `None` if the runtime has no baskets.
     let read =
         move |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::shares(state, &key));
     let shares = session.read_at(Some(answer.0.height), read).await?;
+
     let mut json = claims_json(&answer);
     json["baskets"] = json!(shares.as_deref().unwrap_or_default());
     let note = match shares.as_deref() {
@@ -393,6 +416,7 @@ async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
         Some(_) => MarketNote::read(&session.client).await?.about_all(),
     };
     json["note"] = note.into();
+
     market_note::print(note, session.output);
     session.output.result(&json, || match shares.as_deref() {
         None => screens::claims(&answer, &session.names),
@@ -402,16 +426,19 @@ async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
     Ok(())
 }
 
+/// Prints the baskets of all root validators. Fails if the runtime has no baskets.
 async fn baskets(session: &Session, (): ()) -> Result<(), ApiError> {
     let subnets = session.client.subnets().await?;
     let height = subnets.height;
     let note = MarketNote::of(&subnets.subnets).about_all();
+
     let read = |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::baskets(state));
     let Some(all) = session.read_at(Some(height), read).await? else {
         let remedy =
             "`taonet root claims` shows its root dividends. Baskets need `taonet up --runtime latest`.";
         return Err(ApiError::not_found("the runtime of this network has no baskets", remedy));
     };
+
     let text = || explain::screen::baskets(&all, &|key| session.names.show(key));
     market_note::print(note, session.output);
     session.output.result(&json!({ "height": height, "baskets": all, "note": note }), text);
@@ -419,9 +446,11 @@ async fn baskets(session: &Session, (): ()) -> Result<(), ApiError> {
 }
 
 fn claims_json((account, coldkey): &(proto::Account, proto::Coldkey)) -> Value {
-    let claim =
-        |of: &proto::Stake| json!({ "netuid": of.netuid, "hotkey": of.hotkey, "alpha": of.claimable });
-    let claims: Vec<Value> = screens::claimable(account).map(claim).collect();
+    let mut claims = Vec::new();
+    for stake in screens::claimable(account) {
+        claims.push(json!({ "netuid": stake.netuid, "hotkey": stake.hotkey, "alpha": stake.claimable }));
+    }
+
     json!({ "height": account.height, "account": account.account, "claim_type": coldkey.claim_type,
         "keep_netuids": coldkey.keep_netuids, "claims": claims })
 }
@@ -432,6 +461,7 @@ fn metagraph_json(metagraph: &proto::Metagraph, names: &Names) -> Value {
         value["neurons"][uid]["name"] = names.get(&neuron.hotkey).into();
         value["neurons"][uid]["withheld"] = screens::is_withheld(metagraph, neuron).into();
     }
+
     value
 }
 
@@ -494,6 +524,7 @@ async fn weights(
         Some(text) => Some(names.uid(client, netuid, text).await?),
         None => None,
     };
+
     let weights = client.weights(netuid, of.mechanism, uid).await?;
     let neurons = client.at(weights.height).metagraph(netuid).await?.neurons;
     Ok((weights, neurons))
@@ -535,10 +566,12 @@ struct Parameter {
     of: Parameters,
 }
 
+/// Fetches one parameter. The node only returns all of them, so the others are dropped here.
 async fn parameter(client: &Client, wanted: Parameter, _: &Names) -> Result<proto::Parameters, ApiError> {
     let mut answer = client.parameters(wanted.of.netuid()).await?;
     let name = wanted.name.replace('-', "_");
     answer.parameters.retain(|parameter| parameter.name == taonet_chain::params::names::own(&name));
+
     if answer.parameters.is_empty() {
         let hint = names::parameter_hint(&name) + " Add --netuid for a subnet.";
         return Err(ApiError::not_found(format!("unknown parameter `{name}`"), &hint));

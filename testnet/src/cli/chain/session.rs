@@ -30,7 +30,7 @@ pub(crate) struct PlannedCall {
     pub(crate) revealed: Vec<PathBuf>,
 }
 
-/// What a transaction's command makes of its arguments.
+/// The call that a transaction command builds from its arguments, or the reason why it cannot.
 pub(crate) type Plan = Result<PlannedCall, ApiError>;
 
 impl From<Call> for PlannedCall {
@@ -78,7 +78,7 @@ impl Session {
         self.read_at(None, read).await
     }
 
-    /// Like [`Session::read`], with the state after the block at `height` if there is one.
+    /// Like [`Session::read`], but with the state after the block at `height`, if a height is given.
     pub(crate) async fn read_at<T: Send + 'static>(
         &self,
         height: Option<u64>,
@@ -86,13 +86,22 @@ impl Session {
     ) -> Result<T, ApiError> {
         let address = self.client.address().to_owned();
         let access = self.names.global().access.clone();
+
+        // `StateRead` is synchronous and fetches from the node as it is read, so it gets its own thread and
+        // connection.
         let done = tokio::task::spawn_blocking(move || {
             let client = BlockingClient::connect(&address, &access)?;
-            let height = height.map_or_else(|| client.ask(Client::status).map(|status| status.height), Ok)?;
+            let height = match height {
+                Some(height) => height,
+                None => client.ask(Client::status)?.height,
+            };
+
             let state = client.state_after(height);
             let value = read(&state, height);
-            state.finish().map(|()| value)
+            state.finish()?;
+            Ok::<_, ApiError>(value)
         });
+
         done.await.map_err(|_| ApiError::stopping())?
     }
 
@@ -100,6 +109,7 @@ impl Session {
     pub(crate) async fn warn_if_no_block_comes(&self, height: u64) {
         let Ok(now) = self.client.control().await else { return };
         if now.production() != Production::Interval && now.horizon.max(now.height) < height {
+            // `u64::MAX` means that the caller waits for no particular block.
             let missing = if height == u64::MAX { 1 } else { height - now.height };
             self.output.warn(format!(
                 "blocks are made on request: run `taonet dev mine {missing}` in another window"

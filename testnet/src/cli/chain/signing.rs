@@ -29,7 +29,7 @@ use taonet_chain::{
 use taonet_node::{
     ApiError, Client, Signer,
     client::Submitted,
-    proto::{Event, ExecutedTransaction, Forecast, Preparation, Production, Status, SubmitTransactionReply},
+    proto::{Event, ExecutedTransaction, Forecast, Production, Status, SubmitTransactionReply},
 };
 use taonet_simulator::explain;
 use taonet_subnets::amount::Tao;
@@ -109,12 +109,15 @@ pub(crate) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiE
 /// Checks whether a call is a trade without a price limit. If so, returns the command-line option that sets the limit.
 fn missing_limit(call: &Call) -> Option<&'static str> {
     let Some(flow) = call.stake_flow() else {
+        // A call that wraps other calls, such as a batch or a proxy call, is checked through its inner calls.
         let inner = if call.is_development() { &[] } else { call.inner_calls()?.calls };
         return inner.iter().find_map(|inner| missing_limit(inner.call()));
     };
+
     match flow.kind {
         _ if flow.limit.is_some() || flow.min_received > 0 => None,
         Kind::Buy | Kind::BuyAndBurn | Kind::Sell => {
+            // Root has no pool, so there is no price that could move.
             (flow.from.or(flow.to)?.1 != ROOT).then_some("--limit-price")
         }
         Kind::Move(MoveKind::Swap) => Some("--limit-price"),
@@ -140,11 +143,15 @@ impl Session {
         if status.dev && !signing.dry_run {
             self.names.remember();
         }
+
         let origin = key.account();
         let plan = match self.names.optional(signing.proxy_for.as_ref())? {
             Some(real) => proxied::through(self, real, origin, plan(real).await?).await?,
             None => plan(origin).await?,
         };
+
+        // Checks before anything is signed. A trade needs a limit, because others can move the price after the user
+        // saw it.
         self.names.require_trusted(&status)?;
         let needs_limit = !status.dev && !signing.dry_run;
         if needs_limit && let Some(option) = missing_limit(&plan.call) {
@@ -152,6 +159,7 @@ impl Session {
             let hint = format!("Set one with {option}. --dry-run shows the result at the current price.");
             return Err(ApiError::invalid(sentence, &hint));
         }
+
         let call = plan.call.clone();
         let signer = self.client.signer(key).with_tip(signing.tip.unwrap_or(Tao::ZERO));
 
@@ -170,6 +178,7 @@ impl Session {
             }
             self.send(&signer, plan, forecast, &signing, &status).await
         };
+
         match sent {
             Err(error) => Err(self.with_advice(error, origin, call).await),
             done => done,
@@ -186,19 +195,22 @@ impl Session {
         if let Some(error) = error.or_else(|| proxied::inner_error(&forecast.events)) {
             return Err(error);
         }
+
         screens::add_hotkeys(&self.client, self.output, None, &mut forecast.events).await;
         Ok(forecast)
     }
 
-    /// Adds concrete numbers to the remedy of a call's error (rule 2). If the node no longer answers, the remedy stays
-    /// as it is.
+    /// Adds concrete numbers from the state to the hint of a call's error, such as the number of blocks to wait. If the
+    /// node no longer answers, the hint stays as it is.
     pub(crate) async fn with_advice(&self, error: ApiError, origin: AccountId, call: Call) -> ApiError {
         let Some(known) = u16::try_from(error.number).ok().and_then(CallError::from_number) else {
             return error;
         };
+
         // Only the proxy's own call can tell how long an announcement must still wait.
         let (origin, call) =
             if known == CallError::Unannounced { (origin, &call) } else { proxied::innermost(origin, &call) };
+
         let call = call.clone();
         let advice = self
             .read(move |state, height| explain::error::advice(state, height, &origin, &call, known))
@@ -218,28 +230,36 @@ impl Session {
         let (actor, call) = proxied::innermost(signer.account(), &plan.call);
         self.warn_of_lost_dividends(&actor, call).await?;
         self.warn_of_unfair_payout(call).await?;
+
         // A failed dry run does not stop the command, because pending transactions may change the state so that the
-        // call succeeds.
+        // call succeeds. But if nothing is pending, an `UnstakeAll` without events would only cost its fee.
         let events = forecast.as_ref().map(|forecast| forecast.events.as_slice());
         if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
             let hint = "Name the hotkey with -H; `taonet stake list ACCOUNT` shows the stakes.";
             return Err(ApiError::not_found("the signer has no sellable stake with this hotkey", hint));
         }
+
         let loses_much = self.warn_of_price_impact(events.unwrap_or_default()).await?;
         let stops = seats::foresee(self, signer.account(), &plan.call, status, signing.dry_run).await?;
+
         if signing.dry_run {
             let forecast = forecast?;
             self.output.result(&forecast, || screens::forecast(call.name(), &forecast, &self.names));
             effects::foresee(self, signer.account(), &plan.call).await;
             return Ok(());
         }
+
         if let Some(price) = screens::price_paid(events.unwrap_or_default()) {
             self.output.note(format!("this costs about {} τ in addition to the fee", amount(price)));
         }
+
+        // `confirm` asks nothing on a development network, so ask here if there was a serious warning. Without a
+        // terminal the command goes on.
         let question = if stops { "Sign anyway?" } else { "Trade anyway?" };
         if (stops || loses_much) && status.dev && !self.names.global().yes && ask(question) == Some(false) {
             return Err(not_confirmed("not signed"));
         }
+
         let effect = match &forecast {
             Ok(forecast) => screens::forecast(call.name(), forecast, &self.names),
             Err(error) => format!("{} would fail now: {error}\n", call.name()),
@@ -249,9 +269,11 @@ impl Session {
             &format!("{effect}The signer is {}.", self.names.with_address(&signer.account().to_string())),
             status,
         )?;
+
         self.submit(signer, plan, signing, status).await
     }
 
+    /// Submits a call. Unless `--no-wait` is given, also waits until it is executed and prints the receipt.
     async fn submit(
         &self,
         signer: &Signer,
@@ -260,75 +282,97 @@ impl Session {
         status: &Status,
     ) -> Result<(), ApiError> {
         let PlannedCall { call, secret, revealed } = plan;
+
+        // The secret of a commit is stored first: without it, the weights could never be revealed.
         let stored = secret.map(SecretFile::store).transpose()?.flatten();
         // `remove` deletes the secret's file if the commit fails. Errors are ignored: a leftover file is never read,
         // because files are looked up only for commits that are on the chain.
-        let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
+        let remove = || {
+            if let Some(file) = &stored {
+                let _ = fs::remove_file(file);
+            }
+        };
+
+        // A development network can lose a pending transaction. Noticing that needs the signer's nonce from before.
         let account = signer.account();
         let before =
             if status.dev && !signing.no_wait { self.client.prepare(&account).await.ok() } else { None };
+
         let submitting = signer.submit(call.clone());
         let submitted =
-            stalled::waiting_for(self.output, "the node to accept the transaction", submitting).await;
-        let submitted = submitted.inspect_err(|error| {
-            // Keep the secret if the connection was lost, because the node may already have accepted the call.
-            if !matches!(error.code, Code::Unknown | Code::Internal) {
-                remove();
-            }
-        });
-        let submitted = match submitted {
-            Ok(submitted) => submitted,
-            Err(error) => return Err(stalled::with_fate(error, &self.client, None).await),
-        };
+            match stalled::waiting_for(self.output, "the node to accept the transaction", submitting).await {
+                Ok(submitted) => submitted,
+                Err(error) => {
+                    // Keep the secret if the connection was lost, because the node may already have accepted the call.
+                    if !matches!(error.code, Code::Unknown | Code::Internal) {
+                        remove();
+                    }
+                    return Err(stalled::with_fate(error, &self.client, None).await);
+                }
+            };
         if let Some(file) = &stored {
             self.output.note(format!("this file stores the weights until the reveal: {}", file.display()));
         }
+
         if signing.no_wait {
             let reply = SubmitTransactionReply { id: submitted.id.to_string() };
             self.output
                 .result(&reply, || format!("submitted; see the result with\n  taonet query tx {}", reply.id));
             return Ok(());
         }
+
         // These two calls take the nonce of a transaction that is pending already.
         let replaces = matches!(call, Call::DisputeColdkeySwap | Call::FreezeColdkey { .. });
-        let mut executed =
-            self.wait(submitted, before.as_ref().map(|before| (&account, before, replaces))).await?;
+        let sent = before.as_ref().map(|before| stalled::Sent { signer: &account, before, replaces });
+        let mut executed = self.wait(submitted, sent).await?;
+
+        // A proxy's transaction succeeds even if its inner call fails, but the command must fail then.
         executed.error =
             executed.error.or(proxied::inner_error(&executed.events).map(|error| error.to_detail()));
         let executed = executed.into_result().inspect_err(|_| remove())?;
+
         for file in revealed {
             // The secret is public now, so a leftover file does no harm.
             let _ = fs::remove_file(file);
         }
+
         print_executed(&self.client, &self.names, executed.clone()).await;
         effects::print(self, signer.account(), &call, &executed).await;
-        if executed.fee > 0
-            && status.authorities.iter().any(|one| one.account == executed.signer)
+        if self.fee_returned_to_signer(&executed, status).await {
+            self.output.note(format!(
+                "{} proposed this block and so got the fee back",
+                self.names.of(&executed.signer)
+            ));
+        }
+
+        Ok(())
+    }
+
+    /// Whether the signer is an authority that proposed the transaction's block, and so received its own fee.
+    async fn fee_returned_to_signer(&self, executed: &ExecutedTransaction, status: &Status) -> bool {
+        executed.fee > 0
+            && status.authorities.iter().any(|authority| authority.account == executed.signer)
             && self
                 .client
                 .block_at(executed.height)
                 .await
                 .is_ok_and(|block| block.proposer == executed.signer)
             && self.author_gets_fees().await
-        {
-            self.output.note(format!(
-                "{} proposed this block and so got the fee back",
-                self.names.of(&executed.signer)
-            ));
-        }
-        Ok(())
     }
 
     /// Whether the network's runtime pays fees to the author of a block.
     async fn author_gets_fees(&self) -> bool {
         let Ok(network) = self.client.parameters(None).await else { return false };
         let runtime = network.parameters.iter().find(|param| param.name == "runtime");
-        !runtime.and_then(|param| Runtime::parse(&param.value).ok()).is_some_and(|one| one.recycled_fees)
+        !runtime
+            .and_then(|param| Runtime::parse(&param.value).ok())
+            .is_some_and(|runtime| runtime.recycled_fees)
     }
 
     /// Warns if the trades in these events lose more than [`NOTABLE_LOSS`] compared with the current prices. Returns
     /// `true` if they do.
     async fn warn_of_price_impact(&self, events: &[Event]) -> Result<bool, ApiError> {
+        // All three sums are in TAO.
         let mut lost = 0.0;
         let mut spent = 0.0;
         let mut sold = 0.0;
@@ -337,12 +381,15 @@ impl Session {
             let Some(((tao, alpha), netuid)) = screens::traded(&screens::fields(event)).zip(netuid) else {
                 continue;
             };
+
+            // Compare the TAO that changed hands with what the alpha is worth at the price before the trade.
             let price = self.client.subnet(netuid).await?.pool.unwrap_or_default().price;
             let tao = tao as f64 / 1e9;
             let worth = alpha as f64 / 1e9 * price as f64 / 1e9;
             lost += (tao - worth).abs();
             if event.name == "StakeAdded" { spent += tao } else { sold += worth }
         }
+
         // Moving stake emits both a sale and a purchase. Take the larger side, so that the moved value counts only
         // once.
         let whole = f64::max(spent, sold);
@@ -359,16 +406,18 @@ impl Session {
     }
 
     /// Waits until a transaction is executed. If blocks are made manually, mines a block or tells the user to mine one.
-    /// On a development network, `sent` is what [`stalled::unless_lost`] needs.
+    /// `sent` is given only on a development network, where [`stalled::unless_lost`] uses it to detect a lost
+    /// transaction.
     async fn wait(
         &self,
         submitted: Submitted,
-        sent: Option<(&AccountId, &Preparation, bool)>,
+        sent: Option<stalled::Sent<'_>>,
     ) -> Result<ExecutedTransaction, ApiError> {
         let _ = self.submitted.set(submitted.id);
         let receipt = self.client.wait_for_transaction(&submitted.id, submitted.wait_until);
         let what = "a block with the transaction; `taonet status` says if blocks come";
         let executed = stalled::waiting_for(self.output, what, receipt);
+
         let Some(sent) = sent else { return executed.await };
         let control = self.client.control().await.ok();
         let no_block_comes =
@@ -378,6 +427,7 @@ impl Session {
         } else if no_block_comes {
             self.output.warn("blocks are made manually: run `taonet dev mine 1` in another window");
         }
+
         stalled::unless_lost(&self.client, sent, executed).await
     }
 
@@ -390,10 +440,12 @@ impl Session {
         if !leaves_root || self.payout().await?.is_some_and(Payout::owes_former_stakers) {
             return Ok(());
         }
+
         let stakes = self.client.account(signer).await?.stakes;
         let claimable = stakes.iter().filter(|stake| stake.claimable > 0);
         let mut netuids: Vec<String> = claimable.map(|stake| stake.netuid.to_string()).collect();
         netuids.dedup();
+
         if !netuids.is_empty() {
             self.output.note(format!(
                 "warning: unclaimed root dividends are lost when stake leaves root. Claim them on these subnets \
@@ -409,12 +461,12 @@ impl Session {
         Ok(Payout::from_name(&self.parameter(None, "payout_rule").await?))
     }
 
-    /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`. In that case the chain uses the public
-    /// network's payout rule, which lets last-minute buyers take TAO from the subnet's other alpha holders.
+    /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`. In that case the chain uses mainnet's
+    /// payout rule, which lets last-minute buyers take TAO from the subnet's other alpha holders.
     async fn warn_of_unfair_payout(&self, call: &Call) -> Result<(), ApiError> {
         let dissolves = |call: &Call| matches!(call, Call::DissolveNetwork { .. });
         let proposes =
-            matches!(call, Call::Propose { calls } if calls.iter().any(|one| dissolves(one.call())));
+            matches!(call, Call::Propose { calls } if calls.iter().any(|inner| dissolves(inner.call())));
         if (dissolves(call) || proposes) && self.payout().await?.is_some_and(Payout::counts_worthless_shares)
         {
             self.output.note(

@@ -89,15 +89,23 @@ impl Wait {
         let global = names.global();
         let output = Output::from(global);
         names.only_reads();
-        let needs_record = !matches!(self.goal, Goal::Block { .. });
-        let mut record = needs_record.then(|| lookup::record(global)).flatten();
+
+        // The record of a local network tells whether its neurons still run. Waiting for a block needs no neuron.
+        let mut record = if matches!(self.goal, Goal::Block { .. }) { None } else { lookup::record(global) };
+
+        // The goal names either a neuron of the record, or any hotkey.
         let name = self.goal.neuron().map(str::to_owned);
-        let known =
-            record.iter().flat_map(|record| &record.neurons).find(|one| Some(&one.name) == name.as_ref());
-        let netuid = self.netuid.or(known.map(|one| one.netuid));
-        let account = names.optional(known.map(|one| &one.hotkey).or(name.as_ref()))?;
+        let known = record
+            .iter()
+            .flat_map(|record| &record.neurons)
+            .find(|neuron| Some(&neuron.name) == name.as_ref());
+        let netuid = self.netuid.or(known.map(|neuron| neuron.netuid));
+        let account = names.optional(known.map(|neuron| &neuron.hotkey).or(name.as_ref()))?;
         let hotkey = account.map(|account| account.to_string()).unwrap_or_default();
-        let any_counts = name.is_none() && keys::of_neuron().is_none();
+
+        // An epoch depends on all neurons. They are not watched if a neuron's own program runs this command.
+        let watches_all = name.is_none() && keys::of_neuron().is_none();
+
         let mut screen = output.screen();
         let reached = block_on(async {
             let started = Instant::now();
@@ -106,37 +114,47 @@ impl Wait {
                 Some(netuid) => netuid,
                 None => default_netuid(&client, account, names).await?,
             };
-            let counts = |one: &NeuronRecord| {
-                one.hotkey == hotkey && one.netuid == netuid || any_counts && !one.is_killed()
+            let is_watched = |neuron: &NeuronRecord| {
+                (neuron.hotkey == hotkey && neuron.netuid == netuid) || (watches_all && !neuron.is_killed())
             };
+
             let mut heads = client.heads(None).await?;
+            // This future never succeeds. It fails once it is clear that no more blocks can come.
             let mut stalled =
                 pin!(stalled::awaiting_blocks(global, &client, pending::<Result<(), ApiError>>()));
+
             loop {
                 if let Some(record) = &mut record {
-                    crashes::none_ended(record, counts)?;
+                    crashes::none_ended(record, is_watched)?;
                 }
                 if let Some(reached) = self.goal.reached(&client, netuid, &hotkey).await? {
                     return Ok(reached);
                 }
-                let mut neurons = record.iter().flat_map(|record| &record.neurons);
-                let is_done =
-                    |one: &&NeuronRecord| !one.is_idle() && one.is_finished() && !one.is_restarting();
-                if let Some(one) = neurons.find(|one| name.is_some() && counts(one)).filter(is_done) {
-                    return Err(crashes::has_ended(one).into());
+
+                // Give up if the named neuron has finished, if time is up, or if the neuron cannot make it in time.
+                let awaited = match &record {
+                    Some(record) if name.is_some() => record.neurons.iter().find(|neuron| is_watched(neuron)),
+                    _ => None,
+                };
+                if let Some(neuron) = awaited
+                    && !neuron.is_idle()
+                    && neuron.is_finished()
+                    && !neuron.is_restarting()
+                {
+                    return Err(crashes::has_ended(neuron).into());
                 }
                 if started.elapsed() >= self.timeout {
-                    return Err(self.too_late(&client, record.as_ref()).await);
+                    return Err(self.timeout_error(&client, record.as_ref()).await);
                 }
-                let mut neurons = record.iter().flat_map(|record| &record.neurons);
                 let left = self.timeout.saturating_sub(started.elapsed());
-                let is_lost =
-                    |one: &&NeuronRecord| is_lost(one, &Facts { may_crash: false, ..Facts::of(one) }, left);
-                if let Some(one) = neurons.find(|one| name.is_some() && counts(one)).filter(is_lost) {
-                    return Err(of_program(one, format!("it is of no use to wait for {}", self.goal.text()))
-                        .error
-                        .into());
+                if let Some(neuron) = awaited
+                    && is_lost(neuron, &Facts { may_crash: false, ..Facts::of(neuron) }, left)
+                {
+                    let sentence = format!("it is of no use to wait for {}", self.goal.text());
+                    return Err(of_program(neuron, sentence).error.into());
                 }
+
+                // Check again after the next block, or after a short pause.
                 screen.long_progress(&format!(
                     " waiting for {} · {:.0} s",
                     self.goal.text(),
@@ -149,13 +167,14 @@ impl Wait {
                 }
             }
         });
+
         screen.end_status();
         let (value, text) = reached?;
         output.result(&value, || text);
         Ok(ExitCode::SUCCESS)
     }
 
-    /// Connects to the node, and waits for it if it has not started yet (rule 4).
+    /// Connects to the node. If `--rpc` names a node that has not started yet, waits for it until the timeout.
     async fn connect(&self, global: &Global, screen: &mut Screen) -> Result<Client, ApiError> {
         loop {
             let address = address(global)?;
@@ -168,7 +187,7 @@ impl Wait {
         }
     }
 
-    async fn too_late(&self, client: &Client, record: Option<&NetworkRecord>) -> CliError {
+    async fn timeout_error(&self, client: &Client, record: Option<&NetworkRecord>) -> CliError {
         let remedy = match client.control().await.map(|control| control.production()) {
             Ok(Production::Manual | Production::Instant) => {
                 "Blocks are made only on request: taonet dev warp --epochs 1 --with-neurons. \
@@ -176,13 +195,19 @@ impl Wait {
             }
             _ => "See `taonet status` and `taonet logs`, or wait longer with --timeout.",
         };
+
         let mut sentence =
             format!("timed out after {} s waiting for {}", self.timeout.as_secs_f64(), self.goal.text());
-        // A program's own wait needs no diagnosis of that program.
-        if let Some(record) = record.filter(|_| self.goal.neuron().is_some() && keys::of_neuron().is_none()) {
+
+        // Add a diagnosis of the neurons' programs, unless one of those programs is itself the caller.
+        if let Some(record) = record
+            && self.goal.neuron().is_some()
+            && keys::of_neuron().is_none()
+        {
             let (diagnosis, _) = Awaited::of(record).await.diagnosis();
             sentence = format!("{sentence}\n{diagnosis}\n  {}", keep_logs(record));
         }
+
         ApiError::new(Code::LimitExceeded, "Timeout", sentence, remedy).into()
     }
 }
@@ -195,10 +220,12 @@ async fn default_netuid(client: &Client, hotkey: Option<AccountId>, names: &Name
         ApiError::invalid(format!("invalid TAONET_NETUID: {why}"), "Correct the variable, or pass --netuid.")
     })?;
     let own = names.netuid(own);
+
     let Some(hotkey) = hotkey else { return Ok(own) };
     let slots = client.account(&hotkey).await?.registrations;
     let netuids =
         slots.iter().filter_map(|slot| u16::try_from(slot.netuid).ok()).filter(|netuid| *netuid > 0);
+    // `false` sorts first, so this prefers the default subnet.
     Ok(netuids.min_by_key(|netuid| *netuid != own).unwrap_or(own))
 }
 
@@ -229,17 +256,18 @@ impl Goal {
     ) -> Result<Option<(Value, String)>, ApiError> {
         let on_chain = async || {
             let metagraph = client.metagraph(netuid).await?;
-            let neuron = metagraph.neurons.into_iter().find(|one| one.hotkey == hotkey);
+            let neuron = metagraph.neurons.into_iter().find(|neuron| neuron.hotkey == hotkey);
             Ok::<_, ApiError>((metagraph.subnet.unwrap_or_default(), neuron.unwrap_or_default()))
         };
+
         Ok(match self {
             Goal::Axon { neuron } => open_axon(&on_chain().await?.1)
                 .await
                 .map(|axon| (json!({ "axon": axon }), format!("{neuron} serves at {axon}"))),
             Goal::Weights { neuron } => {
-                let (subnet, one) = on_chain().await?;
-                let block = one.last_update;
-                OnChain::of(&subnet, &one)
+                let (subnet, validator) = on_chain().await?;
+                let block = validator.last_update;
+                OnChain::of(&subnet, &validator)
                     .has_weights_for_next_epoch()
                     .then(|| (json!({ "height": block }), format!("{neuron} set weights in block {block}")))
             }
@@ -250,6 +278,7 @@ impl Goal {
                 let text = format!("epoch {epoch} ran in block {block}");
                 let has_run = epoch >= *number.get_or_insert(epoch + 1);
                 if !has_run {
+                    // Fail if no epoch is scheduled.
                     next_epoch(&subnet)?;
                 }
                 has_run.then(|| (json!({ "epoch": epoch, "height": block }), text))

@@ -20,6 +20,7 @@ pub(crate) fn commands() -> Vec<ChainCommand> {
             for error in unreadable {
                 output.warn(format!("warning: a key is left out: {error}; {}", error.remedy));
             }
+
             let kind = |key: &NamedKey| if key.file.is_some() { "yours" } else { "development" };
             output.result(&keys, || {
                 let table = Table::new(&keys)
@@ -65,11 +66,14 @@ fn create(name: &str, from: Option<&str>, names: &Names) -> Result<NamedKey, Api
         let remedy = "Choose a name, and give the secret with --seed.";
         return Err(ApiError::invalid("the name of the key is 64 hex digits, like a secret seed", remedy));
     }
+
+    // The name may already stand for another account. If so, the user is told at the end.
     let earlier = names.find_account(name);
     let key = match from {
         Some(text) => names.signing_key(text)?,
         None => Keypair::from_seed(entropy()?).into(),
     };
+
     let secret = match (&key, from.unwrap_or_default()) {
         (SigningKey::Ed25519(key), _) => hex::encode(key.seed()),
         // An sr25519 key is saved as it came: as a mnemonic, a URI, or the SDK's JSON.
@@ -79,6 +83,7 @@ fn create(name: &str, from: Option<&str>, names: &Names) -> Result<NamedKey, Api
             file => files::read(Path::new(&file)).map_err(|error| system(&file, &error))?,
         },
     };
+
     let file = folder().join(name);
     let text = format!("{}\n", secret.trim());
     let saved = fs::create_dir_all(folder()).and_then(|()| files::create(&file, text.as_bytes(), 0o600));
@@ -93,7 +98,10 @@ fn create(name: &str, from: Option<&str>, names: &Names) -> Result<NamedKey, Api
         }
         _ => system(file.display(), &error),
     })?;
-    if let Some(earlier) = earlier.filter(|earlier| *earlier != key.account()) {
+
+    if let Some(earlier) = earlier
+        && earlier != key.account()
+    {
         remark(&format!("`{name}` now means this key; until now it meant the account {earlier}"));
     }
     Ok(NamedKey::new(name, key.account(), Some(&file)))

@@ -92,7 +92,9 @@ impl Dev {
         let mut record = find(global.network.as_deref())?;
         let output = Output::from(global);
         let mut screen = output.screen();
+
         let (value, text) = block_on(async {
+            // A command that changes the network first takes its turn: a lock that keeps other such commands out.
             let (turn, time_control) = match self.work() {
                 Some(work) => {
                     let turn = record.take_turn(work).await?;
@@ -101,16 +103,18 @@ impl Dev {
                 }
                 None => (None, TimeControl::of(&record).await?),
             };
+
             let work = self.execute(&time_control, turn, &record, &mut screen, names);
             let result = naming_paused_nodes(&record, output, work).await;
             screen.end_status();
             result
         })?;
+
         output.result(&value, || text);
         Ok(ExitCode::SUCCESS)
     }
 
-    /// What the command does in its turn; `None` if it changes nothing.
+    /// Describes the work for which the command takes the network's turn. Returns `None` if it changes nothing.
     fn work(&self) -> Option<&'static str> {
         match self {
             Dev::Mine { .. } | Dev::Warp(_) => Some("mining"),
@@ -151,7 +155,8 @@ impl Dev {
                 Ok((value, text))
             }
             Dev::Checkpoint { name } => {
-                let made = paused(time_control, async |_| Ok(time_control.checkpoint(&name).await?)).await?;
+                let made =
+                    while_paused(time_control, async |_| Ok(time_control.checkpoint(&name).await?)).await?;
                 let text = format!(
                     "{name}: block {} on {}",
                     made.height,
@@ -160,11 +165,13 @@ impl Dev {
                 Ok((json!(made), text))
             }
             Dev::Revert { name } => {
-                if let Some(warning) = stop_by_revert(record, &name).await {
+                if let Some(warning) = revert_warning(record, &name).await {
                     Screen::new(false).line(warning);
                 }
-                let to = restored(time_control, async |_| Ok(time_control.revert(&name).await?)).await?;
+                let to =
+                    restoring_mode(time_control, async |_| Ok(time_control.revert(&name).await?)).await?;
                 let text = format!("back at {name}: block {}, root {}…", to.height, prefix(&to.state_root));
+
                 let mut value = json!(to);
                 let warnings = seat_warnings(time_control, record).await?;
                 if !warnings.is_empty() {
@@ -176,10 +183,11 @@ impl Dev {
             Dev::Checkpoints => {
                 let all = time_control.checkpoints().await?;
                 let table = Table::new(&all)
-                    .text("NAME", |one| &one.name)
-                    .number("BLOCK", |one| one.height)
-                    .text("ROOT", |one| prefix(&one.state_root))
-                    .number("PENDING TRANSACTIONS", |one| one.transactions);
+                    .text("NAME", |checkpoint| &checkpoint.name)
+                    .number("BLOCK", |checkpoint| checkpoint.height)
+                    .text("ROOT", |checkpoint| prefix(&checkpoint.state_root))
+                    .number("PENDING TRANSACTIONS", |checkpoint| checkpoint.transactions);
+
                 let text = if all.is_empty() {
                     "no checkpoints; make one with: taonet dev checkpoint NAME".to_owned()
                 } else {
@@ -192,18 +200,23 @@ impl Dev {
     }
 }
 
-/// A revert brings back the authorities of its time, but no removed node and no colleague.
-async fn stop_by_revert(record: &NetworkRecord, name: &str) -> Option<String> {
+/// A warning if a revert to this checkpoint would stop the chain, or make it depend on guest nodes. A revert restores
+/// the authorities of that time, but not the nodes that have been removed or have left since.
+async fn revert_warning(record: &NetworkRecord, name: &str) -> Option<String> {
     let checkpoint = record.nodes.first()?.dir.join("checkpoints").join(name).join(DATABASE_NAME);
-    (record.has_removed_nodes() || record.listen().is_some()).then_some(())?;
-    let (_, head) = Saved::branch_and_head_of(&checkpoint)?;
-    match will_stop(record, |now| now.with_authorities(&head.authorities)).await {
-        None => will_depend(record, |now| now.with_authorities(&head.authorities)).await,
-        stops => stops,
+    let may_lack_nodes = record.has_removed_nodes() || record.listen().is_some();
+    if !may_lack_nodes {
+        return None;
     }
+
+    let (_, head) = Saved::branch_and_head_of(&checkpoint)?;
+    if let Some(warning) = will_stop(record, |now| now.with_authorities(&head.authorities)).await {
+        return Some(warning);
+    }
+    will_depend(record, |now| now.with_authorities(&head.authorities)).await
 }
 
-/// What is wrong with the seats after a revert.
+/// The network's health warnings, if the revert has restored an authority that has no node.
 async fn seat_warnings(time_control: &TimeControl, record: &NetworkRecord) -> Result<Vec<String>, ApiError> {
     let seats = time_control.client().status().await?.authorities;
     let is_vacant = seats.iter().any(|seat| record.vacancy(&seat.account, &[]).is_some());
@@ -211,11 +224,11 @@ async fn seat_warnings(time_control: &TimeControl, record: &NetworkRecord) -> Re
 }
 
 /// Pauses the network, runs `work`, and then restores the block production mode.
-async fn paused<T>(
+async fn while_paused<T>(
     time_control: &TimeControl,
     work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
 ) -> Result<T, CliError> {
-    restored(time_control, async |signals| {
+    restoring_mode(time_control, async |signals| {
         or_signal(signals, async { Ok(time_control.hold().await?) }).await?;
         work(signals).await
     })
@@ -223,12 +236,13 @@ async fn paused<T>(
 }
 
 /// Runs `work`, which may change the block production mode, and then restores the mode.
-async fn restored<T>(
+async fn restoring_mode<T>(
     time_control: &TimeControl,
     work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
 ) -> Result<T, CliError> {
     let mut signals = Signals::listen()?;
     let holding = time_control.will_restore().await?;
+
     let done = work(&mut signals).await;
     match (done, time_control.release(holding.mode).await) {
         (done, Ok(())) => done,
@@ -263,19 +277,34 @@ pub(crate) async fn make_block(address: &str) -> Result<(), ApiError> {
         let sentence = "the transaction waits for a block that must be made manually on another computer";
         ApiError::not_found(sentence, "Run `taonet dev mine 1` there.")
     })?;
+
     let turn = record.take_turn("mining").await?;
     // `TimeControl` mines on the first node in `record.nodes`. Move the node at `address` to the front, because the
     // other nodes may not have the transaction yet.
     record.nodes.sort_by_key(|node| !is_there(node));
     let time_control = TimeControl::in_turn(&record, &turn).await?;
+
     let work = async {
         let mined = time_control.mine(Until::Blocks(1), |_| {}).await?;
         Ok(time_control.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {}).await?)
     };
-    let made = paused(&time_control, async |signals| or_signal(signals, work).await).await;
+    let made = while_paused(&time_control, async |signals| or_signal(signals, work).await).await;
     made.map_err(|error| error.error)
 }
 
+/// What a run of `mine` did, and how long it took.
+struct MiningRun {
+    mined: Mined,
+    /// The TAO that was minted to reach a halving sooner, in RAO.
+    minted: u64,
+    /// The seconds until the first node had all the blocks.
+    mined_s: f64,
+    /// The seconds until every node had them.
+    all_s: f64,
+}
+
+/// Pauses the network, mines until the goal is reached, and waits until all nodes have the blocks. Returns the result
+/// as JSON and as text.
 async fn mine(
     time_control: &TimeControl,
     mut turn: Option<Arc<Turn>>,
@@ -285,7 +314,8 @@ async fn mine(
     screen: &mut Screen,
 ) -> Result<(Value, String), CliError> {
     let work = async {
-        let goal = Goal::new(&until, may_mint, time_control, screen).await?;
+        let goal = MiningGoal::new(&until, may_mint, time_control, screen).await?;
+
         let started = Instant::now();
         let mut show = |mined: &Mined, waiting: Option<&str>| {
             screen.long_progress(waiting.unwrap_or(&goal.progress(mined, started.elapsed().as_secs_f64())));
@@ -299,17 +329,21 @@ async fn mine(
             None => time_control.mine(until, |mined| show(mined, None)).await?,
         };
         let mined_s = started.elapsed().as_secs_f64();
+
         let show = |last: u64| {
             screen.long_progress(&format!(" block {}: the slowest node is at block {last}", mined.height));
         };
         time_control.wait_for_all(mined.height, TimeControl::time_limit(mined.blocks), show).await?;
-        Ok((mined, goal.minted, mined_s, started.elapsed().as_secs_f64()))
+
+        Ok(MiningRun { mined, minted: goal.minted, mined_s, all_s: started.elapsed().as_secs_f64() })
     };
-    let (mined, minted, mined_s, all_s) =
-        paused(time_control, async |signals| or_signal(signals, work).await).await?;
+    let MiningRun { mined, minted, mined_s, all_s } =
+        while_paused(time_control, async |signals| or_signal(signals, work).await).await?;
+
     for absent in time_control.absent() {
         screen.line(format!("{absent}; it will catch up on the mined blocks later. {}", absent.remedy()));
     }
+
     let rate = |seconds: f64| mined.blocks as f64 / seconds.max(0.001);
     let blocks = mined.blocks;
     let height = mined.height;
@@ -320,6 +354,7 @@ async fn mine(
         "mined_s": mined_s, "everywhere_s": all_s,
         "mined_per_s": rate(mined_s), "everywhere_per_s": rate(all_s),
     });
+
     let all = rate(all_s);
     let blocks = counted(blocks, "block");
     let nodes = counted(nodes as u64, "node");
@@ -327,6 +362,7 @@ async fn mine(
     Ok((value, text))
 }
 
+/// Sets the block production mode if one is given, and reports the mode and the clock of each node.
 async fn blocks(
     time_control: &TimeControl,
     mode: Option<Production>,
@@ -334,8 +370,13 @@ async fn blocks(
 ) -> Result<(Value, String), CliError> {
     match mode {
         Some(mode) => time_control.produce_everywhere(mode).await?,
-        None => time_control.absent().iter().for_each(|absent| screen.line(absent)),
+        None => {
+            for absent in time_control.absent() {
+                screen.line(absent);
+            }
+        }
     }
+
     let nodes = time_control.controls().await?;
     let values = nodes.iter().map(|(name, control)| {
         json!({
@@ -344,6 +385,7 @@ async fn blocks(
             "branch": control.branch,
         })
     });
+
     let lines = nodes.iter().map(|(name, control)| {
         let mode = mode_name(control.production());
         let height = control.height;
@@ -402,7 +444,8 @@ impl Warp {
     }
 }
 
-struct Goal {
+/// How far a command will mine.
+struct MiningGoal {
     /// The approximate number of blocks to mine.
     blocks: u64,
     /// The TAO that was minted to reach a halving sooner, in RAO.
@@ -411,14 +454,15 @@ struct Goal {
     epochs: Option<(u16, u64)>,
 }
 
-/// The blocks until a subnet will have run `count` more epochs, unless one is put off.
+/// The number of blocks until a subnet will have run `count` more epochs, if no epoch is deferred.
 fn blocks_of_epochs(subnet: &Subnet, count: u64) -> Result<u64, ApiError> {
     let first = next_epoch(subnet)?.saturating_sub(subnet.height).max(1);
     Ok(first + u64::from(subnet.tempo) * count.saturating_sub(1))
 }
 
-impl Goal {
-    /// Mines on until the epochs have really run: a busy block defers an epoch, and a neuron may change the tempo.
+impl MiningGoal {
+    /// Mines at the pace of the neurons. If the goal is in epochs, continues until they have really run: a busy block
+    /// defers an epoch, and a neuron may change the tempo.
     async fn mine_with_neurons(
         &self,
         time_control: &TimeControl,
@@ -431,6 +475,7 @@ impl Goal {
             let with_earlier = |mined: &Mined| Mined { blocks: made + mined.blocks, ..mined.clone() };
             let show = |mined: &Mined, waiting: Option<&str>| show(&with_earlier(mined), waiting);
             let mined = with_earlier(&time_control.mine_with_neurons(record, blocks, show).await?);
+
             let Some((netuid, wanted)) = self.epochs else { return Ok(mined) };
             let subnet = time_control.client().subnet(netuid).await?;
             if subnet.epochs >= wanted {
@@ -448,7 +493,7 @@ impl Goal {
         may_mint: bool,
         time_control: &TimeControl,
         screen: &mut Screen,
-    ) -> Result<Goal, ApiError> {
+    ) -> Result<MiningGoal, ApiError> {
         let client = time_control.client();
         let mut epochs = None;
         let blocks = match until {
@@ -472,15 +517,16 @@ impl Goal {
                         "the next halving is {blocks} blocks away, but it depends only on how much TAO exists:\n\
                          minted {whole} τ for {HOLDER}, so the halving is in {LAST} blocks; --no-mint mints nothing"
                     ));
-                    return Ok(Goal { blocks: LAST, minted, epochs });
+                    return Ok(MiningGoal { blocks: LAST, minted, epochs });
                 }
                 blocks
             }
         };
+
         if blocks > MANY {
             screen.line(format!("{blocks} blocks to mine; Ctrl-C stops mining and keeps the mined blocks"));
         }
-        Ok(Goal { blocks, minted: 0, epochs })
+        Ok(MiningGoal { blocks, minted: 0, epochs })
     }
 
     fn progress(&self, mined: &Mined, seconds: f64) -> String {
@@ -495,6 +541,7 @@ impl Goal {
 
 /// The TAO that must still be issued before the next halving, in RAO.
 fn missing(issued: u64) -> u64 {
+    // The n-th halving comes when only 1/2^n of the maximum supply is left to issue.
     let threshold = MAX_SUPPLY - (MAX_SUPPLY >> (halvings(issued) + 1));
     threshold.saturating_sub(issued)
 }
@@ -544,7 +591,7 @@ mod tests {
 
     #[test]
     fn progress_shows_the_goal_the_speed_and_the_time_left() {
-        let goal = Goal { blocks: 8_495_000, minted: 0, epochs: None };
+        let goal = MiningGoal { blocks: 8_495_000, minted: 0, epochs: None };
         let mined = Mined { blocks: 1_000, height: 1_100, ..Mined::default() };
         let text = goal.progress(&mined, 10.0);
         assert_eq!(text, " block 1100 · 1000 of 8495000 mined · 100 blocks a second · 24 h left");

@@ -79,10 +79,11 @@ impl Down {
 /// The value of `--network`, unless it comes from the environment.
 fn typed_network(matches: &ArgMatches) -> Option<&str> {
     let is_typed = matches.value_source("network") == Some(ValueSource::CommandLine);
-    matches.get_one::<String>("network").filter(|_| is_typed).map(String::as_str)
+    if is_typed { matches.get_one::<String>("network").map(String::as_str) } else { None }
 }
 
-/// Removes the unfinished folder that is chosen, or else the only one if there is no network. Returns its name.
+/// Removes a folder that a killed command left unfinished: the chosen one, or else the only one if there is no network.
+/// Returns its name if it was removed.
 fn remove_unfinished(chosen: Option<&str>, typed: Option<&str>) -> Result<Option<String>, CliError> {
     let home = Home::find();
     let id = match (chosen, &home.unfinished()[..]) {
@@ -101,7 +102,8 @@ fn remove_unfinished(chosen: Option<&str>, typed: Option<&str>) -> Result<Option
     Ok(removed.then_some(id))
 }
 
-/// Rules 1 and 2. `typed` is what the command line says about the network.
+/// Guards against deleting a network by accident. A stopped network that was kept must be named in full, and the user
+/// is asked about an old network or one that is named only in part. `typed` is the name on the command line.
 fn check_deletion(record: &NetworkRecord, typed: Option<&str>, global: &Global) -> Result<(), CliError> {
     let id = &record.id;
     let is_named = typed.is_some_and(|typed| typed == id || typed == kept::short_name(id));
@@ -136,7 +138,10 @@ fn stop_and_keep(record: &mut NetworkRecord) -> Result<(), CliError> {
     let _turn = stop(record)?;
     syncs::set(&record.dir, Syncs::On)
         .map_err(|error| output::system("the network cannot be synced to the disk", &error))?;
-    record.homes().for_each(|home| user_home::warn_of_files(&home));
+
+    for home in record.homes() {
+        user_home::warn_of_files(&home);
+    }
     Ok(())
 }
 
@@ -148,7 +153,8 @@ fn stop_and_delete(record: &mut NetworkRecord) -> Result<(), CliError> {
     })
 }
 
-/// Stops all processes. Returns the network's turn if it could be taken, which keeps other commands from starting any.
+/// Stops all processes. Returns the network's turn (its lock) if it could be taken, which keeps other commands from
+/// starting new ones.
 fn stop(record: &mut NetworkRecord) -> Result<Option<Arc<Turn>>, CliError> {
     // The supervisor is the `taonet up` process, and it stops its own children. `NetworkRecord::stop` stops the rest.
     stop_all(record.supervisor.as_slice());

@@ -1,4 +1,5 @@
-//! `taonet drill` tries faults on a validator's program, and prints a verdict for each.
+//! `taonet drill` injects faults around a validator's program, and prints a verdict for each. Each fault is called a
+//! *row*, because it becomes one row of the report. Every row runs on a new network.
 
 use crate::{
     cli::{
@@ -24,7 +25,7 @@ use tokio::sync::{mpsc, watch};
 /// The longest sleep of a program, unless its subnet has a `max_sleep`.
 const MAX_SLEEP: Duration = Duration::from_secs(1);
 
-/// Rows mostly wait.
+/// Rows spend most of their time waiting, so several of them can share a core.
 const JOBS_PER_CORE: usize = 3;
 
 const MAX_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
@@ -32,7 +33,7 @@ const MAX_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 const NOT_COVERED: &str =
     "no drill tries: lies, leaks, a change to commit-reveal, or a failure of your own services";
 
-/// Where the sentence of a row begins.
+/// The column of the report in which a row's sentence begins.
 const INDENT: usize = 37;
 
 #[derive(Debug, Args)]
@@ -64,10 +65,10 @@ pub(crate) struct DrillCommand {
 
 fn timeout(text: &str) -> Result<Duration, String> {
     let time = Duration::from_millis(values::millis(text, Some(1_000)).map_err(|error| error.to_string())?);
-    (time <= MAX_TIMEOUT).then_some(time).ok_or_else(|| "use at most 24h".to_owned())
+    if time <= MAX_TIMEOUT { Ok(time) } else { Err("use at most 24h".to_owned()) }
 }
 
-fn word(verdict: Verdict) -> &'static str {
+fn verdict_label(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Passed => "passed",
         Verdict::Failed => "FAILED",
@@ -83,16 +84,26 @@ impl DrillCommand {
         if rows.is_empty() {
             return Err(CliError::usage("--skip leaves no row", "Skip fewer rows."));
         }
+
         let subject = self.subject()?;
-        // A drill takes minutes, so it shows its progress also with --json.
         let name = subject.name.clone();
+
+        // A drill takes minutes, so it shows its progress even with --json.
         let mut screen = Screen::new(output.quiet);
         screen.line(format!(" drilling {name}; each row gets a new network, and long sleeps are shortened"));
         let Some(findings) = block_on(self.watch(subject, rows, &mut screen))? else {
             return Ok(EXIT_INTERRUPTED.into());
         };
-        let has = |verdict| findings.iter().any(|one| one.result == verdict);
-        let code = if has(Verdict::Failed) { 1 } else { EXIT_NOT_TRIED * u8::from(has(Verdict::NotTried)) };
+
+        let has = |verdict| findings.iter().any(|finding| finding.result == verdict);
+        let code = if has(Verdict::Failed) {
+            1
+        } else if has(Verdict::NotTried) {
+            EXIT_NOT_TRIED
+        } else {
+            0
+        };
+
         let text = self.report(&name, &findings);
         let value = json!({
             "validator": name, "passed": code == 0, "seconds": screen.seconds(), "rows": findings, "text": text
@@ -101,35 +112,51 @@ impl DrillCommand {
         Ok(ExitCode::from(code))
     }
 
+    /// Reads the network file, adapts it for the drill, and chooses the validator to test.
     fn subject(&self) -> Result<Subject, CliError> {
         let source = Source::read(&self.setup)?;
         let wrong = |what: String, hint: &str| CliError::usage(format!("{}: {what}", source.name), hint);
         let mut setup = source.setup()?;
+
+        // Programs that sleep for minutes between rounds would make the drill take hours.
         let shortened = setup.subnets.drain(..).map(|subnet| {
             let limit = subnet.chosen_max_sleep().unwrap_or(MAX_SLEEP);
             subnet.max_sleep(limit)
         });
         setup.subnets = shortened.collect();
-        // The faults are those of one connection, and more nodes would only take the processor.
+
+        // All faults affect a single connection, so more nodes would only use up processor time.
         setup.network.authorities = 1;
+
         let options = Options { folder: source.folder.clone(), sdk_port: 0, ..Options::of(setup) };
         let neurons = options.check_processes().and_then(|()| options.neurons());
-        let mut all = neurons.map_err(|what| wrong(what, "Correct the file and run it again."))?;
-        let mut miners = all.clone();
-        all.retain(|one| one.role == VALIDATOR && one.program.is_some() && !one.is_idle());
-        let names = Vec::from_iter(all.iter().map(|one| one.name.as_str())).join(" ");
+        let neurons = neurons.map_err(|what| wrong(what, "Correct the file and run it again."))?;
+
+        // Only a validator that runs the user's own program can be drilled.
+        let candidates: Vec<_> = neurons
+            .iter()
+            .filter(|neuron| neuron.role == VALIDATOR && neuron.program.is_some() && !neuron.is_idle())
+            .collect();
+        let names = Vec::from_iter(candidates.iter().map(|candidate| candidate.name.as_str())).join(" ");
         let hint = format!("Name one of: {names}");
-        let validator = match (&self.validator, &all[..]) {
+        let validator = match (&self.validator, &candidates[..]) {
             (_, []) => Err(wrong("no validator has a program".into(), "Give yours a `command`.")),
             (None, [only]) => Ok(only),
             (None, _) => Err(wrong("several validators have a program".into(), &hint)),
-            (Some(name), _) => (all.iter().find(|one| one.name == *name))
+            (Some(name), _) => candidates
+                .iter()
+                .find(|candidate| candidate.name == *name)
                 .ok_or_else(|| wrong(format!("there is no validator {name} with a program"), &hint)),
         }?;
         let name = validator.name.clone();
         let netuid = validator.netuid;
-        miners.retain(|one| one.role != VALIDATOR && one.netuid == netuid && !one.is_idle());
-        let axons = if miners.is_empty() { OnceLock::from(0) } else { OnceLock::new() };
+
+        // Without miners, the number of axons is known in advance.
+        let has_miners = neurons
+            .iter()
+            .any(|neuron| neuron.role != VALIDATOR && neuron.netuid == netuid && !neuron.is_idle());
+        let axons = if has_miners { OnceLock::new() } else { OnceLock::from(0) };
+
         Ok(Subject { name, netuid, timeout: self.timeout, options, axons })
     }
 
@@ -143,12 +170,17 @@ impl DrillCommand {
         let cores = thread::available_parallelism().map_or(1, NonZero::get);
         let jobs = self.jobs.map_or(JOBS_PER_CORE * cores, NonZero::get);
         let all = rows.len();
+
         let mut signals = Signals::listen()?;
         let mut signal = None;
+
+        // The drill runs on its own thread and reports through a channel. The channel closes when the drill has
+        // ended, which it also does after a signal has cancelled it.
         let (cancel, is_cancelled) = watch::channel(false);
         let (show, mut events) = mpsc::unbounded_channel();
         let drill = Drill::new(subject, is_cancelled, move |event| drop(show.send(event)));
         let work = thread::spawn(move || drill.run(&rows, jobs));
+
         let mut running = BTreeMap::new();
         let mut done = 0;
         let mut seconds = tokio::time::interval(Duration::from_secs(1));
@@ -159,7 +191,7 @@ impl DrillCommand {
                     Some(Progress::Ended(row, verdict)) => {
                         running.remove(&row);
                         done += usize::from(verdict.is_some());
-                        let verdict = verdict.map_or("no verdict", word);
+                        let verdict = verdict.map_or("no verdict", verdict_label);
                         screen.line(format!(" {:>4.0}s  {:<16} {verdict}", screen.seconds(), row.to_string()));
                     }
                     None => break,
@@ -174,6 +206,7 @@ impl DrillCommand {
                 }
             }
         }
+
         let broken =
             |_| CliError::new("the drill has ended with an internal error", "Report the lines above.");
         let findings = work.join().map_err(broken)?;
@@ -184,27 +217,42 @@ impl DrillCommand {
     /// A line for each row, and then the evidence and the remedy of each row that has not passed.
     fn report(&self, validator: &str, findings: &[Finding]) -> String {
         let mut text = format!("{:<17}{:<10}{:>8}  what {validator} did\n", "row", "result", "blocks");
-        for one in findings {
-            let blocks = one.blocks.map_or("-".into(), |blocks| blocks.to_string());
-            let start = format!("{:<17}{:<10}{blocks:>8}  ", one.name, word(one.result));
-            text += &wrap(&start, INDENT, one.sentence.lines().next().unwrap_or_default());
+        for finding in findings {
+            let blocks = finding.blocks.map_or("-".into(), |blocks| blocks.to_string());
+            let start = format!("{:<17}{:<10}{blocks:>8}  ", finding.name, verdict_label(finding.result));
+            text += &wrap(&start, INDENT, finding.sentence.lines().next().unwrap_or_default());
         }
-        for one in findings.iter().filter(|one| one.remedy.is_some()) {
-            text += &format!("\n{}: {}\n", one.name, word(one.result));
-            let lines = one.traceback.iter().chain(&one.last_lines).map(String::as_str);
-            text.extend(one.sentence.lines().skip(1).chain(lines).map(|line| format!("    {line}\n")));
-            let labelled =
-                [("  refused: ", &one.refusal), ("  try:     ", &one.remedy), ("  logs:    ", &one.logs)];
-            text.extend(
-                labelled.iter().filter_map(|(label, value)| Some(wrap(label, label.len(), value.as_ref()?))),
-            );
+
+        for finding in findings.iter().filter(|finding| finding.remedy.is_some()) {
+            text += &format!("\n{}: {}\n", finding.name, verdict_label(finding.result));
+
+            // The first line of the sentence is in the table already.
+            let output = finding.traceback.iter().chain(&finding.last_lines).map(String::as_str);
+            for line in finding.sentence.lines().skip(1).chain(output) {
+                text += &format!("    {line}\n");
+            }
+
+            let labelled = [
+                ("  refused: ", &finding.refusal),
+                ("  try:     ", &finding.remedy),
+                ("  logs:    ", &finding.logs),
+            ];
+            for (label, value) in labelled {
+                if let Some(value) = value {
+                    text += &wrap(label, label.len(), value);
+                }
+            }
         }
+
         let with = |verdict| {
-            Vec::from_iter(findings.iter().filter(|one| one.result == verdict).map(|one| &*one.name))
+            Vec::from_iter(
+                findings.iter().filter(|finding| finding.result == verdict).map(|finding| &*finding.name),
+            )
         };
         let passed = with(Verdict::Passed);
         let failed = with(Verdict::Failed);
         let not_tried = with(Verdict::NotTried);
+
         text += &format!("\n{}", wrap("", 0, NOT_COVERED));
         text += &format!("{} passed, {} failed, {} not tried", passed.len(), failed.len(), not_tried.len());
         if let Some(row) = failed.first() {

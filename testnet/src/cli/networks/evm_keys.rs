@@ -15,13 +15,15 @@ pub(super) fn access(record: &NetworkRecord) -> Option<Value> {
         "localnet" => (first.substrate.as_ref()?.replacen("ws", "http", 1), LOCALNET_CHAIN_ID, LOCALNET_KEYS),
         _ => return None,
     };
+
     let accounts = keys.map(|(address, key)| json!({ "address": address, "key": key }));
     Some(json!({ "url": url, "chain_id": chain_id, "accounts": accounts }))
 }
 
-/// The same as the last lines of `taonet accounts`.
+/// The result of [`access`] as text, for the last lines of `taonet accounts`.
 pub(super) fn lines(record: &NetworkRecord) -> String {
     let Some(evm) = access(record) else { return String::new() };
+
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let [first, second] = [0, 1].map(|index| text(&evm["accounts"][index]["key"]));
     let url = text(&evm["url"]);

@@ -54,10 +54,9 @@ fn rate(text: &str) -> Result<f64, &'static str> {
 }
 
 fn length(text: &str) -> Result<std::time::Duration, String> {
-    let length = spellings::seconds(text);
+    let length = spellings::seconds(text).map_err(|error| error.to_string())?;
     let limit = limits::MAX_LOAD_SECONDS;
-    let length = length.map_err(|error| error.to_string())?;
-    (length.as_secs() <= limit).then_some(length).ok_or_else(|| format!("it is not in 0..={limit} seconds"))
+    if length.as_secs() <= limit { Ok(length) } else { Err(format!("it is not in 0..={limit} seconds")) }
 }
 
 impl Load {
@@ -68,26 +67,31 @@ impl Load {
         if let Some(count) = self.flood {
             load::check_count(count).map_err(|error| CliError { error, exit_code: output::EXIT_USAGE })?;
         }
+
         let target = if global.rpc.is_empty() {
             Target::from(&find(global.network.as_deref())?)
         } else {
             let nodes = global.rpc.iter().map(|address| (address.clone(), global.access.clone()));
             Target { nodes: nodes.collect(), pids: Vec::new() }
         };
+
         let output = Output::from(global);
         let mut screen = output.screen();
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.map_err(|error| system("cannot start the runtime", &error))?;
         let round = runtime.block_on(async {
+            // Send the load, but give up if the first node shows that no blocks can come.
             let (address, access) = target.nodes.first().cloned().unwrap_or_default();
             let sent = async { Ok(self.send(target, netuid, &mut screen).await) };
             super::stalled::awaiting_blocks(global, &access.lazy(&address)?, sent).await?
         });
         screen.end_status();
+
         let round = round.map_err(|error| match error.downcast_ref::<ApiError>() {
             Some(error) => error.clone().into(),
             None => CliError::new(error, "See `taonet status`, or use --from to choose funded accounts."),
         })?;
+
         let on_time = round.on_time();
         let value = json!({ "mix": self.mix.to_string(), "on_time": on_time, "round": round });
         output.result(&value, || {
@@ -98,18 +102,21 @@ impl Load {
         Ok(failure_if(self.flood.is_some() && !on_time))
     }
 
+    /// Funds the sending accounts, sends the transactions and returns the measurement.
     async fn send(&self, target: Target, netuid: u16, screen: &mut Screen) -> load::Outcome<Round> {
         if let Some((address, access)) = target.nodes.first()
             && access.lazy(address)?.control().await.is_ok_and(|now| now.production() == Production::Manual)
         {
             screen.line("blocks are made manually: run `taonet dev blocks interval` in another window");
         }
+
         let payers = if self.from.is_empty() { Engine::development_payers() } else { self.from.clone() };
         let nodes = target.nodes.len();
         let engine = Engine::prepare_on(netuid, target, &payers, self.accounts.into(), &self.mix).await?;
         let accounts = engine.accounts();
         screen.done("accounts", format!("{accounts} with a balance, on {nodes} nodes; {}", self.mix));
-        if let count @ 1.. = engine.neurons() {
+        let count = engine.neurons();
+        if count > 0 {
             screen.done(
                 "neurons",
                 format!(
@@ -117,6 +124,7 @@ impl Load {
                 ),
             );
         }
+
         let mut watch = |arrival: &Arrival, pending| screen.status(&status(arrival, pending));
         let round = engine.run(self.plan(&engine), &mut watch).await?;
         screen.done("sent", format!("{} in {} blocks", round.transactions, round.blocks));
@@ -127,6 +135,8 @@ impl Load {
         if let Some(count) = self.flood {
             return Plan { depth: MAX_PER_ACCOUNT, rate: None, length: Length::Transactions(count) };
         }
+
+        // The measurement counts blocks, so convert the duration, rounding up.
         let measured = (self.seconds.as_millis() as u64).div_ceil(engine.slot_ms().max(1)).max(1);
         let measured = usize::try_from(measured).unwrap_or(usize::MAX);
         Plan {

@@ -1,5 +1,5 @@
-//! `taonet localnet`: the entry point of the image that stands in for `subtensor-localnet`. It takes that image's
-//! arguments, and prints the line that tests wait for.
+//! `taonet localnet`: the entry point of the container image that replaces `subtensor-localnet`. It accepts that
+//! image's arguments, and prints the log line that test suites wait for.
 
 mod words;
 
@@ -58,9 +58,11 @@ impl Localnet {
         for word in &self.ignored {
             output.warn(format!("note: the argument {word:?} is ignored, as it is by subtensor-localnet"));
         }
+
         if self.build_only {
             return Ok(ExitCode::SUCCESS);
         }
+
         let choices = Choices {
             has_fast_blocks: self.fast == "True",
             continues: self.no_purge,
@@ -69,6 +71,7 @@ impl Localnet {
             port: self.port,
             runtime: self.runtime,
         };
+
         block_on(async {
             let mut signals = Signals::listen()?;
             let run = async {
@@ -77,6 +80,7 @@ impl Localnet {
                 output.note(format!("Substrate and Ethereum, by WebSocket and HTTP, on ports {ports}"));
                 follow(&network.nodes[0], is_new, output).await
             };
+
             // A signal drops the network, which stops its node.
             tokio::select! {
                 Err(error) = run => Err(CliError::from(error)),
@@ -89,6 +93,7 @@ impl Localnet {
 /// Prints a line for each block, as a Substrate node does.
 async fn follow(node: &Node, is_new: bool, output: Output) -> Result<Infallible, ApiError> {
     let mut client = node.client.clone();
+    // A new chain is followed from its first block. After a reconnection, only new blocks are printed.
     let mut from = is_new.then_some(1);
     loop {
         if let Ok(mut blocks) = client.blocks(from.take()).await {
@@ -98,17 +103,21 @@ async fn follow(node: &Node, is_new: bool, output: Output) -> Result<Infallible,
                 output.line(&json!({ "imported": height, "hash": hash }), || {
                     format!("Imported #{height} ({hash})")
                 });
-                let warnings = block.events.iter().filter_map(|event| without_shim(event, height));
-                warnings.for_each(|line| output.warn(line));
+
+                for warning in block.events.iter().filter_map(|event| missing_shim_warning(event, height)) {
+                    output.warn(warning);
+                }
             }
         }
+
         // A revert to a checkpoint ends the stream too. If the node has ended instead, this fails.
         client = node::connect(&node.record).await?.client;
     }
 }
 
-/// A warning if the event shows that a program has encrypted for the public beacon.
-fn without_shim(event: &Event, height: u64) -> Option<String> {
+/// A warning if the event shows that a program has encrypted something for the public drand beacon, which this chain
+/// cannot decrypt. Such a program needs taonet's shim.
+fn missing_shim_warning(event: &Event, height: u64) -> Option<String> {
     let fields = || serde_json::from_str::<Value>(&event.fields_json).unwrap_or_default();
     let what = match event.name.as_str() {
         "TimelockedWeightsCommitted"
@@ -129,6 +138,7 @@ fn without_shim(event: &Event, height: u64) -> Option<String> {
         }
         _ => return None,
     };
+
     let cause = CallError::TimelockNeedsShim;
     Some(format!("warning: {what}. {} {}", cause.sentence(), cause.remedy()))
 }

@@ -51,21 +51,25 @@ impl Logs {
     pub(crate) fn run(self, global: &Global) -> CommandResult {
         let record = find(global.network.as_deref())?;
         self.check_names(&record)?;
+
         let output = Output::from(global);
-        let mut shown = Shown { wanted: &self.names, readers: BTreeMap::new(), output, is_open: true };
-        shown.begin(&record, self.lines, self.follow)?;
-        if self.follow && shown.is_open {
+        let mut printer = LogPrinter { wanted: &self.names, readers: BTreeMap::new(), output, is_open: true };
+        printer.begin(&record, self.lines, self.follow)?;
+
+        if self.follow && printer.is_open {
             block_on(async {
                 tokio::select! {
-                    ended = shown.follow(record) => ended,
+                    ended = printer.follow(record) => ended,
                     () = reader_gone() => Ok(()),
                     _ = ctrl_c() => Ok(()),
                 }
             })?;
-            for (name, reader) in std::mem::take(&mut shown.readers) {
-                shown.finish(&name, reader)?;
+
+            for (name, reader) in std::mem::take(&mut printer.readers) {
+                printer.finish(&name, reader)?;
             }
         }
+
         Ok(ExitCode::SUCCESS)
     }
 
@@ -73,15 +77,16 @@ impl Logs {
         let is_unknown = |name: &&str| record.member_names().all(|known| known != *name);
         let unknown: Vec<&str> = self.names.iter().map(String::as_str).filter(is_unknown).collect();
         let Some(first) = unknown.first() else { return Ok(()) };
-        let right = nearest(first, record.member_names()).map(|right| format!("Did you mean `{right}`? "));
+
+        let suggestion = nearest(first, record.member_names()).map(|name| format!("Did you mean `{name}`? "));
         let remedy = "`taonet status` shows the names. The log of a removed process is deleted.";
         let message = format!("no such process in {}: {}", record.id, unknown.join(", "));
-        Err(CliError::new(message, &(right.unwrap_or_default() + remedy)))
+        Err(CliError::new(message, &(suggestion.unwrap_or_default() + remedy)))
     }
 }
 
 /// The logs that are being shown.
-struct Shown<'a> {
+struct LogPrinter<'a> {
     /// The names of their processes; empty for all.
     wanted: &'a [String],
     readers: BTreeMap<String, Reader>,
@@ -90,31 +95,41 @@ struct Shown<'a> {
     is_open: bool,
 }
 
-impl Shown<'_> {
+impl LogPrinter<'_> {
     /// Opens the wanted logs that have no reader yet. A process that has never started has no log.
     fn open_new(&self, record: &NetworkRecord) -> Result<Vec<(String, Reader)>, CliError> {
         let is_wanted =
             |name: &str| self.wanted.is_empty() || self.wanted.iter().any(|wanted| wanted == name);
-        let new = record.members().filter(|(name, ..)| is_wanted(name) && !self.readers.contains_key(*name));
-        let open = |(name, _, log): (&str, _, _)| match Reader::open(log) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-            opened => {
-                Some(opened.map(|reader| (name.to_owned(), reader)).map_err(|error| unreadable(name, &error)))
+
+        let mut opened = Vec::new();
+        for (name, _, log) in record.members() {
+            if !is_wanted(name) || self.readers.contains_key(name) {
+                continue;
             }
-        };
-        new.filter_map(open).collect()
+            match Reader::open(log) {
+                Ok(reader) => opened.push((name.to_owned(), reader)),
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                Err(error) => return Err(unreadable(name, &error)),
+            }
+        }
+        Ok(opened)
     }
 
     /// Prints the last `lines` of each log, and says which logs have more.
     fn begin(&mut self, record: &NetworkRecord, lines: usize, follows: bool) -> Result<(), CliError> {
         let opened = self.open_new(record)?;
-        let mut longer = Vec::new();
         for name in self.wanted.iter().filter(|wanted| opened.iter().all(|(name, _)| name != *wanted)) {
             self.output.warn(format!("note: {name} has no log; it has not been started"));
         }
+
+        // The number of lines and the name of each log that is not shown in full.
+        let mut longer = Vec::new();
         for (name, mut reader) in opened {
             let all = reader.skip_to_last(lines).map_err(|error| unreadable(&name, &error))?;
-            longer.extend((all > lines).then(|| (all, name.clone())));
+            if all > lines {
+                longer.push((all, name.clone()));
+            }
+
             if follows {
                 self.print_new(&name, &mut reader)?;
                 self.readers.insert(name, reader);
@@ -122,7 +137,10 @@ impl Shown<'_> {
                 self.finish(&name, reader)?;
             }
         }
-        if let Some((most, _)) = longer.iter().max().filter(|_| self.is_open) {
+
+        if let Some((most, _)) = longer.iter().max()
+            && self.is_open
+        {
             let counts: Vec<String> =
                 longer.iter().map(|(all, name)| format!("{} of {name}", all - lines)).collect();
             let note = format!("earlier lines are left out: {}; --lines {most} shows all", counts.join(", "));
@@ -133,12 +151,14 @@ impl Shown<'_> {
 
     /// Prints new lines until the network stops or stdout is closed.
     async fn follow(&mut self, mut record: NetworkRecord) -> Result<(), CliError> {
+        // The last time at which anything of the network was running.
         let mut last_seen = record.is_running().then(Instant::now);
         while self.is_open {
             if last_seen.is_none_or(|time| time.elapsed() > RESTART_TIME) || !record.dir.exists() {
                 self.output.warn(format!("note: nothing of {} runs, so no more lines come", record.id));
                 break;
             }
+
             sleep(FOLLOW_INTERVAL).await;
             record.find_members();
             for (name, mut reader) in std::mem::take(&mut self.readers) {
@@ -149,8 +169,12 @@ impl Shown<'_> {
                     self.readers.insert(name, reader);
                 }
             }
+
             let added = self.open_new(&record)?;
             self.readers.extend(added);
+
+            // A command that holds the network's turn (its lock) may be restarting the processes, so that counts as
+            // running.
             if !record.is_running() {
                 record.find_restarted();
             }
@@ -170,7 +194,9 @@ impl Shown<'_> {
     /// Prints the rest of a log.
     fn finish(&mut self, name: &str, mut reader: Reader) -> Result<(), CliError> {
         self.print_new(name, &mut reader)?;
-        reader.unfinished_line().into_iter().for_each(|line| self.print(name, line));
+        if let Some(line) = reader.unfinished_line() {
+            self.print(name, line);
+        }
         Ok(())
     }
 

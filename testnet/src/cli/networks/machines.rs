@@ -73,9 +73,11 @@ pub(crate) struct Start {
 
 fn host(text: &str) -> Result<String, &'static str> {
     let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte));
-    (is_plain && !text.is_empty())
-        .then(|| text.to_owned())
-        .ok_or("use a name or an IPv4 address, without a port")
+    if is_plain && !text.is_empty() {
+        Ok(text.to_owned())
+    } else {
+        Err("use a name or an IPv4 address, without a port")
+    }
 }
 
 impl Start {
@@ -91,6 +93,7 @@ impl Start {
         })
     }
 
+    /// Returns only on failure, because success replaces the process.
     async fn exec(self, global: &Global) -> Result<Infallible, CliError> {
         let home = Home::find();
         let mut screen = Output::from(global).screen();
@@ -101,12 +104,16 @@ impl Start {
             _ => system(format!("cannot start {name} in {}", home.path().display()), &error).into(),
         };
         let origins = self.rpc_cors.as_ref().map(|_| ALL_ORIGINS);
+
+        // Run a guest node in somebody else's network.
         if let Some(address) = &self.join {
             check_name(name).map_err(|why| CliError::usage(why, "Choose another name, or leave it out."))?;
             let dir = joining::prepare(&home, (name, address), &access, &mut screen).await?;
             let mut command = Command::new(env::current_exe().map_err(failed)?);
             return Err(failed(command.arg("node").arg("--dir").arg(dir).args(origins).exec()));
         }
+
+        // Otherwise, run one node or neuron of a network file.
         if !self.insecure {
             let message =
                 "everybody who reaches these nodes controls the network, because its keys are public";
@@ -115,6 +122,7 @@ impl Start {
                 "Run the nodes only in a private network, and pass --insecure to accept the risk.",
             ));
         }
+
         let file = self.setup.unwrap_or_default();
         let (options, _) = network_file(&file, self.workdir)?;
         let file = file.canonicalize().unwrap_or(file);
@@ -122,6 +130,7 @@ impl Start {
         if origins.is_some() && options.neuron_names().iter().any(|neuron| neuron == name) {
             return Err(CliError::usage("--rpc-cors is an option of nodes", "Leave it out."));
         }
+
         let command = hosts::command_with(&home, &options, &self.hosts, member, &access, &mut screen).await;
         Err(failed(command.map_err(failed)?.args(origins).env(hosts::SETUP, file).exec()))
     }
@@ -161,6 +170,7 @@ impl Export {
     pub(crate) fn run(self, parser: clap::Command, output: Output) -> CommandResult {
         let Export::Kubernetes(Kubernetes { setup, name, image, programs_image, shards, words }) = self;
         let manifests = Manifests { name, image, programs_image };
+
         let objects = if let Some(file) = setup {
             let (options, text) = network_file(&file, None)?;
             if let Some(warning) = manifests.warning(options.node_count()) {
@@ -168,6 +178,7 @@ impl Export {
             }
             manifests.network(&options, &text)
         } else {
+            // Parse the command now, so that a mistake shows here and not later in every pod.
             let line = ["taonet"].into_iter().chain(words.iter().map(String::as_str)).chain(["--shard=0/1"]);
             parser.try_get_matches_from(line).map_err(|error| {
                 let text = error.to_string();
@@ -179,6 +190,7 @@ impl Export {
             })?;
             manifests.job(&words, shards.unwrap_or(1))
         };
+
         let objects =
             objects.map_err(|what| CliError::usage(what, "See `taonet export kubernetes --help`."))?;
         output.result(&json!({ "apiVersion": "v1", "kind": "List", "items": objects }), || {
@@ -203,10 +215,12 @@ impl Join {
         let mut results = String::new();
         for file in &files {
             let text = read_text(file, MAX_DATA_BYTES)?;
-            results.extend(
-                text.lines().filter(|line| line.trim_start().starts_with('{')).flat_map(|line| [line, "\n"]),
-            );
+            for line in text.lines().filter(|line| line.trim_start().starts_with('{')) {
+                results += line;
+                results.push('\n');
+            }
         }
+
         match joined(&results)? {
             Partial::Storms { report, seconds } => sim::print(&report, seconds, output),
             Partial::Trials { question, sums } => {
@@ -214,6 +228,7 @@ impl Join {
             }
             Partial::Failed { sentence, remedy } => return Err(CliError::new(sentence, &remedy)),
         }
+
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -228,6 +243,8 @@ fn joined(text: &str) -> Result<Partial, CliError> {
             pair[0].work, pair[1].work
         )));
     }
+
+    // Collecting into a map drops duplicate shards.
     let count = lines.first().map_or(0, |line| line.shard.count);
     let results: BTreeMap<usize, Partial> =
         lines.into_iter().map(|line| (line.shard.index, line.result)).collect();
@@ -237,6 +254,7 @@ fn joined(text: &str) -> Result<Partial, CliError> {
             results.len()
         )));
     }
+
     let add = |mut sum: Partial, next| {
         match (&mut sum, next) {
             (Partial::Storms { report, seconds }, Partial::Storms { report: more, seconds: other }) => {
@@ -244,13 +262,16 @@ fn joined(text: &str) -> Result<Partial, CliError> {
                 *seconds = seconds.max(other);
             }
             (Partial::Trials { sums, .. }, Partial::Trials { sums: more, .. }) => {
-                sums.iter_mut().zip(more).for_each(|(sum, more)| *sum = sum.saturating_add(more));
+                for (sum, more) in sums.iter_mut().zip(more) {
+                    *sum = sum.saturating_add(more);
+                }
             }
             (Partial::Failed { .. }, _) => {}
             (_, failed) => return failed,
         }
         sum
     };
+
     results
         .into_values()
         .reduce(add)

@@ -90,12 +90,15 @@ impl Members {
 }
 
 impl Add {
+    /// Adds a node, and makes it an authority if that was asked for.
     async fn node(&self, record: &mut NetworkRecord, output: Output) -> Result<(), CliError> {
         let mut screen = output.screen();
         let added = record.add_node(self.name.as_deref());
         let node =
-            telling(&mut screen, " starting the node, and waiting until it follows the chain", added).await?;
+            with_progress(&mut screen, " starting the node, and waiting until it follows the chain", added)
+                .await?;
         let name = &node.name;
+
         if self.authority {
             output.note(format!("{name} follows the chain; waiting until it is an authority"));
             record.set_authority(name, true).await.map_err(|mut error| {
@@ -103,10 +106,12 @@ impl Add {
                 error
             })?;
         }
+
         let status = node.connect().await?.status().await?;
-        let has_seat = self.authority || status.authorities.iter().any(|one| one.account == node.authority);
+        let has_seat = self.authority || status.authorities.iter().any(|seat| seat.account == node.authority);
         let height = status.height;
         let role = if has_seat { "authority" } else { "node" };
+
         let value = json!({ "id": record.id, "name": name, "role": role, "rpc": node.rpc, "height": height });
         let what = if has_seat { "an authority" } else { "a node that follows the authorities" };
         output.result(&value, || format!("added: {name}, {what}, at block {height}; RPC {}", node.rpc));
@@ -117,6 +122,7 @@ impl Add {
         if !self.miner && !self.validator {
             return self.node(record, output).await;
         }
+
         let mut new = NewNeuron::miner(self.name.unwrap_or_default());
         new.program = self.run.map(|command| (command, self.workdir.unwrap_or_else(|| ".".into())));
         new.is_validator = self.validator;
@@ -127,12 +133,14 @@ impl Add {
         new.coldkey = self.coldkey;
         new.stake = self.stake;
         new.replaces = self.replace;
+
         let mut screen = output.screen();
         screen.status(&format!(" registering {}, and waiting until it works", new.name));
         let what = format!("{} to register and to work", new.name);
         let added = screen.waiting_for(&what, record.add_neuron(&new)).await;
         screen.end_status();
         let added = added?;
+
         let mut value = json!(added);
         value["id"] = json!(record.id);
         output.result(&value, || describe(&added, record));
@@ -141,7 +149,7 @@ impl Add {
 }
 
 /// Shows what a command is doing while `work` runs. Without a terminal, only long work prints a line.
-async fn telling<T>(screen: &mut Screen, what: &str, work: impl Future<Output = T>) -> T {
+async fn with_progress<T>(screen: &mut Screen, what: &str, work: impl Future<Output = T>) -> T {
     let mut work = pin!(work);
     loop {
         screen.long_progress(what);
@@ -154,32 +162,41 @@ async fn telling<T>(screen: &mut Screen, what: &str, work: impl Future<Output = 
 
 fn describe(added: &AddedNeuron, record: &NetworkRecord) -> String {
     let AddedNeuron { name, role, netuid, uid, .. } = added;
-    let replaced = added.replaced.as_ref().map(|old| {
-        if record.member_names().any(|name| name == old) {
+
+    let mut lines = vec![format!("added: {name}, {role} with UID {uid} on subnet {netuid}")];
+    if !added.registered {
+        lines.push("it had this UID already".to_owned());
+    }
+    if let Some(old) = &added.replaced {
+        lines.push(if record.member_names().any(|name| name == old) {
             format!("it replaced {old}, which stays in the network without a UID: taonet net remove {old}")
         } else {
             format!("it replaced {old}")
-        }
-    });
-    let lines = [
-        Some(format!("added: {name}, {role} with UID {uid} on subnet {netuid}")),
-        (!added.registered).then(|| "it had this UID already".to_owned()),
-        replaced,
-        (added.funded > 0).then(|| format!("its coldkey was given {} τ", exact(added.funded))),
-        (added.staked > 0)
-            .then(|| format!("it staked {} τ; permits are given at each epoch", exact(added.staked))),
-    ];
-    lines.into_iter().flatten().collect::<Vec<_>>().join("\n")
+        });
+    }
+    if added.funded > 0 {
+        lines.push(format!("its coldkey was given {} τ", exact(added.funded)));
+    }
+    if added.staked > 0 {
+        lines.push(format!("it staked {} τ; permits are given at each epoch", exact(added.staked)));
+    }
+    lines.join("\n")
 }
 
 async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) -> Result<(), CliError> {
     let names: Vec<&str> = names.iter().map(|name| name.trim()).collect();
     let has_neuron = record.neurons.iter().any(|neuron| names.contains(&neuron.name.as_str()));
+
+    // The node that serves the SDK's endpoint. If it is removed, another node restarts to take over.
     let endpoint = |record: &NetworkRecord| {
-        record.nodes.iter().find(|node| node.substrate.is_some()).map(|one| one.name.clone())
+        record.nodes.iter().find(|node| node.substrate.is_some()).map(|node| node.name.clone())
     };
     let before = endpoint(record);
+
     let mut screen = output.screen();
+
+    // Warn if the removal stops the chain, or makes it depend on guest nodes. In the second case, also make a
+    // checkpoint to go back to.
     if let Some(warning) = will_stop(record, |now| now.without_seats(&names)).await {
         output.warn(warning);
     }
@@ -187,8 +204,9 @@ async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) ->
         output.warn(warning);
         output.warn(record.keep_way_out().await);
     }
+
     let shared_address = record.visitors_addresses().first().copied();
-    let removed = telling(
+    let removed = with_progress(
         &mut screen,
         " removing; an elected authority leaves at the end of its era",
         record.remove(&names),
@@ -197,11 +215,13 @@ async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) ->
     // The address may be closed even if a later step has failed.
     warn_of_closed_address(record, shared_address, output);
     removed?;
+
     let health = Health::of(record).await;
     let height = health.statuses.iter().flatten().map(|status| status.height).max();
     let moved = endpoint(record).filter(|now| Some(now) != before.as_ref());
-    // A node that has just restarted is not connected yet.
+    // A node that has just restarted is not connected yet, so the quorum would look too small.
     let quorum = (moved.is_none() && height.is_some()).then(|| health.quorum());
+
     output.result(&json!({ "id": record.id, "removed": names, "height": height }), || {
         let kept =
             if has_neuron { "a neuron keeps its UID and its stake until it is replaced\n" } else { "" };
@@ -218,7 +238,8 @@ async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) ->
 /// Says so if `old`, the address that `taonet up --listen` has printed, belonged to a node that is gone.
 fn warn_of_closed_address(record: &NetworkRecord, old: Option<SocketAddrV4>, output: Output) {
     let open = record.visitors_addresses();
-    if let Some(old) = old.filter(|old| !open.contains(old))
+    if let Some(old) = old
+        && !open.contains(&old)
         && let Some(new) = open.first()
     {
         let old = listen::for_others(old);

@@ -132,9 +132,10 @@ pub(crate) struct LinkArgs {
 /// Parses a duration such as `40ms` or `0.5s`, and returns it in milliseconds.
 fn time(text: &str) -> Result<u64, taonet_subnets::Error> {
     let millis = values::millis(text, None)?;
-    (millis <= 60_000)
-        .then_some(millis)
-        .ok_or_else(|| taonet_subnets::Error::expected("a time up to a minute, such as 40ms or 0.5s"))
+    if millis > 60_000 {
+        return Err(taonet_subnets::Error::expected("a time up to a minute, such as 40ms or 0.5s"));
+    }
+    Ok(millis)
 }
 
 /// Parses a percentage such as `1%` or `1`, and returns it in millionths.
@@ -167,12 +168,14 @@ impl Processes {
             Processes::Resume(names) => (Action::Resume, names),
             Processes::Restart(names) => (Action::Restart, names),
         };
+
         let done = action.run(record, &names.names, with_neurons, &mut output.screen()).await;
         if action == Action::Resume {
             // Send the link settings again, because a paused node has missed any changes.
             read(record)?.send(record).await?;
             ports::refresh(record).await?;
         }
+
         done
     }
 }
@@ -188,6 +191,7 @@ impl Net {
         block_on(self.execute(record, Output::from(global), false)).map(|()| ExitCode::SUCCESS)
     }
 
+    /// Runs the command, and then reports the state of the network. If `with_neurons` is set, `all` includes neurons.
     async fn execute(
         self,
         mut record: NetworkRecord,
@@ -196,6 +200,8 @@ impl Net {
     ) -> Result<(), CliError> {
         // Do not report a missing quorum after `resume` or `restart`, because the nodes have not reconnected yet.
         let starts_nodes = matches!(self, Net::Processes(Processes::Resume(_) | Processes::Restart(_)));
+
+        // `done` summarizes the change. If nothing was changed, it is empty, and the full table is printed instead.
         let done = match self {
             Net::Show | Net::Recover => String::new(),
             Net::Members(members) => return members.run(record, output).await,
@@ -204,25 +210,34 @@ impl Net {
             Net::Heal { names, all } => heal(&mut record, names, all, output).await?,
             Net::Link(link) => change(&mut record, link, output).await?,
         };
+
         let faults = read(&record)?;
         let health = Health::of(&record).await;
         let quorum = health.quorum();
         let productions = Productions(health.modes());
         let statuses = health.statuses;
+
         let mut value = as_json(&record, &faults, &statuses, quorum, &done);
         value["blocks"] = json!(productions.common().map(mode_name));
         let traffic = neuron_links::traffic(&record).await;
         let replaced = record.replaced().await;
-        (value["neurons"], value["replaced"]) = (json!(traffic), json!(replaced));
+        value["neurons"] = json!(traffic);
+        value["replaced"] = json!(replaced);
+
         output.result(&value, || {
-            let all = || show(&record, &faults, &statuses) + &neuron_faults::show(&traffic, &replaced);
-            let what = if done.is_empty() { all() } else { done.clone() + "\n" };
-            what + &why_no_blocks((!starts_nodes).then_some(quorum), &productions)
+            let text = if done.is_empty() {
+                show(&record, &faults, &statuses) + &neuron_faults::show(&traffic, &replaced)
+            } else {
+                done.clone() + "\n"
+            };
+            let quorum = if starts_nodes { None } else { Some(quorum) };
+            text + &why_no_blocks(quorum, &productions)
         });
         Ok(())
     }
 }
 
+/// Reads the stored faults of the links between nodes.
 fn read(record: &NetworkRecord) -> Result<Faults, CliError> {
     Ok(Faults::read(record).map_err(|error| system("links.toml", &error))?)
 }
@@ -233,6 +248,7 @@ async fn apply(record: &NetworkRecord, faults: &Faults, output: Output) -> Resul
     if let Some(warning) = will_stop(record, |now| now.with_faults(faults)).await {
         output.warn(warning);
     }
+
     faults.write(record).map_err(|error| system("links.toml", &error))?;
     let absent = faults.send(record).await?;
     if absent.is_empty() {
@@ -241,14 +257,16 @@ async fn apply(record: &NetworkRecord, faults: &Faults, output: Output) -> Resul
     Ok(format!("\nnot running: {}; these nodes get the change when they start", absent.join(" ")))
 }
 
+/// `taonet net partition`: cuts all links between the groups.
 async fn cut(record: &mut NetworkRecord, groups: &[String], output: Output) -> Result<String, CliError> {
     let _turn = record.take_turn("changing links").await?;
     let groups = partition(record, groups)?;
     let mut faults = read(record)?;
     faults.partition(&groups, record.nodes.len());
-    let later = apply(record, &faults, output).await?;
+
+    let absent_note = apply(record, &faults, output).await?;
     let sides: Vec<String> = groups.iter().map(|group| named(record, group)).collect();
-    Ok(format!("cut: {}{later}", sides.join(" / ")))
+    Ok(format!("cut: {}{absent_note}", sides.join(" / ")))
 }
 
 /// Heals the named neurons, or else the whole network.
@@ -258,41 +276,54 @@ async fn heal(
     all: bool,
     output: Output,
 ) -> Result<String, CliError> {
-    names.iter().try_for_each(|name| neuron_links::position(record, name).map(drop))?;
-    let is_whole = names.is_empty();
-    if is_whole {
+    // Refuse unknown names before anything is changed.
+    for name in &names {
+        neuron_links::position(record, name)?;
+    }
+
+    let heals_everything = names.is_empty();
+    if heals_everything {
         names = record.neurons.iter().map(|neuron| neuron.name.clone()).collect();
     }
+
     let mut lines = neuron_faults::heal(record, &names).await?;
-    if is_whole {
+    if heals_everything {
         lines.push(heal_nodes(record, all, output).await?);
     }
-    if all || !is_whole {
+    if all || !heals_everything {
         lines.extend(neuron_faults::give_uids_back(record, &names).await?);
     }
+
     Ok(if lines.is_empty() { format!("no fault to heal: {}", names.join(" ")) } else { lines.join("\n") })
 }
 
+/// Opens all links between nodes, and waits until the nodes agree again. `all` also removes latency, jitter and loss.
 async fn heal_nodes(record: &mut NetworkRecord, all: bool, output: Output) -> Result<String, CliError> {
     let _turn = record.take_turn("changing links").await?;
     let mut faults = if all { Faults::default() } else { read(record)? };
     faults.open(record.nodes.len());
+
     let started = Instant::now();
-    let later = apply(record, &faults, output).await?;
+    let absent_note = apply(record, &faults, output).await?;
+
     let mut nodes = Vec::new();
     for node in record.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running) {
         let client = node.connect().await.map_err(|error| node.failure(error))?;
         nodes.push(Node { record: node.clone(), client });
     }
+
+    // A missing quorum is no error if stopped nodes explain it. Any other problem is.
     let health = Health::of(record).await;
     let problem = health.problem();
     let has_no_quorum = problem.as_ref().is_some_and(|problem| problem.name == NO_QUORUM);
-    if nodes.is_empty() || has_no_quorum && nodes.len() < record.nodes.len() {
-        return Ok(format!("healed; too few nodes are running to make blocks{later}"));
+    if nodes.is_empty() || (has_no_quorum && nodes.len() < record.nodes.len()) {
+        return Ok(format!("healed; too few nodes are running to make blocks{absent_note}"));
     }
     if let Some(problem) = problem {
         return Err(ApiError { sentence: format!("the links are healed, but {problem}"), ..problem }.into());
     }
+
+    // If blocks are made only on request, no new block may come. Then the nodes must agree on the latest one.
     let height = health.statuses.iter().flatten().map(|status| status.height).max().unwrap_or(0);
     let agreed = if Productions(health.modes()).is_held() {
         output.note("healed; waiting until all nodes are connected");
@@ -307,18 +338,24 @@ async fn heal_nodes(record: &mut NetworkRecord, all: bool, output: Output) -> Re
         let agreement = node::agree(&nodes, height + 1, node::TIMEOUT).await?;
         format!("agree again on block {}, state root {}", agreement.height, prefix(&agreement.state_root))
     };
+
     let seconds = started.elapsed().as_secs_f64();
-    Ok(format!("healed: {} nodes {agreed}, after {seconds:.1} s{later}", nodes.len()))
+    Ok(format!("healed: {} nodes {agreed}, after {seconds:.1} s{absent_note}", nodes.len()))
 }
 
+/// `taonet net link`: changes the links between nodes, or the link between a neuron and all nodes.
 async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> Result<String, CliError> {
-    let status = match (args.cut, args.mute, args.open) {
-        (true, ..) => Some(LinkStatus::Cut),
-        (_, true, _) => Some(LinkStatus::Mute),
-        (.., true) => Some(LinkStatus::Open),
-        _ => None,
+    let status = if args.cut {
+        Some(LinkStatus::Cut)
+    } else if args.mute {
+        Some(LinkStatus::Mute)
+    } else if args.open {
+        Some(LinkStatus::Open)
+    } else {
+        None
     };
     let change = Change { status, latency_ms: args.latency, jitter_ms: args.jitter, loss_ppm: args.loss };
+
     if record.neurons.iter().any(|neuron| neuron.name == args.from) {
         if args.to != "all" || args.one_way || args.seed.is_some() {
             let hint = format!(
@@ -330,9 +367,12 @@ async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> R
                 &hint,
             ));
         }
-        return neuron_faults::change(record, &args.from, (change, args.of_neuron), output).await;
+        return neuron_faults::change(record, &args.from, change, args.of_neuron, output).await;
     }
+
     let _turn = record.take_turn("changing links").await?;
+
+    // Only check the name here, so that the error for an unknown one lists the neurons too.
     select_of(record, std::slice::from_ref(&args.from), record.members().count(), 0)?;
     if args.of_neuron != NeuronArgs::default() {
         let message = "--stall, --limit, --keep-states, --fail-next and --upgrade are faults of one neuron";
@@ -342,30 +382,35 @@ async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> R
         let hint = "Use one or more of: --latency 40ms --jitter 10ms --loss 1% --cut --mute --open";
         return Err(CliError::new("nothing to change", hint));
     }
+
     // Muting both directions would be a cut.
     let one_way = args.one_way || status == Some(LinkStatus::Mute);
     let from = select(record, &[args.from])?;
     let to = select(record, &[args.to])?;
-    if from.iter().all(|one| to == [*one]) {
+    if from.iter().all(|node| to == [*node]) {
         let hint = "Name two nodes: taonet net link n0 n1 --cut";
         return Err(CliError::new("a node has no link with itself", hint));
     }
+
     let mut faults = read(record)?;
     faults.seed = args.seed.unwrap_or(faults.seed);
-    for &one in &from {
-        for &other in to.iter().filter(|&&other| other != one) {
-            faults.change(one, other, &change);
+    for &sender in &from {
+        for &receiver in to.iter().filter(|&&receiver| receiver != sender) {
+            faults.change(sender, receiver, &change);
             if !one_way {
-                faults.change(other, one, &change);
+                faults.change(receiver, sender, &change);
             }
         }
     }
+
     faults.check().map_err(|error| CliError::new(error, "Choose smaller values."))?;
-    let later = apply(record, &faults, output).await?;
+    let absent_note = apply(record, &faults, output).await?;
     let links = links(record, &faults);
-    Ok(if links.is_empty() { "no link has a fault".to_owned() } else { links.join("\n") } + &later)
+    let text = if links.is_empty() { "no link has a fault".to_owned() } else { links.join("\n") };
+    Ok(text + &absent_note)
 }
 
+/// Formats the table of nodes, followed by the links that have faults.
 fn show(record: &NetworkRecord, faults: &Faults, statuses: &[Option<Status>]) -> String {
     let connected = |status: &Status| {
         let nodes = record.nodes.iter().filter(|node| status.connected.contains(&node.authority));
@@ -373,6 +418,7 @@ fn show(record: &NetworkRecord, faults: &Faults, statuses: &[Option<Status>]) ->
     };
     let rows: Vec<(&NodeRecord, Status)> =
         record.nodes.iter().zip(statuses.iter().map(|status| status.clone().unwrap_or_default())).collect();
+
     let table = Table::new(&rows)
         .text("NODE", |(node, _)| &node.name)
         .text("STATE", |(node, _)| NodeState::of(node.process).name())
@@ -406,11 +452,12 @@ fn as_json(
     done: &str,
 ) -> Value {
     let node = |(node, status): (&NodeRecord, &Option<Status>)| {
-        let height = status.as_ref().map(|s| s.height);
-        let peers = status.as_ref().map(|s| s.peers);
+        let height = status.as_ref().map(|status| status.height);
+        let peers = status.as_ref().map(|status| status.peers);
         json!({ "name": node.name, "state": NodeState::of(node.process).name(), "process": node.process,
             "height": height, "peers": peers })
     };
+
     let link = |((from, to), link): ((usize, usize), Link)| {
         let link = json!({
             "from": record.nodes.get(from).map(|node| &node.name),
@@ -422,6 +469,7 @@ fn as_json(
         });
         old_forms::with_keys(link, old_forms::LINK)
     };
+
     json!({
         "id": record.id,
         "done": done,
@@ -433,6 +481,7 @@ fn as_json(
     })
 }
 
+/// Splits arguments such as `n0,n1` into single names.
 fn split(names: &[String]) -> impl Iterator<Item = &str> {
     names.iter().flat_map(|names| names.split(',')).filter(|name| !name.is_empty())
 }
@@ -457,7 +506,8 @@ fn select_of(
             selected.extend(0..all);
             continue;
         }
-        let index = record.member_names().take(known).position(|one| one == name);
+
+        let index = record.member_names().take(known).position(|member| member == name);
         selected.push(index.ok_or_else(|| {
             let all = named(record, &(0..known).collect::<Vec<_>>());
             CliError::new(
@@ -466,6 +516,7 @@ fn select_of(
             )
         })?);
     }
+
     selected.sort_unstable();
     selected.dedup();
     Ok(selected)
@@ -478,14 +529,18 @@ fn partition(record: &NetworkRecord, words: &[String]) -> Result<Vec<Vec<usize>>
         let names: Vec<String> = group.split_whitespace().map(str::to_owned).collect();
         groups.push(select(record, &names)?);
     }
+
     let named = groups.concat();
     groups.push((0..record.nodes.len()).filter(|node| !named.contains(node)).collect());
     groups.retain(|group| !group.is_empty());
+
+    // Every node is in some group now, so a larger total means that one is in two.
     let twice = groups.concat().len() != record.nodes.len();
     if twice || groups.len() < 2 {
         let message = if twice { "a node is in two groups" } else { "a partition needs at least two groups" };
         return Err(CliError::new(message, "Example: taonet net partition n0,n1 / n2,n3"));
     }
+
     Ok(groups)
 }
 

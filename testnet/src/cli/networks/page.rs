@@ -4,9 +4,9 @@
 //! Rules:
 //! 1. The server is one of the network's processes, and stops when the network stops. The server listens on loopback
 //!    only.
-//! 2. The server keeps no history and does nothing between requests. It reads the past for one request at a time.
-//!    Beside that, it reads the present for one request, so that the page can tell how far it is behind, and it runs a
-//!    few commands and views of the explorer.
+//! 2. The server keeps no history and does nothing between requests. Requests wait in four queues: for past blocks,
+//!    for the present state, for commands, and for views of the explorer. So the page can tell how far it is behind
+//!    even while it reads the past.
 //! 3. The server's address and token are in a file that only the current user can read.
 //!
 //! [`read`] collects the data, and [`commands`] runs the commands behind the buttons. [`top`] uses both modules to show
@@ -76,6 +76,7 @@ impl Page {
         if self.serve {
             return block_on(serve(record));
         }
+
         let url = address(&record)?;
         Output::from(global).result(&json!({ "url": url }), || url.clone());
         Ok(ExitCode::SUCCESS)
@@ -86,21 +87,27 @@ impl Page {
 pub(crate) fn address(record: &NetworkRecord) -> Result<String, ApiError> {
     let folder = record.dir.join(FOLDER);
     let token = hex::encode(&entropy()?[..16]);
+
     let start = || {
         fs::create_dir_all(&folder)?;
         files::check_own_folder(&folder)?;
+
         // The lock prevents two concurrent commands from each starting a server.
         let lock = File::open(&folder)?;
         lock.lock()?;
+
+        // If a server is already running, return the address that it was given.
         let log = folder.join("log");
         let file = folder.join("url");
         if log.exists() && Writers::any_in(&folder) {
             return files::read_own(&file);
         }
+
         // Bind the socket before the server starts, so that clients can connect immediately.
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let url = format!("http://{}/#{token}", listener.local_addr()?);
         files::replace(&file, url.as_bytes())?;
+
         let mut server = taonet(record)?;
         commands::for_network(&mut server, record).args(["page", "--serve"]).process_group(0);
         notes::start_noted(&log, || {
@@ -108,21 +115,25 @@ pub(crate) fn address(record: &NetworkRecord) -> Result<String, ApiError> {
             server.stdin(OwnedFd::from(listener)).stdout(output.try_clone()?).stderr(output);
             Ok(server.spawn()?.id())
         })?;
+
         Ok(url)
     };
     start().map_err(|error| system("cannot start the page's web server", &error))
 }
 
+/// Runs the server. [`address`] has written the URL to a file, and passed the listening socket as standard input.
 async fn serve(record: NetworkRecord) -> CommandResult {
     let open = || {
         let url = files::read_own(&record.dir.join(FOLDER).join("url"))?;
         let (_, token) = url.split_once('#').ok_or(io::ErrorKind::InvalidData)?;
         let listener = TcpListener::from(io::stdin().as_fd().try_clone_to_owned()?);
+        // This fails if standard input is not a socket.
         listener.local_addr()?;
         listener.set_nonblocking(true)?;
         Ok((tokio::net::TcpListener::from_std(listener)?, token.to_owned()))
     };
     let (listener, token) = open().map_err(|error| system("cannot serve the page", &error))?;
+
     let live = Arc::new(Live::new(record)?);
     let script =
         [SCRIPT, include_str!("../../../page/live.js"), include_str!("../../../page/explorer.js")].concat();
@@ -131,8 +142,13 @@ async fn serve(record: NetworkRecord) -> CommandResult {
         ("/page.css", "text/css", STYLE),
         ("/page.js", "text/javascript", &script),
     ];
-    let [present, past, commands, views] =
-        [1, 1, MAX_COMMANDS, MAX_VIEWS].map(|count| Arc::new(Semaphore::new(count)));
+
+    let queue = |permits| Arc::new(Semaphore::new(permits));
+    let present = queue(1);
+    let past = queue(1);
+    let commands = queue(MAX_COMMANDS);
+    let views = queue(MAX_VIEWS);
+
     let api = async |request: Request| {
         let queue = Arc::clone(match (request.method.as_str(), request.path.as_str()) {
             ("GET", "/api/network") => &present,
@@ -140,6 +156,7 @@ async fn serve(record: NetworkRecord) -> CommandResult {
             (_, "/api/view") => &views,
             _ => &commands,
         });
+
         let permit = queue.acquire_owned().await;
         let live = Arc::clone(&live);
         // Move the permit into the task, because the task keeps running even if the client disconnects.
@@ -149,13 +166,17 @@ async fn serve(record: NetworkRecord) -> CommandResult {
         });
         work.await.map_err(|error| system("the request failed", &error.into()))?
     };
+
     taonet_node::page::serve(&listener, &token, &files, api).await;
     Ok(ExitCode::SUCCESS)
 }
 
+/// Answers one request of the API with JSON.
 fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
+    // A missing netuid is an error only for the paths that use it.
     let netuid = number(request, "netuid");
     let block = |name| number(request, name);
+
     Ok(match (request.method.as_str(), request.path.as_str()) {
         ("GET", "/api/network") => encoded(&live.network()),
         ("GET", "/api/blocks") => encoded(&live.blocks(netuid?, block("from")?, block("to")?)?),
@@ -172,12 +193,12 @@ fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
     })
 }
 
-/// Adds to each parameter its value and its range as people think of them.
+/// Adds the readable forms of each parameter's value and range, as the field `shown`.
 fn with_shown(answer: &taonet_node::proto::Parameters) -> serde_json::Value {
     let mut json = json!(answer);
-    for (index, one) in answer.parameters.iter().enumerate() {
-        let [value, min, max] =
-            [&one.value, &one.min, &one.max].map(|text| screens::parameter_value(&one.name, text));
+    for (index, parameter) in answer.parameters.iter().enumerate() {
+        let [value, min, max] = [&parameter.value, &parameter.min, &parameter.max]
+            .map(|text| screens::parameter_value(&parameter.name, text));
         json["parameters"][index]["shown"] = serde_json::json!({ "value": value, "min": min, "max": max });
     }
     json
@@ -187,6 +208,7 @@ fn encoded(value: &impl Serialize) -> String {
     for_page(&expect_serialized(serde_json::to_string(value)))
 }
 
+/// Reads a number from the request's query string.
 fn number<T: FromStr>(request: &Request, name: &str) -> Result<T, ApiError> {
     let value =
         request.query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('=')?.parse().ok());

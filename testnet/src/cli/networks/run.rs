@@ -36,35 +36,44 @@ pub(crate) struct Run {
 }
 
 impl Run {
-    /// Replaces this process with the program, which so gets the terminal and the signals, and chooses the exit code.
+    /// Replaces this process with the program, which thereby gets the terminal and the signals, and chooses the exit
+    /// code. Without a program, prints the variables.
     pub(crate) fn run(self, global: &Global) -> CommandResult {
-        let mut network = match (lookup::record(global), global.rpc.is_empty()) {
-            (Some(network), _) => network,
-            (None, true) => lookup::find(global.network.as_deref())?,
-            (None, false) => {
+        let mut network = match lookup::record(global) {
+            Some(network) => network,
+            None if global.rpc.is_empty() => lookup::find(global.network.as_deref())?,
+            None => {
                 let hint = "Name a network of `taonet ls` with --network. For a network of another computer, give the \
                             program its SDK address, such as ws://HOST:9944, and run: \
                             PYTHONPATH=$(taonet shim) COMMAND";
                 return Err(CliError::usage("--rpc names no network of this computer", hint));
             }
         };
-        let neuron = network.neurons.iter().find(|one| Some(&one.name) == self.neuron.as_ref());
-        if let Some(neuron) =
-            neuron.filter(|one| one.is_idle() && !self.command.is_empty() && network.is_running())
+
+        // A neuron without a program of its own gets its own address at the nodes now, for the program that follows.
+        let neuron = network.neurons.iter().find(|neuron| Some(&neuron.name) == self.neuron.as_ref());
+        if let Some(neuron) = neuron
+            && neuron.is_idle()
+            && !self.command.is_empty()
+            && network.is_running()
         {
             block_on(async { Ok(ports::open(&network, &[neuron]).await?) })?;
         }
+
         let mut variables = variables(&network, self.neuron.as_deref())?;
+
+        // Mainnet's rules refuse axons at 127.0.0.1. Either the localnet is changed to accept them, or the program
+        // is given another loopback address.
         if network.is_stand_in() && !self.command.is_empty() {
             if block_on(async { Ok(network.accept_loopback().await?) })? {
                 Output::from(global)
                     .note("the localnet now accepts axons at 127.0.0.1; the public network does not");
             }
         } else if network.is_stand_in() || network.preset == Preset::Mainnet.name() {
-            // These networks refuse the shim's default address.
             let address = std::env::var_os(EXTERNAL_IP).unwrap_or_else(|| "127.0.0.2".into());
             variables.entry(EXTERNAL_IP.to_owned()).or_insert(address);
         }
+
         let Some((program, arguments)) = self.command.split_first() else {
             let all: BTreeMap<_, _> =
                 variables.iter().map(|(name, value)| (name, value.to_string_lossy())).collect();
@@ -74,14 +83,17 @@ impl Run {
                 .result(&json!({ "environment": all }), || lines.collect::<Vec<_>>().join("\n"));
             return Ok(ExitCode::SUCCESS);
         };
+
         // `HOME` is not among the printed variables, because a shell that evaluates them would lose its own.
-        let neuron = network.neurons.iter().find(|one| Some(&one.name) == self.neuron.as_ref());
+        let neuron = network.neurons.iter().find(|neuron| Some(&neuron.name) == self.neuron.as_ref());
         let home = neuron.map(|neuron| network.prepare_home(neuron)).transpose();
         let home = home.map_err(|error| system("the neuron's home cannot be written", &error))?;
         let copy = home_copy::prepare(&network.dir)
             .map_err(|error| system("your home cannot be copied for the program", &error))?;
         crate::network::process::open_files::restore()
             .map_err(|error| system("cannot set the limit of open files", &error))?;
+
+        // `exec` returns only if it fails.
         let error = Command::new(program)
             .args(arguments)
             .envs(variables)
@@ -93,26 +105,33 @@ impl Run {
     }
 }
 
+/// The environment that connects a program to the network. With `neuron`, it also names that neuron's wallet.
 fn variables(network: &NetworkRecord, neuron: Option<&str>) -> Result<BTreeMap<String, OsString>, CliError> {
     let shim = shim::environment(network).map_err(|error| system("the shim cannot be written", &error))?;
     let url = shim.iter().find(|(name, _)| *name == shim::URL).map(|(_, url)| url.clone());
-    // Without an endpoint the SDK would turn to the public network.
-    let (Some(url), true) = (url, network.is_running()) else {
-        let message = format!("{} is not running, or has no endpoint for the SDK", network.id);
-        let other_way = "If the program starts its own chain, run: PYTHONPATH=$(taonet shim) COMMAND";
-        return Err(CliError::new(message, &format!("{} {other_way}", network.how_to_resume())));
+
+    // Without an endpoint, the SDK would connect to mainnet.
+    let url = match url {
+        Some(url) if network.is_running() => url,
+        _ => {
+            let message = format!("{} is not running, or has no endpoint for the SDK", network.id);
+            let other_way = "If the program starts its own chain, run: PYTHONPATH=$(taonet shim) COMMAND";
+            return Err(CliError::new(message, &format!("{} {other_way}", network.how_to_resume())));
+        }
     };
+
     let of_sdk = match neuron {
         None => sdk::ENDPOINTS.map(|name| (name, url.clone())).into(),
         Some(name) => {
-            let mut with_wallet = network.neurons.iter().filter(|one| one.program.is_some());
-            let neuron = with_wallet.find(|one| one.name == name).ok_or_else(|| {
+            let mut with_wallet = network.neurons.iter().filter(|neuron| neuron.program.is_some());
+            let neuron = with_wallet.find(|neuron| neuron.name == name).ok_or_else(|| {
                 let message = format!("{} has no neuron `{name}` with a wallet", network.id);
                 CliError::usage(message, "Give that neuron `command = false` in the network file.")
             })?;
             sdk::environment(network, neuron)
         }
     };
+
     let all = shim.into_iter().chain(of_sdk).chain(proxy::environment(network));
     let all = all.chain([("TAONET_NETWORK", network.id.clone().into())]);
     Ok(all.map(|(name, value)| (name.to_owned(), value)).collect())

@@ -24,20 +24,26 @@ impl Save {
             let _signals = Signals::listen()?;
             Ok(record.save(&self.file).await?)
         })?;
+
+        // The file does not contain the guest nodes, so a network that needs them as authorities cannot run from it
+        // alone.
         if let Some(sentence) = &written.dependence {
             let remedy =
                 "For a file that works alone, take their seats away with `taonet authorities set` first.";
             Output::from(global)
                 .warn(wrap("warning: ", 9, &format!("in this file, {sentence}. {remedy}")).trim_end());
         }
+
         let file = self.file.to_string_lossy();
         let mut value = json!(written);
-        (value["id"], value["file"]) = (json!(record.id), json!(file));
+        value["id"] = json!(record.id);
+        value["file"] = json!(file);
+
         let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some() && !neuron.is_idle());
         Output::from(global).result(&value, || {
             let height = written.height;
-let root = prefix(&written.state_root);
-let size = written.bytes.div_ceil(1_000);
+            let root = prefix(&written.state_root);
+            let size = written.bytes.div_ceil(1_000);
             let programs = if has_programs { " --setup NETWORK-FILE" } else { "" };
             format!(
                 "{file}: {} at block {height}, root {root}…, {size} kB; without pending transactions and checkpoints\n\

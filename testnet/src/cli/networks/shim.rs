@@ -1,4 +1,5 @@
-//! `taonet shim`: gives the shim to tests that start their chain themselves, and so cannot use `taonet run`.
+//! `taonet shim`: provides the shim, the Python code that adapts the official SDK to a local chain. The command is for
+//! tests that start their chain themselves, and so cannot use `taonet run`.
 
 use crate::{
     cli::output::{CommandResult, Output, system},

@@ -1,4 +1,5 @@
-//! Says what a command is waiting for. On a network of this computer, ends a wait for a block that cannot come.
+//! Wrappers for slow work. They tell the user what a command is waiting for. If the network is on this computer, they
+//! also end the wait for a block that can never come.
 
 use crate::{
     cli::{
@@ -17,10 +18,10 @@ use taonet_chain::{AccountId, Code, Hash};
 use taonet_node::{ApiError, Client, cli::Global, proto::Preparation};
 use tokio::time::{sleep, timeout};
 
-/// How often a command looks whether a node has been paused.
+/// How often a command checks whether a node has been paused.
 const PAUSE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// A wait for blocks that lasts longer than this gets a line. Five slots of the public network fit into it.
+/// A wait for blocks that lasts longer than this prints a warning. This is five slots of mainnet.
 const SILENT_WAIT: Duration = Duration::from_secs(60);
 
 /// How often a pending transaction is checked.
@@ -50,27 +51,30 @@ pub(crate) async fn naming_silent_node<T>(
                 break;
             }
         }
+
         output.warn(format!("waiting for an answer from the node at {}", client.address()));
         pending().await
     };
+
     tokio::select! {
         biased;
         done = work => done,
-        // The requests of a neuron are counted, and may be limited.
+        // A neuron's requests are counted and may be limited, so a command run by a neuron sends no probes.
         never = watch, if keys::of_neuron().is_none() => never,
     }
 }
 
-/// Runs `work`, which needs blocks of this node.
+/// Runs `work`, which needs new blocks from this node. Fails if the network's health shows that none can come.
 pub(crate) async fn needing_blocks<T>(
     global: &Global,
     client: &Client,
     work: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
-    let mut work = pin!(unless(global, |health| health.why_no_block(client.address()), work));
+    let mut work = pin!(unless_stalled(global, |health| health.why_no_block(client.address()), work));
     if let Ok(done) = timeout(SILENT_WAIT, &mut work).await {
         return done;
     }
+
     if keys::of_neuron().is_none() {
         Output::from(global)
             .warn("still waiting for a block; `taonet status` says whether the network is well");
@@ -78,16 +82,18 @@ pub(crate) async fn needing_blocks<T>(
     work.await
 }
 
-/// Like [`needing_blocks`], for a command whose purpose is to wait. It outlasts a partition.
+/// Like [`needing_blocks`], for a command whose purpose is to wait. It keeps waiting during a partition, which somebody
+/// may heal.
 pub(crate) async fn awaiting_blocks<T>(
     global: &Global,
     client: &Client,
     work: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
-    unless(global, |health| health.healed().why_no_block(client.address()), work).await
+    unless_stalled(global, |health| health.healed().why_no_block(client.address()), work).await
 }
 
-async fn unless<T>(
+/// Runs `work`, but fails with the error that `cause` finds in the network's health, if that error persists.
+async fn unless_stalled<T>(
     global: &Global,
     cause: impl Fn(Health) -> Option<ApiError>,
     work: impl Future<Output = Result<T, ApiError>>,
@@ -110,6 +116,7 @@ pub(crate) async fn naming_paused_nodes<T>(
     let is_paused = |node: &NodeRecord| NodeState::of(node.process) == NodeState::Paused;
     let mut running = Vec::from_iter(record.nodes.iter().filter(|node| !is_paused(node)));
     let mut work = pin!(work);
+
     loop {
         if let Ok(done) = timeout(PAUSE_INTERVAL, &mut work).await {
             return done;
@@ -122,18 +129,28 @@ pub(crate) async fn naming_paused_nodes<T>(
     }
 }
 
-/// Runs `wait` for the receipt of a transaction that was sent after `before`, unless the node loses it. That happens
-/// without a receipt: after a revert, or if a call without a fee has become invalid. The latter shows in the nonce of
-/// `signer`, unless the transaction has `replaced` a pending one.
+/// A transaction that has been submitted.
+pub(crate) struct Sent<'a> {
+    pub(crate) signer: &'a AccountId,
+    /// The node's branch and the signer's next nonce, from before the submission.
+    pub(crate) before: &'a Preparation,
+    /// Whether the transaction takes the nonce of one that was already pending.
+    pub(crate) replaces: bool,
+}
+
+/// Runs `wait` for the receipt of a transaction, but fails if the node loses the transaction.
+///
+/// A lost transaction gets no receipt. It is lost after a revert, which starts a new branch, or if it is a call without
+/// a fee that has become invalid. In the second case the signer's next nonce falls back to its earlier value.
 pub(crate) async fn unless_lost<T>(
     client: &Client,
-    (signer, before, replaced): (&AccountId, &Preparation, bool),
+    Sent { signer, before, replaces }: Sent<'_>,
     wait: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
-    // If the node itself is lost, `wait` fails.
+    // If the node does not answer, `wait` reports that.
     let loss = async || match client.prepare(signer).await.ok()? {
         now if now.branch != before.branch => Some(ApiError::reverted()),
-        now if now.nonce <= before.nonce && !replaced => Some(ApiError::new(
+        now if now.nonce <= before.nonce && !replaces => Some(ApiError::new(
             Code::Expired,
             "Dropped",
             "the node has dropped the transaction",
@@ -141,6 +158,7 @@ pub(crate) async fn unless_lost<T>(
         )),
         _ => None,
     };
+
     let lost = async {
         loop {
             sleep(PENDING_INTERVAL).await;
@@ -149,9 +167,11 @@ pub(crate) async fn unless_lost<T>(
             }
         }
     };
+
     tokio::select! {
         biased;
         done = wait => match done {
+            // A revert can also break the connection. Then the revert is the better explanation.
             Err(error) if matches!(error.code, Code::Unknown | Code::Internal) => {
                 Err(loss().await.filter(|loss| loss.name == ApiError::reverted().name).unwrap_or(error))
             }
@@ -161,14 +181,14 @@ pub(crate) async fn unless_lost<T>(
     }
 }
 
-/// Whether a request has failed because its node has ended, or the connection to it.
-fn is_lost(error: &ApiError) -> bool {
+/// Whether a request has failed because the node has ended, or the connection to it has.
+fn is_disconnected(error: &ApiError) -> bool {
     ["Unexpected", "Unreachable", "Stopping"].contains(&error.name.as_str())
 }
 
 /// Adds to an error what has become of the transaction that was being sent.
 pub(crate) async fn with_fate(mut error: ApiError, client: &Client, id: Option<&Hash>) -> ApiError {
-    if is_lost(&error) {
+    if is_disconnected(&error) {
         let what = if client.status().await.is_ok() { &error.sentence } else { "the node ended" };
         error.sentence = format!("{what}; the transaction may have been executed");
         let check = id.map_or("check the state".to_owned(), |id| format!("run `taonet query tx {id}`"));

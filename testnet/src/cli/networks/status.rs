@@ -35,6 +35,7 @@ use taonet_node::{cli::Global, proto};
 pub(crate) fn list(output: Output) -> CommandResult {
     let home = Home::find();
     let records = home.records();
+
     for (dir, error) in home.refused() {
         let error = format!("{}: cannot use its network.json: {error}", dir.display());
         let _ = write!(io::stderr(), "{}", CliError::new(error, "Remove the folder if it is yours."));
@@ -42,6 +43,7 @@ pub(crate) fn list(output: Output) -> CommandResult {
     for id in home.unfinished() {
         output.warn(format!("a killed command has left the folder {id}; `taonet down {id}` removes it"));
     }
+
     let state = |record: &NetworkRecord| {
         let processes = record.processes();
         match processes.iter().filter(|process| process.is_running()).count() {
@@ -50,6 +52,7 @@ pub(crate) fn list(output: Output) -> CommandResult {
             _ => "degraded",
         }
     };
+
     let json = |record: &NetworkRecord| {
         let rpc: Vec<&String> = record.nodes.iter().map(|node| &node.rpc).collect();
         // A network that was moved to a path that is not UTF-8 must still be listed.
@@ -57,6 +60,7 @@ pub(crate) fn list(output: Output) -> CommandResult {
         json!({ "id": record.id, "state": state(record), "preset": record.preset, "dir": dir, "rpc": rpc,
             "substrate": substrate(record), "neurons": record.neurons.len() })
     };
+
     output.result(&records.iter().map(json).collect::<Vec<_>>(), || {
         if records.is_empty() {
             format!("no networks in {}; start one with: taonet up", home.path().display())
@@ -104,6 +108,7 @@ impl Accounts {
                 account_line(account)
             }
         };
+
         Output::from(global).result(&record.accounts, || {
             let lines: Vec<String> = record.accounts.iter().map(line).collect();
             let ethereum = super::evm_keys::lines(&record);
@@ -134,54 +139,62 @@ impl Status {
     /// Shows every node and neuron, and the verdict. A network of another computer is shown as its nodes see it.
     pub(crate) fn run(self, global: &Global) -> CommandResult {
         let name = self.id.as_deref().or(global.network.as_deref());
-        let record = match (name, global.rpc.is_empty()) {
-            (None, false) => lookup::record(global),
-            _ => Some(find(name)?),
-        };
+
+        // With only `--rpc`, the network may be on another computer, and then has no record here.
+        let record =
+            if name.is_none() && !global.rpc.is_empty() { lookup::record(global) } else { Some(find(name)?) };
+
         match record {
             Some(record) => Status::show(&record, global),
             None => remote::show(global),
         }
     }
 
+    /// Shows a network of this computer.
     fn show(record: &NetworkRecord, global: &Global) -> CommandResult {
-        let look = async || {
+        let check_health = async || {
             // Another command may restart or remove nodes meanwhile.
             let record = NetworkRecord::with_processes(&record.dir).unwrap_or_else(|| record.clone());
             let mut health = Health::of(&record).await;
             Ok((health.judge().await, health))
         };
         let (verdict, health) =
-            block_on(verdict::settled(look, |health| &health.snapshot, Output::from(global)))?;
+            block_on(verdict::settled(check_health, |health| &health.snapshot, Output::from(global)))?;
+
         let quorum = health.quorum();
         let productions = Productions(health.modes());
         let states = health.states();
         let Health { record, statuses, .. } = health;
         let members = block_on(async { Ok(Members::of(&record, &statuses).await) })?;
         let processor = block_on(async { Ok(Processor::of(&record, &statuses, &productions).await) })?;
-        let nodes = record.nodes.iter().zip(states).zip(statuses);
-        let nodes =
-            Vec::from_iter(nodes.map(|((node, state), status)| (node, state, status.unwrap_or_default())));
-        let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
+
+        let mut nodes = Vec::new();
+        for ((node, state), status) in record.nodes.iter().zip(states).zip(statuses) {
+            nodes.push(NodeRow { node, state, status: status.unwrap_or_default() });
+        }
+
+        let newest = nodes.iter().map(|row| &row.status).max_by_key(|status| status.height);
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
         let runtime = record.runtime().map(|runtime| runtime.number);
         let revision = record.revision();
+
         let value = json!({ "id": record.id, "reach": quorum,
             "blocks": productions.common().map(mode_name),
             "nodes": nodes.iter().map(|node| node_json(node, &members)).collect::<Vec<_>>(),
             "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode,
             "revision": revision, "newest_revision": Revision::LATEST,
             "runtime": runtime, "processor": processor.name() });
+
         Output::from(global).result(&verdict::with_json(&verdict, value), || {
             let nodes = Table::new(&nodes)
-                .text("NODE", |(node, ..)| &node.name)
-                .text("STATE", |(_, state, _)| state)
-                .number("HEIGHT", |(.., status)| status.height)
-                .text("BLOCK", |(.., status)| prefix(&status.hash))
-                .text("ROOT", |(.., status)| prefix(&status.state_root))
-                .number("PEERS", |(.., status)| status.peers)
-                .number("RSS", |(.., status)| megabytes(status.rss_bytes))
-                .text("RPC", |(node, ..)| &node.rpc);
+                .text("NODE", |row| &row.node.name)
+                .text("STATE", |row| row.state)
+                .number("HEIGHT", |row| row.status.height)
+                .text("BLOCK", |row| prefix(&row.status.hash))
+                .text("ROOT", |row| prefix(&row.status.state_root))
+                .number("PEERS", |row| row.status.peers)
+                .number("RSS", |row| megabytes(row.status.rss_bytes))
+                .text("RPC", |row| &row.node.rpc);
             let neurons = Table::new(&record.neurons)
                 .text("NEURON", |neuron| &neuron.name)
                 .text("SUBNET", |neuron| members.subnet(neuron))
@@ -190,20 +203,31 @@ impl Status {
                 .text("METHOD", |neuron| method(neuron).unwrap_or("-"))
                 .number("RSS", |neuron| megabytes(resident_bytes(neuron)))
                 .text("HOTKEY", |neuron| &neuron.hotkey);
+
             let id = &record.id;
             let genesis = prefix(&record.genesis);
-            let blocks = why_no_blocks(None, &productions) + &processor.line() + &verdict::text(&verdict);
-            let why_no_blocks = members.notes(&record, &verdict, blocks);
-            let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
-            let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
-            let notice = safe_mode.map(|until| screens::safe_mode_notice(until) + "\n").unwrap_or_default();
             let runtime = runtime.map(|number| format!("   runtime {number}")).unwrap_or_default();
             let (revision, newer) = revision.map(about_revision).unwrap_or_default();
+            let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
             let heading = format!("network {id}   genesis {genesis}…{runtime}{revision}{sdk}");
-            format!("{heading}\n{newer}{notice}{tables}{why_no_blocks}")
+
+            let notice = safe_mode.map(|until| screens::safe_mode_notice(until) + "\n").unwrap_or_default();
+            let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
+            let blocks = why_no_blocks(None, &productions) + &processor.line() + &verdict::text(&verdict);
+            let notes = members.notes(&record, &verdict, blocks);
+
+            format!("{heading}\n{newer}{notice}{tables}{notes}")
         });
         Ok(verdict::exit_code(&verdict))
     }
+}
+
+/// A node in the output of `taonet status`.
+struct NodeRow<'a> {
+    node: &'a NodeRecord,
+    state: &'static str,
+    /// Has default values if the node does not answer.
+    status: proto::Status,
 }
 
 /// The address to which the official SDK and btcli connect.
@@ -211,7 +235,7 @@ pub(crate) fn substrate(record: &NetworkRecord) -> Option<&str> {
     record.nodes.iter().find_map(|node| node.substrate.as_deref())
 }
 
-/// The revision for the heading, and a line on the newest one if that is another.
+/// The revision for the heading, and a line of advice if a newer revision exists.
 fn about_revision(own: Revision) -> (String, String) {
     let newest = Revision::LATEST;
     let advice = format!(
@@ -221,7 +245,7 @@ fn about_revision(own: Revision) -> (String, String) {
     (format!("   revision {own}"), if own == newest { String::new() } else { advice })
 }
 
-fn node_json((node, state, status): &(&NodeRecord, &str, proto::Status), members: &Members) -> Value {
+fn node_json(NodeRow { node, state, status }: &NodeRow<'_>, members: &Members) -> Value {
     json!({
         "name": node.name, "state": state, "height": status.height, "hash": status.hash,
         "state_root": status.state_root, "peers": status.peers, "mempool": status.mempool,
@@ -247,6 +271,7 @@ fn neuron_state(neuron: &NeuronRecord) -> &'static str {
     }
 }
 
+/// The method of a built-in neuron, or "own" for a neuron that runs the user's program.
 fn method(neuron: &NeuronRecord) -> Option<&str> {
     neuron.method.as_deref().or((neuron.program.is_some() && !neuron.is_idle()).then_some("own"))
 }
@@ -258,10 +283,16 @@ fn resident_bytes(neuron: &NeuronRecord) -> u64 {
 /// Explains why the network makes no blocks, or makes blocks only on request. Returns an empty string if blocks are
 /// made normally.
 pub(crate) fn why_no_blocks(quorum: Option<Quorum>, productions: &Productions) -> String {
-    let quorum = quorum.filter(|quorum| !quorum.suffices());
-    let missing = quorum.map(|quorum| format!("no quorum: {quorum}\n"));
-    let manual = productions.sentence().map(|sentence| sentence + "\n");
-    missing.into_iter().chain(manual).collect()
+    let mut text = String::new();
+    if let Some(quorum) = quorum
+        && !quorum.suffices()
+    {
+        text += &format!("no quorum: {quorum}\n");
+    }
+    if let Some(sentence) = productions.sentence() {
+        text += &format!("{sentence}\n");
+    }
+    text
 }
 
 fn megabytes(bytes: u64) -> String {

@@ -23,7 +23,7 @@ use crate::{
         neurons::TOUR,
         plan,
         programs::{crashes, failure},
-        record::Home,
+        record::{Home, NetworkRecord},
         state::StateFile,
         time::TimeControl,
     },
@@ -195,6 +195,7 @@ impl Up {
             return Err(CliError::usage(message, "Leave out --subnets, or name two: --subnets text,see"));
         }
         self.check_consent()?;
+
         let mut screen = output.screen();
         block_on(async {
             let mut signals = Signals::listen()?;
@@ -206,6 +207,7 @@ impl Up {
                 }
                 signal = signals.next() => signal,
             };
+
             let kept = self.dir.get().filter(|dir| dir.exists()).and_then(|dir| dir.file_name());
             screen.line(match kept {
                 Some(id) => {
@@ -216,6 +218,8 @@ impl Up {
                 }
                 None => format!("{signal}: all processes stopped, nothing left behind"),
             });
+
+            // Once the network is up, a signal is the normal way to stop it, unless it cuts `--until-epoch` short.
             Ok(if self.is_up.get() {
                 failure_if(self.until_epoch.is_some())
             } else {
@@ -224,17 +228,21 @@ impl Up {
         })
     }
 
+    /// Resumes the network of `--name` if it exists. Otherwise restores the one in `--state`, or creates a new one.
     async fn start(&self, screen: &mut Screen, output: Output) -> CommandResult {
-        if let Some(record) = self.name.as_deref().map(|name| Home::find().named(name)).transpose()?.flatten()
+        if let Some(name) = &self.name
+            && let Some(record) = Home::find().named(name)?
         {
             return self.resume(record, screen, output).await;
         }
+
         match &self.state {
             Some(file) => self.restore(StateFile::read(file)?, screen, output).await,
             None => self.create(screen, output).await,
         }
     }
 
+    /// Creates a network from a preset, a network file or a fork.
     async fn create(&self, screen: &mut Screen, output: Output) -> CommandResult {
         let fork = match &self.fork {
             Some(source) => Some(fork::open(source, self.netuid, screen, output).await?),
@@ -243,14 +251,18 @@ impl Up {
         let forked = fork.as_ref().map(|fork| fork.netuid);
         let options = self.options(fork)?;
         self.check_ports(options.node_count())?;
+
+        // The subnet that the introduction uses in its examples.
         let first = options.setup.as_ref().and_then(|setup| Some(setup.numbered().next()?.0));
         let netuid = forked.or(first).unwrap_or(DEV_NETUID);
         if let (Some(fork), Some(setup)) = (&options.fork, &options.setup) {
             fork::announce(fork, setup, screen);
         }
+
         let home = Home::find();
         let names = options.subnet_names();
         let mut ready_s = 0.0;
+        // This is called as soon as the nodes agree on a block.
         let nodes_agree = |screen: &Screen| {
             ready_s = screen.seconds();
             if options.is_localnet() && !output.json {
@@ -258,6 +270,7 @@ impl Up {
                 output.line(&(), || "Imported #1".to_owned());
             }
         };
+
         let origin = self.origin(None)?;
         let production = self.production().unwrap_or(Production::Interval);
         let name = self.named(&origin);
@@ -276,20 +289,10 @@ impl Up {
         };
         let network = Running::start_showing(new, screen, nodes_agree).await?;
         self.remember(&network.record)?;
+
         self.remark(&network.record, &options, screen);
-        let numbered: Vec<(u16, &String)> = match &options.setup {
-            Some(setup) => setup.numbered().map(|(netuid, subnet)| (netuid, &subnet.name)).collect(),
-            None => (1..).zip(&names).collect(),
-        };
-        for netuid in network.record.netuids() {
-            let neurons = network.record.neurons.iter().filter(|neuron| neuron.netuid == netuid).count();
-            let question =
-                numbered.iter().find(|one| one.0 == netuid).and_then(|(_, name)| BuiltIn::named(name));
-            let text = question.map_or(format!("{neurons} neurons serving, emission on"), |subnet| {
-                format!("{}, {neurons} neurons: {}", subnet.name, subnet.question)
-            });
-            screen.done(&format!("subnet {netuid}"), text);
-        }
+        announce_subnets(&network.record, &options, &names, screen);
+
         if let Some(epoch) = self.until_epoch {
             let report = self.until(&network, &options, epoch, ready_s, screen).await;
             screen.end_status();
@@ -300,6 +303,8 @@ impl Up {
             }
             return Ok(code);
         }
+
+        // Report the block at which production has stopped, and stop it first if the start has not done so.
         if let Some(Pace::OnRequest(production)) = self.blocks {
             let height = match network.mode_set_at {
                 Some(height) => height,
@@ -308,6 +313,7 @@ impl Up {
             let next = if production == Production::Manual { "taonet dev mine 1" } else { "any transaction" };
             screen.done("blocks", format!("paused at {height}; make the next one with: {next}"));
         }
+
         let start = Start { netuid, subnets: &names, ready_s, production: self.production(), resumed: false };
         self.present(network, &start, screen, output).await
     }
@@ -321,12 +327,15 @@ impl Up {
         output: Output,
     ) -> CommandResult {
         let page = super::page::address(&network.record)?;
+        // A network that this command has not started, because it was already running, is not watched.
         let detach = self.detach || !network.is_owned();
         self.is_up.set(true);
+
         screen.line(format!("\n See it live: {}\n", screen.bold(&page)));
         self.introduce(&network.record, start, detach, screen);
         listen::introduce(&network.record, screen);
         others::introduce(&network.record, screen)?;
+
         let height = network.agreement.height;
         let hash = &network.agreement.hash;
         let value = json!({ "ready_s": start.ready_s, "height": height, "hash": hash, "page": page,
@@ -337,10 +346,12 @@ impl Up {
         if output.json || detach {
             output.line(&value, || network.record.id.clone());
         }
+
         if detach {
             network.detach();
             return Ok(ExitCode::SUCCESS);
         }
+
         let error = watch::until_all_end(&mut network, screen).await;
         // Keep the network's folder, so that the nodes can be started again.
         network.keep_folder();
@@ -364,20 +375,25 @@ impl Up {
                 ended = crashes::until_one_ends(record) => Err(ended),
             }
         };
+
         let Some(Pace::OnRequest(_)) = self.blocks else {
             return network.with_early_blocks(options, report).await;
         };
+
+        // Mining never ends by itself, so only its failure matters.
         let mine = async {
             let control = TimeControl::of(record).await?;
             control.hold().await?;
             control.mine_with_neurons(record, u64::MAX, |_, _| {}).await
         };
+
         tokio::select! {
             report = report => report,
             Err(error) = mine => Err(error),
         }
     }
 
+    /// Combines the flags and the network file into the options of a new network, and validates them.
     fn options(&self, fork: Option<Fork>) -> Result<plan::Options, CliError> {
         let file = self.setup.as_deref().unwrap_or(Path::new("the description"));
         let wrong = |what: String, hint: &str| CliError::new(format!("{}: {what}", file.display()), hint);
@@ -386,6 +402,7 @@ impl Up {
         if let Some(runtime) = self.runtime {
             setup = setup.map(|setup| setup.with_runtime(runtime));
         }
+
         let default = if self.preset == plan::Preset::Localnet { 2 } else { 4 };
         let nodes = self.nodes.unwrap_or(default);
         let (slot_ms, tempo) = match self.blocks {
@@ -393,6 +410,7 @@ impl Up {
             Some(Pace::Sdk) => (Some(SDK_SLOT_MS), Some(SDK_TEMPO)),
             Some(Pace::OnRequest(_)) | None => (None, None),
         };
+
         let mut options = plan::Options {
             preset: self.preset,
             subnets: self.subnets(),
@@ -413,13 +431,16 @@ impl Up {
             detached: self.detach,
             ..plan::Options::default()
         };
+
         options.check_processes().map_err(|what| wrong(what, CORRECT))?;
         if let Some(source) = source {
             options.check_count(&source.text).map_err(|what| wrong(what, CORRECT))?;
         }
+
         if self.run.is_empty() {
             return Ok(options);
         }
+
         options.programs.extend(self.run.iter().cloned());
         options.check().map_err(|what| {
             let hint = match options.neuron_names().join(" ") {
@@ -431,29 +452,53 @@ impl Up {
             };
             CliError::new(what, &hint)
         })?;
+
         Ok(options)
     }
 
+    /// Whether the nodes wait until their writes are on the disk.
     fn syncs(&self) -> Syncs {
         // A network without a name that runs in the foreground is removed when it stops.
-        if self.no_sync || self.name.is_none() && !self.detach { Syncs::Off } else { Syncs::On }
+        let is_temporary = self.name.is_none() && !self.detach;
+        if self.no_sync || is_temporary { Syncs::Off } else { Syncs::On }
     }
 
+    /// The built-in subnets to start: those of `--subnets` without duplicates, or else a default.
     fn subnets(&self) -> Vec<String> {
-        let mut seen = BTreeSet::new();
         if !self.subnets.is_empty() {
-            return self.subnets.iter().filter(|name| seen.insert(*name)).cloned().collect();
+            let mut listed = BTreeSet::new();
+            return self.subnets.iter().filter(|name| listed.insert(*name)).cloned().collect();
         }
+
+        // `tour` alone is enough if there are no neurons, or if `--run` names only neurons of `tour`.
         let of_tour = plan::Options::default().neuron_names();
         let runs_on_tour = !self.run.is_empty() && self.run.iter().all(|(name, _)| of_tour.contains(name));
-        if (self.bare || runs_on_tour) && !self.dtao
-            || self.fork.is_some()
-            || self.preset != plan::Preset::Dev
-        {
+        let tour_suffices = (self.bare || runs_on_tour) && !self.dtao;
+
+        if tour_suffices || self.fork.is_some() || self.preset != plan::Preset::Dev {
             vec![TOUR.to_owned()]
         } else {
             ["text", "hear", "see"].map(str::to_owned).into()
         }
+    }
+}
+
+/// Prints a line for each subnet of a new network. `names` are the subnets' names if there is no network file.
+fn announce_subnets(record: &NetworkRecord, options: &plan::Options, names: &[String], screen: &mut Screen) {
+    let numbered: Vec<(u16, &String)> = match &options.setup {
+        Some(setup) => setup.numbered().map(|(netuid, subnet)| (netuid, &subnet.name)).collect(),
+        None => (1..).zip(names).collect(),
+    };
+
+    for netuid in record.netuids() {
+        let neurons = record.neurons.iter().filter(|neuron| neuron.netuid == netuid).count();
+        let built_in =
+            numbered.iter().find(|(number, _)| *number == netuid).and_then(|(_, name)| BuiltIn::named(name));
+        let text = match built_in {
+            Some(subnet) => format!("{}, {neurons} neurons: {}", subnet.name, subnet.question),
+            None => format!("{neurons} neurons serving, emission on"),
+        };
+        screen.done(&format!("subnet {netuid}"), text);
     }
 }
 

@@ -39,7 +39,9 @@ pub(crate) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
         revenue: BTreeMap::new(),
         height: 0,
     };
+
     loop {
+        // If no node runs, give a command that is restarting one a moment to do so.
         watch.report_processes();
         if watch.running().next().is_none() {
             sleep(RESTART_TIME).await;
@@ -48,6 +50,7 @@ pub(crate) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
         if watch.running().next().is_none() {
             break;
         }
+
         let best = watch.highest_node().await;
         let (address, access) = watch.record.nodes[best].api_access();
         match access.lazy(&address) {
@@ -55,6 +58,7 @@ pub(crate) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
             Err(error) => return error.into(),
         }
     }
+
     let names: Vec<&str> = record.nodes.iter().map(|node| node.name.as_str()).collect();
     let program = program();
     let id = &record.id;
@@ -65,6 +69,7 @@ pub(crate) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
     CliError::new(format!("{}: all nodes have ended", names.join(" ")), &hint)
 }
 
+/// What has been shown so far.
 struct Watch<'a> {
     record: &'a mut NetworkRecord,
     screen: &'a mut Screen,
@@ -97,7 +102,9 @@ impl Watch<'_> {
             let neurons = self.record.neurons.len();
             self.screen.line(format!(" ✔ the network has changed; nodes: {nodes}, neurons: {neurons}"));
         }
+
         self.record.find_restarted();
+        // The sets of ended processes make sure that each change is reported only once.
         for (index, node) in self.record.nodes.iter().enumerate() {
             let runs = node.is_running();
             if !runs && self.ended.insert(index) {
@@ -107,6 +114,7 @@ impl Watch<'_> {
                 self.screen.line(format!(" ✔ {} is back", node.name));
             }
         }
+
         for neuron in &self.record.neurons {
             if NodeState::of(neuron.process) != NodeState::Ended && self.ended_neurons.remove(&neuron.name) {
                 self.screen.line(format!(" ✔ {} is back", neuron.name));
@@ -122,7 +130,8 @@ impl Watch<'_> {
     /// The index of the first node that has the highest block.
     async fn highest_node(&self) -> usize {
         let statuses = Health::of(self.record).await.statuses;
-        let heights = statuses.iter().enumerate().filter_map(|(index, s)| Some((s.as_ref()?.height, index)));
+        let heights =
+            statuses.iter().enumerate().filter_map(|(index, status)| Some((status.as_ref()?.height, index)));
         let best = heights.max_by_key(|&(height, index)| (height, Reverse(index)));
         best.map_or_else(|| self.running().next().unwrap_or_default(), |(_, index)| index)
     }
@@ -136,10 +145,13 @@ impl Watch<'_> {
             self.no_block().await;
             return sleep(limit).await;
         };
+
         loop {
             match timeout(limit, blocks.message()).await {
                 Ok(Ok(Some(block))) => self.block(client, &block).await,
+                // The stream has ended.
                 Ok(_) => return,
+                // No block has come in time. Another node may still be getting blocks.
                 Err(_) => {
                     self.no_block().await;
                     if self.highest_node().await != index {
@@ -151,24 +163,33 @@ impl Watch<'_> {
         }
     }
 
+    /// Updates the status line after a block, and prints a summary for each subnet whose epoch has run.
     async fn block(&mut self, client: &Client, block: &Block) {
         let mut netuids = self.record.netuids();
-        netuids.extend(netuids.is_empty().then_some(self.default_netuid));
+        if netuids.is_empty() {
+            netuids.push(self.default_netuid);
+        }
+
         for paid in collections(block).filter(|paid| netuids.contains(&paid.netuid)) {
             *self.revenue.entry(paid.netuid).or_default().entry(paid.payee.to_string()).or_default() +=
                 paid.amount;
         }
+
         let mut subnets = Vec::new();
         for netuid in netuids {
             // Ignore a missing subnet, so that the status line still shows the blocks.
             let metagraph = client.metagraph(netuid).await.unwrap_or_default();
             let subnet = metagraph.subnet.clone().unwrap_or_default();
-            if subnet.epochs > self.epochs.insert(netuid, subnet.epochs).unwrap_or_default() {
+
+            let last_shown = self.epochs.insert(netuid, subnet.epochs).unwrap_or_default();
+            if subnet.epochs > last_shown {
                 let revenue = self.revenue.remove(&netuid).unwrap_or_default();
                 self.screen.line(epoch_line(&metagraph, &subnet, self.record, &revenue));
             }
             subnets.push(subnet);
         }
+
+        // The status line is about the first subnet.
         let height = block.height;
         let subnet = subnets.swap_remove(0);
         self.height = height;
@@ -176,6 +197,7 @@ impl Watch<'_> {
         self.screen.status(&line);
     }
 
+    /// Shows in the status line that blocks have stopped.
     async fn no_block(&mut self) {
         let quorum = Health::of(self.record).await.quorum();
         let why = if quorum.suffices() { String::new() } else { format!(": {quorum}") };
@@ -191,12 +213,15 @@ fn epoch_line(
     record: &NetworkRecord,
     revenue: &BTreeMap<String, u64>,
 ) -> String {
+    // Only the miners of this computer's network are listed: those with a built-in method or with the user's
+    // program.
     let miner = |neuron: &Neuron| {
         let known = record.neurons.iter().find(|known| known.hotkey == neuron.hotkey)?;
         let is_own = known.program.is_some() && !known.is_idle() && known.role == "miner";
         let method = known.method.clone().or(is_own.then(|| "own".to_owned()))?;
         Some((neuron.incentive, known.name.clone(), method))
     };
+
     let mut miners: Vec<_> = metagraph.neurons.iter().filter_map(miner).collect();
     miners.sort_by(|a, b| b.cmp(a));
     let shown = miners.iter().map(|(incentive, name, method)| {
@@ -204,17 +229,23 @@ fn epoch_line(
         format!("{name} {method} {}", share.trim_start_matches('0'))
     });
     let shown: Vec<String> = shown.collect();
+
     let name = if record.netuids().len() > 1 {
         format!("{:<5} ", without_control_codes(&subnet.name))
     } else {
         String::new()
     };
     let mut lines = vec![format!(" epoch {:<3} {name}α {:.4} τ", subnet.epochs, price(subnet))];
-    let paid = record.neurons.iter().rev().filter_map(|one| Some((&one.name, revenue.get(&one.hotkey)?)));
+
+    let paid =
+        record.neurons.iter().rev().filter_map(|neuron| Some((&neuron.name, revenue.get(&neuron.hotkey)?)));
     let paid: Vec<String> = paid.map(|(miner, rao)| format!("{miner} {} τ", exact(*rao))).collect();
     for (label, items) in [("   pay     ", shown), ("   revenue ", paid)] {
-        lines.extend((!items.is_empty()).then(|| list(label, &items)));
+        if !items.is_empty() {
+            lines.push(list(label, &items));
+        }
     }
+
     lines.join("\n")
 }
 
@@ -222,7 +253,9 @@ fn status_line(height: u64, subnet: &Subnet, running: usize, record: &NetworkRec
     let left = subnet.next_epoch_block.unwrap_or(height).saturating_sub(height);
     let seconds = (left * record.slot_ms) as f64 / 1_000.0;
     let neurons = record.neurons.iter().filter(|neuron| neuron.is_running() || neuron.is_finished());
-    let resident: u64 = record.nodes.iter().filter_map(|node| node.process).map(|p| p.resident_bytes()).sum();
+    let resident: u64 =
+        record.nodes.iter().filter_map(|node| node.process).map(|process| process.resident_bytes()).sum();
+
     format!(
         " block {height} · epoch {} in {seconds:.1}s · α {:.4} τ · {running}/{} nodes · {}/{} neurons · {} MB",
         subnet.epochs + 1,

@@ -22,7 +22,7 @@ use taonet_node::cli::Global;
 struct CommandLines {
     commands: Vec<ChainCommand>,
     grammar: Command,
-    /// The names in `grammar`, which belong to no network.
+    /// The names that `grammar` was built with. They belong to no network.
     placeholder: Names,
 }
 
@@ -31,6 +31,7 @@ pub(in crate::cli) fn run() -> CommandResult {
     let placeholder = Names::new(&[]);
     let (commands, grammar) = grammar(&placeholder);
     let mut lines = CommandLines { commands, grammar, placeholder };
+
     while let Some(line) = read_line()? {
         if !stdout::print(&format!("\0{}", json!(lines.run(&line)))) {
             break;
@@ -44,26 +45,35 @@ impl CommandLines {
     fn run(&mut self, line: &[u8]) -> Option<bool> {
         let words: Vec<String> = serde_json::from_slice(line).ok()?;
         let words = Vec::from_iter(words.into_iter().map(OsString::from));
+
+        // Reset the global state that the previous command has left.
         output::forget_remarks();
         crate::network::process::recent::forget();
         output::IS_QUIET.store(false, Ordering::Relaxed);
+
         let mut matches = self.grammar.try_get_matches_from_mut(&words).ok()?;
-        if !self.serves(&matches) {
+        if !self.is_allowed(&matches) {
             return None;
         }
+
         let global = Global::from_arg_matches(&matches).ok()?;
         let names = &Names::new(&words);
         output::IS_QUIET.store(global.quiet, Ordering::Relaxed);
         names.use_network(&global);
+
+        // The shared parser cannot resolve the name of a subnet. If it met one, parse again with the network's
+        // names.
         if self.placeholder.take_unresolved() {
             matches = grammar(names).1.try_get_matches_from(&words).ok()?;
         }
+
         let outcome = execute(&self.commands, &matches, names);
         let code = outcome.unwrap_or_else(|error| Output::from(&global).error(&error));
         Some(code == ExitCode::SUCCESS)
     }
 
-    fn serves(&self, matches: &ArgMatches) -> bool {
+    /// Whether the command may run in this process.
+    fn is_allowed(&self, matches: &ArgMatches) -> bool {
         if let Some((command, _)) = commands::typed(&self.commands, matches) {
             return !matches!(command.action, Action::Local(_));
         }

@@ -1,4 +1,4 @@
-//! What Python shows of a neuron besides its row of the metagraph: commitments, collateral and withheld pay.
+//! What Python shows of a neuron besides its row of the metagraph: commitments, collateral and withheld rewards.
 
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -11,11 +11,12 @@ use taonet_chain::{
 };
 use taonet_simulator::explain::{collateral::to_earn, whole};
 
-/// By hotkey. Most neurons have no entry.
+/// The extras of a subnet's neurons, by hotkey. Most neurons have no entry.
 pub(super) type Extras = BTreeMap<AccountId, Extra>;
 
 #[derive(Default, Serialize)]
 pub(super) struct Extra {
+    /// The alpha that the neuron mined but did not receive, because it belongs to the subnet's owner.
     pub(super) withheld: f64,
     collateral: f64,
     collateral_to_earn: f64,
@@ -27,7 +28,9 @@ pub(super) struct Extra {
 pub(super) struct Commitment {
     block: u64,
     data: String,
+    /// The round at which its last timelocked field opens, if it still has one.
     sealed_until: Option<u64>,
+    /// The payloads that the chain has revealed, each with its block.
     revealed: Vec<(u64, String)>,
 }
 
@@ -37,6 +40,8 @@ pub(super) fn read(state: &dyn StateRead, netuid: u16) -> Extras {
     for (hotkey, commitment) in commitments(state, netuid) {
         all.entry(hotkey).or_default().commitment = Some(commitment);
     }
+
+    // Only the collateral of a hotkey's current owner is shown.
     for (coldkey, hotkey, entry) in collateral::of_subnet(state, netuid) {
         if stakes::owner(state, &hotkey) == Some(coldkey) {
             let extra = all.entry(hotkey).or_default();
@@ -44,12 +49,15 @@ pub(super) fn read(state: &dyn StateRead, netuid: u16) -> Extras {
             extra.collateral_to_earn = whole(to_earn(&entry));
         }
     }
+
     all
 }
 
-/// The chain removes a timelocked field when it reveals it. Here its payload takes its place.
+/// The commitments of a subnet, by hotkey. The chain removes a timelocked field when it reveals it, and stores the
+/// payload elsewhere. This function merges the two again.
 pub(super) fn commitments(state: &dyn StateRead, netuid: u16) -> BTreeMap<AccountId, Commitment> {
     let mut all = BTreeMap::<AccountId, Commitment>::new();
+
     for (hotkey, opened) in timelocks::all_revealed(state, netuid) {
         // The SDK puts the length before a payload.
         let plain =
@@ -59,6 +67,7 @@ pub(super) fn commitments(state: &dyn StateRead, netuid: u16) -> BTreeMap<Accoun
         let data = revealed.last().map(|(_, data)| data.clone()).unwrap_or_default();
         all.insert(hotkey, Commitment { block: opened.committed, data, sealed_until: None, revealed });
     }
+
     for (hotkey, stored) in identities::commitments(state, netuid) {
         let shown = all.entry(hotkey).or_default();
         let mut data = String::new();
@@ -72,11 +81,14 @@ pub(super) fn commitments(state: &dyn StateRead, netuid: u16) -> BTreeMap<Accoun
                 _ => {}
             }
         }
+
+        // The revealed payload belongs to this commitment only if both were committed in the same block.
         if shown.block == stored.block {
             data += &shown.data;
         }
         shown.block = stored.block;
         shown.data = data;
     }
+
     all
 }

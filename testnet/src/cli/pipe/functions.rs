@@ -51,11 +51,17 @@ struct Validator {
     round: Option<(u64, Vec<Uid>)>,
 }
 
-/// A validator whose scores are awaited: its number, name and subnet.
+/// A validator whose scores are awaited: its number, name and subnet. Python receives it as a list.
 #[derive(Serialize)]
-pub(super) struct Asked<'a>(usize, &'a str, pub(super) u16);
+pub(super) struct Asked<'a>(usize, &'a str, u16);
 
-/// The weights that a validator wants to set.
+impl Asked<'_> {
+    pub(super) fn netuid(&self) -> u16 {
+        self.2
+    }
+}
+
+/// A validator and the weights that it wants to set.
 pub(super) type Vote = (Member, Weights);
 
 impl Functions {
@@ -63,32 +69,46 @@ impl Functions {
         self.miners.insert((member.netuid, member.key.account()), member);
     }
 
+    /// Adds a validator, or replaces the one with the same name on the same subnet.
     pub(super) fn add_validator(&mut self, member: Member, mut policy: Policy) {
         let has_policy = policy != Policy::honest();
+        // Python's scores are used as they are, without an average over the rounds.
         if policy.report == WeightSource::Honest {
             policy.report = WeightSource::LastRound;
         }
         let role = has_policy.then(|| ValidatorRole::new(Quality, policy).awaiting_answers());
-        self.validators.retain(|one| (&one.member.name, one.member.netuid) != (&member.name, member.netuid));
+
+        self.validators.retain(|validator| {
+            (&validator.member.name, validator.member.netuid) != (&member.name, member.netuid)
+        });
         self.validators.push(Validator { member, role, asked_for: 0, round: None });
     }
 
     pub(super) fn set_stopped(&mut self, name: &str, is_stopped: bool) {
-        let all = self.miners.values_mut().chain(self.validators.iter_mut().map(|one| &mut one.member));
-        all.filter(|member| member.name == name).for_each(|member| member.is_stopped = is_stopped);
+        let all =
+            self.miners.values_mut().chain(self.validators.iter_mut().map(|validator| &mut validator.member));
+        for member in all.filter(|member| member.name == name) {
+            member.is_stopped = is_stopped;
+        }
     }
 
-    /// The calls of the miners that have a UID, but no address (rule 1).
+    /// The calls that publish an address for each miner that has a UID but no axon yet, with the keys that sign them.
     pub(super) fn axons(&self, sim: &Sim) -> Vec<(Keypair, Call)> {
         let netuids: BTreeSet<u16> = self.miners.keys().map(|(netuid, _)| *netuid).collect();
         let mut calls = Vec::new();
         for netuid in netuids {
             let neurons = Subnet::read(sim.state(), sim.height(), netuid).unwrap_or_default().neurons;
             for neuron in neurons.iter().filter(|neuron| neuron.axon.is_none()) {
-                let miner = self.miners.get(&(netuid, neuron.hotkey)).filter(|miner| !miner.is_stopped);
-                let address = SocketAddr::from((Ipv4Addr::LOCALHOST, FIRST_PORT.saturating_add(neuron.uid)));
-                let call = Call::ServeAxon { netuid, axon: roles::axon_info(address) };
-                calls.extend(miner.map(|miner| (miner.key.clone(), call)));
+                if let Some(miner) = self.miners.get(&(netuid, neuron.hotkey))
+                    && !miner.is_stopped
+                {
+                    let address =
+                        SocketAddr::from((Ipv4Addr::LOCALHOST, FIRST_PORT.saturating_add(neuron.uid)));
+                    calls.push((
+                        miner.key.clone(),
+                        Call::ServeAxon { netuid, axon: roles::axon_info(address) },
+                    ));
+                }
             }
         }
         calls
@@ -96,13 +116,18 @@ impl Functions {
 
     /// Shows the last block to the validators whose time has come. Returns the weights that need no scores.
     pub(super) fn on_block(&mut self, sim: &Sim) -> Vec<Vote> {
-        let netuids: BTreeSet<u16> = self.validators.iter().map(|one| one.member.netuid).collect();
+        let netuids: BTreeSet<u16> =
+            self.validators.iter().map(|validator| validator.member.netuid).collect();
         let mut votes = Vec::new();
         for netuid in netuids {
             let Some(next) = imminent_epoch(sim, netuid) else { continue };
-            let is_due = |one: &&mut Validator| {
-                one.member.netuid == netuid && !one.member.is_stopped && one.asked_for != next
+            let is_due = |validator: &&mut Validator| {
+                validator.member.netuid == netuid
+                    && !validator.member.is_stopped
+                    && validator.asked_for != next
             };
+
+            // The subnet is read only if some validator is due, and then only once.
             let mut read = None;
             for validator in self.validators.iter_mut().filter(is_due) {
                 let (subnet, rules) = read.get_or_insert_with(|| {
@@ -117,8 +142,9 @@ impl Functions {
 
     /// The validators whose scores are awaited.
     pub(super) fn asked(&self) -> Vec<Asked<'_>> {
-        let open = self.validators.iter().enumerate().filter(|(_, one)| one.round.is_some());
-        open.map(|(number, one)| Asked(number, &one.member.name, one.member.netuid)).collect()
+        let open = self.validators.iter().enumerate().filter(|(_, validator)| validator.round.is_some());
+        open.map(|(number, validator)| Asked(number, &validator.member.name, validator.member.netuid))
+            .collect()
     }
 
     /// Ends the rounds of all validators. A validator that is not in `scores` sets no weights.
@@ -135,6 +161,8 @@ fn imminent_epoch(sim: &Sim, netuid: u16) -> Option<u64> {
 }
 
 impl Validator {
+    /// Lets the validator act shortly before an epoch. It either opens a round, in which Python is asked for scores, or
+    /// returns weights that need no scores.
     fn on_block(&mut self, sim: &Sim, subnet: &Subnet, rules: &Rules) -> Option<Vote> {
         let reads_others = self.role.as_ref().is_some_and(|role| role.policy().reads_others());
         let others = if reads_others { roles::rows(sim.state(), self.member.netuid) } else { Vec::new() };
@@ -142,35 +170,47 @@ impl Validator {
         if view.permitted.is_none() || view.height < view.weights_from {
             return None;
         }
+
+        // Without a policy there is no state machine, and Python's scores become the weights.
         let Some(role) = &mut self.role else {
             self.asked_for = subnet.next_epoch;
             self.round = Some((0, Vec::new()));
             return None;
         };
+
         if role.policy().asks() {
             // A function may score any UID.
-            view.neurons.iter_mut().for_each(|neuron| neuron.serves = true);
+            for neuron in &mut view.neurons {
+                neuron.serves = true;
+            }
             self.asked_for = subnet.next_epoch;
         }
+
         self.step(ValidatorEvent::Committed(view))
     }
 
+    /// Ends the open round with Python's scores, and returns the weights to set. `None` means that there are no scores.
     fn answer(&mut self, scores: Option<Weights>) -> Option<Vote> {
         let (round, uids) = self.round.take()?;
         if self.role.is_none() {
             return scores.filter(|scores| !scores.is_empty()).map(|scores| (self.member.clone(), scores));
         }
+
         let by_uid: BTreeMap<Uid, u16> = scores.iter().flatten().copied().collect();
         let answers = uids.iter().map(|uid| by_uid.get(uid).copied()).collect();
         let (member, mut weights) = self.step(ValidatorEvent::Answered { round, answers })?;
+
+        // Drop the zero weights of UIDs that Python did not score.
         weights.retain(|(uid, weight)| *weight > 0 || by_uid.contains_key(uid));
         scores.map(|_| (member, weights))
     }
 
+    /// Feeds an event to the validator's state machine, and returns the weights if it decides to set any.
     fn step(&mut self, event: ValidatorEvent<Quality>) -> Option<Vote> {
         let role = self.role.as_mut()?;
         let mut actions = Vec::new();
         let mut vote = None;
+
         role.step(event, &mut actions);
         for action in actions {
             match action {
@@ -204,10 +244,12 @@ pub(super) fn weights_call(
     let clock = query::epoch_info(sim.state(), netuid);
     let tempo = clock.map_or(0, |clock| clock.tempo.into());
     let next_epoch = clock.and_then(|clock| clock.next_block).unwrap_or(u64::MAX);
+
     let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };
     match (Subnet { tempo, next_epoch, ..Subnet::default() }).sealed_to(&rules) {
         None => ballot.open(),
         Some(round) => {
+            // The entropy comes from the state, so that a simulation is repeatable.
             let entropy = Hash::of_value(Domain::SEED, &("ballot", hotkey, sim.root(), netuid));
             ballot.sealed(round, &beacon::round_key(genesis, round), &entropy.0)
         }

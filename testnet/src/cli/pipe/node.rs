@@ -45,13 +45,15 @@ impl Node {
         Node { names: names.clone(), client: None }
     }
 
-    fn with(&mut self, request: impl FnOnce(&BlockingClient) -> Answer) -> Answer {
+    /// Runs a request, and connects first if necessary. Drops the connection if the request suggests that it is broken.
+    fn with_client(&mut self, request: impl FnOnce(&BlockingClient) -> Answer) -> Answer {
         let client = match self.client.take() {
             Some(client) => client,
             None => {
                 BlockingClient::connect(&lookup::address(self.names.global())?, &self.names.global().access)?
             }
         };
+
         let answer = request(&client);
         let is_lost =
             answer.as_ref().is_err_and(|error| matches!(error.code, Code::Unknown | Code::Internal));
@@ -59,19 +61,23 @@ impl Node {
         answer
     }
 
+    /// Reads the chain. If an old connection turns out to be broken, tries once more with a new one.
     pub(super) fn get(&mut self, get: &Get) -> Answer {
         let was_connected = self.client.is_some();
         let names = &self.names.clone();
-        match self.with(|client| get.from(client, names)) {
-            Err(_) if was_connected && self.client.is_none() => self.with(|client| get.from(client, names)),
+        match self.with_client(|client| get.from(client, names)) {
+            Err(_) if was_connected && self.client.is_none() => {
+                self.with_client(|client| get.from(client, names))
+            }
             answer => answer,
         }
     }
 
+    /// Explains what to do about the failed transaction `id` in the block at `height`.
     pub(super) fn advice(&mut self, height: u64, id: &Hash) -> Answer {
         // The node may have restarted since the last request.
         self.client = None;
-        self.with(|client| {
+        self.with_client(|client| {
             let state = client.state_after(height);
             let advice = advice(&state, &record(client, height)?, id);
             state.finish().map(|()| advice.into())
@@ -90,17 +96,17 @@ impl Node {
         let names = &self.names.clone();
         // The node may have restarted since the last request.
         self.client = None;
-        self.with(|client| report::of_node(client, names, about).map(Value::from))
+        self.with_client(|client| report::of_node(client, names, about).map(Value::from))
     }
 
     /// The metagraph, as soon as the last block is not at `height`.
     pub(super) fn next(&mut self, netuid: u16, height: Option<u64>) -> Answer {
         let names = &self.names.clone();
-        self.with(|client| {
+        self.with_client(|client| {
             if let Some(height) = height {
                 client.ask(|client| async move {
                     tokio::select! {
-                        result = leave(client, height) => result,
+                        result = wait_for_other_height(client, height) => result,
                         () = reader_gone() => Err(ApiError::stopping()),
                     }
                 })?;
@@ -117,24 +123,30 @@ impl Node {
         key: Option<String>,
     ) -> Answer {
         let names = &self.names.clone();
-        self.with(|client| {
+        self.with_client(|client| {
             client.ask(|client| async move {
                 let session = Session::new(client.clone(), names, false, Rc::default());
                 let status = client.status().await?;
                 let key = names.signing_key(&key_name(key, &status, session.output)?)?;
                 let origin = key.account();
                 let call = command.plan(&session, arguments, origin).await?.call;
+
                 names.require_trusted(&status)?;
                 confirm(names.global().yes, call.name(), &status)?;
+
                 let before = client.prepare(&origin).await?;
                 let signer = client.signer(key);
                 let submitted = signer.submit(call.clone()).await?;
+
+                // Wait for the receipt, but fail if no block can come, or if the node loses the transaction.
                 let executed = client.wait_for_transaction(&submitted.id, submitted.wait_until);
                 let executed = stalled::needing_blocks(names.global(), client, executed);
-                let executed = match stalled::unless_lost(client, (&origin, &before, false), executed).await {
+                let sent = stalled::Sent { signer: &origin, before: &before, replaces: false };
+                let executed = match stalled::unless_lost(client, sent, executed).await {
                     Ok(executed) => executed,
                     Err(error) => return Err(stalled::with_fate(error, client, Some(&submitted.id)).await),
                 };
+
                 match executed.into_result() {
                     Ok(_) => Ok(Value::Null),
                     Err(error) => Err(session.with_advice(error, origin, call).await),
@@ -145,13 +157,14 @@ impl Node {
 }
 
 /// Waits until the last block is not at `height`. A revert ends the stream.
-async fn leave(client: &Client, height: u64) -> Result<(), ApiError> {
+async fn wait_for_other_height(client: &Client, height: u64) -> Result<(), ApiError> {
     loop {
         // The stream opens first, so that no revert falls between the two requests.
         let heads = client.heads(Some(height.saturating_add(1))).await;
         if client.status().await?.height != height {
             return Ok(());
         }
+
         match heads {
             Ok(mut heads) => return heads.message().await?.map(drop).ok_or_else(ApiError::stopping),
             Err(_) => sleep(POLL_INTERVAL).await,
@@ -171,19 +184,21 @@ fn payout(client: &BlockingClient, netuid: u16, block: u64) -> Result<Payout, Ap
     before.finish().map(|()| payout.unwrap_or_default())
 }
 
-/// The alpha that a neuron has mined in the last epoch. Without that block, as at the start of a fork, its emission is
-/// divided by its two shares.
+/// The alpha that a neuron has mined in the last epoch. If the node does not have that block, as at the start of a
+/// fork, the amount is estimated by splitting the neuron's emission in the ratio of its incentive and its dividends.
 fn mined(client: &BlockingClient, subnet: &proto::Subnet, neuron: &proto::Neuron) -> Result<f64, ApiError> {
     let events = match client.raw_block(subnet.last_epoch_block) {
         Err(error) if error.code == Code::NotFound => Vec::new(),
         block => block?.events,
     };
+
     let exact = events.iter().find_map(|event| match event {
         Event::IncentiveAlphaEmittedToMiners { netuid, amounts } if u32::from(*netuid) == subnet.netuid => {
             amounts.get(neuron.uid as usize)
         }
         _ => None,
     });
+
     let part = f64::from(neuron.incentive) / f64::from((neuron.incentive + neuron.dividends).max(1));
     Ok(exact.map_or(whole(neuron.emission) * part, |alpha| whole(alpha.units())))
 }
@@ -192,6 +207,7 @@ impl Chain for BlockingClient {
     fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError> {
         let answer = self.ask(|client| client.metagraph(netuid))?;
         let subnet = answer.subnet.clone().unwrap_or_default();
+
         let state = self.state_after(subnet.height);
         let mut extras = extras::read(&state, netuid);
         if let Err(error) = state.finish() {
@@ -203,10 +219,13 @@ impl Chain for BlockingClient {
                 Err(error)
             };
         }
+
         for neuron in answer.neurons.iter().filter(|neuron| screens::is_withheld(&answer, neuron)) {
-            extras.entry(neuron.hotkey.parse().unwrap_or_default()).or_default().withheld =
-                mined(self, &subnet, neuron)?;
+            let hotkey = neuron.hotkey.parse().unwrap_or_default();
+            let withheld = mined(self, &subnet, neuron)?;
+            extras.entry(hotkey).or_default().withheld = withheld;
         }
+
         let mut metagraph = Metagraph::from(answer);
         metagraph.extras = extras;
         Ok(metagraph)
@@ -217,6 +236,8 @@ impl Chain for BlockingClient {
         let genesis = Genesis::from_toml(&self.ask(Client::genesis)?.toml);
         let first =
             genesis.map_err(|error| ApiError::invalid(error, "Use the node's version of taonet."))?.height;
+
+        // The results cover the whole chain: the genesis state, and then every block.
         let mut results = Results::default();
         let start = self.state_after(first);
         results.add_genesis(&start, netuid);
@@ -227,28 +248,32 @@ impl Chain for BlockingClient {
             ),
             _ => error,
         })?;
+
         for height in first + 1..=last {
             let block = record(self, height)?;
-            if block
+            let has_epoch = block
                 .events
                 .iter()
-                .any(|event| matches!(event, Event::EpochRan { netuid: of, .. } if *of == netuid))
-            {
+                .any(|event| matches!(event, Event::EpochRan { netuid: of, .. } if *of == netuid));
+            if has_epoch {
                 results.add_epoch(netuid, &payout(self, netuid, height)?);
             }
             results.add_transactions(&block);
         }
+
         let state = self.state_after(last);
         let rows = results.json(&state, netuid, |coldkey| participant(coldkey, names));
         state.finish().map(|()| rows)
     }
 
     fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError> {
+        // Reads the epoch of a block, and the block of the epoch before it.
         let read = |block: u64| {
             let earlier = self.ask(|client| async move { client.at(block - 1).subnet(netuid).await })?;
             let after = self.ask(|client| async move { client.at(block).metagraph(netuid).await })?;
             Ok::<_, ApiError>(((after.into(), payout(self, netuid, block)?), earlier.last_epoch_block))
         };
+
         let now = self.ask(|client| client.subnet(netuid))?;
         let mut all = Vec::new();
         let mut block = now.last_epoch_block;

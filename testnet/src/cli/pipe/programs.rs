@@ -18,11 +18,11 @@ use taonet_node::ApiError;
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Ask {
-    /// Makes a block that waits for no weights. Fails if a neuron has crashed that is not among these.
+    /// Makes a block without waiting for weights. Fails if a neuron has crashed, unless it is in `may_crash`.
     Follow { may_crash: Vec<String> },
     /// What the network waits for.
     Awaited,
-    /// The same with the diagnosis of a timeout and its remedy. Keeps the logs.
+    /// Like `Awaited`, but adds a diagnosis of the timeout and a hint. Also keeps the logs.
     Timeout,
     /// The error of each program that runs but is dead, by name, and the warnings about the others.
     Troubles,
@@ -33,11 +33,12 @@ impl Ask {
     pub(super) fn answer(self, dir: &Path, follower: &mut Follower) -> Answer {
         let gone = || ApiError::not_found("the network's record cannot be read", "Start a new network.");
         let mut record = NetworkRecord::with_processes(dir).ok_or_else(gone)?;
+
         let answer = block_on(async {
             Ok(match self {
                 Ask::Follow { may_crash } => {
-                    crashes::none_ended(&mut record, |one| {
-                        !one.is_killed() && !may_crash.contains(&one.name)
+                    crashes::none_ended(&mut record, |neuron| {
+                        !neuron.is_killed() && !may_crash.contains(&neuron.name)
                     })?;
                     follower.next_block(&record).await?.into()
                 }
@@ -53,12 +54,15 @@ impl Ask {
                 Ask::Troubles => troubles(&record),
             })
         });
+
         answer.map_err(|error| error.error)
     }
 }
 
+/// Answers [`Ask::Troubles`].
 fn troubles(record: &NetworkRecord) -> Value {
-    let dead = record.neurons.iter().filter_map(|one| Some((&one.name, crashes::death(one)?.to_detail())));
+    let dead =
+        record.neurons.iter().filter_map(|neuron| Some((&neuron.name, crashes::death(neuron)?.to_detail())));
     let warnings = record.neurons.iter().filter_map(crashes::warning);
     json!({ "dead": Vec::from_iter(dead), "warnings": Vec::from_iter(warnings) })
 }

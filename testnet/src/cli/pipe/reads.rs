@@ -1,4 +1,6 @@
 //! What the Python package reads. The same code answers for a node and for a simulated network.
+//!
+//! Many answers are JSON lists, which Python reads by position. Their order must agree with the Python package.
 
 use super::{Answer, extras::Extras};
 use crate::cli::{chain::screens, input::names::Names};
@@ -25,6 +27,7 @@ use taonet_simulator::explain::{
     whole, worth,
 };
 
+/// A request to read the chain.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Get {
@@ -53,6 +56,7 @@ pub(super) enum Get {
     State(OfState),
 }
 
+/// A request that needs only the latest state.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum OfState {
@@ -79,16 +83,16 @@ pub(super) trait Chain {
 }
 
 impl Get {
+    /// Answers the request from a node or from a simulated network.
     pub(super) fn from(&self, chain: &impl Chain, names: &Names) -> Answer {
         match self {
             Get::Metagraph { netuid } => Ok(chain.metagraph(*netuid)?.json(names)),
             Get::History { netuid, epochs } => {
                 let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
-                Ok(all
-                    .into_iter()
-                    .rev()
-                    .map(|(one, payout)| json!([one.json(names), sums(&payout)]))
-                    .collect())
+                let row = |(metagraph, payout): (Metagraph, Payout)| {
+                    json!([metagraph.json(names), payout_sums(&payout)])
+                };
+                Ok(all.into_iter().rev().map(row).collect())
             }
             Get::Payments { netuid, epochs } => {
                 let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
@@ -101,12 +105,18 @@ impl Get {
                     let remedy = "Ask for later blocks, or start the network with --archive.";
                     return Err(ApiError::not_found(format!("the events begin with block {first}"), remedy));
                 }
-                let recent = events.iter().filter(|(height, _)| Some(*height) >= *since);
-                let all = recent.map(|(height, event)| (height, named(event)));
-                let wanted = all.filter(|(_, (own, _))| name.as_ref().is_none_or(|name| name == own));
-                Ok(wanted
-                    .map(|(height, (name, fields))| json!([height, name, readable(&name, fields, names)]))
-                    .collect())
+
+                let mut rows = Vec::new();
+                for (height, event) in &events {
+                    if since.is_some_and(|since| *height < since) {
+                        continue;
+                    }
+                    let (event_name, fields) = name_and_fields(event);
+                    if name.as_ref().is_none_or(|wanted| *wanted == event_name) {
+                        rows.push(json!([height, event_name, readable(&event_name, fields, names)]));
+                    }
+                }
+                Ok(rows.into())
             }
             Get::State(get) => chain.state(get, names),
         }
@@ -114,8 +124,10 @@ impl Get {
 }
 
 impl OfState {
+    /// Answers the request from `state`, which is the state after the block at `height`.
     pub(super) fn from(&self, state: &dyn StateRead, height: u64, names: &Names) -> Answer {
         let subnet = |netuid: &u16| query::subnet(state, *netuid).ok_or(CallError::SubnetNotExists);
+
         Ok(match self {
             OfState::Height {} => height.into(),
             OfState::Subnet { netuid } => {
@@ -133,10 +145,12 @@ impl OfState {
                 subnet(netuid)?;
                 let mechanism = Mechanism { netuid: *netuid, number: *mechanism };
                 let index = epochs::existing(state, mechanism).ok_or(CallError::MechanismDoesNotExist)?;
+
                 let read =
                     if matches!(self, OfState::Weights { .. }) { epochs::weights } else { epochs::bonds };
                 let all = (0..).zip(neurons::neurons(state, *netuid));
-                all.map(|(uid, one)| json!([names.show(&one.hotkey), read(state, index, uid)])).collect()
+                all.map(|(uid, neuron)| json!([names.show(&neuron.hotkey), read(state, index, uid)]))
+                    .collect()
             }
             OfState::Address { account } => json!(names.account(account)?),
             OfState::Balance { account } => {
@@ -144,16 +158,17 @@ impl OfState {
             }
             OfState::Stake { netuid, coldkey, hotkey } => {
                 subnet(netuid)?;
-                whole(
-                    stakes::stake(state, *netuid, &names.account(hotkey)?, &names.account(coldkey)?).units(),
-                )
-                .into()
+                let hotkey = names.account(hotkey)?;
+                let coldkey = names.account(coldkey)?;
+                whole(stakes::stake(state, *netuid, &hotkey, &coldkey).units()).into()
             }
             OfState::Stakes { netuid } => stake_rows(state, &subnet(netuid)?, names).into(),
             OfState::Params { netuid } => {
                 let all = query::parameters(state, *netuid).ok_or(CallError::SubnetNotExists)?;
                 let scale = |name: &str| Param::by_name(name).and_then(integer_for_one);
-                all.iter().map(|one| json!([one.name, one.unit, scale(one.name), one.value])).collect()
+                all.iter()
+                    .map(|param| json!([param.name, param.unit, scale(param.name), param.value]))
+                    .collect()
             }
         })
     }
@@ -163,38 +178,47 @@ impl OfState {
 pub(super) fn advice(state: &dyn StateRead, record: &Record, id: &Hash) -> Option<String> {
     let mut all = record.block.transactions.iter().zip(&record.receipts);
     let (sent, receipt) = all.find(|(_, receipt)| receipt.transaction == *id)?;
+
     let height = record.block.header.height;
     let error = receipt.result.err()?;
     Some(explain::error::advice(state, height, &sent.body.signer, &sent.body.call, error))
 }
 
+/// One row for each stake on a subnet: the owner, the neuron, the alpha, its value at the current price, what a sale
+/// would yield, the part that is locked as collateral, and the subnet's market note.
 fn stake_rows(state: &dyn StateRead, subnet: &SubnetInfo, names: &Names) -> Vec<Value> {
     let netuid = subnet.netuid;
     let price = whole(subnet.pool.price.rao);
     let note = worth::note(state, netuid).unwrap_or_default();
-    let mut rows = Vec::new();
     let locked = collateral::of_subnet(state, netuid);
+
+    let mut rows = Vec::new();
+
     for (hotkey, _) in stakes::share_pools(state, netuid) {
         for (coldkey, alpha) in stakes::stakers(state, netuid, &hotkey) {
             let held = locked.iter().find(|(cold, hot, _)| (*cold, *hot) == (coldkey, hotkey));
-            let held = held.map_or(0, |(.., entry)| entry.locked.units());
-            let [alpha, worth, held] =
-                [alpha.units(), worth::if_sold(state, netuid, alpha.units()), held].map(whole);
-            let [owner, neuron] = [coldkey, hotkey].map(|key| participant(&key, names));
-            rows.push(json!([owner, neuron, alpha, alpha * price, worth, held, note]));
+            let held = whole(held.map_or(0, |(.., entry)| entry.locked.units()));
+            let if_sold = whole(worth::if_sold(state, netuid, alpha.units()));
+            let alpha = whole(alpha.units());
+
+            let owner = participant(&coldkey, names);
+            let neuron = participant(&hotkey, names);
+            rows.push(json!([owner, neuron, alpha, alpha * price, if_sold, held, note]));
         }
     }
     rows
 }
 
 /// By hotkey: what was received, what was withheld, and the owner's cut.
-fn sums(payout: &Payout) -> Map<String, Value> {
+fn payout_sums(payout: &Payout) -> Map<String, Value> {
     let kinds: [fn(Payment) -> bool; 3] = [is_received, is_withheld, |kind| kind == Payment::OwnerCut];
     let of =
         |hotkey: &AccountId| (hotkey.to_string(), json!(kinds.map(|kind| whole(payout.sum(*hotkey, kind)))));
     payout.payments.keys().flatten().map(of).collect()
 }
 
+/// One row for each payment of an epoch: the epoch, its block, the neuron, the kind, the alpha, and whether it was
+/// received. `after` is the metagraph after that epoch.
 fn payments(after: &Metagraph, payout: &Payout, names: &Names) -> Vec<Value> {
     let mut rows = Vec::new();
     for (hotkey, own) in &payout.payments {
@@ -229,7 +253,7 @@ pub(super) fn participant(account: &AccountId, names: &Names) -> String {
 }
 
 /// The public name of an event, and its fields.
-pub(super) fn named(event: &Event) -> (String, Map<String, Value>) {
+pub(super) fn name_and_fields(event: &Event) -> (String, Map<String, Value>) {
     // An event serializes as `{"Name": {fields}}`, or as `"Name"` if it has no fields.
     let (name, fields) = match json!(event) {
         Value::Object(object) => object.into_iter().next().unwrap_or_default(),
@@ -239,10 +263,11 @@ pub(super) fn named(event: &Event) -> (String, Map<String, Value>) {
     (event.public_name().unwrap_or(name), fields)
 }
 
+/// Converts the fields of an event for Python: accounts become names, and amounts become TAO or alpha.
 fn readable(event: &str, fields: Map<String, Value>, names: &Names) -> Map<String, Value> {
     fn convert(value: Value, is_amount: bool, names: &Names) -> Value {
         match value {
-            Value::Array(all) => all.into_iter().map(|one| convert(one, is_amount, names)).collect(),
+            Value::Array(items) => items.into_iter().map(|item| convert(item, is_amount, names)).collect(),
             Value::String(text) => {
                 text.parse::<AccountId>().map_or(text, |account| participant(&account, names)).into()
             }
@@ -250,6 +275,7 @@ fn readable(event: &str, fields: Map<String, Value>, names: &Names) -> Map<Strin
             other => other,
         }
     }
+
     let field = |(name, value): (String, Value)| {
         let value = convert(value, screens::unit(event, &name).is_some(), names);
         (name, value)
@@ -257,6 +283,7 @@ fn readable(event: &str, fields: Map<String, Value>, names: &Names) -> Map<Strin
     fields.into_iter().map(field).collect()
 }
 
+/// A subnet's neurons after one block, from a node or from a simulated network.
 pub(super) struct Metagraph {
     height: u64,
     epochs: u64,
@@ -266,15 +293,15 @@ pub(super) struct Metagraph {
 }
 
 impl Metagraph {
-    /// Like a [`Row`], it has the order of the Python class.
+    /// The metagraph as a list, in the order of the fields of the Python class.
     pub(super) fn json(self, names: &Names) -> Value {
         let rows = Vec::from_iter(self.neurons.into_iter().map(|neuron| row(neuron, names)));
         json!([self.height, self.epochs, self.price, rows, self.extras])
     }
 }
 
-/// The UID, name, hotkey and coldkey; the permit, last update and axon; the stake and emission; the incentive,
-/// dividends, consensus and trust; the block of the registration, and whether the neuron is active.
+/// A neuron as Python reads it: a list in the order of the fields of its Python class. [`row`] shows what each place
+/// holds.
 type Row = (u32, String, String, String, bool, u64, Option<String>, f64, f64, f64, f64, f64, f64, u64, bool);
 
 fn row(neuron: proto::Neuron, names: &Names) -> Row {
@@ -282,6 +309,7 @@ fn row(neuron: proto::Neuron, names: &Names) -> Row {
     let address = |axon: proto::Axon| {
         Some(SocketAddr::new(axon.ip.parse::<IpAddr>().ok()?, axon.port.try_into().ok()?).to_string())
     };
+
     (
         neuron.uid,
         names.of(&neuron.hotkey),
@@ -315,7 +343,8 @@ impl From<proto::Metagraph> for Metagraph {
     }
 }
 
-/// A subnet of a simulated network after a block. Most are never read, so their addresses are not encoded yet.
+/// A subnet of a simulated network after a block. Most snapshots are never read, so their addresses are encoded only
+/// when [`Snapshot::metagraph`] is called.
 pub(super) struct Snapshot {
     height: u64,
     pub(super) subnet: SubnetInfo,
@@ -354,6 +383,7 @@ impl Snapshot {
             active: info.active,
             ..Default::default()
         };
+
         let neurons = self.neurons.iter().map(message).collect();
         let price = whole(self.subnet.pool.price.rao);
         Metagraph {

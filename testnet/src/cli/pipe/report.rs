@@ -19,10 +19,10 @@ use taonet_simulator::{
     },
 };
 
-/// How many of a node's last blocks a report covers. A node keeps the states of so many.
+/// How many of a node's last blocks a report covers. This is the number of states that a node keeps.
 const BLOCKS: u64 = 1_000;
 
-/// The blocks of a test.
+/// The recorded blocks of a test.
 pub(super) struct Run {
     pub(super) layer: BackendKind,
     pub(super) height: u64,
@@ -34,9 +34,12 @@ impl Run {
     /// The data of the report's page, as JSON.
     pub(super) fn page(self, about: String, setup: &NetworkSpec) -> Result<String, HarnessError> {
         let Run { layer, height, root, recording } = self;
+
+        // The page is made for the reports of scenarios, so wrap the run in a minimal scenario without findings.
         let mut scenario = scenario::read("schema = 1\nname = \"test\"\ntime.until.blocks = 1")?.scenario;
         scenario.about = about;
         scenario.subnets = setup.subnets.clone();
+
         let findings = Vec::new();
         let trace = Vec::new();
         let logs = Vec::new();
@@ -44,6 +47,7 @@ impl Run {
         let seed = setup.seed;
         let report =
             Report { scenario: name.to_owned(), layer, seed, height, root, findings, recording, trace, logs };
+
         serde_json::to_string(&Page::new(&scenario, &report)).map_err(HarnessError::backend)
     }
 }
@@ -53,6 +57,7 @@ pub(super) fn of_node(client: &BlockingClient, names: &Names, about: String) -> 
     let global = names.global();
     let status = client.ask(Client::status)?;
     let names = names.all();
+
     let mut recording = Recording::default();
     for height in status.height.saturating_sub(BLOCKS) + 1..=status.height {
         match record_block(client, height, &names, &mut recording) {
@@ -61,10 +66,13 @@ pub(super) fn of_node(client: &BlockingClient, names: &Names, about: String) -> 
             other => other?,
         }
     }
+
     let root = Hash::from_hex(&status.state_root).unwrap_or_default();
     let run = Run { layer: BackendKind::Processes, height: status.height, root, recording };
     let text = run.page(about, &NetworkSpec::default()).map_err(of_harness)?;
     let mut page: Value = serde_json::from_str(&text).map_err(HarnessError::backend).map_err(of_harness)?;
+
+    // Add what only the local record knows: the roles and methods of the neurons, and the forked subnet.
     for neuron in lookup::record(global).into_iter().flat_map(|record| record.neurons) {
         page["participants"][&neuron.name] = json!(Participant { role: neuron.role, method: neuron.method });
     }
@@ -72,6 +80,7 @@ pub(super) fn of_node(client: &BlockingClient, names: &Names, about: String) -> 
     Ok(html(&page.to_string()))
 }
 
+/// Adds a block to the recording: its notable events, the state of each subnet, and any epoch that ran in it.
 fn record_block(
     client: &BlockingClient,
     height: u64,
@@ -82,6 +91,7 @@ fn record_block(
     let state = client.state_after(height);
     let subnets = query::subnets(&state);
     state.finish()?;
+
     recording.add_marks(marks(height, &events, &|account| names.of(account)));
     for subnet in subnets.iter().filter(|subnet| subnet.netuid != ROOT) {
         recording.subnet(height, subnet);
@@ -96,5 +106,6 @@ fn record_block(
             }
         }
     }
+
     Ok(())
 }

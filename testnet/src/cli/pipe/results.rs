@@ -1,7 +1,8 @@
 //! What each coldkey has paid and earned on a subnet since the genesis. Amounts are in base units.
 //!
 //! Rules:
-//! 1. Purchases, sales and prices come from the events of transactions, and the pay of epochs from their [`Payout`].
+//! 1. Purchases, sales and prices come from the events of transactions, and the rewards of epochs from their
+//!    [`Payout`].
 //! 2. Stake of the genesis, and stake that moves without touching a balance, counts at its worth at that time.
 //! 3. A fee belongs to no subnet, so a coldkey's row on each subnet has all its fees.
 
@@ -18,30 +19,51 @@ use taonet_simulator::explain::{
     whole, worth,
 };
 
+/// The totals of one coldkey on one subnet.
 #[derive(Clone, Copy, Default)]
 struct Sums {
+    /// The TAO paid to register neurons or the subnet.
     paid: u64,
+    /// The TAO spent on stake.
     staked: u64,
+    /// The TAO value of the stake that came from the genesis or by a move, minus that of the stake moved away.
     brought: i128,
+    /// The alpha from emissions and from customers' payments.
     earned: u64,
+    /// The TAO received for sold stake.
     sold: u64,
 }
 
 #[derive(Clone, Default)]
 pub(super) struct Results {
+    /// By netuid and coldkey.
     sums: BTreeMap<(u16, AccountId), Sums>,
+    /// The fees that each account has paid, and the prices that belong to no subnet.
     fees: BTreeMap<AccountId, u64>,
 }
 
-/// The alpha of each coldkey on a subnet, also of those that have only a neuron.
+/// The alpha of each coldkey on a subnet. A coldkey that owns a neuron but has no stake is included with 0.
 fn holdings(state: &dyn StateRead, netuid: u16) -> BTreeMap<AccountId, u64> {
     let owners =
-        neurons::neurons(state, netuid).into_iter().filter_map(|one| stakes::owner(state, &one.hotkey));
+        neurons::neurons(state, netuid).into_iter().filter_map(|neuron| stakes::owner(state, &neuron.hotkey));
     let mut all: BTreeMap<AccountId, u64> = owners.map(|coldkey| (coldkey, 0)).collect();
     for ((_, coldkey), alpha) in all_stakes(state, netuid) {
         *all.entry(coldkey).or_default() += alpha;
     }
     all
+}
+
+/// The account that paid a transaction's fee in TAO. Returns `None` if the fee was paid with alpha.
+fn fee_payer(signer: AccountId, events: &[Event]) -> Option<AccountId> {
+    let mut payer = signer;
+    for event in events {
+        match event {
+            Event::FeePaidBy { who } => payer = *who,
+            Event::TransactionFeePaidWithAlpha { .. } => return None,
+            _ => {}
+        }
+    }
+    Some(payer)
 }
 
 impl Results {
@@ -61,26 +83,26 @@ impl Results {
         }
     }
 
+    /// Counts the fees and the trades of a block's transactions.
     pub(super) fn add_transactions(&mut self, record: &Record) {
         for (transaction, receipt) in record.block.transactions.iter().zip(&record.receipts) {
             let mut events = receipt.events(&record.events);
-            let payer = events.iter().try_fold(transaction.body.signer, |payer, event| match event {
-                Event::FeePaidBy { who } => Some(*who),
-                Event::TransactionFeePaidWithAlpha { .. } => None,
-                _ => Some(payer),
-            });
-            if let Some(payer) = payer {
+            if let Some(payer) = fee_payer(transaction.body.signer, events) {
                 *self.fees.entry(payer).or_default() += receipt.fee.units();
             }
+
             while !events.is_empty() {
-                events = &events[self.add_first(events)..];
+                let consumed = self.add_first(events);
+                events = &events[consumed..];
             }
         }
     }
 
-    /// Counts the first of a transaction's remaining events. Returns how many events belong to it.
+    /// Counts the first of a transaction's remaining events, together with the following ones that belong to it.
+    /// Returns how many events it has consumed.
     fn add_first(&mut self, events: &[Event]) -> usize {
         match *events {
+            // The chain reports a move of stake as a sale and a purchase, but no balance changes.
             [
                 Event::StakeRemoved { coldkey: from, netuid: origin, tao_out, .. },
                 Event::StakeAdded { coldkey: to, netuid: destination, tao_in, .. },
@@ -94,6 +116,7 @@ impl Results {
                 self.of(destination, to).brought += i128::from(tao_in.units());
                 return 3;
             }
+            // A miner's collected payment is staked at once. It counts as earned, and not as a purchase.
             [Event::PaymentCollected { .. }, Event::StakeAdded { coldkey, netuid, alpha_out, .. }, ..] => {
                 self.of(netuid, coldkey).earned += alpha_out.units();
                 return 2;
@@ -104,6 +127,7 @@ impl Results {
             [Event::StakeRemoved { coldkey, netuid, tao_out, .. }, ..] => {
                 self.of(netuid, coldkey).sold += tao_out.units();
             }
+            // The price of a registration belongs to its subnet. Any other price counts as a fee.
             [Event::PricePaid { who, amount }, ..] => {
                 let subnet = events.iter().find_map(|event| match event {
                     Event::NeuronRegistered { netuid, .. } | Event::NetworkAdded { netuid, .. } => {
@@ -116,6 +140,7 @@ impl Results {
                     None => *self.fees.entry(who).or_default() += amount.units(),
                 }
             }
+            // The netuid may be used again, and the new subnet starts from zero.
             [Event::NetworkRemoved { netuid }, ..] => self.sums.retain(|(of, _), _| *of != netuid),
             [Event::ColdkeySwapped { old_coldkey, new_coldkey }, ..] => {
                 let renamed = |key: AccountId| if key == old_coldkey { new_coldkey } else { key };
@@ -126,6 +151,7 @@ impl Results {
             }
             _ => {}
         }
+
         1
     }
 
@@ -136,10 +162,12 @@ impl Results {
         netuid: u16,
         name: impl Fn(&AccountId) -> String,
     ) -> Value {
+        // Include the coldkeys that had stake or a neuron earlier, but have none now.
         let mut held = holdings(state, netuid);
         for (_, coldkey) in self.sums.keys().filter(|(of, _)| *of == netuid) {
             held.entry(*coldkey).or_default();
         }
+
         let note = worth::note(state, netuid).unwrap_or_default();
         let row = |(coldkey, alpha): (AccountId, u64)| {
             let Sums { paid, staked, brought, earned, sold } =
@@ -147,6 +175,7 @@ impl Results {
             let paid = paid + self.fees.get(&coldkey).copied().unwrap_or(0);
             let [worth, earned_worth] = [alpha, earned].map(|alpha| worth::if_sold(state, netuid, alpha));
             let gain = i128::from(worth + sold) - i128::from(paid + staked) - brought;
+
             json!({
                 "name": name(&coldkey), "coldkey": coldkey, "paid": whole(paid), "staked": whole(staked),
                 "brought": brought as f64 / 1e9, "earned": whole(earned), "earned_worth": whole(earned_worth),

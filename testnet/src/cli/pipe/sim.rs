@@ -11,7 +11,7 @@
 use super::{
     Answer,
     extras::{self, Commitment},
-    functions::{self, Functions, Member, Vote},
+    functions::{self, Asked, Functions, Member, Vote},
     of_harness,
     reads::{self, Chain, Metagraph, OfState, Snapshot},
     report,
@@ -56,7 +56,7 @@ use taonet_subnets::neurons::{Policy, Uid};
 /// The last block of a simulated network. The limit bounds the memory of its events and its journal.
 const MAX_HEIGHT: u64 = 1_000_000;
 
-/// After so many blocks, a run looks whether Python has ended (rule 4).
+/// After this many blocks, a run checks whether the Python process has ended.
 const BLOCKS_PER_LOOK: u64 = 16;
 
 /// A validator that is refused with one of these errors tries again in the next epoch.
@@ -69,6 +69,7 @@ const PASSING_ERRORS: [CallError; 4] = [
 
 type Scores = Vec<(Uid, f64)>;
 
+/// A request that only a simulated network answers.
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Control {
@@ -125,9 +126,9 @@ pub(super) enum Until {
     Epoch(u16, u64),
 }
 
-/// An entry of the journal.
+/// Something that Python has done. The report replays these entries.
 #[allow(clippy::large_enum_variant, reason = "nearly all entries are of the large kind")]
-enum Step {
+enum JournalEntry {
     Send(Keypair, Call),
     Stop(String, bool),
 }
@@ -139,14 +140,15 @@ pub(super) struct Simulation {
     genesis: Hash,
     now: World,
     checkpoints: BTreeMap<String, World>,
-    told: BTreeMap<u16, Told>,
+    /// By netuid. A subnet's metagraph is sent again only if this has changed.
+    known: BTreeMap<u16, KnownNeurons>,
     /// The id of the Python process.
     parent: u32,
 }
 
 /// The neurons of a subnet as Python last saw them.
 #[derive(PartialEq)]
-struct Told {
+struct KnownNeurons {
     /// The hotkey, the block of its registration, and whether it has an address.
     neurons: Vec<(AccountId, u64, bool)>,
     commitments: BTreeMap<AccountId, Commitment>,
@@ -159,16 +161,20 @@ struct World {
     functions: Functions,
     /// The last block that the functions have seen.
     shown: Option<u64>,
-    /// Whether a miner may lack its address.
+    /// Whether some miner may still have to publish its axon.
     must_serve: bool,
     /// The validators whose weights wait for the next block.
     votes: Vec<(String, Hash)>,
-    journal: Vec<(u64, Arc<Step>)>,
+    /// What Python has done, each entry with the height at which it did so.
+    journal: Vec<(u64, Arc<JournalEntry>)>,
+    /// The events of all blocks, by height.
     events: Vec<(u64, Arc<[Event]>)>,
     epochs: Vec<Arc<(Snapshot, Payout)>>,
     results: Results,
-    /// The sales are sent from here, so that neurons that join sell too.
+    /// The participants that sell their rewards. Their sales are sent from here and not by the simulator, so that
+    /// neurons that join later sell too.
     sellers: Option<Sellers>,
+    /// The keys that sign those sales.
     coldkeys: BTreeMap<AccountId, Keypair>,
 }
 
@@ -176,15 +182,22 @@ fn uri(name: &str, which: KeyName) -> Result<String, ApiError> {
     keys::uri(name, which).ok_or_else(|| of_harness(HarnessError::Name(name.to_owned())))
 }
 
-/// The neurons of a description: netuid, name, owner and role.
-fn neurons(setup: &NetworkSpec) -> Vec<(u16, &str, &str, &str)> {
+/// A neuron in the description of a network.
+struct DescribedNeuron<'a> {
+    netuid: u16,
+    name: &'a str,
+    /// The participant whose coldkey owns the neuron.
+    owner: &'a str,
+    role: &'static str,
+}
+
+fn described_neurons(setup: &NetworkSpec) -> Vec<DescribedNeuron<'_>> {
     let mut all = Vec::new();
     for (netuid, subnet) in setup.numbered() {
-        let validators = subnet.validators.iter().map(|one| (&one.name, &one.coldkey, "validator"));
-        for (name, owner, role) in
-            validators.chain(subnet.miners.iter().map(|one| (&one.name, &one.coldkey, "miner")))
-        {
-            all.push((netuid, name.as_str(), owner.as_ref().unwrap_or(name).as_str(), role));
+        let validators = subnet.validators.iter().map(|neuron| (&neuron.name, &neuron.coldkey, "validator"));
+        let miners = subnet.miners.iter().map(|neuron| (&neuron.name, &neuron.coldkey, "miner"));
+        for (name, owner, role) in validators.chain(miners) {
+            all.push(DescribedNeuron { netuid, name, owner: owner.as_ref().unwrap_or(name), role });
         }
     }
     all
@@ -194,9 +207,10 @@ impl Simulation {
     /// Starts the network, and gives its keys the names that they have on a network of processes.
     pub(super) fn new(mut setup: NetworkSpec, names: &Names) -> Result<Simulation, ApiError> {
         let sellers = setup.take_sellers();
-        let mut coldkeys = BTreeMap::new();
         let first = Sim::new(setup, &BTreeMap::new()).map_err(of_harness)?;
-        for (_, name, owner, _) in neurons(first.setup()) {
+
+        let mut coldkeys = BTreeMap::new();
+        for DescribedNeuron { name, owner, .. } in described_neurons(first.setup()) {
             names.learn(name, &uri(name, KeyName::Hot)?)?;
             if sellers.is_some() {
                 let key = names.key(&uri(owner, KeyName::Cold)?)?;
@@ -209,10 +223,12 @@ impl Simulation {
         for name in first.setup().participants() {
             names.learn(name, &uri(name, KeyName::Cold)?)?;
         }
+
         let mut results = Results::default();
-        subnets::netuids(first.state())
-            .into_iter()
-            .for_each(|netuid| results.add_genesis(first.state(), netuid));
+        for netuid in subnets::netuids(first.state()) {
+            results.add_genesis(first.state(), netuid);
+        }
+
         let now = World {
             sim: first.clone(),
             functions: Functions::default(),
@@ -233,20 +249,20 @@ impl Simulation {
             genesis,
             now,
             checkpoints: BTreeMap::new(),
-            told: BTreeMap::new(),
+            known: BTreeMap::new(),
             parent: parent_id(),
         })
     }
 
     /// The neurons, with the keys that they have in the record of a network of processes.
     pub(super) fn neurons(&self) -> Value {
-        let record = |(netuid, name, owner, role): (u16, &str, &str, &str)| {
+        let record = |DescribedNeuron { netuid, name, owner, role }: DescribedNeuron<'_>| {
             json!({
                 "name": name, "netuid": netuid, "role": role, "hotkey": keys::account(name, KeyName::Hot),
                 "uri": keys::uri(name, KeyName::Hot), "coldkey_uri": keys::uri(owner, KeyName::Cold),
             })
         };
-        neurons(self.first.setup()).into_iter().map(record).collect()
+        described_neurons(self.first.setup()).into_iter().map(record).collect()
     }
 
     /// Adds the transaction of a command to the mempool, and returns its id.
@@ -260,11 +276,13 @@ impl Simulation {
             let remedy = "Use a method such as `register` or `set_weights`, or a network of processes.";
             return Err(ApiError::invalid("this command reads from a node, and a Sim has none", remedy));
         };
+
         let key = self.names.key(key.as_deref().unwrap_or("//Alice"))?;
         let call = call(arguments, key.account(), &self.names)?;
         if let Some(swap) = Swap::of(&call, arguments, key.account(), &self.names) {
-            swap.check(swap.outlook(self.now.sim.state(), self.now.sim.height()), &self.names)?;
+            swap.check(swap.forecast(self.now.sim.state(), self.now.sim.height()), &self.names)?;
         }
+
         Ok(json!(self.now.send(key, call)?))
     }
 
@@ -277,12 +295,13 @@ impl Simulation {
                 now.functions.set_stopped(&name, stopped);
                 now.sim.set_stopped(&name, stopped);
                 now.must_serve = true;
-                now.journal.push((now.sim.height(), Arc::new(Step::Stop(name, stopped))));
+                now.journal.push((now.sim.height(), Arc::new(JournalEntry::Stop(name, stopped))));
                 Value::Null
             }
             Control::Register { netuid, coldkey, hotkey } => {
                 let key = self.names.key(&coldkey)?;
                 let hotkey = self.names.account(&hotkey)?;
+                // The network at block 0 learns the names too, because the report is replayed from it.
                 for account in [key.account(), hotkey] {
                     let shown = self.names.show(&account);
                     let name = shown.trim_end_matches(".cold");
@@ -290,6 +309,7 @@ impl Simulation {
                     self.first.name(account, name);
                 }
                 now.coldkeys.insert(key.account(), key.clone());
+
                 let call = if netuid == subnets::ROOT {
                     Call::RootRegister { hotkey }
                 } else {
@@ -321,11 +341,13 @@ impl Simulation {
                 let last = now.epochs_of(netuid).next();
                 let paid = |hotkey| last.map_or(0, |(_, payout)| payout.sum(hotkey, is_received));
                 let all = neurons::neurons(now.sim.state(), netuid).into_iter();
-                json!(Vec::from_iter(all.map(|one| (self.names.show(&one.hotkey), whole(paid(one.hotkey))))))
+                let rows = all.map(|neuron| (self.names.show(&neuron.hotkey), whole(paid(neuron.hotkey))));
+                json!(Vec::from_iter(rows))
             }
         })
     }
 
+    /// Answers [`Control::Enlist`].
     fn enlist(&mut self, name: String, netuid: u16, policy: Option<String>) -> Result<bool, ApiError> {
         let key = self.names.key(&uri(&name, KeyName::Hot)?)?;
         let member = Member { name, netuid, key, is_stopped: false };
@@ -334,19 +356,21 @@ impl Simulation {
             self.now.must_serve = true;
             return Ok(true);
         };
+
         let policy = policy.parse::<Policy<String>>().map_err(|error| of_harness(error.into()))?;
         if policy.pays > 0 {
             return Err(ApiError::invalid("functions do not pay each other", "Leave out the policy `pays`."));
         }
         let policy =
             policy.try_map(|name| self.names.account(&uri(&name, KeyName::Hot)?).map(|hotkey| hotkey.0))?;
+
         let asks = policy.asks();
         self.now.functions.add_validator(member, policy);
         Ok(asks)
     }
 
-    /// Returns null at the goal. Before, returns the validators that need scores, the metagraphs whose miners have
-    /// changed, the height, and the stake and the permit of each neuron that these validators see.
+    /// Makes blocks until the goal is reached, and then returns null. Stops earlier if validators need scores from
+    /// Python, and then returns the request for them. The next call brings these `scores`.
     fn advance(&mut self, until: Until, ask: bool, scores: Option<Vec<(usize, Scores)>>) -> Answer {
         let now = &mut self.now;
         if let Some(scores) = scores {
@@ -354,91 +378,119 @@ impl Simulation {
             let votes = now.functions.answer(scores.collect());
             now.vote(&self.genesis, votes)?;
         }
+
         while !now.has_reached(until)? {
-            if now.sim.height().is_multiple_of(BLOCKS_PER_LOOK) && parent_id() != self.parent {
+            // If Python has ended, this process has a new parent, and nobody waits for the result.
+            let height = now.sim.height();
+            if height.is_multiple_of(BLOCKS_PER_LOOK) && parent_id() != self.parent {
                 return Err(ApiError::stopping());
             }
+
             if std::mem::take(&mut now.must_serve) {
                 for (key, call) in now.functions.axons(&now.sim) {
                     now.send(key, call)?;
                 }
             }
-            if ask && now.shown.replace(now.sim.height()) != Some(now.sim.height()) {
+
+            if !ask {
+                // End any open rounds without scores.
+                now.functions.answer(BTreeMap::new());
+            } else if now.shown != Some(height) {
+                // The validators see each block once, even though the loop returns to it after Python has answered.
+                now.shown = Some(height);
                 let votes = now.functions.on_block(&now.sim);
                 now.vote(&self.genesis, votes)?;
             }
-            if !ask {
-                now.functions.answer(BTreeMap::new());
+
+            if !now.functions.asked().is_empty() {
+                return self.request_scores();
             }
-            let asked = now.functions.asked();
-            if asked.is_empty() {
-                now.make_block()?;
-                continue;
-            }
-            let mut changed = BTreeMap::new();
-            let mut stakes = BTreeMap::new();
-            for netuid in BTreeSet::from_iter(asked.iter().map(|one| one.2)) {
-                let all = query::metagraph(now.sim.state(), netuid).unwrap_or_default();
-                let serves = |one: &query::NeuronInfo| one.axon.as_ref().and_then(roles::address).is_some();
-                let neurons = all.iter().map(|one| (one.hotkey, one.registered_at, serves(one))).collect();
-                let own = all.iter().map(|one| (whole(one.stake_weight), one.validator_permit));
-                stakes.insert(netuid, Vec::from_iter(own));
-                let told = Told { neurons, commitments: extras::commitments(now.sim.state(), netuid) };
-                if self.told.get(&netuid) != Some(&told) {
-                    changed.insert(netuid, now.metagraph(netuid)?.json(&self.names));
-                    self.told.insert(netuid, told);
-                }
-            }
-            return Ok(json!([asked, changed, now.sim.height(), stakes]));
+            now.make_block()?;
         }
+
         Ok(Value::Null)
     }
 
-    /// The HTML report of all blocks so far (rule 3).
+    /// The answer that asks Python for scores. It lists the validators that need scores, the metagraphs whose neurons
+    /// have changed since Python last saw them, the height, and the stake and the permit of each neuron.
+    fn request_scores(&mut self) -> Answer {
+        let now = &self.now;
+        let asked = now.functions.asked();
+
+        let mut changed = BTreeMap::new();
+        let mut stakes = BTreeMap::new();
+        for netuid in BTreeSet::from_iter(asked.iter().map(Asked::netuid)) {
+            let all = query::metagraph(now.sim.state(), netuid).unwrap_or_default();
+
+            // Stakes change in every epoch, so they are always sent.
+            let own = all.iter().map(|neuron| (whole(neuron.stake_weight), neuron.validator_permit));
+            stakes.insert(netuid, Vec::from_iter(own));
+
+            let serves = |neuron: &query::NeuronInfo| neuron.axon.as_ref().and_then(roles::address).is_some();
+            let neurons =
+                all.iter().map(|neuron| (neuron.hotkey, neuron.registered_at, serves(neuron))).collect();
+            let known = KnownNeurons { neurons, commitments: extras::commitments(now.sim.state(), netuid) };
+            if self.known.get(&netuid) != Some(&known) {
+                changed.insert(netuid, now.metagraph(netuid)?.json(&self.names));
+                self.known.insert(netuid, known);
+            }
+        }
+
+        Ok(json!([asked, changed, now.sim.height(), stakes]))
+    }
+
+    /// The HTML report of all blocks so far. Explaining each epoch would slow every run down, so the report replays the
+    /// journal from block 0 and records the explanations then.
     pub(super) fn report(&self, about: String) -> Result<String, HarnessError> {
         let mut sim = self.first.clone();
         let mut recording = Recording::default();
         let mut steps = self.now.journal.iter().peekable();
+
         loop {
             let mut actions = Vec::new();
             while let Some((_, step)) = steps.next_if(|(height, _)| *height == sim.height()) {
                 match &**step {
-                    Step::Send(key, call) => drop(sim.send_as(key, call.clone())?),
-                    Step::Stop(name, is_stopped) => {
+                    JournalEntry::Send(key, call) => drop(sim.send_as(key, call.clone())?),
+                    JournalEntry::Stop(name, is_stopped) => {
                         sim.set_stopped(name, *is_stopped);
                         actions.push(format!("{name} {}", if *is_stopped { "stops" } else { "is back" }));
                     }
                 }
             }
+
             recording.after_block(&sim, actions);
             if sim.height() == self.now.sim.height() {
                 break;
             }
             sim.run_blocks(1);
         }
+
         if sim.root() != self.now.sim.root() {
             return Err(HarnessError::backend(
                 "the network gave another result when it ran again; this is a bug",
             ));
         }
+
         let run = report::Run { layer: BackendKind::Sim, height: sim.height(), root: sim.root(), recording };
         Ok(html(&run.page(about, sim.setup())?))
     }
 }
 
 impl World {
+    /// Adds a transaction to the mempool, and notes it in the journal.
     fn send(&mut self, key: Keypair, call: Call) -> Result<Hash, ApiError> {
         let id = self.sim.send_as(&key, call.clone()).map_err(of_harness)?;
-        self.journal.push((self.sim.height(), Arc::new(Step::Send(key, call))));
+        self.journal.push((self.sim.height(), Arc::new(JournalEntry::Send(key, call))));
         Ok(id)
     }
 
+    /// Sends the validators' weights. [`World::make_block`] checks their results.
     fn vote(&mut self, genesis: &Hash, votes: Vec<Vote>) -> Result<(), ApiError> {
         for (Member { name, netuid, key, .. }, weights) in votes {
             let call = functions::weights_call(&self.sim, genesis, netuid, key.account(), weights);
             match self.send(key, call) {
                 Ok(id) => self.votes.push((name, id)),
-                Err(error) if PASSING_ERRORS.iter().any(|one| one.name() == error.name) => {}
+                Err(error) if PASSING_ERRORS.iter().any(|passing| passing.name() == error.name) => {}
                 Err(error) => {
                     let sentence = format!("the weights of {name}: {}", error.sentence);
                     return Err(ApiError { sentence, ..error });
@@ -453,6 +505,7 @@ impl World {
             Until::Height(height) => return Ok(self.sim.height() >= height),
             Until::Epoch(netuid, epochs) => (netuid, epochs),
         };
+
         let clock = query::epoch_info(self.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
         match clock.next_block {
             None if clock.ran < epochs => Err(of_harness(HarnessError::NoEpochs)),
@@ -468,21 +521,30 @@ impl World {
                 "Use a shorter tempo.",
             ));
         }
+
         let payouts = self.sim.run_block_with_payouts();
         let height = self.sim.height();
         let events = self.sim.last_events();
         self.must_serve |= events.iter().any(|event| matches!(event, Event::NeuronRegistered { .. }));
-        self.events.extend((!events.is_empty()).then(|| (height, events.into())));
-        let sales: Vec<_> =
-            payouts.into_iter().flat_map(|(netuid, payout)| self.add_epoch(netuid, payout)).collect();
+        if !events.is_empty() {
+            self.events.push((height, events.into()));
+        }
+
+        let mut sales = Vec::new();
+        for (netuid, payout) in payouts {
+            sales.extend(self.add_epoch(netuid, payout));
+        }
         if let Some(block) = self.sim.last_block() {
             self.results.add_transactions(block);
         }
+
         for (coldkey, call) in sales {
             if let Some(key) = self.coldkeys.get(&coldkey) {
                 self.send(key.clone(), call)?;
             }
         }
+
+        // Check the weights that were sent for this block.
         for (name, id) in std::mem::take(&mut self.votes) {
             match self.sim.outcome(&format!("the weights of {name}"), &id) {
                 Err(HarnessError::Failed { error, .. }) if PASSING_ERRORS.contains(&error) => {}
@@ -496,12 +558,16 @@ impl World {
     fn add_epoch(&mut self, netuid: u16, payout: Payout) -> Vec<(AccountId, Call)> {
         let state = self.sim.state();
         let height = self.sim.height();
-        let mut sales = Vec::new();
         self.results.add_epoch(netuid, &payout);
-        if let Some(sellers) = self.sellers.as_mut().filter(|sellers| sellers.netuid == netuid) {
+
+        let mut sales = Vec::new();
+        if let Some(sellers) = &mut self.sellers
+            && sellers.netuid == netuid
+        {
             sellers.earn(state, &payout);
             sales = sellers.sell(state, height);
         }
+
         self.epochs.extend(Snapshot::read(state, height, netuid).map(|after| Arc::new((after, payout))));
         sales
     }
@@ -515,6 +581,8 @@ impl World {
         let now = Snapshot::read(self.sim.state(), self.sim.height(), netuid);
         let mut metagraph = now.ok_or(CallError::SubnetNotExists)?.metagraph();
         metagraph.extras = extras::read(self.sim.state(), netuid);
+
+        // Add what the last epoch has withheld from each hotkey.
         if let Some((_, payout)) = self.epochs_of(netuid).next() {
             let all =
                 payout.payments.keys().flatten().map(|hotkey| (*hotkey, payout.sum(*hotkey, is_withheld)));
@@ -522,6 +590,7 @@ impl World {
                 metagraph.extras.entry(hotkey).or_default().withheld = whole(alpha);
             }
         }
+
         Ok(metagraph)
     }
 
@@ -538,10 +607,11 @@ impl World {
             }
             outcome => outcome.map_err(of_harness)?,
         };
+
         let who = "the sender".to_owned();
         let height = self.sim.height();
         let done = done.ok_or_else(|| of_harness(HarnessError::NotExecuted { who, height }))?;
-        let events = done.events.iter().map(reads::named);
+        let events = done.events.iter().map(reads::name_and_fields);
         let events: Vec<_> = events.map(|(name, fields)| json!({ "name": name, "fields": fields })).collect();
         Ok(json!({ "id": id, "height": done.height, "fee": done.receipt.fee, "events": events }))
     }
@@ -561,6 +631,7 @@ impl Chain for Simulation {
         let all = self.now.epochs_of(netuid).take(epochs);
         let all: Vec<_> = all.map(|(after, payout)| (after.metagraph(), payout.clone())).collect();
         if all.is_empty() {
+            // Fail if the subnet does not exist.
             self.metagraph(netuid)?;
         }
         Ok(all)

@@ -1,6 +1,6 @@
 //! Remarks about swaps of keys: what a swap ends, and what stays with the old key.
 
-use super::Done;
+use super::ExecutedCall;
 use crate::cli::output::{amount, grouped};
 use taonet_chain::{
     AccountId, Call,
@@ -18,16 +18,18 @@ fn listed(parts: impl IntoIterator<Item = (bool, String)>) -> Option<String> {
     (!parts.is_empty()).then(|| parts.join("; "))
 }
 
-fn numbers(netuids: impl IntoIterator<Item = u16>) -> String {
+/// Formats netuids as a sorted list without duplicates, such as `1, 3`.
+fn netuid_list(netuids: impl IntoIterator<Item = u16>) -> String {
     let netuids: std::collections::BTreeSet<u16> = netuids.into_iter().collect();
     netuids.iter().map(u16::to_string).collect::<Vec<_>>().join(", ")
 }
 
 /// What a coldkey has besides its free balance.
 pub(super) fn holdings(state: &dyn StateRead, coldkey: &AccountId) -> Option<String> {
-    let staked = numbers(query::account(state, coldkey).stakes.iter().map(|stake| stake.netuid));
+    let staked = netuid_list(query::account(state, coldkey).stakes.iter().map(|stake| stake.netuid));
     let reserved = accounts::reserved(state, coldkey);
     let grants = proxies::grants(state, coldkey).len();
+
     listed([
         (!staked.is_empty(), format!("stake on the subnets {staked}")),
         (!reserved.is_zero(), format!("{} τ in deposits", amount(reserved.units()))),
@@ -35,51 +37,63 @@ pub(super) fn holdings(state: &dyn StateRead, coldkey: &AccountId) -> Option<Str
     ])
 }
 
-/// What a swap ends.
-pub(super) fn before(state: &dyn StateRead, Done { actor, call, executed, .. }: &Done) -> Vec<String> {
+/// Remarks about what a swap of a hotkey or coldkey ends. `state` is the state before the swap.
+pub(super) fn before(
+    state: &dyn StateRead,
+    ExecutedCall { actor, call, executed, .. }: &ExecutedCall,
+) -> Vec<String> {
+    let mut remarks = Vec::new();
+
     if let Call::SwapHotkey { hotkey, netuid: only, .. } | Call::SwapHotkeyV2 { hotkey, netuid: only, .. } =
         call
     {
-        let has_commits = |netuid: &u16| {
-            let open = |number| {
-                query::open_commits(
-                    state,
-                    Mechanism { netuid: *netuid, number },
-                    Some(hotkey),
-                    executed.height,
-                )
-            };
-            let mut all = (0..params::subnet(state, *netuid).mechanism_count).filter_map(open);
-            all.any(|open| !open.by_hash.is_empty() || !open.timelocked.is_empty())
-        };
-        let swapped = neurons::registrations(state, hotkey).into_iter().map(|(netuid, _)| netuid);
-        let lost =
-            numbers(swapped.filter(|netuid| only.is_none_or(|only| only == *netuid)).filter(has_commits));
-        let leaves_root = only.is_none_or(|only| only == subnets::ROOT)
-            && !matches!(call, Call::SwapHotkeyV2 { keep_stake: true, .. });
-        let ended = (leaves_root && authorities::candidates(state).iter().any(|(one, _)| one == hotkey))
-            .then(|| "the candidacy for authority ends, and does not pass to the new hotkey".to_owned());
-        let remark = format!(
-            "the committed weights on the subnets {lost} name the old hotkey, and can never be revealed"
-        );
-        return Vec::from_iter((!lost.is_empty()).then_some(remark).into_iter().chain(ended));
+        // A hotkey swap applies to one subnet, or to all of them if it names none.
+        let is_swapped = |netuid: u16| only.is_none_or(|only| only == netuid);
+
+        let registered = neurons::registrations(state, hotkey).into_iter().map(|(netuid, _)| netuid);
+        let lost = netuid_list(registered.filter(|&netuid| {
+            is_swapped(netuid) && has_open_commits(state, netuid, hotkey, executed.height)
+        }));
+        if !lost.is_empty() {
+            remarks.push(format!(
+                "the committed weights on the subnets {lost} name the old hotkey, and can never be revealed"
+            ));
+        }
+
+        let leaves_root =
+            is_swapped(subnets::ROOT) && !matches!(call, Call::SwapHotkeyV2 { keep_stake: true, .. });
+        if leaves_root && authorities::candidates(state).iter().any(|(candidate, _)| candidate == hotkey) {
+            remarks.push("the candidacy for authority ends, and does not pass to the new hotkey".to_owned());
+        }
+
+        return remarks;
     }
+
+    // Otherwise a coldkey is swapped: either the one that the call names, or the actor's own.
     let old = if let Call::SwapColdkey { old_coldkey, .. } = call { old_coldkey } else { actor };
     let terms = guards::guard(state, old, executed.height).terms;
-    let has_guard = terms.daily.is_some() || terms.rescuer.is_some();
-    Vec::from_iter(
-        has_guard.then(|| "the guard did not pass to the new coldkey. To set one: taonet guard set".into()),
-    )
+    if terms.daily.is_some() || terms.rescuer.is_some() {
+        remarks.push("the guard did not pass to the new coldkey. To set one: taonet guard set".into());
+    }
+
+    remarks
+}
+
+/// Whether the hotkey has committed weights that are not revealed yet, in any mechanism of the subnet.
+fn has_open_commits(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, height: u64) -> bool {
+    (0..params::subnet(state, netuid).mechanism_count)
+        .filter_map(|number| query::open_commits(state, Mechanism { netuid, number }, Some(hotkey), height))
+        .any(|open| !open.by_hash.is_empty() || !open.timelocked.is_empty())
 }
 
 /// The subnets for which a condition holds, as text.
 fn subnets_where(state: &dyn StateRead, holds: impl Fn(u16) -> bool) -> String {
-    numbers(subnets::netuids(state).into_iter().filter(|netuid| holds(*netuid)))
+    netuid_list(subnets::netuids(state).into_iter().filter(|netuid| holds(*netuid)))
 }
 
-/// What a swapped hotkey still has, besides its links.
+/// Describes what a swapped hotkey still has, besides its links to parent and child hotkeys.
 fn kept_by_hotkey(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
-    let uids = numbers(neurons::registrations(state, hotkey).into_iter().map(|(netuid, _)| netuid));
+    let uids = netuid_list(neurons::registrations(state, hotkey).into_iter().map(|(netuid, _)| netuid));
     let staked = subnets_where(state, |netuid| !stakes::hotkey_total(state, netuid, hotkey).is_zero());
     let locked = subnets_where(state, |netuid| {
         let sum = |perpetual| locks::lock_sum(state, netuid, Some(hotkey), perpetual);
@@ -88,8 +102,9 @@ fn kept_by_hotkey(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
     let owned = subnets_where(state, |netuid| {
         subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*hotkey))
     });
-    let dividends = numbers(claims::rates(state, hotkey).into_iter().map(|(netuid, _)| netuid));
+    let dividends = netuid_list(claims::rates(state, hotkey).into_iter().map(|(netuid, _)| netuid));
     let balance = accounts::balance(state, hotkey);
+
     listed([
         (!uids.is_empty(), format!("its UIDs on the subnets {uids}")),
         (!staked.is_empty(), format!("the stake with it on the subnets {staked}")),
@@ -100,24 +115,30 @@ fn kept_by_hotkey(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
     ])
 }
 
-/// Links belong to a subnet. So they stay after a swap on root, although the stake that they lend has moved.
+/// Describes the links to parent and child hotkeys that the old hotkey still has. Links belong to a subnet, so they
+/// stay after a swap on root, although the stake that they lend has moved.
 fn links_left(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
     let lent = subnets_where(state, |netuid| !children::children(state, netuid, hotkey).is_empty());
     let borrowed = subnets_where(state, |netuid| !children::parents(state, netuid, hotkey).is_empty());
     let pending = subnets_where(state, |netuid| children::pending(state, netuid, hotkey).is_some());
+
     let links = listed([
         (!lent.is_empty(), format!("to its children on the subnets {lent}")),
         (!borrowed.is_empty(), format!("to its parents on the subnets {borrowed}")),
         (!pending.is_empty(), format!("to its pending children on the subnets {pending}")),
     ])?;
+
     Some(format!(
         "these links stay behind with the old hotkey: {links}. The new hotkey lends and borrows no stake weight \
          through them. To move them, swap on each of those subnets too, with --netuid"
     ))
 }
 
-/// What stays with the old key.
-pub(super) fn after(state: &dyn StateRead, Done { actor, call, names, .. }: &Done) -> Vec<String> {
+/// Remarks about what stays with the old key. `state` is the state after the call.
+pub(super) fn after(
+    state: &dyn StateRead,
+    ExecutedCall { actor, call, names, .. }: &ExecutedCall,
+) -> Vec<String> {
     let keeps = |old: &AccountId, what: String| format!("the old key {} keeps {what}", names.show(old));
     Vec::from_iter(match call {
         Call::SwapHotkey { hotkey, .. } | Call::SwapHotkeyV2 { hotkey, .. } => {
@@ -130,6 +151,7 @@ pub(super) fn after(state: &dyn StateRead, Done { actor, call, names, .. }: &Don
             let other = stakes::owner(state, hotkey).filter(|owner| owner != actor);
             other.map(|owner| format!("nothing changed: {} belongs to {}", names.show(hotkey), names.show(&owner)))
         }
+        // The remaining call is `AnnounceColdkeySwap`.
         _ => swaps::announcement(state, actor).map(|announced| {
             format!(
                 "{} can now make no other calls. From block {} on, finish with: taonet wallet swap-coldkey execute",

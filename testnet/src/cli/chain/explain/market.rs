@@ -9,12 +9,13 @@ use clap::Args;
 use taonet_simulator::explain::{self, drift::drift, epoch::pay, price::Order, screen, stakers::stakers};
 use taonet_subnets::amount::Tao;
 
-/// The numbers of blocks over which a price is explained: the first for which the node has the state and the subnet.
+/// The numbers of blocks over which a change of price can be explained. The first one for which the node still has the
+/// state is used.
 const SPANS: [u64; 5] = [100, 50, 20, 5, 1];
 
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("order"))]
-pub(super) struct OneTrade {
+pub(super) struct TradeOptions {
     /// The subnet [default: the forked or the first subnet]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
@@ -34,7 +35,8 @@ fn no_subnet(netuid: u16) -> CliError {
 }
 
 impl Node {
-    pub(super) fn price(&self, trade: &OneTrade) -> Result<(), CliError> {
+    /// Explains what a trade would do to the price. Without a trade, explains the recent change of the price.
+    pub(super) fn price(&self, trade: &TradeOptions) -> Result<(), CliError> {
         let netuid = self.names.netuid(trade.netuid);
         let limit = trade.limit.map(Tao::units);
         let order = match (trade.buy, trade.sell) {
@@ -42,51 +44,64 @@ impl Node {
             (None, Some(alpha)) => Order::Sell(alpha.units()),
             (None, None) => return self.drift(netuid),
         };
+
         let explained = self.read(|state| explain::price::price(state, self.height, netuid, order, limit))?;
         let explained = explained.ok_or_else(|| no_subnet(netuid))?;
         self.output.result(&explained, || screen::price(&explained));
         Ok(())
     }
 
+    /// Explains why the price has moved over the last blocks.
     fn drift(&self, netuid: u16) -> Result<(), CliError> {
         let created =
             self.client.ask(async |client| client.at(self.height).subnet(netuid).await)?.registered_at;
         let starts = SPANS.map(|span| self.height.saturating_sub(span).max(created));
+
+        // Try ever shorter spans, until the node has the state at the start of one.
         let explained = self.read(|after| {
-            starts.into_iter().chain([self.height]).find_map(|from| {
+            for from in starts.into_iter().chain([self.height]) {
                 let before = self.client.state_after(from);
-                drift([&before, after], (from, self.height), netuid).filter(|_| before.finish().is_ok())
-            })
+                if let Some(explained) = drift([&before, after], (from, self.height), netuid)
+                    && before.finish().is_ok()
+                {
+                    return Some(explained);
+                }
+            }
+            None
         })?;
         let explained = explained.ok_or_else(|| no_subnet(netuid))?;
+
         let note = self.client.ask(async |client| MarketNote::read(&client.at(self.height)).await)?;
         let note = note.about(netuid.into());
         let mut json = serde_json::json!(explained);
         json["note"] = note.into();
+
         market_note::print(note, self.output);
         self.output.result(&json, || screen::drift(&explained));
         Ok(())
     }
 
+    /// Lists the coldkeys that stake with a hotkey, and any rewards that they are missing.
     pub(super) fn stakers(&self, hotkey: &str) -> Result<(), CliError> {
         let hotkey = self.names.account(hotkey)?;
         let names = self.names.all();
         let all = self.read(|state| stakers(state, &hotkey, &names))?;
-        let (_, told) = self.shortfalls(&self.read(|state| pay::of_stakers(state, hotkey))?);
+        let missing = self.shortfalls(&self.read(|state| pay::of_stakers(state, hotkey))?);
+
         self.output.result(&all, || {
             if all.is_empty() {
                 format!("nobody stakes with {}", names.of(&hotkey))
             } else {
                 Table::new(&all)
-                    .number("NETUID", |one| one.netuid)
-                    .address("COLDKEY", &self.names, |one| &one.coldkey)
-                    .number("STAKE", |one| {
-                        format!("{} {}", amount(one.stake), if one.netuid == 0 { "τ" } else { "α" })
+                    .number("NETUID", |staker| staker.netuid)
+                    .address("COLDKEY", &self.names, |staker| &staker.coldkey)
+                    .number("STAKE", |staker| {
+                        format!("{} {}", amount(staker.stake), if staker.netuid == 0 { "τ" } else { "α" })
                     })
-                    .number("SHARE", |one| format!("{:.2} %", one.share * 100.0))
-                    .text("ROLE", |one| if one.is_owner { "owner" } else { "nominator" })
+                    .number("SHARE", |staker| format!("{:.2} %", staker.share * 100.0))
+                    .text("ROLE", |staker| if staker.is_owner { "owner" } else { "nominator" })
                     .to_string()
-                    + &screen::with_causes("", &told)
+                    + &screen::with_causes("", &missing.sentences)
             }
         });
         Ok(())

@@ -1,6 +1,6 @@
-//! What `taonet explain` adds from the blocks around an epoch: swaps of hotkeys, removals, and the epoch before.
+//! The parts of `taonet explain` that need earlier blocks: hotkey swaps, deregistrations, and the previous epoch.
 
-use super::{Neurons, Node, disagreement, execute, wait_for_epoch};
+use super::{NeuronOptions, Node, disagreement, execute, wait_for_epoch};
 use crate::cli::output::{CliError, wrap};
 use serde_json::{Value, json};
 use taonet_chain::{AccountId, Event};
@@ -42,7 +42,8 @@ impl Node {
         self.names.of(&hotkey.to_string())
     }
 
-    /// The UID in an epoch that a hotkey had itself, or has taken over since. In the second case, a sentence says so.
+    /// Finds the UID that a hotkey had in an epoch. If the hotkey has taken over a UID by a swap since then, returns
+    /// that UID and a sentence that says so.
     pub(super) fn uid_in(
         &self,
         epoch: &Epoch,
@@ -53,6 +54,8 @@ impl Node {
         if let Some(uid) = uid(hotkey) {
             return Ok(Some((uid, None)));
         }
+
+        // Follow the swaps backwards, to the hotkey that this one replaced after the epoch.
         let mut earlier = hotkey;
         let mut since = None;
         for swap in self.swaps(epoch.netuid)?.into_iter().take_while(|swap| swap.block >= epoch.block) {
@@ -61,16 +64,16 @@ impl Node {
                 since = since.or(Some(swap.block));
             }
         }
-        Ok(uid(earlier).zip(since).map(|(uid, block)| {
-            let new = self.name(&hotkey);
-let old = self.name(&earlier);
-let block = grouped(block);
-            let sentence = format!(
-                "{new} took over the UID of {old} by a swap in block {block}. The last epoch came before that, and \
-                 still names {old}."
-            );
-            (uid, Some(sentence))
-        }))
+
+        let (Some(uid), Some(block)) = (uid(earlier), since) else { return Ok(None) };
+        let new = self.name(&hotkey);
+        let old = self.name(&earlier);
+        let block = grouped(block);
+        let sentence = format!(
+            "{new} took over the UID of {old} by a swap in block {block}. The last epoch came before that, and \
+             still names {old}."
+        );
+        Ok(Some((uid, Some(sentence))))
     }
 
     /// Like [`Node::uid_in`], but says what has happened to the neuron since the epoch, or why it has no part in it.
@@ -83,9 +86,11 @@ let block = grouped(block);
         let netuid = epoch.netuid;
         let name = self.name(&hotkey);
         let address = hotkey.to_string();
-        let is_registered =
+        let current_uid =
             self.client.ask(async |client| self.names.uid(&client.at(self.height), netuid, &address).await);
         let swapped = self.swapped_away(netuid, hotkey)?;
+
+        // A hotkey that is missing from the epoch was swapped away, is not registered, or registered too late.
         let Some((uid, taken_over)) = self.uid_in(epoch, hotkey)? else {
             if let Some((swap, command)) = swapped {
                 return Err(CliError::new(
@@ -93,65 +98,89 @@ let block = grouped(block);
                     &format!("Ask about the new key: {command}"),
                 ));
             }
-            is_registered?;
+            current_uid?;
             let message =
                 format!("{name} registered after the last epoch, so it cannot be paid before the next epoch");
             return Err(CliError::new(message, &wait_for_epoch(subnet)));
         };
+
+        // The hotkey took part in the epoch, but may have lost its UID since.
         if let Some((swap, command)) = swapped {
             self.output.note(format!("note: {swap}, after this epoch: {command}"));
-        } else if is_registered.is_err() {
+        } else if current_uid.is_err() {
             self.output
                 .note(format!("the neuron has lost its UID since this epoch: taonet explain removal {name}"));
         }
+
         Ok((uid, taken_over))
     }
 
-    pub(super) fn removal(&self, of: &Neurons) -> Result<(), CliError> {
-        let (netuid, of) = self.find(of.netuid, of.neuron.as_deref())?;
+    /// `taonet explain removal`: who will be deregistered next, and why earlier neurons were deregistered.
+    pub(super) fn removal(&self, options: &NeuronOptions) -> Result<(), CliError> {
+        let (netuid, chosen) = self.find(options.netuid, options.neuron.as_deref())?;
         let (first, events) = self.past_events(&[&removal::EVENTS[..], &SWAPS].concat())?;
+
+        // The subnet and the block in which the chosen hotkey last lost a UID.
         let left = events.iter().rev().find_map(|(block, event)| match *event {
             Event::NeuronRemoved { netuid: on, hotkey, .. }
             | Event::HotkeySwappedOnSubnet { netuid: on, old_hotkey: hotkey, .. }
-                if Some(hotkey) == of && netuid.is_none_or(|netuid| netuid == on) =>
+                if Some(hotkey) == chosen && netuid.is_none_or(|netuid| netuid == on) =>
             {
                 Some((on, *block))
             }
             _ => None,
         });
         let netuid = self.names.netuid(netuid.or(left.map(|(on, _)| on)));
+
         let names = self.names.all();
         let explained = self.read(|state| removal::removal(state, self.height, netuid, &events, &names))?;
-        let name = of.map(|hotkey| names.of(&hotkey));
-        let swapped = of.map(|hotkey| self.swapped_away(netuid, hotkey)).transpose()?.flatten();
-        let has_uid = explained.neurons.iter().flat_map(|all| &all.candidates).any(|one| one.hotkey == of);
-        // The epoch that has put a removed neuron last is the one before its removal.
-        let height = if has_uid { Some(self.height) } else { left.map(|(_, block)| block.saturating_sub(1)) };
-        let asked = of.zip(height).filter(|_| swapped.is_none());
-        let (shortfalls, told) = match asked {
-            Some((hotkey, height)) => self.shortfalls_of_neuron((netuid, height), hotkey, has_uid),
-            None => Default::default(),
+        let name = chosen.map(|hotkey| names.of(&hotkey));
+        let swapped = match chosen {
+            Some(hotkey) => self.swapped_away(netuid, hotkey)?,
+            None => None,
         };
+
+        // Low rewards lead to deregistration, so explain them too. For a neuron that is already deregistered, the epoch
+        // that matters is the last one before its deregistration.
+        let has_uid = explained
+            .neurons
+            .iter()
+            .flat_map(|all| &all.candidates)
+            .any(|candidate| candidate.hotkey == chosen);
+        let height = if has_uid { Some(self.height) } else { left.map(|(_, block)| block.saturating_sub(1)) };
+        let missing = match (chosen, height) {
+            (Some(hotkey), Some(height)) if swapped.is_none() => {
+                self.shortfalls_of_neuron(netuid, height, hotkey, has_uid)
+            }
+            _ => Default::default(),
+        };
+
         let mut value = json!(explained);
-        value["shortfalls"] = json!(shortfalls);
+        value["shortfalls"] = json!(missing.shortfalls);
+
+        // The text begins with the swap. The JSON document has no field for it, so it becomes a note.
         let swapped = swapped.map(|(swap, command)| format!("{swap}, which took over its UID: {command}"));
-        if self.output.json {
-            swapped.iter().for_each(|swapped| self.output.note(format!("note: {swapped}")));
+        if self.output.json
+            && let Some(swapped) = &swapped
+        {
+            self.output.note(format!("note: {swapped}"));
         }
-        let text = |of| screen::removal(&explained, (first, self.height), of);
+
+        let text = |neuron| screen::removal(&explained, (first, self.height), neuron);
         self.output.result(&value, || match swapped {
             Some(swapped) => format!("{}\n{}", wrap("", 0, &swapped), text(None)),
-            None => screen::with_causes(&text(of.zip(name.as_deref())), &told),
+            None => screen::with_causes(&text(chosen.zip(name.as_deref())), &missing.sentences),
         });
         Ok(())
     }
 
-    /// Says so if a hotkey has no UID on a subnet because of a swap. Also returns the command that explains its
-    /// successor.
+    /// If a hotkey has no UID on a subnet because it was swapped, returns a sentence about the swap and the command
+    /// that explains the new hotkey.
     fn swapped_away(&self, netuid: u16, hotkey: AccountId) -> Result<Option<(String, String)>, CliError> {
         if self.read(|state| taonet_chain::ledger::neurons::uid(state, netuid, &hotkey))?.is_some() {
             return Ok(None);
         }
+
         let last = self.swaps(netuid)?.into_iter().find(|swap| swap.old == hotkey || swap.new == hotkey);
         Ok(last.filter(|swap| swap.old == hotkey).map(|Swap { block, old, new }| {
             let sentence = format!(
@@ -164,12 +193,16 @@ let block = grouped(block);
         }))
     }
 
-    /// Why a neuron's pay differs from that of the epoch before, as JSON and as text. There is none in the first epoch.
-    pub(super) fn change_of_pay(&self, later: &Epoch, uid: usize) -> (Value, String) {
-        match (later.index > 1).then(|| self.compare(later, uid)) {
-            None => (Value::Null, String::new()),
-            Some(Ok(change)) => (json!(change), format!("\n{}", screen::change(&change))),
-            Some(Err(error)) => {
+    /// Explains why a neuron's rewards differ from those of the previous epoch, as JSON and as text. Both are empty for
+    /// the first epoch.
+    pub(super) fn change_in_rewards(&self, later: &Epoch, uid: usize) -> (Value, String) {
+        if later.index <= 1 {
+            return (Value::Null, String::new());
+        }
+
+        match self.compare(later, uid) {
+            Ok(change) => (json!(change), format!("\n{}", screen::change(&change))),
+            Err(error) => {
                 let block = grouped(later.since.saturating_sub(1));
                 let cause = error.error.sentence;
                 let text = format!("\nThe change since the epoch of block {block} is unknown:\n  {cause}\n");
@@ -178,25 +211,31 @@ let block = grouped(block);
         }
     }
 
+    /// Executes the epoch `later` and the one before it again, and compares the neuron's rewards in them.
     fn compare(&self, later: &Epoch, uid: usize) -> Result<Change, CliError> {
         let netuid = later.netuid;
         let names = self.names.all();
         let (before, trace) = execute(&self.client, later.block)?;
         let (old_state, old_trace) = execute(&self.client, later.since.saturating_sub(1))?;
-        // The two epochs can have other numbers of mechanisms.
+
+        // The earlier epoch may have had fewer mechanisms.
         let ran = old_trace.epochs.iter().find(|ran| ran.netuid == netuid);
         let mechanism = later.mechanism.min(ran.map_or(0, |ran| ran.ballots.len().saturating_sub(1)));
+
         let both = epoch(&old_trace, &old_state, netuid, mechanism, &names).and_then(|earlier| {
             let later = Inputs::new(later.clone(), &trace, &before)?;
             Ok((earlier.since, Inputs::new(earlier, &old_trace, &old_state)?, later))
         });
+        // A failed read of a state would be the real cause of any error, so it is reported first.
         old_state.finish()?;
         before.finish()?;
         let (since, earlier, later) = both.map_err(disagreement)?;
+
         let start = self.client.state_after(since.saturating_sub(1));
         let longer = earlier.clone().beginning_with(&start);
         // A node may have kept the state of an epoch, but not that of its first block.
         let earlier = if start.finish().is_ok() { longer } else { earlier };
+
         Ok(change(&earlier, &later, uid, &names))
     }
 }

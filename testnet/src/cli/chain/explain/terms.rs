@@ -1,13 +1,14 @@
 //! `taonet explain TERM`: what a word of the glossary, a parameter, a fact of scenarios or an error means.
 //! Any other name of the network leads to the topic that explains it.
 //!
-//! Some terms begin with the name of a topic, as `validator` and `stake weight` do. They count as terms in three cases:
-//! 1. The words are no whole command of that topic: `explain validator`, `explain emission gate`.
+//! Some terms begin with the name of a subcommand (a topic), as `validator` and `stake weight` do. They are read as
+//! terms in three cases:
+//! 1. The words are not a complete command of that topic: `explain validator`, `explain emission gate`.
 //! 2. They spell a term word by word: `explain validator trust`.
-//! 3. They are a topic alone, such as `explain epoch`, and no network runs or is named. With `--json` this stays an
+//! 3. They are only a topic, such as `explain epoch`, and no network is running or named. With `--json` this stays an
 //!    error, because a program expects the topic's document.
 
-use super::{Node, OneEpoch, Topic};
+use super::{EpochOptions, Node, Topic};
 use crate::{
     cli::{
         input::names::Names,
@@ -40,38 +41,58 @@ struct Meaning {
 }
 
 /// A term without the differences of case, spacing and apostrophes.
-fn plain(term: &str) -> String {
+fn normalized(term: &str) -> String {
     term.to_lowercase().replace(['_', '-', ' ', '\'', '’'], "")
 }
 
-/// The rows of the glossary: the spellings of a word, its meaning, and a command.
-fn words() -> impl Iterator<Item = (Vec<&'static str>, &'static str, &'static str)> {
+/// A row of the glossary.
+struct GlossaryEntry {
+    spellings: Vec<&'static str>,
+    meaning: &'static str,
+    /// A command that shows more, or an empty string.
+    command: &'static str,
+}
+
+/// Parses the Markdown tables of the glossary, without their headers.
+fn words() -> impl Iterator<Item = GlossaryEntry> {
     let rows = GLOSSARY.lines().filter_map(|line| line.strip_prefix("| ")?.strip_suffix('|'));
     rows.filter(|row| !row.starts_with("word |")).filter_map(|row| {
         let mut cells = row.split('|').map(str::trim);
-        Some((cells.next()?.split(", ").collect(), cells.next()?, cells.next().unwrap_or_default()))
+        Some(GlossaryEntry {
+            spellings: cells.next()?.split(", ").collect(),
+            meaning: cells.next()?,
+            command: cells.next().unwrap_or_default(),
+        })
     })
 }
 
+/// Looks a term up in the glossary, the parameters and the errors. The plural of a name matches too.
 fn meanings(term: &str) -> Vec<Meaning> {
-    let wanted = plain(term);
-    let is_wanted = |name: &str| plain(name) == wanted || plain(name) + "s" == wanted;
+    let wanted = normalized(term);
+    let is_wanted = |name: &str| normalized(name) == wanted || normalized(name) + "s" == wanted;
+
     let mut found = Vec::new();
     let mut add = |term: &str, kind, meaning: String, see: Option<String>| {
         found.push(Meaning { term: term.to_owned(), kind, meaning, see });
     };
-    for (spellings, meaning, see) in words().filter(|row| row.0.iter().any(|name| is_wanted(name))) {
-        let see = (!see.is_empty()).then(|| see.replace('`', ""));
-        add(&spellings.join(", "), "word", meaning.to_owned(), see);
+
+    for entry in words().filter(|entry| entry.spellings.iter().any(|name| is_wanted(name))) {
+        let see = (!entry.command.is_empty()).then(|| entry.command.replace('`', ""));
+        add(&entry.spellings.join(", "), "word", entry.meaning.to_owned(), see);
     }
+
     for param in Param::all().filter(|param| is_wanted(param.name) || param.name == names::own(term)) {
         let subnet = if param.scope == Scope::Network { "" } else { " -u SUBNET" };
         let meaning = format!("{} Default: {}.", param.doc.trim(), param.display(param.default));
         add(param.name, "parameter", meaning, Some(format!("taonet hparams get {}{subnet}", param.name)));
     }
-    for one in error::explain(term).iter().filter(|one| plain(one.name) == wanted) {
-        add(one.name, "error", one.sentence.to_owned(), Some(format!("taonet explain error {}", one.name)));
+
+    for error in error::explain(term).iter().filter(|error| normalized(error.name) == wanted) {
+        let see = format!("taonet explain error {}", error.name);
+        add(error.name, "error", error.sentence.to_owned(), Some(see));
     }
+
+    // The facts that scenario files can check come last. They are listed as calls, such as `name(argument)`.
     if found.is_empty() {
         let own = facts().filter(|(call, _)| call.split('(').next().is_some_and(is_wanted));
         found.extend(own.map(|(term, value)| Meaning {
@@ -81,6 +102,7 @@ fn meanings(term: &str) -> Vec<Meaning> {
             see: None,
         }));
     }
+
     found
 }
 
@@ -92,16 +114,23 @@ fn topics() -> Command {
 /// Explains the term of a command line that the parser would take for a topic. `None` for any other command line.
 pub(crate) fn instead_of_topic(arguments: &[OsString]) -> Option<ExitCode> {
     arguments.iter().find(|word| *word == "explain" || *word == "x")?;
+
+    // Parse the command line again, with a grammar in which `explain` takes only free words.
     let only_terms = Command::new("explain").alias("x").arg(Arg::new("term").num_args(1..));
     let grammar = Global::augment_args(Command::new("taonet")).subcommand(only_terms);
     let matches = grammar.try_get_matches_from(arguments).ok()?;
     let global = Global::from_arg_matches(&matches).ok()?;
     let words = Vec::from_iter(matches.subcommand()?.1.get_many::<String>("term")?.map(String::as_str));
+
+    // Go on only if the first word is a topic, and the words together spell a term.
     topics().find_subcommand(words[0])?;
+
     let term = words.join(" ");
     let output = Output::from(&global);
     let is_spelled = |name: &str| name.split([' ', '_', '-']).count() == words.len();
-    meanings(&term).iter().find(|one| one.term.split(", ").any(is_spelled))?;
+    meanings(&term).iter().find(|meaning| meaning.term.split(", ").any(is_spelled))?;
+
+    // A topic that is a complete command by itself remains a command, unless there is no network to ask.
     if words.len() == 1 && topics().try_get_matches_from(&words).is_ok() {
         let is_named = global.network.is_some() || !global.rpc.is_empty();
         if global.json || is_named || Home::find().records().iter().any(NetworkRecord::is_running) {
@@ -109,6 +138,7 @@ pub(crate) fn instead_of_topic(arguments: &[OsString]) -> Option<ExitCode> {
         }
         output.note("note: no network runs, so this is only the meaning; `taonet up -d` starts one");
     }
+
     Some(explain(&term, output).unwrap_or_else(|error| output.error(&error)))
 }
 
@@ -117,15 +147,17 @@ pub(super) fn topic_of_name(name: &str, names: &Names) -> Result<Option<Topic>, 
     if !meanings(name).is_empty() || !name.contains(char::is_alphabetic) {
         return Ok(None);
     }
+
     if names.find_account(name).is_some() {
         let name = name.to_owned();
-        let epoch = OneEpoch::default();
+        let epoch = EpochOptions::default();
         return Ok(Some(match Node::connect(names, None)?.find(None, Some(&name))? {
             (Some(_), _) => Topic::Neuron { neuron: name, epoch },
             (None, _) => Topic::Stake { account: Some(name) },
         }));
     }
-    let epoch = |netuid| OneEpoch { netuid: Some(netuid), ..OneEpoch::default() };
+
+    let epoch = |netuid| EpochOptions { netuid: Some(netuid), ..EpochOptions::default() };
     Ok(names.subnet(name).ok().map(|netuid| Topic::Epoch { uid: None, epoch: epoch(netuid) }))
 }
 
@@ -135,7 +167,7 @@ pub(super) fn explain(term: &str, output: Output) -> CommandResult {
     if found.is_empty() {
         let topics = topics();
         let topics = topics.get_subcommands().map(Command::get_name);
-        let terms = words().flat_map(|row| row.0).chain(Param::all().map(|param| param.name));
+        let terms = words().flat_map(|entry| entry.spellings).chain(Param::all().map(|param| param.name));
         let similar = nearest(term, topics.chain(terms.map(|term| -> &str { term })));
         let similar =
             similar.map(|name| format!("Did you mean `taonet explain {name}`? ")).unwrap_or_default();
@@ -143,10 +175,11 @@ pub(super) fn explain(term: &str, output: Output) -> CommandResult {
             format!("{similar}`taonet explain --help` lists the topics, and `taonet status` the neurons.");
         return Err(CliError::usage(format!("`{term}` is no topic, word or name that taonet knows"), &hint));
     }
-    let text = |one: &Meaning| {
-        let kind = if one.kind == "word" { String::new() } else { format!(" ({})", one.kind) };
-        let see = one.see.as_ref().map(|command| format!("  see: {command}\n")).unwrap_or_default();
-        format!("{}{kind}\n{}{see}", one.term, wrap("  ", 2, &one.meaning))
+
+    let text = |meaning: &Meaning| {
+        let kind = if meaning.kind == "word" { String::new() } else { format!(" ({})", meaning.kind) };
+        let see = meaning.see.as_ref().map(|command| format!("  see: {command}\n")).unwrap_or_default();
+        format!("{}{kind}\n{}{see}", meaning.term, wrap("  ", 2, &meaning.meaning))
     };
     output.result(&found, || found.iter().map(text).collect::<Vec<_>>().join("\n"));
     Ok(ExitCode::SUCCESS)
@@ -158,7 +191,7 @@ mod tests {
 
     #[test]
     fn a_term_is_found_however_it_is_spelled() {
-        let kinds = |term| meanings(term).iter().map(|one| one.kind).collect::<Vec<_>>();
+        let kinds = |term| meanings(term).iter().map(|meaning| meaning.kind).collect::<Vec<_>>();
         assert_eq!(kinds("kappa"), ["word", "parameter"]);
         assert_eq!(kinds("weights_rate_limit"), ["parameter"]);
         assert_eq!(kinds("TooManyHotkeys"), ["error"]);
@@ -172,7 +205,7 @@ mod tests {
 
     #[test]
     fn the_glossary_is_sorted_and_has_each_word_once() {
-        let first: Vec<String> = words().map(|row| row.0[0].to_lowercase()).collect();
+        let first: Vec<String> = words().map(|row| row.spellings[0].to_lowercase()).collect();
         assert!(first.len() > 50);
         let ascending = Vec::from_iter(first.chunk_by(|word, next| word < next).map(|run| &run[0]));
         assert_eq!(ascending.len(), 2, "only a table may begin the alphabet again: {ascending:?}");

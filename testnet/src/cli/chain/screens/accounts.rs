@@ -19,20 +19,27 @@ pub(crate) fn account(account: &proto::Account, names: &Names) -> String {
     if !account.owner.is_empty() {
         lines = lines.add("owned by", &account.owner);
     }
-    let lines = account.hotkeys.iter().fold(lines, |lines, hotkey| lines.add("hotkey", hotkey)).0;
-    if account.stakes.is_empty() { lines } else { format!("{lines}\n{}", stakes(&account.stakes, names)) }
+    for hotkey in &account.hotkeys {
+        lines = lines.add("hotkey", hotkey);
+    }
+
+    let text = lines.0;
+    if account.stakes.is_empty() { text } else { format!("{text}\n{}", stakes(&account.stakes, names)) }
 }
 
 /// The stakes that an account owns. For a hotkey, it also says how to see the stakes with it.
 pub(crate) fn stakes_of(account: &proto::Account, names: &Names) -> String {
+    // Only a hotkey has an owner.
+    if account.owner.is_empty() {
+        return stakes(&account.stakes, names);
+    }
+
     let name = names.of(&account.account);
     let stakers = format!("Who stakes with the hotkey {name}: taonet explain stakers {name}\n");
-    match (account.owner.is_empty(), account.stakes.is_empty()) {
-        (true, _) => stakes(&account.stakes, names),
-        (false, true) => {
-            format!("{name} owns no stake; its coldkey is {}.\n{stakers}", names.of(&account.owner))
-        }
-        (false, false) => stakes(&account.stakes, names) + &stakers,
+    if account.stakes.is_empty() {
+        format!("{name} owns no stake; its coldkey is {}.\n{stakers}", names.of(&account.owner))
+    } else {
+        stakes(&account.stakes, names) + &stakers
     }
 }
 
@@ -40,6 +47,7 @@ fn stakes(stakes: &[proto::Stake], names: &Names) -> String {
     if stakes.is_empty() {
         return "no stake\n".into();
     }
+
     let table = Table::new(stakes)
         .number("NETUID", |stake| stake.netuid)
         .address("HOTKEY", names, |stake| &stake.hotkey)
@@ -52,6 +60,7 @@ pub(crate) fn coldkey(coldkey: &proto::Coldkey, names: &Names) -> String {
     let mut lines = Fields::new(names)
         .add("coldkey", &coldkey.coldkey)
         .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
+
     for stake in &coldkey.auto_stakes {
         lines = lines
             .add("auto-stake", format_args!("to {} on subnet {}", names.of(&stake.hotkey), stake.netuid));
@@ -60,20 +69,25 @@ pub(crate) fn coldkey(coldkey: &proto::Coldkey, names: &Names) -> String {
         lines = lines.add("locked alpha", "accepted from others");
     }
     lines = super::governance::with_guard(lines, coldkey);
+
     if let Some(swap) = &coldkey.swap {
-        let state = match (swap.disputed, swap.executable_at > coldkey.height + 1) {
-            (true, _) => "disputed or frozen: only the sudo account can resolve this".into(),
-            (_, true) => format!("possible from block {}", grouped(swap.executable_at)),
-            (_, false) => "possible now".into(),
+        let state = if swap.disputed {
+            "disputed or frozen: only the sudo account can resolve this".into()
+        } else if swap.executable_at > coldkey.height + 1 {
+            format!("possible from block {}", grouped(swap.executable_at))
+        } else {
+            "possible now".into()
         };
         lines = lines.add("swap", state);
         if !swap.disputed {
             lines = lines.add("", format_args!("to {}", swap.new_coldkey_hash));
         }
     }
+
     if let Some(identity) = &coldkey.identity_json {
         lines = lines.add_texts(identity);
     }
+
     if coldkey.locks.is_empty() {
         lines.0
     } else {
@@ -81,6 +95,7 @@ pub(crate) fn coldkey(coldkey: &proto::Coldkey, names: &Names) -> String {
     }
 }
 
+/// Describes what happens to root dividends. `keep` lists the subnets whose alpha is kept; an empty list means all.
 fn claim_type(claim_type: &str, keep: &[u32]) -> String {
     let netuids: Vec<String> = keep.iter().map(u32::to_string).collect();
     match (claim_type, keep) {
@@ -96,25 +111,33 @@ pub(crate) fn hotkey(hotkey: &proto::Hotkey, names: &Names) -> String {
         Some(take) => format!("the owner keeps {} of the dividends", share(take)),
         None => format!("the owner keeps {} of the dividends (the default)", share(DEFAULT_TAKE.into())),
     };
-    let new = if hotkey.lends_to_new_subnets {
+    let lending = if hotkey.lends_to_new_subnets {
         "if it is on root, this hotkey lends its stake weight to the owners of new subnets"
     } else {
         "this hotkey lends no stake weight to the owners of new subnets"
     };
+
     let mut lines = Fields::new(names)
         .add("hotkey", &hotkey.hotkey)
         .add("owned by", owner)
         .add("take", take)
-        .add("new subnets", new);
+        .add("new subnets", lending);
+
     if !hotkey.owner.is_empty() && hotkey.subnets.iter().all(|subnet| subnet.uid.is_none()) {
         lines = lines.add_wrapped(
             "no UID",
             &format!("to see whether it lost a UID: taonet explain removal {}", names.of(&hotkey.hotkey)),
         );
     }
-    hotkey.subnets.iter().fold(lines.0, |text, subnet| format!("{text}\n{}", on_subnet(subnet, names)))
+
+    let mut text = lines.0;
+    for subnet in &hotkey.subnets {
+        text += &format!("\n{}", on_subnet(subnet, names));
+    }
+    text
 }
 
+/// Formats a hotkey's state on one subnet: its UID, stake, child and parent hotkeys, and commitment.
 fn on_subnet(subnet: &proto::HotkeyOnSubnet, names: &Names) -> String {
     let uid = subnet.uid.map_or_else(|| "no UID".into(), |uid| format!("UID {uid}"));
     let part = |link: &proto::Link| ratio(link.proportion, u64::MAX);
@@ -122,12 +145,14 @@ fn on_subnet(subnet: &proto::HotkeyOnSubnet, names: &Names) -> String {
     let mut lines = Fields::new(names)
         .add("subnet", format_args!("{}, {uid}, {} {unit} staked", subnet.netuid, amount(subnet.stake)))
         .add("childkey take", share(subnet.childkey_take));
+
     for child in &subnet.children {
         lines = lines.add("child", format_args!("{} to {}", part(child), names.of(&child.hotkey)));
     }
     for parent in &subnet.parents {
         lines = lines.add("parent", format_args!("{} from {}", part(parent), names.of(&parent.hotkey)));
     }
+
     if let Some(pending) = &subnet.pending {
         let none = if pending.children.is_empty() { "none, " } else { "" };
         let after = grouped(pending.cool_down);
@@ -136,14 +161,15 @@ fn on_subnet(subnet: &proto::HotkeyOnSubnet, names: &Names) -> String {
             lines = lines.add("", format_args!("{} to {}", part(child), names.of(&child.hotkey)));
         }
     }
+
     if let Some(commitment) = &subnet.commitment_json {
-        lines = lines.add("committed", published(commitment));
+        lines = lines.add("committed", commitment_text(commitment));
     }
     lines.0
 }
 
 /// Formats the fields of a commitment. Printable text stays text, and other bytes become hexadecimal.
-fn published(json: &str) -> String {
+fn commitment_text(json: &str) -> String {
     let value: Value = serde_json::from_str(json).unwrap_or_default();
     let bytes =
         |data: &Value| match String::from_utf8(serde_json::from_value(data.clone()).unwrap_or_default()) {
@@ -151,6 +177,8 @@ fn published(json: &str) -> String {
             Ok(text) => hex::encode(text),
             Err(error) => hex::encode(error.as_bytes()),
         };
+
+    // A field with data is an object with one key, its kind. The two kinds without data are plain strings.
     let field = |field: &Value| match field.as_object().and_then(|field| field.iter().next()) {
         Some((kind, data)) => match kind.as_str() {
             "raw" | "big_raw" => bytes(data),
@@ -161,6 +189,7 @@ fn published(json: &str) -> String {
         None if field == "empty" => "nothing".into(),
         None => "reset of bonds".into(),
     };
+
     let fields: Vec<String> = value["fields"].as_array().into_iter().flatten().map(field).collect();
     format!("{} in block {}", fields.join(", "), value["block"])
 }
@@ -169,9 +198,10 @@ pub(crate) fn locks(locks: &proto::Locks, names: &Names) -> String {
     if locks.locks.is_empty() && locks.convictions.is_empty() {
         return format!("nothing is locked on subnet {}\n", locks.netuid);
     }
+
     let convictions = Table::new(&locks.convictions)
-        .address("HOTKEY", names, |one| &one.hotkey)
-        .number("CONVICTION(α)", |one| amount(one.conviction));
+        .address("HOTKEY", names, |conviction| &conviction.hotkey)
+        .number("CONVICTION(α)", |conviction| amount(conviction.conviction));
     format!("{convictions}\n{}", lock_table(&locks.locks, names))
 }
 
@@ -195,15 +225,28 @@ pub(crate) fn claims((account, coldkey): &(proto::Account, proto::Coldkey), name
     let lines = Fields::new(names)
         .add("account", &account.account)
         .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
+
     let claims: Vec<&proto::Stake> = claimable(account).collect();
     if claims.is_empty() {
         return lines.add("to claim", "nothing").0;
     }
+
     let table = Table::new(&claims)
         .number("NETUID", |stake| stake.netuid)
         .address("HOTKEY", names, |stake| &stake.hotkey)
         .number("TO CLAIM(α)", |stake| amount(stake.claimable));
     format!("{}\n{table}", lines.0)
+}
+
+/// A row of the table of weight commits.
+struct CommitRow<'a> {
+    hotkey: &'a str,
+    epoch: u64,
+    block: u64,
+    /// When the commit can be revealed.
+    reveal: String,
+    /// Empty for a timelocked commit.
+    hash: &'a str,
 }
 
 pub(crate) fn commits(commits: &proto::Commits, names: &Names) -> String {
@@ -212,6 +255,8 @@ pub(crate) fn commits(commits: &proto::Commits, names: &Names) -> String {
         .add("subnet", format_args!("{}, mechanism {}", commits.netuid, commits.mechanism))
         .add("epoch", grouped(commits.epoch))
         .add("hidden for", format_args!("{} epoch{plural}", commits.reveal_period));
+
+    // The validator reveals a commit by hash itself, in exactly one epoch. The chain reveals a timelocked commit.
     let by_hash = commits.by_hash.iter().map(|commit| {
         let at = commit.epoch.saturating_add(commits.reveal_period);
         let reveal = match at.cmp(&commits.epoch) {
@@ -219,21 +264,28 @@ pub(crate) fn commits(commits: &proto::Commits, names: &Names) -> String {
             std::cmp::Ordering::Equal => "now".into(),
             std::cmp::Ordering::Greater => format!("in epoch {at}"),
         };
-        (&commit.hotkey, commit.epoch, commit.block, reveal, commit.hash.as_str())
+        CommitRow {
+            hotkey: &commit.hotkey,
+            epoch: commit.epoch,
+            block: commit.block,
+            reveal,
+            hash: &commit.hash,
+        }
     });
     let timelocked = commits.timelocked.iter().map(|commit| {
         let reveal = format!("automatic, from block {}", commit.round);
-        (&commit.hotkey, commit.epoch, commit.block, reveal, "")
+        CommitRow { hotkey: &commit.hotkey, epoch: commit.epoch, block: commit.block, reveal, hash: "" }
     });
     let rows: Vec<_> = by_hash.chain(timelocked).collect();
     if rows.is_empty() {
         return format!("{}\nno commits\n", lines.0);
     }
+
     let table = Table::new(&rows)
-        .address("HOTKEY", names, |row| row.0)
-        .number("EPOCH", |row| row.1)
-        .number("BLOCK", |row| row.2)
-        .text("REVEAL", |row| &row.3)
-        .address("HASH", names, |row| row.4);
+        .address("HOTKEY", names, |row| row.hotkey)
+        .number("EPOCH", |row| row.epoch)
+        .number("BLOCK", |row| row.block)
+        .text("REVEAL", |row| &row.reveal)
+        .address("HASH", names, |row| row.hash);
     format!("{}\n{table}", lines.0)
 }

@@ -52,12 +52,13 @@ const SENTENCES: [(&str, &str); 20] = [
     ("BasketClaimed", "{coldkey} got {tao} of root stake from the basket of {hotkey}"),
 ];
 
-/// The templates that come first on root, which has no pool and no alpha.
+/// The templates that replace those of [`SENTENCES`] on the root network, which has no pool and no alpha.
 const ON_ROOT: [(&str, &str); 2] = [
     ("StakeAdded", "{coldkey} staked {tao_in} with {hotkey} on root"),
     ("StakeRemoved", "{coldkey} unstaked {tao_out} from {hotkey} on root"),
 ];
 
+/// The fields of an event, parsed from its JSON.
 pub(crate) fn fields(event: &proto::Event) -> Map<String, Value> {
     serde_json::from_str(&event.fields_json).unwrap_or_default()
 }
@@ -79,12 +80,16 @@ pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
     let values = events.iter().flat_map(|event| fields(event).into_values());
     let addresses = values.filter_map(|value| Address::from_hex(value.as_str()?));
     let addresses: BTreeMap<_, _> =
-        addresses.map(|one| (one.account().to_string(), one.to_string())).collect();
+        addresses.map(|address| (address.account().to_string(), address.to_string())).collect();
+
+    // `ContractCreated` states which account belongs to an address, so it stays. In the other events, replace every
+    // quoted string that is one of these accounts.
     let mut events = events.to_vec();
     for event in events.iter_mut().filter(|event| event.name != "ContractCreated") {
         let parts = event.fields_json.split('"').map(|part| addresses.get(part).map_or(part, String::as_str));
         event.fields_json = parts.collect::<Vec<_>>().join("\"");
     }
+
     events
 }
 
@@ -97,14 +102,21 @@ pub(crate) async fn add_hotkeys(
     height: Option<u64>,
     events: &mut [proto::Event],
 ) {
+    if output.json {
+        return;
+    }
+
+    // The hotkeys of each subnet are fetched only once.
     let mut subnets = BTreeMap::new();
     let has_uids = |event: &&mut proto::Event| ["WeightsSet", MINERS_PAID].contains(&event.name.as_str());
-    for event in events.iter_mut().filter(|event| !output.json && has_uids(event)) {
+    for event in events.iter_mut().filter(has_uids) {
         let Some(netuid) = event.netuid.and_then(|netuid| u16::try_from(netuid).ok()) else { continue };
         let hotkeys = match subnets.entry(netuid) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(new) => new.insert(hotkeys(client, height, netuid).await.unwrap_or_default()),
         };
+
+        // `WeightsSet` names one UID. The miners' emissions are a list by UID, so that event gets all hotkeys.
         let mut fields = fields(event);
         match fields.get("uid").and_then(Value::as_u64) {
             Some(uid) => fields.extend(hotkeys.get(&uid).map(|hotkey| ("hotkey".into(), json!(hotkey)))),
@@ -120,7 +132,8 @@ async fn hotkeys(client: &Client, height: Option<u64>, netuid: u16) -> Option<BT
         let client = height.map_or_else(|| client.clone(), |height| client.at(height));
         Some(client.metagraph(netuid).await.ok()?.neurons)
     };
-    let before = neurons(height.map(|one| one.saturating_sub(1))).await?;
+
+    let before = neurons(height.map(|height| height.saturating_sub(1))).await?;
     let after = neurons(height).await?;
     let kept = before.into_iter().zip(after).filter(|(before, after)| before.hotkey == after.hotkey);
     Some(kept.map(|(neuron, _)| (neuron.uid.into(), neuron.hotkey)).collect())
@@ -128,24 +141,29 @@ async fn hotkeys(client: &Client, height: Option<u64>, netuid: u16) -> Option<BT
 
 /// Lists the miners that earned something in an epoch, and how much each earned.
 fn earnings(fields: &Map<String, Value>, names: &Names) -> Option<String> {
-    let paid = fields.get("amounts")?.as_array()?.iter().enumerate().filter(|(_, amount)| **amount != 0);
-    let paid = paid.map(|(uid, amount)| {
-        let hotkey = fields.get("hotkeys").and_then(|all| all.get(uid.to_string()));
-        let name = hotkey.map_or_else(
-            || format!("UID{JOINER}{uid}"),
-            |hotkey| text(MINERS_PAID, "hotkeys", hotkey, names),
-        );
-        format!("{name}{JOINER}mined{JOINER}{}", text(MINERS_PAID, "amounts", amount, names))
-    });
-    Some(paid.reduce(|all, next| all + ", " + &next).unwrap_or_else(|| "no miner earned anything".into()))
+    let amounts = fields.get("amounts")?.as_array()?;
+
+    let mut earners = Vec::new();
+    for (uid, amount) in amounts.iter().enumerate().filter(|(_, amount)| **amount != 0) {
+        let name = match fields.get("hotkeys").and_then(|hotkeys| hotkeys.get(uid.to_string())) {
+            Some(hotkey) => text(MINERS_PAID, "hotkeys", hotkey, names),
+            None => format!("UID{JOINER}{uid}"),
+        };
+        earners.push(format!("{name}{JOINER}mined{JOINER}{}", text(MINERS_PAID, "amounts", amount, names)));
+    }
+
+    Some(if earners.is_empty() { "no miner earned anything".into() } else { earners.join(", ") })
 }
 
 /// Describes a contract's log, if the log is an ERC-20 `Transfer`.
 fn token_transfer(log: &Map<String, Value>) -> Option<String> {
     let [kind, from, to] = log.get("topics")?.as_array()?.as_slice() else { return None };
     let units = u128::from_str_radix(log.get("data")?.as_str()?.strip_prefix("0x")?, 16).ok()?;
+
+    // A topic has 32 bytes, and an address fills the last 20. Skip the 24 hex digits of padding.
     let from = from.as_str()?.get(24..)?;
     let to = to.as_str()?.get(24..)?;
+
     let is_transfer = *kind == keccak(b"Transfer(address,address,uint256)").to_string();
     is_transfer.then(|| format!("reports a transfer of {units} token units from 0x{from} to 0x{to}"))
 }
@@ -162,10 +180,12 @@ fn unit_of_type(kind: &str) -> Option<char> {
 /// The token symbol of a field, if the field is an amount. The calls of a proposal are shown like events, so `event`
 /// can also be the name of a call. A test compares the rows for events with the types of all their fields.
 pub(crate) fn unit(event: &str, field: &str) -> Option<char> {
+    // The fields of calls declare their types. Those of events are listed by hand below.
     let declared = if field == "limit_price" { "limit" } else { field };
     if let Some([.., kind]) = Call::FIELDS.iter().find(|row| row[..2] == [event, declared]) {
         return unit_of_type(kind);
     }
+
     match (event, field) {
         ("AlphaRecycled" | "AlphaBurned" | "StakeLocked", "amount")
         | ("StakeRemoved", "fee")
@@ -201,8 +221,9 @@ fn text(event: &str, field: &str, value: &Value, names: &Names) -> String {
                 items.iter().map(|item| text(event, field, item, names)).collect::<Vec<_>>().join(", ")
             )
         }
-        (Value::Object(inner), _) if field == "calls" => listed(event, inner, names),
+        (Value::Object(inner), _) if field == "calls" => field_list(event, inner, names),
         (Value::Null, _) => "none".into(),
+        // Any other value is shown as JSON, with names in place of the addresses in it.
         _ => {
             printable(&value.to_string().split('"').map(|text| names.of(text)).collect::<Vec<_>>().join("\""))
         }
@@ -210,65 +231,84 @@ fn text(event: &str, field: &str, value: &Value, names: &Names) -> String {
 }
 
 /// Formats fields as `name=value`. The `arguments` of a call inside a call have the units of the inner `call`.
-fn listed(event: &str, fields: &Map<String, Value>, names: &Names) -> String {
+fn field_list(event: &str, fields: &Map<String, Value>, names: &Names) -> String {
     let field = |(name, value): (&String, &Value)| match (value, fields.get("call")) {
         (Value::Object(arguments), Some(Value::String(call))) => {
-            format!("{name}=({})", listed(call, arguments, names))
+            format!("{name}=({})", field_list(call, arguments, names))
         }
         _ => format!("{name}={}", text(event, name, value, names)),
     };
     fields.iter().map(field).collect::<Vec<_>>().join(" ")
 }
 
-/// If the fields have a parameter and its value, shows the value as people think of it.
+/// If the fields set a parameter, replaces its raw value by the readable form.
 fn show_setting(fields: &mut Map<String, Value>) {
     let text = |field: &str| fields.get(field)?.as_str();
-    if let Some(shown) =
-        text("param").zip(text("value")).map(|(name, value)| super::parameter_value(name, value))
-    {
-        fields.insert("value".to_owned(), shown.replace(' ', "").into());
-    }
+    let (Some(name), Some(value)) = (text("param"), text("value")) else { return };
+
+    let shown = super::parameter_value(name, value);
+    fields.insert("value".to_owned(), shown.replace(' ', "").into());
 }
 
 /// Formats an event, with `label` at the start of its line.
 pub(crate) fn event(label: &str, event: &proto::Event, names: &Names) -> String {
-    wrap(&format!("{label}  {} ", event.name), label.len() + 6, &joined(event, names)).replace(JOINER, " ")
+    wrap(&format!("{label}  {} ", event.name), label.len() + 6, &describe(event, names)).replace(JOINER, " ")
 }
 
 /// What an event says, in one line and without its name.
 pub(crate) fn sentence(event: &proto::Event, names: &Names) -> String {
-    joined(event, names).replace(JOINER, "\u{a0}")
+    describe(event, names).replace(JOINER, "\u{a0}")
 }
 
-/// The same, with a [`JOINER`] wherever a line must not break.
-fn joined(event: &proto::Event, names: &Names) -> String {
+/// Describes an event in a sentence, or else as a list of fields. A [`JOINER`] marks where a line must not break.
+fn describe(event: &proto::Event, names: &Names) -> String {
     let mut fields = fields(event);
     show_setting(&mut fields);
-    let field = |name: &str| match (name, traded(&fields)) {
-        ("log", _) => token_transfer(&fields),
+
+    let is_on_root = fields.get("netuid") == Some(&json!(0));
+    let root_templates: &[_] = if is_on_root { &ON_ROOT } else { &[] };
+    let template = root_templates.iter().chain(&SENTENCES).find(|(name, _)| *name == event.name);
+
+    template
+        .and_then(|(_, template)| fill_template(template, &event.name, &fields, names))
+        .unwrap_or_else(|| field_list(&event.name, &fields, names))
+}
+
+/// Replaces each `{name}` in a template. Returns `None` if a value is missing.
+fn fill_template(template: &str, event: &str, fields: &Map<String, Value>, names: &Names) -> Option<String> {
+    let mut sentence = String::new();
+
+    // After splitting at the braces, literal text and placeholders alternate.
+    for (index, part) in template.split(['{', '}']).enumerate() {
+        if index % 2 == 0 {
+            sentence += part;
+        } else {
+            sentence += &placeholder(part, event, fields, names)?;
+        }
+    }
+
+    Some(sentence)
+}
+
+/// The text for one placeholder of a template. Most are fields of the event, and four are computed from the fields.
+fn placeholder(name: &str, event: &str, fields: &Map<String, Value>, names: &Names) -> Option<String> {
+    match (name, traded(fields)) {
+        ("log", _) => token_transfer(fields),
         ("failure", _) => {
             Some(fields.get("error")?.as_str().map_or(String::new(), |name| format!(", and failed: {name}")))
         }
-        ("earnings", _) => earnings(&fields, names),
+        ("earnings", _) => earnings(fields, names),
         ("price", Some((tao, alpha))) => Some(format!("{:.4}{JOINER}τ", tao as f64 / alpha.max(1) as f64)),
-        _ => fields
-            .get(name)
-            .filter(|value| !value.is_null())
-            .map(|value| text(&event.name, name, value, names)),
-    };
-    let on_root = ON_ROOT.iter().filter(|_| fields.get("netuid") == Some(&json!(0)));
-    let sentence =
-        on_root.chain(&SENTENCES).find(|(name, _)| *name == event.name).and_then(|(_, sentence)| {
-            let parts = sentence.split(['{', '}']).enumerate();
-            parts
-                .map(|(index, part)| if index % 2 == 0 { Some(part.to_owned()) } else { field(part) })
-                .collect()
-        });
-    sentence.unwrap_or_else(|| listed(&event.name, &fields, names))
+        _ => {
+            let value = fields.get(name).filter(|value| !value.is_null())?;
+            Some(text(event, name, value, names))
+        }
+    }
 }
 
+/// Formats events, each on its own lines.
 pub(super) fn events(events: &[proto::Event], names: &Names) -> String {
-    events.iter().map(|one| event("", one, names)).collect()
+    events.iter().map(|item| event("", item, names)).collect()
 }
 
 #[cfg(test)]

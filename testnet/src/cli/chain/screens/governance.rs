@@ -17,6 +17,7 @@ fn later(block: u64, height: u64) -> String {
     format!("block {} (in {})", grouped(block), grouped(block.saturating_sub(height)))
 }
 
+/// Formats who governs, to whom governance is offered, and the proposals. "Voice" is voting power.
 pub(crate) fn governance(answer: &proto::Governance, names: &Names) -> String {
     let mut lines = with_governance(Fields::new(names), answer, names);
     if let Some(block) = answer.next_count {
@@ -27,26 +28,30 @@ pub(crate) fn governance(answer: &proto::Governance, names: &Names) -> String {
     } else if let Some(successor) = &answer.successor {
         lines = lines.add("offered to", successor);
     }
-    let voice = amount(answer.voice);
-    let needed = amount(answer.needed_voice);
-    let needed = (!answer.holders_govern).then(|| format!("; the holders need {needed} τ to take over"));
-    let lines = lines
-        .add("voice", format!("{voice} τ{}", needed.unwrap_or_default()))
-        .add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
+
+    let mut voice = format!("{} τ", amount(answer.voice));
+    if !answer.holders_govern {
+        voice += &format!("; the holders need {} τ to take over", amount(answer.needed_voice));
+    }
+    let lines =
+        lines.add("voice", voice).add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
+
     if answer.proposals.is_empty() {
         return lines.add("proposals", "none").0;
     }
+
     let table = Table::new(&answer.proposals)
-        .number("#", |one| one.number)
-        .text("STATUS", |one| &one.status)
-        .number("BLOCK", |one| grouped(one.ends_at))
-        .number("AYES(τ)", |one| amount(one.ayes))
-        .number("NAYS(τ)", |one| amount(one.nays))
-        .number("QUORUM(τ)", |one| amount(one.quorum))
-        .text("CALLS", |one| one.calls.join(", "));
+        .number("#", |proposal| proposal.number)
+        .text("STATUS", |proposal| &proposal.status)
+        .number("BLOCK", |proposal| grouped(proposal.ends_at))
+        .number("AYES(τ)", |proposal| amount(proposal.ayes))
+        .number("NAYS(τ)", |proposal| amount(proposal.nays))
+        .number("QUORUM(τ)", |proposal| amount(proposal.quorum))
+        .text("CALLS", |proposal| proposal.calls.join(", "));
     format!("{}\n{table}", lines.0)
 }
 
+/// Adds the lines that say who governs and who the guardian is.
 fn with_governance(lines: Fields, answer: &proto::Governance, names: &Names) -> Fields {
     let guardian = answer.guardian.as_ref().zip(answer.guardian_until);
     let guardian =
@@ -68,6 +73,7 @@ pub(crate) fn safe_mode_notice(until: u64) -> String {
 pub(crate) fn safe_mode(answer: &proto::Governance, names: &Names) -> String {
     let lines = Fields::new(names).add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
     let lines = with_governance(lines, answer, names);
+
     if answer.guardian.is_some() && answer.next_safe_mode > answer.height + 1 {
         lines
             .add("", format!("can start safe mode again in {}", later(answer.next_safe_mode, answer.height)))
@@ -78,37 +84,47 @@ pub(crate) fn safe_mode(answer: &proto::Governance, names: &Names) -> String {
 }
 
 pub(crate) fn proposal(answer: &proto::Proposal, names: &Names) -> String {
-    let one = answer.summary.clone().unwrap_or_default();
-    let count = later(one.ends_at, answer.height);
-    let now = if one.passing { "passes" } else { "fails" };
-    let status = match one.status.as_str() {
+    let summary = answer.summary.clone().unwrap_or_default();
+    let count = later(summary.ends_at, answer.height);
+    let now = if summary.passing { "passes" } else { "fails" };
+    let status = match summary.status.as_str() {
         "voting" => format!("voting: it currently {now}; the first vote count is in {count}"),
         "waiting" => format!("waiting: it currently {now}; the final vote count is in {count}"),
-        ended => format!("{ended} in block {}", grouped(one.ends_at)),
+        ended => format!("{ended} in block {}", grouped(summary.ends_at)),
     };
-    let veto = if one.vetoed { ", raised by a veto" } else { "" };
+
+    let veto = if summary.vetoed { ", raised by a veto" } else { "" };
     let mut text = Fields::new(names)
-        .add("proposal", format!("{}, opened in block {}", one.number, grouped(one.opened_at)))
-        .add("proposer", &one.proposer)
+        .add("proposal", format!("{}, opened in block {}", summary.number, grouped(summary.opened_at)))
+        .add("proposer", &summary.proposer)
         .add("status", status)
-        .add("ayes", format!("{} τ; the quorum is {} τ{veto}", amount(one.ayes), amount(one.quorum)))
-        .add("nays", format!("{} τ", amount(one.nays)))
-        .add("whole voice", format!("{} τ", amount(one.voice)))
+        .add("ayes", format!("{} τ; the quorum is {} τ{veto}", amount(summary.ayes), amount(summary.quorum)))
+        .add("nays", format!("{} τ", amount(summary.nays)))
+        .add("whole voice", format!("{} τ", amount(summary.voice)))
         .0;
+
     text.push_str("\nCalls\n");
-    text.extend(answer.calls.iter().enumerate().map(|(index, one)| call(index, one, names)));
-    text.extend(one.failure.map(|failed| format!("\nNothing was changed.\n{}", failure(&failed))));
-    text.extend(answer.preview.as_ref().map(|one| preview(one, names)));
+    for (index, proposed) in answer.calls.iter().enumerate() {
+        text += &call(index, proposed, names);
+    }
+    if let Some(failed) = &summary.failure {
+        text += &format!("\nNothing was changed.\n{}", failure(failed));
+    }
+    if let Some(changes) = &answer.preview {
+        text += &preview(changes, names);
+    }
+
     let delegates = Table::new(&answer.delegates)
-        .address("DELEGATE", names, |one| &one.hotkey)
-        .number("DELEGATED(τ)", |one| amount(one.voice))
-        .text("VOTE", |one| one.aye.map_or("-", |aye| if aye { "aye" } else { "nay" }));
+        .address("DELEGATE", names, |delegate| &delegate.hotkey)
+        .number("DELEGATED(τ)", |delegate| amount(delegate.voice))
+        .text("VOTE", |delegate| delegate.aye.map_or("-", |aye| if aye { "aye" } else { "nay" }));
     format!("{text}\n{delegates}")
 }
 
 /// Formats a proposed call. The proposer can put any text into the call, so control characters are escaped.
 fn call(index: usize, call: &proto::ProposedCall, names: &Names) -> String {
     let arguments: Value = serde_json::from_str(&call.arguments_json).unwrap_or_default();
+    // The argument `bytes` belongs to a remark, which is shown as quoted text.
     if let Some(bytes) = arguments["bytes"].as_str().and_then(|digits| hex::decode(digits).ok()) {
         return wrap(
             &format!("  {index}  remark (no effect) "),
@@ -116,6 +132,8 @@ fn call(index: usize, call: &proto::ProposedCall, names: &Names) -> String {
             &format!("{:?}", String::from_utf8_lossy(&bytes)),
         );
     }
+
+    // Any other call is formatted like an event, with its arguments as the fields.
     let fields =
         proto::Event { name: call.call.clone(), fields_json: call.arguments_json.clone(), netuid: None };
     event(&format!("  {index}"), &fields, names)
@@ -131,14 +149,18 @@ pub(super) fn preview(preview: &proto::Preview, names: &Names) -> String {
     if let Some(failed) = &preview.failure {
         return format!("\nIf it were executed now, nothing would change.\n{}", failure(failed));
     }
+
     let mut text = "\nIf it were executed now\n".to_owned();
     for proto::Change { what, before, after } in &preview.changes {
+        // If a parameter changes, its name is the first word. Any word may be an address, which is replaced by its
+        // name.
         let name = what.split(' ').next().unwrap_or_default();
         let [before, after] = [before, after].map(|value| super::parameter_value(name, value));
         let [what, before, after] = [what, &before, &after]
             .map(|text| Vec::from_iter(text.split(' ').map(|text| names.of(text))).join(" "));
         text += &wrap("  ", 6, &format!("{what}: {before} → {after}"));
     }
+
     text += &events(&preview.events, names);
     match (preview.omitted, preview.changes.len() + preview.events.len()) {
         (0, 0) => text + "  no event and no change\n",
@@ -150,6 +172,7 @@ pub(super) fn preview(preview: &proto::Preview, names: &Names) -> String {
 pub(crate) fn guard(coldkey: &proto::Coldkey, names: &Names) -> String {
     let lines = with_guard(Fields::new(names).add("coldkey", &coldkey.coldkey), coldkey);
     let lines = if coldkey.guard.is_none() { lines.add("guard", "none") } else { lines };
+
     match &coldkey.swap {
         Some(swap) if swap.disputed => lines.add("frozen", "until governance resets or swaps the coldkey").0,
         Some(swap) => {
@@ -163,6 +186,7 @@ pub(crate) fn guard(coldkey: &proto::Coldkey, names: &Names) -> String {
 /// freeze the coldkey.
 pub(super) fn with_guard(lines: Fields, coldkey: &proto::Coldkey) -> Fields {
     let Some(guard) = &coldkey.guard else { return lines };
+
     let limit =
         |terms: &proto::GuardTerms| terms.daily.map_or("none".into(), |tao| format!("{} τ", exact(tao)));
     let terms = guard.terms.clone().unwrap_or_default();
@@ -170,6 +194,8 @@ pub(super) fn with_guard(lines: Fields, coldkey: &proto::Coldkey) -> Fields {
     let lines = lines
         .add("daily limit", limit(&terms) + &left.unwrap_or_default())
         .add("rescuer", terms.rescuer.as_deref().unwrap_or("none"));
+
+    // A change that loosens the guard takes effect only after a delay, so that the owner can react.
     let Some((pending, from)) = guard.pending.as_ref().zip(guard.pending_from) else { return lines };
     lines
         .add(

@@ -33,6 +33,7 @@ pub(crate) fn status(status: &proto::Status, names: &Names) -> String {
     let authorities: Vec<String> =
         status.authorities.iter().map(|authority| shorten(&names.of(&authority.account), 13, true)).collect();
     let last_block = grouped(status.era_last_block);
+
     Fields::new(names)
         .add("node", format_args!("{} (taonet {})", status.name, status.version))
         .add("network", format_args!("{network} ({kind}, genesis {})", shorten(&status.genesis, 16, true)))
@@ -67,6 +68,7 @@ pub(crate) fn block(block: &proto::Block, names: &Names) -> String {
         .add("state root", &block.state_root)
         .add("signed by", format_args!("{} of the authorities", block.signers.len()))
         .0;
+
     if !block.transactions.is_empty() {
         let table = Table::new(&block.transactions)
             .number("#", |transaction| transaction.position)
@@ -76,6 +78,7 @@ pub(crate) fn block(block: &proto::Block, names: &Names) -> String {
             .text("RESULT", |transaction| transaction.error.as_ref().map_or("ok", |error| &error.name));
         let _ = write!(text, "\n{table}");
     }
+
     let notable: Vec<_> = block.events.iter().filter(|event| !is_empty_claim(event)).cloned().collect();
     if !notable.is_empty() {
         text.push_str("\nEvents\n");
@@ -83,15 +86,17 @@ pub(crate) fn block(block: &proto::Block, names: &Names) -> String {
     text + &events(&notable, names)
 }
 
+/// Formats the receipt of a transaction, followed by its events.
 pub(crate) fn executed(executed: &proto::ExecutedTransaction, names: &Names) -> String {
-    let lines = Fields::new(names)
+    let mut lines = Fields::new(names)
         .add("call", format_args!("{} by {}", executed.call, names.of(&executed.signer)))
         .add("transaction", &executed.id)
         .add("block", format_args!("{} (position {})", grouped(executed.height), executed.position))
         .add("fee", format_args!("{} τ", exact(executed.fee)));
-    let lines = price_paid(&executed.events)
-        .iter()
-        .fold(lines, |lines, price| lines.add("price", format_args!("{} τ", exact(*price))));
+    if let Some(price) = price_paid(&executed.events) {
+        lines = lines.add("price", format_args!("{} τ", exact(price)));
+    }
+
     let lines = match &executed.error {
         None => lines.add("result", "ok"),
         Some(error) => lines
@@ -99,14 +104,24 @@ pub(crate) fn executed(executed: &proto::ExecutedTransaction, names: &Names) -> 
             .add("", &error.sentence)
             .add("try", &error.remedy),
     };
+
     lines.0 + &events(&events::with_addresses(&executed.events), names)
 }
 
+/// Formats the result of a successful dry run.
 pub(crate) fn forecast(call: &str, forecast: &proto::Forecast, names: &Names) -> String {
     let price = price_paid(&forecast.events).map(|price| format!("a price of {} τ and ", exact(price)));
-    format!("{call} would succeed now, for {}a fee of {} τ\n", price.unwrap_or_default(), exact(forecast.fee))
-        + &events(&forecast.events, names)
-        + &forecast.preview.as_ref().map(|one| governance::preview(one, names)).unwrap_or_default()
+    let mut text = format!(
+        "{call} would succeed now, for {}a fee of {} τ\n",
+        price.unwrap_or_default(),
+        exact(forecast.fee)
+    );
+
+    text += &events(&forecast.events, names);
+    if let Some(preview) = &forecast.preview {
+        text += &governance::preview(preview, names);
+    }
+    text
 }
 
 /// Adds up the `PricePaid` events of a transaction. These are charges in addition to the transaction fee.
@@ -133,6 +148,7 @@ pub(crate) fn channel(channel: &proto::Channel, _: &Names) -> String {
     let closing = channel
         .closes_at
         .map(|block| format!("\nclosing    the payer can withdraw in block {block} or later"));
+
     format!(
         "account    {account}\nbalance    {balance} τ\ncollected  {collected} τ{}",
         closing.unwrap_or_default()
@@ -145,36 +161,46 @@ pub(crate) fn authorities(answer: &proto::Authorities, names: &Names) -> String 
     } else {
         format!("{} (changes to {} in the next era)", answer.mode, answer.next_mode)
     };
+
     let last = grouped(answer.last_block);
     let left = answer.last_block.saturating_sub(answer.height);
     let lines = Fields::new(names)
         .add("mode", mode)
         .add("era", format_args!("{}, from block {}", answer.era, grouped(answer.first_block)))
         .add("next era", format_args!("chosen in block {last} (in {left})"));
-    let total: u128 = answer.accounts.iter().map(|one| u128::from(one.power)).sum();
-    let power = |one: &proto::Standing| match (u128::from(one.power) * 1_000).checked_div(total) {
-        Some(part) if one.power > 0 => format!("{}.{} %", part / 10, part % 10),
+
+    // Each account's share of the voting power, computed in tenths of a percent.
+    let total: u128 = answer.accounts.iter().map(|account| u128::from(account.power)).sum();
+    let power = |account: &proto::Standing| match (u128::from(account.power) * 1_000).checked_div(total) {
+        Some(part) if account.power > 0 => format!("{}.{} %", part / 10, part % 10),
         _ => "-".into(),
     };
+
     let table = Table::new(&answer.accounts)
-        .address("ACCOUNT", names, |one| &one.account)
+        .address("ACCOUNT", names, |account| &account.account)
         .number("POWER", power)
-        .number("ROOT STAKE(τ)", |one| amount(one.stake))
-        .number("MISSED", |one| one.missed_slots)
+        .number("ROOT STAKE(τ)", |account| amount(account.stake))
+        .number("MISSED", |account| account.missed_slots)
         .text("STATUS", standing);
     format!("{}\n{table}", lines.0)
 }
 
-fn standing(one: &proto::Standing) -> String {
-    let jail = one.jail.as_ref();
-    let jail = jail.map(|jail| format!("jailed until {} ({})", grouped(jail.until), jail.cause));
-    let words = [
-        (one.power > 0).then(|| "authority".to_owned()),
-        one.appointed.then(|| "appointed".to_owned()),
-        one.candidate_since.map(|_| "candidate".to_owned()),
-        jail,
-    ];
-    words.into_iter().flatten().collect::<Vec<_>>().join(", ")
+/// The roles of an account among the authorities, and whether it is jailed.
+fn standing(account: &proto::Standing) -> String {
+    let mut words = Vec::new();
+    if account.power > 0 {
+        words.push("authority".to_owned());
+    }
+    if account.appointed {
+        words.push("appointed".to_owned());
+    }
+    if account.candidate_since.is_some() {
+        words.push("candidate".to_owned());
+    }
+    if let Some(jail) = &account.jail {
+        words.push(format!("jailed until {} ({})", grouped(jail.until), jail.cause));
+    }
+    words.join(", ")
 }
 
 #[cfg(test)]

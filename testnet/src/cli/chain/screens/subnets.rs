@@ -15,7 +15,10 @@ use taonet_simulator::explain::{epoch::pay::why_no_alpha, screen::SLOW_MOVING_PR
 
 pub(crate) fn subnets(answer: &proto::Subnets, _: &Names) -> String {
     let note = MarketNote::of(&answer.subnets);
-    let gets_little_tao = |subnet: &proto::Subnet| lags(subnet) && note.about(subnet.netuid).is_none();
+    // A low moving price means a small share of the new TAO, unless this subnet receives all of it anyway.
+    let gets_little_tao =
+        |subnet: &proto::Subnet| moving_price_lags(subnet) && note.about(subnet.netuid).is_none();
+
     // The root network has no emission of its own.
     let emission = |subnet: &proto::Subnet| match (subnet.netuid, subnet.emits, subnet.emission_enabled) {
         (0, ..) => "",
@@ -24,6 +27,7 @@ pub(crate) fn subnets(answer: &proto::Subnets, _: &Names) -> String {
         (_, true, false) => "alpha only",
         (_, false, _) => "off",
     };
+
     let table = Table::new(&answer.subnets)
         .number("NETUID", |subnet| subnet.netuid)
         .text("NAME", name)
@@ -35,13 +39,16 @@ pub(crate) fn subnets(answer: &proto::Subnets, _: &Names) -> String {
         .number("REGISTER(τ)", |subnet| amount(if subnet.netuid == 0 { 0 } else { subnet.burn }))
         .number("TEMPO", |subnet| subnet.tempo)
         .text("EMISSION", emission);
-    let note =
-        answer.subnets.iter().any(gets_little_tao).then(|| wrap("little TAO: ", 12, SLOW_MOVING_PRICE));
-    format!("{table}{}", note.unwrap_or_default())
+
+    if answer.subnets.iter().any(gets_little_tao) {
+        format!("{table}{}", wrap("little TAO: ", 12, SLOW_MOVING_PRICE))
+    } else {
+        table.to_string()
+    }
 }
 
 /// Whether a subnet's moving price is below half of the value towards which it moves: the price, or at most 1 TAO.
-fn lags(subnet: &proto::Subnet) -> bool {
+fn moving_price_lags(subnet: &proto::Subnet) -> bool {
     let pool = pool(subnet);
     subnet.emits && subnet.emission_enabled && pool.moving_price < pool.price.min(1_000_000_000) / 2
 }
@@ -55,8 +62,10 @@ fn pool(subnet: &proto::Subnet) -> proto::Pool {
     subnet.pool.clone().unwrap_or_default()
 }
 
+/// Formats a subnet's pool, emissions and settings, followed by its metagraph.
 pub(crate) fn subnet(metagraph: &proto::Metagraph, names: &Names) -> String {
     let Some(subnet) = &metagraph.subnet else { return String::new() };
+
     let owner = if subnet.owner.is_empty() { "nobody" } else { &subnet.owner };
     let pool = pool(subnet);
     let last = subnet.last_block.unwrap_or_default();
@@ -66,7 +75,8 @@ pub(crate) fn subnet(metagraph: &proto::Metagraph, names: &Names) -> String {
     let alpha_in = amount(last.alpha_in);
     let bought = amount(last.bought);
     let alpha_out = amount(last.alpha_out);
-    let lines = Fields::new(names)
+
+    let mut lines = Fields::new(names)
         .add("subnet", format_args!("{} {}", subnet.netuid, name(subnet)))
         .add("owner", owner)
         .add("price", format_args!("{price} τ   (moving {moving_price} τ)"))
@@ -82,11 +92,18 @@ pub(crate) fn subnet(metagraph: &proto::Metagraph, names: &Names) -> String {
         .add("epochs", epochs(subnet))
         .add("registration", format_args!("{} τ", exact(subnet.burn)))
         .add("neurons", format_args!("{} of {}", subnet.neurons, subnet.max_neurons));
-    let lines = why_no_emission(subnet).iter().fold(lines, |lines, reason| lines.add("no emission", reason));
-    let lines = if lags(subnet) { lines.add_wrapped("moving price", SLOW_MOVING_PRICE) } else { lines };
+
+    for reason in why_no_emission(subnet) {
+        lines = lines.add("no emission", reason);
+    }
+    if moving_price_lags(subnet) {
+        lines = lines.add_wrapped("moving price", SLOW_MOVING_PRICE);
+    }
+
     format!("{}\n{}", lines.0, self::metagraph(metagraph, names))
 }
 
+/// Summarizes a subnet's epochs: how many have run, when the next one is, and how much alpha waits for it.
 fn epochs(subnet: &proto::Subnet) -> String {
     let pending = subnet.pending.unwrap_or_default();
     let parts = [pending.miners, pending.validators, pending.root, pending.owner];
@@ -103,10 +120,13 @@ fn epochs(subnet: &proto::Subnet) -> String {
 /// Lists the reasons why a subnet does not emit. Each reason includes the command that fixes the problem.
 pub(crate) fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
     let netuid = u16::try_from(subnet.netuid).unwrap_or_default();
-    let no_tao = (!subnet.emission_enabled && netuid != 0).then(|| {
-        format!("no share of TAO: sudo can run `taonet hparams set emission_enabled true --netuid {netuid}`")
-    });
-    why_no_alpha(netuid, subnet.started, subnet.emits).into_iter().chain(no_tao).collect()
+    let mut reasons = Vec::from_iter(why_no_alpha(netuid, subnet.started, subnet.emits));
+    if !subnet.emission_enabled && netuid != 0 {
+        reasons.push(format!(
+            "no share of TAO: sudo can run `taonet hparams set emission_enabled true --netuid {netuid}`"
+        ));
+    }
+    reasons
 }
 
 const METAGRAPH_LEGEND: &str = "\
@@ -119,6 +139,7 @@ blocks since the neuron set weights or registered. Why a neuron earns: taonet ex
 const ROOT_LEGEND: &str =
     "Root has no epochs: its STAKE is TAO, and its members earn on the other subnets.\n";
 
+/// Formats the neurons of a subnet as a table, with a legend.
 pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
     let height = metagraph.subnet.as_ref().map_or(0, |subnet| subnet.height);
     // For an axon on this computer, show only the port.
@@ -127,9 +148,11 @@ pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
         ip if ip.contains(':') => format!("[{ip}]:{}", axon.port),
         ip => format!("{ip}:{}", axon.port),
     };
+
     let split = metagraph.subnet.as_ref().map_or(&[][..], |subnet| &subnet.mechanism_split);
     let is_root = metagraph.subnet.as_ref().is_some_and(|subnet| subnet.netuid == 0);
     let (stake, legend) = if is_root { ("STAKE(τ)", ROOT_LEGEND) } else { ("STAKE(α)", METAGRAPH_LEGEND) };
+
     let table = Table::new(&metagraph.neurons)
         .number("UID", |neuron| neuron.uid)
         .address("HOTKEY", names, |neuron| &neuron.hotkey)
@@ -143,20 +166,29 @@ pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
         .number("EMISSION(α)", |neuron| compact(neuron.emission))
         .number("UPDATED", |neuron| height.saturating_sub(neuron.last_update))
         .address("AXON", names, |neuron| neuron.axon.as_ref().map(axon).unwrap_or_default());
-    let note = "INCENTIVE is a weighted mean over the mechanisms. EMISSION is less than the real pay, because each \
-                mechanism's share is applied twice, as on the public network. `taonet explain epoch` shows \
-                the real pay.";
-    let note = (split.len() > 1).then(|| wrap(&format!("{} mechanisms: ", split.len()), 14, note));
-    format!("{table}{legend}{}{}", note.unwrap_or_default(), withheld(metagraph, |_| true))
+
+    let mut text = format!("{table}{legend}");
+    if split.len() > 1 {
+        let note = "INCENTIVE is a weighted mean over the mechanisms. EMISSION is less than the real pay, because \
+                    each mechanism's share is applied twice, as on the public network. `taonet explain epoch` shows \
+                    the real pay.";
+        text += &wrap(&format!("{} mechanisms: ", split.len()), 14, note);
+    }
+    text + &withheld(metagraph, |_| true)
 }
 
 /// A note for each chosen neuron whose incentive the chain withheld, because it belongs to the subnet's owner.
 pub(crate) fn withheld(metagraph: &proto::Metagraph, is_chosen: impl Fn(&proto::Neuron) -> bool) -> String {
-    let note = |one: &proto::Neuron| {
+    let note = |neuron: &proto::Neuron| {
         let text = "is the subnet owner's. It did not receive what it mined: the chain withheld that alpha.";
-        wrap(&format!("UID {} ", one.uid), 2, text)
+        wrap(&format!("UID {} ", neuron.uid), 2, text)
     };
-    metagraph.neurons.iter().filter(|one| is_withheld(metagraph, one) && is_chosen(one)).map(note).collect()
+    metagraph
+        .neurons
+        .iter()
+        .filter(|neuron| is_withheld(metagraph, neuron) && is_chosen(neuron))
+        .map(note)
+        .collect()
 }
 
 /// Whether a neuron has an incentive that it did not receive, because it is the subnet owner's.
@@ -167,18 +199,21 @@ pub(crate) fn is_withheld(metagraph: &proto::Metagraph, neuron: &proto::Neuron) 
     })
 }
 
-/// A neuron's share of the miners' pay, combined across all mechanisms. 65,535 means 100 %.
+/// A neuron's share of the miners' emissions: the mean of its incentives, weighted by each mechanism's part in `split`.
+/// 65,535 means 100 %.
 pub(crate) fn incentive(neuron: &proto::Neuron, split: &[u32]) -> u32 {
     let parts = neuron.mechanism_incentives.iter().zip(split);
     let parts = parts.map(|(incentive, part)| incentive.saturating_mul(*part)).reduce(u32::saturating_add);
     parts.map_or(neuron.incentive, |sum| sum / u32::from(u16::MAX))
 }
 
+/// Formats each validator's weights as shares of their sum.
 pub(crate) fn weights((weights, neurons): &(proto::Weights, Vec<proto::Neuron>), names: &Names) -> String {
     let name = |uid: u32| {
         let name = neurons.get(uid as usize).and_then(|neuron| names.get(&neuron.hotkey));
         name.unwrap_or_else(|| uid.to_string())
     };
+
     let line = |row: &proto::WeightsRow| {
         let total: u64 = row.values.iter().map(|&value| u64::from(value)).sum();
         let part = |(uid, value): (&u32, &u32)| format!("{}:{} ", name(*uid), ratio((*value).into(), total));
@@ -188,6 +223,7 @@ pub(crate) fn weights((weights, neurons): &(proto::Weights, Vec<proto::Neuron>),
             &row.uids.iter().zip(&row.values).map(part).collect::<String>(),
         )
     };
+
     if weights.rows.is_empty() {
         "no weights; `taonet weights commits` lists weights that are not revealed yet".into()
     } else {
@@ -198,22 +234,28 @@ pub(crate) fn weights((weights, neurons): &(proto::Weights, Vec<proto::Neuron>),
 /// Explains the score of the miner `uid`, and compares it with the best score in `scores`. Returns `None` if no
 /// validator has queried the miner.
 pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String> {
-    let of = |uid| scores.iter().map(|(_, miner)| miner).filter(move |miner| miner.uid == uid);
-    let mean = |uid| of(uid).map(|miner| miner.score).sum::<f64>() / of(uid).count() as f64;
-    let last = of(uid).max_by(|a, b| a.last_score.total_cmp(&b.last_score))?;
+    let scores_of = |uid| scores.iter().map(|(_, miner)| miner).filter(move |miner| miner.uid == uid);
+    let mean = |uid| scores_of(uid).map(|miner| miner.score).sum::<f64>() / scores_of(uid).count() as f64;
+
+    // The best result of the last round. If even this is 0, every validator gave 0.
+    let last = scores_of(uid).max_by(|a, b| a.last_score.total_cmp(&b.last_score))?;
     let own = mean(uid);
     let best = scores.iter().map(|(_, miner)| mean(miner.uid)).fold(0.0, f64::max);
+
     let rank = match own {
         _ if own < best => format!(", and the best miner's score is {best:.4}"),
         0.0 => String::new(),
         _ => ", the best of all miners".to_owned(),
     };
-    let cause = (last.last_score == 0.0).then(|| format!(" Its last round scored 0: {}.", verdict(last)));
-    Some(format!("Its average score from the validators is {own:.4}{rank}.{}", cause.unwrap_or_default()))
+    let mut text = format!("Its average score from the validators is {own:.4}{rank}.");
+    if last.last_score == 0.0 {
+        text += &format!(" Its last round scored 0: {}.", zero_score_reason(last));
+    }
+    Some(text)
 }
 
 /// Why a miner's last answers scored 0.
-fn verdict(score: &MinerScore) -> String {
+fn zero_score_reason(score: &MinerScore) -> String {
     if score.why.contains("baseline") {
         "its answers were no better than those of the subnet's simplest method".into()
     } else {
@@ -221,10 +263,15 @@ fn verdict(score: &MinerScore) -> String {
     }
 }
 
-/// Why a miner has the score 0, if all these scores of it are 0.
+/// Explains why a miner's score is 0. `scores` are the validators' scores of that miner. Returns `None` unless all of
+/// them are 0.
 pub(crate) fn why_zero(scores: &[(String, MinerScore)]) -> Option<String> {
-    let (_, first) = scores.first().filter(|_| scores.iter().all(|(_, one)| one.score == 0.0))?;
-    Some(match verdict(first) {
+    let (_, first) = scores.first()?;
+    if scores.iter().any(|(_, miner)| miner.score != 0.0) {
+        return None;
+    }
+
+    Some(match zero_score_reason(first) {
         why if why.is_empty() => "its score is 0".into(),
         why => format!("its score is 0 ({why})"),
     })
@@ -241,6 +288,7 @@ pub(crate) fn scores(scores: &[(String, MinerScore)], names: &Names) -> String {
         .number("ROUNDS", |(_, miner)| miner.asked)
         .number("SCORE", |(_, miner)| format!("{:.4}", miner.score))
         .text("LAST ANSWER", |(_, miner)| printable(&miner.why));
+
     let has_baseline = scores.iter().any(|(_, miner)| miner.why.contains("baseline"));
     let baseline = if has_baseline {
         "Loss is 0 for a confident right answer, 1 for an empty answer, and 2 for a confident wrong answer.\n\
@@ -253,47 +301,66 @@ pub(crate) fn scores(scores: &[(String, MinerScore)], names: &Names) -> String {
     )
 }
 
-/// The value of a parameter as people think of it. `text` is the value as a node sends it.
+/// The readable form of a parameter's value. `text` is the value as a node sends it.
 pub(crate) fn parameter_value(name: &str, text: &str) -> String {
     Param::by_name(name).map_or_else(|| text.to_owned(), |param| param.display_shown(text))
 }
 
+/// Formats several parameters as a table, or a single parameter in detail.
 pub(crate) fn parameters(answer: &proto::Parameters, names: &Names) -> String {
-    let shown = |one: &proto::Parameter, text: &str| parameter_value(&one.name, text);
-    let range = |one: &proto::Parameter| format!("{}..{}", shown(one, &one.min), shown(one, &one.max));
-    // A share and an amount show their own unit.
-    let is_raw = |one: &proto::Parameter| shown(one, &one.max) == one.max && !one.max.contains('.');
-    let [one] = answer.parameters.as_slice() else {
+    let shown = |parameter: &proto::Parameter, text: &str| parameter_value(&parameter.name, text);
+    let range = |parameter: &proto::Parameter| {
+        format!("{}..{}", shown(parameter, &parameter.min), shown(parameter, &parameter.max))
+    };
+    // A raw number needs its unit beside it. Shares and amounts are formatted with their units already.
+    let is_raw = |parameter: &proto::Parameter| {
+        shown(parameter, &parameter.max) == parameter.max && !parameter.max.contains('.')
+    };
+
+    let [parameter] = answer.parameters.as_slice() else {
         return Table::new(&answer.parameters)
             .uncut()
-            .text("NAME", |one| &one.name)
-            .number("VALUE", |one| shown(one, &one.value))
-            .number("DEFAULT", |one| shown(one, &one.default_value))
+            .text("NAME", |parameter| &parameter.name)
+            .number("VALUE", |parameter| shown(parameter, &parameter.value))
+            .number("DEFAULT", |parameter| shown(parameter, &parameter.default_value))
             .text("RANGE", range)
-            .text("UNIT", |one| if is_raw(one) { one.unit.as_str() } else { "" })
-            .text("SET BY", |one| &one.who)
+            .text("UNIT", |parameter| if is_raw(parameter) { parameter.unit.as_str() } else { "" })
+            .text("SET BY", |parameter| &parameter.who)
             .to_string();
     };
-    let set_by = match (&one.owner_min, &one.owner_max) {
-        (Some(min), Some(max)) if (min, max) != (&one.min, &one.max) => {
-            format!("{}, from {} to {}; root, in the full range", one.who, shown(one, min), shown(one, max))
+
+    // The subnet's owner may be limited to a narrower range than root.
+    let set_by = match (&parameter.owner_min, &parameter.owner_max) {
+        (Some(min), Some(max)) if (min, max) != (&parameter.min, &parameter.max) => {
+            format!(
+                "{}, from {} to {}; root, in the full range",
+                parameter.who,
+                shown(parameter, min),
+                shown(parameter, max)
+            )
         }
-        _ => one.who.clone(),
+        _ => parameter.who.clone(),
     };
-    let steps = Param::by_name(&one.name).map_or(one.unit.as_str(), |param| param.unit.text());
-    let (label, unit) = match (is_raw(one), one.value.contains('.')) {
-        (true, _) => ("unit", one.unit.clone()),
-        (false, false) => ("on the chain", format!("{}, in {steps}", one.value)),
-        (false, true) => ("on the chain", format!("a number with {steps}")),
+    let steps = Param::by_name(&parameter.name).map_or(parameter.unit.as_str(), |param| param.unit.text());
+    let (label, unit) = if is_raw(parameter) {
+        ("unit", parameter.unit.clone())
+    } else if parameter.value.contains('.') {
+        ("on the chain", format!("a number with {steps}"))
+    } else {
+        ("on the chain", format!("{}, in {steps}", parameter.value))
     };
+
     Fields::new(names)
-        .add("parameter", format_args!("{} (number {}, {})", one.name, one.number, one.r#type))
-        .add("value", shown(one, &one.value))
+        .add(
+            "parameter",
+            format_args!("{} (number {}, {})", parameter.name, parameter.number, parameter.r#type),
+        )
+        .add("value", shown(parameter, &parameter.value))
         .add(label, unit)
-        .add("default", shown(one, &one.default_value))
-        .add("range", range(one))
+        .add("default", shown(parameter, &parameter.default_value))
+        .add("range", range(parameter))
         .add("set by", set_by)
-        .add("meaning", &one.doc)
+        .add("meaning", &parameter.doc)
         .0
 }
 
@@ -323,7 +390,8 @@ pub(crate) fn subnet_identity(subnet: &proto::Subnet, names: &Names) -> String {
     }
 }
 
-/// Whether a neuron has a permit, and is not a miner that got one only through the stake that it earned.
+/// Whether a neuron acts as a validator. A miner can get a validator permit just from the stake that it has earned, so
+/// the permit alone is not enough.
 pub(crate) fn validates(neuron: &proto::Neuron) -> bool {
     neuron.validator_permit && (neuron.validator_trust > 0 || neuron.incentive == 0)
 }

@@ -19,7 +19,8 @@ use taonet_subnets::amount::Tao;
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         tx("serve-axon|serve-axon-tls", |Axon { endpoint, protocol, certificate }, _, _| {
-            let ((ip, ip_type), Endpoint { subnet, port, version, .. }) = (endpoint.ip(), endpoint);
+            let (ip, ip_type) = endpoint.ip();
+            let Endpoint { subnet, port, version, .. } = endpoint;
             let axon = AxonInfo { version, ip, port, ip_type, protocol };
             Ok(match certificate {
                 None => Call::ServeAxon { netuid: subnet.netuid(), axon },
@@ -29,20 +30,26 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         .about("Publish the address of a hotkey's axon; the hotkey signs")
         .also("axon set"),
         tx("serve-prometheus", |endpoint: Endpoint, _, _| {
-            let ((ip, ip_type), Endpoint { subnet, port, version, .. }) = (endpoint.ip(), endpoint);
+            let (ip, ip_type) = endpoint.ip();
+            let Endpoint { subnet, port, version, .. } = endpoint;
             let prometheus = PrometheusInfo { version, ip, port, ip_type };
             Ok(Call::ServePrometheus { netuid: subnet.netuid(), prometheus })
         })
         .about("Publish the address of a hotkey's Prometheus metrics; the hotkey signs")
         .also("axon prometheus"),
         tx("set-commitment", |Commitment { subnet, data, hex, hash, reveal_at, reset_bonds }, _, _| {
-            let payloads =
-                data.into_iter().map(String::into_bytes).chain(hex.into_iter().map(|Bytes(bytes)| bytes));
-            let payloads =
-                payloads.map(|payload| field(payload, reveal_at)).collect::<Result<Vec<_>, _>>()?;
-            let hashes = hash.into_iter().map(Field::Hash);
-            let reset = reset_bonds.then_some(Field::ResetBonds);
-            let fields = payloads.into_iter().chain(hashes).chain(reset).collect();
+            let mut fields = Vec::new();
+            for text in data {
+                fields.push(field(text.into_bytes(), reveal_at)?);
+            }
+            for Bytes(bytes) in hex {
+                fields.push(field(bytes, reveal_at)?);
+            }
+            fields.extend(hash.into_iter().map(Field::Hash));
+            if reset_bonds {
+                fields.push(Field::ResetBonds);
+            }
+
             Ok(Call::SetCommitment { netuid: subnet.netuid(), fields })
         })
         .about("Publish a commitment; the hotkey signs")
@@ -126,6 +133,7 @@ struct Commitment {
 /// A field of a commitment. As in the SDK, a timelocked payload begins with its length.
 fn field(payload: Vec<u8>, reveal_at: Option<u64>) -> Result<Field, ApiError> {
     let Some(round) = reveal_at else { return Ok(Field::Raw(payload)) };
+
     let sealed = drand::seal(&[0; 32], &payload.encode());
     let encrypted =
         sealed.ok_or_else(|| ApiError::invalid("cannot encrypt the commitment", "Change its data."))?;
@@ -185,10 +193,12 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         tx(
             "swap-hotkey|swap-hotkey-v2",
             |SwapHotkey { hotkey, new_hotkey, netuid, keep_stake }, _, names| {
-                let (hotkey, new_hotkey) = (names.account(&hotkey)?, names.account(&new_hotkey)?);
-                Ok(match keep_stake {
-                    false => Call::SwapHotkey { hotkey, new_hotkey, netuid },
-                    true => Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid, keep_stake },
+                let hotkey = names.account(&hotkey)?;
+                let new_hotkey = names.account(&new_hotkey)?;
+                Ok(if keep_stake {
+                    Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid, keep_stake }
+                } else {
+                    Call::SwapHotkey { hotkey, new_hotkey, netuid }
                 })
             },
         )
@@ -223,7 +233,8 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         .about("Cancel an announced coldkey swap, even if it is disputed; the sudo account signs")
         .also("wallet swap-coldkey reset"),
         tx("swap-coldkey", |SwapColdkey { old_coldkey, new_coldkey }, _, names| {
-            let (old_coldkey, new_coldkey) = (names.account(&old_coldkey)?, names.account(&new_coldkey)?);
+            let old_coldkey = names.account(&old_coldkey)?;
+            let new_coldkey = names.account(&new_coldkey)?;
             Ok(Call::SwapColdkey { old_coldkey, new_coldkey })
         })
         .about("Replace a coldkey immediately; the sudo account signs"),
@@ -274,7 +285,8 @@ struct SwapColdkey {
 pub(super) fn channels() -> Vec<ChainCommand> {
     vec![
         tx("collect-payment", |Collect { netuid, payer, voucher, limit_price }, _, names| {
-            let (payer, limit) = (names.account(&names.as_ed25519(&payer))?, limit_price.units());
+            let payer = names.account(&names.as_ed25519(&payer))?;
+            let limit = limit_price.units();
             Ok(Call::CollectPayment { payer, netuid, voucher: voucher.into(), limit })
         })
         .about("Collect a customer's voucher and buy alpha with it; the miner's hotkey signs")

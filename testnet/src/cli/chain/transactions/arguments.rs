@@ -33,6 +33,7 @@ pub(super) struct Hotkey {
 }
 
 impl Hotkey {
+    /// The hotkey that the user named, or else the signer.
     pub(super) fn or(&self, signer: AccountId, names: &Names) -> Result<AccountId, ApiError> {
         account_or(self.hotkey.as_ref(), signer, names)
     }
@@ -92,15 +93,19 @@ impl FromStr for Fraction {
 /// and the leftover units go to the first non-zero parts, one unit each. Returns `None` if all parts are 0.
 pub(super) fn divide(parts: &[Fraction], whole: u16) -> Option<Vec<u16>> {
     let sum = parts.iter().fold(0u64, |sum, part| sum.saturating_add(part.0));
+
     // Each share is at most `whole`, because no part is larger than the sum.
     let share =
         |part: &Fraction| Some((u128::from(whole) * u128::from(part.0)).checked_div(sum.into())? as u16);
     let mut shares: Vec<u16> = parts.iter().map(share).collect::<Option<_>>()?;
+
+    // Hand out the units that rounding down has left over.
     let mut left = whole.saturating_sub(shares.iter().fold(0, |sum, share| sum.saturating_add(*share)));
     for (share, _) in shares.iter_mut().zip(parts).filter(|(_, part)| part.0 > 0) {
         let more = left.min(1);
         *share = share.saturating_add(more);
         left = left.saturating_sub(more);
     }
+
     Some(shares)
 }

@@ -1,4 +1,5 @@
-//! Transactions for root dividends and baskets (emission.md section 9, baskets.md).
+//! Transactions that claim root dividends, or buy shares of a basket. A basket is the fund that holds the dividends of
+//! one root validator's stakers (see `baskets.md`).
 
 use super::arguments::Hotkey;
 use crate::cli::chain::commands::{ChainCommand, tx};

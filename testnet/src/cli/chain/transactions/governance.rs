@@ -87,12 +87,15 @@ struct SetParam {
     netuid: Option<u16>,
 }
 
+/// Builds the call that sets a parameter. Fails if `netuid` does not fit the parameter's scope.
 fn set_param(name: &str, value: &str, netuid: Option<u16>) -> Result<Call, ApiError> {
     let name = name.replace('-', "_");
+    // Translate an alternative name of the parameter, and its value, into taonet's own.
     let (own, value) = taonet_chain::params::names::own_setting(&name, value);
     let param = Param::by_name(own).ok_or_else(|| {
         ApiError::invalid(format!("unknown parameter `{name}`"), &names::parameter_hint(&name))
     })?;
+
     match (param.scope, netuid) {
         (Scope::Network, Some(_)) => {
             let hint = "Leave out the subnet.";
@@ -122,9 +125,12 @@ struct AlphaValues {
     high: u16,
 }
 
+/// Parses a rate of liquid alpha: either the raw integer, or a fraction or percentage that is scaled to 65,535.
 fn bond_rate(text: &str) -> Result<u16, taonet_subnets::Error> {
-    let part = || values::ratio(text, u16::MAX.into()).map(|part| part as u16);
-    text.parse().or_else(|_| part())
+    if let Ok(raw) = text.parse() {
+        return Ok(raw);
+    }
+    values::ratio(text, u16::MAX.into()).map(|part| part as u16)
 }
 
 #[derive(Args)]
@@ -134,6 +140,7 @@ struct SetAuthorities {
     authorities: Vec<String>,
 }
 
+/// Parses `ACCOUNT[=POWER]`.
 fn authority(text: &str, names: &Names) -> Result<Authority, ApiError> {
     let (name, power) = text.split_once('=').unwrap_or((text, "1"));
     let invalid =
@@ -172,13 +179,20 @@ fn dev_set_param(
 ) -> Result<Call, ApiError> {
     let SetParam { name, value, netuid } = match third {
         None => setting,
+        // With three arguments, each is one place later than clap assumes: `name` holds the subnet, and `value` the
+        // name of the parameter.
         Some(value) => {
-            let netuid = (setting.name != WHOLE_NETWORK).then(|| names.subnet(&setting.name)).transpose();
-            let invalid =
-                |hint: String| ApiError::invalid(format!("invalid subnet `{}`", setting.name), &hint);
-            SetParam { netuid: netuid.map_err(invalid)?, name: setting.value, value }
+            let subnet = setting.name;
+            let netuid = if subnet == WHOLE_NETWORK {
+                None
+            } else {
+                let invalid = |hint: String| ApiError::invalid(format!("invalid subnet `{subnet}`"), &hint);
+                Some(names.subnet(&subnet).map_err(invalid)?)
+            };
+            SetParam { netuid, name: setting.value, value }
         }
     };
+
     match set_param(&name, &value, netuid)? {
         Call::SetParam { netuid, param, value } => Ok(Call::DevSetParam { netuid, param, value }),
         call => Ok(call),
@@ -197,6 +211,7 @@ pub(super) struct Impersonate {
 async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Plan {
     let account = session.names.account(&other.account)?;
     let plan = inner_plan(session, &other.words, account).await?;
+
     let call = Inner::new(plan.call).ok_or_else(|| {
         let sentence = "a development call or a proposal cannot be made as another account";
         ApiError::invalid(sentence, "Make it directly, and sign it with --key.")
@@ -226,6 +241,7 @@ pub(super) fn inner_line(
         let sentence = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
         ApiError::invalid(sentence, "Use the same syntax as in `taonet tx`; see `taonet tx --help`.")
     })?;
+
     let given = |id: &str| {
         let matches = typed(commands, &line).map(|(_, matches)| matches);
         matches.is_some_and(|matches| matches.value_source(id) == Some(ValueSource::CommandLine))
@@ -316,14 +332,17 @@ struct Propose {
 
 async fn propose(session: &Session, proposal: Propose, _: AccountId) -> Plan {
     let mut calls = Vec::new();
+    // An accepted proposal is executed in the name of the holders' account, so the calls are built for that signer.
     for words in proposal.words.split(|word| word == AND) {
         calls.push(inner_plan(session, words, HOLDERS).await?.call);
     }
     calls.extend(proposal.note.map(|note| Call::Remark { bytes: note.into() }));
+
     let calls = calls.into_iter().map(Inner::new).collect::<Option<_>>().ok_or_else(|| {
         let sentence = "a proposal cannot contain a development call or another proposal";
         ApiError::invalid(sentence, "Propose a governance call, such as `set-param`.")
     })?;
+
     Ok(Call::Propose { calls }.into())
 }
 
@@ -388,6 +407,7 @@ struct SetGuard {
 }
 
 async fn set_guard(session: &Session, new: SetGuard, signer: AccountId) -> Plan {
+    // The call replaces both terms, so a term that the user did not mention is copied from the current guard.
     let old = session.client.coldkey(&signer).await?.guard.and_then(|guard| guard.terms).unwrap_or_default();
     let daily = if new.no_limit { None } else { new.daily.or(old.daily.map(Tao::new)) };
     let rescuer = if new.no_rescuer { None } else { new.rescuer.or(old.rescuer) };

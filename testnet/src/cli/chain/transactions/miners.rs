@@ -1,5 +1,5 @@
-//! Commands for what a subnet can choose under runtime 495: collateral, proof of work, and the way back from Null
-//! consensus (miners.md).
+//! Commands for the optional features of subnets in runtime 495: miners' collateral, registration by proof of work,
+//! and shrinking a subnet that uses Null consensus. `miners.md` specifies them.
 
 use super::{
     arguments::{HotkeyOnSubnet, Subnet},
@@ -27,7 +27,7 @@ use taonet_subnets::{
 
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
-        plan_tx("add-collateral", add)
+        plan_tx("add-collateral", add_collateral)
             .about("Lock more of a hotkey's alpha as collateral; free stake first, then bought alpha")
             .also("collateral add"),
         tx("set-min-collateral", |Floor { on, amount }, signer, names| {
@@ -65,15 +65,17 @@ struct Add {
     limit: Option<Tao>,
 }
 
-async fn add(session: &Session, Add { on, amount, limit }: Add, signer: AccountId) -> Plan {
+async fn add_collateral(session: &Session, Add { on, amount, limit }: Add, signer: AccountId) -> Plan {
     let netuid = on.subnet.netuid();
     let hotkey = on.hotkey.or(signer, &session.names)?;
+
     let price =
         move |state: &dyn StateRead, _| subnets::state_of(state, netuid).unwrap_or_default().pool.price();
     let limit = match limit {
         Some(limit) => limit.units(),
         None => limit_price(session.read(price).await?),
     };
+
     Ok(Call::AddCollateral { netuid, hotkey, alpha: amount, limit }.into())
 }
 
@@ -115,13 +117,14 @@ pub(super) async fn register_by_work(
     let hotkey = on.hotkey.or(coldkey, &session.names)?;
     let difficulty = session.read(move |state, _| difficulty(state, netuid, &hotkey)).await??;
     let found = solve(session, Sealer::Current { netuid, hotkey, coldkey }, difficulty, threads).await?;
+
     let work_block = found.block_number;
     let nonce = found.nonce;
     let work = Hash(found.seal);
     Ok(Call::PowRegister { netuid, work_block, nonce, work, hotkey }.into())
 }
 
-/// The difficulty of a registration, or the reason why a search would be in vain.
+/// The difficulty of a registration. Fails if the chain would refuse the registration, so that no work is wasted.
 fn difficulty(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Result<u64, ApiError> {
     if !added_params::runtime(state).work_registration {
         return Err(CallError::NeedsNewerRuntime.into());
@@ -139,6 +142,7 @@ fn difficulty(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Result<
     if neurons::uid(state, netuid, hotkey).is_some() {
         return Err(CallError::HotKeyAlreadyRegisteredInSubNet.into());
     }
+
     let values = params::subnet(state, netuid);
     Ok(work::rule(&values).effective(values.difficulty))
 }

@@ -1,4 +1,5 @@
-//! The commands for proxies.
+//! The commands for proxies. A proxy (the *delegate*) is a key that may make some calls for another account (the *real*
+//! account). A *pure* account has no key, and acts only through its proxies.
 
 use super::{arguments::account_or, governance::inner_plan};
 use crate::cli::{
@@ -80,11 +81,15 @@ pub(super) fn commands() -> Vec<ChainCommand> {
     ]
 }
 
+/// Parses a proxy type, ignoring case, `-` and `_`. Deprecated types are accepted, but the error does not list them.
 fn parse_type(text: &str) -> Result<ProxyType, String> {
-    let is_named = |one: &ProxyType| one.name().eq_ignore_ascii_case(&text.replace(['-', '_'], ""));
-    let in_use = ProxyType::ALL.iter().filter(|one| !one.is_deprecated()).map(|one| one.name());
-    let unknown = || format!("expected one of {}", Vec::from_iter(in_use).join(", "));
-    ProxyType::ALL.iter().copied().find(is_named).ok_or_else(unknown)
+    let name = text.replace(['-', '_'], "");
+    if let Some(proxy_type) = ProxyType::ALL.iter().find(|known| known.name().eq_ignore_ascii_case(&name)) {
+        return Ok(*proxy_type);
+    }
+
+    let in_use = ProxyType::ALL.iter().filter(|known| !known.is_deprecated()).map(|known| known.name());
+    Err(format!("expected one of {}", Vec::from_iter(in_use).join(", ")))
 }
 
 fn parse_hash(text: &str) -> Result<Hash, &'static str> {
@@ -117,10 +122,13 @@ struct Remove {
     delay: Option<u32>,
 }
 
+/// The call needs the type and the delay of the grant. They are looked up, so the user names them only if the delegate
+/// has several grants.
 async fn remove(session: &Session, which: Remove, signer: AccountId) -> Plan {
     let mut found = grants(session, signer, session.names.account(&which.delegate)?).await?;
-    found.retain(|one| which.proxy_type.is_none_or(|wanted| wanted == one.proxy_type));
-    found.retain(|one| which.delay.is_none_or(|wanted| wanted == one.delay));
+    found.retain(|grant| which.proxy_type.is_none_or(|wanted| wanted == grant.proxy_type));
+    found.retain(|grant| which.delay.is_none_or(|wanted| wanted == grant.delay));
+
     match found[..] {
         [] => Err(CallError::NotFound.into()),
         [Grant { delegate, proxy_type, delay }] => {
@@ -172,16 +180,17 @@ struct Announced {
     call_hash: Hash,
 }
 
-async fn announce(session: &Session, later: ForReal, _: AccountId) -> Plan {
-    let real = session.names.account(&later.real)?;
-    let call = inner_plan(session, &later.words, real).await?.call;
+async fn announce(session: &Session, arguments: ForReal, _: AccountId) -> Plan {
+    let real = session.names.account(&arguments.real)?;
+    let call = inner_plan(session, &arguments.words, real).await?.call;
     Ok(Call::Announce { real, call_hash: proxies::call_hash(&call) }.into())
 }
 
-async fn execute(session: &Session, now: Execute, signer: AccountId) -> Plan {
-    let real = session.names.account(&now.transaction.real)?;
-    let delegate = account_or(now.delegate.as_ref(), signer, &session.names)?;
-    let plan = inner_plan(session, &now.transaction.words, real).await?;
+async fn execute(session: &Session, arguments: Execute, signer: AccountId) -> Plan {
+    let real = session.names.account(&arguments.transaction.real)?;
+    let delegate = account_or(arguments.delegate.as_ref(), signer, &session.names)?;
+
+    let plan = inner_plan(session, &arguments.transaction.words, real).await?;
     let (force_proxy_type, call) = with_type(session, real, delegate, plan.call).await?;
     Ok(PlannedCall { call: Call::ProxyAnnounced { delegate, real, force_proxy_type, call }, ..plan })
 }
@@ -221,18 +230,23 @@ struct Kill {
     abandon_funds: bool,
 }
 
+/// Gives up a pure account. The command runs with `--proxy-for`, so the account that makes the call is the pure one.
 async fn kill(session: &Session, kill: Kill, pure: AccountId) -> Plan {
     let Kill { spawner, height, ext_index, proxy_type, index, abandon_funds } = kill;
     let spawner = session.names.account(&spawner)?;
+
+    // A pure account's address is derived from the values of its creation, so they can be checked here.
     if (proxies::Pure { spawner, height, ext_index, proxy_type, index }).account() != pure {
         let remedy = "Name the pure account with --proxy-for, and give the values of its event PureCreated.";
         return Err(ApiError { remedy: remedy.into(), ..CallError::NoPermission.into() });
     }
+
     let held = session.client.account(&pure).await?;
     if !abandon_funds && (held.balance > EXISTENTIAL_DEPOSIT.units() || !held.stakes.is_empty()) {
         let sentence = "the pure account still holds TAO or stake, and nobody could reach it afterwards";
         return Err(ApiError::invalid(sentence, "Move it away first, or add --abandon-funds."));
     }
+
     Ok(Call::KillPure { spawner, proxy_type, index, height, ext_index }.into())
 }
 
@@ -269,14 +283,18 @@ fn listing(state: &dyn StateRead, account: AccountId) -> Listing {
         let real_pays_fee = proxies::real_pays_fee(state, &real, &delegate);
         GrantRow { real, delegate, proxy_type, delay, real_pays_fee }
     };
-    let grants = proxies::all_grants(state).filter(|(real, one)| [*real, one.delegate].contains(&account));
-    let announced = proxies::all_announcements(state).filter(|(by, one)| [*by, one.real].contains(&account));
-    let announced = announced.map(|(delegate, one)| AnnouncementRow {
-        real: one.real,
-        delegate,
-        call_hash: one.call_hash,
-        height: one.height,
-    });
+    let grants =
+        proxies::all_grants(state).filter(|(real, grant)| [*real, grant.delegate].contains(&account));
+
+    let announced = proxies::all_announcements(state)
+        .filter(|(delegate, announcement)| [*delegate, announcement.real].contains(&account))
+        .map(|(delegate, announcement)| AnnouncementRow {
+            real: announcement.real,
+            delegate,
+            call_hash: announcement.call_hash,
+            height: announcement.height,
+        });
+
     let reserved = accounts::reserved(state, &account).units();
     Listing { account, reserved, proxies: grants.map(grant).collect(), announcements: announced.collect() }
 }
@@ -284,11 +302,13 @@ fn listing(state: &dyn StateRead, account: AccountId) -> Listing {
 async fn list(session: &Session, of: Account) -> Result<(), ApiError> {
     let account = of.account(&session.names)?;
     let all = session.read(move |state, _| listing(state, account)).await?;
+
     session.output.result(&all, || {
         let head = Fields::new(&session.names)
             .add("account", account)
             .add("reserved", format_args!("{} τ", exact(all.reserved)))
             .0;
+
         let table = Table::new(&all.proxies)
             .uncut()
             .address("PROXY", &session.names, |row| row.delegate)
@@ -297,16 +317,17 @@ async fn list(session: &Session, of: Account) -> Result<(), ApiError> {
             .number("DELAY", |row| row.delay)
             .text("FEES", |row| if row.real_pays_fee { "real account" } else { "proxy" });
         let table = if all.proxies.is_empty() { "no proxies\n".into() } else { table.to_string() };
-        let announced = all.announcements.iter().map(|one| {
-            let [delegate, real] = [one.delegate, one.real].map(|account| account.to_string());
-            let delegate = session.names.of(&delegate);
-            let real = session.names.of(&real);
-            format!(
+
+        let mut text = format!("{head}\n{table}");
+        for row in &all.announcements {
+            let delegate = session.names.of(&row.delegate.to_string());
+            let real = session.names.of(&row.real.to_string());
+            text += &format!(
                 "\n{delegate} announced a call for {real} in block {}:\n  {}\n",
-                one.height, one.call_hash
-            )
-        });
-        format!("{head}\n{table}{}", String::from_iter(announced))
+                row.height, row.call_hash
+            );
+        }
+        text
     });
     Ok(())
 }
@@ -318,22 +339,24 @@ struct TypeRow {
     calls: Vec<&'static str>,
 }
 
+/// Prints the calls that each proxy type allows. They are found by testing an example of every call.
 fn types(output: Output, (): (), _: &Names) -> Result<(), ApiError> {
-    // Some calls are allowed only with certain arguments, so these stand in for the calls with empty arguments.
+    // The examples have empty arguments. Some calls are allowed only with certain arguments, so fill those in.
     let example = |call: Call, proxy_type: ProxyType| match call {
         Call::SetParam { netuid, value, .. } => Call::SetParam { netuid, param: ParamId::tempo, value },
         Call::AddProxy { delegate, delay, .. } => Call::AddProxy { delegate, proxy_type, delay },
         Call::RemoveProxy { delegate, delay, .. } => Call::RemoveProxy { delegate, proxy_type, delay },
         call => call,
     };
-    let row = |&one: &ProxyType| {
-        let calls = Call::one_of_each().filter(|call| !call.is_development()).map(|call| example(call, one));
-        TypeRow {
-            name: one.name(),
-            calls: calls.filter(|call| one.allows(call)).map(|call| call.name()).collect(),
-        }
+    let row = |&proxy_type: &ProxyType| {
+        let calls = Call::one_of_each()
+            .filter(|call| !call.is_development())
+            .map(|call| example(call, proxy_type))
+            .filter(|call| proxy_type.allows(call));
+        TypeRow { name: proxy_type.name(), calls: calls.map(|call| call.name()).collect() }
     };
     let rows: Vec<TypeRow> = ProxyType::ALL.iter().map(row).filter(|row| !row.calls.is_empty()).collect();
+
     output.result(&rows, || {
         let line = |row: &TypeRow| {
             let calls = if row.name == "Any" { "every call".into() } else { row.calls.join(", ") };

@@ -1,4 +1,5 @@
-//! The commands that show and set how a subnet's alpha is divided (emission.md section 12).
+//! The commands that show and set a subnet's emission split: how its new alpha is divided between burning, recycling,
+//! the owner, the validators and the miners. `emission.md` specifies it.
 
 use super::arguments::Subnet;
 use crate::cli::{
@@ -47,24 +48,33 @@ pub(super) struct SetSplit {
     validators: Option<u64>,
 }
 
+/// Parses a percentage into parts of [`WHOLE`]. All parameters of the split have the same unit, so any of them can
+/// parse it.
 fn part(text: &str) -> Result<u64, &'static str> {
-    let parsed = text.strip_suffix('%').and_then(|_| Param::by_name("split_owner")?.parse(text));
+    let parsed = if text.ends_with('%') {
+        Param::by_name("split_owner").and_then(|param| param.parse(text))
+    } else {
+        None
+    };
     parsed.and_then(|part| u64::try_from(part).ok()).ok_or("use 0% to 100%, with the percent sign")
 }
 
 impl SetSplit {
-    /// Makes the call that changes `current`.
+    /// Builds the call. The parts that the user did not name keep their values from `current`.
     pub(super) fn of(&self, current: Split) -> Call {
         let mut parts = current.parts();
         for (part, new) in parts.iter_mut().zip([self.burn, self.recycle, self.owner, self.validators]) {
             *part = new.unwrap_or(*part);
         }
-        parts[4] = rest(&parts[..4]);
+
+        // The fifth part is the miners'.
+        parts[4] = miners_part(&parts[..4]);
         Call::SetEmissionSplit { netuid: self.subnet.netuid(), slots: (0..).zip(parts).collect() }
     }
 }
 
-fn rest(parts: &[u64]) -> u64 {
+/// What is left for the miners after the other parts.
+fn miners_part(parts: &[u64]) -> u64 {
     parts.iter().copied().fold(WHOLE, u64::saturating_sub)
 }
 
@@ -72,31 +82,35 @@ async fn plan(session: &Session, wanted: SetSplit, _: AccountId) -> Plan {
     Ok(wanted.of(read(&session.client, wanted.subnet.netuid()).await?).into())
 }
 
-/// The split of a subnet. If the runtime has no splits, this is the split that equals the owner's cut.
+/// Reads the split of a subnet. If the runtime has no splits, returns the split that is equivalent to the owner's cut.
 async fn read(client: &Client, netuid: u16) -> Result<Split, ApiError> {
     if netuid == 0 {
         return Err(CallError::EmissionWeightsNotSettableOnRoot.into());
     }
+
     let network = client.parameters(None).await?;
     let subnet = client.parameters(Some(netuid)).await?;
     let value = |of: &Parameters, name: &str| {
         let text = &of.parameters.iter().find(|param| param.name == name)?.value;
         u64::try_from(Param::by_name(name)?.parse(text)?).ok()
     };
+
     let runtime = value(&network, "runtime").and_then(|number| u32::try_from(number).ok());
     if !runtime.is_some_and(|number| Runtime::up_to(number).owner_split) {
         let has_cut = value(&subnet, "owner_cut_enabled") == Some(1);
         let cut = if has_cut { value(&network, "subnet_owner_cut") } else { None };
         return Ok(Split::with_owner_cut(cut.and_then(|cut| cut.try_into().ok()).unwrap_or(0)));
     }
+
     let names = ["split_burn", "split_recycle", "split_owner", "split_validator"];
-    let parts @ [burn, recycle, owner, validator] = names.map(|name| value(&subnet, name).unwrap_or(0));
-    Ok(Split { burn, recycle, owner, validator, miner: rest(&parts) })
+    let parts = names.map(|name| value(&subnet, name).unwrap_or(0));
+    let [burn, recycle, owner, validator] = parts;
+    Ok(Split { burn, recycle, owner, validator, miner: miners_part(&parts) })
 }
 
 /// A split in fractions. `weights` are its exact parts, in (2^64 - 1)ths.
 #[derive(Serialize)]
-struct Shown {
+struct SplitReport {
     netuid: u16,
     burn: f64,
     recycle: f64,
@@ -106,15 +120,15 @@ struct Shown {
     weights: [u64; 5],
 }
 
-async fn show(client: &Client, subnet: Subnet, _: &Names) -> Result<Shown, ApiError> {
+async fn show(client: &Client, subnet: Subnet, _: &Names) -> Result<SplitReport, ApiError> {
     let netuid = subnet.netuid();
     let weights = read(client, netuid).await?.parts();
     let [burn, recycle, owner, validator, miner] = weights.map(|part| part as f64 / WHOLE as f64);
-    Ok(Shown { netuid, burn, recycle, owner, validator, miner, weights })
+    Ok(SplitReport { netuid, burn, recycle, owner, validator, miner, weights })
 }
 
-fn text(split: &Shown, _: &Names) -> String {
-    let Shown { burn, recycle, owner, validator, miner, .. } = *split;
+fn text(split: &SplitReport, _: &Names) -> String {
+    let SplitReport { burn, recycle, owner, validator, miner, .. } = *split;
     let parts = [
         ("burned", burn),
         ("recycled", recycle),
@@ -122,6 +136,7 @@ fn text(split: &Shown, _: &Names) -> String {
         ("validators and root", validator),
         ("miners", miner),
     ];
+
     Table::new(&parts)
         .text("FOR", |(name, _)| name)
         .number("PART", |(_, part)| format!("{:.2} %", part * 100.0))

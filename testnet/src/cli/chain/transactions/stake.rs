@@ -1,4 +1,4 @@
-//! Transactions for stake, locks and delegation (staking.md, emission.md section 9).
+//! Transactions for stake, locks and delegation. `staking.md` specifies them, and `emission.md` the root dividends.
 
 use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, Switch, account_or};
 use crate::cli::{
@@ -31,6 +31,8 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             "remove-stake|remove-stake-limit",
             |RemoveStake { netuid, hotkey, amount, limit, .. }, signer, names| {
                 let hotkey = hotkey.or(signer, names)?;
+
+                // Clap requires either `--amount` or `--all`, so no amount means the whole stake.
                 let Some(amount) = amount else {
                     return Ok(Call::RemoveStakeFullLimit {
                         hotkey,
@@ -38,6 +40,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
                         limit: limit.price.map(Tao::units),
                     });
                 };
+
                 Ok(match limit.price() {
                     None => Call::RemoveStake { hotkey, netuid, amount },
                     Some((limit, allow_partial)) => {
@@ -51,7 +54,8 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx(
             "remove-stake-full|remove-stake-full-limit",
             |RemoveStakeFull { netuid, hotkey, limit }, signer, names| {
-                let (hotkey, limit) = (hotkey.or(signer, names)?, limit.map(Tao::units));
+                let hotkey = hotkey.or(signer, names)?;
+                let limit = limit.map(Tao::units);
                 Ok(Call::RemoveStakeFullLimit { hotkey, netuid, limit })
             },
         )
@@ -109,7 +113,8 @@ pub(super) fn moves() -> Vec<ChainCommand> {
         .about("Move stake to another subnet, keeping the same hotkey")
         .also("stake swap"),
         tx("add-stake-burn", |AddStakeBurn { netuid, hotkey, amount, limit }, signer, names| {
-            let (hotkey, limit) = (hotkey.or(signer, names)?, limit.map(Tao::units));
+            let hotkey = hotkey.or(signer, names)?;
+            let limit = limit.map(Tao::units);
             Ok(Call::AddStakeBurn { hotkey, netuid, amount, limit })
         })
         .about("Buy alpha with TAO and burn the alpha")
@@ -244,6 +249,7 @@ struct Route {
 }
 
 impl Route {
+    /// The least alpha that the move must yield. A limit on the rate is converted to an amount, rounding up.
     fn min_received(&self) -> Alpha {
         let Some(limit) = self.limit else { return self.min_received };
         let least =
@@ -289,6 +295,7 @@ fn transfer_stake(to: TransferStake, signer: AccountId, names: &Names) -> Result
     let destination_netuid = to.route.destination_netuid();
     let amount = to.route.amount;
     let min_received = to.route.min_received();
+
     Ok(match to.destination_hotkey {
         None => Call::TransferStake {
             destination_coldkey,
@@ -344,6 +351,7 @@ fn move_stake_limit(to: MoveStakeLimit, signer: AccountId, names: &Names) -> Res
     let origin_hotkey = account_or(to.origin_hotkey.as_ref(), signer, names)?;
     let destination_hotkey = names.account(&to.destination_hotkey)?;
     let limit = to.limit.units();
+
     Ok(Call::MoveStakeLimit {
         origin_hotkey,
         destination_hotkey,
@@ -463,13 +471,15 @@ pub(super) fn delegation() -> Vec<ChainCommand> {
             .about("Delegate a hotkey's stake weight to child hotkeys on a subnet")
             .also("stake child set"),
         tx("revoke-children", |on: HotkeyOnSubnet, signer, names| {
-            let (hotkey, netuid) = (on.hotkey.or(signer, names)?, on.subnet.netuid());
+            let hotkey = on.hotkey.or(signer, names)?;
+            let netuid = on.subnet.netuid();
             Ok(Call::SetChildren { hotkey, netuid, children: Vec::new() })
         })
         .about("Remove all child hotkeys on a subnet")
         .also("stake child revoke"),
         tx("set-childkey-take", |ChildkeyTake { subnet, to }, signer, names| {
-            let (hotkey, take) = (to.hotkey.or(signer, names)?, to.take.of_u16());
+            let hotkey = to.hotkey.or(signer, names)?;
+            let take = to.take.of_u16();
             Ok(Call::SetChildkeyTake { hotkey, netuid: subnet.netuid(), take })
         })
         .about("Set the share of dividends that a child hotkey keeps")
@@ -477,7 +487,8 @@ pub(super) fn delegation() -> Vec<ChainCommand> {
         tx(
             "set-auto-parent|set-auto-parent-delegation-enabled",
             |AutoParent { enabled, hotkey }, signer, names| {
-                let (hotkey, enabled) = (hotkey.or(signer, names)?, enabled == Switch::On);
+                let hotkey = hotkey.or(signer, names)?;
+                let enabled = enabled == Switch::On;
                 Ok(Call::SetAutoParentDelegationEnabled { hotkey, enabled })
             },
         )
@@ -536,9 +547,13 @@ fn set_children(to: Children, signer: AccountId, names: &Names) -> Result<Call, 
         let sentence = format!("got {children} children but {proportions} proportions");
         return Err(ApiError::invalid(sentence, "Give one proportion for each child."));
     }
-    let pairs = to.children.iter().zip(&to.proportions);
-    let children = pairs.map(|(child, part)| Ok((part.of(u64::MAX), names.account(child)?)));
-    let children = children.collect::<Result<_, ApiError>>()?;
+
+    // The chain stores a proportion as a `u64`, where `u64::MAX` means all of the stake weight.
+    let mut children = Vec::new();
+    for (child, proportion) in to.children.iter().zip(&to.proportions) {
+        children.push((proportion.of(u64::MAX), names.account(child)?));
+    }
+
     Ok(Call::SetChildren { hotkey: to.on.hotkey.or(signer, names)?, netuid: to.on.subnet.netuid(), children })
 }
 

@@ -1,7 +1,7 @@
 //! Transactions that create and manage subnets, and register neurons (registration.md).
 //!
-//! To register by proof of work (registration.md section 5), all cores search for a nonce whose hash meets the
-//! difficulty. That hash is called the *seal*.
+//! To register by proof of work, all cores search for a nonce whose hash meets the difficulty. That hash is called the
+//! *seal*.
 //! 1. The chain accepts only solutions for its latest blocks, so all threads switch to each new block immediately.
 //!    Switching loses no work, because every nonce has the same chance of being a solution.
 //! 2. A node knows the final hash of a block only once the next block is decided. So `register-pow` waits for the next
@@ -31,11 +31,12 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx(
             "register-network|register-subnet|register-network-with-identity",
             |NewSubnet { hotkey, identity }, signer, names| {
-                let (hotkey, identity) =
-                    (account_or(hotkey.as_ref(), signer, names)?, SubnetIdentity::from(identity));
-                Ok(match identity == SubnetIdentity::default() {
-                    true => Call::RegisterNetwork { hotkey },
-                    false => Call::RegisterNetworkWithIdentity { hotkey, identity: Some(identity.into()) },
+                let hotkey = account_or(hotkey.as_ref(), signer, names)?;
+                let identity = SubnetIdentity::from(identity);
+                Ok(if identity == SubnetIdentity::default() {
+                    Call::RegisterNetwork { hotkey }
+                } else {
+                    Call::RegisterNetworkWithIdentity { hotkey, identity: Some(identity.into()) }
                 })
             },
         )
@@ -96,10 +97,12 @@ pub(super) fn administration() -> Vec<ChainCommand> {
         tx(
             "set-mechanism-split|set-mechanism-emission-split",
             |MechanismSplit { subnet, parts, even }, _, _| {
-                let hint = "Set at least one value of --parts above 0, or use --even.";
-                let split =
-                    || divide(&parts, WHOLE).ok_or_else(|| ApiError::invalid("all parts are 0", hint));
-                let split = if even { None } else { Some(split()?) };
+                let split = if even {
+                    None
+                } else {
+                    let hint = "Set at least one value of --parts above 0, or use --even.";
+                    Some(divide(&parts, WHOLE).ok_or_else(|| ApiError::invalid("all parts are 0", hint))?)
+                };
                 Ok(Call::SetMechanismSplit { netuid: subnet.netuid(), split })
             },
         )
@@ -233,23 +236,27 @@ impl Register {
         let netuid = self.on.subnet.netuid();
         let hotkey = self.on.hotkey.or(signer, names)?;
         Ok(match self.limit {
-            // Registration on root has no price (registration.md section 6).
+            // Registration on root has no price.
             None if netuid == ROOT => Call::RootRegister { hotkey },
             limit => Call::RegisterLimit { netuid, hotkey, limit: limit.unwrap_or(price) },
         })
     }
 }
 
-async fn register(session: &Session, on: Register, signer: AccountId) -> Plan {
-    if on.pow {
-        return register_by_work(session, &on.on, None, signer).await;
+async fn register(session: &Session, arguments: Register, signer: AccountId) -> Plan {
+    if arguments.pow {
+        return register_by_work(session, &arguments.on, None, signer).await;
     }
-    let netuid = on.on.subnet.netuid();
-    let mut price = Tao::ZERO;
-    if on.limit.is_none() && netuid != ROOT {
-        price = Tao::new(session.client.subnet(netuid).await?.burn);
-    }
-    on.at(signer, price, &session.names).map(PlannedCall::from)
+
+    // The current price is needed only as the default limit.
+    let netuid = arguments.on.subnet.netuid();
+    let price = if arguments.limit.is_none() && netuid != ROOT {
+        Tao::new(session.client.subnet(netuid).await?.burn)
+    } else {
+        Tao::ZERO
+    };
+
+    arguments.at(signer, price, &session.names).map(PlannedCall::from)
 }
 
 #[derive(Args)]
@@ -281,6 +288,8 @@ impl RegisterPow {
 
 async fn register_pow(session: &Session, on: RegisterPow, signer: AccountId) -> Plan {
     let netuid = on.subnet.netuid();
+
+    // Before any work is done, check that both the network and the subnet accept proofs of work.
     let disabled = |sentence: &str, command: &str| {
         let hint = format!(
             "Pay to register (`taonet subnets register`), or let the sudo account run `taonet hparams set \
@@ -295,14 +304,18 @@ async fn register_pow(session: &Session, on: RegisterPow, signer: AccountId) -> 
         let sentence = format!("proof-of-work registration is disabled on subnet {netuid}");
         return disabled(&sentence, "registration_rule interval --netuid NETUID");
     }
+
     let difficulty = session.parameter(Some(netuid), "difficulty").await?;
     let difficulty = difficulty.parse().map_err(|_| {
         let hint = "Check that the node has the same version as this program.";
         ApiError::invalid(format!("invalid difficulty `{difficulty}`"), hint)
     })?;
+
     // Reject an invalid coldkey now, before the search begins.
     account_or(on.coldkey.as_ref(), signer, &session.names)?;
     let solution = solve(session, Sealer::Historic { hotkey: signer }, difficulty, on.threads).await?;
+
+    // The node knows the final hash of the solution's block only once the next block is decided.
     session.client.wait_for_height(solution.block_number.saturating_add(1)).await?;
     Ok(on.with(signer, &solution, &session.names)?.into())
 }

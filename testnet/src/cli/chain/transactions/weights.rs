@@ -1,4 +1,4 @@
-//! Transactions for weights (yuma.md section 10). Weights can be set directly, committed and later revealed, or
+//! Transactions for weights, which `yuma.md` specifies. Weights can be set directly, committed and later revealed, or
 //! committed with a time lock.
 //!
 //! The weights and the salt of a commit are together called its *secret*. A file stores the secret until the reveal:
@@ -95,11 +95,13 @@ async fn find_uids(session: &Session, netuid: u16, neurons: &mut [String]) -> Re
     Ok(())
 }
 
+/// Sets the weights directly, or commits them with a time lock if the subnet requires commit-reveal.
 async fn set(session: &Session, mut weights: Weights, signer: AccountId) -> Plan {
     let netuid = weights.subnet.netuid();
-    if netuid != ROOT && is_hidden(session, netuid).await? {
+    if netuid != ROOT && uses_commit_reveal(session, netuid).await? {
         return commit_timelocked(session, Timelocked { weights, round: None }, signer).await;
     }
+
     weights.prepare(session).await?;
     Ok(weights.into_call()?.into())
 }
@@ -110,11 +112,17 @@ impl Weights {
         if self.weights.iter().all(|weight| *weight == 0.0) {
             session.output.warn("warning: all weights are 0, so this validator's stake supports no miner");
         }
+
+        // The warning below names the neurons as the user typed them.
         let typed = self.uids.clone();
         find_uids(session, self.subnet.netuid(), &mut self.uids).await?;
-        let scores = typed.iter().zip(&self.weights).zip(self.values()?);
-        let lost = scores.filter(|((_, score), value)| **score > 0.0 && *value == 0);
-        let lost = Vec::from_iter(lost.map(|((neuron, _), _)| neuron.as_str()));
+
+        let mut lost = Vec::new();
+        for ((neuron, score), value) in typed.iter().zip(&self.weights).zip(self.values()?) {
+            if *score > 0.0 && value == 0 {
+                lost.push(neuron.as_str());
+            }
+        }
         if !lost.is_empty() {
             session.output.warn(format!(
                 "note: the score of {} is rounded to 0: a weight has 65,535 steps, and this is less than half a step \
@@ -122,6 +130,7 @@ impl Weights {
                 lost.join(", ")
             ));
         }
+
         Ok(())
     }
 
@@ -129,18 +138,21 @@ impl Weights {
     async fn prepare_commit(&mut self, session: &Session, signer: AccountId) -> Result<(), ApiError> {
         check_enabled(session, self.subnet.netuid()).await?;
         self.prepare(session).await?;
+
         // Only warn about these errors, because the problem may go away before the reveal.
         let may_pass = [
             CallError::UidVecContainInvalidOne,
             CallError::NeuronNoValidatorPermit,
             CallError::NotEnoughStakeToSetWeights,
         ];
+
         match Secret::new(self, signer, Vec::new())?.refusal(session, signer).await? {
-            Some(error) if may_pass.iter().any(|one| one.name() == error.name) => {
+            None => Ok(()),
+            Some(error) if may_pass.iter().any(|known| known.name() == error.name) => {
                 session.output.warn(format!("warning: {error} Unless that changes, the reveal will fail."));
                 Ok(())
             }
-            refusal => refusal.map_or(Ok(()), Err),
+            Some(error) => Err(error),
         }
     }
 
@@ -170,6 +182,8 @@ impl Weights {
             let sentence = format!("got {uids} UIDs but {weights} weights");
             return Err(ApiError::invalid(sentence, "Give one weight for each UID."));
         }
+
+        // Starting from the smallest positive number avoids a division by zero if all scores are 0.
         let best = self.weights.iter().copied().fold(f64::MIN_POSITIVE, f64::max);
         // Each value is from 0 to 65,535, so the cast loses nothing.
         Ok(self.weights.iter().map(|weight| (weight / best * f64::from(u16::MAX)).round() as u16).collect())
@@ -204,6 +218,7 @@ impl Secret {
             let hint = "List the mechanisms with `taonet subnets mechanisms show NETUID`.";
             ApiError::invalid(format!("subnet {netuid} cannot have a mechanism {mechanism}"), hint)
         })?;
+
         let uids = weights.uids()?;
         let values = weights.values()?;
         let version_key = weights.version_key;
@@ -216,6 +231,7 @@ impl Secret {
             version_key,
         };
         let hash = Hash(commitment.hash());
+
         let hotkey = signer.to_string();
         Ok(Secret { hash, hotkey, netuid, mechanism, uids, values, salt, version_key })
     }
@@ -228,6 +244,7 @@ impl Secret {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(system(file.display(), &error)),
         };
+
         let secret = serde_json::from_str(&text).map_err(|error| {
             let hint = "Pass the weights and the salt as options.";
             ApiError::new(Code::InvalidArgument, "BadSecret", format!("{}: {error}", file.display()), hint)
@@ -242,6 +259,7 @@ impl Secret {
         let checked =
             session.read(move |state, height| check_revealed(state, height + 1, &signer, mechanism, &reveal));
         let Err(error) = checked.await? else { return Ok(None) };
+
         Ok(Some(session.with_advice(error.into(), signer, self.clone().into_call()).await))
     }
 
@@ -254,6 +272,7 @@ impl Secret {
     }
 }
 
+/// The path of the file that stores the secret of a commit.
 fn file(hash: &Hash) -> PathBuf {
     Home::find().path().join("commits").join(format!("{hash}.json"))
 }
@@ -275,15 +294,16 @@ impl Commit {
     }
 }
 
-async fn is_hidden(session: &Session, netuid: u16) -> Result<bool, ApiError> {
+async fn uses_commit_reveal(session: &Session, netuid: u16) -> Result<bool, ApiError> {
     Ok(session.parameter(Some(netuid), "commit_reveal_enabled").await? == "true")
 }
 
 /// Fails if the subnet does not use commit-reveal.
 async fn check_enabled(session: &Session, netuid: u16) -> Result<(), ApiError> {
-    if is_hidden(session, netuid).await? {
+    if uses_commit_reveal(session, netuid).await? {
         return Ok(());
     }
+
     let remedy = format!(
         "Let the subnet's owner run `taonet hparams set commit_reveal_enabled true --netuid {netuid}`, or set the \
          weights openly with `taonet weights set -u {netuid}`."
@@ -293,9 +313,11 @@ async fn check_enabled(session: &Session, netuid: u16) -> Result<(), ApiError> {
 
 async fn commit(session: &Session, mut commit: Commit, signer: AccountId) -> Plan {
     commit.weights.prepare_commit(session, signer).await?;
+
     let secret = commit.secret(signer, &keys::entropy()?)?;
     let salt: Vec<String> = secret.salt.iter().map(u16::to_string).collect();
     session.output.note(format!("salt {}", salt.join(",")));
+
     let call = Call::CommitWeights { netuid: secret.netuid, mechanism: secret.mechanism, hash: secret.hash };
     let text = expect_serialized(serde_json::to_string_pretty(&secret));
     Ok(PlannedCall { secret: Some(SecretFile { path: file(&secret.hash), text }), ..call.into() })
@@ -328,6 +350,7 @@ impl RevealArgs {
         let RevealArgs { subnet, mechanism, uids, weights, salt, version_key } = self;
         let is_given = !uids.is_empty();
         let weights = Weights { subnet, mechanism: Some(mechanism), uids, weights, version_key };
+
         is_given.then(|| Secret::new(&weights, signer, salt))
     }
 }
@@ -336,12 +359,18 @@ async fn reveal(session: &Session, mut args: RevealArgs, signer: AccountId) -> P
     let netuid = args.subnet.netuid();
     let mechanism = args.mechanism;
     find_uids(session, netuid, &mut args.uids).await?;
+
+    // Weights on the command line take the place of a stored secret.
     if let Some(secret) = args.secret(signer) {
         return Ok(secret?.into_call().into());
     }
+
     let commits = session.client.commits(netuid, mechanism, Some(&signer)).await?;
-    let all = stored(&commits)?;
-    let (secret, file) = valid(session, &all, signer).await?.pop().ok_or(CallError::NoWeightsCommitFound)?;
+    let all = due_secrets(&commits)?;
+    let newest_valid = valid(session, &all, signer).await?.pop();
+    let (secret, file) = newest_valid.ok_or(CallError::NoWeightsCommitFound)?;
+
+    // Revealing a commit drops all older ones, so their files can be removed too.
     let mut revealed: Vec<PathBuf> =
         all.into_iter().map(|(_, file)| file).take_while(|older| *older != file).collect();
     if !revealed.is_empty() {
@@ -350,13 +379,15 @@ async fn reveal(session: &Session, mut args: RevealArgs, signer: AccountId) -> P
             .note(format!("revealing the newest valid commit; older commits dropped: {}", revealed.len()));
     }
     revealed.push(file);
+
     Ok(PlannedCall { revealed, ..secret.into_call().into() })
 }
 
 async fn reveal_all(session: &Session, subnet: Subnet, signer: AccountId) -> Plan {
     let netuid = subnet.netuid();
-    let all = stored(&session.client.commits(netuid, 0, Some(&signer)).await?)?;
+    let all = due_secrets(&session.client.commits(netuid, 0, Some(&signer)).await?)?;
     let (secrets, revealed): (Vec<Secret>, _) = valid(session, &all, signer).await?.into_iter().unzip();
+
     let reveals = secrets.into_iter().map(Secret::into_reveal).collect();
     Ok(PlannedCall { revealed, ..Call::BatchRevealWeights { netuid, reveals }.into() })
 }
@@ -369,9 +400,9 @@ async fn valid(
     signer: AccountId,
 ) -> Result<Vec<(Secret, PathBuf)>, ApiError> {
     let mut valid = Vec::new();
-    for (number, one) in (1..).zip(all) {
-        match one.0.refusal(session, signer).await? {
-            None => valid.push(one.clone()),
+    for (number, (secret, file)) in (1..).zip(all) {
+        match secret.refusal(session, signer).await? {
+            None => valid.push((secret.clone(), file.clone())),
             Some(error) if number == all.len() && valid.is_empty() => return Err(error),
             Some(error) => {
                 session.output.warn(format!("warning: commit {number} of {} is skipped: {error}", all.len()));
@@ -382,7 +413,7 @@ async fn valid(
 }
 
 /// Reads the secrets of all commits that can be revealed now, oldest first. Fails if there is none.
-fn stored(commits: &proto::Commits) -> Result<Vec<(Secret, PathBuf)>, ApiError> {
+fn due_secrets(commits: &proto::Commits) -> Result<Vec<(Secret, PathBuf)>, ApiError> {
     let found = due(commits)?.into_iter().filter_map(|hash| Secret::find(&hash).transpose());
     let found: Vec<_> = found.collect::<Result<_, ApiError>>()?;
     if found.is_empty() {
@@ -393,7 +424,7 @@ fn stored(commits: &proto::Commits) -> Result<Vec<(Secret, PathBuf)>, ApiError> 
     Ok(found)
 }
 
-/// The hashes of all commits that can be revealed now.
+/// The hashes of all commits that can be revealed now. If there are none, the error says why.
 pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
     let reveal_epoch = |commit: &proto::HashCommit| commit.epoch.saturating_add(commits.reveal_period);
     let due = commits.by_hash.iter().filter(|commit| reveal_epoch(commit) == commits.epoch);
@@ -401,6 +432,8 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
     if !hashes.is_empty() {
         return Ok(hashes);
     }
+
+    // In order: a commit is due later, the chain will reveal the commits itself, they have expired, or none exists.
     Err(match commits.by_hash.iter().map(reveal_epoch).filter(|epoch| *epoch > commits.epoch).min() {
         Some(epoch) => {
             let sentence = format!(
@@ -468,11 +501,15 @@ async fn commit_timelocked(session: &Session, mut args: Timelocked, signer: Acco
     let client = &session.client;
     let netuid = args.weights.subnet.netuid();
     args.weights.prepare_commit(session, signer).await?;
+
     let genesis = Hash::from_hex(&client.status().await?.genesis).unwrap_or_default();
     let subnet = client.subnet(netuid).await?;
     let period: u64 = session.parameter(Some(netuid), "reveal_period").await?.parse().unwrap_or(1);
+
+    // The weights take effect in the epoch that ends the reveal period. The next epoch is the first of that period.
     let next = subnet.next_epoch_block.unwrap_or(subnet.height);
     let round = next.saturating_add(u64::from(subnet.tempo).saturating_mul(period.saturating_sub(1)));
+
     let opens = args.round.unwrap_or(0).max(round);
     session
         .output

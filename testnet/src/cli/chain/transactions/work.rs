@@ -89,17 +89,19 @@ impl Solver {
             tried: AtomicU64::new(0),
             stop: AtomicBool::new(false),
         });
+
         let start = |_| {
             let shared = Arc::clone(&shared);
             let sender = sender.clone();
             thread::spawn(move || search(&shared, &sender))
         };
         let threads = (0..threads.max(1)).map(start).collect();
+
         Solver { shared, threads, solutions }
     }
 
     /// Switches all threads to another block.
-    fn turn_to(&self, puzzle: Puzzle) {
+    fn switch_to(&self, puzzle: Puzzle) {
         *self.shared.puzzle.write().unwrap_or_else(PoisonError::into_inner) = puzzle;
     }
 
@@ -118,6 +120,7 @@ impl Drop for Solver {
     }
 }
 
+/// The loop of one search thread. It takes the next range of nonces and tries it on the current puzzle.
 fn search(shared: &Shared, solutions: &mpsc::Sender<Solution>) {
     while !shared.stop.load(Relaxed) {
         let puzzle = *shared.puzzle.read().unwrap_or_else(PoisonError::into_inner);
@@ -140,27 +143,32 @@ pub(super) async fn solve(
     let threads = threads.map_or_else(crate::load::cores, NonZeroUsize::get);
     let client = &session.client;
     let mut heads = client.heads(None).await?;
+
     let puzzle = |block_number: u64, hash: &str| Puzzle {
         block_number,
         hash: Hash::from_hex(hash).unwrap_or_default(),
         sealer,
         difficulty,
     };
+
     let last = client.last_block().await?;
     let mut head = last.height;
     let first_nonce = u64::from_le_bytes(*keys::entropy()?.first_chunk().unwrap_or(&[0; 8]));
     let mut solver = Solver::start(puzzle(last.height, &last.hash), first_nonce, threads);
+
     let started = Instant::now();
     let mut screen = session.output.screen();
     let mut tick = tokio::time::interval_at(tokio::time::Instant::now() + PROGRESS, PROGRESS);
+
     let solution = loop {
         tokio::select! {
             new = heads.message() => {
                 let new = new?.ok_or_else(ApiError::stopping)?;
                 head = new.height;
-                solver.turn_to(puzzle(new.height, &new.hash));
+                solver.switch_to(puzzle(new.height, &new.hash));
             }
             solution = solver.solutions.recv() => match solution {
+                // The chain accepts solutions only for its latest blocks, so skip one for an older block.
                 Some(solution) if solution.block_number.saturating_add(1) >= head => break solution,
                 _ => {}
             },
@@ -169,6 +177,7 @@ pub(super) async fn solve(
             }
         }
     };
+
     let block = solution.block_number;
     let seconds = started.elapsed().as_secs_f64();
     screen.line(format!("solved on block {block} after {} hashes in {seconds:.1} s", solver.tried()));
@@ -202,7 +211,7 @@ mod tests {
         let found = solver.solutions.blocking_recv().expect("a solution");
         assert_eq!(found.block_number, 1);
         assert!(meets(&found.seal, 1_000) && Work::new(&[1; 32], &[9; 32]).seal(found.nonce) == found.seal);
-        solver.turn_to(puzzle(2, 1_000));
+        solver.switch_to(puzzle(2, 1_000));
         let mut solutions = std::iter::from_fn(|| solver.solutions.blocking_recv());
         let found = solutions.find(|found| found.block_number == 2).expect("a solution for block 2");
         assert!(Work::new(&[2; 32], &[9; 32]).seal(found.nonce) == found.seal);

@@ -15,45 +15,80 @@ use taonet_node::cli::Global;
 /// Where Substrate nodes listen for peers by convention.
 const PEER_PORTS: Range<u16> = 30_300..30_400;
 
-/// Turns the words that `taonet localnet` ignores into values of its hidden option. Other commands keep their words.
+/// Rewrites a command line so that each word that `taonet localnet` ignores becomes a value of its hidden option
+/// `--ignored`. The command line of any other command is returned unchanged.
 pub(super) fn mark_ignored<Own: Args>(words: Vec<OsString>) -> Vec<OsString> {
     if words.iter().all(|word| word != "localnet") {
         return words;
     }
-    let mut grammars =
-        [Global::augment_args(Command::new("taonet")), Own::augment_args(Command::new("localnet"))];
-    grammars.iter_mut().for_each(Command::build);
-    let known = Vec::from_iter(grammars.iter().flat_map(Command::get_arguments));
-    let mut options = Vec::<&[OsString]>::new();
-    let mut others = Vec::new();
-    let mut rest = &words[1..];
-    while let Some(word) = rest.first() {
-        let length = known.iter().find_map(|option| length_of(option, &word.to_string_lossy()));
-        let length = length.filter(|length| !lists_origins(&rest[..rest.len().min(*length)]));
-        let (taken, after) = rest.split_at(length.unwrap_or(1).min(rest.len()));
-        if length.is_none() {
-            others.extend(taken.iter().filter(|word| *word != "--"));
-        } else if !options.contains(&taken) {
-            options.push(taken);
-        }
-        rest = after;
-    }
+
+    let (mut options, mut others) = split_known_options::<Own>(&words[1..]);
     if others.first().is_none_or(|command| *command != "localnet") {
         return words;
     }
+
+    // Keep the command, and `True` or `False` directly after it.
     let names_speed = others.get(1).is_some_and(|word| *word == "True" || *word == "False");
     let mut ignored = others.split_off(1 + usize::from(names_speed));
-    if !ignored.is_empty() || options.iter().any(|option| as_one_word(option) == ALL_ORIGINS) {
+
+    // If the flags were written for a Substrate node, `--port` may be meant for its peers.
+    let has_substrate_flags =
+        !ignored.is_empty() || options.iter().any(|option| as_one_word(option) == ALL_ORIGINS);
+    if has_substrate_flags {
         ignored.extend(options.iter().copied().filter(|option| is_for_peers(option)).flatten());
         options.retain(|option| !is_for_peers(option));
     }
-    let ignored = ignored.iter().map(|word| OsString::from(format!("--ignored={}", word.display())));
-    [&words[0]].into_iter().chain(others).cloned().chain(ignored).chain(options.concat()).collect()
+
+    let mut line = vec![words[0].clone()];
+    line.extend(others.into_iter().cloned());
+    line.extend(ignored.iter().map(|word| OsString::from(format!("--ignored={}", word.display()))));
+    line.extend(options.concat());
+    line
 }
 
-/// How many words an option has that begins with `word`; `None` if that is another option.
+/// Separates the options that the command knows, each with its value, from all other words. Drops `--` and repeated
+/// options.
+fn split_known_options<Own: Args>(words: &[OsString]) -> (Vec<&[OsString]>, Vec<&OsString>) {
+    let mut grammars =
+        [Global::augment_args(Command::new("taonet")), Own::augment_args(Command::new("localnet"))];
+    for grammar in &mut grammars {
+        grammar.build();
+    }
+    let known = Vec::from_iter(grammars.iter().flat_map(Command::get_arguments));
+
+    let mut options = Vec::new();
+    let mut others = Vec::new();
+    let mut rest = words;
+    while let Some(word) = rest.first() {
+        let length = known.iter().find_map(|option| length_of(option, &word.to_string_lossy()));
+        // The value of the last option may be missing.
+        let option = length.map(|length| &rest[..length.min(rest.len())]);
+
+        match option {
+            Some(option) if !lists_origins(option) => {
+                if !options.contains(&option) {
+                    options.push(option);
+                }
+                rest = &rest[option.len()..];
+            }
+            _ => {
+                if word != "--" {
+                    others.push(word);
+                }
+                rest = &rest[1..];
+            }
+        }
+    }
+
+    (options, others)
+}
+
+/// If `word` names `option`, returns how many words the option takes up: two if its value is the next word, or else
+/// one.
 fn length_of(option: &Arg, word: &str) -> Option<usize> {
     let takes_value = option.get_action().takes_values();
+
+    // What follows the option's name in this word: nothing, or its value.
     let rest = match word.strip_prefix("--") {
         Some(long) => {
             let names = option.get_long().into_iter().chain(option.get_all_aliases().unwrap_or_default());
@@ -62,6 +97,7 @@ fn length_of(option: &Arg, word: &str) -> Option<usize> {
         }
         None => word.strip_prefix('-')?.strip_prefix(option.get_short()?)?,
     };
+
     Some(1 + usize::from(takes_value && rest.is_empty()))
 }
 
@@ -70,12 +106,13 @@ fn as_one_word(option: &[OsString]) -> String {
     Vec::from_iter(option.iter().map(|word| word.to_string_lossy())).join("=")
 }
 
-/// Rule 4.
+/// Whether this is `--rpc-cors` with any value other than `all`.
 fn lists_origins(option: &[OsString]) -> bool {
     let word = as_one_word(option);
     word.starts_with("--rpc-cors") && word != ALL_ORIGINS
 }
 
+/// Whether this is `--port` with a port that Substrate nodes use for their peers.
 fn is_for_peers(option: &[OsString]) -> bool {
     as_one_word(option)
         .strip_prefix("--port=")

@@ -1,9 +1,10 @@
-//! Reads a log line by line, while its process writes it and moves it away ([`log_file`]).
+//! Reads a log line by line, while its process writes and rotates it (see [`log_file`]).
 //!
-//! Rules:
-//! 1. A line is given out when it has ended, however many writes it took. A note tells of one that does not end.
-//! 2. Bytes that are not UTF-8 become escapes, such as `\xff`.
-//! 3. Wherever bytes are missing, there is a note.
+//! The *stream* is everything that the process has ever written. The log file holds the end of the stream, the old
+//! log file holds the part before that, and anything earlier is deleted. Positions count bytes of the stream.
+//!
+//! A line is emitted when it is complete, however many writes it took. Bytes that are not UTF-8 become escapes, such as
+//! `\xff`. A note is emitted wherever bytes are missing, and for a line that stays incomplete.
 
 use crate::network::process::wait_until;
 use std::{
@@ -18,7 +19,7 @@ use taonet_node::telemetry::log_file;
 /// How many bytes are read at a time.
 const CHUNK_BYTES: u64 = 1 << 20;
 
-/// A longer line is given out in parts.
+/// A longer line is emitted in parts.
 const LONGEST_LINE: usize = 32 << 20;
 
 /// How many of the last bytes are read again, to notice a log that was emptied and has grown since.
@@ -27,26 +28,28 @@ const COMPARED_BYTES: usize = 64;
 /// An unfinished line gets a note after this many calls of [`Reader::read`].
 const PATIENCE: u32 = 10;
 
-/// What a log has.
+/// What reading a log yields.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Item {
     Line(String),
-    /// What is missing here.
+    /// A remark from the reader, such as that bytes are missing here.
     Note(String),
 }
 
 /// A position in a log.
 pub(super) struct Reader {
     path: PathBuf,
-    /// It stays open, so that the last lines can be read after the log is removed.
+    /// The file stays open, so that the last lines can be read after the log is removed.
     file: File,
     /// How many bytes of the stream come before `file`.
     start: u64,
-    /// How many bytes of the stream have been read, and the last of them.
+    /// How many bytes of the stream have been read.
     position: u64,
+    /// The last bytes that were read, up to [`COMPARED_BYTES`].
     last_bytes: Vec<u8>,
-    /// The line that has not ended yet, and how many calls of [`Reader::read`] have found it so.
+    /// The line that is not complete yet.
     line: Vec<u8>,
+    /// How many calls of [`Reader::read`] have ended with that line incomplete.
     waited: u32,
 }
 
@@ -69,6 +72,8 @@ impl Reader {
     /// Goes to the last `count` lines. Returns how many lines the log has.
     pub(super) fn skip_to_last(&mut self, count: usize) -> io::Result<usize> {
         let end = self.end()?;
+
+        // Scan the whole log, and remember where each of the last `count` lines starts.
         let mut starts = VecDeque::new();
         let mut all = 0;
         let mut is_at_start = true;
@@ -77,6 +82,7 @@ impl Reader {
             if bytes.is_empty() {
                 break;
             }
+
             let mut rest = &bytes[..];
             while !rest.is_empty() {
                 if is_at_start {
@@ -86,50 +92,68 @@ impl Reader {
                 if starts.len() > count {
                     starts.pop_front();
                 }
+
                 let line = rest;
-                is_at_start = line[rest.skip_until(b'\n')? - 1] == b'\n';
+                let length = rest.skip_until(b'\n')?;
+                is_at_start = line[length - 1] == b'\n';
             }
         }
+
         self.go_to(if all > count { starts.front().copied().unwrap_or(self.position) } else { 0 });
         Ok(all)
     }
 
-    /// Gives out what the log has now, except an unfinished line.
-    pub(super) fn read(&mut self, give: &mut dyn FnMut(Item)) -> io::Result<()> {
+    /// Emits everything that the log holds now, except an incomplete line.
+    pub(super) fn read(&mut self, emit: &mut dyn FnMut(Item)) -> io::Result<()> {
         let end = self.end()?;
         loop {
             let mut notes = Vec::new();
             let bytes = self.next_bytes(&mut notes)?;
-            notes.into_iter().for_each(&mut *give);
+
+            for note in notes {
+                emit(note);
+            }
+
             let mut rest = &bytes[..];
             while rest.read_until(b'\n', &mut self.line)? > 0 {
                 let is_whole = self.line.ends_with(b"\n");
                 if is_whole || self.line.len() >= LONGEST_LINE {
-                    self.unfinished_line().into_iter().for_each(&mut *give);
+                    if let Some(line) = self.unfinished_line() {
+                        emit(line);
+                    }
                     if !is_whole {
-                        give(Item::Note(format!(
+                        emit(Item::Note(format!(
                             "this line is longer than {} MiB, and goes on",
                             LONGEST_LINE >> 20
                         )));
                     }
                 }
             }
+
             if bytes.is_empty() || self.position >= end {
                 break;
             }
         }
-        self.waited = self.waited.saturating_add((!self.line.is_empty()).into());
+
+        if !self.line.is_empty() {
+            self.waited = self.waited.saturating_add(1);
+        }
         if self.waited == PATIENCE {
             let begun = text(&self.line[..self.line.len().min(COMPARED_BYTES)]);
-            give(Item::Note(format!("a line is shown when it ends; one begins with: {begun}")));
+            emit(Item::Note(format!("a line is shown when it ends; one begins with: {begun}")));
         }
+
         Ok(())
     }
 
     /// Takes the line that has begun, if there is one.
     pub(super) fn unfinished_line(&mut self) -> Option<Item> {
         self.waited = 0;
-        let line = Some(std::mem::take(&mut self.line)).filter(|line| !line.is_empty())?;
+        let line = std::mem::take(&mut self.line);
+        if line.is_empty() {
+            return None;
+        }
+
         Some(Item::Line(text(line.strip_suffix(b"\r\n").or(line.strip_suffix(b"\n")).unwrap_or(&line))))
     }
 
@@ -144,70 +168,87 @@ impl Reader {
         self.last_bytes.clear();
     }
 
-    /// The next bytes; none at the end. What must be given out before them goes into `before`.
-    fn next_bytes(&mut self, before: &mut Vec<Item>) -> io::Result<Vec<u8>> {
-        // A process that was paused while it moved its log keeps the lock, so the wait has an end.
+    /// Reads the next chunk, which is empty at the end of the log. Items that must be emitted before the chunk are
+    /// added to `notes`.
+    fn next_bytes(&mut self, notes: &mut Vec<Item>) -> io::Result<Vec<u8>> {
+        // The writer locks the file while it rotates the log. A paused writer keeps the lock, so the wait is limited.
         wait_until(|| !matches!(self.file.try_lock_shared(), Err(TryLockError::WouldBlock)));
-        let bytes = self.next_bytes_locked(before);
+        let bytes = self.next_bytes_locked(notes);
         // Not every file system has locks.
         let _ = self.file.unlock();
         let bytes = bytes?;
+
         self.position = self.position.saturating_add(bytes.len() as u64);
         self.last_bytes.extend(&bytes[bytes.len().saturating_sub(COMPARED_BYTES)..]);
         self.last_bytes.drain(..self.last_bytes.len().saturating_sub(COMPARED_BYTES));
+
         Ok(bytes)
     }
 
-    fn next_bytes_locked(&mut self, before: &mut Vec<Item>) -> io::Result<Vec<u8>> {
+    fn next_bytes_locked(&mut self, notes: &mut Vec<Item>) -> io::Result<Vec<u8>> {
+        // Find out whether the log has been rotated. If it was removed, its path says nothing about the open file.
         let start = log_file::start(&self.path);
         let is_removed = self.is_removed();
         if !is_removed {
             self.start = self.start.max(start);
         }
+
+        // If the next bytes have been rotated out, read them from the old log, as far as it still has them.
         if self.position < self.start {
             let old = match File::open(log_file::old(&self.path)) {
+                Ok(_) if is_removed => None,
+                Ok(old) => Some(old),
                 Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-                opened => Some(opened?).filter(|_| !is_removed),
+                Err(error) => return Err(error),
             };
+
             let length = old.as_ref().map(File::metadata).transpose()?.map_or(0, |about| about.len());
             let first = self.start.saturating_sub(length);
             if self.position < first {
                 let lost = first - self.position;
-                self.jump(
+                self.skip_gap(
                     first,
                     format!("{lost} bytes are deleted here, because a log keeps only its end"),
-                    before,
+                    notes,
                 );
             }
-            if let Some(old) = old.filter(|_| self.position < self.start) {
+
+            if let Some(old) = old
+                && self.position < self.start
+            {
                 return bytes_at(&old, self.position - first, CHUNK_BYTES.min(self.start - self.position));
             }
         }
+
+        // A program may have truncated the file. Then the file is too short, or the bytes that were read last have
+        // changed.
         let offset = self.position - self.start;
         let compared = offset.min(self.last_bytes.len() as u64);
-        let again = bytes_at(&self.file, offset - compared, compared)?;
-        if self.file.metadata()?.len() < offset || !self.last_bytes.ends_with(&again) {
+        let reread = bytes_at(&self.file, offset - compared, compared)?;
+        if self.file.metadata()?.len() < offset || !self.last_bytes.ends_with(&reread) {
             let note =
                 "the log was emptied, so lines may be missing here; a program does that with `> /dev/stderr`";
-            self.jump(self.start, note.to_owned(), before);
+            self.skip_gap(self.start, note.to_owned(), notes);
             return bytes_at(&self.file, 0, CHUNK_BYTES);
         }
+
         let bytes = bytes_at(&self.file, offset, CHUNK_BYTES)?;
         if offset == 0 && self.start > 0 && !bytes.is_empty() {
             let note = "the log was moved to log.old here; what was written in that instant may be missing";
-            before.push(Item::Note(note.to_owned()));
+            notes.push(Item::Note(note.to_owned()));
         }
         Ok(bytes)
     }
 
-    /// Goes on after a gap.
-    fn jump(&mut self, position: u64, note: String, before: &mut Vec<Item>) {
-        before.extend(self.unfinished_line());
-        before.push(Item::Note(note));
+    /// Continues at `position` after a gap, which ends the current line.
+    fn skip_gap(&mut self, position: u64, note: String, notes: &mut Vec<Item>) {
+        notes.extend(self.unfinished_line());
+        notes.push(Item::Note(note));
         self.go_to(position);
     }
 }
 
+/// Reads at most `most` bytes at `offset`.
 fn bytes_at(file: &File, offset: u64, most: u64) -> io::Result<Vec<u8>> {
     let mut bytes = vec![0; file.metadata()?.len().saturating_sub(offset).min(most) as usize];
     let length = file.read_at(&mut bytes, offset)?;
@@ -215,6 +256,7 @@ fn bytes_at(file: &File, offset: u64, most: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
+/// Decodes UTF-8, and escapes the invalid bytes.
 fn text(bytes: &[u8]) -> String {
     bytes.utf8_chunks().map(|chunk| format!("{}{}", chunk.valid(), chunk.invalid().escape_ascii())).collect()
 }

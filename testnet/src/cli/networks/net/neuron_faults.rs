@@ -46,11 +46,12 @@ fn period(text: &str) -> Result<u64, taonet_subnets::Error> {
     values::millis(text, None)
 }
 
-/// Changes the faults of a neuron, and returns those that it has now.
+/// Changes the faults of a neuron. Returns a line that lists the faults that it has now.
 pub(super) async fn change(
     record: &mut NetworkRecord,
     name: &str,
-    (link, args): (Change, NeuronArgs),
+    link: Change,
+    args: NeuronArgs,
     output: Output,
 ) -> Result<String, CliError> {
     let NeuronArgs { stall, limit, per, keep_states, fail_next, upgrade } = args;
@@ -61,9 +62,13 @@ pub(super) async fn change(
                     --fail-next 1 --upgrade";
         return Err(CliError::new("nothing to change", hint));
     }
+
     let index = neuron_links::position(record, name)?;
     let neuron = &record.neurons[index];
     change.check(neuron)?;
+
+    // Faults are applied at an address that only this neuron uses. A built-in neuron gets one on its first fault,
+    // and must restart to use it.
     if neuron.program.is_none() && ports::OwnLink::of(neuron).is_none() && ports::are_possible(record).await?
     {
         ports::open(record, &[neuron]).await?;
@@ -73,6 +78,7 @@ pub(super) async fn change(
             serving::serving_again(&client, &record.neurons[index], nonce, record.slot_ms).await?;
         }
     }
+
     neuron_links::change(record, name, &change).await?;
     let row =
         neuron_links::traffic(record).await.into_iter().find(|row| row.name == name).unwrap_or_default();
@@ -81,16 +87,19 @@ pub(super) async fn change(
             "{name} has not connected to its own address yet; `taonet net show` counts the hits"
         ));
     }
+
     Ok(line(&row).unwrap_or_else(|| format!("{name} has no fault")))
 }
 
-/// Takes back the faults of the links of these neurons. Returns a line for each that had one.
+/// Removes the link faults of these neurons. Returns a line for each neuron that had any.
 pub(super) async fn heal(record: &NetworkRecord, names: &[String]) -> Result<Vec<String>, CliError> {
     let mut faulty = neuron_links::traffic(record).await;
     faulty.retain(|row| names.contains(&row.name) && !row.faults.is_empty());
+
     for name in names {
         neuron_links::heal(record, name).await?;
     }
+
     Ok(faulty.iter().map(|row| format!("healed: {} ({})", row.name, row.faults.join(", "))).collect())
 }
 
@@ -101,18 +110,21 @@ pub(super) async fn give_uids_back(
 ) -> Result<Vec<String>, CliError> {
     let mut lines = Vec::new();
     for name in names {
-        lines.extend(record.give_uid_back(name).await?.map(|Replaced { uid, by, .. }| {
-            format!("healed: {name} has UID {uid} again, and {by} has none; to publish its axon: taonet restart {name}")
-        }));
+        if let Some(Replaced { uid, by, .. }) = record.give_uid_back(name).await? {
+            lines.push(format!(
+                "healed: {name} has UID {uid} again, and {by} has none; to publish its axon: taonet restart {name}"
+            ));
+        }
     }
     Ok(lines)
 }
 
+/// The line that lists a neuron's faults, if it has any.
 fn line(row: &Traffic) -> Option<String> {
     (!row.faults.is_empty()).then(|| format!("{} ↔ nodes  {}", row.name, row.faults.join(", ")))
 }
 
-/// The counts of the neurons that have addresses of their own, and a line for each fault.
+/// Formats the traffic of the neurons that have addresses of their own, followed by their faults.
 pub(super) fn show(rows: &[Traffic], replaced: &[Replaced]) -> String {
     let table = Table::new(rows)
         .text("NEURON", |row| &row.name)
@@ -122,14 +134,23 @@ pub(super) fn show(rows: &[Traffic], replaced: &[Replaced]) -> String {
         .number("A SECOND", |row| format!("{:.1}", row.requests_per_second))
         .number("PEAK", |row| row.peak_per_second)
         .number("CALLS", |row| row.calls);
-    let hits = rows.iter().map(|row| (&row.name, row.hits_in_words())).filter(|(_, hits)| !hits.is_empty());
-    let partial = rows.iter().any(|row| row.is_partial);
-    let lines = (rows.iter().filter_map(line))
-        .chain(replaced.iter().map(|one| format!("{} has lost UID {} to {}", one.name, one.uid, one.by)))
-        .chain(hits.map(|(name, hits)| format!("{name} was hit: {hits}")))
-        .chain(
-            partial.then(|| "counts are missing, because a node has restarted or does not answer".to_owned()),
-        );
-    let table = if rows.is_empty() { String::new() } else { format!("\n{table}") };
-    lines.fold(table, |text, line| text + &line + "\n")
+    let mut text = if rows.is_empty() { String::new() } else { format!("\n{table}") };
+
+    for faults in rows.iter().filter_map(line) {
+        text += &format!("{faults}\n");
+    }
+    for Replaced { name, uid, by, .. } in replaced {
+        text += &format!("{name} has lost UID {uid} to {by}\n");
+    }
+    for row in rows {
+        let hits = row.hits_in_words();
+        if !hits.is_empty() {
+            text += &format!("{} was hit: {hits}\n", row.name);
+        }
+    }
+    if rows.iter().any(|row| row.is_partial) {
+        text += "counts are missing, because a node has restarted or does not answer\n";
+    }
+
+    text
 }

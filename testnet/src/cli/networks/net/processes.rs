@@ -14,7 +14,6 @@ use crate::{
         health::forecast::will_stop,
         neurons,
         node::{self, NodeState},
-        process::Process,
         record::{NetworkRecord, NodeRecord},
         waits::serving,
     },
@@ -31,7 +30,7 @@ pub(super) enum Action {
 }
 
 impl Action {
-    fn past(self) -> &'static str {
+    fn past_tense(self) -> &'static str {
         match self {
             Action::Kill => "killed",
             Action::Pause => "paused",
@@ -59,8 +58,10 @@ impl Action {
         with_neurons: bool,
         screen: &mut Screen,
     ) -> Result<String, CliError> {
+        // Only a restart starts processes, so only it needs the network's turn (its lock).
         let turn = if self == Action::Restart { Some(record.take_turn("restarting").await?) } else { None };
         let (chosen, unchanged) = self.choose(record, names, with_neurons)?;
+
         let nodes =
             Vec::from_iter(chosen.iter().filter_map(|index| Some(record.nodes.get(*index)?.name.as_str())));
         if matches!(self, Action::Kill | Action::Pause)
@@ -69,14 +70,20 @@ impl Action {
         {
             screen.line(warning);
         }
+
+        // The nodes that restart without their databases. Restarting creates new ones, so this is noted first.
+        let has_no_database = |index: &usize| {
+            self == Action::Restart && record.nodes.get(*index).is_some_and(NodeRecord::has_lost_database)
+        };
+        let mut without_database = Vec::from_iter(chosen.iter().copied().filter(has_no_database));
+
+        // Apply the action to every process, and remember only the first failure.
         let mut done = Vec::new();
         let mut failed = None;
         let mut starting = Vec::new();
-        let is_lost = |index: &usize| {
-            self == Action::Restart && record.nodes.get(*index).is_some_and(NodeRecord::has_lost_database)
-        };
-        let mut lost = Vec::from_iter(chosen.iter().copied().filter(is_lost));
         for index in chosen {
+            // The nodes come first among the members, so the subtraction gives a neuron's index, or `None` for a
+            // node.
             let result = match (self, index.checked_sub(record.nodes.len())) {
                 (Action::Kill, None) => node::kill(&record.nodes[index]),
                 (Action::Pause, None) => node::pause(&record.nodes[index]),
@@ -88,12 +95,18 @@ impl Action {
                 (Action::Kill, Some(neuron)) => neurons::kill(&record.neurons[neuron]),
                 (Action::Pause, Some(neuron)) => neurons::pause(&record.neurons[neuron]),
                 (Action::Resume, Some(neuron)) => {
-                    record.neurons[neuron].process.iter().for_each(Process::resume);
+                    if let Some(process) = &record.neurons[neuron].process {
+                        process.resume();
+                    }
                     Ok(())
                 }
-                (Action::Restart, Some(neuron)) => {
-                    neurons::restart(record, neuron).await.map(|started| starting.push((neuron, started)))
-                }
+                (Action::Restart, Some(neuron)) => match neurons::restart(record, neuron).await {
+                    Ok(started) => {
+                        starting.push((neuron, started));
+                        Ok(())
+                    }
+                    Err(failure) => Err(failure),
+                },
             };
             match result {
                 Ok(()) => done.push(index),
@@ -101,11 +114,13 @@ impl Action {
             }
         }
         drop(turn);
+
         if self == Action::Restart && done.iter().any(|index| *index < record.nodes.len()) {
-            lost.retain(|index| done.contains(index));
-            failed = failed.or(Box::pin(after_restart(record, &lost, screen)).await.err());
+            without_database.retain(|index| done.contains(index));
+            failed = failed.or(Box::pin(after_restart(record, &without_database, screen)).await.err());
         }
-        // A neuron that is cut off cannot show that it works.
+
+        // Wait until each restarted neuron works. A neuron that is cut off from the nodes cannot show that it does.
         starting.retain(|(index, _)| !neuron_links::is_cut_off(&record.neurons[*index]));
         for (index, (client, nonce)) in starting {
             let neuron = &record.neurons[index];
@@ -116,22 +131,24 @@ impl Action {
                     .map_err(|failure| failure.error)
             };
             if let Err(failure) = crate::network::waits::awaited::saying(record, screen, works).await {
-                done.retain(|one| *one != record.nodes.len() + index);
+                done.retain(|member| *member != record.nodes.len() + index);
                 failed = failed.or(Some(failure));
             }
             screen.end_status();
         }
+
         let done = if done.is_empty() { "none".to_owned() } else { named(record, &done) };
-        let summary = format!("{}: {done}{}", self.past(), left_as_they_are(record, &unchanged));
+        let summary = format!("{}: {done}{}", self.past_tense(), left_as_they_are(record, &unchanged));
         let Some(mut error) = failed else { return Ok(summary) };
+
         // The summary goes between the message and the log lines below it.
         let end = error.sentence.find('\n').unwrap_or(error.sentence.len());
         error.sentence.insert_str(end, &format!("\n{summary}"));
         Err(error.into())
     }
 
-    /// Returns two lists of indices: the processes to change, and the processes to leave unchanged (rules 1 and 2). The
-    /// indices refer to `record.members()`, which lists the nodes and then the neurons.
+    /// Returns two lists of indices: the processes to change, and the processes to leave unchanged. The indices refer
+    /// to `record.members()`, which lists the nodes and then the neurons.
     pub(super) fn choose(
         self,
         record: &NetworkRecord,
@@ -142,9 +159,13 @@ impl Action {
         let all = if with_neurons { members.len() } else { record.nodes.len() };
         let chosen = select_of(record, names, members.len(), all)?;
         let state = |index: &usize| NodeState::of(members[*index].1);
+
+        // `all` skips the processes that the action would not change.
         if split(names).any(|name| name == "all") {
             return Ok(chosen.into_iter().partition(|index| self.changes(state(index))));
         }
+
+        // A process that is named explicitly must still exist, unless it is to be restarted.
         match chosen.iter().find(|index| self != Action::Restart && state(index) == NodeState::Ended) {
             Some(&ended) => Err(node::not_running(members[ended].0, members[ended].2).into()),
             None => Ok((chosen, Vec::new())),
@@ -152,6 +173,7 @@ impl Action {
     }
 }
 
+/// The line that lists the unchanged processes with their states, or an empty string.
 pub(super) fn left_as_they_are(record: &NetworkRecord, indices: &[usize]) -> String {
     let left = indices.iter().filter_map(|index| record.members().nth(*index));
     let left: Vec<_> =

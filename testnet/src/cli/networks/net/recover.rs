@@ -50,13 +50,15 @@ async fn survey_addresses(global: &Global) -> Result<Survey, ApiError> {
     Ok(survey)
 }
 
+/// Resumes the chain from the longest copy, if it waits for recovery. `survey_nodes` collects the state of the nodes,
+/// and `dir` is the network's folder if the network is on this computer.
 async fn recover(
-    look: impl AsyncFn() -> Result<Survey, ApiError>,
+    survey_nodes: impl AsyncFn() -> Result<Survey, ApiError>,
     dir: Option<&Path>,
     global: &Global,
 ) -> Result<(), CliError> {
     let output = Output::from(global);
-    let survey = Survey::when_settled(look, &mut output.screen()).await?;
+    let survey = Survey::when_settled(survey_nodes, &mut output.screen()).await?;
 
     if survey.furthest().is_some() && !survey.snapshot.waits_for_recovery() {
         output.result(&json!({ "resumed": false }), || {

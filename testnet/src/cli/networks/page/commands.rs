@@ -26,8 +26,10 @@ use taonet_chain::Code;
 use taonet_node::ApiError;
 use tokio::time::timeout;
 
+/// The prefix of a command whose output is wanted as JSON.
 const AS_JSON: &str = "--json ";
 
+/// The patterns of the allowed commands that change nothing.
 const READS: [&str; 17] = [
     "explain epoch --netuid _ --block _",
     "explain neuron _ --netuid _ --block _",
@@ -48,6 +50,7 @@ const READS: [&str; 17] = [
     "guard show //_",
 ];
 
+/// The patterns of the allowed commands that change the network.
 const CHANGES: [&str; 17] = [
     "dev blocks _",
     "dev mine _",
@@ -79,7 +82,7 @@ pub(super) struct Printed {
     ok: bool,
     /// The command's stderr, followed by its stdout.
     pub(super) text: String,
-    /// Its stdout alone, if that is JSON (rule 4).
+    /// Its stdout alone, if the command was run with `--json`.
     #[serde(skip_serializing_if = "Option::is_none")]
     json: Option<Value>,
 }
@@ -96,11 +99,13 @@ pub(super) fn for_network<'c>(command: &'c mut Command, record: &NetworkRecord) 
 /// Runs a command line such as `dev mine 1`, which omits the leading `taonet`.
 pub(super) fn run(live: &Live, line: &str) -> Result<Printed, ApiError> {
     check(line, live.is_dev())?;
+
     let record = live.record();
     let failed = |error| system("the command did not finish", &error);
     let mut command = taonet(&record).map_err(failed)?;
     for_network(&mut command, &record).args(line.split(' '));
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+
     let work = async {
         let child = tokio::process::Command::from(command).kill_on_drop(true).spawn()?;
         let pid = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
@@ -108,11 +113,16 @@ pub(super) fn run(live: &Live, line: &str) -> Result<Printed, ApiError> {
         if let Ok(output) = timeout(COMMAND_TIME, &mut output).await {
             return output;
         }
-        pid.map_or(Ok(()), |pid| kill_process(pid, Signal::INT))?;
+
+        // Interrupt the command first, so that it can clean up. If it times out again, dropping the child kills it.
+        if let Some(pid) = pid {
+            kill_process(pid, Signal::INT)?;
+        }
         timeout(COMMAND_TIME, output).await?
     };
     let output = block_on(async { Ok(work.await.map_err(failed)?) }).map_err(|error| error.error)?;
-    let json = serde_json::from_slice(&output.stdout).ok().filter(|_| line.starts_with(AS_JSON));
+
+    let json = if line.starts_with(AS_JSON) { serde_json::from_slice(&output.stdout).ok() } else { None };
     let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).trim_end().to_owned();
     Ok(Printed { ok: output.status.success(), text, json })
 }
@@ -122,26 +132,38 @@ pub(super) fn only_reads(line: &str) -> bool {
     check(line, false).is_ok()
 }
 
+/// Fails unless the command line is allowed. `is_dev` says whether the network is a development network.
 fn check(line: &str, is_dev: bool) -> Result<(), ApiError> {
-    let is_value = |word: &str| {
-        let is_plain = word.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.,%".contains(letter));
-        is_plain && (1..=256).contains(&word.len()) && !word.starts_with('-')
+    let line = line.strip_prefix(AS_JSON).unwrap_or(line);
+    let is_in = |patterns: &[&str]| patterns.iter().any(|pattern| matches_pattern(line, pattern));
+    let refusal =
+        |sentence| ApiError::new(Code::PolicyViolation, "NotAllowed", sentence, "Run it in a shell.");
+
+    if is_in(&CHANGES) {
+        if !is_dev {
+            return Err(refusal("only a development network can be changed from here"));
+        }
+    } else if !is_in(&READS) {
+        return Err(refusal("this command, or a value in it, is not allowed here"));
+    }
+
+    Ok(())
+}
+
+/// Whether a command line matches a pattern word by word. A `_` at the end of a word of the pattern stands for a value.
+fn matches_pattern(line: &str, pattern: &str) -> bool {
+    let fits = |(expected, word): (&str, &str)| match expected.strip_suffix('_') {
+        Some(prefix) => word.strip_prefix(prefix).is_some_and(is_value),
+        None => expected == word,
     };
-    let fits = |(form, word): (&str, &str)| match form.strip_suffix('_') {
-        Some(start) => word.strip_prefix(start).is_some_and(is_value),
-        None => form == word,
-    };
-    let words = line.strip_prefix(AS_JSON).unwrap_or(line).split(' ');
-    let has = |form: &&str| {
-        form.split(' ').count() == words.clone().count() && form.split(' ').zip(words.clone()).all(fits)
-    };
-    let sentence = match CHANGES.iter().any(has) {
-        true if is_dev => return Ok(()),
-        true => "only a development network can be changed from here",
-        false if READS.iter().any(has) => return Ok(()),
-        false => "this command, or a value in it, is not allowed here",
-    };
-    Err(ApiError::new(Code::PolicyViolation, "NotAllowed", sentence, "Run it in a shell."))
+
+    pattern.split(' ').count() == line.split(' ').count() && pattern.split(' ').zip(line.split(' ')).all(fits)
+}
+
+/// Whether a word is a plain value, which cannot be an option or contain a `/`.
+fn is_value(word: &str) -> bool {
+    let is_plain = word.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.,%".contains(letter));
+    is_plain && (1..=256).contains(&word.len()) && !word.starts_with('-')
 }
 
 #[cfg(test)]

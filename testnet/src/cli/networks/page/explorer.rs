@@ -41,11 +41,12 @@ const MAX_SENTENCE: usize = 4_000;
 const PATHS: &str = "Use blocks, subnets, block/HEIGHT, transaction/HASH, account/ADDRESS, subnet/NETUID or \
                      neuron/NETUID/UID.";
 
+/// Builds the view for one request.
 struct Explorer<'a> {
     client: &'a Client,
     record: NetworkRecord,
     names: Names,
-    /// The table that does not begin at its first row, and where it begins (rule 1).
+    /// From the path's query, as in `?events=100`: the title of a table, and the position at which it begins.
     start: Option<(&'a str, u64)>,
 }
 
@@ -54,15 +55,18 @@ pub(super) fn view(live: &Live, path: &str) -> Result<View, ApiError> {
     if path.len() > MAX_PATH {
         return Err(ApiError::invalid("the text is too long", &format!("Use at most {MAX_PATH} bytes.")));
     }
+
     let record = live.record();
     let names = Names::new(&[]);
     let node = live.client()?;
     names.use_network(&Global { network: Some(record.id.clone()), ..Global::default() });
+
     node.ask(async |client| {
         let explorer = Explorer { client, record, names, start: None };
         if let Some(wanted) = path.strip_prefix("search/") {
             return explorer.search(wanted.trim()).await;
         }
+
         let Some((plain, start)) = path.split_once('?') else { return explorer.at(path).await };
         let (table, first) = start.split_once('=').ok_or_else(|| no_view(path))?;
         let view = Explorer { start: Some((table, number(first)?)), ..explorer }.at(plain).await?;
@@ -86,6 +90,7 @@ fn found<T>(answer: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
     }
 }
 
+/// A link to the view of a block. The other `to_` functions make links in the same way.
 fn to_block(height: u64) -> Text {
     link(grouped(height), format!("block/{height}"))
 }
@@ -114,6 +119,7 @@ fn texts(value: &Value) -> BTreeSet<&str> {
 }
 
 impl Explorer<'_> {
+    /// The view at a path that has no query.
     async fn at(&self, path: &str) -> Result<View, ApiError> {
         match path.split_once('/').unwrap_or((path, "")) {
             ("blocks", "") => self.blocks().await,
@@ -131,13 +137,18 @@ impl Explorer<'_> {
         }
     }
 
-    /// The account of an address, a name, or a plain URI such as `//zoe` (rule 4).
+    /// The account of an address, a name, or a plain URI such as `//zoe`. The word comes from a browser, so it is never
+    /// read as a file or a secret.
     fn account_of(&self, word: &str) -> Result<AccountId, ApiError> {
         let of_ethereum = || Some(Address::from_hex(word)?.account());
         let of_uri = || {
-            word.strip_prefix("//").filter(|name| keys::is_name(name))?;
+            let name = word.strip_prefix("//")?;
+            if !keys::is_name(name) {
+                return None;
+            }
             Some(Keypair::from_uri(word).ok()?.account())
         };
+
         let account = word.parse().ok().or_else(of_ethereum).or_else(|| self.names.find_account(word));
         account.or_else(of_uri).ok_or_else(|| {
             let remedy =
@@ -159,19 +170,26 @@ impl Explorer<'_> {
     fn sentence(&self, event: &proto::Event, limit: usize) -> Text {
         let fields = Value::Object(screens::fields(event));
         let values = texts(&fields);
+
         // These names belong to no network, so the sentence keeps its addresses.
-        linked(&screens::sentence(event, &Names::new(&[])), limit, |word| match values.contains(word) {
-            true if word.parse::<AccountId>().is_ok() => Some(self.to_account(word)),
-            true => Address::from_hex(word).map(|one| link(word, format!("account/{}", one.account()))),
-            false => None,
+        let sentence = screens::sentence(event, &Names::new(&[]));
+        linked(&sentence, limit, |word| {
+            if !values.contains(word) {
+                None
+            } else if word.parse::<AccountId>().is_ok() {
+                Some(self.to_account(word))
+            } else {
+                Address::from_hex(word).map(|address| link(word, format!("account/{}", address.account())))
+            }
         })
     }
 
+    /// Formats the arguments of a call like the fields of an event.
     fn arguments(&self, call: &str, json: String, limit: usize) -> Text {
         self.sentence(&proto::Event { name: call.to_owned(), fields_json: json, netuid: None }, limit)
     }
 
-    /// Where the path lets the table with this title begin.
+    /// The position at which the table with this title begins, if the path gives one.
     fn start_of(&self, title: &str) -> Option<u64> {
         self.start.filter(|(table, _)| table.eq_ignore_ascii_case(title)).map(|(_, first)| first)
     }
@@ -179,14 +197,17 @@ impl Explorer<'_> {
     /// A table of at most [`MAX_ROWS`] items, for the view at `path`.
     fn table<T>(
         &self,
-        (path, title): (&str, &'static str),
+        path: &str,
+        title: &'static str,
         columns: &'static [&'static str],
         items: &[T],
         row: impl Fn(&T) -> Vec<Text>,
     ) -> Section {
         let first = self.start_of(title).map_or(0, |first| items.len().min(first as usize));
         let end = items.len().min(first + MAX_ROWS);
-        let from = |label, first| text(" ") + link(label, format!("{path}?{}={first}", title.to_lowercase()));
+        let page_link =
+            |label, first| text(" ") + link(label, format!("{path}?{}={first}", title.to_lowercase()));
+
         let mut footer = match end - first {
             _ if items.is_empty() => text("None."),
             0 => text(format!("The table has only {} rows.", items.len())),
@@ -194,11 +215,12 @@ impl Explorer<'_> {
             _ => Text::default(),
         };
         if first > 0 {
-            footer = footer + from("Previous rows", first.saturating_sub(MAX_ROWS));
+            footer = footer + page_link("Previous rows", first.saturating_sub(MAX_ROWS));
         }
         if end < items.len() {
-            footer = footer + from("Next rows", end);
+            footer = footer + page_link("Next rows", end);
         }
+
         Section { title, columns, rows: items[first..end].iter().map(row).collect(), footer }
     }
 }

@@ -49,18 +49,49 @@ b, g, p, s, t and T show their command first. Edit it, and run it with Enter.";
 /// The indentation of continuation lines. It matches the column at which the text starts in `taonet explain`.
 const INDENT: usize = 14;
 
+/// A place in a tab or in the pager. Columns count in steps of [`COLUMN`] characters.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Position {
+    column: usize,
+    row: usize,
+}
+
+/// A text that temporarily replaces the tab.
+#[derive(Debug)]
+pub(super) struct Pager {
+    text: String,
+    /// How far the text is scrolled.
+    offset: Position,
+}
+
+impl Pager {
+    pub(super) fn new(text: String) -> Pager {
+        Pager { text, offset: Position::default() }
+    }
+}
+
+/// How far the user has come in the story.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct StoryProgress {
+    pub(super) step: usize,
+    /// The user's answer to the quiz in the last step.
+    pub(super) answer: Option<usize>,
+}
+
 /// What is on the screen.
 #[derive(Debug, Default)]
 pub(super) struct View {
-    pub(super) seen: Overview,
+    pub(super) overview: Overview,
+    /// An index into [`TABS`].
     pub(super) tab: usize,
     /// The selected column of a matrix, and the selected row. The row number counts only the rows that have a command.
-    pub(super) cursor: (usize, usize),
-    /// A text that temporarily replaces the tab, together with the text's scroll position as `(column, row)`.
-    pub(super) pager: Option<(String, (usize, usize))>,
-    /// The current step of the story, and the user's answer to the quiz in the last step.
-    pub(super) step: Option<(usize, Option<usize>)>,
+    pub(super) cursor: Position,
+    pub(super) pager: Option<Pager>,
+    /// Set while the story is shown.
+    pub(super) story_progress: Option<StoryProgress>,
+    /// The command that the user is editing.
     pub(super) prompt: Option<String>,
+    /// The short output of the last command, which is shown below the tab.
     result: String,
     /// The size of the terminal.
     pub(super) width: usize,
@@ -68,149 +99,219 @@ pub(super) struct View {
 }
 
 impl View {
-    pub(super) fn update(&mut self, seen: Overview) {
-        let old = std::mem::replace(&mut self.seen, seen);
-        let is_same = (old.netuid, old.network.branch) == (self.seen.netuid, self.seen.network.branch);
+    /// Takes in newly polled data. If a past epoch is on the screen, the list of epochs stays as it is.
+    pub(super) fn update(&mut self, overview: Overview) {
+        let old = std::mem::replace(&mut self.overview, overview);
+
+        // The old epochs are useless after a switch to another subnet, or after a revert, which starts a new branch.
+        let is_same =
+            (old.netuid, old.network.branch) == (self.overview.netuid, self.overview.network.branch);
         if is_same && old.chosen.is_some() {
-            self.seen.epochs = old.epochs;
-            self.seen.chosen = old.chosen;
+            self.overview.epochs = old.epochs;
+            self.overview.chosen = old.chosen;
         } else {
-            self.step = None;
+            self.story_progress = None;
         }
     }
 
     /// Shows an earlier or a later epoch. After the last epoch, returns to the live view.
     pub(super) fn move_epoch(&mut self, by: isize) {
-        let Some(shown) = self.seen.past().len().checked_sub(1) else { return };
-        self.seen.chosen =
-            Some(shown.saturating_add_signed(by)).filter(|next| *next < self.seen.epochs.len());
+        let Some(shown) = self.overview.epochs_until_shown().len().checked_sub(1) else { return };
+        let next = shown.saturating_add_signed(by);
+        self.overview.chosen = (next < self.overview.epochs.len()).then_some(next);
     }
 
     fn story(&self) -> Option<&Story> {
-        self.seen.past().last()?.story.as_ref()
+        self.overview.epochs_until_shown().last()?.story.as_ref()
     }
 
     /// Shows a step of the story, and opens the tab that has the numbers for this step. After the last step, returns to
     /// the live view.
     pub(super) fn show_step(&mut self, step: usize) {
         let Some(story) = self.story() else {
-            return "The story needs an epoch that paid two miners differently.".clone_into(&mut self.result);
+            "The story needs an epoch that paid two miners differently.".clone_into(&mut self.result);
+            return;
         };
+
         let name = match story.steps.get(step) {
-            None => return self.follow(),
+            None => return self.go_live(),
             Some(("weights", ..)) => "Weights",
             Some(("payments", ..)) => "Paid",
             Some(_) => "Neurons",
         };
         self.tab = TABS.iter().position(|tab| tab.0 == name).unwrap_or_default();
-        self.step = Some((step, None));
-        self.cursor = (0, 0);
+        self.story_progress = Some(StoryProgress { step, answer: None });
+        self.cursor = Position::default();
+
+        // Pin the epoch on the screen, so that a new epoch does not change the story.
         self.move_epoch(0);
     }
 
-    pub(super) fn follow(&mut self) {
-        self.step = None;
-        self.seen.chosen = None;
+    /// Closes the story, and shows the newest epoch from now on.
+    pub(super) fn go_live(&mut self) {
+        self.story_progress = None;
+        self.overview.chosen = None;
     }
 
+    /// The current step of the story, which replaces the footer. Returns `None` if no story is shown.
     fn story_lines(&self) -> Option<Vec<Line>> {
         let Story { steps, answers, .. } = self.story()?;
-        let (step, answer) = self.step?;
+        let StoryProgress { step, answer } = self.story_progress?;
         let (_, title, mut texts) = steps.get(step)?.clone();
+
+        // The last step is a quiz: list the answers, and then the feedback to the one that the user chose.
         let mut keys = "Enter next  ← back  Esc close";
         if step + 1 == steps.len() {
             texts.extend(('a'..).zip(answers).map(|(key, (text, _))| format!("  {key}  {text}")));
             texts.push(answer.map_or("", |answer| answers[answer].1).to_owned());
             keys = "a b c answer  ← back  Esc close";
         }
+
         let title = heading(format!("{:─<1$}", format!("─ {} of 5 · {title} ", step + 1), self.width));
         let lines = texts.iter().flat_map(|text| wrapped(text, self.width, 0)).map(plain);
         Some([title].into_iter().chain(lines).chain([plain(""), plain(keys)]).collect())
     }
 
+    /// All lines of the pager or of the current tab, before scrolling.
     fn body(&self) -> Vec<Line> {
-        match &self.pager {
-            Some((text, _)) => rewrapped(text, self.width, INDENT).into_iter().map(plain).collect(),
-            None => TABS[self.tab].1(&self.seen, self.cursor.0),
+        if let Some(pager) = &self.pager {
+            return rewrapped(&pager.text, self.width, INDENT).into_iter().map(plain).collect();
         }
+
+        let (_, render) = TABS[self.tab];
+        render(&self.overview, self.cursor.column)
     }
 
+    /// The command of the selected row.
     pub(super) fn chosen_command(&self) -> Option<String> {
-        self.body().into_iter().filter_map(|line| line.command).take(self.cursor.1 + 1).last()
+        self.body().into_iter().filter_map(|line| line.command).take(self.cursor.row + 1).last()
     }
 
+    /// Scrolls the pager if it is open, and otherwise moves the selection.
     pub(super) fn scroll(&mut self, right: isize, down: isize) {
         let body = self.body();
         let choices = body.iter().filter(|line| self.pager.is_some() || line.command.is_some());
         let columns = choices.clone().map(|line| line.text.chars().count() / COLUMN).max().unwrap_or(0);
         let rows = choices.count();
-        let (column, row) = self.pager.as_mut().map_or(&mut self.cursor, |(_, first)| first);
-        *column = column.saturating_add_signed(right).min(columns.saturating_sub(2));
-        *row = row.saturating_add_signed(down).min(rows.saturating_sub(1));
+
+        let position = match &mut self.pager {
+            Some(pager) => &mut pager.offset,
+            None => &mut self.cursor,
+        };
+        position.column = position.column.saturating_add_signed(right).min(columns.saturating_sub(2));
+        position.row = position.row.saturating_add_signed(down).min(rows.saturating_sub(1));
     }
 
     /// Shows the output of a command: below the tab if the output is short, otherwise in the pager.
     pub(super) fn show_result(&mut self, command: &str, text: &str) {
         self.result = format!("$ taonet {command}\n{text}");
         if text.lines().count() > 2 {
-            self.pager = Some((std::mem::take(&mut self.result), (0, 0)));
+            self.pager = Some(Pager::new(std::mem::take(&mut self.result)));
         }
     }
 
     /// The header and the current tab as plain text, for output that is not a terminal.
     pub(super) fn text(&self) -> String {
-        let lines = header(&self.seen).into_iter().chain(self.body());
+        let lines = header(&self.overview).into_iter().chain(self.body());
         lines.map(|line| without_control_codes(line.text.trim_end()) + "\n").collect()
     }
 
+    /// Lays out the whole screen: the header, the tab bar, as much of the body as fits, and the footer at the bottom.
     fn lines(&self) -> Vec<Line> {
         let View { width, height, .. } = *self;
-        let mut footer: Vec<Line> = rewrapped(&self.result, width, INDENT).into_iter().map(plain).collect();
-        if let Some(prompt) = &self.prompt {
-            footer =
-                wrapped(&format!("$ taonet {prompt}_"), width, INDENT).into_iter().map(heading).collect();
-        }
-        footer.push(plain(match (&self.prompt, &self.pager) {
-            (Some(_), _) => "Enter run  Esc cancel",
-            (_, Some(_)) => "arrows scroll  Esc back",
-            _ => KEYS,
-        }));
-        let footer = self.story_lines().unwrap_or(footer);
-        let tab = |(index, (name, _)): (usize, &Tab)| {
-            if index == self.tab {
-                format!("[{}:{name}] ", index + 1)
-            } else {
-                format!("{}:{name} ", index + 1)
-            }
-        };
-        let mut lines = header(&self.seen);
-        lines.push(plain(format!("─ {:─<width$}", TABS.iter().enumerate().map(tab).collect::<String>())));
+        let footer = self.story_lines().unwrap_or_else(|| self.footer());
+
+        let mut lines = header(&self.overview);
+        lines.push(self.tab_bar());
+
         let room = height.saturating_sub(lines.len() + footer.len());
-        let body = self.body();
-        let chosen = (0..body.len()).filter(|at| body[*at].command.is_some()).take(self.cursor.1 + 1).last();
-        let cell = chosen.and_then(|at| body[at].cell);
-        let left = cell.map_or(self.cursor.0, |cell| cell.saturating_sub((width / COLUMN).saturating_sub(2)));
-        // The first line and the first column of a tab stay in place while the rest scrolls.
-        let (fixed, (column, first)) = match &self.pager {
-            Some((_, first)) => (0, *first),
-            None => (1, (left, chosen.map_or(0, |at| (at + 1).saturating_sub(room)))),
-        };
-        let visible = body.into_iter().enumerate().filter(|(at, _)| *at < fixed || *at >= first + fixed);
-        lines.extend(visible.map(|(at, line)| {
-            let sign = (Some(at) == chosen).then(|| cell.map_or(0, |cell| (cell - left + 1) * COLUMN));
-            let start = line.text.chars().take(fixed * COLUMN);
-            let rest = line.text.chars();
-            let letters = [' '].into_iter().chain(start).chain(rest.skip((fixed + column) * COLUMN));
-            let text =
-                letters.enumerate().map(|(at, letter)| if Some(at) == sign { '›' } else { letter }).collect();
-            Line { text, is_heading: line.is_heading || sign.is_some(), ..line }
-        }));
+        lines.extend(self.scrolled_body(room));
+
+        // Cut or pad the body, so that the footer ends on the last row.
         lines.resize_with(height.saturating_sub(footer.len()), Line::default);
+
         let cut = |line: Line| Line {
             text: without_control_codes(&line.text).chars().take(width).collect(),
             ..line
         };
         lines.into_iter().chain(footer).take(height).map(cut).collect()
+    }
+
+    /// The prompt or the last result, followed by the keys that work now.
+    fn footer(&self) -> Vec<Line> {
+        let mut footer: Vec<Line> = match &self.prompt {
+            Some(prompt) => {
+                wrapped(&format!("$ taonet {prompt}_"), self.width, INDENT).into_iter().map(heading).collect()
+            }
+            None => rewrapped(&self.result, self.width, INDENT).into_iter().map(plain).collect(),
+        };
+
+        footer.push(plain(match (&self.prompt, &self.pager) {
+            (Some(_), _) => "Enter run  Esc cancel",
+            (_, Some(_)) => "arrows scroll  Esc back",
+            _ => KEYS,
+        }));
+        footer
+    }
+
+    fn tab_bar(&self) -> Line {
+        let mut tabs = String::new();
+        for (index, (name, _)) in TABS.iter().enumerate() {
+            let label = format!("{}:{name}", index + 1);
+            tabs += &if index == self.tab { format!("[{label}] ") } else { format!("{label} ") };
+        }
+
+        let width = self.width;
+        plain(format!("─ {tabs:─<width$}"))
+    }
+
+    /// The body, scrolled so that the selection is within the first `room` lines. The selection is marked with `›`.
+    fn scrolled_body(&self, room: usize) -> Vec<Line> {
+        let body = self.body();
+        let selected_line =
+            (0..body.len()).filter(|index| body[*index].command.is_some()).take(self.cursor.row + 1).last();
+        let selected_cell = selected_line.and_then(|index| body[index].cell);
+
+        // A matrix scrolls sideways just enough to show the selected cell. Other tabs scroll with the cursor.
+        let hidden_columns = match selected_cell {
+            Some(cell) => cell.saturating_sub((self.width / COLUMN).saturating_sub(2)),
+            None => self.cursor.column,
+        };
+        let hidden_rows = selected_line.map_or(0, |index| (index + 1).saturating_sub(room));
+
+        // The first line and the first column of a tab stay in place while the rest scrolls. The pager has neither.
+        let (fixed, offset) = match &self.pager {
+            Some(pager) => (0, pager.offset),
+            None => (1, Position { column: hidden_columns, row: hidden_rows }),
+        };
+
+        let mut visible = Vec::new();
+        for (index, line) in body.into_iter().enumerate() {
+            if index >= fixed && index < fixed + offset.row {
+                continue;
+            }
+
+            // The leading space is the place of the marker for a whole row.
+            let mut letters = vec![' '];
+            letters.extend(line.text.chars().take(fixed * COLUMN));
+            letters.extend(line.text.chars().skip((fixed + offset.column) * COLUMN));
+
+            let is_selected = Some(index) == selected_line;
+            if is_selected {
+                let marker = selected_cell.map_or(0, |cell| (cell - hidden_columns + 1) * COLUMN);
+                if let Some(letter) = letters.get_mut(marker) {
+                    *letter = '›';
+                }
+            }
+
+            visible.push(Line {
+                text: String::from_iter(letters),
+                is_heading: line.is_heading || is_selected,
+                ..line
+            });
+        }
+
+        visible
     }
 
     /// The text and the escape codes that draw the whole screen.
@@ -225,9 +326,11 @@ impl View {
     }
 }
 
+/// Adds escape codes that color the symbols in a line.
 fn colored(text: &str) -> String {
     let mut codes = String::new();
     let mut current = color::Reset.fg_str();
+
     for letter in text.chars() {
         let color = match letter {
             '●' | '✔' => color::Green.fg_str(),
@@ -236,11 +339,13 @@ fn colored(text: &str) -> String {
             '─' => color::LightBlack.fg_str(),
             _ => color::Reset.fg_str(),
         };
-        if std::mem::replace(&mut current, color) != color {
+        if color != current {
+            current = color;
             codes.push_str(color);
         }
         codes.push(letter);
     }
+
     codes
 }
 
@@ -248,14 +353,14 @@ fn colored(text: &str) -> String {
 pub(super) type Tab = (&'static str, fn(&Overview, usize) -> Vec<Line>);
 
 pub(super) const TABS: [Tab; 8] = [
-    ("Neurons", |seen, _| neurons(seen)),
-    ("Weights", |seen, column| matrix(seen, column, false)),
-    ("Bonds", |seen, column| matrix(seen, column, true)),
-    ("Paid", |seen, _| payments(seen)),
-    ("Subnets", |seen, _| subnets(seen)),
-    ("Nodes", |seen, _| nodes(seen)),
-    ("Events", |seen, _| events(seen)),
-    ("Governance", |seen, _| governance(seen)),
+    ("Neurons", |overview, _| neurons(overview)),
+    ("Weights", |overview, column| matrix(overview, column, false)),
+    ("Bonds", |overview, column| matrix(overview, column, true)),
+    ("Paid", |overview, _| payments(overview)),
+    ("Subnets", |overview, _| subnets(overview)),
+    ("Nodes", |overview, _| nodes(overview)),
+    ("Events", |overview, _| events(overview)),
+    ("Governance", |overview, _| governance(overview)),
 ];
 
 /// The width of a name and of a matrix cell, in characters.
@@ -298,19 +403,22 @@ impl Overview {
     }
 
     /// The epochs up to and including the epoch on the screen.
-    fn past(&self) -> &[EpochRecord] {
+    fn epochs_until_shown(&self) -> &[EpochRecord] {
         self.chosen.and_then(|chosen| self.epochs.get(..=chosen)).unwrap_or(&self.epochs)
     }
 
     /// The command that explains the epoch on the screen. A subnet's last epoch is explained as of the newest block,
-    /// so that the answer says what has changed since. A UID may have changed hands by then.
+    /// so that the answer says what has changed since. A UID may belong to another hotkey by then, so in that case the
+    /// neurons are named by their keys.
     pub(super) fn explain_command(&self, topic: &str, neurons: &[&NeuronRecord]) -> Option<String> {
-        let ran = self.past().last()?.block;
+        let ran = self.epochs_until_shown().last()?.block;
         let is_last = self.subnet().is_some_and(|subnet| subnet.last_epoch == ran);
+
         let word = |neuron: &&NeuronRecord| {
             if is_last { format!(" {}", self.key_of(neuron)) } else { format!(" {}", neuron.uid) }
         };
         let neurons = String::from_iter(neurons.iter().map(word));
+
         let block = if is_last { self.network.height } else { ran };
         Some(format!("explain {topic}{neurons} --netuid {} --block {block}", self.netuid))
     }
@@ -328,25 +436,32 @@ impl Overview {
         self.neurons(|neuron, validates| neuron.mined > 0.0 || !validates)
     }
 
+    /// The neurons of the epoch on the screen that `is_wanted` selects. Its second argument says whether the neuron is
+    /// a validator.
     fn neurons(&self, is_wanted: fn(&NeuronRecord, bool) -> bool) -> Vec<&NeuronRecord> {
-        let Some(epoch) = self.past().last() else { return Vec::new() };
-        let validates = |neuron: &NeuronRecord| {
-            let rates = epoch.cells.binary_search_by_key(&neuron.uid, |cell| cell.0).is_ok();
-            // Earned stake can bring a miner a permit too.
-            let has_mined = |past: &EpochRecord| {
-                past.neurons.get(neuron.uid).is_some_and(|one| one.hotkey == neuron.hotkey && one.mined > 0.0)
-            };
-            let by_permit = || neuron.permit && neuron.stake > 0.0 && !self.epochs.iter().any(has_mined);
-            rates
-                || self
-                    .network
-                    .participants
-                    .get(&neuron.name)
-                    .map_or_else(by_permit, |one| one.role == "validator")
-        };
-        epoch.neurons.iter().filter(|neuron| is_wanted(neuron, validates(neuron))).collect()
+        let Some(epoch) = self.epochs_until_shown().last() else { return Vec::new() };
+        epoch.neurons.iter().filter(|neuron| is_wanted(neuron, self.is_validator(epoch, neuron))).collect()
     }
 
+    /// A neuron is a validator if it has weights in the epoch, or if the network started it as one. For a neuron that
+    /// the network did not start, its permit decides.
+    fn is_validator(&self, epoch: &EpochRecord, neuron: &NeuronRecord) -> bool {
+        let has_weights = epoch.cells.binary_search_by_key(&neuron.uid, |cell| cell.0).is_ok();
+        if has_weights {
+            return true;
+        }
+        if let Some(participant) = self.network.participants.get(&neuron.name) {
+            return participant.role == "validator";
+        }
+
+        // A miner can get a permit too, from the stake that it has earned.
+        let has_mined = |earlier: &EpochRecord| {
+            earlier.neurons.get(neuron.uid).is_some_and(|old| old.hotkey == neuron.hotkey && old.mined > 0.0)
+        };
+        neuron.permit && neuron.stake > 0.0 && !self.epochs.iter().any(has_mined)
+    }
+
+    /// A selectable row that begins with the neuron's name, and explains the neuron.
     fn row(&self, neuron: &NeuronRecord, text: &str) -> Line {
         let command = self.explain_command("neuron", &[neuron]);
         Line { command, ..plain(cell(&neuron.name) + text) }
@@ -354,23 +469,31 @@ impl Overview {
 
     /// Returns a function that draws a neuron's `value` as one bar per epoch. All neurons share the same scale.
     fn history(&self, value: fn(&NeuronRecord) -> f64) -> impl Fn(&NeuronRecord) -> String {
-        let high = self.past().iter().flat_map(|epoch| &epoch.neurons).map(value).fold(0.0, f64::max);
+        let high =
+            self.epochs_until_shown().iter().flat_map(|epoch| &epoch.neurons).map(value).fold(0.0, f64::max);
         move |neuron| {
-            let past = self.past().iter().map(|epoch| epoch.neurons.get(neuron.uid));
-            let past = past.map(|old| old.filter(|old| old.hotkey == neuron.hotkey));
-            past.map(|old| old.map_or(' ', |old| level(value(old) / high))).collect()
+            let mut bars = String::new();
+            for epoch in self.epochs_until_shown() {
+                // The epoch stays blank if another hotkey had the UID then.
+                let old = epoch.neurons.get(neuron.uid).filter(|old| old.hotkey == neuron.hotkey);
+                bars.push(old.map_or(' ', |old| level(value(old) / high)));
+            }
+            bars
         }
     }
 }
 
+/// Shortens or pads a text to the width of a column.
 fn cell(text: &str) -> String {
     format!("{:COLUMN$}", shorten(text, COLUMN - 1, false))
 }
 
+/// A horizontal bar for a share from 0 to 1.
 fn bar(share: f64) -> String {
     format!("{:─<20}", "━".repeat((share.clamp(0.0, 1.0) * 20.0).round() as usize))
 }
 
+/// One character of a sparkline, for a share from 0 to 1.
 fn level(share: f64) -> char {
     ['▁', '▂', '▃', '▄', '▅', '▆', '▇'][(share.clamp(0.0, 1.0) * 6.0).round() as usize]
 }
@@ -379,87 +502,112 @@ fn light(is_on: bool) -> char {
     if is_on { '●' } else { '○' }
 }
 
-fn header(seen: &Overview) -> Vec<Line> {
-    let Network { id, height, nodes, links, production, slot_ms, problem, problems, .. } = &seen.network;
+/// The lines above the tabs: the network, the subnet with its price, and any problem.
+fn header(overview: &Overview) -> Vec<Line> {
+    let Network { id, height, nodes, links, production, slot_ms, problem, problems, .. } = &overview.network;
+
     let lights: String = nodes.iter().map(|node| light(node.state == "running")).collect();
     let open = links.iter().filter(|link| link.state == "open").count();
     let all = links.len();
     let block = grouped(*height);
     let mut lines =
         vec![heading(format!("taonet {id}   block {block}   nodes {lights}   links {open}/{all}"))];
-    if let Some(Subnet { netuid, name, price, next_epoch, note, .. }) = seen.subnet() {
+
+    if let Some(Subnet { netuid, name, price, next_epoch, note, .. }) = overview.subnet() {
         let next = match next_epoch.map(|next| next.saturating_sub(*height)) {
-            _ if seen.chosen.is_some() => "not live (press l to return)".to_owned(),
+            _ if overview.chosen.is_some() => "not live (press l to return)".to_owned(),
             None => "no next epoch".to_owned(),
             Some(left) if *production == "interval" && problem.is_none() => {
                 format!("next in {} s", left.saturating_mul(*slot_ms).div_ceil(1_000))
             }
             Some(left) => format!("waiting; next at block {}", grouped(height + left)),
         };
-        let epoch =
-            seen.past().last().map_or("no epoch".to_owned(), |epoch| format!("epoch {}", epoch.index));
+        let epoch = overview
+            .epochs_until_shown()
+            .last()
+            .map_or("no epoch".to_owned(), |epoch| format!("epoch {}", epoch.index));
         lines.push(plain(format!("subnet {netuid} {}   {epoch}, {next}", shorten(name, 20, false))));
-        let prices = || seen.prices.iter().map(|(_, price)| *price);
+
+        // The sparkline spans at least 1 % of the price, so that tiny changes do not look large.
+        let prices = || overview.prices.iter().map(|(_, price)| *price);
         let low = prices().fold(*price, f64::min);
         let high = prices().fold(*price, f64::max);
-        let past: String =
+        let sparkline: String =
             prices().map(|price| level((price - low) / (high - low).max(high / 100.0))).collect();
-        lines.push(plain(format!("price  {price:.4} τ  {past}")));
-        lines.extend(
-            note.map(|_| plain("       this subnet takes all new TAO here; a public one gets a small part")),
-        );
+        lines.push(plain(format!("price  {price:.4} τ  {sparkline}")));
+        if note.is_some() {
+            lines.push(plain("       this subnet takes all new TAO here; a public one gets a small part"));
+        }
     }
-    lines.extend(seen.network.safe_mode_until.map(|until| heading(format!("○ {}", safe_mode_notice(until)))));
-    let more = if problems.len() > 1 { format!(" (and {} more)", problems.len() - 1) } else { String::new() };
-    let first = problems.first().map(|first| &first.sentence).or(problem.as_ref());
-    lines.extend(first.map(|sentence| heading(format!("✘ {sentence}{more}"))));
-    lines.extend(problems.first().map(|first| plain(format!("  try: {}", first.remedy))));
+
+    if let Some(until) = overview.network.safe_mode_until {
+        lines.push(heading(format!("○ {}", safe_mode_notice(until))));
+    }
+
+    // There is room for only the first problem.
+    if let Some(first) = problems.first() {
+        let more =
+            if problems.len() > 1 { format!(" (and {} more)", problems.len() - 1) } else { String::new() };
+        lines.push(heading(format!("✘ {}{more}", first.sentence)));
+        lines.push(plain(format!("  try: {}", first.remedy)));
+    } else if let Some(sentence) = problem {
+        lines.push(heading(format!("✘ {sentence}")));
+    }
+
     lines
 }
 
-fn neurons(seen: &Overview) -> Vec<Line> {
-    let mut miners = seen.miners();
+/// The tab with the miners by their rewards, the validators, and the two newest events.
+fn neurons(overview: &Overview) -> Vec<Line> {
+    let mut miners = overview.miners();
     miners.sort_by(|a, b| b.mined.total_cmp(&a.mined));
     let mut lines = vec![heading(format!("MINER       METHOD       EARNED(α)  {:20}  BY EPOCH", ""))];
-    let earned = seen.history(|one| one.mined);
-    let trusted = seen.history(|one| one.validator_trust);
+    let earned = overview.history(|neuron| neuron.mined);
+    let trusted = overview.history(|neuron| neuron.validator_trust);
+
     for miner in &miners {
-        let method = seen.network.participants.get(&miner.name).and_then(|one| one.method.as_deref());
+        let method = overview.network.participants.get(&miner.name).and_then(|known| known.method.as_deref());
         let method = cell(if miner.withheld { "(withheld)" } else { method.unwrap_or_default() });
         let bar = bar(miner.mined / miners[0].mined);
-        lines.push(seen.row(miner, &format!("{method}{:10.4}  {bar}  {}", miner.mined, earned(miner))));
+        lines.push(overview.row(miner, &format!("{method}{:10.4}  {bar}  {}", miner.mined, earned(miner))));
     }
+
     lines.extend([plain(""), heading("VALIDATOR   VOTE            VTRUST")]);
-    for validator in seen.validators() {
+    for validator in overview.validators() {
         let vote = cell(&format!("{:.1} %", validator.vote * 100.0));
         let trust = validator.validator_trust;
         lines.push(
-            seen.row(validator, &format!("{vote}{trust:10.4}  {}  {}", bar(trust), trusted(validator))),
+            overview.row(validator, &format!("{vote}{trust:10.4}  {}  {}", bar(trust), trusted(validator))),
         );
     }
+
     lines.push(plain(""));
-    let marks = seen.marks.iter().rev().take(2);
+    let marks = overview.marks.iter().rev().take(2);
     lines.extend(marks.map(|mark| plain(format!("block {}: {}", grouped(mark.block), mark.text))));
     lines
 }
 
-fn matrix(seen: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
+/// The tab of weights or of bonds, with a row for each validator and a column for each miner.
+fn matrix(overview: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
     let (topic, legend) = if of_bonds {
         ("bond", "Each validator's share of all bonds to a miner.")
     } else {
         ("weight", "How validators rate miners. 0.50>0.20 means 0.50 was clipped to 0.20.")
     };
-    let cells = seen.past().last().into_iter().flat_map(|epoch| &epoch.cells);
+
+    // For each validator and miner, the value and the part of it that counted. Only weights can be clipped.
+    let cells = overview.epochs_until_shown().last().into_iter().flat_map(|epoch| &epoch.cells);
     let cells: BTreeMap<_, _> = cells
         .map(|&(from, to, weight, clipped, bond)| {
             ((from, to), if of_bonds { (bond, bond) } else { (weight, clipped) })
         })
         .collect();
-    let miners = seen.miners();
+
+    let miners = overview.miners();
     let high = cells.values().map(|cell| cell.0).fold(0.0, f32::max);
     let mut lines =
         vec![heading(cell("") + &miners.iter().map(|miner| cell(&miner.name)).collect::<String>())];
-    for validator in seen.validators() {
+    for validator in overview.validators() {
         let entry = |miner: &&NeuronRecord| {
             let (value, kept) = cells.get(&(validator.uid, miner.uid)).copied().unwrap_or_default();
             let shade = ['·', '░', '▒', '▓', '█'][((value / high * 4.0).ceil() as usize).min(4)];
@@ -468,16 +616,17 @@ fn matrix(seen: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
             cell(&if value == kept { format!("{shade} {value}") } else { format!("{shade} {value}>{kept}") })
         };
         let column = column.min(miners.len().saturating_sub(1));
-        let explain = |miner: &&NeuronRecord| seen.explain_command(topic, &[validator, miner]);
+        let explain = |miner: &&NeuronRecord| overview.explain_command(topic, &[validator, miner]);
         let text = cell(&validator.name) + &miners.iter().map(entry).collect::<String>();
         lines.push(Line { command: miners.get(column).and_then(explain), cell: Some(column), ..plain(text) });
     }
+
     lines.extend([plain(""), plain(legend)]);
     lines
 }
 
-fn subnets(seen: &Overview) -> Vec<Line> {
-    let Network { subnets, height, .. } = &seen.network;
+fn subnets(overview: &Overview) -> Vec<Line> {
+    let Network { subnets, height, .. } = &overview.network;
     let most = subnets.iter().map(|subnet| subnet.emission).fold(0.0, f64::max);
     let row = |Subnet { netuid, name, price, emission, .. }: &Subnet| Line {
         command: Some(format!("explain emission --block {height}")),
@@ -489,9 +638,10 @@ fn subnets(seen: &Overview) -> Vec<Line> {
         .collect()
 }
 
-fn nodes(seen: &Overview) -> Vec<Line> {
+/// The tab of nodes and links. Enter toggles the selected one.
+fn nodes(overview: &Overview) -> Vec<Line> {
     let mut lines = vec![heading("NODE        STATE       BLOCK")];
-    for node in &seen.network.nodes {
+    for node in &overview.network.nodes {
         let (verb, block) = match node.state {
             "running" => ("kill", grouped(node.height)),
             "paused" => ("resume", String::new()),
@@ -500,8 +650,9 @@ fn nodes(seen: &Overview) -> Vec<Line> {
         let text = format!("{}{} {:10}{block}", cell(&node.name), light(node.state == "running"), node.state);
         lines.push(Line { command: Some(format!("net {verb} {}", node.name)), ..plain(text) });
     }
+
     lines.extend([plain(""), heading("LINK")]);
-    for link in &seen.network.links {
+    for link in &overview.network.links {
         let change = if ["cut", "mute"].contains(&link.state) { "--open" } else { "--cut" };
         let ends = format!("{} {}", link.from, link.to);
         let text = format!("{}{} {}", cell(&ends), light(link.state == "open"), link.state);
@@ -510,26 +661,26 @@ fn nodes(seen: &Overview) -> Vec<Line> {
     lines
 }
 
-fn payments(seen: &Overview) -> Vec<Line> {
-    let paid = seen.past().last().into_iter().flat_map(|epoch| &epoch.paid);
+fn payments(overview: &Overview) -> Vec<Line> {
+    let paid = overview.epochs_until_shown().last().into_iter().flat_map(|epoch| &epoch.paid);
     let total: f64 = paid.clone().map(|(_, alpha, _)| alpha).sum();
     let rows = paid.map(|(title, alpha, word)| Line {
-        command: seen.explain_command(&format!("payment {word}"), &[]),
+        command: overview.explain_command(&format!("payment {word}"), &[]),
         ..plain(format!("{title:24}{alpha:10.4}  {}", bar(alpha / total)))
     });
     [heading("PAID TO                      ALPHA")].into_iter().chain(rows).collect()
 }
 
-fn events(seen: &Overview) -> Vec<Line> {
+fn events(overview: &Overview) -> Vec<Line> {
     let row = |mark: &Mark| Line {
         command: mark.command.clone(),
         ..plain(cell(&grouped(mark.block)) + &mark.text)
     };
-    [heading("BLOCK       EVENT")].into_iter().chain(seen.marks.iter().rev().map(row)).collect()
+    [heading("BLOCK       EVENT")].into_iter().chain(overview.marks.iter().rev().map(row)).collect()
 }
 
-fn governance(seen: &Overview) -> Vec<Line> {
-    let Network { holders_govern, safe_mode_until, proposals, .. } = &seen.network;
+fn governance(overview: &Overview) -> Vec<Line> {
+    let Network { holders_govern, safe_mode_until, proposals, .. } = &overview.network;
     let row = |command: &str, text: String| Line { command: Some(command.to_owned()), ..plain(text) };
     let mut lines = vec![
         row("governance list", cell("governed by") + if *holders_govern { "the holders" } else { "one key" }),
@@ -538,11 +689,15 @@ fn governance(seen: &Overview) -> Vec<Line> {
         plain(""),
         heading("PROPOSAL    STATUS           AYES(τ)     NAYS(τ)  CALLS"),
     ];
+
     for Proposal { number, status, calls, ayes, nays } in proposals {
         let text = format!("{number:<COLUMN$}{}{ayes:12.0}{nays:12.0}  {}", cell(status), calls.join(", "));
         lines.push(row(&format!("governance show {number}"), text));
     }
-    lines.extend(proposals.is_empty().then(|| plain("none")));
+    if proposals.is_empty() {
+        lines.push(plain("none"));
+    }
+
     lines
 }
 
@@ -565,7 +720,7 @@ pub(super) mod tests {
         };
         let epochs = vec![EpochRecord { block: 20, neurons, cells, ..EpochRecord::default() }];
         View {
-            seen: Overview { network, netuid: 1, epochs, ..Overview::default() },
+            overview: Overview { network, netuid: 1, epochs, ..Overview::default() },
             width: 80,
             height: 24,
             ..View::default()

@@ -63,6 +63,7 @@ pub(super) struct Live {
     forked: Option<u16>,
 }
 
+/// The current state of the network, as the page receives it.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Network {
     pub(super) id: String,
@@ -74,7 +75,7 @@ pub(super) struct Network {
     pub(super) production: &'static str,
     /// Why no blocks are made, or why the chain cannot be read.
     pub(super) problem: Option<String>,
-    /// The verdict of `taonet status`.
+    /// Whether `taonet status` would call the network healthy.
     pub(super) well: bool,
     pub(super) problems: Vec<Problem>,
     pub(super) safe_mode_until: Option<u64>,
@@ -115,7 +116,7 @@ pub(super) struct Subnet {
     pub(super) price: f64,
     pub(super) moving_price: f64,
     pub(super) emission: f64,
-    /// Why its amounts in TAO say nothing about the public network.
+    /// A note if the subnet's amounts in TAO are not comparable with mainnet's.
     pub(super) note: Option<&'static str>,
     pub(super) tempo: u32,
     pub(super) last_epoch: u64,
@@ -153,8 +154,8 @@ pub(super) struct Validator {
     hotkey: String,
 }
 
-/// The answers of a node.
-struct Reached {
+/// The answers of a node that is reachable.
+struct NodeAnswers {
     status: proto::Status,
     faults: NodeFaults,
 }
@@ -183,47 +184,55 @@ impl Live {
         *self.is_dev.get_or_init(|| genesis().is_ok_and(|genesis| genesis.dev))
     }
 
+    /// Reads the state of the nodes, the links and the chain. This never fails: errors are reported in `problem`.
     pub(super) fn network(&self) -> Network {
         let record = self.record();
-        let (verdict, states, reached) = match block_on(async { Ok(look(&record).await) }) {
-            Ok(looked) => looked,
+        let Survey { verdict, states, answers } = match block_on(async { Ok(survey(&record).await) }) {
+            Ok(surveyed) => surveyed,
             Err(error) => {
                 return Network { id: record.id, problem: Some(error.error.sentence), ..Network::default() };
             }
         };
-        let node = |((node, state), reached): ((&NodeRecord, &'static str), &Option<Reached>)| Node {
+
+        let node = |((node, state), answers): ((&NodeRecord, &'static str), &Option<NodeAnswers>)| Node {
             name: node.name.clone(),
             state,
-            height: reached.as_ref().map_or(0, |one| one.status.height),
+            height: answers.as_ref().map_or(0, |answer| answer.status.height),
         };
         let participant = |neuron: &NeuronRecord| {
             let method = neuron.program.as_ref().map(|_| "own program".to_owned()).or(neuron.method.clone());
             (neuron.name.clone(), Participant { role: neuron.role.clone(), method })
         };
-        let pairs = (0..reached.len()).flat_map(|from| (from + 1..reached.len()).map(move |to| (from, to)));
-        let newest = reached.iter().flatten().max_by_key(|one| one.status.height);
+        let pairs = (0..answers.len()).flat_map(|from| (from + 1..answers.len()).map(move |to| (from, to)));
+        let newest = answers.iter().flatten().max_by_key(|answer| answer.status.height);
+
         let mut network = Network {
             id: record.id.clone(),
             dev: self.is_dev(),
             runtime: self.runtime,
             slot_ms: record.slot_ms,
             production: mode_name(proto::Production::Interval),
-            nodes: record.nodes.iter().zip(states).zip(&reached).map(node).collect(),
-            links: pairs.map(|(from, to)| link(&record.nodes, &reached, from, to)).collect(),
+            nodes: record.nodes.iter().zip(states).zip(&answers).map(node).collect(),
+            links: pairs.map(|(from, to)| link(&record.nodes, &answers, from, to)).collect(),
             participants: record.neurons.iter().map(participant).collect(),
             trader: record.accounts.first().map(|account| account.uri.clone()).unwrap_or_default(),
-            safe_mode_until: newest.and_then(|one| one.status.safe_mode_until),
+            safe_mode_until: newest.and_then(|answer| answer.status.safe_mode_until),
             ..Network::default()
         };
+
         let stopping = verdict.problems.iter().find(|problem| problem.stops_blocks());
         network.problem = stopping.map(|problem| problem.sentence.clone());
         network.well = verdict.is_healthy();
         network.problems = verdict.problems;
-        let heights = reached.iter().map(|one| Some(one.as_ref()?.status.height));
-        if let Err(error) = highest(&record, heights).and_then(|client| read_chain(&client, &mut network)) {
+
+        let heights = answers.iter().map(|answer| Some(answer.as_ref()?.status.height));
+        if let Err(error) =
+            connect_to_highest(&record, heights).and_then(|client| read_chain(&client, &mut network))
+        {
             network.problem = Some(error.sentence);
         }
-        // The page and `taonet top` begin with the first subnet.
+
+        // The page and `taonet top` begin with the first subnet, so put the forked one first.
         network.subnets.sort_by_key(|subnet| Some(subnet.netuid) != self.forked);
         network
     }
@@ -232,11 +241,12 @@ impl Live {
         known::table(&Global { network: Some(self.record().id), ..Global::default() }, &[])
     }
 
+    /// Connects to the node with the highest block.
     pub(super) fn client(&self) -> Result<BlockingClient, ApiError> {
         let record = self.record();
         let asked = async { Ok(record.ask_all(|client| async move { client.status().await }).await) };
         let statuses = block_on(asked).map_err(|error| error.error)?;
-        highest(&record, statuses.into_iter().map(|status| Some(status.ok()?.height)))
+        connect_to_highest(&record, statuses.into_iter().map(|status| Some(status.ok()?.height)))
     }
 
     /// Reads the blocks `from..=to`. Skips blocks that the node no longer has.
@@ -245,6 +255,7 @@ impl Live {
             let remedy = format!("Ask for 1 to {MAX_BLOCKS} blocks.");
             return Err(ApiError::invalid(format!("cannot read the blocks {from} to {to}"), &remedy));
         }
+
         let client = self.client()?;
         let names = LazyCell::new(|| self.names());
         let mut all = Blocks::default();
@@ -253,16 +264,20 @@ impl Live {
                 Err(error) if error.code == Code::NotFound => continue,
                 raw => raw?,
             };
+
             let epoch = raw
                 .events
                 .iter()
-                .any(|one| matches!(one, Event::EpochRan { netuid: of, .. } if *of == netuid));
+                .any(|event| matches!(event, Event::EpochRan { netuid: of, .. } if *of == netuid));
             all.blocks.push(Block { height, transactions: raw.receipts.len(), epoch });
             all.marks.extend(block_marks(netuid, height, &raw.receipts, &raw.events, &|account| {
                 names.of(account)
             }));
-            shorten(&mut all.marks);
+            limit_marks(&mut all.marks);
         }
+
+        // Each price needs a read of the state, so read only some: at regular steps, and on both sides of each
+        // mark.
         let regular = (from..=to).filter(|height| height % PRICE_STEP == 0).chain([to]);
         let marked = all.marks.iter().flat_map(|mark| [mark.block - 1, mark.block]);
         let price = |height| {
@@ -270,6 +285,7 @@ impl Live {
             Some((height, whole(Price::from(pool.price()).rao)))
         };
         all.prices = regular.chain(marked).collect::<BTreeSet<_>>().into_iter().filter_map(price).collect();
+
         Ok(all)
     }
 
@@ -279,6 +295,7 @@ impl Live {
         let (before, trace) = execute(&client, block).map_err(|error| error.error)?;
         let explained = epoch(&trace, &before, netuid, 0, &self.names());
         before.finish()?;
+
         let remedy = "Ask for the block of an epoch: `last_epoch` of a subnet, or `previous` of an epoch.";
         let failed = |error| match error {
             HarnessError::NoEpochInBlock(..) => ApiError::not_found(error, remedy),
@@ -298,8 +315,9 @@ impl Live {
         if neurons.iter().any(validates) {
             neurons.retain(validates);
         }
-        let named = |one: proto::Neuron| {
-            Some(Validator { name: names.of(&one.hotkey.parse().ok()?), hotkey: one.hotkey })
+
+        let named = |neuron: proto::Neuron| {
+            Some(Validator { name: names.of(&neuron.hotkey.parse().ok()?), hotkey: neuron.hotkey })
         };
         Ok(neurons.into_iter().filter_map(named).collect())
     }
@@ -307,7 +325,7 @@ impl Live {
 
 /// Reduces the marks to [`MAX_MARKS`]. Drops those of contract calls and transfers first, so that trades and other
 /// events are kept. If too many remain, drops the oldest marks.
-fn shorten(marks: &mut Vec<Mark>) {
+fn limit_marks(marks: &mut Vec<Mark>) {
     let surplus = marks.len().saturating_sub(MAX_MARKS);
     let calls = marks.extract_if(.., |mark| mark.kind == "call").take(surplus).count();
     marks.drain(..surplus - calls);
@@ -325,48 +343,73 @@ fn block_marks(
     let of_events = |events: &[Event], command: String, has_failed: bool| {
         let mut marks = marks(block, events, name_of);
         marks.retain(|mark| mark.netuid.is_none_or(|of| of == netuid));
-        if let (true, Some(Event::EthereumExecuted { from, to, .. })) = (marks.is_empty(), events.last()) {
-            let outcome = if has_failed { " and fails" } else { "" };
-            let text = format!("{:.10}… calls {:.10}…{outcome}", from.to_string(), to.to_string());
-            marks.push(Mark { block, netuid: None, kind: "call", text, command: None });
-        }
-        let transfer = |event: &Event| match event {
-            Event::Transfer { from, to, amount } if *amount >= SMALLEST_TRANSFER => {
-                let text =
-                    format!("{} sends {:.2} τ to {}", name_of(from), whole(amount.units()), name_of(to));
-                Some(Mark { block, netuid: None, kind: "call", text, command: None })
-            }
-            _ => None,
-        };
         if marks.is_empty() {
-            marks.extend(events.iter().filter_map(transfer));
+            let call_mark = |text| Mark { block, netuid: None, kind: "call", text, command: None };
+            marks.extend(describe_calls(events, has_failed, name_of).into_iter().map(call_mark));
+        }
+
+        for mark in &mut marks {
+            mark.command.get_or_insert_with(|| command.clone());
         }
         marks
-            .into_iter()
-            .map(move |mark| Mark { command: mark.command.or_else(|| Some(command.clone())), ..mark })
     };
+
+    // The events before the first transaction belong to the block itself.
     let own = receipts.first().and_then(|first| events.get(..first.first_event as usize)).unwrap_or(events);
-    let of_transactions = receipts.iter().flat_map(|one| {
-        of_events(one.events(events), format!("explain transaction {}", one.transaction), one.result.is_err())
-    });
-    of_events(own, format!("query block {block}"), false).chain(of_transactions).collect()
+    let mut all = of_events(own, format!("query block {block}"), false);
+
+    for receipt in receipts {
+        let command = format!("explain transaction {}", receipt.transaction);
+        all.extend(of_events(receipt.events(events), command, receipt.result.is_err()));
+    }
+
+    all
 }
 
-/// The verdict, and the state and the answers of each node.
-async fn look(record: &Record) -> (Verdict, Vec<&'static str>, Vec<Option<Reached>>) {
+/// The texts of the marks for events that have no more notable mark: an Ethereum call, or else the larger transfers.
+fn describe_calls(events: &[Event], has_failed: bool, name_of: &dyn Fn(&AccountId) -> String) -> Vec<String> {
+    if let Some(Event::EthereumExecuted { from, to, .. }) = events.last() {
+        let outcome = if has_failed { " and fails" } else { "" };
+        return vec![format!("{:.10}… calls {:.10}…{outcome}", from.to_string(), to.to_string())];
+    }
+
+    let transfer = |event: &Event| match event {
+        Event::Transfer { from, to, amount } if *amount >= SMALLEST_TRANSFER => {
+            Some(format!("{} sends {:.2} τ to {}", name_of(from), whole(amount.units()), name_of(to)))
+        }
+        _ => None,
+    };
+    events.iter().filter_map(transfer).collect()
+}
+
+/// The health of the network. The two lists have one entry for each node.
+struct Survey {
+    verdict: Verdict,
+    states: Vec<&'static str>,
+    /// `None` for a node that does not answer.
+    answers: Vec<Option<NodeAnswers>>,
+}
+
+async fn survey(record: &Record) -> Survey {
     let links = record.ask_all(|client| async move { client.links().await });
     let (mut health, links) = tokio::join!(Health::of(record), links);
     let verdict = health.judge().await;
     let states = health.states();
+
     // Only the nodes of a development network can simulate link faults.
-    let reached = |(status, faults): (Option<_>, Result<_, _>)| {
-        Some(Reached { status: status?, faults: faults.unwrap_or_default() })
+    let of_node = |(status, faults): (Option<_>, Result<_, _>)| {
+        Some(NodeAnswers { status: status?, faults: faults.unwrap_or_default() })
     };
-    (verdict, states, health.statuses.into_iter().zip(links).map(reached).collect())
+    let answers = health.statuses.into_iter().zip(links).map(of_node).collect();
+
+    Survey { verdict, states, answers }
 }
 
 /// Connects to the node with the highest block. `heights` has an entry for each node.
-fn highest(record: &Record, heights: impl Iterator<Item = Option<u64>>) -> Result<BlockingClient, ApiError> {
+fn connect_to_highest(
+    record: &Record,
+    heights: impl Iterator<Item = Option<u64>>,
+) -> Result<BlockingClient, ApiError> {
     let best =
         heights.zip(&record.nodes).filter(|(height, _)| height.is_some()).max_by_key(|(height, _)| *height);
     let remedy = "Start them with `taonet net restart all`.";
@@ -378,12 +421,14 @@ fn highest(record: &Record, heights: impl Iterator<Item = Option<u64>>) -> Resul
 
 /// The state of the link between two nodes. The link is open if both nodes answer and are connected, and neither node
 /// has cut or muted it.
-fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usize) -> LinkRow {
+fn link(nodes: &[NodeRecord], answers: &[Option<NodeAnswers>], from: usize, to: usize) -> LinkRow {
+    // Each end's view of the link: its simulated faults, and whether it is connected to the other end.
     let ends = [(from, to), (to, from)].map(|(own, other)| {
-        let own = reached[own].as_ref()?;
+        let own = answers[own].as_ref()?;
         let peer = &nodes[other].authority;
         Some((own.faults.link(&peer.parse().ok()?), own.status.connected.contains(peer)))
     });
+
     let has = |status| ends.iter().flatten().any(|(faults, _)| faults.status == status);
     let state = match ends {
         _ if has(LinkStatus::Cut) => "cut",
@@ -391,17 +436,21 @@ fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usiz
         [Some((_, true)), Some((_, true))] => "open",
         _ => "down",
     };
+
     let latency_ms = ends.iter().flatten().map(|(faults, _)| faults.latency_ms).max().unwrap_or(0);
     LinkRow { from: nodes[from].name.clone(), to: nodes[to].name.clone(), state, latency_ms }
 }
 
+/// Fills in the parts of `network` that come from the chain: its height, subnets, governance and checkpoints.
 fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiError> {
     if network.dev {
         let control = client.ask(Client::control)?;
         network.branch = control.branch;
         network.production = mode_name(control.production());
-        network.checkpoints = client.ask(Client::checkpoints)?.into_iter().map(|one| one.name).collect();
+        network.checkpoints =
+            client.ask(Client::checkpoints)?.into_iter().map(|checkpoint| checkpoint.name).collect();
     }
+
     let all = client.ask(Client::subnets)?;
     let note = MarketNote::of(&all.subnets);
     let subnet = |subnet: proto::Subnet| {
@@ -420,6 +469,7 @@ fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiE
             next_epoch: subnet.next_epoch_block,
         })
     };
+
     let proposal = |proto::ProposalSummary { number, status, calls, ayes, nays, .. }| Proposal {
         number,
         status,
@@ -427,6 +477,7 @@ fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiE
         ayes: whole(ayes),
         nays: whole(nays),
     };
+
     let governance = client.ask(Client::governance)?;
     network.holders_govern = governance.holders_govern;
     network.proposals = governance.proposals.into_iter().map(proposal).collect();
@@ -445,7 +496,7 @@ mod tests {
         for (kind, oldest) in [("call", [0, 2]), ("sell", [1, 2])] {
             let mut marks = vec![mark(0, "buy")];
             marks.extend((1..).take(MAX_MARKS).map(|block| mark(block, kind)));
-            shorten(&mut marks);
+            limit_marks(&mut marks);
             assert_eq!((marks.len(), [marks[0].block, marks[1].block]), (MAX_MARKS, oldest));
         }
     }

@@ -9,7 +9,7 @@
 
 use super::{
     commands,
-    frame::{HELP, Overview, TABS, View},
+    frame::{HELP, Overview, Pager, Position, StoryProgress, TABS, View},
     read::{Live, MAX_BLOCKS},
 };
 use crate::cli::{
@@ -34,6 +34,8 @@ use termion::{
 };
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+// How much history is kept for the screen.
 const KEPT_EPOCHS: usize = 12;
 const KEPT_PRICES: usize = 60;
 const KEPT_MARKS: usize = 100;
@@ -45,6 +47,7 @@ pub(crate) struct Top {
     netuid: Option<u16>,
 }
 
+/// A message from another thread to the one that draws the screen.
 enum Update {
     Key(Key),
     Polled(Box<Overview>),
@@ -56,7 +59,9 @@ enum Update {
 /// An action that a key press triggers. Keys that only change the view have no action.
 #[derive(Debug, PartialEq, Eq)]
 enum KeyAction {
+    /// Run this `taonet` command line.
     Run(String),
+    /// Switch to this subnet.
     Show(u16),
     Quit,
 }
@@ -65,20 +70,26 @@ impl Top {
     pub(crate) fn run(self, global: &Global) -> CommandResult {
         let live = Live::new(find(global.network.as_deref())?)?;
         let mut view = View::default();
-        view.seen.netuid = self.netuid.unwrap_or_default();
+        view.overview.netuid = self.netuid.unwrap_or_default();
+
         let mut screen = Output::from(global).screen();
         screen.status(" Loading …");
-        let first = poll(&live, &mut view.seen);
+        let first = poll(&live, &mut view.overview);
         screen.end_status();
         first?;
-        if let Some(netuid) = self.netuid.filter(|netuid| *netuid != view.seen.netuid) {
+
+        // `poll` falls back to the first subnet if the wanted one does not exist.
+        if let Some(netuid) = self.netuid
+            && netuid != view.overview.netuid
+        {
             return Err(CliError::new(
                 format!("there is no subnet {netuid}"),
                 "`taonet subnets list` shows all subnets.",
             ));
         }
+
         if global.json || !io::stdin().is_terminal() || !io::stdout().is_terminal() {
-            Output::from(global).result(&view.seen, || view.text());
+            Output::from(global).result(&view.overview, || view.text());
         } else {
             interact(&Arc::new(live), view).map_err(|error| system("cannot use the terminal", &error))?;
         }
@@ -86,37 +97,44 @@ impl Top {
     }
 }
 
-/// Adds new blocks and epochs to `seen`, and drops old or reverted entries.
-fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
-    let before = std::mem::replace(&mut seen.network, live.network());
-    let Some(subnet) = seen.subnet().or(seen.network.subnets.first()).cloned() else { return Ok(()) };
+/// Adds new blocks and epochs to `overview`, and drops old or reverted entries.
+fn poll(live: &Live, overview: &mut Overview) -> Result<(), ApiError> {
+    let before = std::mem::replace(&mut overview.network, live.network());
+    let Some(subnet) = overview.subnet().or(overview.network.subnets.first()).cloned() else { return Ok(()) };
     let netuid = subnet.netuid;
-    let height = seen.network.height;
+    let height = overview.network.height;
+
+    // Start a new history if the old one cannot be continued: after a jump, on another subnet, or after a revert.
     let is_far = height.abs_diff(before.height) > MAX_BLOCKS;
-    if is_far || netuid != seen.netuid || before.branch != seen.network.branch {
-        *seen = Overview { netuid, network: seen.network.clone(), ..Overview::default() };
+    if is_far || netuid != overview.netuid || before.branch != overview.network.branch {
+        *overview = Overview { netuid, network: overview.network.clone(), ..Overview::default() };
     }
     if is_far && before.height > 0 {
         // The height has jumped, so `taonet dev warp` is probably running. Reading blocks now would slow that command
         // down.
         return Ok(());
     }
-    let from = seen.prices.last().map_or(0, |(block, _)| *block).max(height.saturating_sub(MAX_BLOCKS)) + 1;
+
+    let from =
+        overview.prices.last().map_or(0, |(block, _)| *block).max(height.saturating_sub(MAX_BLOCKS)) + 1;
     if from <= height {
         let new = live.blocks(netuid, from, height)?;
-        append(&mut seen.prices, new.prices, KEPT_PRICES);
-        append(&mut seen.marks, new.marks, KEPT_MARKS);
+        append(&mut overview.prices, new.prices, KEPT_PRICES);
+        append(&mut overview.marks, new.marks, KEPT_MARKS);
     }
+
+    // Follow the epochs backwards, until a known one or one that the node no longer has.
     let mut block = subnet.last_epoch;
     let mut new = Vec::new();
-    while block > seen.epochs.last().map_or(0, |epoch| epoch.block) && new.len() < KEPT_EPOCHS {
+    while block > overview.epochs.last().map_or(0, |epoch| epoch.block) && new.len() < KEPT_EPOCHS {
         match live.epoch(netuid, block) {
             Err(error) if error.code == Code::NotFound => break,
             epoch => new.insert(0, epoch?),
         }
         block = new[0].previous;
     }
-    append(&mut seen.epochs, new, KEPT_EPOCHS);
+
+    append(&mut overview.epochs, new, KEPT_EPOCHS);
     Ok(())
 }
 
@@ -125,44 +143,60 @@ fn append<T>(list: &mut Vec<T>, new: Vec<T>, kept: usize) {
     list.drain(..list.len().saturating_sub(kept));
 }
 
-fn keep_polling(live: &Live, mut seen: Overview, chosen: &Receiver<u16>, messages: &SyncSender<Update>) {
-    while messages.send(Update::Polled(Box::new(seen.clone()))).is_ok() {
+/// Sends a new overview after every poll, until the screen is closed. `chosen` receives the subnets that the user
+/// switches to.
+fn keep_polling(live: &Live, mut overview: Overview, chosen: &Receiver<u16>, messages: &SyncSender<Update>) {
+    while messages.send(Update::Polled(Box::new(overview.clone()))).is_ok() {
         match chosen.recv_timeout(POLL_INTERVAL) {
             Ok(netuid) => {
-                seen = Overview { netuid: chosen.try_iter().last().unwrap_or(netuid), ..Overview::default() }
+                overview =
+                    Overview { netuid: chosen.try_iter().last().unwrap_or(netuid), ..Overview::default() }
             }
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return,
         }
-        if let Err(error) = poll(live, &mut seen) {
-            seen.network.problem = Some(error.sentence);
+
+        if let Err(error) = poll(live, &mut overview) {
+            overview.network.problem = Some(error.sentence);
         }
     }
 }
 
+/// Takes over the terminal, and redraws the screen after each update until the user quits.
 fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
     let (sender, messages) = sync_channel(16);
     let (choose, chosen) = channel();
     let mut terminal = HideCursor::from(io::stdout().into_raw_mode()?.into_alternate_screen()?);
+
+    // The keyboard, the signals and the polling each have a thread.
     let keys = sender.clone();
+    thread::spawn(move || {
+        for key in io::stdin().keys().map_while(Result::ok) {
+            if keys.send(Update::Key(key)).is_err() {
+                return;
+            }
+        }
+        let _ = keys.send(Update::End);
+    });
+
     let signals = sender.clone();
+    thread::spawn(move || {
+        if block_on(async { Ok(Signals::listen()?.next().await) }).is_ok() {
+            let _ = signals.send(Update::End);
+        }
+    });
+
     let polls = sender.clone();
-    thread::spawn(move || {
-        let pressed = io::stdin().keys().map_while(Result::ok).map(Update::Key);
-        pressed.chain([Update::End]).all(|message| keys.send(message).is_ok())
-    });
-    thread::spawn(move || {
-        block_on(async { Ok(Signals::listen()?.next().await) }).map(|_| signals.send(Update::End))
-    });
     let polled = Arc::clone(live);
-    let seen = view.seen.clone();
-    thread::spawn(move || keep_polling(&polled, seen, &chosen, &polls));
+    let overview = view.overview.clone();
+    thread::spawn(move || keep_polling(&polled, overview, &chosen, &polls));
+
     let has_colors = taonet_node::telemetry::wants_color();
     let mut running = Vec::new();
     for message in messages {
         match message {
             Update::End => break,
-            Update::Polled(seen) => view.update(*seen),
+            Update::Polled(overview) => view.update(*overview),
             Update::Printed(command, text) => {
                 running.retain(|other| *other != command);
                 view.show_result(&command, &text);
@@ -173,10 +207,11 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
                 // Holding a key down repeats the key press, so ignore a command that is already running.
                 Some(KeyAction::Run(command)) if !running.contains(&command) => {
                     if !commands::only_reads(&command) {
-                        view.follow();
+                        view.go_live();
                     }
                     view.show_result(&command, "…");
                     running.push(command.clone());
+
                     let live = Arc::clone(live);
                     let sender = sender.clone();
                     thread::spawn(move || {
@@ -188,28 +223,32 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
                 _ => {}
             },
         }
+
         let (width, height) = termion::terminal_size().ok().filter(|size| size.0 > 0).unwrap_or((80, 24));
         view.width = width.into();
         view.height = height.into();
         terminal.write_all(view.screen(has_colors).as_bytes())?;
         terminal.flush()?;
     }
+
     Ok(())
 }
 
+/// Handles a key press. The story gets the keys first, then the prompt, then the pager, and then the tab.
 fn press(view: &mut View, key: Key) -> Option<KeyAction> {
-    if let Some((step, answer)) = &mut view.step
+    if let Some(StoryProgress { step, answer }) = &mut view.story_progress
         && key != Key::Ctrl('c')
     {
         match (key, *step) {
             (Key::Char('\n') | Key::Right, step) => view.show_step(step + 1),
             (Key::Left, step) => view.show_step(step.saturating_sub(1)),
             (Key::Char(letter @ 'a'..='c'), _) => *answer = Some(letter as usize - 'a' as usize),
-            (Key::Esc | Key::Char('q' | 'l'), _) => view.follow(),
+            (Key::Esc | Key::Char('q' | 'l'), _) => view.go_live(),
             _ => {}
         }
         return None;
     }
+
     match (key, &mut view.prompt) {
         (Key::Ctrl('c'), _) => return Some(KeyAction::Quit),
         (Key::Char('\n'), Some(_)) => {
@@ -224,26 +263,34 @@ fn press(view: &mut View, key: Key) -> Option<KeyAction> {
         (Key::PageDown, _) => view.scroll(0, 10),
         (Key::Left, _) => view.scroll(-1, 0),
         (Key::Right, _) => view.scroll(1, 0),
-        _ if view.pager.take().is_some() => {}
+        // Any other key closes the pager.
+        _ if view.pager.is_some() => view.pager = None,
         (Key::Char('q'), _) => return Some(KeyAction::Quit),
-        (Key::Char('?'), _) => view.pager = Some((HELP.to_owned(), (0, 0))),
+        (Key::Char('?'), _) => view.pager = Some(Pager::new(HELP.to_owned())),
         (Key::Char('i'), _) => view.show_step(0),
         (Key::Char(','), _) => view.move_epoch(-1),
         (Key::Char('.'), _) => view.move_epoch(1),
-        (Key::Char('l'), _) => view.follow(),
-        (Key::Char('\t'), _) => (view.tab, view.cursor) = ((view.tab + 1) % TABS.len(), (0, 0)),
+        (Key::Char('l'), _) => view.go_live(),
+        (Key::Char('\t'), _) => {
+            view.tab = (view.tab + 1) % TABS.len();
+            view.cursor = Position::default();
+        }
         (Key::Char(digit @ '1'..='8'), _) => {
             view.tab = digit as usize - '1' as usize;
-            view.cursor = (0, 0);
+            view.cursor = Position::default();
         }
         (Key::Char(letter @ ('[' | ']')), _) => {
-            let subnets = &view.seen.network.subnets;
-            let shown = subnets.iter().position(|subnet| subnet.netuid == view.seen.netuid)?;
+            let subnets = &view.overview.network.subnets;
+            let shown = subnets.iter().position(|subnet| subnet.netuid == view.overview.netuid)?;
             let step = if letter == ']' { 1 } else { subnets.len() - 1 };
             return Some(KeyAction::Show(subnets[(shown + step) % subnets.len()].netuid));
         }
         (Key::Char(letter), _) => {
-            let command = if letter == '\n' { view.chosen_command()? } else { command(&view.seen, letter)? };
+            let command =
+                if letter == '\n' { view.chosen_command()? } else { command(&view.overview, letter)? };
+
+            // Harmless commands run at once: those that only read, and those of Space, n, e, c and h. The others go
+            // into the prompt first.
             if " nech".contains(letter) || commands::only_reads(&command) {
                 return Some(KeyAction::Run(command));
             }
@@ -251,13 +298,15 @@ fn press(view: &mut View, key: Key) -> Option<KeyAction> {
         }
         _ => {}
     }
+
     None
 }
 
-fn command(seen: &Overview, key: char) -> Option<String> {
-    let Overview { network, netuid, .. } = seen;
+/// The command line behind a key, without the leading `taonet`.
+fn command(overview: &Overview, key: char) -> Option<String> {
+    let Overview { network, netuid, .. } = overview;
     Some(match key {
-        'x' => seen.explain_command("epoch", &[])?,
+        'x' => overview.explain_command("epoch", &[])?,
         'g' => "guard show ".to_owned(),
         'w' => format!("explain scores --netuid {netuid}"),
         ' ' if network.production == "interval" => "dev blocks manual".to_owned(),
@@ -277,8 +326,8 @@ fn command(seen: &Overview, key: char) -> Option<String> {
         's' => format!("dev set-param {netuid} kappa 60%"),
         't' | 'T' => {
             let verb = if key == 't' { "add" } else { "remove" };
-            let first = *seen.validators().first()?;
-            let hotkey = seen.key_of(first);
+            let first = *overview.validators().first()?;
+            let hotkey = overview.key_of(first);
             let trader = &network.trader;
             let order = format!("-H {hotkey} -u {netuid} --amount 100");
             match network.production {
@@ -309,8 +358,8 @@ mod tests {
     #[test]
     fn keys_explain_what_is_chosen_and_ask_before_they_destroy() {
         let mut view = view();
-        view.seen.network.proposals = vec![Proposal { number: 7, ..Proposal::default() }];
-        view.seen.epochs[0].paid = vec![("Owner", 1.0, "owner")];
+        view.overview.network.proposals = vec![Proposal { number: 7, ..Proposal::default() }];
+        view.overview.epochs[0].paid = vec![("Owner", 1.0, "owner")];
         for (pressed, command) in [
             ("↓\n", "explain neuron 254 --netuid 1 --block 20"),
             ("2→→\n", "explain weight 0 3 --netuid 1 --block 20"),
@@ -326,8 +375,8 @@ mod tests {
         ] {
             assert_eq!(keys(&mut view, pressed), [KeyAction::Run(command.to_owned())]);
         }
-        (view.seen.network.subnets[0].last_epoch, view.seen.network.height) = (20, 27);
-        view.seen.epochs[0].neurons[255].hotkey = "5Key".into();
+        (view.overview.network.subnets[0].last_epoch, view.overview.network.height) = (20, 27);
+        view.overview.epochs[0].neurons[255].hotkey = "5Key".into();
         assert_eq!(
             keys(&mut view, "1\n"),
             [KeyAction::Run("explain neuron 5Key --netuid 1 --block 27".into())]
@@ -342,8 +391,8 @@ mod tests {
         let recording =
             scenario::run(&checked, &mut *backend, &mut |_| ()).expect("the scenario runs").recording;
         let mut view = view();
-        let newer = view.seen.clone();
-        view.seen.epochs.clone_from(&recording.subnets[&1].epochs);
+        let newer = view.overview.clone();
+        view.overview.epochs.clone_from(&recording.subnets[&1].epochs);
         for (pressed, texts) in [
             (",,,,,,,,,,,,", ["epoch 1, not live", "[1:Neurons]"]),
             (".i", ["In epoch 2,", "[2:Weights]"]),

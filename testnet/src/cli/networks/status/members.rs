@@ -9,7 +9,7 @@ use taonet_node::{
     proto::{Status, Subnet},
 };
 
-/// What the node with the highest block knows.
+/// The authorities and the subnets, according to the node with the highest block.
 pub(super) struct Members {
     /// The accounts of the authorities; `None` if no node answers.
     authorities: Option<Vec<String>>,
@@ -19,13 +19,14 @@ pub(super) struct Members {
 impl Members {
     pub(super) async fn of(record: &NetworkRecord, statuses: &[Option<Status>]) -> Members {
         let answered =
-            record.nodes.iter().zip(statuses).filter_map(|(node, one)| Some((node, one.as_ref()?)));
+            record.nodes.iter().zip(statuses).filter_map(|(node, status)| Some((node, status.as_ref()?)));
         let Some((node, status)) = answered.max_by_key(|(_, status)| status.height) else {
             return Members { authorities: None, subnets: Vec::new() };
         };
+
         let subnets = node.ask(|client| async move { client.subnets().await }).await;
         Members {
-            authorities: Some(status.authorities.iter().map(|one| one.account.clone()).collect()),
+            authorities: Some(status.authorities.iter().map(|seat| seat.account.clone()).collect()),
             subnets: subnets.unwrap_or_default().subnets,
         }
     }
@@ -42,24 +43,38 @@ impl Members {
 
     /// The lines below the tables. They end with `about_blocks`, unless the network only needs to be resumed.
     pub(super) fn notes(&self, record: &NetworkRecord, verdict: &Verdict, about_blocks: String) -> String {
-        let is_stopped = verdict.problems.iter().any(|problem| problem.name == "NetworkDown");
-        let nodes = record.nodes.iter().map(|one| (&one.name, one.why_ended()));
-        let neurons = record.neurons.iter().map(|one| (&one.name, one.why_ended()));
-        let mut notes: Vec<(String, Vec<&str>)> = Vec::new();
-        let followers = record.nodes.iter().filter(|node| self.is_authority(node) == Some(false));
-        let followers =
-            followers.map(|one| (&one.name, Some("following the chain, without a seat as authority".into())));
-        for (name, note) in
-            followers.chain(nodes).chain(neurons).filter_map(|(name, note)| Some((name, note?)))
-        {
-            match notes.iter_mut().find(|(old, _)| *old == note) {
-                Some((_, names)) => names.push(name),
-                None => notes.push((note, vec![name])),
+        let mut notes: Vec<(&str, String)> = Vec::new();
+        for node in &record.nodes {
+            if self.is_authority(node) == Some(false) {
+                notes.push((&node.name, "following the chain, without a seat as authority".into()));
             }
         }
-        let lines = notes.iter().map(|(note, names)| wrap("", 2, &format!("{}: {note}", names.join(" "))));
-        let last =
-            if is_stopped { format!("No node runs. {}\n", record.how_to_resume()) } else { about_blocks };
-        lines.chain([last]).collect()
+        for node in &record.nodes {
+            notes.extend(node.why_ended().map(|why| (node.name.as_str(), why)));
+        }
+        for neuron in &record.neurons {
+            notes.extend(neuron.why_ended().map(|why| (neuron.name.as_str(), why)));
+        }
+
+        // Members with the same note share a line.
+        let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
+        for (name, note) in notes {
+            match groups.iter_mut().find(|(known, _)| *known == note) {
+                Some((_, names)) => names.push(name),
+                None => groups.push((note, vec![name])),
+            }
+        }
+
+        let mut text = String::new();
+        for (note, names) in groups {
+            text += &wrap("", 2, &format!("{}: {note}", names.join(" ")));
+        }
+
+        let is_stopped = verdict.problems.iter().any(|problem| problem.name == "NetworkDown");
+        if is_stopped {
+            text + &format!("No node runs. {}\n", record.how_to_resume())
+        } else {
+            text + &about_blocks
+        }
     }
 }

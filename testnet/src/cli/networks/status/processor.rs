@@ -21,7 +21,7 @@ use tokio::time::sleep;
 /// Blocks are late if this many have taken two slots more than they should.
 const RECENT_BLOCKS: u64 = 8;
 
-/// How often the threads are looked at, and the time between two looks.
+/// How many times the states of the threads are sampled, and the time between two samples.
 const SAMPLES: usize = 20;
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -40,37 +40,46 @@ pub(super) enum Processor {
 }
 
 impl Processor {
-    /// `statuses` has an entry for each node of `record`.
+    /// Finds out whether the processor limits the network. `statuses` has an entry for each node of `record`.
     pub(super) async fn of(
         record: &NetworkRecord,
         statuses: &[Option<Status>],
         modes: &Productions,
     ) -> Processor {
+        if modes.is_held() || !record.nodes.iter().any(NodeRecord::is_running) {
+            return Processor::Enough;
+        }
+
+        // Ask the node with the highest block. Without an answer, the blocks count as late.
         let answers =
             record.nodes.iter().zip(statuses).filter_map(|(node, status)| Some((node, status.as_ref()?)));
-        let is_on_time = match answers.max_by_key(|(_, status)| status.height) {
-            _ if modes.is_held() || !record.nodes.iter().any(NodeRecord::is_running) => true,
-            Some((node, status)) => matches!(
-                node.ask(|client| async move { Ok(is_on_time(&client, status).await) }).await,
-                Ok(Some(true))
-            ),
-            None => false,
-        };
-        if is_on_time { Processor::Enough } else { Processor::watch(&record.nodes).await }
+        if let Some((node, status)) = answers.max_by_key(|(_, status)| status.height) {
+            let answer = node.ask(|client| async move { Ok(is_on_time(&client, status).await) }).await;
+            if matches!(answer, Ok(Some(true))) {
+                return Processor::Enough;
+            }
+        }
+
+        Processor::watch(&record.nodes).await
     }
 
+    /// Samples the consensus threads of all nodes, and counts the nodes that are busy in at least half of the samples.
     async fn watch(nodes: &[NodeRecord]) -> Processor {
         let mut watched: Vec<_> = nodes.iter().map(|node| (threads(node), 0)).collect();
         if watched.iter().all(|(threads, _)| threads.is_empty()) {
             return Processor::Unknown;
         }
+
         for _ in 0..SAMPLES {
             sleep(SAMPLE_INTERVAL).await;
             for (threads, runnable) in &mut watched {
+                // In a `stat` file, the state follows the name in parentheses. `R` means running or waiting for a
+                // processor.
                 let is_runnable = |file| fs::read_to_string(file).is_ok_and(|stat| stat.contains(") R "));
                 *runnable += usize::from(threads.iter().any(is_runnable));
             }
         }
+
         match watched.iter().filter(|(_, runnable)| 2 * runnable >= SAMPLES).count() {
             0 => Processor::Enough,
             busy => Processor::Limit { busy, nodes: nodes.len() },
@@ -106,12 +115,14 @@ async fn is_on_time(client: &Client, status: &Status) -> Option<bool> {
     // A development network has a clock of its own.
     let offset_ms = if status.dev { client.control().await.ok()?.offset_ms } else { 0 };
     let now = u64::try_from(UNIX_EPOCH.elapsed().ok()?.as_millis()).ok()?.saturating_add_signed(offset_ms);
+
     let first = status.height.saturating_sub(RECENT_BLOCKS).max(1);
     let (blocks, since) = match client.block_at(first).await {
         Ok(block) => (status.height.saturating_sub(first), block.timestamp_ms),
         // A young fork does not have that block.
         Err(_) => (0, status.timestamp_ms),
     };
+
     Some(now.saturating_sub(since) <= status.slot_ms.saturating_mul(blocks + 2))
 }
 

@@ -16,9 +16,12 @@ use taonet_node::{
 pub(super) fn show(global: &Global) -> CommandResult {
     let output = Output::from(global);
     let (verdict, snapshot) =
-        block_on(verdict::settled(async || look(global).await, |snapshot| snapshot, output))?;
+        block_on(verdict::settled(async || check_health(global).await, |snapshot| snapshot, output))?;
+
+    // Sorting by length first puts n2 before n10.
     let mut nodes = Vec::from_iter(snapshot.nodes.iter().map(|node| (snapshot.name(&node.account), node)));
     nodes.sort_by_key(|(name, _)| (name.len(), name.clone()));
+
     let json = |(name, node): &(String, &Facts)| {
         json!({ "name": name, "state": "running", "height": node.height, "hash": node.hash.to_string(),
             "peers": node.connected.len(), "mempool": node.mempool, "authority": node.has_seat() })
@@ -26,6 +29,7 @@ pub(super) fn show(global: &Global) -> CommandResult {
     let (genesis, mode) = snapshot.best().map(|best| (best.genesis, best.mode())).unwrap_or_default();
     let value = json!({ "genesis": genesis.to_string(), "blocks": mode, "neurons": [],
         "nodes": Vec::from_iter(nodes.iter().map(json)) });
+
     output.result(&verdict::with_json(&verdict, value), || {
         let table = Table::new(&nodes)
             .text("NODE", |(name, _)| name)
@@ -43,16 +47,19 @@ pub(super) fn show(global: &Global) -> CommandResult {
     Ok(failure_if(!verdict.is_healthy()))
 }
 
+/// Asks one node about itself and its peers.
 async fn ask(access: Access, address: String) -> Result<HealthSnapshot, ApiError> {
     in_time(&address, async { access.connect(&address).await?.facts(true).await }).await
 }
 
-/// Fails if no address answers.
-async fn look(global: &Global) -> Result<(Verdict, HealthSnapshot), CliError> {
+/// Asks all nodes of `--rpc`, and judges the network. Fails if none answers; any other silent node becomes a problem of
+/// the verdict.
+async fn check_health(global: &Global) -> Result<(Verdict, HealthSnapshot), CliError> {
     let answers = in_order(Vec::from_iter(
         global.rpc.iter().map(|address| ask(global.access.clone(), address.clone())),
     ))
     .await;
+
     let mut snapshot = HealthSnapshot::default();
     let mut errors = Vec::new();
     for (address, answer) in global.rpc.iter().zip(answers) {
@@ -61,13 +68,19 @@ async fn look(global: &Global) -> Result<(Verdict, HealthSnapshot), CliError> {
             Err(error) => errors.push((address, error)),
         }
     }
-    if let Some((_, error)) = errors.pop_if(|_| snapshot.nodes.is_empty()) {
+
+    if snapshot.nodes.is_empty()
+        && let Some((_, error)) = errors.pop()
+    {
         return Err(error.into());
     }
+
     let mut verdict = snapshot.verdict();
-    verdict.problems.extend(errors.into_iter().map(|(address, error)| {
+    for (address, error) in errors {
         let sentence = format!("{address} cannot be asked: {}", error.sentence);
-        Problem::lasting(SILENT, sentence, "start or restart that node on its computer".into())
-    }));
+        let remedy = "start or restart that node on its computer".into();
+        verdict.problems.push(Problem::lasting(SILENT, sentence, remedy));
+    }
+
     Ok((verdict, snapshot))
 }

@@ -1,9 +1,9 @@
-//! Looks at a network until its verdict has evidence, and shows that verdict.
+//! Checks a network's health repeatedly until the verdict is certain, and formats that verdict.
 //!
-//! Rules:
-//! 1. A block that is due must be seen to come. The nodes themselves say when it is too late for that.
-//! 2. A problem that may pass counts only if the network is still not well after [`PASSING_TIME`].
-//! 3. The exit code is 1 if the network is not well, unless links cut or muted by `taonet net` are the only cause.
+//! A single check can mislead in both directions, so:
+//! 1. A network is healthy only once the blocks that are due have been seen to come. The nodes themselves report when
+//!    it is too late for a block.
+//! 2. A problem that may be temporary counts only if it is still there after [`PASSING_TIME`].
 
 use crate::cli::output::{CliError, Output, failure_if, wrap};
 use serde_json::{Value, json};
@@ -12,48 +12,65 @@ use taonet_chain::AccountId;
 use taonet_node::health::{HealthSnapshot, Kind, Verdict};
 use tokio::time::{Instant, sleep};
 
-/// See rule 2. Nodes find each other again in less time.
+/// How long a problem that may be temporary is tolerated. Nodes reconnect in less time.
 const PASSING_TIME: Duration = Duration::from_secs(10);
 
-/// No look begins after this time, whatever the nodes say.
+/// After this time, a block that is still awaited counts as a problem, whatever the nodes say.
 const LONGEST_TIME: Duration = Duration::from_secs(90);
 
-/// The pause between two looks grows from the first to the second. From then on, the user is told of the wait.
-const PAUSES: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
+/// The pause between two checks grows from the shortest to the longest. From then on, the user is told of the wait.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(20);
+const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
-/// Repeats `look` as the rules say, and returns its last result: a verdict, and the view on which it rests.
+/// Repeats `check` until its verdict is certain, and returns its last result: the verdict, and the view of the network
+/// on which it rests. `snapshot_of` extracts the nodes' reports from such a view.
 pub(super) async fn settled<View>(
-    look: impl AsyncFn() -> Result<(Verdict, View), CliError>,
-    seen_in: impl Fn(&View) -> &HealthSnapshot,
+    check: impl AsyncFn() -> Result<(Verdict, View), CliError>,
+    snapshot_of: impl Fn(&View) -> &HealthSnapshot,
     output: Output,
 ) -> Result<(Verdict, View), CliError> {
     let began = Instant::now();
     let mut screen = output.screen();
-    let mut unwell_since = began;
+    let mut unhealthy_since = began;
+    // The blocks that must be seen to come, each with the account of its node.
     let mut awaited = None::<Vec<(AccountId, u64)>>;
+
     loop {
-        let (mut verdict, view) = look().await.inspect_err(|_| screen.end_status())?;
-        let snapshot = seen_in(&view);
-        let doubt = if let Some(problem) = verdict.problems.iter().find(|one| one.kind == Kind::Passing) {
+        let (mut verdict, view) = check().await.inspect_err(|_| screen.end_status())?;
+        let snapshot = snapshot_of(&view);
+
+        // The reason to check again, if there is one.
+        let mut doubt = None;
+        if let Some(problem) = verdict.problems.iter().find(|problem| problem.kind == Kind::Passing) {
             awaited = None;
-            (unwell_since.elapsed() < PASSING_TIME).then(|| format!(" {}; looking again", problem.sentence))
+            if unhealthy_since.elapsed() < PASSING_TIME {
+                doubt = Some(format!(" {}; looking again", problem.sentence));
+            }
         } else {
-            unwell_since = Instant::now();
+            unhealthy_since = Instant::now();
+
+            // Wait only for the blocks that were due at the first check without a temporary problem, and only while
+            // the network is healthy.
             let awaited = awaited.get_or_insert_with(|| verdict.awaited.clone());
-            awaited.retain(|one| verdict.is_healthy() && verdict.awaited.contains(one));
-            let late = awaited.first().and_then(|(account, _)| snapshot.facts(account));
-            verdict
-                .problems
-                .extend(late.filter(|_| began.elapsed() > LONGEST_TIME).map(|node| snapshot.no_blocks(node)));
-            let late = late.filter(|_| verdict.is_healthy());
-            late.map(|node| format!(" waiting for the next block of {}", snapshot.name(&node.account)))
-        };
+            awaited.retain(|block| verdict.is_healthy() && verdict.awaited.contains(block));
+
+            if let Some(node) = awaited.first().and_then(|(account, _)| snapshot.facts(account)) {
+                if began.elapsed() > LONGEST_TIME {
+                    verdict.problems.push(snapshot.no_blocks(node));
+                }
+                if verdict.is_healthy() {
+                    doubt = Some(format!(" waiting for the next block of {}", snapshot.name(&node.account)));
+                }
+            }
+        }
+
         let Some(doubt) = doubt else {
             screen.end_status();
             return Ok((verdict, view));
         };
-        let pause = (began.elapsed() / 4).clamp(PAUSES.0, PAUSES.1);
-        if pause == PAUSES.1 {
+
+        let pause = (began.elapsed() / 4).clamp(SHORTEST_PAUSE, LONGEST_PAUSE);
+        if pause == LONGEST_PAUSE {
             screen.long_progress(&doubt);
         }
         sleep(pause).await;
@@ -65,6 +82,7 @@ pub(super) fn with_json(verdict: &Verdict, mut value: Value) -> Value {
     if let (Some(all), Value::Object(shared)) = (value.as_object_mut(), verdict.to_json()) {
         all.extend(shared);
     }
+
     let lines = verdict.problems.iter().flat_map(|problem| [&problem.sentence, &problem.remedy]);
     value["warnings"] = json!(Vec::from_iter(lines));
     value["moving"] = json!(verdict.is_moving());
@@ -73,17 +91,23 @@ pub(super) fn with_json(verdict: &Verdict, mut value: Value) -> Value {
 
 /// The last lines of `taonet status`. A remedy is not wrapped, so that its commands can be copied.
 pub(super) fn text(verdict: &Verdict) -> String {
-    let notes = verdict.notes.iter().map(|note| wrap("", 2, note));
-    let problems = verdict.problems.iter().map(|problem| {
+    let mut text = String::new();
+    for note in &verdict.notes {
+        text += &wrap("", 2, note);
+    }
+
+    for problem in &verdict.problems {
         let remedy = problem.remedy.replace("; ", ";\n       ");
-        format!("{}  try: {remedy}\n", wrap("not well: ", 2, &problem.sentence))
-    });
-    let well =
-        verdict.is_healthy().then(|| "well: the nodes agree, and can make the next block\n".to_owned());
-    notes.chain(problems).chain(well).collect()
+        text += &format!("{}  try: {remedy}\n", wrap("not well: ", 2, &problem.sentence));
+    }
+
+    if verdict.is_healthy() {
+        text += "well: the nodes agree, and can make the next block\n";
+    }
+    text
 }
 
-/// Rule 3.
+/// The exit code is 1 if the network is unhealthy, unless links that `taonet net` has cut or muted are the only cause.
 pub(super) fn exit_code(verdict: &Verdict) -> ExitCode {
     failure_if(verdict.problems.iter().any(|problem| problem.kind != Kind::Injected))
 }

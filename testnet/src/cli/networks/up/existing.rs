@@ -29,7 +29,7 @@ use taonet_consensus::Production as Stored;
 use taonet_node::{cli::Global, files, proto::Production};
 use taonet_simulator::harness::spec::SDK_SLOT_MS;
 
-/// The options that only the creation of a network can follow.
+/// The options that have an effect only when a network is created.
 const FIXED: [&str; 11] = [
     "preset",
     "runtime",
@@ -44,20 +44,28 @@ const FIXED: [&str; 11] = [
     "state",
 ];
 
+/// The values of options by their names. A flag that is set has an empty value.
 type Values = BTreeMap<String, String>;
 
 impl Up {
-    /// Notes which options were typed, and takes `--network` for `--name`. Variables of the environment do not count.
+    /// Completes the parsed arguments: notes which options were typed, and takes `--network` for `--name`. Environment
+    /// variables do not count as typed.
     pub(crate) fn typed(mut self, matches: &ArgMatches, global: &Global) -> Result<Up, CliError> {
-        let ids = matches.subcommand().into_iter().map(|(_, own)| own).chain([matches]).flat_map(|one| {
-            one.ids().filter(move |id| one.value_source(id.as_str()) == Some(ValueSource::CommandLine))
-        });
-        self.typed = ids.map(ToString::to_string).collect();
+        let of_subcommand = matches.subcommand().map(|(_, own)| own);
+        self.typed.clear();
+        for level in of_subcommand.into_iter().chain([matches]) {
+            let typed =
+                level.ids().filter(|id| level.value_source(id.as_str()) == Some(ValueSource::CommandLine));
+            self.typed.extend(typed.map(ToString::to_string));
+        }
+
         let network = if self.has("network") { global.network.clone() } else { None };
         if self.name.is_some() && network.is_some() && self.name != network {
             return Err(CliError::usage("--name and --network name two networks", "Leave out one of them."));
         }
         self.name = self.name.or(network);
+
+        // Keep one program for each neuron.
         let mut programs = BTreeMap::new();
         for (name, command) in self.run {
             if programs.insert(name.clone(), command).is_some() {
@@ -65,6 +73,7 @@ impl Up {
             }
         }
         self.run = programs.into_iter().collect();
+
         self.source = self.source()?;
         Ok(self)
     }
@@ -79,6 +88,7 @@ impl Up {
         }
     }
 
+    /// Whether the user typed this option.
     pub(super) fn has(&self, option: &str) -> bool {
         self.typed.iter().any(|typed| typed == option)
     }
@@ -89,6 +99,7 @@ impl Up {
         if self.has("sdk_port") && self.sdk_port != 0 && !url.ends_with(&format!(":{}", self.sdk_port)) {
             screen.line(format!(" port {} is taken, so the SDK's endpoint is {url}", self.sdk_port));
         }
+
         let Some(setup) = &options.setup else { return };
         if self.workdir.is_some() && (self.bare || !setup.has_programs()) {
             screen.line(" --workdir has no effect: it is for the programs of the file, and none runs");
@@ -98,12 +109,13 @@ impl Up {
         }
     }
 
-    /// The values of the options of rule 2.
+    /// The values of the options that decide the genesis. A named network stores them, to compare them on a resume.
     fn values(&self, state: Option<&StateFile>) -> Result<Values, CliError> {
         let source = if self.state.is_none() { self.source()? } else { None };
         let setup = source.as_ref().map(Source::setup).transpose()?;
         let flag = |is_set: bool| is_set.then(String::new);
         let is_preset = setup.is_none() && self.fork.is_none() && self.state.is_none();
+
         let all = [
             ("preset", is_preset.then(|| self.preset.name().to_owned())),
             ("runtime", self.runtime.map(|runtime| runtime.number.to_string())),
@@ -122,7 +134,7 @@ impl Up {
         Ok(all.into_iter().filter_map(|(option, value)| Some((option.to_owned(), value?))).collect())
     }
 
-    /// What a network with a name stores about its creation (rule 2).
+    /// The options that a named network stores about its creation, as JSON. Empty for a network without a name.
     pub(super) fn origin(&self, state: Option<&StateFile>) -> Result<String, CliError> {
         Ok(if self.name.is_some() {
             serde_json::json!(self.values(state)?).to_string()
@@ -138,13 +150,15 @@ impl Up {
     /// Keeps a network that has started, if it has a name.
     pub(super) fn remember(&self, record: &NetworkRecord) -> Result<(), CliError> {
         self.dir.get_or_init(|| record.dir.clone());
+
         if self.name.is_none() {
             return Ok(());
         }
         Ok(record.keep().map_err(|error| system("the network's folder cannot be written", &error))?)
     }
 
-    /// Rule 1. Returns whether the network is known to come from the file of `--setup`.
+    /// Refuses options that contradict the existing network. An option that says what is true already is accepted, so
+    /// the command that created a network also resumes it. Returns whether the network was created from a network file.
     fn check_resume(&self, record: &NetworkRecord) -> Result<bool, CliError> {
         let id = &record.id;
         let is_running = record.is_running();
@@ -153,6 +167,9 @@ impl Up {
                 format!("Leave the option out, choose another name, or start afresh: taonet down {id}");
             Err(CliError::usage(format!("{id} exists already, {why}"), &hint))
         };
+
+        // Three sets of values are compared: those at the creation, those that are typed now, and those that the
+        // network has now. The last can differ from the first, for example after `taonet net add`.
         let stored = files::read_own(&record.dir.join(CREATED)).unwrap_or_default();
         let stored: Values = serde_json::from_str(&stored).unwrap_or_default();
         let wanted = self.values(self.state.as_deref().map(StateFile::read).transpose()?.as_ref())?;
@@ -162,15 +179,18 @@ impl Up {
             ("runtime", runtime),
             ("nodes", record.nodes.len().to_string()),
         ];
+
+        // Of the values of `--blocks`, only `sdk` is compared here, because it also sets the tempo.
         let is_typed =
             |option: &&str| self.has(option) && (*option != "blocks" || wanted.contains_key(*option));
         for option in FIXED.into_iter().chain(["blocks"]).filter(is_typed) {
             let value = wanted.get(option);
             let old = stored.get(option);
             let present = now.iter().find(|(name, _)| *name == option).map(|(_, value)| value);
-            if value == old || present.is_some() && value == present {
+            if value == old || (present.is_some() && value == present) {
                 continue;
             }
+
             return refuse(match present.or(old) {
                 Some(count) if option == "nodes" => format!("with {count} nodes; `taonet net add` adds one"),
                 None if stored.is_empty() => {
@@ -181,18 +201,21 @@ impl Up {
                 None => format!("and --{option} cannot change it"),
             });
         }
+
         if let Some(hash) = stored.get("setup")
             && wanted.contains_key("setup")
             && !self.describes(hash)?
         {
             return refuse("and the file of --setup now describes another genesis".to_owned());
         }
+
         if self.until_epoch.is_some() {
             return refuse("and --until-epoch needs a new network".to_owned());
         }
         if self.slot_ms().is_some_and(|slot_ms| slot_ms != record.slot_ms) {
             return refuse(format!("and its genesis has a block time of {} ms", record.slot_ms));
         }
+
         let url = substrate(record).unwrap_or_default();
         if is_running
             && self.has("sdk_port")
@@ -201,6 +224,7 @@ impl Up {
         {
             return refuse(format!("and runs with the SDK's endpoint at {url}"));
         }
+
         Ok(stored.contains_key("setup"))
     }
 
@@ -225,7 +249,7 @@ impl Up {
         })
     }
 
-    /// The options that apply to a chain that exists.
+    /// The options that still apply to an existing chain: mainly which programs run, and where.
     fn programs(&self) -> Result<plan::Options, CliError> {
         let source = self.source()?;
         let options = plan::Options {
@@ -237,11 +261,13 @@ impl Up {
             detached: self.detach,
             ..plan::Options::default()
         };
+
         let file = self.setup.as_deref().unwrap_or("the description".as_ref());
         options.check().map_err(|what| CliError::new(format!("{}: {what}", file.display()), CORRECT))?;
         Ok(plan::Options { programs: self.run.iter().cloned().collect(), ..options })
     }
 
+    /// Starts a stopped network again, or introduces one that is still running.
     pub(super) async fn resume(
         &self,
         record: NetworkRecord,
@@ -251,14 +277,20 @@ impl Up {
         let is_from_file = self.check_resume(&record)?;
         let mut options = self.programs()?;
         let was_running = record.is_running();
-        options.setup = if self.bare { None } else { options.setup };
+        if self.bare {
+            options.setup = None;
+        }
+
         self.share_again(&record)?;
         self.dir.get_or_init(|| record.dir.clone());
         crate::network::title(&record, screen);
+
         let sdk_port = self.has("sdk_port").then_some(self.sdk_port);
         let network = Running::resume_showing(record, &options, sdk_port, self.syncs(), screen).await?;
+
+        // Apply the block production mode of `--blocks`, if it differs.
         if let Some(wanted) = self.production() {
-            // Only a development network has a way of making blocks that could differ.
+            // Only a development network can have another mode than `Interval`.
             let now = Productions::ask(&network.record).await;
             if now.common() != Some(wanted) && (wanted != Production::Interval || now.is_held()) {
                 let control = TimeControl::of(&network.record).await?;
@@ -269,6 +301,7 @@ impl Up {
                 }
             }
         }
+
         if self.setup.is_some() && !is_from_file {
             screen.line(" the chain exists already, so only the programs of the file apply");
         }
@@ -280,6 +313,7 @@ impl Up {
         self.present_again(network, true, screen, output).await
     }
 
+    /// Starts a new network from a file of `taonet save`.
     pub(super) async fn restore(
         &self,
         mut file: StateFile,
@@ -291,6 +325,7 @@ impl Up {
             let message = "the block time and the tempo belong to the saved chain";
             return Err(CliError::usage(message, &format!("Use --blocks manual, instant or {slot_ms}ms.")));
         }
+
         match self.production() {
             Some(Production::Interval) => file.saved.control.production = Stored::Interval,
             Some(_) if !file.genesis.is_dev() => {
@@ -303,12 +338,14 @@ impl Up {
             Some(Production::Instant) => file.saved.control.production = Stored::Instant,
             None => {}
         }
+
         if self.bare && (self.setup.is_some() || !self.run.is_empty()) {
             return Err(CliError::usage(
                 "--bare starts no programs",
                 "Leave out --bare, or --setup and --run.",
             ));
         }
+
         let options = self.programs()?;
         let origin = self.origin(Some(&file))?;
         self.check_ports(1)?;
@@ -316,6 +353,7 @@ impl Up {
         let name = self.named(&origin);
         let network =
             Running::restore(&home, file, name, &options, self.syncs(), self.opening(), screen).await?;
+
         self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);
         self.present_again(network, false, screen, output).await

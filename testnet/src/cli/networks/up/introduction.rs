@@ -20,6 +20,7 @@ impl Up {
     ) {
         let Some(first) = record.nodes.first() else { return };
         let program = program();
+
         if let Some(url) = substrate(record) {
             screen.line(format!(" SDK      {url:<26}for bittensor and btcli"));
         }
@@ -29,28 +30,35 @@ impl Up {
             Some(Production::Manual) => format!(" Blocks   manually: {program} dev mine 1\n"),
             _ => format!(" Blocks   every {} ms\n", record.slot_ms),
         });
+
         let subnet = if record.neurons.is_empty() && self.fork.is_none() {
             "subnets list".to_owned()
         } else {
             format!("subnets show -u {}", start.netuid)
         };
-        let seller = start.subnets.iter().find(|name| BuiltIn::named(name).is_some() && !self.bare);
-        let commands = [
-            Some((subnet, "prices, neurons and their pay")),
-            seller.map(|name| (format!("ask {name}"), "buy an answer from the miners")),
-            Some(("accounts".to_owned(), "funded accounts, and keys for contracts")),
-            Some(("status".to_owned(), "all nodes and neurons")),
-        ];
-        for (at, (words, effect)) in commands.into_iter().flatten().enumerate() {
-            screen.line(format!(" {:<9}{program} {words:<18} {effect}", if at == 0 { "Try" } else { "" }));
+        let mut commands = vec![(subnet, "prices, neurons and their pay")];
+        if !self.bare
+            && let Some(name) = start.subnets.iter().find(|name| BuiltIn::named(name).is_some())
+        {
+            commands.push((format!("ask {name}"), "buy an answer from the miners"));
         }
-        let stop = match (self.name.is_some(), detach) {
-            (true, true) => {
-                format!("{program} down --keep {}\n          Without --keep, it is removed.", record.id)
-            }
-            (true, false) => "Ctrl-C, which keeps the network".to_owned(),
-            (false, true) => format!("{program} down, which also removes the network"),
-            (false, false) => "Ctrl-C, which also removes the network".to_owned(),
+        commands.push(("accounts".to_owned(), "funded accounts, and keys for contracts"));
+        commands.push(("status".to_owned(), "all nodes and neurons"));
+
+        for (index, (words, effect)) in commands.into_iter().enumerate() {
+            let label = if index == 0 { "Try" } else { "" };
+            screen.line(format!(" {label:<9}{program} {words:<18} {effect}"));
+        }
+
+        let has_name = self.name.is_some();
+        let stop = if detach && has_name {
+            format!("{program} down --keep {}\n          Without --keep, it is removed.", record.id)
+        } else if detach {
+            format!("{program} down, which also removes the network")
+        } else if has_name {
+            "Ctrl-C, which keeps the network".to_owned()
+        } else {
+            "Ctrl-C, which also removes the network".to_owned()
         };
         screen.line(format!(" Stop     {stop}\n"));
     }

@@ -1,4 +1,5 @@
-//! `taonet up --listen`: the owner's consent, and what the owner is told.
+//! `taonet up --listen` shares a network with other computers. This module checks that the user accepts the risk and
+//! that the ports are free, and prints the addresses for others.
 
 use super::Up;
 use crate::{
@@ -25,10 +26,12 @@ pub(super) fn address(text: &str) -> Result<SocketAddrV4, String> {
 }
 
 impl Up {
+    /// Requires `--insecure` if the network will be reachable from other computers.
     pub(super) fn check_consent(&self) -> Result<(), CliError> {
         if self.insecure || self.listen.is_none_or(|address| address.ip().is_loopback()) {
             return Ok(());
         }
+
         Err(CliError::usage(
             "everybody who reaches this address can sign as any account, sudo and the authorities too, because the \
              network's keys are public",
@@ -40,21 +43,28 @@ impl Up {
         Opening { listen: self.listen, allows_all_origins: self.rpc_cors.is_some() }
     }
 
-    /// Checks that a new network of so many nodes can listen.
+    /// Checks that the ports for a new network with this many nodes are free.
     pub(super) fn check_ports(&self, nodes: u16) -> Result<(), CliError> {
-        self.listen.map_or(Ok(()), |address| check_free(address, Vec::from_iter(0..nodes), self.sdk_port))
+        let Some(address) = self.listen else { return Ok(()) };
+        check_free(address, Vec::from_iter(0..nodes), self.sdk_port)
     }
 
-    /// Opens a network that is resumed. Without `--listen`, it is shared as before.
+    /// Shares a network that is resumed. Without `--listen`, it is shared as before.
     pub(super) fn share_again(&self, record: &NetworkRecord) -> Result<(), CliError> {
         let opening = Opening { listen: self.listen.or(record.listen()), ..self.opening() };
+
         if !record.is_running() {
-            let stored = substrate(record).and_then(|url| url.rsplit(':').next()?.parse().ok());
-            let sdk_port = stored.filter(|_| !self.has("sdk_port")).unwrap_or(self.sdk_port);
-            let check = |address| check_free(address, record.node_numbers().collect(), sdk_port);
-            opening.listen.map_or(Ok(()), check)?;
+            if let Some(address) = opening.listen {
+                // The network keeps its earlier port for the SDK, unless the user names another.
+                let stored = substrate(record).and_then(|url| url.rsplit(':').next()?.parse().ok());
+                let sdk_port =
+                    if self.has("sdk_port") { self.sdk_port } else { stored.unwrap_or(self.sdk_port) };
+                check_free(address, record.node_numbers().collect(), sdk_port)?;
+            }
             return Ok(visitors::share(&record.dir, opening)?);
         }
+
+        // A running network cannot change how it is shared, so the options must agree with it.
         let differs = match opening.listen {
             Some(address) if record.listen() != opening.listen => format!("does not listen on {address}"),
             _ if opening.allows_all_origins && !record.allows_all_origins() => {
@@ -62,6 +72,7 @@ impl Up {
             }
             _ => return Ok(()),
         };
+
         let id = &record.id;
         let remedy = format!("Stop it first: taonet down --keep {}", record.id);
         Err(CliError::usage(format!("{id} is running, and {differs}"), &remedy))
@@ -70,6 +81,7 @@ impl Up {
 
 /// Checks that the nodes with these numbers can listen beside the SDK's endpoint, which is shared too.
 fn check_free(first: SocketAddrV4, numbers: Vec<u16>, sdk_port: u16) -> Result<(), CliError> {
+    // Each node takes two ports, so half of the offset from the first port is a node's number.
     if sdk_port.checked_sub(first.port()).is_some_and(|offset| numbers.contains(&(offset / 2))) {
         let message = format!("--listen names the nodes' ports, and {sdk_port} among them is the SDK's port");
         let remedy = format!("Leave out the port: --listen {}. That shares the SDK's port too.", first.ip());
@@ -94,6 +106,7 @@ pub(super) fn introduce(record: &NetworkRecord, screen: &mut Screen) {
     let (Some(first), Some(lowest), Some(highest)) = (all.first(), ports().min(), ports().max()) else {
         return;
     };
+
     let host = host_for_others(*first.ip());
     let port = first.port();
     let genesis = record.genesis.get(..8).unwrap_or_default();

@@ -21,7 +21,7 @@ use tokio::task::spawn_blocking;
 /// The most miners of a subnet for which a reason is given.
 const MAX_REASONS: usize = 8;
 
-/// Returns the exit code: 1 if the report has problems.
+/// Prints the report and its problems. Returns the exit code, which is 1 if there are problems.
 pub(super) async fn print(report: &Report, record: &Record, output: Output) -> ExitCode {
     let mut reasons = Vec::new();
     if !report.problems.is_empty() {
@@ -33,9 +33,11 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
             Err(error) => output.note(format!("the last epoch cannot be explained: {error}")),
         }
     }
+
     let mut value = old_forms::with_keys(json!(report), old_forms::EPOCHS);
     value["reasons"] = json!(reasons);
     output.line(&value, || report.to_string());
+
     let mut stderr = io::stderr();
     for problem in &report.problems {
         let hint = format!(
@@ -47,6 +49,7 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
     for reason in &reasons {
         let _ = writeln!(stderr, "why:   {reason}");
     }
+
     failure_if(!report.problems.is_empty())
 }
 
@@ -54,20 +57,29 @@ pub(super) async fn print(report: &Report, record: &Record, output: Output) -> E
 fn why_unpaid(record: &Record, height: u64) -> Result<Vec<String>, CliError> {
     let (address, access) = record.nodes[0].api_access();
     let client = BlockingClient::connect(&address, &access)?;
+
     let mut names = Names::default();
+    for neuron in &record.neurons {
+        names.add(neuron.hotkey.parse().ok(), &neuron.name);
+    }
+
     let mut reasons = Vec::new();
-    record.neurons.iter().for_each(|one| names.add(one.hotkey.parse().ok(), &one.name));
     for netuid in record.netuids() {
         let subnet = client.ask(async |client| client.at(height).subnet(netuid).await)?;
         let epoch = Executed::new(&client, subnet.last_epoch_block, netuid, 0, &names)?.epoch;
-        let mut miners =
-            Vec::from_iter(record.neurons.iter().filter(|one| one.netuid == netuid && one.role == "miner"));
+
         // The user's own programs come first.
+        let mut miners = Vec::from_iter(
+            record.neurons.iter().filter(|neuron| neuron.netuid == netuid && neuron.role == "miner"),
+        );
         miners.sort_by_key(|miner| (miner.is_idle(), miner.program.is_none()));
-        let explained =
-            miners.iter().filter_map(|miner| epoch.neurons.iter().find(|one| one.hotkey == miner.hotkey));
-        reasons
-            .extend(explained.filter(|one| one.mined == 0).take(MAX_REASONS).map(|one| one.summary.clone()));
+
+        let unpaid = miners
+            .iter()
+            .filter_map(|miner| epoch.neurons.iter().find(|neuron| neuron.hotkey == miner.hotkey))
+            .filter(|neuron| neuron.mined == 0);
+        reasons.extend(unpaid.take(MAX_REASONS).map(|neuron| neuron.summary.clone()));
     }
+
     Ok(reasons)
 }

@@ -23,7 +23,9 @@ const MAX_ARGUMENTS: usize = 160;
 
 impl Explorer<'_> {
     pub(super) async fn account(&self, id: AccountId) -> Result<View, ApiError> {
-        let (account, path) = (self.client.account(&id).await?, format!("account/{id}"));
+        let account = self.client.account(&id).await?;
+        let path = format!("account/{id}");
+
         let fields = Section::fields([
             ("Address", Some(text(id))),
             ("Balance", Some(text(format!("{} τ", exact(account.balance))))),
@@ -31,12 +33,14 @@ impl Explorer<'_> {
             ("Owned by the coldkey", (!account.owner.is_empty()).then(|| self.to_account(&account.owner))),
             ("As of block", Some(to_block(account.height))),
         ]);
+
         let columns = &["Subnet", "Hotkey", "Stake", "If sold now"];
-        let mut stakes = self.table((&path, "Stakes"), columns, &account.stakes, |stake| {
+        let mut stakes = self.table(&path, "Stakes", columns, &account.stakes, |stake| {
             let size = text(format!("{} {}", amount(stake.alpha), if stake.netuid == 0 { 'τ' } else { 'α' }));
             let proceeds = text(format!("{} τ", amount(stake.proceeds)));
             vec![to_subnet(stake.netuid), self.to_account(&stake.hotkey), size, proceeds]
         });
+
         let note = MarketNote::read(self.client).await?;
         if let Some(note) = account.stakes.iter().find_map(|stake| note.about(stake.netuid)) {
             stakes.footer = stakes.footer + " " + note;
@@ -48,10 +52,12 @@ impl Explorer<'_> {
             let command = format!("explain stake {id}");
             stakes.footer = stakes.footer + " What they earn:" + Why { title, command, answer: None };
         }
+
         let mut sections = vec![fields, stakes];
         if !account.registrations.is_empty() {
             sections.push(self.table(
-                (&path, "Neurons"),
+                &path,
+                "Neurons",
                 &["Subnet", "Neuron"],
                 &account.registrations,
                 |slot| vec![to_subnet(slot.netuid), to_neuron(slot.netuid, slot.uid)],
@@ -59,8 +65,9 @@ impl Explorer<'_> {
         }
         if !account.hotkeys.is_empty() {
             let row = |hotkey: &String| vec![self.to_account(hotkey)];
-            sections.push(self.table((&path, "Hotkeys"), &["Hotkey"], &account.hotkeys, row));
+            sections.push(self.table(&path, "Hotkeys", &["Hotkey"], &account.hotkeys, row));
         }
+
         let title = format!("Account {}", self.name(&account.account));
         Ok(View { path, title, sections, continued: Some(format!("calls/{id}")) })
     }
@@ -72,12 +79,14 @@ impl Explorer<'_> {
         accounts.dedup();
         let addresses = Vec::from_iter(accounts.iter().map(AccountId::to_string));
         let wanted = Wanted { accounts, since: 0, until: self.start_of("Calls"), last: LISTED };
-        let (calls, path) =
-            (wanted.in_network(&self.record).await?, format!("calls/{}", addresses.join(",")));
+        let calls = wanted.in_network(&self.record).await?;
+        let path = format!("calls/{}", addresses.join(","));
+
         let mut rows = Vec::new();
         for row in calls.calls.iter().rev() {
             rows.push(self.call(row).await?);
         }
+
         let section = Section {
             title: "Calls",
             columns: &["Block", "Account", "Call", "Result", "Arguments"],
@@ -88,6 +97,7 @@ impl Explorer<'_> {
         Ok(View { path, title: format!("What {whose} sent"), sections: vec![section], continued: None })
     }
 
+    /// The cells of one call's row. Only a call that is in a block has links to its block and its transaction.
     async fn call(&self, row: &Row) -> Result<Vec<Text>, ApiError> {
         let (block, mut call) = if row.is_in_block() {
             (to_block(row.block), to_transaction(&row.call, &row.transaction))
@@ -100,10 +110,12 @@ impl Explorer<'_> {
         if row.signer != row.account {
             call = call + " by " + self.to_account(&row.signer);
         }
+
         let command = format!("calls {} --since {1} --until {1}", self.names.of(&row.account), row.block);
-        let in_block = row.error.as_ref().filter(|_| row.is_in_block());
-        let fact = self.balance_before(row.block, &row.account, in_block).await?;
-        let result = result(&row.call, &row.fate(), row.error.as_ref(), &fact, command);
+        let error_in_block = if row.is_in_block() { row.error.as_ref() } else { None };
+        let balance_note = self.balance_before(row.block, &row.account, error_in_block).await?;
+        let result = result(&row.call, &row.fate(), row.error.as_ref(), &balance_note, command);
+
         let arguments = self.arguments(&row.call, row.arguments.to_string(), MAX_ARGUMENTS);
         Ok(vec![block, self.to_account(&row.account), call, result, arguments])
     }

@@ -12,35 +12,41 @@ use crate::cli::{
 use taonet_chain::Hash;
 use taonet_node::{ApiError, proto};
 
-/// The number of blocks in their list.
+/// The number of blocks on one page of their list.
 const LISTED: u64 = 20;
 
-/// The state of a block's time, with its hotkeys and balances, is read only for so many of the newest blocks, because
-/// an archive needs seconds for an old state.
+/// The state at a block, with its hotkeys and balances, is read only for this many of the newest blocks, because an
+/// archive node needs seconds for an old state.
 const WITH_STATE: u64 = 1_000;
 
-/// The errors whose cause is the TAO that the sender had.
+/// The errors that mean that the sender had too little TAO.
 const OF_BALANCE: [&str; 4] =
     ["InsufficientBalance", "InsufficientTaoBalance", "NotEnoughBalanceToStake", "CannotAffordLockCost"];
 
-/// A result, and if it has an error, the error's name and a button that explains it. `command` prints the same cause,
-/// and `fact` follows that cause.
+/// Formats the result of a call. For an error, adds the error's name and a button that explains it. The explanation
+/// includes `balance_note`, and `command` is the `taonet` command that shows the same error.
 pub(super) fn result(
     call: &str,
-    fate: &str,
+    status: &str,
     error: Option<&proto::ErrorDetail>,
-    fact: &str,
+    balance_note: &str,
     command: String,
 ) -> Text {
-    let Some(proto::ErrorDetail { name, sentence, remedy, .. }) = error else { return text(fate) };
-    let answer = format!("{name}: {}.{fact}\n\nWhat to do: {remedy}", sentence.trim_end_matches('.'));
-    text(format!("{fate}: {name}"))
+    let Some(proto::ErrorDetail { name, sentence, remedy, .. }) = error else { return text(status) };
+    let answer = format!("{name}: {}.{balance_note}\n\nWhat to do: {remedy}", sentence.trim_end_matches('.'));
+    text(format!("{status}: {name}"))
         + Why { title: format!("Why {call} did not succeed"), command, answer: Some(answer) }
 }
 
-fn result_of(one: &proto::ExecutedTransaction, fact: &str) -> Text {
-    let fate = if one.error.is_some() { "failed" } else { "executed" };
-    result(&one.call, fate, one.error.as_ref(), fact, format!("explain transaction {}", one.id))
+fn result_of(transaction: &proto::ExecutedTransaction, balance_note: &str) -> Text {
+    let status = if transaction.error.is_some() { "failed" } else { "executed" };
+    result(
+        &transaction.call,
+        status,
+        transaction.error.as_ref(),
+        balance_note,
+        format!("explain transaction {}", transaction.id),
+    )
 }
 
 impl Explorer<'_> {
@@ -48,10 +54,11 @@ impl Explorer<'_> {
         let newest = self.client.status().await?.height;
         let last = self.start_of("Blocks").map_or(newest, |last| last.min(newest));
         let before = last.saturating_sub(LISTED);
+
         let mut rows = Vec::new();
-        let from = |label, last: u64| link(label, format!("blocks?blocks={last}")) + " ";
+        let page_link = |label, last: u64| link(label, format!("blocks?blocks={last}")) + " ";
         let mut older =
-            if before > 0 { from("Older blocks", before) } else { text("The chain begins here.") };
+            if before > 0 { page_link("Older blocks", before) } else { text("The chain begins here.") };
         for height in (before + 1..=last).rev() {
             let Some(block) = found(self.client.block_at(height).await)? else {
                 older = text("Older blocks are gone. A network that starts with --archive keeps all blocks.");
@@ -62,8 +69,12 @@ impl Explorer<'_> {
             let proposer = self.to_account(&block.proposer);
             rows.push(vec![to_block(height), time, proposer, text(block.transactions.len()), text(events)]);
         }
-        let newer =
-            if last < newest { from("Newer blocks", newest.min(last + LISTED)) } else { Text::default() };
+
+        let newer = if last < newest {
+            page_link("Newer blocks", newest.min(last + LISTED))
+        } else {
+            Text::default()
+        };
         let columns = &["Block", "Time", "Proposer", "Transactions", "Events"];
         let sections = vec![Section { title: "", columns, rows, footer: newer + older }];
         Ok(View { path: "blocks".to_owned(), title: "Blocks".to_owned(), sections, continued: None })
@@ -78,9 +89,14 @@ impl Explorer<'_> {
                 return Err(ApiError::invalid(sentence, "Use a height, or 64 hex digits."));
             }
         };
+
         let height = block.height;
         let newest = self.client.status().await?.height;
-        let signers = block.signers.iter().fold(Text::default(), |all, one| all + self.to_account(one) + " ");
+
+        let mut signers = Text::default();
+        for signer in &block.signers {
+            signers = signers + self.to_account(signer) + " ";
+        }
         let fields = Section::fields([
             ("Time", Some(text(date(block.timestamp_ms)))),
             ("Hash", Some(text(&block.hash))),
@@ -90,11 +106,17 @@ impl Explorer<'_> {
             ("Signed by", Some(signers)),
             ("State root", Some(text(&block.state_root))),
         ]);
+
         let path = format!("block/{height}");
         let columns = &["Transaction", "Signer", "Call", "Result"];
-        let transactions = self.table((&path, "Transactions"), columns, &block.transactions, |one| {
-            let id = to_transaction(&shorten(&one.id, 13, true), &one.id);
-            vec![id, self.to_account(&one.signer), text(&one.call), result_of(one, "")]
+        let transactions = self.table(&path, "Transactions", columns, &block.transactions, |transaction| {
+            let id = to_transaction(&shorten(&transaction.id, 13, true), &transaction.id);
+            vec![
+                id,
+                self.to_account(&transaction.signer),
+                text(&transaction.call),
+                result_of(transaction, ""),
+            ]
         });
         let sections = vec![fields, transactions, self.events(&path, height, block.events).await?];
         Ok(View { path, title: format!("Block {}", grouped(height)), sections, continued: None })
@@ -102,24 +124,30 @@ impl Explorer<'_> {
 
     pub(super) async fn transaction(&self, id: &str) -> Result<View, ApiError> {
         let invalid = || ApiError::invalid(format!("invalid hash {}", quoted(id)), "Use 64 hex digits.");
-        let one = self.client.transaction(&Hash::from_hex(id).ok_or_else(invalid)?).await?;
-        let arguments: serde_json::Value = serde_json::from_str(&one.arguments_json).unwrap_or_default();
-        // A call within another call may spend the TAO of somebody who did not sign.
+        let transaction = self.client.transaction(&Hash::from_hex(id).ok_or_else(invalid)?).await?;
+
+        let arguments: serde_json::Value =
+            serde_json::from_str(&transaction.arguments_json).unwrap_or_default();
+
+        // A call within another call may spend the TAO of somebody who did not sign, so the signer's balance says
+        // nothing about its error.
         let is_plain = arguments.get("call").or(arguments.get("calls")).is_none();
-        let fact =
-            self.balance_before(one.height, &one.signer, one.error.as_ref().filter(|_| is_plain)).await?;
+        let own_error = if is_plain { transaction.error.as_ref() } else { None };
+        let balance_note = self.balance_before(transaction.height, &transaction.signer, own_error).await?;
+
         let fields = Section::fields([
-            ("Result", Some(result_of(&one, &fact))),
-            ("Block", Some(to_block(one.height))),
-            ("Signer", Some(self.to_account(&one.signer))),
+            ("Result", Some(result_of(&transaction, &balance_note))),
+            ("Block", Some(to_block(transaction.height))),
+            ("Signer", Some(self.to_account(&transaction.signer))),
             ("Subnet", arguments["netuid"].as_u64().map(to_subnet)),
-            ("Arguments", Some(self.arguments(&one.call, one.arguments_json, MAX_SENTENCE))),
-            ("Fee", Some(text(format!("{} τ", exact(one.fee))))),
-            ("Hash", Some(text(&one.id))),
+            ("Arguments", Some(self.arguments(&transaction.call, transaction.arguments_json, MAX_SENTENCE))),
+            ("Fee", Some(text(format!("{} τ", exact(transaction.fee))))),
+            ("Hash", Some(text(&transaction.id))),
         ]);
-        let path = format!("transaction/{}", one.id);
-        let sections = vec![fields, self.events(&path, one.height, one.events).await?];
-        Ok(View { path, title: format!("Transaction: {}", one.call), sections, continued: None })
+
+        let path = format!("transaction/{}", transaction.id);
+        let sections = vec![fields, self.events(&path, transaction.height, transaction.events).await?];
+        Ok(View { path, title: format!("Transaction: {}", transaction.call), sections, continued: None })
     }
 
     /// A sentence with the balance that an account had before a block, if the error is about that balance.
@@ -133,6 +161,7 @@ impl Explorer<'_> {
         if !is_about_it || !self.has_state(height).await? {
             return Ok(String::new());
         }
+
         let name = self.name(address);
         let block = grouped(height);
         Ok(match self.client.at(height.saturating_sub(1)).account(&self.account_of(address)?).await {
@@ -141,6 +170,7 @@ impl Explorer<'_> {
         })
     }
 
+    /// Whether a block is recent enough for its state to be read.
     async fn has_state(&self, height: u64) -> Result<bool, ApiError> {
         Ok(height + WITH_STATE > self.client.status().await?.height)
     }
@@ -157,7 +187,8 @@ impl Explorer<'_> {
             screens::add_hotkeys(self.client, Output { json: false, quiet: true }, Some(height), &mut events)
                 .await;
         }
-        Ok(self.table((path, "Events"), &["Event", "Subnet", "What happened"], &events, |event| {
+
+        Ok(self.table(path, "Events", &["Event", "Subnet", "What happened"], &events, |event| {
             vec![
                 text(&event.name),
                 event.netuid.map(to_subnet).unwrap_or_default(),

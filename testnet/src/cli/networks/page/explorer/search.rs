@@ -1,7 +1,7 @@
 //! The search field of the explorer.
 //!
 //! Rules:
-//! 1. A text is the beginning of a name or of a hash only if nothing has exactly this height, hash, name or address.
+//! 1. The text is treated as a prefix only if nothing has exactly this height, hash, name or address.
 //! 2. One result is opened. Several results are listed, so that nothing is guessed.
 //! 3. A hotkey with a UID on exactly one subnet leads to that neuron, because its own account is usually empty.
 
@@ -18,14 +18,15 @@ use taonet_chain::{AccountId, Hash};
 use taonet_node::{ApiError, proto};
 use taonet_subnets::values::count;
 
-/// The beginning of a hash needs so many digits. Fewer would too often fit a hash by chance.
+/// The shortest prefix of a hash that is searched for. A shorter one would too often fit a hash by chance.
 const HASH_DIGITS: usize = 6;
-/// The beginning of a hash is looked for in so many of the newest blocks, because nodes index only whole hashes.
+/// The number of newest blocks that are searched for a prefix of a hash. Nodes index only whole hashes.
 const SEARCHED_BLOCKS: u64 = 1_000;
 
 /// A result, with the label that it has in a list.
 enum Match {
     Account(String, AccountId),
+    /// The label, and the path of the view.
     View(String, String),
 }
 
@@ -39,8 +40,8 @@ impl Match {
         Match::View(label, format!("transaction/{id}"))
     }
 
-    fn subnet(one: &proto::Subnet) -> Match {
-        Match::View(format!("Subnet {} {}", one.netuid, one.name), format!("subnet/{}", one.netuid))
+    fn subnet(subnet: &proto::Subnet) -> Match {
+        Match::View(format!("Subnet {} {}", subnet.netuid, subnet.name), format!("subnet/{}", subnet.netuid))
     }
 
     fn row(&self) -> Vec<Text> {
@@ -56,21 +57,29 @@ impl Explorer<'_> {
     pub(super) async fn search(&self, wanted: &str) -> Result<View, ApiError> {
         let subnets = self.client.subnets().await?.subnets;
         let lowercase = wanted.to_lowercase();
-        let (mut matches, mut missing) = self.exactly(wanted).await?;
-        matches.extend(subnets.iter().filter(|one| one.name.to_lowercase() == lowercase).map(Match::subnet));
+
+        // Look for exact matches first. `missing` is the error to report if nothing is found in the end.
+        let (mut matches, mut missing) = self.exact_matches(wanted).await?;
+        let same_name = subnets.iter().filter(|subnet| subnet.name.to_lowercase() == lowercase);
+        matches.extend(same_name.map(Match::subnet));
         let mut title = format!("Everything with the name {wanted}");
+
+        // Otherwise, treat the text as the prefix of a name or of a hash.
         if matches.is_empty() && !wanted.is_empty() {
             title = format!("Everything that begins with {wanted}");
             let begins = |name: &str| {
                 let name = name.to_lowercase();
                 name.starts_with(&lowercase) || name.trim_start_matches('/').starts_with(&lowercase)
             };
-            matches.extend(subnets.iter().filter(|one| begins(&one.name)).map(Match::subnet));
+            matches.extend(subnets.iter().filter(|subnet| begins(&subnet.name)).map(Match::subnet));
             matches.extend(self.accounts_named(begins)?);
+
+            // The user may have copied a shortened hash together with its ellipsis.
             let digits = lowercase.strip_prefix("0x").unwrap_or(&lowercase).trim_end_matches('…');
-            if (HASH_DIGITS..64).contains(&digits.len()) && digits.bytes().all(|one| one.is_ascii_hexdigit())
+            if (HASH_DIGITS..64).contains(&digits.len())
+                && digits.bytes().all(|byte| byte.is_ascii_hexdigit())
             {
-                matches.extend(self.hashes_from(digits).await?);
+                matches.extend(self.hashes_with_prefix(digits).await?);
                 if let Some(error) = &mut missing {
                     let blocks = grouped(SEARCHED_BLOCKS);
                     error.sentence += &format!(", and no hash in the last {blocks} blocks begins like this");
@@ -78,6 +87,7 @@ impl Explorer<'_> {
                 }
             }
         }
+
         match (matches.as_slice(), missing) {
             ([], Some(error)) => Err(error),
             ([Match::Account(_, account)], _) => self.neuron_or_account(*account).await,
@@ -92,25 +102,36 @@ impl Explorer<'_> {
         }
     }
 
-    /// The account, block or transaction that the whole text names, and the error for the case that there is none.
-    async fn exactly(&self, wanted: &str) -> Result<(Vec<Match>, Option<ApiError>), ApiError> {
+    /// The account, block or transaction that the whole text names, and the error to report if nothing is found.
+    async fn exact_matches(&self, wanted: &str) -> Result<(Vec<Match>, Option<ApiError>), ApiError> {
         let account = self.account_of(wanted);
         let mut matches = Vec::new();
-        let mut missing = account.as_ref().err().cloned();
-        matches.extend(account.ok().map(|one| Match::Account(format!("The account {wanted}"), one)));
+        let mut missing = None;
+        match account {
+            Ok(account) => matches.push(Match::Account(format!("The account {wanted}"), account)),
+            Err(error) => missing = Some(error),
+        }
+
         if let Ok(height) = count(wanted) {
             missing = self.client.block_at(height).await.err();
-            matches.extend(missing.is_none().then(|| Match::block(height)));
+            if missing.is_none() {
+                matches.push(Match::block(height));
+            }
         }
+
         if let Some(hash) = Hash::from_hex(wanted) {
-            let block = found(self.client.block_with_hash(&hash).await)?;
-            matches.extend(block.map(|one| Match::block(one.height)));
-            let executed = found(self.client.transaction(&hash).await)?;
-            matches.extend(executed.map(|one| Match::transaction(&hash, one.height)));
+            if let Some(block) = found(self.client.block_with_hash(&hash).await)? {
+                matches.push(Match::block(block.height));
+            }
+            if let Some(executed) = found(self.client.transaction(&hash).await)? {
+                matches.push(Match::transaction(&hash, executed.height));
+            }
+
             let remedy = "Nodes forget old blocks, unless they run with --archive. A transaction that is in no \
                           block is among the calls of its account.";
             missing = Some(ApiError::not_found("no stored block or transaction has this hash", remedy));
         }
+
         Ok((matches, missing))
     }
 
@@ -119,16 +140,27 @@ impl Explorer<'_> {
         let (own, _) = keys::list()?;
         let lines = self.record.named_accounts();
         let own = own.iter().map(|key| (key.name.as_str(), key.account.parse().ok()));
-        let neurons = self.record.neurons.iter().map(|one| (one.name.as_str(), one.hotkey.parse().ok()));
-        let others = lines.lines().filter_map(Named::parse).map(|one| (one.name, one.account()));
-        let mut seen = BTreeSet::<AccountId>::new();
-        let named = own.chain(neurons).chain(others).filter_map(|(name, account)| Some((name, account?)));
-        let all = BTreeSet::from_iter(named.filter(|(name, account)| fits(name) && seen.insert(*account)));
+        let neurons =
+            self.record.neurons.iter().map(|neuron| (neuron.name.as_str(), neuron.hotkey.parse().ok()));
+        let others = lines.lines().filter_map(Named::parse).map(|named| (named.name, named.account()));
+
+        // An account with several names is listed under the first one that fits.
+        let mut listed = BTreeSet::<AccountId>::new();
+        let mut all = BTreeSet::new();
+        for (name, account) in own.chain(neurons).chain(others) {
+            if let Some(account) = account
+                && fits(name)
+                && listed.insert(account)
+            {
+                all.insert((name, account));
+            }
+        }
+
         Ok(all.into_iter().map(|(name, account)| Match::Account(name.to_owned(), account)).collect())
     }
 
     /// The newest blocks and their transactions whose hashes begin with these digits.
-    async fn hashes_from(&self, digits: &str) -> Result<Vec<Match>, ApiError> {
+    async fn hashes_with_prefix(&self, digits: &str) -> Result<Vec<Match>, ApiError> {
         let newest = self.client.status().await?.height;
         let mut matches = Vec::new();
         for height in (newest.saturating_sub(SEARCHED_BLOCKS) + 1..=newest).rev() {
@@ -136,14 +168,16 @@ impl Explorer<'_> {
             if raw.committed.block.id().to_string().starts_with(digits) {
                 matches.push(Match::block(height));
             }
-            let ids = raw.receipts.iter().map(|one| one.transaction);
+            let ids = raw.receipts.iter().map(|receipt| receipt.transaction);
             let fitting = ids.filter(|id| id.to_string().starts_with(digits));
             matches.extend(fitting.map(|id| Match::transaction(&id, height)));
         }
+
         Ok(matches)
     }
 
-    /// Rule 3. A hotkey that is its own coldkey has money, so it keeps the view of its account.
+    /// Opens the neuron of a hotkey that has a UID on exactly one subnet, and otherwise the account. A hotkey that is
+    /// its own coldkey holds funds, so it also leads to the account.
     async fn neuron_or_account(&self, id: AccountId) -> Result<View, ApiError> {
         let mut account = self.client.account(&id).await?;
         account.registrations.retain(|slot| slot.netuid != 0);

@@ -26,9 +26,11 @@ pub(super) struct Section {
     pub(super) footer: Text,
 }
 
+/// A piece of text that may contain links and buttons. Pieces are joined with `+`.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Text(Vec<Span>);
 
+/// A run of plain text, a link to another view, or a button.
 #[derive(Debug, Default, Serialize)]
 struct Span {
     text: String,
@@ -98,20 +100,26 @@ pub(super) fn linked(sentence: &str, limit: usize, link_of: impl Fn(&str) -> Opt
     let is_separator = |letter: char| !letter.is_ascii_alphanumeric();
     let mut all = Text::default();
     let mut left = limit;
+
+    // Each part is one word and the separator after it.
     for part in sentence.split_inclusive(is_separator) {
         let word = part.trim_end_matches(is_separator);
         let mut rest = part;
-        if let Some(link) = link_of(word).filter(|_| left > 0) {
+        if let Some(link) = link_of(word)
+            && left > 0
+        {
             all = all + link;
             rest = &part[word.len()..];
-            left = left - 1;
+            left -= 1;
         }
+
         if let Some((end, _)) = rest.char_indices().nth(left) {
             return all + &rest[..end] + "…";
         }
         all = all + rest;
-        left = left - rest.chars().count();
+        left -= rest.chars().count();
     }
+
     all
 }
 
