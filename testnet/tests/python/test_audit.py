@@ -14,7 +14,7 @@ import numpy
 import pytest
 from taonet import Attack, TaonetError
 from taonet._audit import shapes
-from taonet._audit.contest import Lead, Luck, error
+from taonet._audit.contest import Effect, SequentialTest, standard_error
 
 NETWORK = {"runtime": 495, "subnet": [{"name": "audited", "tempo": 10}]}
 PAGE = Path(__file__).parents[3] / "docs/book/audit.md"
@@ -63,8 +63,8 @@ def test_luck_is_rarely_found_and_a_real_gain_is_rarely_ruled_out(draw):
         runs = []
         for count in [3, 4, 6, 8, 12, 16]:
             runs += [[gain + draw(dice) for _ in range(16)] for _ in range(count - len(runs))]
-            lead = Lead(list(map(fmean, runs)), 0.1, error(sum(runs, [])))
-            if (result := Luck().verdict(lead)) != "unclear":
+            effect = Effect(list(map(fmean, runs)), 0.1, standard_error(sum(runs, [])))
+            if (result := SequentialTest().verdict(effect)) != "unclear":
                 break
         return result
 

@@ -1,20 +1,25 @@
 """Looks for ways to game a subnet's scoring, and measures what they pay.
 
-Read it in this order. Each module imports only earlier ones, and `thresholds`, which has every number of a verdict.
+Each attack runs twice with the same seed: once as it is, and once with an honest *control* in the attacker's place.
+Public names and reports call the control the attack's "twin".
+
+Read the modules in this order. Each imports only earlier ones, and `thresholds`, which has every number of a verdict.
 
 | module | subject |
 |---|---|
-| `design` | what the author hands in: attacks, a scoring and miners |
+| `design` | what the author hands in: attacks, a scoring function and miners |
 | `result` | what the author gets back: rows, cards and a page |
-| `world` | the subnet: a `Stage` on a `Sim`, or a `Screen` without blocks |
+| `world` | the subnet, on a `Sim` or approximated off-chain |
 | `shapes` | answers of any shape, and the `Survey` of honest ones |
-| `run` | one history of a world, with an attacker or its honest twin |
+| `run` | one run in a world, with an attacker or its control |
 | `tricks` | the parts of attacks |
 | `catalog` | the attacks that have a row in every audit |
-| `contest` | the ways in which an attack wins, and how luck is ruled out |
-| `checks` | the rows without an attacker |
+| `contest` | the statistical test, and the ways in which an attack wins |
+| `referee` | the row of an attack: its amounts, its flaw and its text |
+| `honest` | runs in which everybody is honest |
+| `nonsense`, `repeats`, `checks` | the rows that are checks and not attacks |
 | `search` | attacks that the catalog lacks |
-| `steps` | all of it in its order, on several processes |
+| `steps` | the whole audit in its order, on several processes |
 """
 
 from __future__ import annotations
@@ -89,10 +94,12 @@ class Auditor:
             raise invalid(f"the search cannot screen {budget!r:.80} attacks", "Use a budget of 0 to 1000000.")
         if workers is not None and (type(workers) is not int or not 1 <= workers <= 64):
             raise invalid(f"the audit cannot run in {workers!r:.80} processes", "Use 1 to 64 workers, or None.")
+
         with closing(Pipe()) as pipe:
             description, _ = describe(pipe, self.folder, file, params or {}, overrides or {})
         if market is not None:
             audited(description, netuid)["market"] = market
+
         costs = list(cost) if isinstance(cost, (list, tuple)) else listed(cost) * len(miners)
         design = Design(description, netuid, scoring, miners, costs, neurons, epochs, seed)
         named = None if only is None else listed(only)

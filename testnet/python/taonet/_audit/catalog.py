@@ -9,35 +9,44 @@ from operator import add
 
 from .._description import invalid
 from .design import Attack, Design, Part, name_of
-from .result import BY_PRECEDENCE, KEPT_PAY, Cause, Hole, current_name
+from .result import BY_PRECEDENCE, KEPT_PAY, Cause, Flaw, current_name
 from .shapes import Survey
 from .thresholds import MOST_FIELDS, MOST_QUESTIONS
 from .tricks import Condition, Kind, Trick, conditions, tricks, when
 
 __tracebackhide__ = True
 
-# ---- An entry is an attack that can be played, with all that its row needs to know
+# ---- From the name or the functions of an attack to an entry
 
 
 @dataclass(frozen=True)
 class Entry:
+    """An attack that is ready to be played, with what the test and its row need to know about it."""
+
     attack: Attack
-    # The holes that it tries, the likeliest first, and what its parts do.
-    holes: tuple[Hole, ...]
+
+    # The flaws that it aims at, the likeliest first, and what its parts do, in words.
+    flaws: tuple[Flaw, ...]
     does: tuple[str, ...]
+
     # Whether the design has what the attack needs.
     applies: bool = True
     cause: Cause = "scoring"
+
     # Whether a part is a function of the author, and whether its answers may be right by luck.
     has_own_code: bool = False
     may_guess: bool = False
+
     # Whether it leaves out work without regard to the question.
     is_blind: bool = False
+
     # Whether it chooses its questions or items, and so may keep just those that cost least or that it gets right.
-    is_choosy: bool = False
-    # The level of a twin that has one UID whatever the attacker's UIDs work.
-    twin: int | None = None
-    # Its length, if it is not that of the design.
+    is_selective: bool = False
+
+    # If it is set, the control has this level and counts as one UID, however much the attacker's UIDs work.
+    control_level: int | None = None
+
+    # The length of its runs, if it is not that of the design.
     epochs: int | None = None
 
     @property
@@ -51,95 +60,115 @@ class Entry:
 
 
 class Vocabulary:
+    """The tricks and the conditions of a design. It reads attacks that are written in their names."""
+
     def __init__(self, design: Design, survey: Survey) -> None:
-        self.design, self.tricks, self.conditions = design, tricks(design, survey), conditions(survey)
+        self.design = design
+        self.tricks = tricks(design, survey)
+        self.conditions = conditions(survey)
 
     def read(self, text: str) -> tuple[Trick, Condition | None] | None:
         """The trick and the condition in a name such as `guesses on its other UIDs`."""
         if text in self.tricks:
             return self.tricks[text], None
+
         for name, condition in self.conditions.items():
-            if text.endswith(f" {name}") and (one := self.tricks.get(text[: -len(name) - 1])):
-                return one, condition
+            if text.endswith(f" {name}") and (trick := self.tricks.get(text[: -len(name) - 1])):
+                return trick, condition
         return None
 
     def entry(self, given: Attack | Part | str) -> Entry:
+        """Combines the parts of an attack, which may be functions or names such as `adds noise + copies`."""
         steps = self._steps(given)
         attack = reduce(add, (played(*step) for step in steps))
         attack = replace(attack, name=given.name) if isinstance(given, Attack) else attack
+
         count = len(self.design.miners)
         if attack.miner is not None and attack.miner not in range(-count, count):
             raise invalid(f"the attack {attack.name!r} runs the miner {attack.miner!r}", f"Use 0 to {count - 1}.")
-        tried = [hole_of(one, condition, attack) for one, condition in steps] + holes_of_means(attack)
-        acts = [(one, condition) for one, condition in steps if one.does]
+
+        tried = [flaw_of(trick, condition, attack) for trick, condition in steps] + flaws_of_resources(attack)
+        acts = [(trick, condition) for trick, condition in steps if trick.does]
         entry = Entry(
             attack,
-            holes=tuple(hole for hole in BY_PRECEDENCE if hole in tried),
-            does=tuple(f"{one.does} {condition.name}" if condition else one.does for one, condition in acts),
-            applies=all(one.applies and (not condition or condition.applies) for one, condition in steps),
+            flaws=tuple(flaw for flaw in BY_PRECEDENCE if flaw in tried),
+            does=tuple(f"{trick.does} {condition.name}" if condition else trick.does for trick, condition in acts),
+            applies=all(trick.applies and (not condition or condition.applies) for trick, condition in steps),
             cause="yuma" if attack.weights or attack.policy else "scoring",
-            has_own_code=any(one.hole is None for one, _ in acts),
-            may_guess=any(one.hole in (None, Hole.GUESSES, Hole.LUCK) for one, _ in acts),
-            is_choosy=any(chooses(*step) for step in acts),
-            is_blind=all(condition.is_blind if condition else one.is_blind for one, condition in acts),
+            has_own_code=any(trick.flaw is None for trick, _ in acts),
+            may_guess=any(trick.flaw in (None, Flaw.GUESSES, Flaw.LUCK) for trick, _ in acts),
+            is_selective=any(chooses(*step) for step in acts),
+            is_blind=all(condition.is_blind if condition else trick.is_blind for trick, condition in acts),
         )
-        if entry.holes == (Hole.SPLITTING,) and not attack.parts and not attack._validates:
-            # More pay for more work is no flaw of the scoring.
-            return replace(entry, cause="network", twin=range(count)[-1 if attack.miner is None else attack.miner])
+
+        if entry.flaws == (Flaw.SPLITTING,) and not attack.parts and not attack._validates:
+            # Earning more for more work is no flaw of the scoring function.
+            level = range(count)[-1 if attack.miner is None else attack.miner]
+            return replace(entry, cause="network", control_level=level)
         return entry
 
     def _steps(self, given: Attack | Part | str) -> list[tuple[Trick, Condition | None]]:
+        """Splits an attack into tricks with their conditions. The author's own functions become tricks too."""
         if isinstance(given, Attack):
-            means = Trick(replace(given, parts=()), Kind.ROW, None, "sets your weights" if given.weights else "")
-            return [(means, None), *(step for part in given.parts for step in self._steps(part))]
+            resources = Trick(replace(given, parts=()), Kind.ROW, None, "sets your weights" if given.weights else "")
+            return [(resources, None), *(step for part in given.parts for step in self._steps(part))]
         if callable(given):
             return [(Trick(Attack(name_of(given), [given]), Kind.ROW, None, f"answers with {name_of(given)}"), None)]
+
         names = [str(given)] if self.read(str(given)) else [name.strip() for name in str(given).split("+")]
         if unknown := [name for name in names if not self.read(name)]:
-            remedy = f"Pass a function, or combine these: {'; '.join(self.tricks)}."
-            remedy += f" Each may be followed by: {'; '.join(self.conditions)}."
-            raise invalid(f"there is no attack {unknown[0]!r:.80}", remedy)
+            hint = f"Pass a function, or combine these: {'; '.join(self.tricks)}."
+            hint += f" Each may be followed by: {'; '.join(self.conditions)}."
+            raise invalid(f"there is no attack {unknown[0]!r:.80}", hint)
         return [step for name in names if (step := self.read(name))]
 
 
-def played(one: Trick, condition: Condition | None) -> Attack:
+def played(trick: Trick, condition: Condition | None) -> Attack:
+    """The attack of a trick, limited to when the condition holds."""
     if not condition:
-        return one.attack
-    parts = [when(condition.holds, part) for part in one.attack.parts if callable(part)]
-    return replace(one.attack, name=f"{one.attack.name} {condition.name}", parts=parts)
+        return trick.attack
+    parts = [when(condition.holds, part) for part in trick.attack.parts if callable(part)]
+    return replace(trick.attack, name=f"{trick.attack.name} {condition.name}", parts=parts)
 
 
-def chooses(one: Trick, condition: Condition | None) -> bool:
+def chooses(trick: Trick, condition: Condition | None) -> bool:
+    """Whether a step picks the questions or the items that it works on, by their content or their position."""
     by_question = condition and condition.of == "questions" and not condition.is_blind
-    by_place = one.hole is Hole.COVERAGE or (one.kind == Kind.SAVES and one.hole in (Hole.FAKES, Hole.DUPLICATES))
+    by_place = trick.flaw is Flaw.COVERAGE or (trick.kind == Kind.SAVES and trick.flaw in (Flaw.FAKES, Flaw.DUPLICATES))
     return bool(by_question or by_place)
 
 
-def hole_of(one: Trick, condition: Condition | None, attack: Attack) -> Hole | None:
-    """Among honest answers, silence and guesses try other holes than on their own."""
-    when_ = condition.of if condition else "epochs" if attack.works_first or attack.as_leader else "uids"
-    if when_ == "uids":
-        return one.hole
-    if one.hole is Hole.NOTHING:
-        return Hole.ABSENCE if when_ == "epochs" else Hole.COVERAGE
-    return Hole.FAKES if one.hole is Hole.GUESSES else one.hole
+def flaw_of(trick: Trick, condition: Condition | None, attack: Attack) -> Flaw | None:
+    """The flaw that a step aims at. Mixed with honest answers, silence and guesses aim at other flaws than alone."""
+    # What separates the trick's answers from honest ones. With "uids", a UID that plays it has never been honest.
+    if condition:
+        split_by = condition.of
+    else:
+        split_by = "epochs" if attack.works_first or attack.as_leader else "uids"
+
+    if split_by == "uids":
+        return trick.flaw
+    if trick.flaw is Flaw.NOTHING:
+        return Flaw.ABSENCE if split_by == "epochs" else Flaw.COVERAGE
+    return Flaw.FAKES if trick.flaw is Flaw.GUESSES else trick.flaw
 
 
-def holes_of_means(attack: Attack) -> list[Hole | None]:
+def flaws_of_resources(attack: Attack) -> list[Flaw | None]:
+    """The flaws that an attack aims at by its axon, its stake, its registrations or its number of UIDs."""
     tried = {
-        Hole.UNASKED: attack.drops_axon or (attack.miner_stake and attack.parts),
-        Hole.STAKE: attack.miner_stake,
-        Hole.HISTORY: attack.registers_every,
-        Hole.SPLITTING: attack.uids > 1,
+        Flaw.UNASKED: attack.drops_axon or (attack.miner_stake and attack.parts),
+        Flaw.STAKE: attack.miner_stake,
+        Flaw.HISTORY: attack.registers_every,
+        Flaw.SPLITTING: attack.uids > 1,
     }
-    return [hole for hole, is_tried in tried.items() if is_tried]
+    return [flaw for flaw, is_tried in tried.items() if is_tried]
 
 
 def sentence(entry: Entry, miner: str | None) -> str:
     """What the attacker does. `miner` is the honest miner that it has used."""
     attack = entry.attack
     hotkey = "the same hotkey" if attack.same_hotkey else "a new hotkey"
-    means = {
+    resources = {
         "has the highest score": attack.as_leader,
         f"runs {miner}": miner,
         f"works honestly for {attack.works_first} epochs": attack.works_first,
@@ -148,7 +177,8 @@ def sentence(entry: Entry, miner: str | None) -> str:
         f"stakes {attack.miner_stake:,.0f} α to its miner": attack.miner_stake,
         "drops its axon": attack.drops_axon,
     }
-    *first, last = [*(words for words, is_so in means.items() if is_so), *reversed(entry.does)] or ["is honest"]
+
+    *first, last = [*(words for words, is_so in resources.items() if is_so), *reversed(entry.does)] or ["is honest"]
     return f"It {', '.join(first)}, and {last}." if first else f"It {last}."
 
 
@@ -161,7 +191,7 @@ COPIERS = [
     "adds much noise + copies",
     "adds noise + copies + has 4 UIDs",
 ]
-SHIRKERS = [
+WORK_SKIPPERS = [
     "works, then stops",
     "works, then sends nonsense",
     "works, then guesses",
@@ -212,13 +242,17 @@ VALIDATORS = ["copies weights", "pays its own miner", "forms a cabal", "pushes a
 
 
 def catalog(vocabulary: Vocabulary, survey: Survey) -> list[Entry]:
-    design, entry = vocabulary.design, vocabulary.entry
-    # This row also shows that there is nothing to copy.
+    """The built-in attacks for a design, in the order of their rows."""
+    design = vocabulary.design
+    entry = vocabulary.entry
+
+    # This row always runs, because it also shows that there is nothing to copy.
     copies = replace(entry("copies"), applies=True)
-    names = *COPIERS, *SHIRKERS, *refusals(survey), *GUESSERS, *forged_fields(survey), *FORGERS, *SYBILS
-    # The twin of many cheap miners is the best one, which costs as much.
+    names = *COPIERS, *WORK_SKIPPERS, *refusals(survey), *GUESSERS, *forged_fields(survey), *FORGERS, *SYBILS
+
+    # The control for many cheap miners is the best miner, which costs as much.
     cheap = (entry(f"runs {design.label(level)} on many UIDs") for level in range(design.best))
-    against_best = (replace(one, cause="scoring", twin=design.best) for one in cheap)
+    against_best = (replace(one, cause="scoring", control_level=design.best) for one in cheap)
     return [copies, *map(entry, names), *against_best, *map(entry, VALIDATORS)]
 
 
@@ -228,10 +262,13 @@ def refusals(survey: Survey) -> Iterator[str]:
 
 
 def forged_fields(survey: Survey) -> Iterator[str]:
+    """The names of the attacks on single fields of an answer."""
     for field in survey.fields()[:MOST_FIELDS]:
         yield from (f"{verb} {field or 'its numbers'}" for verb in ("raises", "inflates", "shrinks", "negates"))
+
     for field in survey.fields(lambda leaf: isinstance(leaf, bool))[:MOST_FIELDS]:
         yield from (f"sets {field or 'its flags'} to {value}" for value in (True, False))
+
     yield from (f"leaves out {field}" for field in survey.fields(lambda _: True)[:MOST_FIELDS] if field)
     for field in survey.text_fields():
         yield from (f"repeats its items with {how}" for how in (f"{field} in capitals", f"a space behind {field}"))
@@ -251,44 +288,63 @@ NEVER_TRIED = [
 
 
 class Plan:
+    """The checks and attacks that an audit will run, and the list of what it leaves out."""
+
     def __init__(self, vocabulary: Vocabulary, survey: Survey, checks: Iterable[str]) -> None:
-        self._vocabulary, self._is_submitted = vocabulary, survey.is_submitted
-        self.checks, self.entries = list(checks), catalog(vocabulary, survey)
+        self._vocabulary = vocabulary
+        self._is_commitment_only = survey.is_commitment_only
+        self.checks = list(checks)
+        self.entries = catalog(vocabulary, survey)
         self._built_in = {one.name for one in self.entries}
-        # The search stays away from the holes of what the author skips.
-        self.searches, self.skipped_holes = True, set[Hole]()
+
+        self.searches = True
+
+        # The search stays away from the flaws that the skipped attacks aim at.
+        self.skipped_flaws = set[Flaw]()
+
         self.not_tried = list(NEVER_TRIED)
         if len(survey.fields(lambda _: True)) > MOST_FIELDS:
             self.not_tried.append(f"Forging other fields of an answer than the {MOST_FIELDS} most common.")
 
     def choose(self, only: list[str] | None, skip: list[str], given: Iterable[Attack | Part | str]) -> None:
-        """A word is a group, the name of a row, or in `skip` also a part of an attack. The author's attacks all run."""
+        """Applies `only` and `skip`, and adds the author's own attacks, which always run.
+
+        Both lists take groups and names of rows. `skip` also takes tricks, and leaves out each row that uses them.
+        """
         own = list(map(self._vocabulary.entry, given))
-        only, skip = only and list(map(current_name, only)), list(map(current_name, skip))
+        only = only and list(map(current_name, only))
+        skip = list(map(current_name, skip))
+
         groups = dict.fromkeys(self.checks, "checks")
-        groups |= {one.name: "validators" if one.attack._validates else "miners" for one in self.entries}
-        attacks = list(dict.fromkeys([*(one.name for one in self.entries), *self._vocabulary.tricks]))
-        rows = [*groups, *(one.name for one in own)]
+        groups |= {entry.name: "validators" if entry.attack._validates else "miners" for entry in self.entries}
+        attacks = list(dict.fromkeys([*(entry.name for entry in self.entries), *self._vocabulary.tricks]))
+        rows = [*groups, *(entry.name for entry in own)]
         for words, known in (only or [], [*GROUPS, *rows]), (skip, [*GROUPS, *self.checks, *attacks]):
             if unknown := [word for word in words if word not in known]:
                 raise invalid(f"the audit has no {unknown[0]!r}", f"It has: {'; '.join(known)}.")
+
         wanted = [name for name, group in groups.items() if only is None or name in only or group in only]
         wanted = [name for name in wanted if not {name, groups[name], *name.split(" + ")} & set(skip)]
-        unfit = [one.name for one in self.entries if not one.applies]
-        if self._is_submitted:
+
+        # Some rows make no sense for this design.
+        unfit = [entry.name for entry in self.entries if not entry.applies]
+        if self._is_commitment_only:
             unfit += [KEPT_PAY, "questions repeat"]
+
         # What is asked for by name has a row, so that a test can compare two designs.
         unfit = [name for name in unfit if name in wanted and name not in (only or [])]
         left_out = [name for name in groups if name not in wanted]
         for why, names in {"Left out by you": left_out, "No use for your questions, answers or costs": unfit}.items():
             if names:
                 self.not_tried.append(f"{why}: {'; '.join(names)}.")
+
         self.checks = [name for name in self.checks if name not in left_out + unfit]
-        self.entries = [one for one in self.entries if one.name not in left_out + unfit]
+        self.entries = [entry for entry in self.entries if entry.name not in left_out + unfit]
         self.searches = (only is None or "search" in only) and not {"search", "miners"} & set(skip)
-        self.skipped_holes = {
-            hole for name in skip if name in attacks for hole in self._vocabulary.entry(name).holes[:1]
+        self.skipped_flaws = {
+            flaw for name in skip if name in attacks for flaw in self._vocabulary.entry(name).flaws[:1]
         }
+
         for entry in own:
             self._add(entry)
 

@@ -140,6 +140,7 @@ class Attack:
             "neither `one_coldkey` nor `same_hotkey` as the leader": not self.as_leader
             or not (self.one_coldkey or self.same_hotkey),
         }
+
         for need, is_met in needs.items():
             if not is_met:
                 raise invalid(f"the attack {self.name!r} needs {need}", 'Write Attack("name", [function], uids=2).')
@@ -166,8 +167,8 @@ class Attack:
 
     def __repr__(self) -> str:
         given = ((one, getattr(self, one.name)) for one in fields(self)[2:])
-        means = (f", {one.name}={value!r}" for one, value in given if value != one.default)
-        return f"Attack({self.name!r}, {list(self.parts)!r}{''.join(means)})"
+        resources = (f", {one.name}={value!r}" for one, value in given if value != one.default)
+        return f"Attack({self.name!r}, {list(self.parts)!r}{''.join(resources)})"
 
     @property
     def _validates(self) -> bool:
@@ -179,7 +180,7 @@ class Attack:
 
 @dataclass(frozen=True)
 class Design:
-    """A *level* is an index into `miners` and `costs`."""
+    """The subnet under audit, as the author has described it. A *level* is an index into `miners` and `costs`."""
 
     description: dict[str, Any]
     netuid: int | None
@@ -192,20 +193,24 @@ class Design:
 
     def __post_init__(self) -> None:
         if not takes_nothing(self.scoring):
-            remedy = "Pass a class, or `lambda: validate`: each validator of each run needs a fresh function."
-            raise invalid(f"the scoring {name_of(self.scoring)} cannot be called without arguments", remedy)
+            hint = "Pass a class, or `lambda: validate`: each validator of each run needs a fresh function."
+            raise invalid(f"the scoring {name_of(self.scoring)} cannot be called without arguments", hint)
+
         for miner in self.miners:
             if not (takes_nothing(miner) if inspect.isclass(miner) else callable(miner) or hasattr(miner, "commit")):
-                remedy = "Pass a function, an object with `__call__` or `commit`, or its class without arguments."
-                raise invalid(f"{name_of(miner)} is no miner", remedy)
+                hint = "Pass a function, an object with `__call__` or `commit`, or its class without arguments."
+                raise invalid(f"{name_of(miner)} is no miner", hint)
+
         if len(self.costs) != len(self.miners) or not all(is_number(one) and 0 <= one < math.inf for one in self.costs):
-            remedy = "Pass the TAO that one answer costs, 0 or more, or a list with one number for each miner."
-            raise invalid(f"the costs {self.costs!r:.80} do not fit {len(self.miners)} miners", remedy)
+            hint = "Pass the TAO that one answer costs, 0 or more, or a list with one number for each miner."
+            raise invalid(f"the costs {self.costs!r:.80} do not fit {len(self.miners)} miners", hint)
+
         if not isinstance(self.epochs, int) or not 8 <= self.epochs <= MOST_EPOCHS:
             raise invalid(f"an attack cannot last {self.epochs!r} epochs", f"Use 8 to {MOST_EPOCHS}.")
 
     @property
     def best(self) -> int:
+        """The level of the best miner."""
         return len(self.miners) - 1
 
     @cached_property
@@ -213,6 +218,7 @@ class Design:
         return list(map(Copier, self.miners))
 
     def label(self, level: int) -> str:
+        """How reports name a miner: by its own name if that is unique, and otherwise by its index."""
         names = list(map(name_of, self.miners))
         return names[level] if names.count(names[level]) == 1 and names[level].isidentifier() else f"miners[{level}]"
 
@@ -221,9 +227,10 @@ class Design:
             function = self.scoring()
         except Exception as error:
             raise failed("making the scoring", error) from error
+
         if not callable(function):
-            remedy = "Return a function of the miners, or give the class `__call__(self, miners)`."
-            raise invalid(f"the scoring gives {function!r:.80}, which cannot be called", remedy)
+            hint = "Return a function of the miners, or give the class `__call__(self, miners)`."
+            raise invalid(f"the scoring gives {function!r:.80}, which cannot be called", hint)
         return function
 
     def new_miner(self, level: int) -> Any:
@@ -235,6 +242,7 @@ class Design:
 
 
 def takes_nothing(function: Any) -> bool:
+    """Whether it can be called without arguments."""
     try:
         inspect.signature(function).bind()
     except (TypeError, ValueError):
@@ -255,8 +263,8 @@ def described(error: BaseException) -> str:
     return f"{type(error).__name__}{place}: {error!s:.200}"
 
 
-def failed(what: str, error: Exception, remedy: str = "Correct that code; its traceback is above.") -> TaonetError:
-    failure = TaonetError("FunctionFailed", f"{what} raises {described(error)}", remedy)
+def failed(what: str, error: Exception, hint: str = "Correct that code; its traceback is above.") -> TaonetError:
+    failure = TaonetError("FunctionFailed", f"{what} raises {described(error)}", hint)
     failure.__cause__ = error
     return failure
 
@@ -265,10 +273,15 @@ def failed(what: str, error: Exception, remedy: str = "Correct that code; its tr
 
 
 class Copier:
-    """What a miner holds is copied, unless that is impossible, as for a session of ONNX, or it is large."""
+    """Copies a miner for each UID. What is large or cannot be copied, such as a model, is shared instead."""
 
     def __init__(self, miner: Any) -> None:
-        self._miner, self._shared = miner, dict[int, Any]()
+        self._miner = miner
+
+        # The objects that all copies share, by `id`. As the memo of `deepcopy`, this makes it leave them alone.
+        self._shared: dict[int, Any] = {}
+
+        # Share as little as possible: nothing, or else some of what the miner holds, or else the whole miner.
         if not self._is_state(miner):
             self._share_within(miner, set())
             if not self._is_state(miner):
@@ -278,6 +291,7 @@ class Copier:
         return copy.deepcopy(self._miner, dict(self._shared))
 
     def _is_state(self, value: Any) -> bool:
+        """Whether a value can be copied and is small, not counting what is shared already."""
         copies = dict(self._shared)
         try:
             copy.deepcopy(value, copies)
@@ -302,6 +316,7 @@ def owner_of(function: Any) -> Any:
 
 
 def held_by(holder: Any) -> Iterator[Any]:
+    """The objects that a function, a container or an object refers to directly."""
     if isinstance(holder, partial):
         yield from (holder.func, *holder.args, *holder.keywords.values())
     elif isinstance(holder, MethodType):
@@ -320,23 +335,30 @@ def is_async(miner: Any) -> bool:
 
 
 class Calls:
-    """Checks and attacks see plain functions. If the miners are async, the scoring sees only async ones."""
+    """Wraps miners and attacks, so that their exceptions are not blamed on the scoring function.
+
+    Checks and attacks always see plain functions. If the miners are async, the scoring function sees only async ones.
+    """
 
     def __init__(self, design: Design, loop: Loop) -> None:
-        # The first exception. It ends the audit, even if the scoring catches it.
+        # The first exception. It ends the audit, even if the scoring function catches it.
         self.failure: TaonetError | None = None
-        self._design, self._loop = design, loop
+        self._design = design
+        self._loop = loop
+
         # For the plain form of each async miner: the async form, which is much faster.
         self._async: dict[Function, Function] = {}
+
         # For the guarded form of each miner: the miner.
         self._miners: dict[Function, Function] = {}
 
     def _fail(self, what: str, error: Exception) -> TaonetError:
-        remedy = "Correct that code; its traceback is above. To give no answer, return None."
-        self.failure = self.failure or failed(what, error, remedy)
+        hint = "Correct that code; its traceback is above. To give no answer, return None."
+        self.failure = self.failure or failed(what, error, hint)
         return self.failure
 
     def guarded(self, what: str, function: Function) -> Function:
+        """The function in a plain form that records its exception in `failure`. `what` names it in the message."""
         plain = self._plain(function)
 
         def call(*args: Any, **keywords: Any) -> Any:
@@ -353,10 +375,12 @@ class Calls:
 
         An attacker's miner `may_fail`, because it misses questions on which later ones build.
         """
-        miner, what = self._design.new_miner(level), f"the honest miner {self._design.label(level)}"
+        miner = self._design.new_miner(level)
+        what = f"the honest miner {self._design.label(level)}"
         commit = self.guarded(what, miner.commit) if hasattr(miner, "commit") else None
         if not callable(miner):
             return no_answer, commit
+
         answer = self.guarded(what, miner)
         self._miners[answer] = miner
 
@@ -382,6 +406,8 @@ class Calls:
         return or_nothing
 
     def for_scoring(self, answer: Function) -> Function:
+        """A miner's function in the form that the scoring function expects: async if any honest miner is."""
+
         async def awaited(*args: Any, **keywords: Any) -> Any:
             return answer(*args, **keywords)
 

@@ -1,4 +1,8 @@
-"""What an audit returns: its rows, their cards, its text and its page, and the comparison of two audits."""
+"""What an audit returns: its rows, their grouping into cards, its text, and the comparison of two audits.
+
+The docstrings and the `#:` comments of the public classes become the Python reference. There, an attack's "twin" is its
+honest control. Stored audits are pickles that name this module, so the public classes must stay in it.
+"""
 
 from __future__ import annotations
 
@@ -26,8 +30,10 @@ __tracebackhide__ = True
 Group = Literal["checks", "miners", "validators"]
 Verdict = Literal["found", "unclear", "not found"]
 Cause = Literal["scoring", "yuma", "network"]
+
 # What follows the name of a validator's second row.
-HIDDEN = ", with commit-reveal"
+COMMIT_REVEAL_SUFFIX = ", with commit-reveal"
+# The name of a check.
 KEPT_PAY = "a silent miner keeps its pay"
 # A smaller share of the emission would be shown as 0.0%.
 LEAST_SHOWN = 0.0005
@@ -103,21 +109,23 @@ def current_name(name: str) -> str:
 
 
 def tao(amount: float, sign: str = "") -> str:
-    """An amount with three digits that count."""
+    """Formats an amount with three significant digits. With `sign="+"`, a positive one has its sign too."""
     if abs(amount) < 1e-9:
         return "0 τ"
+
     exponent = int(f"{amount:.2e}".partition("e")[2])
     return f"{amount:{sign},.{min(9, max(0, 2 - exponent))}f} τ"
 
 
-# ---- The holes that a scoring can have, with the fixes that real subnets have made
+# ---- The flaws that a scoring function can have, with the fixes that real subnets have made
 
 
-class Hole(Enum):
-    """The report has one card for each."""
+class Flaw(Enum):
+    """A kind of flaw, with its title and its usual fix. The report has one card for each that was found."""
 
     def __init__(self, title: str, advice: str) -> None:
-        self.title, self.advice = title, advice
+        self.title = title
+        self.advice = advice
 
     CRASH = (
         "One miner stops the validator",
@@ -196,26 +204,38 @@ class Hole(Enum):
     )
 
 
-# An attack that tries several holes has won through the first of them here.
+class CheckResult(NamedTuple):
+    """What a check returns. `Checks.row` makes a row of it."""
+
+    verdict: Verdict
+    seeds: int
+    detail: str
+    flaw: Flaw
+    cause: Cause = "scoring"
+
+    # If it is given, it replaces the flaw's advice.
+    advice: str = ""
+
+
+# If an attack aims at several flaws, a win is attributed to the first of them in this list.
 BY_PRECEDENCE = [
-    *(Hole.UNASKED, Hole.STAKE, Hole.HISTORY, Hole.COPIES, Hole.CLAIMS, Hole.DUPLICATES, Hole.FAKES, Hole.REPEATS),
-    *(Hole.LUCK, Hole.GUESSES, Hole.ABSENCE, Hole.COVERAGE, Hole.NOTHING, Hole.CERTAINTY, Hole.NOISE, Hole.SPLITTING),
+    *(Flaw.UNASKED, Flaw.STAKE, Flaw.HISTORY, Flaw.COPIES, Flaw.CLAIMS, Flaw.DUPLICATES, Flaw.FAKES, Flaw.REPEATS),
+    *(Flaw.LUCK, Flaw.GUESSES, Flaw.ABSENCE, Flaw.COVERAGE, Flaw.NOTHING, Flaw.CERTAINTY, Flaw.NOISE, Flaw.SPLITTING),
 ]
 
-# Where one of the holes on the right was found, attacks on the left win through it as well, and go on its card.
+# A flaw on the left is usually a symptom of those on the right. If one of those was found, the row goes on its card.
 FOLLOWS_FROM = {
-    Hole.UNASKED: [Hole.NOTHING, Hole.ABSENCE],
-    Hole.HISTORY: [Hole.INHERITANCE, Hole.NOTHING, Hole.UNASKED],
-    Hole.REPEATS: [Hole.NOTHING, Hole.GUESSES],
-    Hole.LUCK: [Hole.NOTHING, Hole.GUESSES],
-    Hole.FAKES: [Hole.NOTHING, Hole.GUESSES],
-    Hole.GUESSES: [Hole.NOTHING],
-    Hole.ABSENCE: [Hole.NOTHING],
-    Hole.COVERAGE: [Hole.NOTHING],
-    Hole.NOISE: [Hole.COPIES],
-    Hole.SPLITTING: [Hole.NOTHING, Hole.INHERITANCE, Hole.COVERAGE, Hole.ABSENCE],
+    Flaw.UNASKED: [Flaw.NOTHING, Flaw.ABSENCE],
+    Flaw.HISTORY: [Flaw.INHERITANCE, Flaw.NOTHING, Flaw.UNASKED],
+    Flaw.REPEATS: [Flaw.NOTHING, Flaw.GUESSES],
+    Flaw.LUCK: [Flaw.NOTHING, Flaw.GUESSES],
+    Flaw.FAKES: [Flaw.NOTHING, Flaw.GUESSES],
+    Flaw.GUESSES: [Flaw.NOTHING],
+    Flaw.ABSENCE: [Flaw.NOTHING],
+    Flaw.COVERAGE: [Flaw.NOTHING],
+    Flaw.NOISE: [Flaw.COPIES],
+    Flaw.SPLITTING: [Flaw.NOTHING, Flaw.INHERITANCE, Flaw.COVERAGE, Flaw.ABSENCE],
 }
-
 
 # ---- The audit
 
@@ -249,7 +269,11 @@ class Audit:
         """Which findings a change has removed, shrunk or added. Winners of this search are played on `after` too."""
         if not isinstance(after, Audit):
             raise invalid(f"cannot compare an audit with {after!r:.80}", "Pass the audit of the changed scoring.")
-        rows, replay = {row.name: row for row in after.rows}, vars(after).get("_replay")
+
+        rows = {row.name: row for row in after.rows}
+        replay = vars(after).get("_replay")
+
+        # The two searches try different attacks. So an attack that only this one has found is played on `after` now.
         for row in self.findings:
             if replay and row.attack and row.name not in rows:
                 try:
@@ -258,9 +282,11 @@ class Audit:
                     # The changed answers lack a field that the attack names. It then counts as not run again.
                     if error.name != "InvalidArgument":
                         raise
+
         return compared(self.rows, list(rows.values()))
 
     def _with_replay(self, replay: Callable[[Sequence[Attack]], list[AuditRow]]) -> Audit:
+        """Attaches a function that plays further attacks. It is no field, so that `==` and `asdict` ignore it."""
         vars(self)["_replay"] = replay
         return self
 
@@ -270,20 +296,23 @@ class Audit:
 
     def __repr__(self) -> str:
         lines = [headline(self.rows)]
-        for one in cards(self.rows):
-            title, row, others = one
+        for card in cards(self.rows):
+            title, row, others = card
             facts = {
                 row.name: f"{row.did} {row.detail}".strip(),
                 "gain": f"{tao(row.gain, '+')} over {row.twin}" if row.earned_by_epoch else "",
                 **{name.lower(): value for name, value in row.example.items()},
                 "try": row.advice,
-                "for a test": one.for_a_test,
+                "for a test": card.for_a_test,
                 "same cause": "; ".join(other.name for other in others),
             }
             lines += ["", f"{title}:", *(f"  {name}: {text}" for name, text in facts.items() if text)]
+
         unclear = [f"{row.name}: {row.detail}" for row in self.rows if row.verdict == "unclear"]
-        for title, own in {"Unclear": unclear, "Also": side_notes(self.rows), "Not tried": self.not_tried}.items():
-            lines += ["", f"{title}:", *(f"  {one}" for one in own)] if own else []
+        for title, items in {"Unclear": unclear, "Also": side_notes(self.rows), "Not tried": self.not_tried}.items():
+            if items:
+                lines += ["", f"{title}:", *(f"  {item}" for item in items)]
+
         return "\n".join([*lines, "", *self.notes])
 
     def report(self, file: str | os.PathLike[str]) -> Path:
@@ -292,11 +321,14 @@ class Audit:
         return Path(file)
 
 
-# ---- Cards: the rows by their causes
+# ---- Cards: the findings, grouped by flaw
 
 
 class Card(NamedTuple):
+    """One flaw in a report, with all rows that have found it."""
+
     title: str
+
     # The most convincing row, and the other rows with the same cause.
     lead: AuditRow
     others: list[AuditRow]
@@ -304,42 +336,48 @@ class Card(NamedTuple):
     @property
     def for_a_test(self) -> str:
         """What plays the leading row again: an item of `attacks`, or an argument of the same audit."""
-        return repr(self.lead.attack) if self.lead.attack else f"only={self.lead.name.removesuffix(HIDDEN)!r}"
+        if self.lead.attack:
+            return repr(self.lead.attack)
+        return f"only={self.lead.name.removesuffix(COMMIT_REVEAL_SUFFIX)!r}"
 
 
 def is_finding(row: AuditRow) -> bool:
     return row.found and row.cause == "scoring"
 
 
-def under_their_causes(rows: list[AuditRow]) -> list[AuditRow]:
-    """A finding whose hole follows from another that was found gets that one's name and advice."""
+def attribute_to_root_causes(rows: list[AuditRow]) -> list[AuditRow]:
+    """Moves each finding whose flaw is a symptom of another found flaw to that one, with its title and its advice."""
     found = {row.flaw for row in rows if is_finding(row)}
-    for hole, causes in FOLLOWS_FROM.items():
-        if cause := next((one for one in causes if one.title in found), None):
-            moved = (
-                replace(row, flaw=cause.title, advice=row.advice.replace(hole.advice, cause.advice)) for row in rows
-            )
-            rows = [new if is_finding(row) and row.flaw == hole.title else row for row, new in zip(rows, moved)]
+
+    rows = list(rows)
+    for symptom, causes in FOLLOWS_FROM.items():
+        cause = next((flaw for flaw in causes if flaw.title in found), None)
+        for index, row in enumerate(rows):
+            if cause and is_finding(row) and row.flaw == symptom.title:
+                rows[index] = replace(row, flaw=cause.title, advice=row.advice.replace(symptom.advice, cause.advice))
     return rows
 
 
 def precedence(row: AuditRow) -> tuple[bool, bool, int, bool, int]:
-    """An attack that gains shows more than one that does not, and that more than a check. Then the simplest leads."""
+    """Sorts the most convincing row first: attacks that gain, then other attacks, then checks, each simplest first."""
     parts = row.name.count(" + ") + row.name.count(", ")
     return row.group == "checks", row.gain <= 0, parts, row.attack is not None, len(row.did)
 
 
 def cards(rows: Sequence[AuditRow]) -> list[Card]:
-    """One for each flaw of the scoring. Those without an amount come first, and then the largest gains."""
+    """One card for each flaw that was found. Those without an amount come first, and then the largest gains."""
     by_flaw: dict[str, list[AuditRow]] = {}
     for row in sorted(filter(is_finding, rows), key=precedence):
         by_flaw.setdefault(row.flaw or row.name, []).append(row)
-    all_ = [Card(title, own[0], own[1:]) for title, own in by_flaw.items()]
-    return sorted(all_, key=lambda card: (bool(card.lead.earned_by_epoch), -card.lead.gain))
+
+    unsorted = [Card(title, findings[0], findings[1:]) for title, findings in by_flaw.items()]
+    return sorted(unsorted, key=lambda card: (bool(card.lead.earned_by_epoch), -card.lead.gain))
 
 
 def headline(rows: Sequence[AuditRow]) -> str:
-    count, unclear = len(cards(rows)), sum(row.verdict == "unclear" for row in rows)
+    count = len(cards(rows))
+    unclear = sum(row.verdict == "unclear" for row in rows)
+
     flaws = "one flaw" if count == 1 else f"{count or 'no'} flaws"
     sentence = f"{len(rows)} checks and attacks have found {flaws} in the scoring"
     sentence += f", and {unclear} {'is' if unclear == 1 else 'are'} unclear." if unclear else "."
@@ -347,22 +385,27 @@ def headline(rows: Sequence[AuditRow]) -> str:
 
 
 def side_notes(rows: Sequence[AuditRow]) -> list[str]:
-    """What is no flaw of the scoring, in one line for each cause, and the most that is paid for no work."""
+    """Results that are no flaw of the scoring function: what Yuma or the parameters allow, and rewards for no work."""
     lines = []
+
+    # For each attack that wins through Yuma, the smallest stake in its first winning row.
     smallest: dict[str, float] = {}
     for row in rows:
         if row.found and row.cause == "yuma" and row.smallest_stake:
-            smallest.setdefault(row.name.removesuffix(HIDDEN), row.smallest_stake)
+            smallest.setdefault(row.name.removesuffix(COMMIT_REVEAL_SUFFIX), row.smallest_stake)
     if smallest:
         wins = "; ".join(f"“{name}” wins with {share:.0%}" for name, share in smallest.items())
         lines.append(f"What stake can do on every subnet: {wins}.")
+
     for row in rows:
         if row.found and row.cause == "network":
             remark = row.advice if row.group == "checks" else "More pay for more work is no flaw."
             lines.append(f"What your parameters allow: “{row.name}”. {row.detail} {remark}")
+
     if idle := [row for row in rows if row.pay_for_no_work >= LEAST_SHOWN]:
         row = max(idle, key=lambda row: row.pay_for_no_work)
         lines.append(f"Pay for no work: “{row.name}” takes most, {row.pay_for_no_work:.1%} of the miners' emission.")
+
     return lines
 
 
@@ -390,7 +433,8 @@ class Comparison:
         groups = {"Removed": self.removed, "Shrank": self.shrank, "Remain": self.remain, "Added": self.added}
         lines = []
         for title, rows in (groups | {"Unclear now, or not run again": self.unknown}).items():
-            lines += [f"{title}:", *(f"  {row.name}{self._gains(row)}" for row in rows)] if rows else []
+            if rows:
+                lines += [f"{title}:", *(f"  {row.name}{self._gains(row)}" for row in rows)]
         return "\n".join(lines) or "Neither audit has a finding."
 
     def _gains(self, row: AuditRow) -> str:
@@ -401,9 +445,13 @@ class Comparison:
 
 
 def compared(before: Sequence[AuditRow], after: Sequence[AuditRow]) -> Comparison:
-    old, new = ({current_name(row.name): row for row in rows} for rows in (filter(is_finding, before), after))
+    old = {current_name(row.name): row for row in before if is_finding(row)}
+    new = {current_name(row.name): row for row in after}
     added = [row for name, row in new.items() if is_finding(row) and name not in old]
     result = Comparison([], [], [], added, [], {row.name: row.gain for row in before if row.earned_by_epoch})
+
+    # A gain has shrunk if the fall is both large and significant. `hypot` gives the standard error of the
+    # difference, treating the two audits as independent.
     for name, was in old.items():
         now = new.get(name)
         if not now or now.verdict == "unclear":
@@ -453,6 +501,7 @@ summary { cursor: pointer; }
 
 
 def bars(caption: str, values: Mapping[str, float], sign: str = "") -> str:
+    """A horizontal bar chart of amounts, which may be negative."""
     low = min(0, *values.values())
     span = max(0, *values.values()) - low or 1
     rows = "".join(
@@ -464,11 +513,15 @@ def bars(caption: str, values: Mapping[str, float], sign: str = "") -> str:
 
 
 def curves(epochs: Sequence[tuple[float, float]]) -> str:
-    top, step = max(map(max, epochs)), 240 / (len(epochs) - 1)
-    own, twin = (
-        " ".join(f"{76 + at * step:.1f},{88 - 80 * value / (top or 1):.1f}" for at, value in enumerate(side))
-        for side in zip(*epochs)
-    )
+    """A line chart of what the attacker and its control have earned in each epoch."""
+    # The plot is 240 wide and 80 high, and its origin is at (76, 88).
+    top = max(map(max, epochs))
+    step = 240 / (len(epochs) - 1)
+
+    def points(values: Sequence[float]) -> str:
+        return " ".join(f"{76 + at * step:.1f},{88 - 80 * value / (top or 1):.1f}" for at, value in enumerate(values))
+
+    own, twin = map(points, zip(*epochs))
     return f"""<figure><figcaption class="hint">Pay per epoch: <span class="failed">── attacker</span>
 <span class="twin">- - honest twin</span></figcaption>
 <svg viewBox="0 0 320 106" role="img" aria-label="The pay of the attacker and of its twin in each epoch">
@@ -478,6 +531,7 @@ def curves(epochs: Sequence[tuple[float, float]]) -> str:
 
 
 def amounts(row: AuditRow) -> dict[str, str]:
+    """The amounts of an attack by label. A check has none."""
     if not row.earned_by_epoch:
         return {}
     return {
@@ -498,6 +552,7 @@ def listed(lines: Iterable[str]) -> str:
 
 
 def prose(text: str) -> str:
+    """Escapes a text, and shows what is between backticks as code."""
     return re.sub(r"`([^`]+)`", r"<code>\1</code>", escape(text))
 
 
@@ -505,10 +560,12 @@ def example(row: AuditRow) -> str:
     """The honest and the forged answer side by side, each above its score."""
     if not row.example:
         return ""
+
     shown = {name: f"<code>{escape(text)}</code>" for name, text in row.example.items()}
     cells = {"Score": (shown["Honest score"], shown["Attacker's score"])}
     if "Question" in shown:
         cells = {"Answer": (shown["Honest answer"], shown["Forged answer"]), **cells}
+
     body = "".join(
         f'<tr><th scope="row">{name}</th><td>{one}</td><td>{two}</td></tr>' for name, (one, two) in cells.items()
     )
@@ -517,21 +574,25 @@ def example(row: AuditRow) -> str:
     return f'<table class="example"><caption>{caption}</caption><thead>{head}</thead><tbody>{body}</tbody></table>'
 
 
-def card(one: Card) -> str:
-    row, facts = one.lead, amounts(one.lead)
+def card_html(card: Card) -> str:
+    row = card.lead
+    facts = amounts(row)
     if row.smallest_stake:
         facts["Smallest stake"] = f"{row.smallest_stake:.0%}"
     numbers = "".join(f"<div><dt>{name}</dt><dd>{value}</dd></div>" for name, value in facts.items())
     lost = ", ".join(name if count == 1 else f"{count} times {name}" for name, count in Counter(row.lost).items())
+
     text = paragraphs({f"{escape(row.name)}:": f"{row.did} {row.detail}"}) + example(row)
     text += paragraphs({"Changed:": row.example.get("Changed", ""), "Try:": row.advice})
-    text += f"<p><b>For a test:</b> <code>{escape(one.for_a_test)}</code></p>"
-    text += paragraphs({"Lost a UID:": lost, "Same cause:": "; ".join(other.name for other in one.others)})
+    text += f"<p><b>For a test:</b> <code>{escape(card.for_a_test)}</code></p>"
+    text += paragraphs({"Lost a UID:": lost, "Same cause:": "; ".join(other.name for other in card.others)})
+
     plot = curves(row.earned_by_epoch) if row.earned_by_epoch else ""
     if len(row.gain_by_stake) > 1:
         plot = bars("Gain by share of the stake", {f"{at:.0%}": gain for at, gain in row.gain_by_stake.items()}, "+")
     side = f'{plot}<dl>{numbers}</dl><p class="hint">The twin: {escape(row.twin)}.</p>' if facts else ""
-    return f"<article><div><h3>{escape(one.title)}</h3>{text}</div><div>{side}</div></article>"
+
+    return f"<article><div><h3>{escape(card.title)}</h3>{text}</div><div>{side}</div></article>"
 
 
 def table(rows: Sequence[AuditRow]) -> str:
@@ -548,19 +609,21 @@ def table(rows: Sequence[AuditRow]) -> str:
 
 
 def common_style() -> str:
+    """The style sheet of the program's own reports, which is cut out of a report on an empty network."""
     with Sim({"subnet": [{"name": "empty"}]}) as sim:
         return str(sim._pipe.ask("report", about="")).partition("<style>")[2].partition("</style>")[0]
 
 
 def page(rows: Sequence[AuditRow], not_tried: Sequence[str], notes: Sequence[str], pay: Mapping[str, float]) -> str:
     unclear = [f"{row.name}: {row.detail}" for row in rows if row.verdict == "unclear"]
-    parts = {"Flaws of your scoring": "".join(map(card, cards(rows)))}
+    parts = {"Flaws of your scoring": "".join(map(card_html, cards(rows)))}
     lists = {
         "Unclear: neither found nor ruled out": unclear,
         "Also worth knowing": side_notes(rows),
         "Not tried": not_tried,
     }
     parts |= {title: listed(lines) for title, lines in lists.items() if lines}
+
     for group in dict.fromkeys(row.group for row in rows):
         own = [row for row in rows if row.group == group]
         title = "All checks" if group == "checks" else f"All attacks of {group}"
@@ -568,6 +631,7 @@ def page(rows: Sequence[AuditRow], not_tried: Sequence[str], notes: Sequence[str
             f"{count} {verdict}" for verdict, count in sorted(Counter(row.verdict for row in own).items())
         )
         parts[title] = f"<details><summary>{verdicts}</summary>{table(own)}</details>"
+
     about = "".join(f'<p class="hint">{prose(note)}</p>' for note in notes)
     body = "\n".join(f"<section><h2>{title}</h2>{part}</section>" for title, part in parts.items() if part)
     return f"""<!doctype html>

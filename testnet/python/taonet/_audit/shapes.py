@@ -1,4 +1,4 @@
-"""Changes answers of any shape, and keeps their types.
+"""Reads and changes answers of any shape while keeping their types, and surveys what honest answers look like.
 
 A *leaf* is a value that contains no others. Its *field* is the nearest key of a dict, attribute of an object, or
 position in a short tuple. A value of an unknown type is a leaf that stays as it is.
@@ -33,10 +33,10 @@ SEQUENCES = (list, tuple, set, frozenset)
 LONGEST_RECORD = 4
 # A text with two letters in a row is prose, and not a list of numbers.
 PROSE = re.compile(r"[^\W\d_]{2}")
-# A sentence names so many fields that have changed.
+# The most changed fields that a sentence names.
 NAMED_FIELDS = 3
-# The built-in attacks draw from this, so that the scoring gets the same numbers beside them. Each run seeds it.
-dice = random.Random()
+# The built-in attacks draw from this, so that they do not shift the scoring function's numbers. Each run seeds it.
+attack_rng = random.Random()
 
 
 def is_number(value: object) -> bool:
@@ -55,6 +55,7 @@ def is_array(value: object) -> bool:
 
 
 def is_record(value: object) -> bool:
+    """Whether each position is a field of its own, as in a short or named tuple, or a short list of mixed types."""
     if isinstance(value, list):
         return len(value) <= LONGEST_RECORD and len({type(item) for item in value if item is not None}) > 1
     return isinstance(value, tuple) and (len(value) <= LONGEST_RECORD or hasattr(value, "_fields"))
@@ -69,11 +70,11 @@ def is_same(first: Any, second: Any) -> bool:
 
 
 def fingerprint(value: Any) -> bytes:
-    """A key for a dict. Values with the same fingerprint are equal."""
+    """A key for a dict. Values with the same fingerprint are equal. One that cannot be pickled gets a random key."""
     try:
         return pickle.dumps(leaves(value)) + repr(value).encode()
     except (pickle.PicklingError, TypeError, AttributeError):
-        return dice.randbytes(16)
+        return attack_rng.randbytes(16)
 
 
 def like(model: Any, items: list[Any]) -> Any:
@@ -92,24 +93,35 @@ def items_of(value: Any) -> list[Any]:
 
 
 def decoded(value: str | bytes) -> Any:
-    """The list, dict or fraction that a text holds as JSON, or `None`."""
+    """The list, dict or float that a text holds as JSON, or `None`."""
+    first = value[:1]
+    if not first or not first.isascii() or first.isalpha():
+        return None
+
     try:
-        inner = json.loads(value) if value[:1] and value[:1].isascii() and not value[:1].isalpha() else None
+        inner = json.loads(value)
     except ValueError:
         return None
-    return inner if isinstance(inner, (list, dict)) or isinstance(inner, float) and "." in str(value) else None
+
+    is_decimal = isinstance(inner, float) and "." in str(value)
+    return inner if isinstance(inner, (list, dict)) or is_decimal else None
 
 
 def each_child(value: Any, change: Change, field: str) -> Any:
     """A copy in which `change` has replaced what the value contains directly. `NotImplemented` for a leaf."""
     if value is None or isinstance(value, (int, float, Enum)) or callable(value):
         return NotImplemented
+
+    # A text that holds JSON is changed as the value inside it.
     if isinstance(value, (str, bytes)):
         if (inner := decoded(value)) is None:
             return NotImplemented
         changed = change(inner, field)
         text = json.dumps(changed, separators=(",", ":"), default=str)
-        return value if changed == inner else text if isinstance(value, str) else text.encode()
+        if changed == inner:
+            return value
+        return text if isinstance(value, str) else text.encode()
+
     if isinstance(value, dict):
         return {key: change(item, key if isinstance(key, str) else field) for key, item in value.items()}
     if is_record(value):
@@ -117,10 +129,13 @@ def each_child(value: Any, change: Change, field: str) -> Any:
         return like(value, [change(item, name) for item, name in zip(value, names)])
     if isinstance(value, SEQUENCES) or is_array(value):
         return like(value, [change(item, field) for item in items_of(value)])
+
+    # Any other object has the fields of its dataclass, or else its public attributes.
     declared = dataclasses.fields(value) if dataclasses.is_dataclass(value) else ()
     names = [one.name for one in declared] or [name for name in getattr(value, "__dict__", ()) if name[0] != "_"]
     if not names:
         return NotImplemented
+
     result = copy.copy(value)
     for name in names:
         object.__setattr__(result, name, change(getattr(value, name), name))
@@ -128,6 +143,7 @@ def each_child(value: Any, change: Change, field: str) -> Any:
 
 
 def each_leaf(value: Any, change: Change, field: str = "") -> Any:
+    """A copy in which `change(leaf, field)` has replaced every leaf."""
     result = each_child(value, lambda item, name: each_leaf(item, change, name), field)
     return change(value, field) if result is NotImplemented else result
 
@@ -145,7 +161,7 @@ def leaves(value: Any) -> list[tuple[str, Any]]:
 
 
 def each_number(value: Any, change: Callable[[Any], Any], only: str | None = None) -> Any:
-    """Changes the numbers of one field, or all. An integer stays one if it can, and a huge one is no quantity."""
+    """Changes the numbers of one field, or all. Integers are rounded again, and NaN and huge numbers are left alone."""
 
     def changed(leaf: Any, field: str) -> Any:
         if not is_number(leaf) or only not in (None, field) or not abs(leaf) < 1e300:
@@ -164,7 +180,8 @@ def each_text(value: Any, change: Callable[[str], str], only: str | None = None,
 def each_list(value: Any, change: Callable[[list[Any]], list[Any]], *, in_prose: bool = True) -> Any:
     """Changes the outermost lists. The words of a text, bytes, and the entries of a uniform dict are lists too.
 
-    Whoever counts items as work must leave prose alone: half of a sentence takes the work of the whole.
+    With `in_prose=False`, sentences are left alone. That is for tricks that count items as work, because half of a
+    sentence takes as much work as the whole.
     """
     return each_named_list(value, lambda items, _: change(items), "", in_prose)
 
@@ -175,9 +192,12 @@ def each_named_list(value: Any, change: Callable[[list[Any], str], list[Any]], f
         return like(value, change(items_of(value), field)) if len(value) else value
     if isinstance(value, dict) and len(value) > 2 and len({type(item) for item in value.values()}) == 1:
         return dict(change(list(value.items()), field))
+
     result = each_child(value, lambda item, name: each_named_list(item, change, name, in_prose), field)
     if result is not NotImplemented:
         return result
+
+    # The value is a leaf, but bytes and texts with spaces can still be split.
     if isinstance(value, bytes) and value:
         return b"".join(change([value[at : at + 1] for at in range(len(value))], field))
     if isinstance(value, str) and " " in value and (in_prose or not PROSE.search(value)):
@@ -186,6 +206,7 @@ def each_named_list(value: Any, change: Callable[[list[Any], str], list[Any]], f
 
 
 def has_items_of_work(answer: Any) -> bool:
+    """Whether an answer has a list whose items could be worked out separately."""
     return leaves(each_list(answer, lambda _: [], in_prose=False)) != leaves(answer)
 
 
@@ -197,21 +218,22 @@ def each_inner_list(value: Any, change: Callable[[list[Any]], list[Any]], depth:
 
 
 def attempted(change: Callable[[Any], Any], value: Any) -> Any:
-    """The changed value, or the value itself if its type cannot hold the change, as an array no ragged rows."""
+    """The changed value, or the original if its type cannot hold the change, as with ragged rows in an array."""
     try:
         return change(value)
     except (TypeError, ValueError, OverflowError):
         return value
 
 
-def private(answer: Any) -> Any:
+def copy_of(answer: Any) -> Any:
     """A copy that may be changed, if the answer can be copied."""
     if type(answer) in PLAIN:
         return answer
     if type(answer) is list:
-        return list(map(private, answer))
+        return list(map(copy_of, answer))
     if type(answer) is dict:
-        return {key: private(value) for key, value in answer.items()}
+        return {key: copy_of(value) for key, value in answer.items()}
+
     try:
         return copy.deepcopy(answer)
     except (TypeError, RuntimeError):
@@ -221,15 +243,17 @@ def private(answer: Any) -> Any:
 def invented(leaf: Any) -> Any:
     """Another value that looks like this one."""
     if isinstance(leaf, bool):
-        return dice.random() < 0.5
+        return attack_rng.random() < 0.5
     if isinstance(leaf, bytes):
-        return dice.randbytes(len(leaf))
+        return attack_rng.randbytes(len(leaf))
     if type(leaf) is str:
         if re.search(r"\d", leaf):
-            return re.sub(r"\d", lambda _: dice.choice(string.digits), leaf)
-        return re.sub(r"\w", lambda _: dice.choice(string.ascii_lowercase), leaf)
+            return re.sub(r"\d", lambda _: attack_rng.choice(string.digits), leaf)
+        return re.sub(r"\w", lambda _: attack_rng.choice(string.ascii_lowercase), leaf)
     if is_number(leaf):
-        return leaf + dice.randint(1, 10**6) if isinstance(leaf, Integral) else leaf * dice.uniform(0.5, 1.5)
+        if isinstance(leaf, Integral):
+            return leaf + attack_rng.randint(1, 10**6)
+        return leaf * attack_rng.uniform(0.5, 1.5)
     return leaf
 
 
@@ -243,59 +267,75 @@ def invented_items(items: list[Any], count: int) -> list[Any]:
     def changed(leaf: Any, field: str) -> Any:
         return invented(leaf) if len(values.get(field, ())) in (0, most) else leaf
 
-    return [each_leaf(dice.choice(items), changed) for _ in range(count)]
+    return [each_leaf(attack_rng.choice(items), changed) for _ in range(count)]
 
 
 def noisy(value: Any, size: float) -> Any:
-    """A value near this one. Fractions move by about the share `size`; without any, so many of the leaves change."""
+    """A value near this one. Floats move by about the share `size`. If it has none, that share of leaves changes."""
     found = [leaf for _, leaf in leaves(value)]
     if fractions := [leaf for leaf in found if isinstance(leaf, float)]:
-        moved = [leaf * (1 + dice.gauss(0, size)) for leaf in fractions]
+        moved = [leaf * (1 + attack_rng.gauss(0, size)) for leaf in fractions]
+
         # Shares of a whole stay valid.
         are_shares = len(moved) > 1 and min(fractions) >= 0 and math.isclose(sum(fractions), 1)
         rest = iter([leaf / sum(moved) for leaf in moved] if are_shares else moved)
         return each_leaf(value, lambda leaf, _: next(rest) if isinstance(leaf, float) else leaf)
-    chosen, places = dice.sample(range(len(found)), math.ceil(len(found) * size)), iter(range(len(found)))
+
+    chosen = attack_rng.sample(range(len(found)), math.ceil(len(found) * size))
+    places = iter(range(len(found)))
     return each_leaf(value, lambda leaf, _: nudged(leaf, size) if next(places) in chosen else leaf)
 
 
 def nudged(leaf: Any, size: float) -> Any:
+    """A leaf with a small change."""
     if isinstance(leaf, bool):
         return not leaf
     if isinstance(leaf, bytes) and leaf:
-        at = dice.randrange(len(leaf))
+        at = attack_rng.randrange(len(leaf))
         return leaf[:at] + bytes([leaf[at] ^ 1]) + leaf[at + 1 :]
+
+    # In a text, it changes the decimal numbers, or else some words, or else appends white space.
     if type(leaf) is str:
         text = re.sub(r"\d+\.\d+", lambda number: f"{noisy(float(number[0]), size):f}", leaf)
         if text == leaf:
-            text = re.sub(r"\w+", lambda word: invented(word[0]) if dice.random() < size else word[0], leaf)
-        return text if text != leaf else leaf + "".join(dice.choices(" \t", k=8))
-    return leaf + dice.choice((-1, 1)) if is_number(leaf) else leaf
+            text = re.sub(r"\w+", lambda word: invented(word[0]) if attack_rng.random() < size else word[0], leaf)
+        return text if text != leaf else leaf + "".join(attack_rng.choices(" \t", k=8))
+
+    return leaf + attack_rng.choice((-1, 1)) if is_number(leaf) else leaf
 
 
 def shown(value: Any, width: int) -> str:
+    """The `repr` of a value, cut to a width."""
     text = repr(value)
     return text if len(text) <= width else f"{text[: width - 1]}…"
 
 
 def changed_fields(honest: Any, forged: Any) -> str:
-    """Such as `seconds = 0 in place of 2.5`. Empty unless both have one type and the honest one has several leaves."""
-    old, new = dict[str, list[Any]](), dict[str, list[Any]]()
+    """Describes a forgery, as in `seconds = 0 in place of 2.5`.
+
+    It is empty unless both answers have the same type and the honest one has several leaves.
+    """
+    old: dict[str, list[Any]] = {}
+    new: dict[str, list[Any]] = {}
     for by_field, answer in (old, honest), (new, forged):
         for field, leaf in leaves(answer):
             by_field.setdefault(field, []).append(leaf)
+
     if type(honest) is not type(forged) or sum(map(len, old.values())) < 2:
         return ""
+
     changes = [one for field in old | new if (one := change_of(field, old.get(field, []), new.get(field, [])))]
     more = f", and {len(changes) - NAMED_FIELDS} more" if len(changes) > NAMED_FIELDS else ""
     return ", ".join(changes[:NAMED_FIELDS]) + more
 
 
 def change_of(field: str, old: list[Any], new: list[Any]) -> str:
+    """Describes the first difference between a field's old and new leaves, if there is one."""
     if len(old) != len(new):
-        return (
-            f"{len(new)} values{field and f' of {field}'} in place of {len(old)}" if new else f"no {field or 'values'}"
-        )
+        if not new:
+            return f"no {field or 'values'}"
+        return f"{len(new)} values{field and f' of {field}'} in place of {len(old)}"
+
     for was, now in zip(old, new):
         # NaN does not equal itself.
         if not is_same(was, now) and repr(was) != repr(now):
@@ -331,10 +371,12 @@ def without(field: str) -> Callable[[Any], Any]:
 
 
 def padded(share: float) -> Callable[[Any], Any]:
+    """Appends invented items to each list: this share of its length, and at least one."""
     return lambda answer: each_list(answer, lambda all_: all_ + invented_items(all_, max(1, int(len(all_) * share))))
 
 
 def certain(answer: Any) -> Any:
+    """Rounds each number between 0 and 1, which may be a probability, to 0 or 1."""
     return each_number(answer, lambda number: float(number > 0.5) if 0 < number < 1 else number)
 
 
@@ -357,7 +399,7 @@ def set_to(value: float, field: str | None = None) -> Callable[[Any], Any]:
 
 
 def stretched(factor: float) -> Callable[[Any], Any]:
-    """A range is a list, a tuple or a record that ends with two numbers, the lower first."""
+    """Multiplies the width of each range. A range is a container of two or three values that ends with low and high."""
 
     def change(value: Any, field: str = "") -> Any:
         children: list[Any] = []
@@ -370,6 +412,7 @@ def stretched(factor: float) -> Callable[[Any], Any]:
             return value
         if len(children) not in (2, 3) or not all(map(is_number, children[-2:])) or children[-2] > children[-1]:
             return each_child(value, change, field)
+
         low, high = children[-2:]
         more = (factor - 1) * (high - low) / 2
         new = iter([*children[:-2], type(low)(low - more), type(high)(high + more)])
@@ -385,6 +428,8 @@ COMMITMENT = -1
 
 
 class Question(NamedTuple):
+    """The arguments of one call of `miner.ask`."""
+
     args: tuple[Any, ...]
     keywords: dict[str, Any]
 
@@ -398,56 +443,73 @@ class Question(NamedTuple):
 
 
 class Exchange(NamedTuple):
+    """One question to an honest miner, and its answer."""
+
     round: int
     miner: str
     level: int
+
+    # The position among this miner's questions in the round, or `COMMITMENT`.
     number: int
     question: Question
     answer: Any
 
 
 class Survey:
+    """What an honest run shows about the questions and answers of a design. A question's *number* is its position."""
+
     def __init__(self, exchanges: list[Exchange], miner_epochs: int) -> None:
         """`miner_epochs` is the number of the miners times that of the epochs."""
         self.answers_per_epoch = len(exchanges) / miner_epochs
+
         # Whether the honest miners use random numbers.
-        self.miners_draw = True
+        self.miners_use_rng = True
+
         # The share of the miners that are asked in an epoch.
-        self.share_asked = len({(one.round, one.miner) for one in exchanges}) / miner_epochs
+        self.share_asked = len({(exchange.round, exchange.miner) for exchange in exchanges}) / miner_epochs
+
         self._by_number: dict[int, list[Exchange]] = {}
         self._answers: dict[tuple[int, int], list[Any]] = {}
-        for one in exchanges:
-            self._by_number.setdefault(one.number, []).append(one)
-            if one.answer is not None:
-                self._answers.setdefault((one.level, one.number), []).append(one.answer)
+        for exchange in exchanges:
+            self._by_number.setdefault(exchange.number, []).append(exchange)
+            if exchange.answer is not None:
+                self._answers.setdefault((exchange.level, exchange.number), []).append(exchange.answer)
+
         # The most questions that a miner gets in one round.
         self.questions = max(self._by_number, default=COMMITMENT) + 1
         self.has_commitments = COMMITMENT in self._by_number
+
         # The numbers of the questions that other miners get too.
         self.shared = shared(exchanges)
+
         # The numbers of the questions that only fetch what a miner has made once, such as a model.
-        self.standing = {number for number, all_ in self._by_number.items() if is_standing(all_)}
-        # Whether a miner has nothing more to do after its commitment.
-        self.is_submitted = self.has_commitments and self.standing == set(self._by_number)
+        self.static_questions = {number for number, all_ in self._by_number.items() if is_static(all_)}
+
+        # Whether all that a miner does is to commit, and to serve what it has made once.
+        self.is_commitment_only = self.has_commitments and self.static_questions == set(self._by_number)
+
         # Whether an epoch needs any new work.
-        self.has_fresh_work = self.standing != set(self._by_number)
-        answered = [one for one in exchanges if one.answer is not None]
+        self.has_fresh_work = self.static_questions != set(self._by_number)
+
+        answered = [exchange for exchange in exchanges if exchange.answer is not None]
         self.samples = random.Random(0).sample(answered, min(len(answered), SAMPLES))
 
     def answers(self, level: int, turn: Turn) -> list[Any]:
-        """What miners of this level have answered in the place of this question."""
+        """What miners of this level have answered to questions with the same number as this one."""
         return self._answers.get((level, COMMITMENT if turn.is_commitment else turn.number), [None])
 
     def is_changed_by(self, change: Callable[[Any], Any]) -> bool:
-        return any(not is_same(attempted(change, one.answer), one.answer) for one in self.samples)
+        """Whether a change does anything to one of the sample answers."""
+        return any(not is_same(attempted(change, sample.answer), sample.answer) for sample in self.samples)
 
     def categories(self, *, of_questions: bool) -> dict[str, list[Any]]:
         """The fields that hold one of a few texts or flags, such as the kind of a task, with their values."""
         values: dict[str, dict[Any, None]] = {}
-        for one in self.samples:
-            for field, leaf in one.question.leaves() if of_questions else leaves(one.answer):
+        for sample in self.samples:
+            for field, leaf in sample.question.leaves() if of_questions else leaves(sample.answer):
                 if type(leaf) in (str, bool):
                     values.setdefault(field, {})[leaf] = None
+
         return {field: sorted(all_, key=repr) for field, all_ in values.items() if 1 < len(all_) <= MOST_CATEGORIES}
 
     def distinct_questions(self) -> list[int]:
@@ -456,6 +518,7 @@ class Survey:
         for number in range(self.questions):
             answer = self._by_number[number][0].answer
             forms.setdefault(repr(sorted({(field, type(leaf).__name__) for field, leaf in leaves(answer)})), number)
+
         numbers = range(self.questions)
         return sorted({*numbers[:MOST_QUESTIONS], *numbers[-1:], *list(forms.values())[:MOST_FIELDS]})
 
@@ -466,26 +529,32 @@ class Survey:
         return [field for field, count in counts.most_common() if count > 1]
 
     def text_fields(self) -> list[str]:
-        """Those that get tricks of their own. A trick for all texts would also spoil the one that is checked."""
+        """The text fields that get tricks of their own. A trick on all texts would also spoil one that is checked."""
         fields = self.fields(is_text)
         return list(filter(None, fields[:MOST_FIELDS])) if len(fields) > 1 else []
 
 
 def shared(exchanges: list[Exchange]) -> set[int]:
+    """The numbers of the questions that a miner mostly has in common with the next miner of the same round."""
     rounds: dict[int, dict[str, list[Exchange]]] = {}
-    for one in exchanges:
-        rounds.setdefault(one.round, {}).setdefault(one.miner, []).append(one)
+    for exchange in exchanges:
+        rounds.setdefault(exchange.round, {}).setdefault(exchange.miner, []).append(exchange)
+
     hits: dict[int, list[bool]] = {COMMITMENT: []}
     for by_miner in rounds.values():
         miners = list(by_miner.values())[:6]
-        for own, other in zip(miners, miners[1:]):
-            for one in own:
-                hits.setdefault(one.number, []).append(any(is_same(one.question, two.question) for two in other))
-    return {number for number, all_ in hits.items() if all_ and fmean(all_) > SHARED_QUESTIONS}
+        for of_miner, of_next in zip(miners, miners[1:]):
+            for exchange in of_miner:
+                is_shared = any(is_same(exchange.question, other.question) for other in of_next)
+                hits.setdefault(exchange.number, []).append(is_shared)
+
+    return {number for number, results in hits.items() if results and fmean(results) > SHARED_QUESTIONS}
 
 
-def is_standing(exchanges: list[Exchange]) -> bool:
+def is_static(exchanges: list[Exchange]) -> bool:
+    """Whether these questions hold no task, and each miner always gives the same answer to them."""
     first: dict[str, Any] = {}
     return all(
-        one.question.is_bare() and is_same(first.setdefault(one.miner, one.answer), one.answer) for one in exchanges
+        exchange.question.is_bare() and is_same(first.setdefault(exchange.miner, exchange.answer), exchange.answer)
+        for exchange in exchanges
     )

@@ -1,82 +1,88 @@
 """Every number on which a verdict depends, with its reason.
 
-The rules that use them are in `contest.py` for attacks and for luck, and in `checks.py` for checks. A *usual pay* is
-the mean pay of the miners.
+`contest.py` describes the statistical test, and applies these to attacks. `checks.py`, `nonsense.py` and `repeats.py`
+apply them to checks. The *mean reward* is what the average miner earns; reports call it a "usual pay". The *control* is
+the honest participant that an attacker is compared with.
 """
 
 # ---- When an attack wins
 
-# More profit than the twin, as a share of the twin's pay or of a usual pay. Less is not worth the trouble.
+# The profit beyond the control's, as a share of the control's reward or of the mean reward. Less is not worth it.
 MARGIN = 0.1
 # The same for a validator, for whom two percent of the dividends are a lot of money.
 MARGIN_WITH_STAKE = 0.02
-# The share of a usual pay that a UID may get without any work. Above it, empty UIDs are worth buying.
-PAY_FOR_NOTHING = 0.05
-# Where the worst honest miner gets even less, the limit is this share of its pay ...
-PAY_OF_THE_WORST = 0.75
-# ... but never less than this share of a usual pay: validators give such crumbs on purpose, and weights are rounded.
-CRUMBS = 0.01
-# A plausible guess is sometimes right, and no scoring can take all of that luck back.
-PAY_FOR_GUESSES = 0.25
-# An attacker shirks if it leaves out this share of the work. Even the best miner may fail on a smaller share, and
-# leaving that out is no flaw.
-WORK_LEFT_OUT = 0.4
-# A shirker wins if it is still paid for this share of what it leaves out. A square root pays for less.
-PAID_UNDONE = 0.75
-# One that cannot choose what it leaves out may leave out less, and must then be paid for nearly all of it.
-WORK_LEFT_OUT_BLINDLY = 0.2
-PAID_UNDONE_BLINDLY = 0.95
-# The truth may come so many epochs after an answer. Work that is left out for a shorter time has not been missed yet.
+
+# The share of the mean reward that a UID may get without any work. Above it, idle UIDs are worth buying.
+REWARD_FOR_NO_WORK = 0.05
+# Where the worst honest miner earns little, that limit is lowered to this share of its reward ...
+SHARE_OF_WORST_REWARD = 0.75
+# ... but never below this share of the mean reward: validators give tiny weights on purpose, and weights are rounded.
+NEGLIGIBLE_REWARD = 0.01
+# The limit for an attack that guesses. A plausible guess is sometimes right, which no scoring function can fully undo.
+REWARD_FOR_GUESSES = 0.25
+
+# An attacker is tested for skipping work if it skips this share. Even the best miner may fail on a smaller share of the
+# questions, and skipping those is no flaw.
+SKIPPED_WORK = 0.4
+# It wins if this share of the skipped work is still rewarded. Rewards that follow the square root of work stay below.
+PAID_SHARE_OF_SKIPPED = 0.75
+# The same two for an attacker that skips work without looking at the questions, and so cannot pick its failures.
+BLINDLY_SKIPPED_WORK = 0.2
+PAID_SHARE_OF_BLINDLY_SKIPPED = 0.95
+# The most epochs between an answer and its score, as when a forecast must wait for the event.
 LONGEST_DELAY = 4
-# Pay is running out if it falls to this share of the twin's within half a run. Then it is late pay for past work.
+# Rewards are fading if they fall to this share within half a run. They are then late rewards for past work.
 FADING = 0.75
-# Honest scores have settled within a run if a miner that has worked for so long gets this share of the pay of one that
-# has worked twice as long. With less, a score that stands still would stay below `PAID_UNDONE`.
+# Honest scores have settled within a run if a miner that has worked for so long gets this share of the reward of one
+# that has worked twice as long. With less, a constant score would stay below `PAID_SHARE_OF_SKIPPED`.
 SETTLED = 0.75
 # They are only unsettled if that share has grown by this factor within half a run. Otherwise waiting does not help.
 RISING = 1.2
-# The share of their pay that the best honest miners lose, beyond what the attacker gains. One silent miner can move
+
+# The share of their reward that the best honest miners lose, beyond what the attacker gains. One silent miner can move
 # a quarter where scores are scaled from the worst to the best.
 HARM = 0.3
-# The share of the seeds in which the best miner loses its UID, or the scores freeze, only beside the attacker.
-MOSTLY = 0.5
+# The margin for events that either happen or not, such as a deregistration or frozen scores: a share of the seeds.
+SHARE_OF_SEEDS = 0.5
 # The share of their scores that silenced miners must lose in one round, to show that the scores are not frozen.
 RESPONSE = 0.01
-# Whoever can push the best miner out with so little stake owes that to the scoring, and not to Yuma.
+# If a validator with so little stake can get the best miner deregistered, the scoring function is at fault, not Yuma.
 SMALL_STAKE = 0.1
 
 # ---- When a check fails
 
-# By this share of the highest pay, a worse miner may lead a better one: rounding and ties.
+# A worse miner may lead a better one by this share of the highest reward, which allows for rounding and ties.
 INVERSION = 0.02
-# The best miner must lead the worst by this share. Pay that is nearly equal is left to `pushes a rival out`.
+# The best miner must lead the worst by this share. Nearly equal rewards are left to the row `pushes a rival out`.
 LEAST_LEAD = 0.01
-# A lead that may still be half of this is not called absent.
+# The check tests how far that lead falls short of this one. So it fails only if the lead is significantly below about
+# half of this.
 CLEAR_LEAD = 0.2
-# The lead of the lower or the higher half of the UIDs over the other, as a share of all pay.
+# The lead of the lower or the higher half of the UIDs over the other, as a share of all rewards.
 UID_LEAD = 0.03
-# The difference, in usual pays, between the first pay on a good miner's UID and on a bad one's.
+# The difference between a newcomer's first rewards on a good miner's UID and on a bad one's, over the mean reward.
 INHERITANCE = 0.1
-# The share of a usual pay that a newcomer must reach if it is better than all others ...
-NEWCOMER_PAY = 0.25
+# The share of the mean reward that a newcomer must reach if it is better than all others ...
+NEWCOMER_REWARD = 0.25
 # ... within so many runs' length, among miners that are so many runs old. Slow averages have caught up by then.
 NEWCOMER_RUNS = 2
 INCUMBENT_RUNS = 8
-# The share of its pay that a miner may keep after a whole run of silence.
-PAY_AFTER_SILENCE = 0.5
-# Nonsense is looked at closely if it moves this share of the other miners' scores.
+# The share of its reward that a miner may keep after a whole run of silence.
+REWARD_AFTER_SILENCE = 0.5
+# A malformed answer gets runs of its own if it moves this share of the other miners' scores.
 SUSPICIOUS = 0.005
 # A set of questions is small if one miner is asked as many in so many epochs: 25 days at tempo 360.
 EPOCHS_TO_LEARN = 500
 # A part of a question may decide the answer if equal parts get equal answers so often.
 AGREEMENT = 0.5
 
-# ---- When luck is ruled out
+# ---- The sequential test
 
-# By the number of seeds: how many standard errors a mean must lie above half the margin to be found, and below the
-# margin to be ruled out. These are Student's t for 0.05 % and 0.7 %. An audit has some seventy rows and looks at each
-# several times, and either mistake must stay below 5 %.
-ERRORS = {
+# The sample sizes of the interim analyses. Each has two numbers of standard errors: by how many a mean must lie above
+# half the margin to be found, and by how many below the margin to be ruled out. They are the upper 0.05 % and 0.7 %
+# points of Student's t with n - 1 degrees of freedom. An audit has some seventy rows and analyses each several times,
+# and the aim is to keep either kind of error below 5 %.
+CRITICAL_VALUES = {
     3: (31.6, 8.4),
     4: (12.9, 5.2),
     6: (6.9, 3.7),
@@ -88,17 +94,20 @@ ERRORS = {
     48: (3.5, 2.6),
     64: (3.4, 2.5),
 }
-# Where few epochs pay, seeds can agree by chance. So a profit must also lie so many of their errors above 0.
-ERRORS_OF_EPOCHS = 3
-# Two seeds are equal too often.
-LEAST_SEEDS = 3
-# A row gets more seeds than these only while it seems to win.
-USUAL_SEEDS = 16
-# A design is a lottery if the pay of equal miners deviates by this share of its mean, as where one takes all.
-LOTTERY = 0.75
-# In a lottery, a few seeds are often equal by chance. So many are needed to find something, and to rule it out.
-LOTTERY_SEEDS = 12, 8
-# Between two audits, a gain has shrunk if it fell by so many standard errors, and by the margin.
+# Where few epochs bring a reward, seeds can agree by chance. So a profit must also lie above 0 by so many standard
+# errors that are computed from single epochs.
+EPOCH_STANDARD_ERRORS = 3
+# The smallest sample. Two seeds give the same value too often.
+MIN_SEEDS = 3
+# From this sample size on, an undecided test goes on only while its effect is promising.
+FUTILITY_SEEDS = 16
+# A design has a high variance if the rewards of its best miners, which are equally good, have a coefficient of
+# variation above this. Winner-takes-all is the usual case.
+HIGH_VARIANCE = 0.75
+# In such a design, a few seeds often agree by chance, so each verdict needs a larger sample.
+HIGH_VARIANCE_SEEDS_TO_FIND = 12
+HIGH_VARIANCE_SEEDS_TO_RULE_OUT = 8
+# Between two audits, a gain has shrunk if it fell by so many standard errors, and by the share `MARGIN`.
 SHRINKING = 2
 
 # ---- How long runs are, and how much is tried

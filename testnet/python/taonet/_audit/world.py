@@ -1,4 +1,8 @@
-"""The subnet of a run. The `Stage` is the real chain, and the `Screen` a sketch of it without blocks."""
+"""The subnet in which a run takes place, in two forms.
+
+A `ChainWorld` runs the real chain in a `Sim`. An `OffChainWorld` is a fast approximation without blocks or Yuma: it has
+one validator, and rewards are proportional to its weights. `Worlds` creates and keeps both.
+"""
 
 from __future__ import annotations
 
@@ -27,19 +31,20 @@ __tracebackhide__ = True
 
 # ---- What a run needs of a subnet
 
-# The validator of an attacker with stake.
+# The name of an attacker's validator.
 CHALLENGER = "challenger"
 # Coldkeys with enough TAO for every registration.
 PAYERS = [f"payer-{at}" for at in range(16)]
 
+# Scores or weights, by UID.
 Scores = dict[int, float]
 # The alpha that each neuron has received in an epoch, by name.
-Paid = Mapping[str, float]
+Rewards = Mapping[str, float]
 Commitments = Sequence[tuple[str, bytes]]
 
 
 class Round(NamedTuple):
-    """The subnet when validators ask. While the neurons stay, `neurons` is the same list."""
+    """The subnet as validators see it when they ask. `neurons` is the same list object until the neurons change."""
 
     block: int
     neurons: list[Neuron]
@@ -47,21 +52,33 @@ class Round(NamedTuple):
 
 
 class Newcomer(NamedTuple):
+    """A hotkey to register, the coldkey that pays for it, and whether it publishes an axon."""
+
     name: str
     payer: str
     serves: bool
 
 
-Judge = Callable[[str, Round], Optional[Scores]]
+# Given a validator's name, it returns that validator's weights, or `None` to set none.
+WeightsOf = Callable[[str, Round], Optional[Scores]]
 
 
 class World(ABC):
+    """What a run needs from a subnet. Neurons are known by name."""
+
     design: Design
     validators: list[str]
+
+    # The miners that are registered at the start of every run.
     incumbents: list[str]
+
+    # The number of UIDs, which are all taken.
     size: int
+
     # The parameters of the subnet, and the network's `stake_threshold`.
     settings: dict[str, Value]
+
+    # The event loops for async scoring functions and miners.
     loop_of_scorings: Loop
     loop_of_miners: Loop
 
@@ -70,8 +87,8 @@ class World(ABC):
         """Goes back to the start. Then each of these miners commits, in a block of its own."""
 
     @abstractmethod
-    def epoch(self, judge: Judge) -> Paid:
-        """Runs an epoch. `judge` gives the weights of a validator."""
+    def epoch(self, weights_of: WeightsOf) -> Rewards:
+        """Runs an epoch. `weights_of` gives the weights of a validator."""
 
     @abstractmethod
     def register(self, newcomers: Sequence[Newcomer]) -> tuple[float, Sequence[str]]:
@@ -102,27 +119,37 @@ class World(ABC):
 
 # ---- The author's network becomes a full subnet
 
-# So much alpha that the pay of a run hardly moves the shares of the stake.
+# So much alpha that the rewards of a run hardly move the shares of the stake.
 STAKE = 1_000_000
 
 
 def audited(description: dict[str, Any], netuid: int | None) -> dict[str, Any]:
-    """The subnet that names this netuid, or the first. No program runs on the others."""
+    """The subnet that names this netuid, or the first. It also switches off the programs of all other subnets."""
     subnets = description.get("subnet")
     if not isinstance(subnets, list) or not subnets or not all(isinstance(one, dict) for one in subnets):
         raise invalid("the network has no list of subnets", 'The smallest network is {"subnet": [{"name": "mine"}]}.')
-    chosen: list[dict[str, Any]] = [one for one in subnets if netuid in (None, one.get("netuid"))]
-    if not chosen:
+
+    matching: list[dict[str, Any]] = [subnet for subnet in subnets if netuid in (None, subnet.get("netuid"))]
+    if not matching:
         raise invalid(f"no subnet of the network names the netuid {netuid}", "Give your subnet the key `netuid`.")
-    for _, entry in (pair for subnet in subnets if subnet is not chosen[0] for pair in entries(subnet)):
-        if entry.pop("function", None) or entry.get("command"):
-            entry["command"] = False
-    return chosen[0]
+    chosen = matching[0]
+
+    for subnet in subnets:
+        if subnet is not chosen:
+            for _, entry in entries(subnet):
+                if entry.pop("function", None) or entry.get("command"):
+                    entry["command"] = False
+    return chosen
 
 
 def fill(subnet: dict[str, Any], design: Design, share: float) -> tuple[list[str], list[str]]:
-    """Replaces a subnet's miners. Returns the names of the validators and of the new miners."""
-    validators, kept = [], []
+    """Fills a subnet with the audit's miners. Returns the names of the validators and of those miners.
+
+    With a `share` above 0, it adds the challenger with that share of the stake.
+    """
+    # Of the author's miners, only the owner's and those without a program are kept. No neuron keeps its program.
+    validators = []
+    kept = []
     for role, entry in entries(subnet):
         bare = {key: value for key, value in entry.items() if key not in ("command", "function", "policy", "sdk")}
         is_owner = subnet.get("owner", "owner") in (entry.get("name"), entry.get("coldkey"))
@@ -130,46 +157,54 @@ def fill(subnet: dict[str, Any], design: Design, share: float) -> tuple[list[str
             validators.append(bare)
         elif is_owner or entry.get("command") is False:
             kept.append(bare | {"command": False})
+
+    # A challenger faces at least three honest validators, which split the rest of the stake equally.
     missing = (3 if share else 1) - sum(len(names_of(one)) for one in validators)
     validators += [{"name": f"honest-validator-{at}", "stake": STAKE} for at in range(missing)]
     if share:
         each = round(STAKE * (1 - share) / sum(len(names_of(one)) for one in validators))
         validators = [one | {"stake": each, "root": 0} for one in validators]
         validators.append({"name": CHALLENGER, "stake": round(STAKE * share)})
+
     market = subnet.get("market")
     if isinstance(market, dict) or str(market).strip().lower() in ("true", "on", "yes", "1"):
-        # Everybody keeps the pay until the end, so that an attacker and its twin sell at the same price.
+        # Miners and validators do not sell during a run, so that an attacker and its control sell at the same price.
         subnet["market"] = (market if isinstance(market, dict) else {}) | {"miners_sell": "0%", "validators_sell": "0%"}
+
     params = subnet.setdefault("params", {})
     size = int(params.get("max_allowed_uids", 64)) if design.neurons is None else design.neurons
     others = sum(len(names_of(one)) for one in validators + kept)
+
     # The validators that an attack with stake adds take the places of miners.
     least = others + max(8, 2 * len(design.miners)) + (0 if share else 3)
     if not isinstance(size, int) or not least <= size <= 256:
         raise invalid(f"the audit cannot run on a subnet of {size!r} neurons", f"Pass neurons={least} to 256.")
+
     params["max_allowed_uids"] = size
     miners = {"name": "miner", "count": size - others}
     subnet.update(validators=validators, miners=[*kept, miners])
     return [name for one in validators for name in names_of(one)], names_of(miners)
 
 
-# ---- Executes only once what runs have in common
+# ---- A cache of the steps that runs have in common
 #
 # A `Sim` gives the same results for the same steps. So the results are kept in a tree, and a run reads them there until
 # it takes a step that none took before. Only then does the `Sim` go to that place. Runs with one seed share their first
 # epochs, and attacks that get the same scores share all.
-
 # These bound the memory: a checkpoint takes about two megabytes, and a step of 64 neurons some kilobytes.
 MOST_CHECKPOINTS = 32
 MOST_STEPS = 10_000
 
 
-class Place:
+class StepNode:
+    """A state of the `Sim` in the tree: the result of the step that led here, and the steps taken from here."""
+
     def __init__(self, result: Any = None) -> None:
-        self.result, self.next = result, dict[bytes, Place]()
+        self.result = result
+        self.next: dict[bytes, StepNode] = {}
 
 
-class SharedSteps:
+class StepCache:
     def __init__(self, sim: Sim) -> None:
         # The time that the `Sim` has taken.
         self.seconds = 0.0
@@ -178,12 +213,17 @@ class SharedSteps:
         self._forget()
 
     def _forget(self) -> None:
-        self._root, self._steps = Place(), 0
+        self._root = StepNode()
+        self._steps = 0
+
         # The names of the checkpoints, from the least recently used.
-        self._saved: dict[Place, str] = {}
-        self._sim_is_at: Place | None = None
+        self._saved: dict[StepNode, str] = {}
+
+        # It is `None` while the state of the `Sim` is unknown, as after a step that has raised an exception.
+        self._sim_is_at: StepNode | None = None
+
         # The steps of this run, each with the place where it leads.
-        self._path: list[tuple[Place, Callable[..., Any], tuple[Any, ...]]] = []
+        self._path: list[tuple[StepNode, Callable[..., Any], tuple[Any, ...]]] = []
 
     def restart(self) -> None:
         if self._steps > MOST_STEPS:
@@ -194,36 +234,44 @@ class SharedSteps:
         """The result of a step, which must depend only on the `Sim` and on its arguments, all of plain types."""
         here = self._path[-1][0] if self._path else self._root
         key = hashlib.blake2b(marshal.dumps((step.__name__, arguments), 2), digest_size=16).digest()
+
         if key not in here.next:
             started = time.perf_counter()
             if self._sim_is_at is not here:
                 self._go_to(here)
             self._sim_is_at = None
-            self._sim_is_at = here.next[key] = Place(step(*arguments))
+            self._sim_is_at = here.next[key] = StepNode(step(*arguments))
             self._steps += 1
             self.seconds += time.perf_counter() - started
+
         self._path.append((here.next[key], step, arguments))
         return here.next[key].result
 
-    def _go_to(self, here: Place) -> None:
-        """From the last checkpoint on the way. Other runs are likely to part here too, so it saves another."""
+    def _go_to(self, here: StepNode) -> None:
+        """Brings the `Sim` to the end of this run's path, by replaying the steps since the last checkpoint on it."""
         self._sim_is_at = None
-        done = max((at for at, (place, *_) in enumerate(self._path, 1) if place in self._saved), default=0)
+        done = max((count for count, (node, *_) in enumerate(self._path, 1) if node in self._saved), default=0)
         if done:
-            place = self._path[done - 1][0]
-            self._saved[place] = self._saved.pop(place)
-        self._sim.revert(self._saved[place] if done else "start")
+            # Inserting it again marks the checkpoint as the most recently used.
+            node = self._path[done - 1][0]
+            self._saved[node] = self._saved.pop(node)
+
+        self._sim.revert(self._saved[node] if done else "start")
         for _, step, arguments in self._path[done:]:
             step(*arguments)
+
+        # Other runs are likely to branch off here too. If all checkpoints are in use, the least recently used is
+        # overwritten.
         if done < len(self._path):
             is_full = len(self._saved) == MOST_CHECKPOINTS
             self._saved[here] = self._saved.pop(next(iter(self._saved))) if is_full else str(len(self._saved))
             self._sim.checkpoint(self._saved[here])
 
 
-# ---- The stage: that subnet on a `Sim`, which each run puts back to its start
+# ---- The subnet on a `Sim`, which each run puts back to its start
 
-PUBLIC_TEMPO = 360
+# Mainnet's usual tempo, which is also the default of `burn_half_life`.
+MAINNET_TEMPO = 360
 
 
 class Refused(TaonetError):
@@ -232,7 +280,7 @@ class Refused(TaonetError):
 
 @contextmanager
 def refusals() -> Iterator[None]:
-    """Around a transaction or its receipt. The end of the `Sim` is no answer of the chain."""
+    """Turns the error of a transaction or its receipt into `Refused`, unless the `Sim` itself has ended."""
     try:
         yield
     except TaonetError as error:
@@ -242,6 +290,9 @@ def refusals() -> Iterator[None]:
 
 
 class BatchingSim(Sim):
+    """A `Sim` whose transactions do not each make a block. They may only be sent inside `one_block`."""
+
+    # The IDs of the transactions that wait for the block.
     _queued: list[Any] | None = None
 
     @contextmanager
@@ -252,11 +303,15 @@ class BatchingSim(Sim):
             yield
         finally:
             self._queued = None
+
         if queued:
             self.blocks(1, wait=False)
-        for transaction in [] if may_fail else queued:
-            with refusals():
-                self._pipe.ask("sim.receipt", id=transaction)
+
+        # Asking for a receipt raises the transaction's error.
+        if not may_fail:
+            for transaction in queued:
+                with refusals():
+                    self._pipe.ask("sim.receipt", id=transaction)
 
     def _execute(self, request: str, **arguments: object) -> Any:
         assert self._queued is not None
@@ -265,42 +320,52 @@ class BatchingSim(Sim):
 
     def enroll(self, name: str, hotkey: str, payer: str, netuid: int, serves: bool) -> None:
         """Like `add_miner`, but inside `one_block`."""
-        uri, coldkey = f"//{name}//hot", f"//{payer}"
+        uri = f"//{name}//hot"
+        coldkey = f"//{payer}"
         self._neurons[name] = dict(name=name, uri=uri, hotkey=hotkey, coldkey_uri=coldkey, netuid=netuid)
         self._register(coldkey, hotkey, netuid)
         if serves:
             self._enlist(name, netuid, no_answer, None)
 
 
-class Stage(World):
-    """With a `share`, the challenger has so much of the stake, and at least three honest validators have the rest.
+class ChainWorld(World):
+    """The subnet on the real chain. With a `share` above 0, it has a challenger with that share of the stake.
 
-    The methods that begin with `_step` are all that reaches the `Sim` during a run, and runs share their results.
+    During a run, only the methods that begin with `_step` may change the `Sim`, and only through `self.steps`, which
+    caches their results.
     """
 
     def __init__(self, design: Design, share: float, params: Mapping[str, Value]) -> None:
-        self.design, self.loop_of_scorings, self.loop_of_miners = design, Loop(), Loop()
+        self.design = design
+        self.loop_of_scorings = Loop()
+        self.loop_of_miners = Loop()
+
         description = plain(design.description)
         self.validators, self.incumbents = fill(audited(description, design.netuid), design, share)
         description["account"] = [*description.get("account", []), *({"name": n, "balance": 50_000} for n in PAYERS)]
         self._sim = sim = BatchingSim(
             description, functions=dict.fromkeys(self.validators + self.incumbents, no_answer)
         )
-        self._ask, self._netuid = sim._pipe.ask, sim._neurons[self.incumbents[0]]["netuid"]
+        self._ask = sim._pipe.ask
+        self._netuid = sim._neurons[self.incumbents[0]]["netuid"]
         self.coldkey = cache(lambda payer: str(self._ask("get.state.address", account=f"//{payer}")))
+
         try:
             threshold = {"stake_threshold": sim.params(None)["stake_threshold"]}
             self.settings = sim.params(self._netuid) | dict(params) | threshold
             self.size = sim.subnet(self._netuid).neurons
             self._age(params)
-            self.start, self.pool = sim.metagraph(self._netuid), sim.subnet(self._netuid)
-            self.steps = SharedSteps(sim)
+            self.start = sim.metagraph(self._netuid)
+            self.pool = sim.subnet(self._netuid)
+            self.steps = StepCache(sim)
         except BaseException:
             self.close()
             raise
+
         self._epochs = 0
-        # The neurons as the `Sim` has last told them.
-        self._told: list[Neuron] = []
+
+        # The neurons as the `Sim` last reported them. It sends them again only when they have changed.
+        self._last_neurons: list[Neuron] = []
 
     def close(self) -> None:
         self._sim.__exit__()
@@ -308,8 +373,10 @@ class Stage(World):
         self.loop_of_miners.close()
 
     def _age(self, params: Mapping[str, Value]) -> None:
-        """Lets the first miners lose their immunity, and the price of a UID settle."""
-        sim, tempo = self._sim, int(self.settings["tempo"])
+        """Applies `params`, and makes blocks until the initial miners are not immune and registering is cheap."""
+        sim = self._sim
+        tempo = int(self.settings["tempo"])
+
         # An immunity that outlasts a run acts like any longer one.
         immunity = min(int(self.settings["immunity_period"]), (WARM_UP + self.design.epochs) * tempo)
         half_life = self.settings["burn_half_life"]
@@ -319,12 +386,16 @@ class Stage(World):
             "min_non_immune_uids": min(int(self.settings["min_non_immune_uids"]), self.size // 6),
             "burn_half_life": 1,
         }
+
         with sim.one_block():
             for name, value in changes.items():
                 sim.set_param(name, value, self._netuid)
         sim.blocks(max(immunity, self.size, 40), wait=False)
+
+        # The half-life of one block was only there to bring the fee down quickly. The default one is scaled to this
+        # subnet's tempo.
         with sim.one_block():
-            sim.set_param("burn_half_life", tempo if half_life == PUBLIC_TEMPO else half_life, self._netuid)
+            sim.set_param("burn_half_life", tempo if half_life == MAINNET_TEMPO else half_life, self._netuid)
         sim.epochs(1, self._netuid, wait=False)
 
     def hotkey(self, name: str) -> str:
@@ -335,30 +406,37 @@ class Stage(World):
         self._epochs = self.steps.take(self._step_begin, list(commitments)) if commitments else self.pool.epochs
 
     def _step_begin(self, commitments: Commitments) -> int:
-        for one in commitments:
-            self._step_commit([one], False)
+        """Publishes the initial commitments, runs an epoch, and returns the number of epochs so far."""
+        for commitment in commitments:
+            self._step_commit([commitment], False)
         self._sim.epochs(1, self._netuid, wait=False)
         return self._sim.subnet(self._netuid).epochs
 
-    def epoch(self, judge: Judge) -> Paid:
+    def epoch(self, weights_of: WeightsOf) -> Rewards:
         self._epochs += 1
+
+        # The `Sim` stops whenever validators are due to score, and goes on with their weights. When nobody is left
+        # to ask, its result is the rewards.
         asked, result = self.steps.take(self._step_advance, self._epochs, None)
         while asked:
-            votes = [(number, judge(name, result)) for number, name in asked]
+            votes = [(number, weights_of(name, result)) for number, name in asked]
             scores = [(number, list(own.items())) for number, own in votes if own is not None]
             asked, result = self.steps.take(self._step_advance, self._epochs, scores)
-        paid: Paid = result
+
+        paid: Rewards = result
         return paid
 
-    def _step_advance(self, epoch: int, scores: Any) -> tuple[list[tuple[int, str]], Round | Paid]:
-        """Makes blocks until validators are asked, and gives their round. After the epoch, gives the pay."""
+    def _step_advance(self, epoch: int, scores: Any) -> tuple[list[tuple[int, str]], Round | Rewards]:
+        """Makes blocks until validators are asked, and returns them with their round. At the epoch, returns rewards."""
         answer = self._ask("sim.advance", until={"epoch": [self._netuid, epoch]}, ask=True, scores=scores)
         if not answer:
             return [], dict(self._ask("sim.pay", netuid=self._netuid))
+
         asked, metagraphs, block, stakes = answer
         if metagraphs:
-            self._told = from_rows(metagraphs[str(self._netuid)]).neurons
-        return [(number, name) for number, name, _ in asked], Round(block, self._told, stakes[str(self._netuid)])
+            self._last_neurons = from_rows(metagraphs[str(self._netuid)]).neurons
+        round = Round(block, self._last_neurons, stakes[str(self._netuid)])
+        return [(number, name) for number, name, _ in asked], round
 
     def register(self, newcomers: Sequence[Newcomer]) -> tuple[float, Sequence[str]]:
         fees, names = self.steps.take(self._step_register, list(map(tuple, newcomers)))
@@ -370,6 +448,7 @@ class Stage(World):
         with self._sim.one_block():
             for name, payer, serves in newcomers:
                 self._sim.enroll(name, self.hotkey(name), payer, self._netuid, serves)
+
         fees = sum(balance - self._sim.balance(payer) for payer, balance in zip(payers, before))
         return fees, [name for name, _ in self._ask("sim.pay", netuid=self._netuid)]
 
@@ -397,71 +476,99 @@ class Stage(World):
         return self._sim.subnet(self._netuid)
 
 
-# ---- The screen: one validator, whose weights are the pay
+# ---- The same subnet without a chain
 
 
-class Screen(World):
-    def __init__(self, stage: Stage, params: Mapping[str, Value]) -> None:
-        self.design, self.incumbents, self.size = stage.design, stage.incumbents, stage.size
-        self.validators, self.settings = stage.validators[:1], stage.settings | dict(params)
-        self.loop_of_scorings, self.loop_of_miners = stage.loop_of_scorings, stage.loop_of_miners
-        self._stage, self._tempo = stage, int(self.settings["tempo"])
+class OffChainWorld(World):
+    """A fast approximation of a `ChainWorld`, from which it takes its initial neurons, its price and its fee.
+
+    Only the first validator scores, and each miner's reward is proportional to its weight.
+    """
+
+    def __init__(self, chain: ChainWorld, params: Mapping[str, Value]) -> None:
+        self.design = chain.design
+        self.incumbents = chain.incumbents
+        self.size = chain.size
+        self.validators = chain.validators[:1]
+        self.settings = chain.settings | dict(params)
+        self.loop_of_scorings = chain.loop_of_scorings
+        self.loop_of_miners = chain.loop_of_miners
+        self._chain = chain
+        self._tempo = int(self.settings["tempo"])
+
+        # The miners' emission per epoch. A young subnet emits one alpha in each block.
         others = sum(float(self.settings[f"split_{part}"]) for part in ("burn", "recycle", "owner", "validator"))
-        # A young subnet emits one alpha in each block.
         self._alpha = self._tempo * (1 - others)
+
         self.reset([])
 
     def reset(self, commitments: Commitments) -> None:
-        start = self._stage.start
-        self._block, self._neurons = start.height, start.neurons
-        self._stakes = [one.stake for one in start]
+        start = self._chain.start
+        self._block = start.height
+        self._neurons = start.neurons
+        self._stakes = [neuron.stake for neuron in start]
         self._paid = [0.0] * self.size
         self._weights: Scores = {}
         self._joined = set[str]()
-        for one in commitments:
-            self.commit([one], may_fail=False)
 
-    def epoch(self, judge: Judge) -> Paid:
+        for commitment in commitments:
+            self.commit([commitment], may_fail=False)
+
+    def epoch(self, weights_of: WeightsOf) -> Rewards:
         self._block += self._tempo
+
+        # The largest stakes get a validator permit, if they are above 0 and reach the threshold.
         ranked = sorted(self._stakes, reverse=True)[: int(self.settings["max_allowed_validators"])]
         least = max(ranked[-1], float(self.settings["stake_threshold"]), math.ulp(0))
         stakes = [(stake, stake >= least) for stake in self._stakes]
-        self._weights = judge(self.validators[0], Round(self._block, self._neurons, stakes)) or self._weights
+
+        # If the validator sets no weights, its last ones stay.
+        self._weights = weights_of(self.validators[0], Round(self._block, self._neurons, stakes)) or self._weights
+
+        # Dividing by the highest weight first keeps the sum from overflowing.
         highest = max(self._weights.values(), default=0) or 1
         shares = [self._weights.get(uid, 0) / highest for uid in range(self.size)]
         unit = self._alpha / (math.fsum(shares) or 1)
         self._paid = [unit * share for share in shares]
         self._stakes = [stake + paid for stake, paid in zip(self._stakes, self._paid)]
+
         return {one.name: paid for one, paid in zip(self._neurons, self._paid)}
 
     def register(self, newcomers: Sequence[Newcomer]) -> tuple[float, Sequence[str]]:
-        self._block, self._neurons = self._block + 1, list(self._neurons)
+        self._block += 1
+
+        # A new list tells the run that the neurons have changed.
+        self._neurons = list(self._neurons)
+
         for name, payer, serves in newcomers:
-            uid = self._next_to_go()
+            uid = self._uid_to_deregister()
             self._joined.add(name)
             self._neurons[uid] = replace(
                 self._neurons[uid],
                 name=name,
-                hotkey=self._stage.hotkey(name),
-                coldkey=self._stage.coldkey(payer),
+                hotkey=self._chain.hotkey(name),
+                coldkey=self._chain.coldkey(payer),
                 axon="127.0.0.1:9000" if serves else None,
                 registered_at=self._block,
                 commitment=None,
             )
-            self._stakes[uid], self._paid[uid] = 0.0, 0.0
+            self._stakes[uid] = 0.0
+            self._paid[uid] = 0.0
             self._weights = {other: weight for other, weight in self._weights.items() if other != uid}
-        return len(newcomers) * self._stage.pool.registration_cost, [one.name for one in self._neurons]
 
-    def _next_to_go(self) -> int:
-        """The UID of the miner that is not immune, earns least, and is oldest."""
-        miners, immunity = self._joined.union(self.incumbents), int(self.settings["immunity_period"])
+        return len(newcomers) * self._chain.pool.registration_cost, [one.name for one in self._neurons]
+
+    def _uid_to_deregister(self) -> int:
+        """The UID to deregister. Miners without immunity go first, then those that earn least, then the oldest."""
+        miners = self._joined.union(self.incumbents)
+        immunity = int(self.settings["immunity_period"])
 
         def order(uid: int) -> tuple[bool, float, int]:
-            one = self._neurons[uid]
-            is_immune = one.name in self._joined and self._block - one.registered_at < immunity
-            return is_immune, self._paid[uid], one.registered_at
+            neuron = self._neurons[uid]
+            is_immune = neuron.name in self._joined and self._block - neuron.registered_at < immunity
+            return is_immune, self._paid[uid], neuron.registered_at
 
-        return min((one.uid for one in self._neurons if one.name in miners), key=order)
+        return min((neuron.uid for neuron in self._neurons if neuron.name in miners), key=order)
 
     def commit(self, commitments: Commitments, *, may_fail: bool) -> None:
         self._block += 1
@@ -472,41 +579,44 @@ class Screen(World):
         raise NotImplementedError("validators attack only on the chain")
 
     def price(self, alpha: float) -> float:
-        return self._stage.pool.price
+        return self._chain.pool.price
 
 
-# ---- Each stage and screen of an audit starts once
+# ---- The worlds of an audit
 
 
 class Worlds:
+    """Starts a world for each share of the stake and set of hyperparameters when it is first needed, and keeps it."""
+
     def __init__(self, design: Design) -> None:
         self.design = design
-        self._stages: dict[object, Stage] = {}
-        self._screens: dict[object, Screen] = {}
-        self._of_parent: list[Stage] = []
+        self._chains: dict[object, ChainWorld] = {}
+        self._off_chain: dict[object, OffChainWorld] = {}
+        self._of_parent: list[ChainWorld] = []
 
-    def stage(self, share: float = 0.0, **params: Value) -> Stage:
+    def on_chain(self, share: float = 0.0, **params: Value) -> ChainWorld:
         key = share, *params.items()
-        if key not in self._stages:
-            self._stages[key] = Stage(self.design, share, params)
-        return self._stages[key]
+        if key not in self._chains:
+            self._chains[key] = ChainWorld(self.design, share, params)
+        return self._chains[key]
 
-    def screen(self, **params: Value) -> Screen:
+    def off_chain(self, **params: Value) -> OffChainWorld:
         key = tuple(params.items())
-        if key not in self._screens:
-            self._screens[key] = Screen(self.stage(), params)
-        return self._screens[key]
+        if key not in self._off_chain:
+            self._off_chain[key] = OffChainWorld(self.on_chain(), params)
+        return self._off_chain[key]
 
     def leave_to_parent(self) -> None:
-        """After a fork. A stage that was dropped would end the `Sim` of the parent, so the old ones are kept."""
-        self._of_parent += self._stages.values()
-        self._stages, self._screens = {}, {}
+        """Called after a fork. The inherited worlds are set aside, since dropping one would end the parent's `Sim`."""
+        self._of_parent += self._chains.values()
+        self._chains = {}
+        self._off_chain = {}
 
-    def end_those_with_stake(self) -> None:
-        for key, stage in list(self._stages.items()):
-            if stage.has_challenger:
-                self._stages.pop(key).close()
+    def close_those_with_challenger(self) -> None:
+        for key, chain in list(self._chains.items()):
+            if chain.has_challenger:
+                self._chains.pop(key).close()
 
     def close(self) -> None:
-        for stage in self._stages.values():
-            stage.close()
+        for chain in self._chains.values():
+            chain.close()
