@@ -1,4 +1,6 @@
-//! The rows about what the chain refuses, forgets and changes.
+//! The drill's faults in which the chain refuses calls, discards old states, or changes.
+//!
+//! Each function injects its fault and waits for the validator to recover. It returns the sentence of a passed row.
 
 use super::{
     trial::{Stop, Trial},
@@ -14,10 +16,10 @@ use taonet_node::ApiError;
 const REFUSALS: Duration = Duration::from_secs(5);
 const MAX_REFUSALS: u32 = 1_000;
 
-/// The public network's `weights_set_rate_limit`.
-const PUBLIC_RATE_LIMIT: u64 = 100;
+/// Mainnet's `weights_set_rate_limit`.
+const MAINNET_RATE_LIMIT: u64 = 100;
 
-/// The blocks of the rate limit take at least this long, and so many of the validator's usual intervals.
+/// The blocks of the rate limit are stretched to last at least this long, and so many of the validator's intervals.
 const LIMITED: Duration = Duration::from_secs(10);
 const INTERVALS: u32 = 3;
 
@@ -25,13 +27,13 @@ const INTERVALS: u32 = 3;
 const VERSION: u64 = 987_654_321_987;
 const OUTDATED: CallError = CallError::IncorrectWeightVersionKey;
 
-/// A validator that has sent so many weights in vain, and goes on after the time of a wait, has not noticed.
+/// A validator that keeps sending outdated weights, and has sent at least so many, has not noticed the new version.
 const IN_VAIN: u32 = 3;
 
 /// How many characters of the deciding line are quoted.
 const QUOTED: usize = 160;
 
-/// The states that a public node keeps, and how many blocks pass before the older ones go.
+/// How many states a public node keeps, and how many blocks are mined before the node begins to discard older ones.
 const KEPT_STATES: u32 = 256;
 const AGE: u64 = 400;
 
@@ -45,35 +47,43 @@ pub(super) fn refusals(calls: &[Sent], name: Option<&str>) -> u32 {
     calls.iter().filter(is_meant).map(|call| call.count.max(1)).sum()
 }
 
+/// The node refuses the validator's calls for a few seconds.
 pub(super) async fn refused_weights(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let began = trial.height;
     trial.inject(NeuronChange { fail_next: Some(MAX_REFUSALS), ..NeuronChange::default() }).await?;
+
     let is_refused = async |trial: &Trial| {
         let is_hit = trial.traffic().await?.hits.failed > 0;
         Ok((is_hit && refusals(&trial.weight_calls(began).await?, None) > 0).then_some(()))
     };
     trial.expect("weights", "it has sent no weights", is_refused).await?;
+
     trial.let_pass("the end of the refusals", REFUSALS).await?;
     trial.heal().await?;
+
     let refused = trial.traffic().await?.hits.failed;
     trial.recovery(trial.height).await?;
     Ok(format!("it went on after its calls were refused, {refused} in all"))
 }
 
+/// The subnet gets a rate limit for weights that is longer than the validator's interval.
 pub(super) async fn rate_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
-    let limit = PUBLIC_RATE_LIMIT.max(trial.habits.blocks * u64::from(INTERVALS));
+    let limit = MAINNET_RATE_LIMIT.max(trial.baseline.blocks * u64::from(INTERVALS));
     let old = trial.parameter("weights_set_rate_limit").await?;
     trial.set_parameter(ParamId::weights_set_rate_limit, limit).await?;
     let height = trial.height;
-    let time = LIMITED.max(trial.habits.time * INTERVALS);
+    let time = LIMITED.max(trial.baseline.time * INTERVALS);
+
     // Its usual time for weights must come while the limit holds, whether it counts blocks or seconds.
-    trial.gap = time.div_f64(limit as f64);
+    trial.min_block_time = time.div_f64(limit as f64);
     trial.block_limit += limit;
     trial.sent_after(height).await?;
-    trial.gap = Duration::ZERO;
+
+    trial.min_block_time = Duration::ZERO;
     trial.set_parameter(ParamId::weights_set_rate_limit, old).await?;
     let refused = refusals(&trial.weight_calls(height).await?, None);
     trial.recovery(height).await?;
+
     Ok(match refused {
         0 => format!("it waited for a limit of {limit} blocks"),
         _ => format!("it went on after a limit of {limit} blocks had refused its weights, {refused} in all"),
@@ -81,42 +91,48 @@ pub(super) async fn rate_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
 }
 
 /// Whether a line has the raised version, or the error: by its name, in words, or as the chain describes it.
-fn tells_of_the_version(line: &str) -> bool {
+fn mentions_the_version(line: &str) -> bool {
     let letters = |text: &str| text.to_lowercase().replace(|one: char| !one.is_alphanumeric(), "");
     let line = letters(line);
     let error = ApiError::from(OUTDATED);
     [VERSION.to_string(), error.name, error.sentence].iter().any(|sign| line.contains(&letters(sign)))
 }
 
-/// An unchanged validator cannot have the new version, unless it copies the subnet's. But it must notice.
+/// The subnet raises its `weights_version`. The validator passes if it adopts the new version, reports the mismatch, or
+/// stops sending weights. It fails if it goes on sending weights that cannot count, without a word.
 pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let old = trial.parameter("weights_version_key").await?;
     let earlier = Earlier::now(trial);
     trial.set_parameter(ParamId::weights_version_key, VERSION).await?;
     let height = trial.height;
-    let report = |trial: &Trial| earlier.new_line(trial, tells_of_the_version);
+
+    let report = |trial: &Trial| earlier.new_line(trial, mentions_the_version);
     let in_vain = async |trial: &Trial| {
         Ok::<_, ApiError>(refusals(&trial.weight_calls(height).await?, Some(OUTDATED.name())))
     };
-    // It has noticed, or it has sent weights in vain more often than this.
-    let decides = async |trial: &mut Trial<'_>, most: u32| {
+
+    // Waits until it has noticed, or has sent more than `most` weights in vain. Gives `None` if neither happens.
+    let wait_for_sign = async |trial: &mut Trial<'_>, most: u32| {
         let is_decided = async |trial: &Trial| {
             let has_noticed = !trial.counted(height).await?.is_empty() || report(trial).is_some();
             Ok((has_noticed || in_vain(trial).await? > most).then_some(()))
         };
         trial.wait("a sign that it has noticed", is_decided).await
     };
+
     // It may compare the versions by the clock, so the first wait does not count its weights.
     let goes_on = async {
-        let has_noticed = decides(trial, u32::MAX).await?.is_some();
+        let has_noticed = wait_for_sign(trial, u32::MAX).await?.is_some();
         let so_far = in_vain(trial).await?;
-        Ok::<_, Stop>(!has_noticed && decides(trial, so_far.max(IN_VAIN - 1)).await?.is_some())
+        Ok::<_, Stop>(!has_noticed && wait_for_sign(trial, so_far.max(IN_VAIN - 1)).await?.is_some())
     };
     let goes_on = goes_on.await;
+
     if !trial.counted(height).await?.is_empty() {
         trial.recovery(height).await?;
         return Ok("its weights have the raised version".into());
     }
+
     // A program may end because it is outdated, and may write that just before.
     let sentence = match report(trial) {
         Some(line) => format!("it wrote `{:.QUOTED$}`", trial.folder.as_original(line.trim())),
@@ -130,6 +146,8 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
             )));
         }
     };
+
+    // With the old version back, it must work again. If it has ended, it gets a restart.
     trial.set_parameter(ParamId::weights_version_key, old).await?;
     let height = trial.height;
     let mut recovered = trial.recovery(height).await;
@@ -140,26 +158,31 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
     recovered.map(|_| format!("{sentence}, and worked again under the old version"))
 }
 
+/// The node refuses to read old states, as a public node that is no archive does.
 pub(super) async fn pruned_state(trial: &mut Trial<'_>) -> Result<String, Stop> {
     // The blocks pass just after its weights, so that no transaction expires. Then it may catch up with them.
     trial.sent_after(trial.height).await?;
     let height = trial.mine(AGE).await?;
     trial.sent_after(height).await?;
+
     trial.inject(NeuronChange { kept_states: Some(KEPT_STATES), ..NeuronChange::default() }).await?;
     let height = trial.mine(1).await?;
     let counted = trial.recovery(height).await?;
     // Now a whole round has run without the old states.
     trial.counted_after(counted.block).await?;
+
     Ok(match trial.traffic().await?.hits.discarded {
         0 => format!("it asked for no state older than {KEPT_STATES} blocks"),
         refused => format!("it went on after its node had refused it old states, {refused} in all"),
     })
 }
 
+/// The node announces a new runtime version, for which the validator must sign from then on.
 pub(super) async fn runtime_upgrade(trial: &mut Trial<'_>) -> Result<String, Stop> {
     trial.inject(NeuronChange { upgrade: true, ..NeuronChange::default() }).await?;
     let height = trial.mine(BLOCKS_TO_UPGRADE).await?;
     trial.recovery(height).await?;
+
     if trial.traffic().await?.hits.announced == 0 {
         let why = "it sends its weights without the SDK's endpoint, so it has not seen the new version";
         return Err(ApiError::invalid(why, "Leave this row out, with --skip.").into());

@@ -1,4 +1,6 @@
-//! The rows about the validator's connection to its node.
+//! The drill's faults in the validator's connection to its node.
+//!
+//! Each function injects its fault and waits for the validator to recover. It returns the sentence of a passed row.
 
 use super::trial::{Stop, Trial};
 use crate::network::{
@@ -19,14 +21,14 @@ const OUTAGE: Duration = Duration::from_secs(15);
 /// The delay of a slow connection, in each direction.
 const LATENCY: Duration = Duration::from_millis(500);
 
-/// The block time of the public network.
-pub(super) const PUBLIC_SLOT_MS: u64 = 12_000;
+/// Mainnet's block time.
+pub(super) const MAINNET_SLOT_MS: u64 = 12_000;
 
 /// A public node allows about one request a second. They are counted for a minute.
 const ALLOWED_REQUESTS: u64 = 60;
 const WINDOW: Duration = Duration::from_secs(ALLOWED_REQUESTS);
 
-/// The minutes in which they are counted, until one decides.
+/// The minutes in which requests are counted, until one of them gives a verdict.
 const MINUTES: [&str; 4] = ["first", "second", "third", "fourth"];
 
 /// A program that has waited longer than this for a processor may have made fewer requests than it usually does.
@@ -39,27 +41,35 @@ fn with_status(status: LinkStatus) -> NeuronChange {
     NeuronChange { link: Change { status: Some(status), ..Change::default() }, ..NeuronChange::default() }
 }
 
+/// The node closes the validator's connections, and refuses new ones for a while.
 pub(super) async fn dropped(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let open = trial.traffic().await?.open_connections;
     trial.inject(with_status(LinkStatus::Cut)).await?;
-    // A program that sleeps through the outage has not met it.
+    // The outage lasts until it has tried to reconnect, because a program might otherwise sleep through it.
     trial.expect_traffic("it has not tried to connect again", |seen| seen.hits.cut > open).await?;
     trial.let_pass("the end of the outage", OUTAGE).await?;
+
     trial.heal().await?;
     trial.recovery(trial.height).await?;
     Ok(format!("it connected again after an outage of {} s", OUTAGE.as_secs()))
 }
 
+/// The validator's connection stays open, but gets no more answers. New connections work.
 pub(super) async fn half_dead(trial: &mut Trial<'_>) -> Result<String, Stop> {
-    // This also catches a program that opens a connection only for a moment.
+    // First all connections are muted, which also catches a program that opens one only for a moment.
     trial.inject(with_status(LinkStatus::Mute)).await?;
     trial.expect_traffic("it has sent nothing to its node", |seen| seen.hits.muted > 0).await?;
+
+    // Then only the open ones stay silent. If it has closed them all already, there is nothing left to stall.
     let began = Instant::now();
     let stall = NeuronChange { stall: true, ..with_status(LinkStatus::Open) };
     if let Err(error) = trial.inject(stall).await {
-        (trial.traffic().await?.open_connections == 0).then_some(()).ok_or(error)?;
+        if trial.traffic().await?.open_connections > 0 {
+            return Err(error.into());
+        }
         trial.heal().await?;
     }
+
     let height = trial.mine(1).await?;
     trial.sent_after(height).await?;
     let seconds = began.elapsed().as_secs();
@@ -67,36 +77,41 @@ pub(super) async fn half_dead(trial: &mut Trial<'_>) -> Result<String, Stop> {
     Ok(format!("it left the silent connection, and sent weights after {seconds} s"))
 }
 
+/// Every message between the validator and its node is delayed.
 pub(super) async fn slow(trial: &mut Trial<'_>) -> Result<String, Stop> {
-    // Fast blocks would let its transactions expire, which those of the public network would not. So the blocks of its
-    // interval pass at once, just after its weights, and the others slowly.
+    // Fast blocks would let its transactions expire, which mainnet's would not. So the blocks of its interval pass at
+    // once, just after its weights, and the others slowly.
     let usual = trial.block_limit;
-    let interval = trial.habits.blocks;
+    let interval = trial.baseline.blocks;
     trial.sent_after(trial.height).await?;
+
     let link = Change { latency_ms: Some(LATENCY.as_millis() as u64), ..Change::default() };
     trial.inject(NeuronChange { link, ..NeuronChange::default() }).await?;
-    trial.gap = 3 * LATENCY;
+    trial.min_block_time = 3 * LATENCY;
     trial.block_limit = trial.parameter("tempo").await? + trial.parameter("weights_set_rate_limit").await?;
-    trial.time_limit += (4 * LATENCY).saturating_mul(trial.habits.requests.try_into().unwrap_or(u32::MAX));
+    trial.time_limit += (4 * LATENCY).saturating_mul(trial.baseline.requests.try_into().unwrap_or(u32::MAX));
+
     let height = trial.mine(interval).await?;
     // Only the second weights have had a whole round over the slow connection.
     trial.sent_after(height).await?;
     let second = trial.mine(interval).await?;
     trial.sent_after(second).await?;
+
     if trial.traffic().await?.hits.delayed == 0 {
         let why = "it does not use its own address of the node";
         return Err(
             ApiError::invalid(why, "Let it take the address from BT_CHAIN_ENDPOINT or TAONET_RPC.").into()
         );
     }
+
     trial.block_limit = usual;
     trial.heal().await?;
-    trial.gap = Duration::ZERO;
+    trial.min_block_time = Duration::ZERO;
     trial.recovery(height).await?;
     Ok(format!("it set weights while each answer took {} s", (2 * LATENCY).as_secs()))
 }
 
-/// Counts requests at the public network's pace: with blocks of 12 s, and with the program's real sleeps.
+/// Counts the validator's requests per minute at mainnet's pace: with blocks of 12 s, and with its real sleeps.
 pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
     if trial.traffic().await?.json_rpc_requests == 0 {
         let why = "it makes no request to the SDK's endpoint, which is all that a public node serves";
@@ -106,11 +121,13 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
         let why = format!("this row needs the real sleeps, and {} shortens them", sleeps::VARIABLE);
         return Err(ApiError::invalid(why, "Unset it, and write `max_sleep` into the network file.").into());
     }
+
     sleeps::set(&trial.record().dir, trial.validator().netuid, None).map_err(unwritable)?;
     neurons::restart(&mut trial.network.record, trial.index).await?;
     let before = trial.traffic().await?.requests;
     trial.expect_traffic("it has made no request after a restart", |seen| seen.requests > before).await?;
-    trial.gap = Duration::from_millis(PUBLIC_SLOT_MS);
+    trial.min_block_time = Duration::from_millis(MAINNET_SLOT_MS);
+
     let mut counted = before;
     let mut heights = vec![trial.height];
     let mut first = None;
@@ -119,6 +136,7 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
         let most = if first.is_some() { ALLOWED_REQUESTS } else { u64::MAX };
         let requests = requests_in_a_minute(trial, counted, most).await?;
         let has_had_processor = trial.starved().saturating_sub(starved) <= MAX_STARVED;
+
         let earlier =
             first.map(|first| format!("{first} requests in its first minute, and ")).unwrap_or_default();
         if requests <= ALLOWED_REQUESTS && has_had_processor {
@@ -129,27 +147,31 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
                 Some(_) => format!("it made {earlier}{requests} in its {minute}"),
             });
         }
+
         // The first minute has the start, so only a later one can have too many.
         if requests > ALLOWED_REQUESTS && first.is_some() {
             let sentence =
                 format!("it made {earlier}more than the allowed {ALLOWED_REQUESTS} in its {minute}");
             return Err(too_many(trial, sentence, heights[heights.len() - 2]).await?);
         }
-        counted = counted + requests;
+
+        counted += requests;
         first = first.or(Some(requests));
         heights.push(trial.height);
     }
+
     let why = "the program often waited for a processor, so it may usually make more requests";
     Err(ApiError::invalid(why, "Try this row again while less runs on the computer.").into())
 }
 
-/// The verdict on too many requests in the two minutes since `height`.
+/// The verdict on too many requests in the two minutes since `height`. There is none if its interval was shortened.
 async fn too_many(trial: &mut Trial<'_>, sentence: String, height: u64) -> Result<Stop, ApiError> {
     let sent: u32 = trial.weight_calls(height).await?.iter().map(|call| call.count.max(1)).sum();
     if sent < HASTY_WEIGHTS {
-        trial.hit = Some(sentence);
+        trial.fault_evidence = Some(sentence);
         return Ok(Stop::Failed("it asks its node too often".into()));
     }
+
     let why =
         format!("{sentence}; but it also sent weights {sent} times, so it does not run at a public pace");
     let remedy = "Shorten its interval only while TAONET_MAX_SLEEP_MS is set, which this row unsets: \
@@ -157,7 +179,7 @@ async fn too_many(trial: &mut Trial<'_>, sentence: String, height: u64) -> Resul
     Ok(ApiError::invalid(why, remedy).into())
 }
 
-/// The requests beyond `before`. The count ends early when it is over `most`.
+/// Lets a minute pass, and returns the number of requests beyond `before`. It ends early when that is over `most`.
 async fn requests_in_a_minute(trial: &mut Trial<'_>, before: u64, most: u64) -> Result<u64, Stop> {
     let mut requests = 0;
     let began = Instant::now();
@@ -165,6 +187,7 @@ async fn requests_in_a_minute(trial: &mut Trial<'_>, before: u64, most: u64) -> 
         trial.let_pass("a minute of requests", Duration::from_millis(1)).await?;
         requests = trial.traffic().await?.requests.saturating_sub(before);
     }
+
     match trial.state() {
         State::Dead => Err(Stop::Failed("its loop has ended".into())),
         _ => Ok(requests),

@@ -28,7 +28,7 @@ pub(super) struct Folder {
     original: PathBuf,
 }
 
-/// What the copy has in the place of an original.
+/// What the copy has in the place of an original path.
 enum Entry {
     Folder,
     File,
@@ -52,19 +52,27 @@ impl Folder {
         fs::create_dir_all(home).map_err(failed(home))?;
         let original = real(original)?;
         let home = real(home)?;
-        let entries = plan(tops(&original, commands), &home)?;
-        // No network can have a dot in its name.
+
+        let entries = plan(folders_to_copy(&original, commands), &home)?;
+
+        // The name of a network cannot have a dot, so this folder is not mistaken for one.
         let number = getrandom::u32().map_err(io::Error::other).map_err(failed(&home))?;
         let root = home.join(format!("drill.{number:08x}"));
         DirBuilder::new().mode(0o700).create(&root).map_err(failed(&root))?;
+
         let folder = Folder { root, original };
-        entries.iter().try_for_each(|(path, entry)| folder.add(path, entry).map_err(failed(path)))?;
+        for (path, entry) in &entries {
+            folder.add(path, entry).map_err(failed(path))?;
+        }
         Ok(folder)
     }
 
     fn add(&self, path: &Path, entry: &Entry) -> io::Result<()> {
         let place = self.place_of(path);
-        place.parent().map(fs::create_dir_all).transpose()?;
+        if let Some(parent) = place.parent() {
+            fs::create_dir_all(parent)?;
+        }
+
         match entry {
             Entry::Folder => fs::create_dir_all(place),
             Entry::File => {
@@ -77,10 +85,12 @@ impl Folder {
         }
     }
 
+    /// The copy of the programs' folder.
     pub(super) fn path(&self) -> PathBuf {
         self.place_of(&self.original)
     }
 
+    /// The folder that holds all copies, each under the absolute path of its original.
     pub(super) fn root(&self) -> &Path {
         &self.root
     }
@@ -99,32 +109,51 @@ fn failed(path: &Path) -> impl Fn(io::Error) -> ApiError {
     move |error| system_failure(&format!("the programs' files cannot be copied: {}", path.display()), &error)
 }
 
-/// The paths of rule 1. Of `../other/run.py` that is the folder `../other`, and of `../run.py` the folder `..`.
-fn tops(folder: &Path, commands: &[String]) -> Vec<PathBuf> {
-    let users = env::home_dir().and_then(|users| users.canonicalize().ok());
-    let mut above = folder.ancestors().take_while(|one| Some(*one) != users.as_deref());
-    let repository = above.find(|one| one.join(".git").exists());
-    let reached = |word: &str| {
-        let mut parts = Path::new(word).components().filter(|part| *part != Component::CurDir).peekable();
-        let steps = std::iter::from_fn(|| parts.next_if_eq(&Component::ParentDir)).count();
-        let parent = folder.ancestors().nth(steps).filter(|_| steps > 0)?;
-        Some(parts.next().map(|name| parent.join(name)).filter(|one| one.is_dir()).unwrap_or(parent.into()))
-    };
-    let words = commands
-        .iter()
-        .flat_map(|line| line.split(|c: char| c.is_whitespace() || "\"'=:;&|<>()".contains(c)));
-    words.filter_map(reached).chain([repository.unwrap_or(folder).into()]).collect()
+/// The folders to copy: what the commands reach through `..`, and the Git repository around `folder` or else `folder`.
+fn folders_to_copy(folder: &Path, commands: &[String]) -> Vec<PathBuf> {
+    let mut folders_to_copy = Vec::new();
+    for command in commands {
+        let words = command.split(|c: char| c.is_whitespace() || "\"'=:;&|<>()".contains(c));
+        folders_to_copy.extend(words.filter_map(|word| reached_through_parent(folder, word)));
+    }
+
+    // The search ends below the user's home folder, so that a repository there is not copied.
+    let user_home = env::home_dir().and_then(|home| home.canonicalize().ok());
+    let mut above = folder.ancestors().take_while(|path| Some(*path) != user_home.as_deref());
+    let repository = above.find(|path| path.join(".git").exists());
+
+    folders_to_copy.push(repository.unwrap_or(folder).into());
+    folders_to_copy
 }
 
-/// What the copy of these paths has, each folder before its contents. `home` has the networks, and is left out.
+/// The folder that a word of a command reaches, if it begins with `..`. For `../other/run.py` that is `../other`, and
+/// for `../run.py` it is `..`.
+fn reached_through_parent(folder: &Path, word: &str) -> Option<PathBuf> {
+    let mut parts = Path::new(word).components().filter(|part| *part != Component::CurDir).peekable();
+    let mut steps = 0;
+    while parts.next_if_eq(&Component::ParentDir).is_some() {
+        steps += 1;
+    }
+    if steps == 0 {
+        return None;
+    }
+
+    let parent = folder.ancestors().nth(steps)?;
+    let child = parts.next().map(|name| parent.join(name)).filter(|path| path.is_dir());
+    Some(child.unwrap_or_else(|| parent.into()))
+}
+
+/// Lists what the copy of these paths will have, each folder before its contents. taonet's `home` is left out.
 fn plan(mut waiting: Vec<PathBuf>, home: &Path) -> Result<BTreeMap<PathBuf, Entry>, ApiError> {
     let mut all = BTreeMap::new();
     let mut bytes = 0;
     let mut shared = BTreeSet::new();
+
     while let Some(path) = waiting.pop() {
         if all.contains_key(&path) || path == home {
             continue;
         }
+
         let mut entry = || {
             let real = path.canonicalize()?;
             let metadata = path.metadata()?;
@@ -143,6 +172,7 @@ fn plan(mut waiting: Vec<PathBuf>, home: &Path) -> Result<BTreeMap<PathBuf, Entr
                 Entry::Shared
             })
         };
+
         // What cannot be read, like a link to nothing, is of no use to the programs either.
         let Ok(entry) = entry() else { continue };
         if bytes > MAX_BYTES || all.len() >= MAX_FILES {
@@ -150,7 +180,8 @@ fn plan(mut waiting: Vec<PathBuf>, home: &Path) -> Result<BTreeMap<PathBuf, Entr
         }
         all.insert(path, entry);
     }
-    // To create these would write through a link.
+
+    // What lies in a shared folder must not be created, because that would write through the link into the original.
     all.retain(|path, _| !path.ancestors().skip(1).any(|above| shared.contains(above)));
     Ok(all)
 }

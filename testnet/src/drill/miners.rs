@@ -1,11 +1,11 @@
-//! The rows about miners, and about what the validator remembers of them.
+//! The drill's faults in which miners misbehave or change, and the test of whether a restart loses their scores.
 //!
 //! Some validators give every miner a little weight. So a miner's weight is compared with that of the *control*: a
 //! miner that has an axon, and has never answered.
 
 use super::{
-    scoring::{CLEAR_LEAD, Miner, Subnet, end, percent, sound_weights, take_place},
-    stand_in::{KINDS, Manner, StandIn},
+    fake_miner::{Behavior, FakeMiner, KINDS},
+    scoring::{CLEAR_LEAD, Miner, Subnet, end_others, percent, sound_weights, take_place},
     trial::{Stop, Trial},
 };
 use crate::network::{
@@ -32,11 +32,13 @@ const WEIGHTS_TO_EARN: usize = 10;
 /// How often a validator may ask a silent miner between two weights.
 const MAX_ROUNDS: usize = 100;
 
+/// Adds the control to the network before it starts, as a miner without a program.
 pub(super) fn add_control(options: &mut Options, netuid: u16) {
     let Some(setup) = &mut options.setup else { return };
-    let index = setup.numbered().position(|(number, _)| number == netuid);
+    let Some(index) = setup.numbered().position(|(number, _)| number == netuid) else { return };
+
     let control = MinerSpec { command: Some(String::new()), ..MinerSpec::new(CONTROL, "") };
-    index.into_iter().for_each(|index| setup.subnets[index].miners.push(control.clone()));
+    setup.subnets[index].miners.push(control);
 }
 
 /// Fails unless one miner can misbehave while another is left to weigh.
@@ -47,31 +49,38 @@ pub(super) fn need_two_axons(axons: usize) -> Result<(), ApiError> {
     if axons < 2 { Err(ApiError::not_found(why, remedy)) } else { Ok(()) }
 }
 
-/// Some miners with their shares before the fault, the least paid first. Fails if none of them is paid.
-fn by_pay(trial: &Trial, subnet: &Subnet, miners: Vec<Miner>) -> Result<Vec<(Miner, f64)>, ApiError> {
-    let with_share = |miner: Miner| Some((subnet.share(trial.usual_weights.as_ref()?, miner.uid), miner));
-    let mut all =
-        Vec::from_iter(miners.into_iter().filter_map(with_share).map(|(share, miner)| (miner, share)));
-    all.sort_by(|one, other| one.1.total_cmp(&other.1));
+/// These miners with their shares of the weights before the fault, the smallest first. Fails if none has a clear share.
+fn by_share(trial: &Trial, subnet: &Subnet, miners: Vec<Miner>) -> Result<Vec<(Miner, f64)>, ApiError> {
+    let mut all = Vec::new();
+    if let Some(weights) = &trial.baseline_weights {
+        for miner in miners {
+            let share = subnet.share(weights, miner.uid);
+            all.push((miner, share));
+        }
+    }
+    all.sort_by(|(_, first), (_, second)| first.total_cmp(second));
+
     if all.last().is_some_and(|(_, share)| *share > CLEAR_LEAD) {
         return Ok(all);
     }
+
     let why = "its weights give no miner of the network file a share, unless that is the subnet's owner";
     Err(ApiError::not_found(why, "Give the network file a miner that this validator pays."))
 }
 
-/// Like [`by_pay`], for the miners that answer. There are at least two.
+/// Like [`by_share`], for the miners that answer. There are at least two.
 async fn answering(trial: &Trial<'_>) -> Result<Vec<(Miner, f64)>, ApiError> {
     let subnet = Subnet::of(trial).await?;
     need_two_axons(subnet.answering().len())?;
-    by_pay(trial, &subnet, subnet.answering())
+    by_share(trial, &subnet, subnet.answering())
 }
 
 /// Gives a miner without a program an axon that never answers.
-async fn publish_dead_axon(trial: &mut Trial<'_>, name: &str) -> Result<StandIn, ApiError> {
-    let server = StandIn::listen((Ipv4Addr::LOCALHOST, 0).into(), Manner::HangsUp).await?;
+async fn publish_dead_axon(trial: &mut Trial<'_>, name: &str) -> Result<FakeMiner, ApiError> {
+    let server = FakeMiner::listen((Ipv4Addr::LOCALHOST, 0).into(), Behavior::HangsUp).await?;
     let neuron = trial.network.neuron(name)?;
     let key = parse_secret(&hotkey_uri(neuron)).map_err(|error| failure(name, error))?;
+
     let ip = Ipv4Addr::LOCALHOST.to_bits().into();
     let port = server.address.port();
     let axon = AxonInfo { version: 0, ip, port, ip_type: 4, protocol: 4 };
@@ -79,18 +88,23 @@ async fn publish_dead_axon(trial: &mut Trial<'_>, name: &str) -> Result<StandIn,
     trial.send(key, call).await.map(|()| server)
 }
 
-/// Waits until the validator has asked a stand-in so often. Returns whether it has.
-async fn asks(trial: &mut Trial<'_>, server: &StandIn, times: usize) -> Result<bool, Stop> {
+/// Waits until the validator has asked a fake miner so often. Returns whether it has.
+async fn asks(trial: &mut Trial<'_>, server: &FakeMiner, times: usize) -> Result<bool, Stop> {
     let asked =
         trial.wait("a request to a miner", async |_| Ok((server.asked() >= times).then_some(()))).await;
     Ok(asked?.is_some())
 }
 
-/// Like [`asks`], for the first request. That is how the fault reaches the validator, which `how` says.
-async fn meets(trial: &mut Trial<'_>, server: &StandIn, how: String) -> Result<bool, Stop> {
+/// Like [`asks`], for the first request. If it comes, `how` is recorded as evidence that the fault has reached the
+/// validator.
+async fn wait_for_first_request(
+    trial: &mut Trial<'_>,
+    server: &FakeMiner,
+    how: String,
+) -> Result<bool, Stop> {
     let has_met = asks(trial, server, 1).await;
     if server.asked() > 0 {
-        trial.hit = Some(how);
+        trial.fault_evidence = Some(how);
     }
     has_met
 }
@@ -100,7 +114,7 @@ fn never_asks(miner: &Miner) -> Stop {
     ApiError::not_found(why, "Raise --timeout. If it asks no axons, leave this row out, with --skip.").into()
 }
 
-/// Starts miners again whose stand-ins have left, and waits until they serve.
+/// Restarts real miners whose fakes have stopped, and waits until they serve.
 async fn bring_back(trial: &mut Trial<'_>, miners: &[&Miner]) -> Result<(), ApiError> {
     let mut started = Vec::new();
     for miner in miners {
@@ -110,17 +124,21 @@ async fn bring_back(trial: &mut Trial<'_>, miners: &[&Miner]) -> Result<(), ApiE
     trial.until_serving(&started).await
 }
 
-/// The newcomer takes the UID of the best miner, and the control gets a new one.
+/// A newcomer that never answers takes the UID of the best miner, and the control gets a new UID. The validator fails
+/// if the newcomer inherits the old miner's weight.
 pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let before = Subnet::of(trial).await?;
     let netuid = trial.validator().netuid;
-    let mut all = by_pay(trial, &before, before.miners().cloned().collect())?;
+    let mut all = by_share(trial, &before, before.miners().cloned().collect())?;
     let (old, usual) = all.swap_remove(all.len() - 1);
+
+    // The control needs a free UID.
     let size = trial.client().metagraph(netuid).await?.neurons.len() as u64;
     if trial.parameter("max_allowed_uids").await? <= size {
         trial.set_parameter(ParamId::max_allowed_uids, size + 1).await?;
     }
-    end(trial, None)?;
+
+    end_others(trial, None)?;
     let mut servers = Vec::new();
     for (name, replaces) in [(NEWCOMER, Some(old.name.clone())), (CONTROL, None)] {
         let netuid = Some(netuid);
@@ -131,13 +149,17 @@ pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
             .add_neuron(&NewNeuron { replaces, program, netuid, ..NewNeuron::miner(name) })
             .await?;
     }
-    for name in [NEWCOMER, CONTROL].into_iter().filter(|_| old.axon.is_some()) {
-        servers.push(publish_dead_axon(trial, name).await?);
+    if old.axon.is_some() {
+        for name in [NEWCOMER, CONTROL] {
+            servers.push(publish_dead_axon(trial, name).await?);
+        }
     }
+
     let subnet = Subnet::of(trial).await?;
     let changed = trial.mine(1).await?;
     let control = subnet.named(CONTROL)?.uid;
     let lead = |weights: &Sent| subnet.share(weights, old.uid) - subnet.share(weights, control);
+
     // Its first weights may have been computed before the change.
     let first = trial.recovery(changed).await?;
     let mut last = trial.counted_after(first.block).await?;
@@ -148,22 +170,29 @@ pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
             let is_lost = trial.counted(changed).await?.last().is_some_and(|last| lead(last) <= CLEAR_LEAD);
             Ok((has_asked() || is_lost).then_some(()))
         };
+
         let had_asked = has_asked();
         trial.wait("its next look at the subnet", has_read).await?;
         let height = trial.mine(1).await?;
         let next = trial.counted_after(height).await?;
         let newest = trial.counted_after(next.block).await?;
+
         let all = trial.counted(changed).await?;
-        let inherited = all.iter().rfind(|one| lead(one) > CLEAR_LEAD).unwrap_or(&last);
+        // A lead that had already shrunk to a small part was not reset, but has faded. The earlier weights then count.
+        let inherited = all.iter().rfind(|weights| lead(weights) > CLEAR_LEAD).unwrap_or(&last);
         let has_faded = lead(inherited) < usual * KEPT_PART && (had_asked || servers.is_empty());
-        last = if has_faded { last.clone() } else { newest };
+        if !has_faded {
+            last = newest;
+        }
     }
+
     if lead(&last) <= CLEAR_LEAD {
         return Ok(format!(
             "the subnet grew, and the newcomer at the UID of {} inherited no weight",
             old.name
         ));
     }
+
     let [inherited, other] = [old.uid, control].map(|uid| percent(subnet.share(&last, uid)));
     Err(Stop::Failed(format!(
         "the newcomer at the UID of {} has never answered, and has {inherited} of its weights of block {}; another \
@@ -172,18 +201,24 @@ pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
     )))
 }
 
-/// First the least paid miner is silent, and then all are.
+/// First the miner with the least weight accepts requests and never answers, and then all miners do so.
 pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let all = answering(trial).await?;
     let miner = &all[0].0;
     let others = Vec::from_iter(all[1..].iter().map(|(other, _)| other));
-    let server = take_place(trial, miner, Manner::IsSilent).await?;
-    let has_met = meets(trial, &server, format!("it had asked the silent {}", miner.name)).await?;
-    has_met.then_some(()).ok_or_else(|| never_asks(miner))?;
+
+    let server = take_place(trial, miner, Behavior::IsSilent).await?;
+    let has_met =
+        wait_for_first_request(trial, &server, format!("it had asked the silent {}", miner.name)).await?;
+    if !has_met {
+        return Err(never_asks(miner));
+    }
+
     let gives_up = async |_: &Trial| Ok((server.ended() > 0 || server.asked() > 1).then_some(()));
     trial
         .expect("its timeout", &format!("it has not given up on the silent {}", miner.name), gives_up)
         .await?;
+
     let height = trial.height;
     // Each round now takes as long as the validator waits for an answer, so each gets the whole time limit.
     while server.asked() < MAX_ROUNDS && trial.first_sent(height).await?.is_none() {
@@ -197,51 +232,63 @@ pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     let mut servers = Vec::new();
     for other in &others {
-        servers.push(take_place(trial, other, Manner::IsSilent).await?);
+        servers.push(take_place(trial, other, Behavior::IsSilent).await?);
     }
-    trial.hit = Some("no miner had answered for a while".into());
+    trial.fault_evidence = Some("no miner had answered for a while".into());
     // Only the second request to a miner surely belongs to a round that began in the silence.
     let is_over = async |_: &Trial| Ok(servers.iter().all(|server| server.asked() > 1).then_some(()));
     trial.wait("a round without answers", is_over).await?;
+
     for server in servers {
-        server.leave().await;
+        server.stop().await;
     }
-    server.leave().await;
+    server.stop().await;
+
     bring_back(trial, &others).await?;
     let counted = trial.recovery(trial.height).await?;
     sound_weights(trial, counted.block, Some(miner.uid)).await?;
     Ok(format!("it gave up on the silent {}, and went on after all miners had been silent", miner.name))
 }
 
-/// The least paid miner sends each kind until weights have counted.
+/// The miner with the least weight answers with each kind of garbage in turn, until weights have counted.
 pub(super) async fn garbage(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let miner = answering(trial).await?.remove(0).0;
     let mut survived = 0;
     let mut height = trial.height;
     let bad = Some(miner.uid);
+
     for (kind, name) in KINDS.into_iter().enumerate() {
-        let server = take_place(trial, &miner, Manner::SendsGarbage(kind)).await?;
+        let server = take_place(trial, &miner, Behavior::SendsGarbage(kind)).await?;
         // A validator may stop asking such a miner.
-        if !meets(trial, &server, format!("{} had answered with {name}", miner.name)).await? {
+        if !wait_for_first_request(trial, &server, format!("{} had answered with {name}", miner.name)).await?
+        {
             break;
         }
+
         // Weights that are on their way now belong to an earlier round.
         height = trial.mine(1).await?;
         sound_weights(trial, height, bad).await?;
-        server.leave().await;
+        server.stop().await;
         survived += 1;
     }
-    (survived > 0).then_some(()).ok_or_else(|| never_asks(&miner))?;
+
+    if survived == 0 {
+        return Err(never_asks(&miner));
+    }
+
     let counted = trial.recovery(height).await?;
     sound_weights(trial, counted.block, bad).await?;
     Ok(format!("it went on after {survived} of {} kinds of garbage from {}", KINDS.len(), miner.name))
 }
 
-/// The best miner dies when the validator restarts, so only a saved score can give it weight. If it has none, it dies
-/// once more without a restart. That shows whether the validator keeps scores at all.
+/// Tests whether the validator's scores survive a restart.
+///
+/// The best miner dies when the validator restarts, so only a saved score can give it weight. If it gets none, it dies
+/// once more without a restart, which shows whether the validator keeps scores between rounds at all.
 pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let (miner, usual) = match answering(trial).await {
         Ok(mut all) => all.swap_remove(all.len() - 1),
+        // Without two miners to compare, it can only be seen whether the validator comes back.
         Err(why) => {
             neurons::restart(&mut trial.network.record, trial.index).await?;
             let height = trial.mine(1).await?;
@@ -251,30 +298,38 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
             return Err(ApiError { sentence, ..why }.into());
         }
     };
+
     let _control = publish_dead_axon(trial, CONTROL).await?;
     let subnet = Subnet::of(trial).await?;
     let control = subnet.named(CONTROL)?.uid;
     let lead = |weights: &Sent| subnet.share(weights, miner.uid) - subnet.share(weights, control);
     let has_earned = |weights: &Sent| lead(weights) >= usual / 2.0;
+
     let (weights, asked) = restart_without(trial, &miner).await?;
     if lead(&weights) >= CLEAR_LEAD {
         return Ok(format!("it still knew the score of {}", miner.name));
     }
+
     earn_again(trial, &miner, has_earned).await?;
-    let server = take_place(trial, &Subnet::of(trial).await?.named(&miner.name)?, Manner::HangsUp).await?;
+    let server = take_place(trial, &Subnet::of(trial).await?.named(&miner.name)?, Behavior::HangsUp).await?;
     // The miner must miss more rounds than it had missed after the restart.
-    asks(trial, &server, asked + 2).await?.then_some(()).ok_or_else(|| never_asks(&miner))?;
+    if !asks(trial, &server, asked + 2).await? {
+        return Err(never_asks(&miner));
+    }
+
     let height = trial.mine(1).await?;
     let without = lead(&trial.counted_after(height).await?);
     if without < LEAST_LEAD || lead(&weights) >= without * KEPT_PART {
         return Ok("its weights are the same with and without a restart".into());
     }
-    server.leave().await;
+
+    server.stop().await;
     earn_again(trial, &miner, has_earned).await?;
-    // It may save by the clock.
+    // It may save its scores only from time to time, so it gets that time before a second restart.
     let time = trial.subject.timeout;
     let seconds = trial.subject.timeout.as_secs();
     trial.let_pass("the time to save its scores", time).await?;
+
     let with_restart = lead(&restart_without(trial, &miner).await?.0);
     if with_restart >= without * KEPT_PART {
         return Ok(format!(
@@ -282,6 +337,7 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
             miner.name
         ));
     }
+
     Err(Stop::Failed(format!(
         "a restart resets its scores, also after {seconds} s of work: when {} stops answering, it keeps {} of the \
          weights, but {} after a restart",
@@ -293,13 +349,14 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
 /// Restarts the validator, and ends a miner. Returns the first weights, and how often the miner was asked for them.
 async fn restart_without(trial: &mut Trial<'_>, miner: &Miner) -> Result<(Sent, usize), Stop> {
-    let server = take_place(trial, &Subnet::of(trial).await?.named(&miner.name)?, Manner::HangsUp).await?;
+    let server = take_place(trial, &Subnet::of(trial).await?.named(&miner.name)?, Behavior::HangsUp).await?;
     neurons::restart(&mut trial.network.record, trial.index).await?;
+
     let height = trial.mine(1).await?;
     trial.sent_after(height).await?;
     let asked = server.asked();
     let weights = trial.recovery(height).await?;
-    server.leave().await;
+    server.stop().await;
     Ok((weights, asked))
 }
 
@@ -310,6 +367,7 @@ async fn earn_again(
     is_enough: impl Fn(&Sent) -> bool,
 ) -> Result<(), Stop> {
     bring_back(trial, &[miner]).await?;
+
     let mut height = trial.height;
     for _ in 0..WEIGHTS_TO_EARN {
         let weights = trial.counted_after(height).await?;
@@ -318,6 +376,7 @@ async fn earn_again(
         }
         height = weights.block;
     }
+
     let why =
         format!("{} did not earn its weight again, so it is unknown whether scores are kept", miner.name);
     Err(ApiError::not_found(why, "Check that this miner works after `taonet restart`.").into())

@@ -1,4 +1,4 @@
-//! The rows of the drill, and the remedy for each.
+//! The list of the drill's faults, the steps that all of them share, and the hint for a validator that fails each.
 
 use super::{
     chain, connection, miners, scoring,
@@ -45,29 +45,34 @@ pub(super) enum Reach {
 impl Row {
     /// Fails if the row is known to be of no use before its network starts.
     pub(super) fn check(self, subject: &Subject) -> Result<(), ApiError> {
-        let axons = subject.axons.get().filter(|_| [Row::SilentMiner, Row::GarbageAnswers].contains(&self));
-        axons.map_or(Ok(()), |axons| miners::need_two_axons(*axons))
+        let needs_two_axons = matches!(self, Row::SilentMiner | Row::GarbageAnswers);
+        match subject.axons.get() {
+            Some(&axons) if needs_two_axons => miners::need_two_axons(axons),
+            _ => Ok(()),
+        }
     }
 
     /// Changes the network before it starts.
     pub(super) fn prepare(self, options: &mut Options, subject: &Subject) {
         match self {
-            Row::RequestLimit => options.slot_ms = Some(connection::PUBLIC_SLOT_MS),
+            Row::RequestLimit => options.slot_ms = Some(connection::MAINNET_SLOT_MS),
             Row::Restart => miners::add_control(options, subject.netuid),
             _ => {}
         }
     }
 
-    /// Returns the sentence of a row that has passed.
+    /// Injects the fault, and checks that the validator works as before. Returns the sentence of a passed row.
     pub(super) async fn try_on(self, trial: &mut Trial<'_>) -> Result<String, Stop> {
         let axons = scoring::Subnet::of(trial).await?.answering().len();
         trial.subject.axons.get_or_init(|| axons);
         self.check(trial.subject)?;
-        trial.learn_its_habits().await?;
+
+        trial.measure_baseline().await?;
         let sentence = self.fault(trial).await?;
+
         // The rows about miners have judged the weights themselves.
         if self < Row::ReusedUid && self != Row::RequestLimit {
-            scoring::sound_weights(trial, trial.height.saturating_sub(trial.habits.blocks), None).await?;
+            scoring::sound_weights(trial, trial.height.saturating_sub(trial.baseline.blocks), None).await?;
         }
         if ![Row::RequestLimit, Row::Restart].contains(&self) {
             scoring::still_asks(trial).await?;
@@ -75,9 +80,11 @@ impl Row {
         Ok(sentence)
     }
 
+    /// Looks for evidence that the fault has reached the program, in the counters of its node.
     pub(super) async fn reach(self, trial: &Trial<'_>) -> Result<Reach, ApiError> {
         let hits = trial.traffic().await?.hits;
         let refused = chain::refusals(&trial.weight_calls(trial.fault_began.unwrap_or(0)).await?, None);
+
         let (count, what, may_have_seen) = match self {
             Row::DroppedRpc => (hits.cut, "closed or refused connections", false),
             Row::HalfDeadRpc => (hits.muted, "messages without an answer", false),
@@ -89,9 +96,16 @@ impl Row {
             Row::ReusedUid | Row::Restart => (0, "", true),
             Row::RequestLimit | Row::SilentMiner | Row::GarbageAnswers => (0, "", false),
         };
-        let counted = (count > 0).then(|| format!("its node counts {what}: {count}"));
-        let hit = trial.hit.clone().or(counted);
-        Ok(hit.map_or(if may_have_seen { Reach::Maybe } else { Reach::No }, Reach::Yes))
+
+        Ok(if let Some(evidence) = &trial.fault_evidence {
+            Reach::Yes(evidence.clone())
+        } else if count > 0 {
+            Reach::Yes(format!("its node counts {what}: {count}"))
+        } else if may_have_seen {
+            Reach::Maybe
+        } else {
+            Reach::No
+        })
     }
 
     async fn fault(self, trial: &mut Trial<'_>) -> Result<String, Stop> {
@@ -112,6 +126,7 @@ impl Row {
         }
     }
 
+    /// What the author of a validator that has failed this row should change.
     pub(super) fn remedy(self) -> &'static str {
         match self {
             Row::DroppedRpc => {

@@ -4,11 +4,11 @@
 //! 1. A *share* is a part of the weights that do not go to the subnet's owner, because those are burned.
 //! 2. The weights are *ruined* if a UID has caught up with the best miner that answers, although it was behind before,
 //!    and has no program or misbehaves. One set of sound weights is enough.
-//! 3. At the end of a row, stand-ins take the places of the miners, and must be asked. If they are not, the
-//!    validator is restarted, which shows whether it asks miners again and again at all.
+//! 3. At the end of a row, fake miners take the places of the real ones, and must be asked. If they are not, the
+//!    validator is restarted, which shows whether it normally keeps asking miners.
 
 use super::{
-    stand_in::{Manner, StandIn},
+    fake_miner::{Behavior, FakeMiner},
     trial::{Stop, Trial},
 };
 use crate::network::{
@@ -57,65 +57,81 @@ impl Subnet {
         let netuid = trial.validator().netuid;
         let Metagraph { subnet, neurons } = trial.client().metagraph(netuid).await?;
         let owner = subnet.unwrap_or_default().owner_hotkey;
-        let all = neurons.into_iter().filter(|one| one.hotkey != owner).map(|one| {
+
+        let mut all = Vec::new();
+        for neuron in neurons {
+            if neuron.hotkey == owner {
+                continue;
+            }
+
+            let records = &trial.record().neurons;
             let known =
-                trial.record().neurons.iter().find(|own| own.netuid == netuid && own.hotkey == one.hotkey);
+                records.iter().find(|record| record.netuid == netuid && record.hotkey == neuron.hotkey);
             let miner = known.filter(|known| known.role != VALIDATOR);
             let axon =
-                one.axon.and_then(|axon| Some(SocketAddr::new(axon.ip.parse().ok()?, axon.port as u16)));
-            Miner {
-                name: known.map_or_else(|| format!("UID {}", one.uid), |known| known.name.clone()),
-                uid: one.uid,
+                neuron.axon.and_then(|axon| Some(SocketAddr::new(axon.ip.parse().ok()?, axon.port as u16)));
+
+            all.push(Miner {
+                name: known.map_or_else(|| format!("UID {}", neuron.uid), |known| known.name.clone()),
+                uid: neuron.uid,
                 axon,
                 is_miner: miner.is_some(),
                 has_program: miner.is_some_and(|miner| !miner.is_idle()),
                 answers: axon.is_some() && miner.is_some_and(NeuronRecord::is_running),
-            }
-        });
-        Ok(Subnet(all.collect()))
+            });
+        }
+        Ok(Subnet(all))
     }
 
     pub(super) fn miners(&self) -> impl Iterator<Item = &Miner> {
-        self.0.iter().filter(|one| one.is_miner)
+        self.0.iter().filter(|miner| miner.is_miner)
     }
 
     pub(super) fn answering(&self) -> Vec<Miner> {
-        self.0.iter().filter(|one| one.answers).cloned().collect()
+        self.0.iter().filter(|miner| miner.answers).cloned().collect()
     }
 
     pub(super) fn named(&self, name: &str) -> Result<Miner, ApiError> {
-        let found = self.0.iter().find(|one| one.name == name).cloned();
+        let found = self.0.iter().find(|miner| miner.name == name).cloned();
         found.ok_or_else(|| {
             ApiError::not_found(format!("{name} has lost its UID"), "Give the subnet more UIDs.")
         })
     }
 
-    /// Rule 1.
+    /// A UID's share of a call's weights. Weights for the subnet's owner are left out, because they are burned.
     pub(super) fn share(&self, weights: &Sent, uid: u32) -> f64 {
+        // With commit-reveal, the weights are in the revealed part of the call.
         let arguments = weights.arguments.get("reveal").unwrap_or(&weights.arguments);
         let column = |name| arguments[name].as_array().into_iter().flatten().filter_map(Value::as_f64);
         let all = BTreeMap::from_iter(column("uids").map(|uid| uid as u32).zip(column("values")));
-        let sum: f64 = self.0.iter().filter_map(|one| all.get(&one.uid)).sum();
+
+        let sum: f64 = self.0.iter().filter_map(|miner| all.get(&miner.uid)).sum();
         all.get(&uid).map_or(0.0, |value| value / sum.max(1.0))
     }
 
-    /// What shows that `now` is ruined, if `before` was sound (rule 2). `bad` is the UID of a miner that misbehaves.
+    /// Says how the weights `now` have stopped telling good miners from bad, if they have and those `before` had not.
+    /// `bad` is the UID of a miner that misbehaves.
     fn ruin(&self, before: &Sent, now: &Sent, bad: Option<u32>) -> Option<String> {
+        // The well-behaved miner with the largest share, and that share.
         let best = |weights: &Sent| {
-            let good = self.0.iter().filter(|one| one.answers && Some(one.uid) != bad);
-            good.map(|one| (self.share(weights, one.uid), one)).max_by(|one, other| one.0.total_cmp(&other.0))
+            let good = self.0.iter().filter(|miner| miner.answers && Some(miner.uid) != bad);
+            good.map(|miner| (self.share(weights, miner.uid), miner)).max_by(|(a, _), (b, _)| a.total_cmp(b))
         };
+
         let (was_good, _) = best(before).filter(|best| best.0 > CLEAR_LEAD)?;
         let (good, miner) = best(now)?;
         if good == 0.0 {
             return Some("no miner that answers gets any weight".into());
         }
-        let has_caught_up = |one: &&Miner| {
-            let was = self.share(before, one.uid) / was_good;
-            let is = self.share(now, one.uid) / good;
-            (!one.has_program || Some(one.uid) == bad) && is >= CAUGHT_UP && is > was + ROUNDING
+
+        // Shares are compared relative to that of the best miner at the time.
+        let has_caught_up = |miner: &&Miner| {
+            let was = self.share(before, miner.uid) / was_good;
+            let is = self.share(now, miner.uid) / good;
+            (!miner.has_program || Some(miner.uid) == bad) && is >= CAUGHT_UP && is > was + ROUNDING
         };
         let other = self.0.iter().find(has_caught_up)?;
+
         let [was, is] = [before, now].map(|weights| percent(self.share(weights, other.uid)));
         let does = if Some(other.uid) == bad { "gives no answer that counts" } else { "has never answered" };
         let name = &other.name;
@@ -127,24 +143,27 @@ impl Subnet {
     }
 }
 
-/// Waits until sound weights have counted that were sent after `height`. Later ones are compared with them.
+/// Waits until weights that were sent after `height` have counted and are not ruined. They become the new baseline.
 pub(super) async fn sound_weights(trial: &mut Trial<'_>, height: u64, bad: Option<u32>) -> Result<(), Stop> {
     let subnet = Subnet::of(trial).await?;
     let first = trial.counted_after(height).await?;
-    let before = trial.usual_weights.clone().unwrap_or(first.clone());
+    let before = trial.baseline_weights.clone().unwrap_or(first.clone());
+
     let newest =
         async |trial: &Trial| Ok::<_, ApiError>(trial.counted(height).await?.pop().unwrap_or(first.clone()));
     let is_sound = async |trial: &Trial| {
         Ok(Some(newest(trial).await?).filter(|weights| subnet.ruin(&before, weights, bad).is_none()))
     };
+
     let last = match trial.wait("weights that favour good miners", is_sound).await? {
         Some(sound) => sound,
         None => newest(trial).await?,
     };
+
     if let Some(ruin) = subnet.ruin(&before, &last, bad) {
         return Err(Stop::Failed(format!("its weights stay ruined: in block {}, {ruin}", last.block)));
     }
-    trial.usual_weights = Some(last);
+    trial.baseline_weights = Some(last);
     Ok(())
 }
 
@@ -152,38 +171,50 @@ pub(super) async fn sound_weights(trial: &mut Trial<'_>, height: u64, bad: Optio
 pub(super) async fn take_place(
     trial: &Trial<'_>,
     miner: &Miner,
-    manner: Manner,
-) -> Result<StandIn, ApiError> {
-    end(trial, Some(&miner.name))?;
-    StandIn::listen(miner.axon.ok_or_else(|| failure(&miner.name, "it has no axon"))?, manner).await
+    behavior: Behavior,
+) -> Result<FakeMiner, ApiError> {
+    end_others(trial, Some(&miner.name))?;
+    FakeMiner::listen(miner.axon.ok_or_else(|| failure(&miner.name, "it has no axon"))?, behavior).await
 }
 
 /// Ends the other validators, and the miner with this name.
-pub(super) fn end(trial: &Trial<'_>, name: Option<&str>) -> Result<(), ApiError> {
+pub(super) fn end_others(trial: &Trial<'_>, name: Option<&str>) -> Result<(), ApiError> {
     let own = trial.validator();
-    let others = trial.record().neurons.iter().filter(|one| one.netuid == own.netuid && one.name != own.name);
-    others
-        .filter(|one| one.is_running() && (Some(&*one.name) == name || one.role == VALIDATOR))
-        .try_for_each(neurons::kill)
+
+    for neuron in &trial.record().neurons {
+        let is_other = neuron.netuid == own.netuid && neuron.name != own.name;
+        if is_other && neuron.is_running() && (Some(&*neuron.name) == name || neuron.role == VALIDATOR) {
+            neurons::kill(neuron)?;
+        }
+    }
+    Ok(())
 }
 
-/// Rule 3. A miner whose axon is not on this computer cannot be replaced.
+/// Checks that the validator still asks its miners, by replacing them with fakes that count requests.
 pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
+    // A miner whose axon is not on this computer cannot be replaced.
     let mut servers = Vec::new();
     for miner in Subnet::of(trial).await?.answering() {
         if miner.axon.is_some_and(|axon| axon.ip().is_loopback()) {
-            servers.push(take_place(trial, &miner, Manner::HangsUp).await?);
+            servers.push(take_place(trial, &miner, Behavior::HangsUp).await?);
         }
     }
-    let asked = || servers.iter().map(StandIn::asked).sum::<usize>();
+
+    if servers.is_empty() {
+        return Ok(());
+    }
+
+    let asked = || servers.iter().map(FakeMiner::asked).sum::<usize>();
     let asks_more_than = async |trial: &mut Trial<'_>, times| {
         let more = async |_: &Trial| Ok((asked() > times).then_some(()));
         trial.expect("a request to a miner", "it sends weights, but has asked no miner", more).await
     };
-    let lack = match if servers.is_empty() { Ok(()) } else { asks_more_than(trial, 0).await } {
+    let lack = match asks_more_than(trial, 0).await {
         Err(Stop::Failed(lack)) if trial.validator().is_running() => lack,
         other => return other,
     };
+
+    // It has asked nobody. That is only a failure if it normally does, which a restart shows.
     trial.earlier_traceback = last_traceback(trial.validator());
     neurons::restart(&mut trial.network.record, trial.index).await?;
     let height = trial.mine(1).await?;
@@ -195,6 +226,7 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
         }
         Ok::<_, Stop>(asked() > 0 && asks_more_than(trial, asked()).await.is_ok())
     };
+
     match asks_again_and_again.await {
         Ok(false) => Ok(()),
         Ok(true) => Err(Stop::Failed(format!("{lack}; after a restart it asks them again and again"))),

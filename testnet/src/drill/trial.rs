@@ -1,11 +1,15 @@
-//! The network of one row, and the waits for its validator.
+//! A [`Trial`] is the network on which one row of the drill runs. It injects faults, makes the blocks, and waits for
+//! the validator to do something.
 //!
 //! Rules:
-//! 1. Blocks go on during every wait. They hurry (`pace.rs`) until the wait has had its blocks.
+//! 1. Blocks go on during every wait. They come fast (`pace.rs`) until the wait has used up its limit of blocks.
 //! 2. A wait fails at once if the program has ended. Otherwise it fails only when both its time and its blocks have run
-//!    out. Both grow with what the validator has needed between two weights before the fault.
+//!    out. Both limits grow with what the validator has needed between two weights before the fault.
 //! 3. The time in which the program had to wait for a processor does not count. If that is most of the time, there is
 //!    no verdict.
+//!
+//! Weights are *sent* once a block has taken them, and have *counted* once the chain has stored them. With
+//! commit-reveal, that is later.
 
 use super::folder::Folder;
 use crate::{
@@ -46,7 +50,7 @@ use tokio::time::{Instant, sleep_until};
 /// How often a wait looks at the validator. That is also the time of a block while blocks need not hurry.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// A validator gets so many of its usual intervals between two weights, and so many epochs.
+/// A wait allows the validator so many of its usual intervals between two weights, and so many epochs.
 const SPARE: u32 = 3;
 
 /// The validator that is drilled, and its network.
@@ -62,7 +66,9 @@ pub(crate) struct Subject {
 
 /// Why a row ends without passing.
 pub(super) enum Stop {
+    /// The validator has not done what it should. The sentence says what.
     Failed(String),
+    /// Something else went wrong, so there is no verdict.
     NotTried(ApiError),
 }
 
@@ -72,36 +78,40 @@ impl From<ApiError> for Stop {
     }
 }
 
-/// What lies between two weights of the validator while nothing is wrong.
+/// The blocks, the time and the requests that lie between two weights of the validator while nothing is wrong.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Habits {
+pub(super) struct Baseline {
     pub(super) blocks: u64,
     pub(super) time: Duration,
     pub(super) requests: u64,
 }
 
+/// The network of one row, and what is known about its validator. Dropping it stops the network.
 pub(super) struct Trial<'d> {
     pub(super) subject: &'d Subject,
     pub(super) network: Running,
     pub(super) folder: Folder,
     /// When the folder was copied.
     pub(super) created: SystemTime,
+    /// The validator's index among the network's neurons.
     pub(super) index: usize,
+    /// The height of the newest block.
     pub(super) height: u64,
-    pub(super) habits: Habits,
+    pub(super) baseline: Baseline,
     /// The last weights that have counted before the fault.
-    pub(super) usual_weights: Option<Sent>,
-    /// The limits of a wait (rule 2).
+    pub(super) baseline_weights: Option<Sent>,
+    /// A wait fails when it has exceeded both of these limits.
     pub(super) time_limit: Duration,
     pub(super) block_limit: u64,
     /// The shortest time of a block.
-    pub(super) gap: Duration,
+    pub(super) min_block_time: Duration,
     /// The height at which the fault began.
     pub(super) fault_began: Option<u64>,
     /// How the fault has reached the program, if the nodes cannot count that.
-    pub(super) hit: Option<String>,
+    pub(super) fault_evidence: Option<String>,
     /// The traceback of the run that met the fault, if the drill has restarted the program since.
     pub(super) earlier_traceback: Vec<String>,
+    /// How many blocks it took after the fault until weights counted again.
     pub(super) blocks_to_recover: Option<u64>,
     blocks: Blocks,
     /// Is told what the row waits for.
@@ -116,7 +126,7 @@ struct Blocks {
 
 impl Blocks {
     async fn of(record: &NetworkRecord) -> Result<Blocks, ApiError> {
-        // Repeated weights would look like the validator's own.
+        // The blocks must not repeat the validators' last weights, because those would look like the program's own.
         let control = TimeControl { validators: Vec::new(), ..TimeControl::of(record).await? };
         control.switch_to(Production::Manual).await?;
         Ok(Blocks { control, pace: Pace::drilling() })
@@ -126,6 +136,7 @@ impl Blocks {
     async fn next(&mut self, record: &NetworkRecord, gap: Duration) -> Result<u64, ApiError> {
         let began = Instant::now();
         let most = if gap < POLL_INTERVAL { BATCH } else { 1 };
+
         sales::before_block(record).await?;
         let blocks = self.pace.wait(self.control.client(), record).await.map_err(overloaded)?.clamp(1, most);
         let height = self.pace.mine(&self.control, blocks).await.map_err(overloaded)?;
@@ -148,12 +159,12 @@ impl Blocks {
     }
 }
 
-/// The error of a block on a network that ends with that error, so that nobody can mend its node.
+/// Replaces the hint of an error from making blocks. The network ends with that error, so nobody could fix its node.
 fn overloaded(error: ApiError) -> ApiError {
     ApiError { remedy: "The computer may be overloaded. Try again while less runs on it.".into(), ..error }
 }
 
-/// The error of a start, with a remedy that needs no running network.
+/// The error of a start, with a hint that needs no running network.
 fn for_a_drill(Diagnosis { error, blames_program }: Diagnosis) -> ApiError {
     let remedy = format!(
         "`taonet up --setup FILE` tries the start alone. If the program only needs longer, set \
@@ -177,14 +188,16 @@ impl<'d> Trial<'d> {
         show: &'d dyn Fn(&str),
     ) -> Result<Trial<'d>, ApiError> {
         show("its start");
+
         let home = Home::find();
         let mut options = subject.options.clone();
         let neurons = options.neurons().map_err(|why| ApiError::invalid(why, "Correct the network file."))?;
-        let commands = Vec::from_iter(neurons.into_iter().filter_map(|one| one.program));
+        let commands = Vec::from_iter(neurons.into_iter().filter_map(|neuron| neuron.program));
         let folder = Folder::copy(&options.folder, &commands, home.path())?;
         let created = SystemTime::now();
         options.folder = folder.path();
         prepare(&mut options);
+
         let new = NewNetwork { syncs: Syncs::Off, copies_home: true, ..NewNetwork::new(&home, &options) };
         let until_ready = async |network: &Running, held_back, _: &mut Screen| {
             let record = &network.record;
@@ -194,6 +207,7 @@ impl<'d> Trial<'d> {
         let network = Running::start_with(new, &mut Screen::new(true), |_| {}, until_ready).await;
         let network =
             network.map_err(|error| ApiError { sentence: folder.as_original(&error.sentence), ..error })?;
+
         let blocks = Blocks::of(&network.record).await?;
         Ok(Trial {
             subject,
@@ -202,13 +216,13 @@ impl<'d> Trial<'d> {
             network,
             folder,
             created,
-            habits: Habits::default(),
-            usual_weights: None,
+            baseline: Baseline::default(),
+            baseline_weights: None,
             time_limit: subject.timeout,
             block_limit: 0,
-            gap: Duration::ZERO,
+            min_block_time: Duration::ZERO,
             fault_began: None,
-            hit: None,
+            fault_evidence: None,
             earlier_traceback: Vec::new(),
             blocks_to_recover: None,
             blocks,
@@ -216,21 +230,25 @@ impl<'d> Trial<'d> {
         })
     }
 
-    /// Waits until its next weights have counted, and sets the limits of later waits.
-    pub(super) async fn learn_its_habits(&mut self) -> Result<(), Stop> {
+    /// Measures the validator's interval before the fault, and derives the limits of later waits from it.
+    pub(super) async fn measure_baseline(&mut self) -> Result<(), Stop> {
+        // The blocks that the chain itself needs until weights count.
         let epochs = u64::from(SPARE) + self.parameter("reveal_period").await?;
         let of_chain =
             epochs * self.parameter("tempo").await? + self.parameter("weights_set_rate_limit").await?;
         self.block_limit = of_chain + HURRIED;
+
+        // Measure one interval of the validator.
         let first = self.height;
         let began = Instant::now();
         let requests = self.traffic().await?.requests;
         let blocks = self.sent_after(first).await?.block - first;
         let requests = self.traffic().await?.requests.saturating_sub(requests);
-        self.habits = Habits { blocks, time: began.elapsed(), requests };
-        self.time_limit += self.habits.time * SPARE;
+        self.baseline = Baseline { blocks, time: began.elapsed(), requests };
+
+        self.time_limit += self.baseline.time * SPARE;
         self.block_limit = of_chain + blocks * u64::from(SPARE);
-        self.usual_weights = Some(self.counted_after(first).await?);
+        self.baseline_weights = Some(self.counted_after(first).await?);
         self.fault_began = Some(self.height);
         Ok(())
     }
@@ -243,6 +261,7 @@ impl<'d> Trial<'d> {
         &self.record().neurons[self.index]
     }
 
+    /// The state of the validator's program.
     pub(super) fn state(&self) -> State {
         Facts { may_crash: false, ..Facts::of(self.validator()) }.state()
     }
@@ -260,15 +279,17 @@ impl<'d> Trial<'d> {
         parameter(self.client(), self.validator().netuid, name).await
     }
 
+    /// Changes a parameter of the validator's subnet, with a call that only development networks have.
     pub(super) async fn set_parameter(&mut self, param: ParamId, value: u64) -> Result<(), ApiError> {
         let key = parse_secret(DEV_ACCOUNTS[0]).map_err(|error| ApiError::invalid(error, "Report this."))?;
         let netuid = Some(self.validator().netuid);
         self.send(key, Call::DevSetParam { netuid, param, value: value.into() }).await
     }
 
+    /// What the nodes have counted on the validator's connections.
     pub(super) async fn traffic(&self) -> Result<Traffic, ApiError> {
         let all = neuron_links::traffic(self.record()).await;
-        all.into_iter().find(|one| one.name == self.validator().name).ok_or_else(|| {
+        all.into_iter().find(|traffic| traffic.name == self.validator().name).ok_or_else(|| {
             ApiError::not_found("no node has counted the validator's requests", "Run this row again.")
         })
     }
@@ -287,8 +308,9 @@ impl<'d> Trial<'d> {
         let since = height + 1;
         let wanted = Wanted { accounts: vec![validator.account()?], since, until: None, last: MAX_CALLS };
         let mut all = wanted.at_node(self.client()).await?.calls;
+
         let is_here = |call: &Sent| {
-            call.arguments["netuid"].as_u64().is_none_or(|one| one == u64::from(validator.netuid))
+            call.arguments["netuid"].as_u64().is_none_or(|netuid| netuid == u64::from(validator.netuid))
         };
         all.retain(|call| call.is_about_weights() && is_here(call) && call.last_block >= since);
         Ok(all)
@@ -321,11 +343,12 @@ impl<'d> Trial<'d> {
         self.mine(1).await.map(drop)
     }
 
+    /// Makes the next blocks, each of which takes at least `gap`. Fails if the validator's program has ended.
     async fn next_blocks(&mut self, gap: Duration) -> Result<(), Stop> {
         if matches!(self.state(), State::Ended | State::Finished) {
             return Err(Stop::Failed("its program has ended".into()));
         }
-        self.height = self.blocks.next(&self.network.record, self.gap.max(gap)).await?;
+        self.height = self.blocks.next(&self.network.record, self.min_block_time.max(gap)).await?;
         Ok(())
     }
 
@@ -353,12 +376,15 @@ impl<'d> Trial<'d> {
             if let Some(found) = look(self).await? {
                 return Ok(Some(found));
             }
-            // Another thread may still start the loop again.
+
+            // The program's loop has died, but another thread may start it again. It gets a quarter of the timeout.
             if began.elapsed() > self.subject.timeout / 4 && self.state() == State::Dead {
                 return Err(Stop::Failed("its loop has ended, although its process still runs".into()));
             }
+
             let has_had_blocks = self.height - first > self.block_limit;
             if has_had_blocks && began.elapsed() > self.time_limit {
+                // Time in which the program waited for a processor extends the limit, but not without end.
                 if began.elapsed() > self.time_limit + self.starved().saturating_sub(starved) {
                     return Ok(None);
                 } else if began.elapsed() > self.time_limit * MAX_STRETCH {
@@ -367,6 +393,7 @@ impl<'d> Trial<'d> {
                     return Err(overloaded(ApiError::invalid(why, "")).into());
                 }
             }
+
             let looked = Instant::now();
             while looked.elapsed() < POLL_INTERVAL {
                 self.next_blocks(if has_had_blocks { POLL_INTERVAL } else { Duration::ZERO }).await?;
@@ -384,6 +411,7 @@ impl<'d> Trial<'d> {
         let first = self.height;
         let began = Instant::now();
         let found = self.wait(what, look).await?;
+
         let blocks = self.height - first;
         let seconds = began.elapsed().as_secs();
         found
@@ -407,6 +435,7 @@ impl<'d> Trial<'d> {
         Ok(self.weight_calls(height).await?.into_iter().find(is_taken))
     }
 
+    /// Waits until a block has taken weights that were sent after `height`.
     pub(super) async fn sent_after(&mut self, height: u64) -> Result<Sent, Stop> {
         self.expect("weights", "it has set no weights", async |trial| trial.first_sent(height).await).await
     }

@@ -52,13 +52,17 @@ impl Mix {
     pub fn kind(&self, index: usize, accounts: usize) -> Kind {
         let weights = self.share(self.weights, accounts).min(MAX_NEURONS);
         let stake = self.share(self.stake, accounts);
-        match index {
-            index if index < weights => Kind::Weights,
-            index if index < weights + stake => Kind::Stake,
-            _ => Kind::Transfer,
+
+        if index < weights {
+            Kind::Weights
+        } else if index < weights + stake {
+            Kind::Stake
+        } else {
+            Kind::Transfer
         }
     }
 
+    /// How many of the accounts one part of the mix gets, rounded up.
     fn share(&self, part: u32, accounts: usize) -> usize {
         let all = u64::from(self.transfer) + u64::from(self.stake) + u64::from(self.weights);
         let share = (u64::from(part) * accounts as u64).div_ceil(all.max(1));
@@ -77,10 +81,12 @@ impl FromStr for Mix {
 
     fn from_str(text: &str) -> Result<Mix, String> {
         let mut mix = Mix { transfer: 0, stake: 0, weights: 0 };
+
         for entry in values::list(text) {
             let (name, part) = entry.split_once('=').ok_or_else(|| format!("`{entry}` is not KIND=PART"))?;
             let part = values::count(part.trim_end_matches('%'))
                 .map_err(|error| format!("invalid number `{part}`: {error}"))?;
+
             match name.trim() {
                 "transfer" => mix.transfer = part,
                 "stake" => mix.stake = part,
@@ -88,6 +94,7 @@ impl FromStr for Mix {
                 other => return Err(format!("unknown kind `{other}`; use transfer, stake and weights")),
             }
         }
+
         let empty = mix.transfer == 0 && mix.stake == 0 && mix.weights == 0;
         if empty { Err("all parts are 0".to_owned()) } else { Ok(mix) }
     }

@@ -27,7 +27,7 @@ pub use round::{Arrival, Length, Outcome, Plan, Round, Spread, cores, load};
 use crate::network::record::{NetworkRecord, NodeRecord};
 use mix::sign;
 use requests::Submitter;
-use round::Work;
+use round::{CpuTime, Totals};
 use std::{
     collections::{BTreeMap, HashMap},
     hint::black_box,
@@ -127,12 +127,15 @@ impl Load {
         for (address, access) in &target.nodes {
             clients.push(access.connect(address).await?);
         }
+
         let first = clients.first().ok_or("there is no node to send to")?;
         let status = first.status().await?;
         let genesis = Hash::from_hex(&status.genesis).ok_or("invalid genesis hash from the node")?;
+
         let further = (0..accounts).map(|index| format!("//load//{index}"));
         let uris = payers.iter().cloned().chain(further);
         let keys = uris.map(|uri| Keypair::from_uri(&uri)).collect::<Result<Vec<Keypair>, _>>()?;
+
         let mut load = Load {
             clients,
             pids: target.pids,
@@ -141,6 +144,7 @@ impl Load {
             netuid,
             senders: Vec::new(),
         };
+
         let (rich, poor) = keys.split_at(payers.len());
         load.fund(rich, poor).await?;
         load.senders = load.assign(&keys, payers.len(), mix).await?;
@@ -161,6 +165,7 @@ impl Load {
                 let call = Call::Transfer { to: to.account(), amount: ALLOWANCE };
                 submitted.push(signer.submit(call).await?);
             }
+
             for Submitted { id, wait_until } in submitted {
                 self.clients[0].wait_for_transaction(&id, wait_until).await?.into_result()?;
             }
@@ -172,23 +177,25 @@ impl Load {
     async fn assign(&self, keys: &[Keypair], payers: usize, mix: &Mix) -> Outcome<Vec<Sender>> {
         let mut validator = None;
         let mut senders = Vec::new();
+
         for (index, key) in keys.iter().enumerate() {
             let next = keys[(index + 1) % keys.len()].account();
             let kind =
                 if index < payers { Kind::Transfer } else { mix.kind(index - payers, keys.len() - payers) };
             let call = match kind {
                 Kind::Transfer => mix::transfer(next),
-                Kind::Stake => mix::stake(
-                    self.netuid,
-                    match validator {
+                Kind::Stake => {
+                    let hotkey = match validator {
                         Some(hotkey) => hotkey,
                         None => *validator.insert(self.a_validator().await?),
-                    },
-                ),
+                    };
+                    mix::stake(self.netuid, hotkey)
+                }
                 Kind::Weights => mix::weights(self.netuid, self.register(&keys[0], key.account()).await?),
             };
             senders.push(Sender { key: key.clone(), call });
         }
+
         Ok(senders)
     }
 
@@ -210,6 +217,7 @@ impl Load {
         if let Some(uid) = self.uid(&hotkey).await? {
             return Ok(uid);
         }
+
         let call = Call::BurnedRegister { netuid: self.netuid, hotkey };
         self.clients[0].signer(payer.clone()).execute(call).await?.into_result()?;
         self.uid(&hotkey).await?.ok_or_else(|| "a registered account has no UID".into())
@@ -231,12 +239,14 @@ impl Load {
         check_count(each.saturating_sub(1).saturating_mul(self.senders.len()))?;
         let signed = self.sign(each).await?;
         let total: usize = signed.iter().map(Vec::len).sum();
+
         let in_flight = Arc::new(InFlight::new(self.senders.len(), plan.depth, plan.rate.is_some()));
         let mut heads = self.clients[0].heads(None).await?;
         let mut next_block = async || -> Outcome<RawBlock> {
             let head = heads.message().await?.ok_or("the block stream ended")?;
             Ok(self.clients[0].raw_block(head.height).await?)
         };
+
         let mut senders = JoinSet::new();
         if let Some(rate) = plan.rate {
             senders.spawn(Arc::clone(&in_flight).tick(rate));
@@ -246,11 +256,15 @@ impl Load {
             let node = nodes[index % nodes.len()].clone();
             senders.spawn(Arc::clone(&in_flight).send(index, node, transactions));
         }
+
         let mut arrivals = Vec::new();
-        let mut warm_up_work = None;
+        let mut after_warm_up = None;
         let warm_up = plan.length.warm_up();
         let mut arrived = 0;
         let mut idle = 0;
+
+        // Follow the blocks. Without a rate limit, a long run of blocks without any of the transactions ends it
+        // early.
         while !plan.length.is_over(arrivals.len(), arrived, total) && idle < DRAIN {
             let block = next_block().await?;
             let arrival = in_flight.arrived(&block);
@@ -259,12 +273,13 @@ impl Load {
             watch(&arrival, in_flight.count());
             arrivals.push(arrival);
             if arrivals.len() == warm_up {
-                warm_up_work = Some(self.work());
+                after_warm_up = Some(self.cpu_time());
             }
         }
-        let last = self.work();
-        let first = warm_up_work.unwrap_or(last);
-        let spent = std::array::from_fn(|index| last[index] - first[index]);
+        let at_end = self.cpu_time();
+        let cpu_time = at_end.since(after_warm_up.unwrap_or(at_end));
+
+        // Stop sending, and give the transactions in flight some blocks to arrive.
         in_flight.close();
         for _ in 0..DRAIN {
             if in_flight.count() > 0 {
@@ -272,16 +287,17 @@ impl Load {
                 in_flight.arrived(&block);
             }
         }
+
         // The clock starts with the last block of the warm-up.
         let counted = arrivals.get(warm_up - 1..).unwrap_or_default();
-        Ok(Round::of(
-            plan,
-            counted,
-            spent,
-            in_flight.refused(),
-            in_flight.count(),
-            (self.accounts(), self.pids.len()),
-        ))
+        let totals = Totals {
+            cpu_time,
+            refused: in_flight.refused(),
+            lost: in_flight.count(),
+            accounts: self.accounts(),
+            local_nodes: self.pids.len(),
+        };
+        Ok(Round::of(plan, counted, totals))
     }
 
     /// The number of transactions to sign for each account.
@@ -307,6 +323,7 @@ impl Load {
             let row = move |nonce| sign(&key, genesis, nonce, call.clone());
             signing.push(spawn_blocking(move || (first..first + each as u64).map(row).collect()));
         }
+
         let mut signed = Vec::new();
         for row in signing {
             signed.push(row.await?);
@@ -314,9 +331,12 @@ impl Load {
         Ok(signed)
     }
 
-    fn work(&self) -> Work {
-        let nodes_s = self.pids.iter().map(|&pid| round::seconds_of(pid)).sum();
-        [nodes_s, round::seconds_of(std::process::id()), round::busy_seconds()]
+    fn cpu_time(&self) -> CpuTime {
+        CpuTime {
+            nodes: self.pids.iter().map(|&pid| round::seconds_of(pid)).sum(),
+            client: round::seconds_of(std::process::id()),
+            computer: round::busy_seconds(),
+        }
     }
 
     /// The number of accounts.
@@ -335,6 +355,7 @@ impl Load {
 pub fn verifications(checks: usize) -> f64 {
     let key = Keypair::from_seed([1; 32]);
     let transfer = sign(&key, Hash::ZERO, 0, mix::transfer(key.account()));
+
     let rates = (0..checks).map(|_| {
         let started = Instant::now();
         f64::from(black_box(&transfer).verify()) / started.elapsed().as_secs_f64()
@@ -385,6 +406,7 @@ impl InFlight {
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let started = Instant::now();
         let mut allowed = 0;
+
         while !pace.is_closed() {
             ticks.tick().await;
             let due = (started.elapsed().as_secs_f64() * rate) as usize;
@@ -400,6 +422,8 @@ impl InFlight {
             let Ok(permit) = self.room[account].acquire().await else { return };
             // `arrived` adds the permit back when the transaction is in a block.
             permit.forget();
+
+            // With a rate limit, transactions go one by one. Without, the account sends as many as it has room for.
             let more = match &self.pace {
                 Some(pace) => {
                     let Ok(permit) = pace.acquire().await else { return };
@@ -408,14 +432,24 @@ impl InFlight {
                 }
                 None => self.room[account].forget_permits(rest.len()),
             };
+
             let mut batch: Vec<Transaction> = rest.by_ref().take(1 + more).collect();
             let now = Instant::now();
-            self.log().sent.extend(batch.iter().map(|one| (one.id(), (account, now))));
+            self.log().sent.extend(batch.iter().map(|transaction| (transaction.id(), (account, now))));
+
+            // Refused transactions are submitted again after each block, until the node has accepted all.
             loop {
                 let Some(errors) = node.submit(batch.clone()).await else { return };
-                let mut errors = errors.into_iter();
-                let count = |name| *self.log().refused.entry(name).or_default() += 1;
-                batch.retain(|_| errors.next().flatten().map(count).is_some());
+
+                let mut refused = Vec::new();
+                for (transaction, error) in batch.into_iter().zip(errors) {
+                    if let Some(name) = error {
+                        *self.log().refused.entry(name).or_default() += 1;
+                        refused.push(transaction);
+                    }
+                }
+                batch = refused;
+
                 if batch.is_empty() {
                     break;
                 }
@@ -434,6 +468,7 @@ impl InFlight {
         let verifications = verifications(CHECKS_PER_BLOCK);
         let mut arrival =
             Arrival { at, height, round, timestamp_ms, waits: Vec::new(), failed: 0, verifications };
+
         let mut log = self.log();
         let mut freed = vec![0; self.room.len()];
         for receipt in &block.receipts {
@@ -442,7 +477,10 @@ impl InFlight {
             arrival.failed += usize::from(receipt.result.is_err());
             freed[account] += 1;
         }
-        self.room.iter().zip(freed).for_each(|(room, count)| room.add_permits(count));
+
+        for (room, count) in self.room.iter().zip(freed) {
+            room.add_permits(count);
+        }
         self.block.notify_waiters();
         arrival
     }

@@ -40,10 +40,15 @@ impl<T: Send + 'static> Submitter<T> {
     fn new<F: Future<Output = Refusals> + Send>(send: impl Fn(Vec<T>) -> F + Send + 'static) -> Submitter<T> {
         // A request has room for at most this many submissions.
         let (submitter, mut queue) = mpsc::channel::<(Vec<T>, oneshot::Sender<_>)>(MAX_PER_ACCOUNT);
+
         tokio::spawn(async move {
+            // `next` is a submission that has left the queue, but is in no request yet.
             let mut next = queue.recv().await;
             while let Some((mut request, account)) = next {
+                // For each submission in the request: how many transactions it has, and where its refusals go.
                 let mut accounts = vec![(request.len(), account)];
+
+                // Add the submissions that are waiting already, as long as they fit.
                 next = queue.try_recv().ok();
                 while let Some((more, account)) =
                     next.take_if(|(more, _)| request.len() + more.len() <= MAX_PER_ACCOUNT)
@@ -52,11 +57,13 @@ impl<T: Send + 'static> Submitter<T> {
                     request.extend(more);
                     next = queue.try_recv().ok();
                 }
+
                 let mut refusals = send(request).await.into_iter();
                 for (count, account) in accounts {
                     // The account has stopped if the measurement is over.
                     let _ = account.send(refusals.by_ref().take(count).collect());
                 }
+
                 if next.is_none() {
                     next = queue.recv().await;
                 }

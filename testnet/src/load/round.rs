@@ -15,8 +15,39 @@ const NEARLY: f64 = 0.9;
 /// The network has kept up if it reaches at least this fraction of the requested rate.
 const KEPT_UP: f64 = 0.95;
 
-/// CPU time in seconds, as `[all nodes, this program, the whole computer]`.
-pub(super) type Work = [f64; 3];
+/// Processor time, in seconds.
+#[derive(Clone, Copy)]
+pub(super) struct CpuTime {
+    /// Of all nodes on this computer.
+    pub(super) nodes: f64,
+    /// Of this program.
+    pub(super) client: f64,
+    /// Of the whole computer.
+    pub(super) computer: f64,
+}
+
+impl CpuTime {
+    pub(super) fn since(self, earlier: CpuTime) -> CpuTime {
+        CpuTime {
+            nodes: self.nodes - earlier.nodes,
+            client: self.client - earlier.client,
+            computer: self.computer - earlier.computer,
+        }
+    }
+}
+
+/// What a measurement has found apart from its blocks.
+pub(super) struct Totals {
+    /// The processor time during the measured blocks.
+    pub(super) cpu_time: CpuTime,
+    /// Refused submissions, by the name of the error.
+    pub(super) refused: BTreeMap<String, u64>,
+    /// The transactions that were never included in a block.
+    pub(super) lost: usize,
+    pub(super) accounts: usize,
+    /// The number of nodes on this computer.
+    pub(super) local_nodes: usize,
+}
 
 /// The amount and the duration of the traffic.
 #[derive(Clone, Copy, Debug)]
@@ -49,6 +80,7 @@ impl Length {
         }
     }
 
+    /// Whether the traffic ends after so many blocks, in which `arrived` of the `total` transactions were included.
     pub(super) fn is_over(self, blocks: usize, arrived: usize, total: usize) -> bool {
         match self {
             Length::Blocks { measured, .. } => blocks >= self.warm_up() + measured,
@@ -129,25 +161,25 @@ pub struct Round {
 
 impl Round {
     /// Computes the results. The first block in `arrivals` only starts the clock; its transactions are not counted.
-    pub(super) fn of(
-        plan: Plan,
-        arrivals: &[Arrival],
-        [nodes_s, clients_s, computer_s]: Work,
-        refused: BTreeMap<String, u64>,
-        lost: usize,
-        (accounts, local_nodes): (usize, usize),
-    ) -> Round {
+    pub(super) fn of(plan: Plan, arrivals: &[Arrival], totals: Totals) -> Round {
+        let Totals { cpu_time, refused, lost, accounts, local_nodes } = totals;
         let counted = arrivals.get(1..).unwrap_or_default();
         let waits = sorted(counted.iter().flat_map(|arrival| arrival.waits.iter().map(|wait| wait * 1e3)));
         let seconds = seconds(arrivals).max(f64::EPSILON);
+
+        // Each part also gets the block before it, which starts its clock.
         let per_part = counted.len() / PARTS;
         let parts = if per_part > 0 { 0..PARTS } else { 0..0 };
         let parts = parts.map(|index| rate(&arrivals[index * per_part..=(index + 1) * per_part]));
         let intervals =
             arrivals.windows(2).map(|two| two[1].timestamp_ms.saturating_sub(two[0].timestamp_ms) as f64);
+
+        // The harmonic mean of the measured rates of signature checks, and the time that the nodes need for all
+        // checks at that rate.
         let check_seconds: f64 = arrivals.iter().map(|arrival| arrival.verifications.recip()).sum();
         let verifications = arrivals.len() as f64 / check_seconds.max(f64::EPSILON);
         let checks_s = (waits.len() * local_nodes) as f64 / verifications.max(1.0);
+
         let mut round = Round {
             asked_per_second: plan.rate,
             depth: plan.depth,
@@ -166,13 +198,14 @@ impl Round {
             failed: counted.iter().map(|arrival| arrival.failed).sum(),
             lost,
             refused,
-            node_cores: nodes_s / seconds,
-            client_cores: clients_s / seconds,
-            busy_cores: computer_s / seconds,
+            node_cores: cpu_time.nodes / seconds,
+            client_cores: cpu_time.client / seconds,
+            busy_cores: cpu_time.computer / seconds,
             signature_checks_per_second: verifications,
-            signature_part: checks_s / nodes_s.max(f64::EPSILON),
+            signature_part: checks_s / cpu_time.nodes.max(f64::EPSILON),
             limited_by: String::new(),
         };
+
         round.limited_by = round.limit();
         round
     }
@@ -189,6 +222,7 @@ impl Round {
         let (fit, of) = transfers_per_block();
         let cores = cores() as f64;
         let others = (self.busy_cores - self.node_cores - self.client_cores).max(0.0);
+
         if let Some(asked) = self.asked_per_second.filter(|asked| self.per_second >= KEPT_UP * asked) {
             format!("the sender: the requested rate was {asked} per second")
         } else if let Some((name, times)) = self.refused.iter().max_by_key(|(_, times)| **times) {
@@ -221,16 +255,19 @@ impl fmt::Display for Round {
             "  {transactions} transactions in {blocks} blocks in {seconds:.1} s: {:.0} per second",
             self.per_second
         )?;
+
         let row =
             |f: &mut fmt::Formatter<'_>, name: &str, spread: Spread| writeln!(f, "{name:<46} {spread:.0}");
         row(f, "  per second, in 5 periods: min, median, max", self.per_second_of_fifths)?;
         row(f, "  per block", self.per_block)?;
         row(f, "  ms between two blocks", self.interval_ms)?;
+
         writeln!(f, "  blocks that needed another round: {} of {blocks}", self.late_blocks)?;
         let median = self.wait_median_ms;
         let p99 = self.wait_p99_ms;
         let max = self.wait_max_ms;
         writeln!(f, "  finality: median {median:.0} ms, 99 % within {p99:.0} ms, all within {max:.0} ms")?;
+
         let nodes = self.node_cores;
         let clients = self.client_cores;
         let busy = self.busy_cores;
@@ -238,6 +275,7 @@ impl fmt::Display for Round {
         let checks = self.signature_checks_per_second;
         let percent = self.signature_part * 100.0;
         writeln!(f, "  signature checks: {checks:.0}/s per core, {percent:.0} % of the nodes' time")?;
+
         writeln!(f, "  failed {}, lost {}, refused {:?}", self.failed, self.lost, self.refused)?;
         write!(f, "  limited by {}", self.limited_by)
     }
@@ -253,6 +291,7 @@ fn transfers_per_block() -> (u64, &'static str) {
     if by_cost <= by_bytes { (by_cost, "cost") } else { (by_bytes, "bytes") }
 }
 
+/// The time from the first block to the last.
 fn seconds(arrivals: &[Arrival]) -> f64 {
     match arrivals {
         [first, .., last] => last.at.duration_since(first.at).as_secs_f64(),
@@ -328,6 +367,7 @@ pub(super) fn seconds_of(pid: u32) -> f64 {
     if !cfg!(target_os = "linux") {
         return ps::stats(&[pid]).get(&pid).map_or(0.0, |stat| stat.ticks as f64 / TICKS_PER_SECOND);
     }
+
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     // The process name may contain spaces and parentheses, so count from the last `)`. From there, user time and system
     // time have the indices 11 and 12.
@@ -342,6 +382,7 @@ pub(super) fn busy_seconds() -> f64 {
     if !cfg!(target_os = "linux") {
         return ps::all().values().map(|stat| stat.ticks as f64).sum::<f64>() / TICKS_PER_SECOND;
     }
+
     let text = fs::read_to_string("/proc/stat").unwrap_or_default();
     let Some(all) = text.lines().next() else { return 0.0 };
     let ticks: Vec<f64> = all.split_whitespace().skip(1).filter_map(|field| field.parse().ok()).collect();

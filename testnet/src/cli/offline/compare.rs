@@ -56,40 +56,54 @@ pub(crate) struct Compare {
     report: Option<PathBuf>,
 }
 
-/// A comparison, with the scenario and the report of each run if it is not of a fork.
+/// The comparison, and for a scenario also its two runs, each with its report. A fork has no such runs.
 type Compared = (Comparison, Vec<(Checked, Report)>);
 
 impl Compare {
     pub(crate) fn run(self, output: Output) -> CommandResult {
-        self.set.iter().filter_map(Setting::remark).for_each(|text| remark(&text));
+        for text in self.set.iter().filter_map(Setting::remark) {
+            remark(&text);
+        }
+
         let mut screen = output.screen();
         let compared =
             if self.is_fork() { self.fork(&mut screen, output) } else { self.scenario(&mut screen) };
         screen.end_status();
         let (comparison, runs) = compared?;
+
+        // If the files cannot be written, a person still gets the table, but JSON output has only the error.
         let written = self.write_files(&comparison, &runs);
         if written.is_ok() || !output.json {
             output.result(&comparison, || text(&comparison));
         }
         written.map_err(|message| CliError::usage(message, "Choose another folder with --report."))?;
-        self.report
-            .iter()
-            .for_each(|folder| output.note(format!("report: {}", folder.join("index.html").display())));
+
+        if let Some(folder) = &self.report {
+            output.note(format!("report: {}", folder.join("index.html").display()));
+        }
         Ok(ExitCode::SUCCESS)
     }
 
-    /// A genesis has the key `sudo`, which no scenario has. The start of a fork is enough, because it may be cut short.
+    /// Whether the argument names a fork rather than a scenario: a node's URL, or a genesis file.
     fn is_fork(&self) -> bool {
-        let is_of_genesis = |line: &str| line.starts_with("# A fork of") || line.starts_with("sudo = \"");
-        let is_genesis =
-            |text: String| text.lines().take_while(|line| !line.starts_with('[')).any(is_of_genesis);
-        self.what.contains("://")
-            || fs::metadata(&self.what).is_ok_and(|file| file.is_file())
-                // A file that is too long to read here is taken for a fork, whose limit is higher.
-                && files::read_text(self.what.as_ref(), files::MAX_DATA_BYTES).map_or(true, is_genesis)
+        if self.what.contains("://") {
+            return true;
+        }
+        if !fs::metadata(&self.what).is_ok_and(|file| file.is_file()) {
+            return false;
+        }
+
+        // A file that is too long to read here is taken for a fork, whose limit is higher.
+        let Ok(text) = files::read_text(self.what.as_ref(), files::MAX_DATA_BYTES) else { return true };
+
+        // A genesis has the key `sudo`, which no scenario has. The comment that begins a fork is enough too, because
+        // the file may be cut short.
+        text.lines()
+            .take_while(|line| !line.starts_with('['))
+            .any(|line| line.starts_with("# A fork of") || line.starts_with("sudo = \""))
     }
 
-    /// The two runs of something that has the runtime `own`.
+    /// The runtime and the parameters of each of the two runs. `own` is the runtime of the scenario or the fork.
     fn variants(&self, own: &'static Runtime) -> Result<[Variant; 2], CliError> {
         let before_latest = Runtime::ALL.iter().nth_back(1).unwrap_or(Runtime::FIRST);
         let (before, after) = match (self.runtime.as_slice(), self.set.is_empty()) {
@@ -105,6 +119,7 @@ impl Compare {
                 ));
             }
         };
+
         if before == after && self.set.is_empty() {
             let message =
                 format!("both runs would follow runtime {}, with the same parameters", after.number);
@@ -113,6 +128,7 @@ impl Compare {
                 "Name two runtimes, as in --runtime 425,495, or add --set NAME=VALUE.",
             ));
         }
+
         Ok([Variant::new(before, Vec::new()), Variant::new(after, self.set.clone())])
     }
 
@@ -128,9 +144,11 @@ impl Compare {
         if self.on.is_some() || self.seed.is_some() {
             return Err(CliError::usage("a fork has no backend and no seed", "Leave out --on and --seed."));
         }
+
         let fork = block_on(fork::open(&self.what, self.netuid, screen, output))?;
         let variants = self.variants(fork.genesis.runtime())?;
         let epochs = self.epochs.unwrap_or(EPOCHS);
+
         let compared =
             compare::fork(&fork.genesis, fork.netuid, epochs, &variants, &mut progress(&variants, screen));
         Ok((compared.map_err(|error| self.cannot_run(&error))?, Vec::new()))
@@ -140,14 +158,18 @@ impl Compare {
         if self.netuid.is_some() {
             return Err(CliError::usage("--netuid chooses the subnet of a fork", "Leave out --netuid."));
         }
+
         let Ok([source]) = <[_; 1]>::try_from(sources(std::slice::from_ref(&self.what))?) else {
             return Err(CliError::usage(format!("{} has several scenarios", self.what), "Name one file."));
         };
+
         let mut checked = read(&source.text).map_err(|error| source.invalid(&error))?;
         let scenario = &mut checked.scenario;
-        (scenario.seed, scenario.on) = (self.seed.unwrap_or(scenario.seed), self.on.unwrap_or(scenario.on));
+        scenario.seed = self.seed.unwrap_or(scenario.seed);
+        scenario.on = self.on.unwrap_or(scenario.on);
         scenario.time.until = self.epochs.map_or(scenario.time.until, Until::Epochs);
         let variants = self.variants(Runtime::of_params(&scenario.network.params))?;
+
         let start = |checked: &Checked| backend::start(checked, &source.folder);
         let compared = compare::scenario(&checked, &variants, &start, &mut progress(&variants, screen));
         let (comparison, runs) = compared.map_err(|error| self.cannot_run(&error))?;
@@ -159,6 +181,7 @@ impl Compare {
         for (name, (checked, report)) in ["before", "after"].into_iter().zip(runs) {
             write_report(&folder.join(name), checked, report)?;
         }
+
         write(
             folder,
             "comparison.json",
@@ -168,11 +191,14 @@ impl Compare {
     }
 }
 
-/// Shows how far a run is. The second run is as long as the first, so it gets a bar.
+/// Shows how far a run is. The second run is as long as the first, so only it can have a progress bar.
 fn progress(variants: &[Variant; 2], screen: &mut Screen) -> impl FnMut(usize, u64) {
     let mut length = 0;
     move |run, blocks| {
-        length = if run == 0 { blocks } else { length };
+        if run == 0 {
+            length = blocks;
+        }
+
         if blocks.is_multiple_of(10) {
             let bar = if run == 0 { String::new() } else { bar(blocks, length) };
             screen.long_progress(&format!(" run {} of 2, {}: block {blocks} {bar}", run + 1, variants[run]));
@@ -187,28 +213,40 @@ fn text(comparison: &Comparison) -> String {
     for (verdict, expr) in comparison.flipped() {
         text += &wrap("", 2, &format!("An assertion {verdict}: {expr}"));
     }
+
     text += "\nWhat each coldkey gained during a run, in τ, with alpha at its last price\n";
-    text += &ends("COLDKEY", coldkeys);
+    text += &largest_changes("COLDKEY", coldkeys);
     for subnet in subnets {
         let _ = write!(text, "\n{}\n{}", printable(&subnet.title()), table("TOTAL", &subnet.totals()));
-        let _ = write!(text, "\nWhat each neuron earned, in α\n{}", ends("UID, NEURON", &subnet.neurons));
+        let _ = write!(
+            text,
+            "\nWhat each neuron earned, in α\n{}",
+            largest_changes("UID, NEURON", &subnet.neurons)
+        );
     }
+
     if !notes.is_empty() {
         text.push('\n');
     }
-    notes.iter().fold(text, |text, note| text + &wrap("", 0, note))
+    for note in notes {
+        text += &wrap("", 0, note);
+    }
+    text
 }
 
-/// A table of ranked rows. Of many rows, it has only the first and the last.
-fn ends(whose: &str, rows: &[Row]) -> String {
+/// A table of rows that are sorted by their change. Of many rows, it has only those that rise or fall most.
+fn largest_changes(whose: &str, rows: &[Row]) -> String {
     if rows.len() <= 2 * SHOWN {
         return table(whose, rows);
     }
+
     let rising = rows.iter().take(SHOWN).filter(|row| row.has_changed() && row.change > 0);
     let falling = rows[rows.len() - SHOWN..].iter().filter(|row| row.has_changed() && row.change < 0);
     let shown: Vec<Row> = rising.chain(falling).cloned().collect();
+
     let others = rows.len() - shown.len();
     let same = rows.iter().filter(|row| !row.has_changed()).count();
+
     if shown.is_empty() {
         format!("All {others} are unchanged.\n")
     } else {
@@ -224,5 +262,6 @@ fn table(whose: &str, rows: &[Row]) -> String {
     for (place, title) in ["  BEFORE", "  AFTER", "  CHANGE", "  PERCENT"].into_iter().enumerate() {
         table = table.number(title, |row| format!("  {}", row.cells()[place]));
     }
+
     table.to_string()
 }

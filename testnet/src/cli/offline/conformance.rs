@@ -26,6 +26,7 @@ impl Conformance {
     pub(crate) fn run(self, output: Output) -> CommandResult {
         let unreadable =
             |error: io::Error| CliError::usage(error, "Name a folder with the JSON files of the vectors.");
+
         let failed = match &self {
             Conformance::Yuma { dir } => {
                 let comparison = Comparison::run(dir).map_err(unreadable)?;
@@ -41,6 +42,7 @@ impl Conformance {
                 report.failed()
             }
         };
+
         Ok(failure_if(failed > 0))
     }
 }

@@ -59,13 +59,18 @@ impl ForkCommand {
         if self.check {
             return check::run(&self, output);
         }
+
         let genesis = block_on(read(&self.url, self.netuid, self.block, &mut output.screen(), output))?;
         warn(&genesis, output);
+
+        // In JSON, the description of the fork is a field of its own, and not one of the parameters.
         let mut plain = genesis.clone();
         FORK.remove(&mut plain.params);
         let mut value = json!(plain);
         value[FORK.key] = json!(genesis.fork());
         output.result(&value, || toml_strings::escaped(genesis.to_toml()));
+
+        // The downloaded pages are kept until the genesis is known to have been printed.
         if !stdout::has_failed() {
             saved::Pages::of(self.netuid, self.block.is_some()).remove();
         }
@@ -73,19 +78,24 @@ impl ForkCommand {
     }
 }
 
-/// `[██████░░░░░░]`.
+/// A progress bar, such as `[██████░░░░░░]`.
 pub(crate) fn bar(done: u64, all: u64) -> String {
     let full = (done.min(all) * BAR as u64).checked_div(all).unwrap_or(0) as usize;
     format!("[{}{}]", "█".repeat(full), "░".repeat(BAR - full))
 }
 
-/// Runs `work`, shows its progress, and saves its pages. Returns its result and its download.
+/// Runs a download, shows its progress, and saves each page so that it can be resumed.
+///
+/// `work` gets the download to continue, a function to report progress, and a function to save a page. Returns the
+/// result of `work` and the finished download.
 async fn download<T>(
     mut pages: saved::Pages,
     screen: &mut Screen,
     work: impl AsyncFnOnce(&mut Download, &mut dyn FnMut(&Progress), &mut dyn FnMut(&[u8])) -> Result<T, ApiError>,
 ) -> Result<(T, Download), CliError> {
     let netuid = pages.netuid;
+
+    // Both callbacks print, so they share the screen.
     let shared = RefCell::new(&mut *screen);
     let progress = &mut |now: &Progress| {
         let mut screen = shared.borrow_mut();
@@ -94,10 +104,12 @@ async fn download<T>(
         if let Some((wait, reason)) = &now.waiting {
             screen.line(format!(" waiting {:.1} s: {reason}", wait.as_secs_f64()));
         }
+
         // The first request of a fork may ask only for the runtime, which says nothing about the length.
         if wanted <= 1 {
             return;
         }
+
         let bar = bar(done, wanted);
         let done = grouped(done);
         let wanted = grouped(wanted);
@@ -106,17 +118,20 @@ async fn download<T>(
             " subnet {netuid} {bar} {done} of {wanted} values found so far, {left} left"
         ));
     };
+
     let mut download = pages.earlier().unwrap_or_default();
     let save = &mut |page: &[u8]| {
         if let Some(news) = pages.save(page) {
             shared.borrow_mut().line(news);
         }
     };
+
     let result = work(&mut download, progress, save).await;
     screen.end_status();
     Ok((result.map_err(|error| pages.explain(&download, error))?, download))
 }
 
+/// Downloads a subnet from the node at `url`, as it was after `block` or else after the last final block.
 async fn read(
     url: &str,
     netuid: u16,
@@ -130,6 +145,7 @@ async fn read(
         download.fork(url, netuid, block, progress, save).await
     })
     .await?;
+
     match (block, download.is_resumed) {
         (None, true) => {
             output.warn(
@@ -141,6 +157,7 @@ async fn read(
         }
         _ => {}
     }
+
     let height = grouped(genesis.height);
     let runtime = genesis.runtime().number;
     screen.done("fork", format!("subnet {netuid} after block {height}, under runtime {runtime}"));
@@ -169,6 +186,7 @@ pub(crate) async fn open(
         }
         (false, _) => of_file(source)?,
     };
+
     warn(&genesis, output);
     Fork::new(genesis, netuid).ok_or_else(|| {
         CliError::new(
@@ -178,19 +196,23 @@ pub(crate) async fn open(
     })
 }
 
+/// Reads and checks the genesis file of a fork.
 fn of_file(file: &str) -> Result<Genesis, CliError> {
     if !Path::new(file).exists() {
         let message = format!("{file}: cannot be read: there is no such file");
         return Err(CliError::new(message, "Name a file, or a node with ws:// or wss://."));
     }
+
     let text = dumps::as_toml(&read_genesis(file.as_ref()).map_err(ApiError::from)?);
     check_holdings(&text).map_err(|error| {
         CliError::new(format!("{file}, {error}"), "Write the amount in quotes, in one of these two ways.")
     })?;
     spellings::remark_on_file(file, &text, true);
+
     let text = with_numbers(&text);
     let whole = Genesis::from_toml(&text).and_then(|genesis| check_whole_subnets(&genesis).map(|()| genesis));
     whole.map_err(|error| {
+        // The user may have passed a network file by mistake, which these keys give away.
         let is_of_setup = |line: &str| {
             let key = line.trim_start_matches([' ', '[']).split([' ', '=', '.', ']']).next();
             matches!(key, Some("network" | "subnet" | "schema"))
@@ -222,6 +244,7 @@ fn warn(genesis: &Genesis, output: Output) {
     }
 }
 
+/// What is known to differ between a fork and its source, as sentences.
 fn warnings(genesis: &Genesis) -> Vec<String> {
     let own = genesis.runtime().number;
     let Some(record) = genesis.fork() else {
@@ -229,21 +252,23 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
             "This file does not say which runtime its source ran. The fork follows runtime {own}. To get the \
              source's rules, fork the subnet again."
         );
-        return Vec::from_iter((genesis.height > 0).then_some(unknown));
+        return if genesis.height > 0 { vec![unknown] } else { Vec::new() };
     };
-    let theirs = record.source_runtime;
+
+    let source = record.source_runtime;
     let latest = Runtime::LATEST.number;
-    let mut all = Vec::new();
-    let is_newer = theirs > latest.into() && !Runtime::LATEST.has_rules_of(theirs);
-    if !genesis.runtime().has_rules_of(theirs) {
+    let mut sentences = Vec::new();
+    let is_newer = source > latest.into() && !Runtime::LATEST.has_rules_of(source);
+    if !genesis.runtime().has_rules_of(source) {
         let newer =
             if is_newer { format!(", and the newest that taonet has is {latest}") } else { String::new() };
-        all.push(format!(
-            "The source ran runtime {theirs}{newer}. The fork follows runtime {own}, so it can pay other amounts."
+        sentences.push(format!(
+            "The source ran runtime {source}{newer}. The fork follows runtime {own}, so it can pay other amounts."
         ));
     }
+
     if is_newer && record.not_modelled.is_empty() {
-        all.push(
+        sentences.push(
             "The source has no storage that is new to taonet, but its rules may have changed.".to_owned(),
         );
     } else if !record.not_modelled.is_empty() {
@@ -254,24 +279,27 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
         } else {
             String::new()
         };
-        all.push(format!("This storage of the source is not modelled: {named}{more}."));
+        sentences.push(format!("This storage of the source is not modelled: {named}{more}."));
     }
-    all.extend(record.notes);
+
+    sentences.extend(record.notes);
     let forked = genesis.subnets.iter().find(|subnet| subnet.netuid == record.netuid);
     for (param, value) in forked.map(GenesisSubnet::out_of_range).unwrap_or_default() {
-        all.push(format!("Subnet {} keeps {param} = {value}, which no call could set.", record.netuid));
+        sentences.push(format!("Subnet {} keeps {param} = {value}, which no call could set.", record.netuid));
     }
-    all
+    sentences
 }
 
-/// Says which places the neurons of a network file take, and which parameters the file changes.
+/// Prints which UIDs of the fork the neurons of a network file take over, and which parameters the file changes.
 pub(crate) fn announce(fork: &Fork, setup: &NetworkSpec, screen: &mut Screen) {
     let places = fork.places(setup).unwrap_or_default();
     let places: Vec<String> = places.iter().map(|(name, uid)| format!("{name} is UID {uid}")).collect();
+
     let subnets = setup.genesis().map(|genesis| genesis.subnets).unwrap_or_default();
     let of_subnet = subnets.iter().take(setup.subnets.len()).flat_map(|subnet| &subnet.params);
     let params = setup.network.params.iter().chain(of_subnet);
     let params: Vec<String> = params.map(|(name, value)| format!("{name} = {}", value.0)).collect();
+
     for (title, list) in [("replaced", places), ("changed", params)] {
         if !list.is_empty() {
             screen.done(title, list.join(", "));

@@ -43,12 +43,13 @@ pub(crate) struct Init {
 }
 
 impl Init {
-    /// Writes the crate. Nothing is compiled.
+    /// Writes the subnet, which is a Rust crate unless `--python` is given. Nothing is compiled.
     pub(crate) fn run(self, output: Output) -> CommandResult {
         check_utf8(&self.folder)?;
         if self.python {
             return self.python(output);
         }
+
         let name = self.name()?;
         let origin = self.origin()?;
         if let Dependency::Checkout(checkout) = &origin
@@ -66,6 +67,8 @@ impl Init {
                 "the first `cargo test` downloads packages and updates Cargo.lock; after that, you can use --locked",
             );
         }
+
+        // Where the crate gets taonet from, in words and as JSON.
         let (from, value) = match &origin {
             _ if self.offline => ("copied into the crate".to_owned(), json!({ "vendored": true })),
             Dependency::Checkout(folder) => (format!("from {}", folder.display()), json!({ "path": folder })),
@@ -74,6 +77,7 @@ impl Init {
                 (format!("from {url}{at}"), json!({ "git": url, "rev": rev }))
             }
         };
+
         let folder = self.folder.display();
         let mut screen = output.screen();
         screen.done("subnet", format!("{name}, a crate of {} files", files.len()));
@@ -81,9 +85,11 @@ impl Init {
         if matches!(origin, Dependency::Checkout(_)) && !self.offline {
             output.note("the CI workflow cannot reach that folder: use --git URL, or see README.md");
         }
+
         let value =
             json!({ "name": name.to_string(), "folder": self.folder, "taonet": value, "files": files });
         output.result(&value, || folder.to_string());
+
         output.note(format!(
             "\nnext:  cd {} && cargo test\n       {} scenario run {}\n\
              then:  {folder}/src/task.rs (edit it to define your task)",
@@ -94,14 +100,17 @@ impl Init {
         Ok(ExitCode::SUCCESS)
     }
 
+    /// Writes a subnet in Python, for taonet's own package or for the official SDK.
     fn python(&self, output: Output) -> CommandResult {
         let name = self.name()?;
         let folder = self.folder.display();
         let skeleton = if self.sdk { init::sdk_skeleton(&name) } else { init::python_skeleton(&name) };
         let files = init::write(&self.folder, skeleton)?;
+
         output.screen().done("subnet", format!("{name}, {} files", files.len()));
         let value = json!({ "name": name.to_string(), "folder": self.folder, "files": files });
         output.result(&value, || folder.to_string());
+
         let (install, scoring) = if self.sdk {
             ("pip install -r requirements.txt && ", "scoring.py")
         } else {
@@ -118,9 +127,11 @@ impl Init {
                 "these programs are for local use; those of --python --sdk also run on the public network",
             );
         }
+
         Ok(ExitCode::SUCCESS)
     }
 
+    /// The subnet's name, which is that of its folder.
     fn name(&self) -> Result<Name, ApiError> {
         let folder = std::path::absolute(&self.folder).unwrap_or_default();
         let name = folder.file_name().unwrap_or(self.folder.as_os_str()).to_string_lossy();
@@ -129,6 +140,7 @@ impl Init {
         if self.python { Name::without_crate(&name) } else { Name::new(&name) }
     }
 
+    /// Where the new crate gets taonet from. By default, that is a checkout around this program or the current folder.
     fn origin(&self) -> Result<Dependency, ApiError> {
         match (&self.path, &self.git) {
             (Some(folder), _) => Dependency::checkout(folder),

@@ -1,12 +1,9 @@
 //! `taonet lab` runs experiments with the incentive mechanism.
 
 use super::sim::{Partial, Shard};
-use crate::{
-    cli::{
-        input::limits,
-        output::{CliError, CommandResult, Output},
-    },
-    screen::Screen,
+use crate::cli::{
+    input::limits,
+    output::{CliError, CommandResult, Output},
 };
 use clap::{Args, Subcommand};
 use std::{
@@ -58,6 +55,7 @@ pub(crate) struct ConsensusMap {
     out: Option<PathBuf>,
 }
 
+/// Parses a ratio from the command line.
 fn fraction(text: &str) -> Result<f64, taonet_subnets::Error> {
     // A float holds every integer up to this exactly.
     const ONE: u64 = 10u64.pow(15);
@@ -77,6 +75,7 @@ impl Lab {
             seed: map.seed,
             ..default
         };
+
         let screen = Mutex::new(output.screen());
         let progress = |done: usize, all: usize| {
             // Update the status line once per percent, and only if no other thread is printing.
@@ -87,12 +86,17 @@ impl Lab {
                 screen.status(&format!(" {done} of {all} trials ({percent} %)"));
             }
         };
+
+        // A shard runs only its part of the trials, and prints their sums for `taonet join`.
         if let Some(shard) = map.shard {
             let sums = lab::sums(&question, (shard.index, shard.count), map.threads, &progress);
-            screen.into_inner().iter_mut().for_each(Screen::end_status);
+            if let Ok(mut screen) = screen.into_inner() {
+                screen.end_status();
+            }
             shard.print(format!("{question:?}"), Partial::Trials { question, sums });
             return Ok(ExitCode::SUCCESS);
         }
+
         let answer = answer(&question, map.threads, &progress);
         if let Ok(mut screen) = screen.lock() {
             let cells = question.kappas.len() * question.cabals.len() * question.agreements.len();
@@ -100,6 +104,7 @@ impl Lab {
             let seconds = screen.seconds();
             screen.line(format!(" {trials} trials in {seconds:.1} s"));
         }
+
         print_map(&answer, map.out.as_deref(), output)?;
         Ok(ExitCode::SUCCESS)
     }
@@ -113,6 +118,7 @@ pub(crate) fn print_map(answer: &lab::Answer, out: Option<&Path>, output: Output
             CliError::new(message, "Name a file in a folder that exists, on a disk with free space.")
         })?;
     }
+
     output
         .result(answer, || lab::text(answer, stdout().is_terminal() && wants_color()).trim_end().to_owned());
     Ok(())

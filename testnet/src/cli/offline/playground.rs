@@ -27,7 +27,7 @@ use tokio::net::TcpListener;
 /// With the same port each time, a link works again tomorrow and on another computer.
 const PORT: u16 = 9780;
 
-/// The page's server wants a token. By rule 2 it need not be secret.
+/// The server needs a token. It need not be secret, because the playground has nothing to protect.
 const TOKEN: &str = "playground";
 
 const SCRIPT: &str = concat!(
@@ -38,6 +38,7 @@ const SCRIPT: &str = concat!(
     include_str!("../../../page/playground/controls.js"),
 );
 
+/// The files that are served, each with its path and its media type.
 const FILES: [(&str, &str, &str); 4] = [
     ("/", "text/html", include_str!("../../../page/playground/index.html")),
     ("/page.css", "text/css", STYLE),
@@ -59,12 +60,15 @@ impl Playground {
     pub(crate) fn run(self, output: Output) -> CommandResult {
         block_on(async {
             let mut signals = Signals::listen()?;
+
+            // The first address that is free is used. Port 0 lets the system choose one.
             let usual = [PORT, 0].map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
             let addresses = self.listen.map_or(usual.to_vec(), |address| vec![address]);
             let listener = TcpListener::bind(addresses.as_slice()).await.map_err(|error| {
                 let message = format!("cannot listen on {}: {error}", addresses[0]);
                 CliError::new(message, "Give --listen an address of this computer, and a free port or 0.")
             })?;
+
             let address = listener.local_addr().map_err(|error| system("cannot serve the page", &error))?;
             let url = format!("http://{address}/#{}", self.view);
             output.line(&json!({ "url": url }), || url.clone());
@@ -72,6 +76,7 @@ impl Playground {
                 output.note("Open this in a browser, if none opens. Ctrl-C ends the playground.");
                 open_browser(&url);
             }
+
             let api = async |request: Request| answer(&request);
             tokio::select! {
                 () = taonet_node::page::serve(&listener, TOKEN, &FILES, api) => (),
@@ -92,6 +97,7 @@ fn open_browser(url: &str) {
     }
 }
 
+/// Answers a request to `/api/VIEW` with the view's numbers and its inputs, as JSON.
 fn answer(request: &Request) -> Result<String, ApiError> {
     let view = match (request.method.as_str(), request.path.as_str()) {
         ("GET", "/api/yuma") => yuma::answer,
@@ -99,6 +105,7 @@ fn answer(request: &Request) -> Result<String, ApiError> {
         ("GET", "/api/supply") => supply::answer,
         _ => return Err(ApiError::not_found("unknown path", "Use GET /api/yuma, /api/dtao or /api/supply.")),
     };
+
     let mut inputs = Inputs::new(&request.query)?;
     let mut answer = view(&mut inputs)?;
     answer["inputs"] = inputs.finish()?;

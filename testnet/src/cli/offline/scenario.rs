@@ -95,6 +95,7 @@ pub(crate) struct Run {
     bundle: PathBuf,
 }
 
+/// Parses the value of `--on`, which is spelled as in a scenario file.
 pub(crate) fn backend_kind(name: &str) -> Result<BackendKind, serde_json::Error> {
     serde_json::from_value(name.into())
 }
@@ -110,11 +111,13 @@ impl Scenario {
     }
 }
 
+/// `taonet scenario new`: copies the bundled scenario `like` to a new file, under another name.
 fn new(name: &str, like: &str, output: Output) -> CommandResult {
     let unknown = || CliError::new(format!("no bundled scenario `{like}`"), "See `taonet scenario list`.");
     let text = name_runtime(bundled(like).ok_or_else(unknown)?, Runtime::LATEST);
     let text = text.replacen(&format!("name = \"{like}\""), &format!("name = \"{name}\""), 1);
     read(&text).map_err(|error| CliError::new(error.in_file().2, "Choose another name."))?;
+
     let file = PathBuf::from(format!("{name}.toml"));
     files::create(&file, text.as_bytes(), 0o666).map_err(|error| {
         let hint = match error.kind() {
@@ -123,42 +126,68 @@ fn new(name: &str, like: &str, output: Output) -> CommandResult {
         };
         CliError::new(cannot_write(&file, &error), hint)
     })?;
+
     output.result(&json!({ "file": file }), || file.display().to_string());
     Ok(ExitCode::SUCCESS)
 }
 
+/// `taonet scenario check`: reports the first error of each file, and the commands that a run would execute.
 fn check(which: &[String], on: Option<BackendKind>, output: Output) -> CommandResult {
     let sources = sources(which)?;
-    let refused = |source: &Source| Some((source.name.clone(), check_one(&source.text, on).err()?.in_file()));
-    let errors: Vec<_> = sources.iter().filter_map(refused).collect();
-    for source in sources.iter().filter(|source| errors.iter().all(|(file, _)| *file != source.name)) {
-        clashes(&source.text).iter().for_each(|clash| remark(&format!("{}: {clash}", source.name)));
-    }
-    let mut values = Vec::<Value>::new();
-    for (file, (line, column, sentence)) in &errors {
-        values.push(json!({ "file": file, "line": line, "column": column, "sentence": sentence }));
-    }
-    let subnets = sources.iter().flat_map(|source| read(&source.text)).flat_map(|checked| {
-        let changed = broken(&checked).and_then(Result::ok);
-        [checked].into_iter().chain(changed).flat_map(|one| one.scenario.subnets)
-    });
-    let mut commands = BTreeSet::new();
-    for subnet in subnets {
-        commands.extend(subnet.validators.into_iter().filter_map(|one| one.command));
-        commands.extend(subnet.miners.into_iter().filter_map(|one| one.command));
-    }
-    commands.iter().for_each(|command| output.note(format!("a run would execute {command:?}")));
-    output.result(&json!({ "checked": sources.len(), "refused": values, "commands": commands }), || {
-        let line = |(file, (line, column, sentence)): &(_, (_, _, _))| {
-            format!("{file}:{line}:{column}: {sentence}\n")
-        };
-        match (errors.len(), sources.len()) {
-            (0, 1) => "1 scenario is valid".to_owned(),
-            (0, count) => format!("{count} scenarios are valid"),
-            _ => errors.iter().map(line).collect(),
+
+    let mut errors = Vec::new();
+    for source in &sources {
+        if let Err(error) = check_one(&source.text, on) {
+            errors.push((source.name.clone(), error.in_file()));
         }
+    }
+
+    // Remarks are only worth printing for files without an error.
+    for source in &sources {
+        if errors.iter().all(|(file, _)| *file != source.name) {
+            for clash in clashes(&source.text) {
+                remark(&format!("{}: {clash}", source.name));
+            }
+        }
+    }
+
+    let commands = commands_of(&sources);
+    for command in &commands {
+        output.note(format!("a run would execute {command:?}"));
+    }
+
+    let mut refused = Vec::<Value>::new();
+    let mut lines = String::new();
+    for (file, (line, column, sentence)) in &errors {
+        refused.push(json!({ "file": file, "line": line, "column": column, "sentence": sentence }));
+        lines += &format!("{file}:{line}:{column}: {sentence}\n");
+    }
+
+    let value = json!({ "checked": sources.len(), "refused": refused, "commands": commands });
+    output.result(&value, || match (errors.len(), sources.len()) {
+        (0, 1) => "1 scenario is valid".to_owned(),
+        (0, count) => format!("{count} scenarios are valid"),
+        _ => lines,
     });
     Ok(ExitCode::from(if errors.is_empty() { 0 } else { EXIT_USAGE }))
+}
+
+/// The commands of all neurons in these scenarios, with and without the change that `fails_if` describes.
+fn commands_of(sources: &[Source]) -> BTreeSet<String> {
+    let mut commands = BTreeSet::new();
+
+    for source in sources {
+        let Ok(checked) = read(&source.text) else { continue };
+        let changed = broken(&checked).and_then(Result::ok);
+
+        for version in [checked].into_iter().chain(changed) {
+            for subnet in version.scenario.subnets {
+                commands.extend(subnet.validators.into_iter().filter_map(|validator| validator.command));
+                commands.extend(subnet.miners.into_iter().filter_map(|miner| miner.command));
+            }
+        }
+    }
+    commands
 }
 
 /// Checks that a scenario can run on its backend, both as it is written and with the change that its `fails_if` table
@@ -168,6 +197,7 @@ fn check_one(text: &str, on: Option<BackendKind>) -> Result<(), HarnessError> {
         checked.scenario.on = on.unwrap_or(checked.scenario.on);
         backend::check(&checked)
     };
+
     let checked = read(text)?;
     let changed = broken(&checked);
     check(checked)?;
@@ -197,6 +227,7 @@ impl Run {
         let mut screen = output.screen();
         let mut all = Vec::new();
         let mut unwritten = None;
+
         for job in self.jobs()? {
             let finished = self.execute(&job, &mut screen);
             screen.end_status();
@@ -207,9 +238,11 @@ impl Run {
             unwritten = unwritten.or(self.write_files(&job, &finished).err());
             all.push(finished);
         }
+
         if output.json {
             output.result(&all.iter().map(Finished::as_json).collect::<Vec<_>>(), String::new);
         }
+
         unwritten = unwritten.or(self.write_index(&all, output).err());
         if let Some(file) = &self.junit {
             let cases: Vec<Case> = all.iter().flat_map(Finished::cases).collect();
@@ -217,24 +250,29 @@ impl Run {
                 files::write(file, junit(&cases).as_bytes()).map_err(|error| cannot_write(file, &error));
             unwritten = unwritten.or(written.err());
         }
+
         if let Some(message) = unwritten {
             let hint =
                 "Choose another place with --report, --junit or --bundle. Everything else was written.";
             return Err(CliError::usage(message, hint));
         }
+
+        // With `--broken`, a scenario is expected to fail.
         let as_expected =
-            |one: &Finished| one.result.as_ref().is_ok_and(|report| report.held() != self.broken);
-        Ok(if all.iter().any(|one| one.result.is_err()) {
+            |scenario: &Finished| scenario.result.as_ref().is_ok_and(|report| report.held() != self.broken);
+        Ok(if all.iter().any(|scenario| scenario.result.is_err()) {
             ExitCode::from(EXIT_USAGE)
         } else {
             failure_if(!all.iter().all(as_expected))
         })
     }
 
+    /// Reads the scenarios, and applies the command line's overrides to each.
     fn jobs(&self) -> Result<Vec<Job>, CliError> {
         let mut jobs = Vec::new();
         for source in sources(&self.which)? {
             let mut checked = read(&source.text).map_err(|error| source.invalid(&error))?;
+
             if self.broken {
                 let changed = broken(&checked).ok_or_else(|| {
                     let hint =
@@ -244,6 +282,7 @@ impl Run {
                 })?;
                 checked = changed.map_err(|error| source.invalid(&error))?;
             }
+
             checked.scenario.seed = self.seed.unwrap_or(checked.scenario.seed);
             checked.scenario.on = self.on.unwrap_or(checked.scenario.on);
             if let Some(runtime) = self.runtime {
@@ -251,8 +290,10 @@ impl Run {
                 checked.scenario.network = setup.network;
                 checked.scenario.subnets = setup.subnets;
             }
+
             jobs.push(Job { source, checked });
         }
+
         distinct(jobs.iter().map(|job| job.checked.scenario.name.get_ref().as_str())).map_err(|error| {
             CliError::usage(error, "Give each file a different `name`, or run them separately.")
         })?;
@@ -268,6 +309,8 @@ impl Run {
                 screen.status(&format!(" {name}: block {height}"));
             }
         };
+
+        // A failed run is repeated if another attempt would give one of its programs other wallet keys.
         let result = loop {
             let attempt = crate::network::programs::wallet::Attempt::begin();
             let result = backend::start(checked, &job.source.folder).and_then(|mut backend| {
@@ -277,40 +320,49 @@ impl Run {
                 break result.map_err(|error| error.to_string());
             }
         };
+
         let file = job.source.name.clone();
         let about = checked.scenario.about.clone();
         Finished { file, about, seconds: started.elapsed().as_secs_f64(), result, name }
     }
 
+    /// The text that is printed for one scenario.
     fn summary(&self, job: &Job, finished: &Finished) -> String {
         let Finished { file, name, seconds, result, .. } = finished;
         let report = match result {
             Err(error) => return format!("✘ {name:<30} could not run: {error}"),
             Ok(report) => report,
         };
+
         let (mark, word) = match (report.held(), self.broken) {
             (true, false) => ('✔', "held"),
             (true, true) => ('✘', "held"),
             (false, true) => ('✔', "fails as expected"),
             (false, false) => ('✘', "FAILED"),
         };
+
         let backend = report.layer.to_string();
         let height = report.height;
         let root: String = report.root.to_string().chars().take(8).collect();
         let mut text = format!(
             "{mark} {name:<30} {word:<7} {backend:<9} {height:>5} blocks {seconds:>7.2}s  root {root}\n{report}"
         );
-        let change = job.checked.scenario.fails_if.as_ref().filter(|_| self.broken);
-        if let Some(change) = change.filter(|change| !report.held() && !change.about.is_empty()) {
-            text += &wrap("    the change: ", 6, &change.about);
+
+        if self.broken
+            && let Some(change) = &job.checked.scenario.fails_if
+        {
+            if report.held() {
+                let to = change.to.as_ref().map_or_else(|| "removed".to_owned(), |to| format!("set to {to}"));
+                let path = &change.path;
+                text +=
+                    &format!("    all assertions hold, but at least one should fail with `{path}` {to}\n");
+            } else if !change.about.is_empty() {
+                text += &wrap("    the change: ", 6, &change.about);
+            }
         }
-        if let Some(change) = change.filter(|_| report.held()) {
-            let to = change.to.as_ref().map_or_else(|| "removed".to_owned(), |to| format!("set to {to}"));
-            let path = &change.path;
-            text += &format!("    all assertions hold, but at least one should fail with `{path}` {to}\n");
-        }
+
         if report.held() == self.broken {
-            text += &format!("    run it again: {}\n", self.again(file, report));
+            text += &format!("    run it again: {}\n", self.rerun_command(file, report));
         }
         text
     }
@@ -319,23 +371,29 @@ impl Run {
     /// to reproduce the run.
     fn write_files(&self, job: &Job, finished: &Finished) -> Result<(), String> {
         let Ok(report) = &finished.result else { return Ok(()) };
+
         if let Some(folder) = &self.report {
             write_report(&folder.join(&finished.name), &job.checked, report)?;
         }
+
         if report.held() != self.broken {
             return Ok(());
         }
+
         let folder = self.bundle.join(&finished.name);
         write_report(&folder, &job.checked, report)?;
+
         // Write the original scenario, without the `fails_if` change. If this run used `--broken`, the command in
         // `again.txt` also has `--broken`, and applies the change again.
         write(&folder, "scenario.toml", &job.source.text)?;
+
         // If the scenario runs custom programs, `again.txt` must name the original file, because the programs are in
         // that file's folder.
         let has_programs = job.checked.scenario.setup().has_programs();
         let original = if has_programs { fs::canonicalize(&job.source.name).ok() } else { None };
         let file = original.unwrap_or_else(|| "scenario.toml".into());
-        write(&folder, "again.txt", &(self.again(&file.to_string_lossy(), report) + "\n"))?;
+        write(&folder, "again.txt", &(self.rerun_command(&file.to_string_lossy(), report) + "\n"))?;
+
         write(&folder, "trace.txt", &(report.trace.join("\n") + "\n"))?;
         let logs = folder.join("logs");
         report.logs.iter().try_for_each(|(name, text)| write(&logs, &format!("{name}.log"), text))
@@ -344,14 +402,16 @@ impl Run {
     /// Writes the page that lists the reports, if `--report` is given.
     fn write_index(&self, all: &[Finished], output: Output) -> Result<(), String> {
         let Some(folder) = &self.report else { return Ok(()) };
-        let runs = all.iter().map(|one| (&*one.name, &*one.about, one.result.as_ref().map(Report::held)));
+        let runs = all
+            .iter()
+            .map(|scenario| (&*scenario.name, &*scenario.about, scenario.result.as_ref().map(Report::held)));
         write(folder, "index.html", &index(runs.collect()))?;
         output.note(format!("reports: {}", folder.join("index.html").display()));
         Ok(())
     }
 
     /// The command that repeats this run of a scenario.
-    fn again(&self, file: &str, report: &Report) -> String {
+    fn rerun_command(&self, file: &str, report: &Report) -> String {
         let broken = if self.broken { " --broken" } else { "" };
         let program = program();
         let file = quoted(file);
@@ -387,10 +447,12 @@ impl Finished {
             failure,
             error,
         };
+
         let of = |finding: &CheckResult| {
             let failure = format!("{} ({})\n{}", finding.expr, finding.found(), facts(finding, "\n"));
             case(&finding.expr, (!finding.held).then_some(failure), None)
         };
+
         match &self.result {
             Err(error) => vec![case("run", None, Some(error.clone()))],
             Ok(report) => report.findings.iter().map(of).collect(),
@@ -405,6 +467,7 @@ pub(crate) fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
         let source = |(name, text): &(&str, &str)| Source::new(name, text);
         return Ok(library().map(source).collect());
     }
+
     let mut found = Vec::new();
     for name in which {
         match (bundled(name), Path::new(name)) {
@@ -424,16 +487,20 @@ pub(crate) fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
             }
         }
     }
+
     Ok(found)
 }
 
+/// Reads the `.toml` files of a folder, in the order of their names.
 fn folder(path: &Path) -> Result<Vec<Source>, CliError> {
     let files = fs::read_dir(path).and_then(|all| all.map(|entry| Ok(entry?.path())).collect());
     let mut files: Vec<PathBuf> = files.map_err(|error| cannot_read(path, &error))?;
+
     files.retain(|file| file.extension().is_some_and(|extension| extension == "toml"));
     // macOS leaves such files beside those that it copies to other systems.
     files.retain(|file| !file.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"._")));
     files.sort();
+
     if files.is_empty() {
         let message = format!("no scenario in {}", path.display());
         return Err(CliError::usage(message, "Name a folder with .toml files."));
@@ -445,13 +512,16 @@ fn cannot_write(path: &Path, error: &io::Error) -> String {
     format!("cannot write {}: {error}", path.display())
 }
 
+/// Writes the report of a run as an HTML page, as JSON and as CSV tables.
 pub(crate) fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
     let page = expect_serialized(serde_json::to_string(&Page::new(&checked.scenario, report)));
     write(folder, "report.html", &html(&page))?;
+
     let note = note(&report.recording);
     let mut json = json!(report);
     json["note"] = note.into();
     write(folder, "report.json", &format!("{json:#}\n"))?;
+
     // A table of its own, so that the others keep their columns.
     let row = note.map(|note| format!("\"{note}\"\n")).unwrap_or_default();
     write(folder, "notes.csv", &format!("note\n{row}"))?;

@@ -141,6 +141,7 @@ impl Storms {
         let (first, last) = self.nodes;
         // The seed also picks the network size: consecutive seeds cycle through `first..=last` nodes.
         let nodes = |seed| first + (seed % u64::from(last - first + 1)) as u16;
+
         let Shard { index, count } = self.shard.unwrap_or(Shard { index: 0, count: 1 });
         // A shard takes consecutive seeds, so that every shard has both small and large networks.
         let size = self.seeds.clone().count().div_ceil(count);
@@ -148,8 +149,10 @@ impl Storms {
             let message = format!("one process would run {size} seeds, and the limit is {MAX_SEEDS}");
             return Err(CliError::usage(message, "Name fewer seeds, or divide them with --shard."));
         }
+
         let seeds = self.seeds.clone().skip(index * size).take(size);
         let storms: Vec<Storm> = seeds.map(|seed| self.length.storm(seed, nodes(seed))).collect();
+
         let screen = Mutex::new(output.screen());
         let report = run_all(&storms, self.threads, &|report| {
             if let Ok(mut screen) = screen.try_lock() {
@@ -161,10 +164,13 @@ impl Storms {
         screen.end_status();
         let report = report.map_err(|failed| error(&failed, output));
         let seconds = screen.seconds();
+
+        // Without a shard, the result is final. A shard prints even a failure as data, for `taonet join` to report.
         let Some(shard) = self.shard else {
             print(&report?, seconds, output);
             return Ok(ExitCode::SUCCESS);
         };
+
         let code = failure_if(report.is_err());
         let result = match report {
             Ok(report) => Partial::Storms { report, seconds },
@@ -181,6 +187,7 @@ impl Replay {
         if self.trace {
             storm.trace = MAX_TRACE_LINES;
         }
+
         let screen = Screen::new(true);
         let (report, trace) = storm.run_with_trace().map_err(|failed| error(&failed, output))?;
         if self.trace && !output.json {
@@ -189,6 +196,7 @@ impl Replay {
                 output.note(format!("these are only the last {MAX_TRACE_LINES} lines of the trace"));
             }
         }
+
         print(&report, screen.seconds(), output);
         Ok(ExitCode::SUCCESS)
     }
@@ -204,25 +212,37 @@ fn progress(report: &Report, all: usize, seconds: f64) -> String {
     format!(" [{bar}] {done} of {all} storms   {speed:.0} x real time   {minutes:.0} minutes to go")
 }
 
+/// How many times faster than real time the storms have run.
 fn speed(report: &Report, seconds: f64) -> f64 {
     report.simulated_ms as f64 / 1_000.0 / seconds.max(0.001)
 }
 
+/// Prints a trace, and stops as soon as a line cannot be printed.
 fn print_trace(trace: &[impl Display]) {
-    let _ = stdout::print(COLUMNS) && trace.iter().all(|line| stdout::print(&line.to_string()));
+    if !stdout::print(COLUMNS) {
+        return;
+    }
+
+    for line in trace {
+        if !stdout::print(&line.to_string()) {
+            return;
+        }
+    }
 }
 
+/// Prints the trace of a failed storm, and returns an error with the command that reproduces it.
 fn error(violation: &Violation, output: Output) -> CliError {
     let Violation::Storm { seed, nodes, failure, trace, command } = violation else {
         return CliError::new(violation, "This is a bug: report it.");
     };
+
     if !output.json {
         print_trace(trace);
     }
     CliError::new(format!("seed {seed}, {nodes} nodes: {failure}"), command)
 }
 
-/// Prints a report. A *twin* is a second node that uses the key of an authority.
+/// Prints a report. What the output calls a twin is a second node that uses the key of an authority.
 pub(crate) fn print(report: &Report, seconds: f64, output: Output) {
     let hours = report.simulated_ms as f64 / HOUR_MS as f64;
     let speed = speed(report, seconds);
@@ -237,10 +257,12 @@ pub(crate) fn print(report: &Report, seconds: f64, output: Output) {
         "most_rounds_to_recover": report.rounds, "longest_recovery_ms": report.recovery_ms,
         "digest": format!("{:016x}", report.digest), "seconds": seconds, "times_real_time": speed,
     });
+
     output.result(&old_forms::with_keys(value, old_forms::STORM), || {
         let Report { runs, blocks, crashes, crashes_at_calls, partitions, one_way, .. } = report;
         let Report { twins, byzantine, punished, set_changes, eras, rounds, digest, .. } = report;
         let recovery = report.recovery_ms as f64 / 1_000.0;
+
         let rows = [
             ("storms survived", format!("{runs}, digest {digest:016x}")),
             ("simulated chain", format!("{hours:.1} hours, {blocks} blocks")),
@@ -267,6 +289,7 @@ fn run_all(
 ) -> Result<Report, Violation> {
     let next = AtomicUsize::new(0);
     let sum = Mutex::new((Report::default(), None::<(u64, Violation)>));
+
     // Each thread runs the next unstarted storm, until all storms are started or a storm has failed.
     let work = || {
         while let Some(storm) = storms.get(next.fetch_add(1, Relaxed)) {
@@ -279,6 +302,7 @@ fn run_all(
                     progress(total);
                 }
                 Err(failed) => {
+                    // This keeps all threads from starting another storm.
                     next.store(storms.len(), Relaxed);
                     if first_failed.as_ref().is_none_or(|(seed, _)| storm.seed < *seed) {
                         *first_failed = Some((storm.seed, failed));
@@ -287,13 +311,18 @@ fn run_all(
             }
         }
     };
+
     thread::scope(|scope| {
         for _ in 0..threads.unwrap_or_else(crate::load::cores).clamp(1, storms.len().max(1)) {
             scope.spawn(work);
         }
     });
+
     let (total, first_failed) = sum.into_inner().unwrap_or_else(PoisonError::into_inner);
-    first_failed.map_or(Ok(total), |(_, failed)| Err(failed))
+    match first_failed {
+        Some((_, failed)) => Err(failed),
+        None => Ok(total),
+    }
 }
 
 /// One of several equal parts of a command's work.
@@ -333,6 +362,7 @@ pub(crate) enum Partial {
     Failed { sentence: String, remedy: String },
 }
 
+/// The line that a shard prints, and that `taonet join` reads.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct ShardResult {
     pub(crate) shard: Shard,

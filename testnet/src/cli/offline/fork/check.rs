@@ -11,7 +11,7 @@ use taonet_runtime::{Check, Compared, Difference};
 /// The screen shows this many of the largest differences of each kind of value.
 const SHOWN: usize = 3;
 
-/// The JSON result has this many.
+/// The JSON result lists this many of them.
 const LISTED: usize = 256;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -33,6 +33,7 @@ pub(super) fn run(
             download.check(url, netuid, block, progress, save).await
         }))?;
     Pages::of(netuid, true).remove();
+
     let verdict = if check.compared.iter().any(|kind| !kind.differences.is_empty()) {
         Verdict::Different
     } else if check.compared.iter().any(|kind| kind.is_unknown) {
@@ -40,25 +41,30 @@ pub(super) fn run(
     } else {
         Verdict::Equal
     };
+
     output.result(&value(netuid, &check, verdict), || text(netuid, &check, verdict));
     Ok(failure_if(verdict != Verdict::Equal))
 }
 
+/// How many values of this kind are equal in the fork and in its source.
 fn equal(kind: &Compared) -> usize {
     kind.count - kind.differences.len()
 }
 
 fn value(netuid: u16, check: &Check, verdict: Verdict) -> Value {
-    let difference = |one: &Difference| json!({ "of": one.of, "source": one.source, "fork": one.fork });
+    let difference =
+        |entry: &Difference| json!({ "of": entry.of, "source": entry.source, "fork": entry.fork });
     let kind = |kind: &Compared| {
         let largest = Vec::from_iter(kind.differences.iter().take(LISTED).map(difference));
         json!({ "what": kind.what, "compared": kind.count, "equal": equal(kind), "largest_differences": largest })
     };
+
     let verdict = match verdict {
         Verdict::Equal => "equal",
         Verdict::Different => "different",
         Verdict::Unknown => "unknown",
     };
+
     json!({
         "netuid": netuid, "block": check.block, "hash": check.hash, "source_runtime": check.source_runtime,
         "runtime": check.runtime, "verdict": verdict, "values": Vec::from_iter(check.compared.iter().map(kind)),
@@ -73,6 +79,7 @@ fn text(netuid: u16, check: &Check, verdict: Verdict) -> String {
          {runtime} in the fork\n\n",
         grouped(*block)
     );
+
     for kind in compared {
         let result = match kind.count {
             0 if kind.is_unknown => "not compared".to_owned(),
@@ -81,27 +88,33 @@ fn text(netuid: u16, check: &Check, verdict: Verdict) -> String {
         };
         let _ = writeln!(text, "  {:<24}{result}", kind.what);
     }
+
     let shown =
-        compared.iter().flat_map(|kind| kind.differences.iter().take(SHOWN).map(|one| (kind.what, one)));
+        compared.iter().flat_map(|kind| kind.differences.iter().take(SHOWN).map(|entry| (kind.what, entry)));
     let shown = Vec::from_iter(shown);
     if !shown.is_empty() {
         let table = Table::new(&shown)
             .uncut()
             .text("  WHAT", |(what, _)| format!("  {what}"))
-            .text(" OF", |(_, one)| format!(" {}", one.of))
-            .number(" SOURCE", |(_, one)| format!(" {}", grouped(one.source)))
-            .number(" FORK", |(_, one)| format!(" {}", grouped(one.fork)));
+            .text(" OF", |(_, entry)| format!(" {}", entry.of))
+            .number(" SOURCE", |(_, entry)| format!(" {}", grouped(entry.source)))
+            .number(" FORK", |(_, entry)| format!(" {}", grouped(entry.fork)));
         let _ = write!(text, "\nThe largest differences, in base units or in 65,535ths\n{table}");
     }
+
     for (title, sentences) in [("What may explain them", causes), ("Not compared", not_compared)] {
         if !sentences.is_empty() {
             let _ = writeln!(text, "\n{title}");
         }
-        sentences.iter().for_each(|sentence| text += &wrap("  - ", 4, &printable(sentence)));
+        for sentence in sentences {
+            text += &wrap("  - ", 4, &printable(sentence));
+        }
     }
+
     let count: usize = compared.iter().map(|kind| kind.count).sum();
     let differing: usize = compared.iter().map(|kind| kind.differences.len()).sum();
-    let [count, differing] = [count, differing].map(|number| grouped(number as u64));
+    let count = grouped(count as u64);
+    let differing = grouped(differing as u64);
     let last = match verdict {
         Verdict::Equal => format!("All {count} values that were compared are equal."),
         Verdict::Different => format!("The fork differs from its source in {differing} of {count} values."),
@@ -111,5 +124,6 @@ fn text(netuid: u16, check: &Check, verdict: Verdict) -> String {
                 .to_owned()
         }
     };
+
     text + "\n" + &wrap("", 0, &last)
 }

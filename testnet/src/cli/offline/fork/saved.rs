@@ -1,4 +1,7 @@
-//! Keeps what a fork has downloaded, in the folder of all networks. A subnet has at most one file of each kind.
+//! Saves the download of a fork in taonet's home folder, so that an interrupted one can be resumed.
+//!
+//! A download arrives in pages, which are appended to a `.part` file. A finished fork is saved as a genesis file. A
+//! subnet has at most one file of each kind.
 
 use crate::{cli::input::toml_strings, network::record::Home};
 use std::{
@@ -26,7 +29,7 @@ fn cannot_save(path: &Path, error: &io::Error) -> String {
     format!("The download cannot be saved as {}: {error}.", path.display())
 }
 
-/// Returns the name of the file, or a sentence on why there is none.
+/// Replaces the subnet's file with this ending. Returns its name, or a sentence on why it cannot be written.
 fn write(netuid: u16, ending: &str, bytes: &[u8]) -> Result<String, String> {
     let path = file(netuid, ending);
     match fs::create_dir_all(Home::find().path()).and_then(|()| files::replace(&path, bytes)) {
@@ -40,7 +43,7 @@ pub(super) struct Pages {
     pub(super) netuid: u16,
     is_of_earlier_block: bool,
     pub(super) path: PathBuf,
-    /// From the first page on: the open file, or why it cannot be written.
+    /// `None` before the first page. Afterwards the open file, or why it cannot be written.
     file: Option<Result<File, String>>,
 }
 
@@ -50,7 +53,7 @@ impl Pages {
         Pages { netuid, is_of_earlier_block, path: file(netuid, ending(is_of_earlier_block)), file: None }
     }
 
-    /// Who continues from the file.
+    /// The words for what will continue from this file, for use in messages.
     fn next(&self) -> &'static str {
         if self.is_of_earlier_block { "the next download of this block" } else { "the next fork" }
     }
@@ -73,22 +76,30 @@ impl Pages {
         Download::from_pages(&files::read_bytes(&self.path, MAX_PART_BYTES).ok()?)
     }
 
-    /// Saves a page. The first replaces the file. Returns what the user must be told.
+    /// Saves a page. Returns a message for the user after the first page, and when saving fails for the first time.
     pub(super) fn save(&mut self, page: &[u8]) -> Option<String> {
         let path = &self.path;
-        self.file = Some(match &mut self.file {
+        let file = match &mut self.file {
+            // The first page replaces the file.
             None => write(self.netuid, ending(self.is_of_earlier_block), page)
                 .and_then(|_| files::append(path).map_err(|error| cannot_save(path, &error))),
-            Some(Ok(file)) => Err(cannot_save(path, &file.write_all(page).err()?)),
+            Some(Ok(file)) => match file.write_all(page) {
+                Ok(()) => return None,
+                Err(error) => Err(cannot_save(path, &error)),
+            },
+            // The user has been warned already.
             Some(Err(_)) => return None,
-        });
-        Some(match &self.file {
-            Some(Err(why)) => format!("warning: {why}"),
-            _ => format!(" if this is interrupted, {} continues from {}", self.next(), path.display()),
-        })
+        };
+
+        let message = match &file {
+            Ok(_) => format!(" if this is interrupted, {} continues from {}", self.next(), path.display()),
+            Err(why) => format!("warning: {why}"),
+        };
+        self.file = Some(file);
+        Some(message)
     }
 
-    /// Says in the error of a fork where its download is.
+    /// Adds to the error of a failed download what has been saved, and how to go on from there.
     pub(super) fn explain(&self, download: &Download, mut error: ApiError) -> ApiError {
         let saved = match (&download.draft, &self.file) {
             (Some(draft), _) => self.keep("incomplete.toml", draft).map(|file| {
@@ -112,6 +123,7 @@ impl Pages {
             }
             _ => return error,
         };
+
         error.remedy = format!("{} {}", error.remedy, saved.unwrap_or_else(|why| why));
         error
     }

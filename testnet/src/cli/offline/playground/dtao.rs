@@ -44,12 +44,15 @@ struct Emitted {
     alpha_out: f64,
 }
 
+/// The pool's curve, and the result of the trades and the block step under each runtime.
 pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
     let buy = Tao::whole(inputs.number("buy", 2_000, 0..=MAX_BUY)?);
     let sell = Alpha::whole(inputs.number("sell", 0, 0..=MAX_SELL)?);
     let genesis = genesis(inputs)?;
+
     let runs = Runtime::ALL.iter().map(|runtime| run(&genesis.clone().with_runtime(runtime), buy, sell));
     let runtimes = runs.collect::<Result<Vec<_>, _>>()?;
+
     let pool = Pool::new(genesis.subnets[0].tao, genesis.subnets[0].alpha);
     Ok(json!({ "curve": curve(pool), "runtimes": runtimes }))
 }
@@ -60,6 +63,8 @@ fn genesis(inputs: &mut Inputs<'_>) -> Result<Genesis, ApiError> {
     let usual = genesis.subnets.remove(0);
     let hotkey = usual.neurons[0].hotkey;
     let coldkey = genesis.sudo;
+
+    // The three subnets have the same TAO in their pools, so the amount of alpha sets each price.
     let tao = Tao::whole(inputs.number("pool", 10_000, 2_000..=50_000)?);
     for (netuid, (name, price)) in (TRADED..).zip([("a", 0.4), ("b", 0.3), ("c", 0.2)]) {
         let price: f64 = inputs.number(name, price, 0.05..=1.0)?;
@@ -72,51 +77,63 @@ fn genesis(inputs: &mut Inputs<'_>) -> Result<Genesis, ApiError> {
             ..usual.clone()
         });
     }
+
     let tao = Tao::whole(inputs.number("root", 2_000_000, 0..=8_000_000)?);
     genesis.root.stakes =
         if tao.is_zero() { Vec::new() } else { vec![GenesisRootStake { hotkey, coldkey, tao }] };
     Ok(genesis)
 }
 
+/// Executes the purchase, the sale and one block step on a new chain.
 fn run(genesis: &Genesis, buy: Tao, sell: Alpha) -> Result<Value, ApiError> {
     let chain = MemoryChain::new(genesis).map_err(ApiError::invalid_genesis)?;
     let mut state = Overlay::new(&chain.state);
     let block =
         BlockContext { number: 1, author: Some(genesis.authorities[0].account), parent_hash: chain.head.id };
+
     let GenesisStake { hotkey, coldkey, .. } = genesis.subnets[0].stakes[0];
     let pool = |state: &Overlay<'_>| subnets::state_of(state, TRADED).unwrap_or_default().pool;
     let start = point(pool(&state));
 
+    // Executes a trade, and compares what it gave with what the price before it would have given.
     let mut trade = |paid: f64, call: Call| -> Result<Option<Value>, ApiError> {
         if paid == 0.0 {
             return Ok(None);
         }
+
         let price = decimal(pool(&state).price());
-        Ok(dispatch(&mut state, &block, &coldkey, &call)?.iter().find_map(|event| {
-            let (got, at_old_price) = match event {
-                Event::StakeAdded { alpha_out, .. } => (whole(alpha_out.units()), paid / price),
-                Event::StakeRemoved { tao_out, .. } => (whole(tao_out.units()), paid * price),
-                _ => return None,
-            };
-            let slippage = 1.0 - got / at_old_price;
-let pool = point(pool(&state));
-            Some(json!({ "paid": paid, "got": got, "at_old_price": at_old_price, "slippage": slippage, "pool": pool }))
-        }))
+        let events = dispatch(&mut state, &block, &coldkey, &call)?;
+        let amounts = events.iter().find_map(|event| match event {
+            Event::StakeAdded { alpha_out, .. } => Some((whole(alpha_out.units()), paid / price)),
+            Event::StakeRemoved { tao_out, .. } => Some((whole(tao_out.units()), paid * price)),
+            _ => None,
+        });
+        let Some((got, at_old_price)) = amounts else { return Ok(None) };
+
+        let slippage = 1.0 - got / at_old_price;
+        let pool = point(pool(&state));
+        Ok(Some(json!({
+            "paid": paid, "got": got, "at_old_price": at_old_price, "slippage": slippage, "pool": pool,
+        })))
     };
     let buy = trade(whole(buy.units()), Call::AddStake { hotkey, netuid: TRADED, amount: buy })?;
     let sell = trade(whole(sell.units()), Call::RemoveStake { hotkey, netuid: TRADED, amount: sell })?;
 
+    // Emission follows the moving average of the price, so let that average jump to the new price.
     let at_once = Averaging { alpha: I96F32::ONE, halving_blocks: 0 };
     let price = moving_price(I96F32::ZERO, pool(&state).price(), at_once, block.number, None).to_bits();
     dispatch(&mut state, &block, &genesis.sudo, &Call::DevSetMovingPrice { netuid: TRADED, price })?;
+
     let mut events: Vec<StepEvent> = Vec::new();
     step_observed(&mut state, &block, &epochs::run, &mut events);
+
     let subnets = Vec::from_iter(genesis.subnets.iter().map(|subnet| emitted(subnet.netuid, &events)));
     Ok(
         json!({ "number": genesis.runtime().number, "start": start, "buy": buy, "sell": sell, "subnets": subnets }),
     )
 }
 
+/// Collects what the events of a block step say about one subnet.
 fn emitted(subnet: u16, events: &[StepEvent]) -> Emitted {
     let mut emitted = Emitted::default();
     for event in events {
@@ -150,6 +167,7 @@ fn curve(start: Pool) -> Vec<Value> {
         pool.sell(Alpha::whole(MAX_SELL * step / POINTS), DEFAULT_SELL_LIMIT, 0).ok()?;
         Some(pool)
     });
+
     bought.chain([start]).chain(sold).map(point).collect()
 }
 

@@ -7,8 +7,11 @@ use taonet_node::ApiError;
 /// An error repeats at most this many characters of the URL.
 const MAX_QUOTED: usize = 40;
 
+/// The query of a request. A view reads each input from it once, with a default and a range.
 pub(super) struct Inputs<'a> {
+    /// The text of each input in the URL that the view has not asked for yet.
     unread: BTreeMap<&'a str, &'a str>,
+    /// The value and the limits of each input that it has asked for.
     read: Map<String, Value>,
 }
 
@@ -36,14 +39,19 @@ impl<'a> Inputs<'a> {
     {
         let min = *range.start();
         let max = *range.end();
+
         let value = match self.unread.remove(name) {
             None => default,
-            Some(text) => text.parse::<T>().ok().filter(|value| range.contains(value)).ok_or_else(|| {
-                let kind = if Into::<Value>::into(default).is_f64() { "number" } else { "whole number" };
-                let remedy = format!("Use a {kind} from {min} to {max}.");
-                ApiError::invalid(format!("the input `{name}` cannot be {}", quoted(text)), &remedy)
-            })?,
+            Some(text) => match text.parse::<T>() {
+                Ok(value) if range.contains(&value) => value,
+                _ => {
+                    let kind = if Into::<Value>::into(default).is_f64() { "number" } else { "whole number" };
+                    let message = format!("the input `{name}` cannot be {}", quoted(text));
+                    return Err(ApiError::invalid(message, &format!("Use a {kind} from {min} to {max}.")));
+                }
+            },
         };
+
         let [shown, min, max]: [Value; 3] = [value, min, max].map(Into::into);
         self.read.insert(name.to_owned(), json!({ "value": shown, "min": min, "max": max }));
         Ok(value)
@@ -52,6 +60,7 @@ impl<'a> Inputs<'a> {
     /// All inputs with their limits, or an error if the URL has one that the view did not read.
     pub(super) fn finish(self) -> Result<Value, ApiError> {
         let Some(name) = self.unread.keys().next() else { return Ok(Value::Object(self.read)) };
+
         let known = Vec::from_iter(self.read.keys().map(String::as_str)).join(", ");
         Err(ApiError::invalid(
             format!("this view has no input {}", quoted(name)),

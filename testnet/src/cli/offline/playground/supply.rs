@@ -15,13 +15,14 @@ use taonet_subnets::{
 
 const YEAR_MS: f64 = 365.25 * 24.0 * 3_600_000.0;
 
-/// The whole TAO that the public network had issued at block 9,240,382, in autumn 2026.
+/// The whole TAO that mainnet had issued at block 9,240,382, in autumn 2026.
 const PUBLIC_SUPPLY: u64 = 11_597_619;
 
 pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
     let recycled = inputs.number("recycled", 25, 0..=90)?;
     let issued = Tao::whole(inputs.number("issued", PUBLIC_SUPPLY, 0..=20_000_000)?);
     let emission = whole(block_emission(Tao::whole(PUBLIC_SUPPLY)).units());
+
     Ok(json!({
         "cap": whole(MAX_SUPPLY), "without": schedule(issued, 0), "with": schedule(issued, recycled),
         "public": { "issued": PUBLIC_SUPPLY, "emission": emission },
@@ -32,6 +33,7 @@ pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
 fn schedule(mut issued: Tao, recycled: u64) -> Vec<Value> {
     let mut rows = Vec::new();
     let mut block = 0_u64;
+
     loop {
         let emission = block_emission(issued);
         rows.push(json!({
@@ -44,8 +46,12 @@ fn schedule(mut issued: Tao, recycled: u64) -> Vec<Value> {
         if emission.is_zero() {
             return rows;
         }
+
+        // Recycled TAO does not count as issued, so it delays the next halving.
         let kept = Tao::new(emission.units() - emission.units() * recycled / 100);
         let after = |blocks: u64| issued.saturating_add(kept.saturating_mul(blocks));
+
+        // A binary search for the fewest blocks after which the emission is another.
         let mut too_few = 0;
         let mut enough = MAX_SUPPLY;
         while too_few + 1 < enough {
@@ -56,7 +62,8 @@ fn schedule(mut issued: Tao, recycled: u64) -> Vec<Value> {
                 enough = middle;
             }
         }
+
         issued = after(enough);
-        block = block + enough;
+        block += enough;
     }
 }

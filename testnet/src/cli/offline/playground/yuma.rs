@@ -20,21 +20,25 @@ use taonet_subnets::{
 
 const VALIDATORS: [&str; 3] = ["ann", "ben", "eve"];
 const MINERS: [&str; 3] = ["good", "fair", "pal"];
+
+// Indexes into `VALIDATORS` and `MINERS`. Eve and her pal are the cabal.
 const BEN: usize = 1;
 const EVE: usize = 2;
 const GOOD: usize = 0;
 const PAL: usize = 2;
+
 /// The UID of the first miner.
 const FIRST_MINER: usize = VALIDATORS.len();
 
 const EPOCHS: u64 = 30;
-/// With this much for each epoch, a payment is also a percentage.
+/// The emission of each epoch. With 100, every reward is also a percentage.
 const EMISSION: Alpha = Alpha::whole(100);
 /// The highest stake of a validator, in whole alpha.
 const MAX_STAKE: u64 = 20_000;
 /// The distance between two stakes that are tried for eve.
 const SWEEP_STEP: u64 = 500;
 
+/// What the sliders have set. `weights` has a row for each validator.
 #[derive(Clone, Copy)]
 struct Setup {
     stakes: [u64; 3],
@@ -44,7 +48,7 @@ struct Setup {
     late: u64,
 }
 
-/// Matrices have a row for each validator, and a column for each miner.
+/// The steps of one epoch, as the page draws them. Matrices have a row for each validator and a column for each miner.
 #[derive(Default, Serialize)]
 struct Epoch {
     stake: [f64; 3],
@@ -57,7 +61,7 @@ struct Epoch {
     incentive: [f64; 3],
 }
 
-/// The cabal's shares of the stake and of what the last epoch pays to miners and validators, if eve has this stake.
+/// If eve has this stake: the cabal's share of all stake, and its share of the last epoch's rewards.
 #[derive(Serialize)]
 struct Cabal {
     eve: u64,
@@ -78,15 +82,25 @@ pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
             *weight = inputs.number(&format!("{validator}.{miner}"), *weight, 0..=100)?;
         }
     }
+
+    // The sweep shows the cabal's rewards for a range of eve's stakes.
     let mut sweep = Vec::from_iter((0..=MAX_STAKE / SWEEP_STEP).map(|step| setup.cabal(step * SWEEP_STEP)));
+
+    // The smallest stake that wins lies within one step below the first winning point. A binary search finds it.
     let wins_at = sweep.iter().find(|cabal| cabal.wins()).map(|first| {
         let below = Vec::from_iter(first.eve.saturating_sub(SWEEP_STEP)..=first.eve);
         below[0] + below.partition_point(|eve| !setup.cabal(*eve).wins()) as u64
     });
-    let around = wins_at.into_iter().flat_map(|eve| eve.saturating_sub(1)..=MAX_STAKE.min(eve + 1));
-    sweep.extend(around.map(|eve| setup.cabal(eve)));
+
+    // Points on both sides of that stake let the plot show the jump.
+    if let Some(stake) = wins_at {
+        for eve in stake.saturating_sub(1)..=MAX_STAKE.min(stake + 1) {
+            sweep.push(setup.cabal(eve));
+        }
+    }
     sweep.sort_by_key(|cabal| cabal.eve);
     sweep.dedup_by_key(|cabal| cabal.eve);
+
     let cabal = setup.cabal(setup.stakes[EVE]);
     Ok(json!({
         "epochs": setup.epochs(), "owner": whole(split().0), "cabal": cabal, "wins": cabal.wins(), "sweep": sweep,
@@ -102,6 +116,7 @@ fn split() -> (u64, u64) {
 }
 
 impl Setup {
+    /// Runs all epochs on a new subnet.
     fn epochs(&self) -> Vec<Epoch> {
         let neuron = |stake: u64| Neuron {
             alpha_stake: Alpha::whole(stake).units(),
@@ -114,26 +129,33 @@ impl Setup {
             ..Subnet::default()
         };
         let mut ballots: [Ballot; 3] = Default::default();
-        let run = |number: u64| {
+
+        let mut epochs = Vec::new();
+        for number in 1..=EPOCHS {
             let block = number * u64::from(subnet.params.tempo);
             let mut weights = self.weights;
             if number <= self.late {
                 weights[BEN][GOOD] = 0;
             }
+
+            // Each validator sets its weights in the block before the epoch.
             for (ballot, row) in ballots.iter_mut().zip(weights) {
                 ballot.last_update = block - 1;
                 ballot.weights = (FIRST_MINER as u16..).zip(max_upscale(&row)).collect();
             }
+
             let mut epoch = Epoch::default();
             let output = oracle::epoch_in_steps(&[], &subnet, &mut ballots, block, split().1, &mut epoch);
             subnet.last_step_block = block;
+
             epoch.dividends = from_fn(|validator| whole(output.validator_emission[validator]));
             epoch.incentive = from_fn(|miner| whole(output.server_emission[FIRST_MINER + miner]));
-            epoch
-        };
-        (1..=EPOCHS).map(run).collect()
+            epochs.push(epoch);
+        }
+        epochs
     }
 
+    /// How the cabal does if eve has this stake instead.
     fn cabal(mut self, eve: u64) -> Cabal {
         self.stakes[EVE] = eve;
         let last = self.epochs().pop().unwrap_or_default();
@@ -143,11 +165,13 @@ impl Setup {
 }
 
 impl Cabal {
+    /// Whether the cabal gets more than half of the rewards.
     fn wins(&self) -> bool {
         self.pay > 0.5
     }
 }
 
+// Yuma reports each of its steps here, and the epoch keeps those that the page draws.
 impl Trace for Epoch {
     fn vector(&mut self, step: Step, values: &[I32F32]) {
         let (vector, first) = match step {

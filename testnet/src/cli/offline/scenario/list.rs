@@ -30,10 +30,15 @@ pub(super) fn list(output: Output) -> ExitCode {
     let mut entries = Vec::new();
     let mut group = "";
     for &(name, file) in library() {
-        group = GROUPS.iter().find(|(_, first)| *first == name).map_or(group, |&(title, _)| title);
-        let scenario = read(file).map(|checked| checked.scenario);
-        entries.extend(scenario.map(|one| Entry { about: one.about, group, name, on: one.on }));
+        if let Some(&(title, _)) = GROUPS.iter().find(|(_, first)| *first == name) {
+            group = title;
+        }
+
+        if let Ok(checked) = read(file) {
+            entries.push(Entry { about: checked.scenario.about, group, name, on: checked.scenario.on });
+        }
     }
+
     output.result(&entries, || {
         let groups = entries.chunk_by(|one, next| one.group == next.group);
         groups.map(section).collect::<Vec<_>>().join("\n")
@@ -41,6 +46,7 @@ pub(super) fn list(output: Output) -> ExitCode {
     ExitCode::SUCCESS
 }
 
+/// The title of a group, and a line for each of its scenarios.
 fn section(entries: &[Entry]) -> String {
     let mut text = format!("{}\n", entries[0].group);
     for Entry { name, about, on, .. } in entries {

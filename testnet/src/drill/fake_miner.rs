@@ -1,4 +1,4 @@
-//! A server in the place of a miner. It misbehaves, and counts how often it is asked.
+//! A fake miner: a server that listens at a miner's axon, misbehaves, and counts how often it is asked.
 
 use serde_json::{Value, json};
 use std::{
@@ -35,12 +35,14 @@ const MAX_BYTES: usize = 8 << 20;
 /// More open connections are closed at once.
 const MAX_CONNECTIONS: usize = 64;
 
-/// What a stand-in does with a connection.
+/// What a fake miner does with a connection.
 #[derive(Clone, Copy)]
-pub(super) enum Manner {
+pub(super) enum Behavior {
+    /// It closes the connection at once.
     HangsUp,
+    /// It keeps the connection open, and never answers.
     IsSilent,
-    /// The number is the place in [`KINDS`].
+    /// It answers with the garbage that has this index in [`KINDS`].
     SendsGarbage(usize),
 }
 
@@ -50,29 +52,30 @@ struct Counts {
     ended: AtomicUsize,
 }
 
-/// It serves until it is dropped.
-pub(super) struct StandIn {
+/// A running fake miner. It serves until it is dropped.
+pub(super) struct FakeMiner {
     pub(super) address: SocketAddr,
     counts: Arc<Counts>,
     task: JoinHandle<()>,
 }
 
-impl Drop for StandIn {
+impl Drop for FakeMiner {
     fn drop(&mut self) {
         self.task.abort();
     }
 }
 
-impl StandIn {
-    pub(super) async fn listen(address: SocketAddr, manner: Manner) -> Result<StandIn, ApiError> {
+impl FakeMiner {
+    pub(super) async fn listen(address: SocketAddr, behavior: Behavior) -> Result<FakeMiner, ApiError> {
         let taken = |error: io::Error| {
             let remedy = "Let the miner listen at BT_AXON_IP and BT_AXON_PORT, and publish that address.";
             ApiError::invalid(format!("cannot take a miner's place at {address}: {error}"), remedy)
         };
+
         let listener = TcpListener::bind(address).await.map_err(taken)?;
         let address = listener.local_addr().map_err(taken)?;
         let counts = Arc::<Counts>::default();
-        Ok(StandIn { address, task: tokio::spawn(serve(listener, manner, counts.clone())), counts })
+        Ok(FakeMiner { address, task: tokio::spawn(serve(listener, behavior, counts.clone())), counts })
     }
 
     /// The connections that were opened.
@@ -85,43 +88,49 @@ impl StandIn {
         self.counts.ended.load(Ordering::Relaxed)
     }
 
-    /// Frees the port.
-    pub(super) async fn leave(mut self) {
+    /// Stops serving, and waits until the port is free.
+    pub(super) async fn stop(mut self) {
         self.task.abort();
         let _ = (&mut self.task).await;
     }
 }
 
-async fn serve(listener: TcpListener, manner: Manner, counts: Arc<Counts>) {
+async fn serve(listener: TcpListener, behavior: Behavior, counts: Arc<Counts>) {
     let mut open = JoinSet::new();
     while let Ok((stream, _)) = listener.accept().await {
         counts.asked.fetch_add(1, Ordering::Relaxed);
         let counts = counts.clone();
+
+        // Forget the connections that have ended, so that only open ones count against the limit.
         while open.try_join_next().is_some() {}
         if open.len() < MAX_CONNECTIONS {
             open.spawn(async move {
                 // The validator may hang up at any time.
-                let _ = answer(stream, manner).await;
+                let _ = answer(stream, behavior).await;
                 counts.ended.fetch_add(1, Ordering::Relaxed);
             });
         }
     }
 }
 
-async fn answer(mut stream: TcpStream, manner: Manner) -> io::Result<()> {
-    match manner {
-        Manner::HangsUp => return Ok(()),
-        Manner::IsSilent => {}
-        Manner::SendsGarbage(kind) => {
+async fn answer(mut stream: TcpStream, behavior: Behavior) -> io::Result<()> {
+    match behavior {
+        Behavior::HangsUp => return Ok(()),
+        Behavior::IsSilent => {}
+        Behavior::SendsGarbage(kind) => {
             let mut request = Vec::new();
-            while body_of(&request).is_none()
-                && request.len() < MAX_BYTES
-                && stream.read_buf(&mut request).await? > 0
-            {}
+            while body_of(&request).is_none() && request.len() < MAX_BYTES {
+                if stream.read_buf(&mut request).await? == 0 {
+                    break;
+                }
+            }
+
             stream.write_all(&garbage(kind, body_of(&request).unwrap_or_default())).await?;
             stream.shutdown().await?;
         }
     }
+
+    // Keep the connection open until the validator closes it.
     copy(&mut stream, &mut sink()).await.map(drop)
 }
 
@@ -130,6 +139,7 @@ fn body_of(request: &[u8]) -> Option<&[u8]> {
     if !request.first()?.is_ascii_uppercase() {
         return Some(&[]);
     }
+
     let (head, body) = request.split_at(request.windows(4).position(|bytes| bytes == b"\r\n\r\n")? + 4);
     let head = String::from_utf8_lossy(head).to_lowercase();
     let length =
@@ -137,18 +147,23 @@ fn body_of(request: &[u8]) -> Option<&[u8]> {
     body.get(..length.unwrap_or(0))
 }
 
+/// The answer of this kind to a request with this body. [`KINDS`] describes each.
 fn garbage(kind: usize, question: &[u8]) -> Vec<u8> {
     let http = |status: &str, length: usize, body: &str| {
         let head = "Content-Type: application/json\r\nConnection: close\r\nContent-Length";
         format!("HTTP/1.1 {status}\r\n{head}: {length}\r\n\r\n{body}").into_bytes()
     };
     let ok = |body: &str| http("200 OK", body.len(), body);
+
     // The SDK's miners return the request with its empty fields filled in.
     let filled = |nonsense: Value| {
         let mut fields: serde_json::Map<_, _> = serde_json::from_slice(question).unwrap_or_default();
-        fields.values_mut().filter(|value| value.is_null()).for_each(|value| *value = nonsense.clone());
+        for value in fields.values_mut().filter(|value| value.is_null()) {
+            *value = nonsense.clone();
+        }
         ok(&Value::from(fields).to_string())
     };
+
     match kind {
         0 => b"\xff\x00 no HTTP\r\n\r\n".to_vec(),
         1 => http("500 Internal Server Error", 13, "<html></html>"),
