@@ -36,7 +36,8 @@ pub struct Config {
     /// The height and id of a block that the operator trusts. The node accepts only snapshots of a chain that contains
     /// this block, even if former authorities have signed a conflicting chain.
     pub trust: Option<(u64, BlockId)>,
-    /// The initial limit for the length of a snapshot chunk (see rule 6 of [`crate::snapshot`]).
+    /// The initial limit for the length of a snapshot chunk. It doubles if enough authorities send longer chunks (see
+    /// [`crate::snapshot`]).
     pub chunk_bytes: usize,
 }
 

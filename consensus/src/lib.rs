@@ -33,7 +33,8 @@
 //! let (head, changes) = genesis.build()?;
 //! let key = Keypair::from_uri(&DevOptions::authority_uri(0)).expect("a development key");
 //! let network = Network { genesis: genesis.hash(), branch: 0 };
-//! let (timing, chunk_bytes) = (genesis.timing(), taonet_consensus::snapshot::MAX_CHUNK_BYTES);
+//! let timing = genesis.timing();
+//! let chunk_bytes = taonet_consensus::snapshot::MAX_CHUNK_BYTES;
 //! let config = Config { network, timing, key, trust_empty: false, trust: None, chunk_bytes };
 //! let mut out = Vec::new();
 //! let mut replica = Replica::open(config, MemoryStore::new(head, &changes, 1_000), 1_000, &mut out)?;
@@ -133,11 +134,12 @@ pub enum Error {
 }
 
 impl Error {
-    /// Returns what a client is told about this error: a stable name, an error code and a remedy.
+    /// Returns what a client is told about this error: a stable name, an error code, and a hint on what to do.
     pub const fn details(&self) -> (&'static str, Code, &'static str) {
         const fn cannot_mine(remedy: &str) -> (&str, Code, &str) {
             ("CannotMine", Code::PolicyViolation, remedy)
         }
+
         match self {
             Error::TooLong(_) | Error::Malformed | Error::TooMany => {
                 ("InvalidMessage", Code::InvalidArgument, "Run the same version as the other nodes.")

@@ -65,11 +65,12 @@ pub struct Status {
     pub precommits: u128,
 }
 
-/// What a node knows about its height in progress, for a peer that has lost its log ([`crate::double_sign_guard`]).
+/// A node's answer to [`Message::Recall`]: what it knows about its height in progress. A peer that has lost its log
+/// uses these answers to find out where it can safely vote ([`crate::double_sign_guard`]).
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Recollection {
-    /// Repeats the value in the question.
+    /// The `asked` of the question, so that the asker can ignore answers from before its restart.
     pub(crate) asked: Time,
     pub(crate) height: u64,
     /// Whether the node knows what it has signed itself.
@@ -79,7 +80,7 @@ pub struct Recollection {
     /// The first round that no node can have reached with this node's help; 0 in [`Recollection::of_old_node`].
     pub(crate) unreached_round: u32,
     pub(crate) locked_round: Option<u32>,
-    /// `None` if the node has lost them too.
+    /// The node's mode and clock; `None` if it has lost them together with its own store.
     pub(crate) settings: Option<Settings>,
 }
 
@@ -87,10 +88,15 @@ impl Recollection {
     /// Stands for the answer of a node before version 0.4.0, which cannot read the question. Such a node is taken to
     /// have its log, and to be at the height of its status.
     pub fn of_old_node(asked: Time) -> Recollection {
-        let round = None;
-        let locked_round = None;
-        let settings = None;
-        Recollection { asked, height: 0, remembers: true, round, unreached_round: 0, locked_round, settings }
+        Recollection {
+            asked,
+            height: 0,
+            remembers: true,
+            round: None,
+            unreached_round: 0,
+            locked_round: None,
+            settings: None,
+        }
     }
 
     pub(crate) fn is_of_old_node(&self) -> bool {
@@ -180,19 +186,20 @@ impl Message {
         if bytes.len() > MAX_MESSAGE_BYTES {
             return Err(Error::TooLong(bytes.len()));
         }
+
         let message = Message::try_from_slice(bytes).map_err(|_| Error::Malformed)?;
         if message.within_limits() { Ok(message) } else { Err(Error::TooMany) }
     }
 
     /// How much memory this message's calls need after decoding, in addition to their encoded size.
     pub fn extra_memory(&self) -> usize {
-        let of_one = |transaction: &Transaction| transaction.body.call.extra_memory();
+        let of_transaction = |transaction: &Transaction| transaction.body.call.extra_memory();
         match self {
-            Message::Transaction(transaction) => of_one(transaction),
-            Message::Proposal(proposed) => proposed.block.transactions.iter().map(of_one).sum(),
-            Message::Waiting(transactions) => transactions.iter().map(of_one).sum(),
+            Message::Transaction(transaction) => of_transaction(transaction),
+            Message::Proposal(proposed) => proposed.block.transactions.iter().map(of_transaction).sum(),
+            Message::Waiting(transactions) => transactions.iter().map(of_transaction).sum(),
             Message::Blocks(blocks) => {
-                blocks.iter().flat_map(|next| &next.block.transactions).map(of_one).sum()
+                blocks.iter().flat_map(|committed| &committed.block.transactions).map(of_transaction).sum()
             }
             _ => 0,
         }
@@ -237,6 +244,7 @@ impl Message {
         let is_small = |set_change: &AuthoritySetChange| {
             is_short(&set_change.certified.certificate) && set_change.authorities.len() <= MAX_AUTHORITIES
         };
+
         match self {
             Message::Transaction(_)
             | Message::Vote(_)
@@ -259,8 +267,9 @@ impl Message {
             }
             Message::Votes(votes) => votes.len() <= MAX_VOTES_PER_RESPONSE,
             Message::Blocks(blocks) => {
-                let fits =
-                    |next: &CommittedBlock| is_short(&next.certificate) && has_few_evidence(&next.block);
+                let fits = |committed: &CommittedBlock| {
+                    is_short(&committed.certificate) && has_few_evidence(&committed.block)
+                };
                 blocks.len() <= MAX_BLOCKS_PER_RESPONSE && blocks.iter().all(fits)
             }
         }
@@ -276,6 +285,7 @@ pub(crate) fn fit_blocks(blocks: impl Iterator<Item = CommittedBlock>) -> Vec<Co
         room = room.saturating_sub(size);
         fits
     };
+
     blocks.take(MAX_BLOCKS_PER_RESPONSE).take_while(fits).collect()
 }
 

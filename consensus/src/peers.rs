@@ -109,6 +109,7 @@ impl Peer {
     }
 }
 
+/// A request that waits for its response. It times out at `until`.
 #[derive(Clone, Debug)]
 struct Request {
     peer: NodeId,
@@ -152,23 +153,27 @@ impl Peers {
     }
 
     /// The peers that get the status at this heartbeat: the next few authorities, and all strangers. The turns begin
-    /// after `me`, so that nodes that start together do not all address the same peers.
+    /// after `me`, so that nodes that start together do not all address the same peers. `is_moving` says that blocks
+    /// are being decided.
     pub(crate) fn status_receivers(
         &mut self,
         me: NodeId,
         authorities: &AuthoritySet,
         is_moving: bool,
     ) -> Vec<NodeId> {
-        let (mut turn, mut receivers): (Vec<_>, Vec<_>) =
+        let (mut in_turn, mut receivers): (Vec<_>, Vec<_>) =
             self.ids().partition(|id| authorities.power(id) > 0);
+
+        // Continue after the authority that was told last.
         let last = self.last_told.unwrap_or(me);
-        let next = turn.partition_point(|id| *id <= last);
-        turn.rotate_left(next);
-        if turn.len() > STATUSES_PER_HEARTBEAT {
-            turn.truncate(if is_moving { 1 } else { STATUSES_PER_HEARTBEAT });
+        let next = in_turn.partition_point(|id| *id <= last);
+        in_turn.rotate_left(next);
+        if in_turn.len() > STATUSES_PER_HEARTBEAT {
+            in_turn.truncate(if is_moving { 1 } else { STATUSES_PER_HEARTBEAT });
         }
-        self.last_told = turn.last().copied();
-        receivers.append(&mut turn);
+        self.last_told = in_turn.last().copied();
+
+        receivers.append(&mut in_turn);
         receivers.sort_unstable();
         receivers
     }
@@ -181,12 +186,17 @@ impl Peers {
 
     /// Records that `peer` has caught up, and returns whether that is new.
     pub(crate) fn catches_up(&mut self, peer: &NodeId) -> bool {
-        self.all.get_mut(peer).is_some_and(|peer| !std::mem::replace(&mut peer.has_caught_up, true))
+        let Some(peer) = self.all.get_mut(peer) else { return false };
+        let is_new = !peer.has_caught_up;
+        peer.has_caught_up = true;
+        is_new
     }
 
     /// Adapts the rate limits and the request in progress to a clock that may have been set back to `now`.
     pub(crate) fn set_clock_back(&mut self, now: Time) {
-        self.all.values_mut().for_each(|peer| peer.limiter.updated = peer.limiter.updated.min(now));
+        for peer in self.all.values_mut() {
+            peer.limiter.updated = peer.limiter.updated.min(now);
+        }
         if let Some(request) = &mut self.request {
             request.until = now.saturating_add(MAX_RESPONSE_MS);
         }
@@ -239,14 +249,20 @@ impl Peers {
         if self.is_waiting(now) {
             return None;
         }
+
+        // Every second request goes to an authority, if one is ahead, so that strangers alone cannot stall this
+        // node.
         let is_authority = |id: &NodeId| authorities.power(id) > 0;
         self.asked_authority =
             !self.asked_authority && self.ahead(height.saturating_add(lead)).any(|(id, _)| is_authority(&id));
         let can_be_asked = |(id, _): &(NodeId, &Peer)| !self.asked_authority || is_authority(id);
         let ahead = || self.ahead(height.saturating_add(lead)).filter(can_be_asked);
+
+        // Among the peers with the best rank, take the one after the peer that was asked last.
         let lowest = ahead().map(|(_, peer)| peer.rank(height)).min()?;
         let best = || ahead().filter(|(_, peer)| peer.rank(height) == lowest).map(|(id, _)| id);
         let next = best().find(|id| Some(*id) > self.last_asked).or_else(|| best().next())?;
+
         self.last_asked = Some(next);
         self.request(next, Message::Fetch(height), now);
         Some(next)
@@ -260,6 +276,7 @@ impl Peers {
                 peer.overdue = Some(first);
             }
         }
+
         self.request.is_some()
     }
 

@@ -175,15 +175,20 @@ pub(crate) fn fit_chunks<I: Iterator<Item = Entry>>(
 ) -> (Vec<Chunk>, bool) {
     let mut chunks = Vec::new();
     let mut room = MAX_RESPONSE_BYTES;
+
     for index in wanted {
         let (entries, left) = fit_entries(entries(index, &from.key), &from, room);
         match left {
             None if chunks.is_empty() => return (vec![Chunk { index, entries }], true),
             None => break,
-            Some(left) => (room, from) = (left, Position::default()),
+            Some(left) => {
+                room = left;
+                from = Position::default();
+            }
         }
         chunks.push(Chunk { index, entries });
     }
+
     (chunks, false)
 }
 
@@ -196,18 +201,24 @@ fn fit_entries(
 ) -> (Vec<Entry>, Option<usize>) {
     let mut fitted = Vec::new();
     for (key, mut value) in entries {
+        // Skip the part of this value that was already sent.
         if key == from.key {
             value.drain(..value.len().min(from.bytes as usize));
             if value.is_empty() {
                 continue;
             }
         }
+
         let size = size(&key, &value);
         let Some(left) = room.checked_sub(size) else {
+            // Send as much of the value as fits.
             value.truncate(value.len().saturating_sub(size - room));
-            fitted.extend(Some((key, value)).filter(|(_, value)| !value.is_empty()));
+            if !value.is_empty() {
+                fitted.push((key, value));
+            }
             return (fitted, None);
         };
+
         room = left;
         fitted.push((key, value));
     }

@@ -205,7 +205,7 @@ struct StoredBlock {
 enum Operation {
     Append,
     SetControl { before: Control },
-    Commit { log_before: Vec<WalEntry>, forgotten: Option<Box<StoredBlock>> },
+    Commit { log_before: Vec<WalEntry>, pruned: Option<Box<StoredBlock>> },
 }
 
 impl MemoryStore {
@@ -213,6 +213,7 @@ impl MemoryStore {
     pub fn new(head: Head, genesis: &Changes, history: u64) -> MemoryStore {
         let mut state = MemoryState::default();
         state.apply(genesis);
+
         MemoryStore {
             state,
             head,
@@ -232,10 +233,12 @@ impl MemoryStore {
     /// Reverts the last block. Returns `false` if that block is no longer stored.
     pub fn revert(&mut self) -> bool {
         let Some(kept) = self.blocks.remove(&self.head.height) else { return false };
+
         self.set_changes.remove(&self.head.height);
         self.state.apply(&kept.undo);
         self.head = kept.head_before;
         self.log.clear();
+
         true
     }
 
@@ -257,16 +260,17 @@ impl MemoryStore {
             match self.unsynced.pop_back() {
                 Some(Operation::Append) => drop(self.log.pop()),
                 Some(Operation::SetControl { before }) => self.control = before,
-                Some(Operation::Commit { log_before, forgotten }) => {
+                Some(Operation::Commit { log_before, pruned }) => {
                     self.revert();
                     self.log = log_before;
-                    if let Some(kept) = forgotten {
+                    if let Some(kept) = pruned {
                         self.blocks.insert(kept.block.block.header.height, *kept);
                     }
                 }
                 None => {}
             }
         }
+
         self.unsynced.clear();
     }
 }
@@ -321,19 +325,24 @@ impl Store for MemoryStore {
     }
 
     fn commit(&mut self, block: &CommittedBlock, outcome: &Outcome, log: &[WalEntry]) {
+        // The changes that revert the block must be computed from the state before it.
         let undo = self.state.undo_of(&outcome.changes);
         self.state.apply(&outcome.changes);
+
         let head_before = std::mem::replace(&mut self.head, next_head(&block.block, outcome));
         self.blocks.insert(self.head.height, StoredBlock { block: block.clone(), undo, head_before });
+
         if changes_authorities(&block.block.header) {
             let set_change =
                 AuthoritySetChange { certified: block.into(), authorities: outcome.authorities.clone() };
             self.set_changes.insert(self.head.height, set_change);
         }
+
+        // Keep the old log and the block that drops out of the history, so that `lose_power` can restore them.
         let log_before = std::mem::replace(&mut self.log, log.to_vec());
         let oldest = self.head.height.checked_sub(self.history);
-        let forgotten = oldest.and_then(|oldest| self.blocks.remove(&oldest)).map(Box::new);
-        self.unsynced.push_back(Operation::Commit { log_before, forgotten });
+        let pruned = oldest.and_then(|oldest| self.blocks.remove(&oldest)).map(Box::new);
+        self.unsynced.push_back(Operation::Commit { log_before, pruned });
     }
 
     fn undo(&self, height: u64) -> Option<Changes> {
@@ -365,10 +374,12 @@ impl Store for MemoryStore {
     fn take_snapshot(&mut self, manifest: &SnapshotManifest, differences: &Changes) {
         let mut state = self.state.clone();
         state.apply(differences);
+
         let mut chunks = BTreeMap::<u16, Vec<Entry>>::new();
         for (key, value) in state.scan(&[]) {
             chunks.entry(chunk_of(&key)).or_default().push((key, value));
         }
+
         self.snapshot = Some((manifest.clone(), chunks));
     }
 
@@ -384,10 +395,12 @@ impl Store for MemoryStore {
 
     fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[WalEntry]) {
         let Some((manifest, chunks)) = &self.snapshot else { return };
+
         let entries = chunks.values().flatten().cloned();
         self.state = MemoryState::default();
         self.state.apply(&entries.map(|(key, value)| (key, Some(value))).collect());
         self.head = manifest.head();
+
         self.set_changes =
             set_changes.iter().map(|set_change| (set_change.height(), set_change.clone())).collect();
         self.blocks.clear();

@@ -165,6 +165,7 @@ impl Agreement {
         if self.decided.is_some() {
             return;
         }
+
         match input {
             Input::Start if self.step == Step::Waiting => self.start_round(0, out),
             Input::Start => {}
@@ -176,6 +177,8 @@ impl Agreement {
             Input::Abstain { authority, below } => drop(self.abstentions.insert(authority, below)),
             Input::Join { me, round, locked } => self.join_late(me, round, locked, out),
         }
+
+        // Apply the paper's `upon` clauses until none applies any more.
         while self.decided.is_none() && self.fire(out) {}
     }
 
@@ -184,6 +187,7 @@ impl Agreement {
         if proposal.height != self.height || expected != Some(proposal.proposer) {
             return;
         }
+
         if let Some(round) = self.window.at(self.round, proposal.round) {
             let evidence = round.add_proposal(&proposal, validity);
             out.extend(evidence.map(|evidence| Output::Equivocation(Box::new(evidence))));
@@ -196,10 +200,15 @@ impl Agreement {
     fn count_polka(&mut self, proposal: Proposal, out: &mut Vec<Output>) {
         let voters = proposal.polka.iter().map(|vote| &vote.voter);
         let is_polka = has_consistent_polka(&proposal) && self.authorities.is_quorum(self.power_of(voters));
-        let Some(valid_round) = proposal.valid_round.filter(|_| is_polka) else { return };
+        if !is_polka {
+            return;
+        }
+        let Some(valid_round) = proposal.valid_round else { return };
+
         if let Some(round) = self.window.at(self.round, proposal.round) {
             round.justified.insert((valid_round, proposal.value));
         }
+
         for vote in proposal.polka {
             self.keep_vote(vote, out);
         }
@@ -210,14 +219,17 @@ impl Agreement {
         if vote.height != self.height || power == 0 {
             return;
         }
+
         if let Some(round) = self.window.at(self.round, vote.round) {
             let conflict = round.tally_mut(vote.kind).add(vote.clone(), power);
             out.extend(conflict.map(|first| Output::Equivocation(Box::new(Evidence::Votes(first, vote)))));
         } else if vote.round > self.round && self.is_latest(&vote) {
+            // The round is too far ahead to be stored in full. The vote can still make this node skip ahead (L55).
             self.beyond.insert(vote.voter, vote);
         }
     }
 
+    /// Whether `vote` is for a later round than the voter's entry in `beyond`.
     fn is_latest(&self, vote: &Vote) -> bool {
         self.beyond.get(&vote.voter).is_none_or(|known| known.round < vote.round)
     }
@@ -255,12 +267,13 @@ impl Agreement {
     /// Whether a vote would change anything, so that its signature is worth checking.
     pub fn wants_vote(&self, vote: &Vote) -> bool {
         let counts = vote.height == self.height && self.authorities.power(&vote.voter) > 0;
-        let news = match self.window.get(vote.round) {
+        let is_new = match self.window.get(vote.round) {
             Some(round) => !round.tally(vote.kind).knows(vote),
             None if Window::covers(self.round, vote.round) => true,
             None => vote.round > self.round && self.is_latest(vote),
         };
-        counts && news
+
+        counts && is_new
     }
 
     /// Whether all messages of `round` are kept. For rounds too far ahead, only the latest vote of each authority is
@@ -272,11 +285,13 @@ impl Agreement {
     /// Whether a proposal would change anything. The proposal must be new, come from the proposer of its round, and be
     /// at most one round ahead. Its round must have fewer than two proposals so far.
     pub fn wants_proposal(&self, proposal: &Proposal) -> bool {
-        let ours = proposal.height == self.height && self.proposer(proposal.round) == Some(proposal.proposer);
+        let is_from_proposer =
+            proposal.height == self.height && self.proposer(proposal.round) == Some(proposal.proposer);
         let near =
             proposal.round <= self.round.saturating_add(1) && Window::covers(self.round, proposal.round);
-        let news = self.window.get(proposal.round).is_none_or(|round| round.wants_proposal(proposal));
-        ours && near && news
+        let is_new = self.window.get(proposal.round).is_none_or(|round| round.wants_proposal(proposal));
+
+        is_from_proposer && near && is_new
     }
 
     /// Whether exactly this vote, including its signature, was counted.
@@ -310,6 +325,7 @@ impl Agreement {
             let proposers = round.proposals.iter().map(|(proposal, _)| &proposal.proposer);
             votes.map(|vote| &vote.voter).chain(proposers).map(move |author| (number, author))
         });
+
         self.beyond.iter().map(|(voter, vote)| (vote.round, voter)).chain(in_window)
     }
 
@@ -343,6 +359,7 @@ impl Agreement {
     ) -> Option<Certificate> {
         let mut power = 0;
         let mut signatures = Vec::new();
+
         for authority in self.authorities.iter() {
             if self.authorities.is_quorum(power) {
                 break;
@@ -352,6 +369,7 @@ impl Agreement {
                 signatures.push((authority.id, signature));
             }
         }
+
         let certificate = Certificate { height: self.height, round, value, signatures };
         self.authorities.is_quorum(power).then_some(certificate)
     }
@@ -362,6 +380,7 @@ impl Agreement {
 /// must be empty.
 pub(crate) fn has_consistent_polka(proposal: &Proposal) -> bool {
     let Some(valid_round) = proposal.valid_round else { return proposal.polka.is_empty() };
+
     let expected = (proposal.height, valid_round, VoteKind::Prevote, Some(proposal.value));
     let fits = |vote: &Vote| (vote.height, vote.round, vote.kind, vote.value) == expected;
     let voters: BTreeSet<_> = proposal.polka.iter().map(|vote| vote.voter).collect();

@@ -23,12 +23,14 @@ use taonet_chain::genesis::Timing;
 /// Milliseconds since the Unix epoch.
 pub type Time = u64;
 
-/// The tolerance of rule 2 is the length of a slot divided by this number.
+/// A proposer counts as punctual while it is late by at most the length of a slot divided by this number.
 const PUNCTUAL_PART: u64 = 10;
 
 /// When the next height starts. `parent` is the timestamp of the last block, and `decided` is the time at which this
 /// node decided that block.
 pub fn start(timing: &Timing, parent: Time, decided: Time) -> Time {
+    // A parent from the future is counted from when it was decided, but from at most `max_drift_ms` before its
+    // timestamp.
     let earliest = parent.saturating_sub(timing.max_drift_ms);
     slot_after(timing, parent.min(decided.max(earliest)))
 }
@@ -58,7 +60,7 @@ pub fn timeout(timing: &Timing, round: u32, step: Step) -> Time {
 /// How often late proposals can double the timeouts. There is a limit because a faulty proposer can be late on purpose.
 const MAX_DOUBLINGS: u32 = 6;
 
-/// Lengthens the timeouts while proposals are late (rule 5).
+/// Doubles the timeouts for each late proposal, and halves them again after each height without one.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Backoff {
     doublings: u32,

@@ -41,6 +41,7 @@ pub(crate) fn node_id(peer: &PeerId) -> Option<NodeId> {
     if hash.code() != IDENTITY_HASH {
         return None;
     }
+
     let key = PublicKey::try_decode_protobuf(hash.digest()).ok()?.try_into_ed25519().ok()?;
     Some(taonet_chain::AccountId(key.to_bytes()))
 }
@@ -93,15 +94,18 @@ impl Address {
     pub(crate) fn from_multiaddr(address: &Multiaddr) -> Result<Address, Error> {
         let invalid = |reason: &str| Error::Address { text: address.to_string(), reason: reason.to_owned() };
         let mut parts = address.iter();
+
         let (ip, host) = match parts.next() {
             Some(Protocol::Ip4(ip)) => (ip.into(), None),
             Some(Protocol::Ip6(ip)) => (ip.into(), None),
             Some(Protocol::Dns4(host)) => (Ipv4Addr::UNSPECIFIED.into(), Some(host.into_owned())),
             _ => return Err(invalid("it must begin with /ip4, /ip6 or /dns4")),
         };
+
         let Some(Protocol::Tcp(port)) = parts.next() else {
             return Err(invalid("/tcp/PORT must follow the IP address or host name"));
         };
+
         let node = match (parts.next(), parts.next()) {
             (None, _) => None,
             (Some(Protocol::P2p(peer)), None) => {
@@ -109,6 +113,7 @@ impl Address {
             }
             _ => return Err(invalid("only /p2p/PEER may follow the port")),
         };
+
         Ok(Address { socket: SocketAddr::new(ip, port), host, node })
     }
 }
@@ -120,6 +125,7 @@ impl FromStr for Address {
         if let Ok(socket) = text.parse() {
             return Ok(Address::tcp(socket));
         }
+
         let invalid = |error: libp2p::multiaddr::Error| Error::Address {
             text: text.to_owned(),
             reason: error.to_string(),

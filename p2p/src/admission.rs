@@ -39,7 +39,7 @@ pub(crate) struct Admission {
     /// The incoming connections, each with its peer and the IP address that it counts against.
     incoming: HashMap<ConnectionId, (PeerId, Option<IpAddr>)>,
     /// Connections to be closed.
-    displaced: VecDeque<(PeerId, ConnectionId)>,
+    to_close: VecDeque<(PeerId, ConnectionId)>,
 }
 
 impl Admission {
@@ -50,16 +50,17 @@ impl Admission {
             next_check: Instant::now(),
             authorities: HashSet::new(),
             incoming: HashMap::new(),
-            displaced: VecDeque::new(),
+            to_close: VecDeque::new(),
         }
     }
 
-    /// Closes the connections of strangers if the process uses far too much memory (rule 3).
+    /// Closes the connections of all strangers if the process uses one and a half times its memory limit.
     pub(crate) fn check_memory(&mut self, now: Instant) {
         if now < self.next_check {
             return;
         }
         self.next_check = now + MEMORY_CHECK;
+
         let is_stranger = |peer: &PeerId| !self.authorities.contains(peer);
         let limit = self.memory_bytes.saturating_add(self.memory_bytes / 2);
         if self.incoming.values().any(|(peer, _)| is_stranger(peer)) && uses_more_than(limit) {
@@ -68,19 +69,20 @@ impl Admission {
                 "too much memory in use: closing incoming connections except those of authorities"
             );
             let closed = self.incoming.extract_if(|_, (peer, _)| is_stranger(peer));
-            self.displaced.extend(closed.map(|(connection, (peer, _))| (peer, connection)));
+            self.to_close.extend(closed.map(|(connection, (peer, _))| (peer, connection)));
         }
     }
 
     /// Accepts or refuses a connection. Another connection may be closed to make room for it.
     fn admit(&mut self, peer: &PeerId, address: Option<IpAddr>) -> Result<(), Error> {
-        let full = self.check(peer, address);
-        if full != Err(Error::TooManyConnections) {
-            return full;
+        let verdict = self.check(peer, address);
+        if verdict != Err(Error::TooManyConnections) {
+            return verdict;
         }
+
         let (newest, peer) = self.replaceable(address).ok_or(Error::TooManyConnections)?;
         self.incoming.remove(&newest);
-        self.displaced.push_back((peer, newest));
+        self.to_close.push_back((peer, newest));
         Ok(())
     }
 
@@ -88,32 +90,41 @@ impl Admission {
     /// address has at least two more connections than `address`.
     fn replaceable(&self, address: Option<IpAddr>) -> Option<(ConnectionId, PeerId)> {
         let mut counts = HashMap::<_, usize>::new();
-        let others = || self.incoming.iter().filter(|(_, (peer, _))| !self.authorities.contains(peer));
-        others().for_each(|(_, (_, from))| *counts.entry(*from).or_default() += 1);
+        let strangers = || self.incoming.iter().filter(|(_, (peer, _))| !self.authorities.contains(peer));
+
+        for (_, (_, from)) in strangers() {
+            *counts.entry(*from).or_default() += 1;
+        }
+
         let own = counts.get(&address).copied().unwrap_or(0);
         let most = counts.values().copied().max().filter(|most| *most > own + 1)?;
-        let candidates = others().filter(|(_, (_, from))| counts.get(from) == Some(&most));
+
+        // Connection ids grow, so the highest is the newest.
+        let candidates = strangers().filter(|(_, (_, from))| counts.get(from) == Some(&most));
         candidates
             .map(|(connection, (peer, _))| (*connection, *peer))
             .max_by_key(|(connection, _)| *connection)
     }
 
+    /// Checks a new connection against the limits.
     fn check(&self, peer: &PeerId, address: Option<IpAddr>) -> Result<(), Error> {
         let all = || self.incoming.values();
-        let others = || all().filter(|(peer, _)| !self.authorities.contains(peer));
+        let strangers = || all().filter(|(peer, _)| !self.authorities.contains(peer));
+
         if all().filter(|(other, _)| other == peer).count() >= CONNECTIONS_PER_PEER {
             return Err(Error::TooManyOfPeer);
         }
         if self.authorities.contains(peer) {
             return Ok(());
         }
+
         let is_remote = address.is_none_or(|address| !address.is_loopback());
-        let of_address = others().filter(|(_, other)| *other == address).count();
+        let of_address = strangers().filter(|(_, other)| *other == address).count();
         if is_remote && of_address >= self.max_connections.div_ceil(PART_PER_ADDRESS) {
             Err(Error::TooManyOfAddress)
         } else if uses_more_than(self.memory_bytes) {
             Err(Error::TooMuchMemory)
-        } else if others().count() >= self.max_connections {
+        } else if strangers().count() >= self.max_connections {
             Err(Error::TooManyConnections)
         } else {
             Ok(())
@@ -172,7 +183,7 @@ impl NetworkBehaviour for Admission {
 
     fn poll(&mut self, _: &mut Context<'_>) -> Poll<ToSwarm<Infallible, THandlerInEvent<Self>>> {
         // No waker is needed, because the swarm is polled anyway after each accepted connection and each memory check.
-        self.displaced.pop_front().map_or(Poll::Pending, |(peer_id, connection)| {
+        self.to_close.pop_front().map_or(Poll::Pending, |(peer_id, connection)| {
             Poll::Ready(ToSwarm::CloseConnection { peer_id, connection: CloseConnection::One(connection) })
         })
     }
@@ -221,7 +232,7 @@ mod tests {
             if result.is_ok() {
                 admission.incoming.insert(ConnectionId::new_unchecked(at), (peer, ip(last)));
             }
-            (result, admission.displaced.pop_front().map(|(_, connection)| connection))
+            (result, admission.to_close.pop_front().map(|(_, connection)| connection))
         };
         let newest = |at| Some(ConnectionId::new_unchecked(at));
         assert_eq!(connect(&mut admission, 4, 3), (Ok(()), newest(3)));
@@ -254,7 +265,7 @@ mod tests {
         for (memory_bytes, closed) in [(usize::MAX, vec![]), (0, vec![stranger])] {
             admission.memory_bytes = memory_bytes;
             admission.check_memory(admission.next_check);
-            assert_eq!(admission.displaced, closed);
+            assert_eq!(admission.to_close, closed);
         }
     }
 

@@ -32,6 +32,7 @@ pub(crate) struct Batch {
     /// Encoded messages, in the order in which the node gets them.
     waiting: VecDeque<Vec<u8>>,
     accepted: Vec<Vec<u8>>,
+    /// How many transactions the batch had when it arrived.
     length: usize,
 }
 
@@ -41,10 +42,12 @@ impl SwarmLoop {
         let mut batch = Vec::new();
         let mut bytes = 0;
         let mut messages = messages.into_iter().peekable();
+
         while let Some(message) = messages.next() {
             self.metrics.sent(Lane::Transactions, message.len());
             bytes += message.len();
             batch.push(message);
+
             if messages.peek().is_none() || batch.len() == BATCH_TRANSACTIONS || bytes >= BATCH_BYTES {
                 self.publish(self.names.transactions.hash(), codec::batch(&mem::take(&mut batch)));
                 bytes = 0;
@@ -52,6 +55,7 @@ impl SwarmLoop {
         }
     }
 
+    /// Delivers the transactions of a received batch one by one. Stops at the first that is malformed or dropped.
     pub(crate) fn on_batch(
         &mut self,
         peer: PeerId,
@@ -65,6 +69,7 @@ impl SwarmLoop {
         if self.batches.contains_key(&id) {
             return self.report(&id, &peer, MessageAcceptance::Ignore);
         }
+
         let mut batch = Batch { length: messages.len(), ..Batch::default() };
         for bytes in messages {
             let Ok(message) = codec::read_message(&bytes) else {
@@ -76,12 +81,14 @@ impl SwarmLoop {
             }
             batch.waiting.push_back(bytes);
         }
+
         if !batch.waiting.is_empty() {
             self.batches.insert(id, batch);
         }
     }
 
-    /// Whether an ignored gossip message of the kind `lane` counts as a useless message from `peer` (rule 3).
+    /// Whether an ignored gossip message of the kind `lane` counts as a useless message from `peer`. Transactions from
+    /// authorities never do.
     pub(crate) fn counts_as_useless(&self, peer: &PeerId, lane: Lane) -> bool {
         lane != Lane::Transactions || !self.swarm.behaviour().admission.authorities.contains(peer)
     }
@@ -89,7 +96,13 @@ impl SwarmLoop {
     /// Records the verdict on the next transaction of a batch. Returns `false` if `id` does not belong to a batch.
     pub(crate) fn judge_batch(&mut self, peer: &PeerId, id: &MessageId, is_accepted: bool) -> bool {
         let Some(batch) = self.batches.get_mut(id) else { return false };
-        batch.accepted.extend(batch.waiting.pop_front().filter(|_| is_accepted));
+        if let Some(transaction) = batch.waiting.pop_front()
+            && is_accepted
+        {
+            batch.accepted.push(transaction);
+        }
+
+        // After the last verdict, forward the whole batch, or else publish only the accepted transactions.
         if batch.waiting.is_empty()
             && let Some(Batch { accepted, length, .. }) = self.batches.remove(id)
         {

@@ -26,14 +26,17 @@ impl SwarmLoop {
         self.branch = branch;
         self.bodies = BodyCache::default();
         self.batches.clear();
+
+        // Give up the fetches of announced messages, which belong to the old branch.
         for (_, pending) in self.pending.extract_if(|_, pending| pending.fetch.is_some()) {
             self.peers.release(&pending.peer, pending.bytes);
         }
+
         self.events.clear();
         self.events.push(Lane::Agreement, Event::Branch, 0);
     }
 
-    /// Outgoing bytes with the prefix of rule 1.
+    /// Puts the prefix that names our branch in front of outgoing bytes. Branch 0 has no prefix.
     pub(crate) fn with_branch(&self, bytes: Vec<u8>) -> Vec<u8> {
         match self.branch {
             0 => bytes,
@@ -41,12 +44,13 @@ impl SwarmLoop {
         }
     }
 
-    /// Received bytes without their prefix; `None` if they belong to another branch (rule 2).
+    /// Received bytes without their prefix; `None` if they belong to another branch.
     pub(crate) fn of_our_branch<'a>(&mut self, peer: PeerId, bytes: &'a [u8]) -> Option<&'a [u8]> {
         let (branch, rest) = split(bytes);
         if branch == self.branch {
             return Some(rest);
         }
+
         let is_authority = self.swarm.behaviour().admission.authorities.contains(&peer);
         if !is_authority && self.peers.add_useless(&peer, 1, Instant::now()) {
             self.add_violation(peer, Violation::Useless);

@@ -1,5 +1,7 @@
-//! The requests and messages that nodes have learned since the first release. A node names them in its agent version.
-//! An older node would count them as malformed, so it gets none that it has not named.
+//! Optional features of the protocol, which were added after the first release.
+//!
+//! A node lists its capabilities as words in its agent version. An older node would count an unknown request or message
+//! as malformed, so a peer is sent only those whose capability it has listed.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Capability {
@@ -20,6 +22,7 @@ pub(crate) fn agent_version() -> String {
 }
 
 impl Capability {
+    /// The capabilities that a peer lists in its agent version.
     pub(crate) fn named_in(agent_version: &str) -> Vec<Capability> {
         let named = WORDS.iter().filter(|(_, word)| agent_version.split(' ').any(|named| named == *word));
         named.map(|(capability, _)| *capability).collect()

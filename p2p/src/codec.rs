@@ -55,6 +55,7 @@ impl Names {
         let base = format!("/taonet/3/{}/{}", network.genesis, network.branch);
         let direct = StreamProtocol::try_from_owned(format!("{base}/direct"))
             .map_err(|error| Error::Setup(error.to_string()))?;
+
         Ok(Names {
             gossip: format!("{base}/gossip"),
             direct,
@@ -119,6 +120,7 @@ pub(crate) fn batch(messages: &[Vec<u8>]) -> Vec<u8> {
     }
 }
 
+/// Decodes a gossip payload, and checks its limits.
 pub(crate) fn read_payload(bytes: &[u8]) -> io::Result<Payload> {
     match bytes.split_first() {
         Some((&INLINE, message)) if message.len() <= GOSSIP_BYTES => {
@@ -128,6 +130,7 @@ pub(crate) fn read_payload(bytes: &[u8]) -> io::Result<Payload> {
             Ok(announcement) if announcement.is_plausible() => Ok(Payload::Announced(announcement)),
             _ => Err(invalid("the announcement is malformed or has an invalid length")),
         },
+        // Check the number of transactions before decoding them.
         Some((&BATCH, messages)) => match u32::deserialize(&mut &*messages)? as usize {
             2..=BATCH_TRANSACTIONS => Ok(Payload::Batch(borsh::from_slice(messages)?)),
             _ => Err(invalid("a batch has too few or too many transactions")),
@@ -149,7 +152,7 @@ pub(crate) enum Request {
     Body(Hash),
     /// Lists the nodes that get the sender's votes directly ([`crate::reach`]).
     Reach(Vec<NodeId>),
-    /// Asks how the receiver is ([`crate::reports`]).
+    /// Asks for the receiver's report on its health ([`crate::reports`]).
     Report,
 }
 
@@ -190,6 +193,7 @@ impl Frames {
         if length as usize > self.limit {
             return Err(invalid("the frame exceeds the limit"));
         }
+
         let mut frame = Vec::new();
         while frame.len() < length as usize {
             // The buffer grows with the bytes that arrive, not with the announced length.
@@ -197,6 +201,7 @@ impl Frames {
             frame.extend_from_slice(&[0; 4_096][..(length as usize - start).min(4_096)]);
             io.read_exact(&mut frame[start..]).await?;
         }
+
         T::try_from_slice(&frame).map_err(|error| invalid(&error.to_string()))
     }
 
@@ -207,6 +212,7 @@ impl Frames {
     ) -> io::Result<()> {
         let frame = borsh::to_vec(&value)?;
         let length = u32::try_from(frame.len()).map_err(|_| invalid("the frame exceeds 4 GiB"))?;
+
         io.write_all(&length.to_le_bytes()).await?;
         io.write_all(&frame).await
     }

@@ -66,24 +66,26 @@ impl Target {
 #[derive(Debug, Default)]
 pub(crate) struct Dialer {
     targets: Vec<Target>,
-    /// The addresses of the configuration, and the channel for their nodes (rule 5).
-    configured: (Vec<Address>, watch::Sender<Vec<Option<NodeId>>>),
+    /// The addresses of the configuration.
+    configured: Vec<Address>,
+    /// Publishes which node was found at each configured address.
+    configured_nodes: watch::Sender<Vec<Option<NodeId>>>,
 }
 
 impl Dialer {
-    /// Rule 5. The addresses must be targets already.
+    /// Returns a channel with the nodes at these configured addresses. The addresses must be targets already.
     pub(crate) fn watch(&mut self, addresses: Vec<Address>) -> watch::Receiver<Vec<Option<NodeId>>> {
-        self.configured.0 = addresses;
+        self.configured = addresses;
         self.publish();
-        self.configured.1.subscribe()
+        self.configured_nodes.subscribe()
     }
 
+    /// Updates the channel of [`Dialer::watch`], if a node at a configured address has changed.
     fn publish(&self) {
-        let (addresses, channel) = &self.configured;
-        let targets = self.targets.iter().filter(|target| addresses.contains(&target.address));
+        let targets = self.targets.iter().filter(|target| self.configured.contains(&target.address));
         let nodes = Vec::from_iter(targets.map(|target| target.peer.as_ref().and_then(node_id)));
-        if *channel.borrow() != nodes {
-            channel.send_replace(nodes);
+        if *self.configured_nodes.borrow() != nodes {
+            self.configured_nodes.send_replace(nodes);
         }
     }
 
@@ -94,6 +96,7 @@ impl Dialer {
         if known || self.targets.len() >= DIAL_TARGETS {
             return false;
         }
+
         let peer = address.node().as_ref().and_then(peer_id);
         self.targets.push(Target { address, peer, state: State::Waiting(now), pause: FIRST_RETRY });
         true
@@ -104,10 +107,13 @@ impl Dialer {
         loop {
             let first = State::Waiting(self.next_wake().filter(|at| *at <= now)?);
             let target = self.targets.iter_mut().find(|target| target.state == first)?;
+
+            // The peer may be connected already, because it dialed this node or has another address.
             if let Some(peer) = target.peer.filter(&is_connected) {
                 target.state = State::Connected(peer);
                 continue;
             }
+
             let dial = target.dial();
             target.state = State::Dialing(dial.connection_id());
             return Some(dial);
@@ -122,10 +128,11 @@ impl Dialer {
                 target.state = State::Connected(peer);
             }
         }
+
         self.publish();
     }
 
-    /// Sets the pause before the next dial of a peer (rule 2).
+    /// Sets the pause before the next dial of a peer.
     pub(crate) fn set_pause(&mut self, peer: PeerId, pause: Duration) {
         for target in self.targets.iter_mut().filter(|target| target.peer == Some(peer)) {
             target.pause = pause;
@@ -166,12 +173,16 @@ impl Dialer {
 
     /// The time of the next dial; `None` if no target waits, or if a dial must end first.
     pub(crate) fn next_wake(&self) -> Option<Instant> {
+        let dialing = self.targets.iter().filter(|target| matches!(target.state, State::Dialing(_)));
+        if dialing.count() >= DIALS {
+            return None;
+        }
+
         let waiting = self.targets.iter().filter_map(|target| match target.state {
             State::Waiting(at) => Some(at),
             _ => None,
         });
-        let dialing = self.targets.iter().filter(|target| matches!(target.state, State::Dialing(_)));
-        waiting.min().filter(|_| dialing.count() < DIALS)
+        waiting.min()
     }
 }
 

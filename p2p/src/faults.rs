@@ -126,22 +126,28 @@ impl Delays {
     pub fn send_time(&mut self, now: Instant, link: &Link, bytes: usize) -> Instant {
         let packets = bytes.div_ceil(PACKET_BYTES).max(1);
         let delay = (0..packets).map(|_| self.packet_delay(link)).max().unwrap_or_default();
+
         let due = (now + delay).max(self.last.unwrap_or(now));
         self.last = Some(due);
         due
     }
 
     fn packet_delay(&mut self, link: &Link) -> Duration {
-        let [latency, jitter] = [link.latency_ms, link.jitter_ms].map(Duration::from_millis);
+        // A random delay between `latency - jitter` and `latency + jitter`, in steps of a microsecond.
+        let latency = Duration::from_millis(link.latency_ms);
+        let jitter = Duration::from_millis(link.jitter_ms);
         let varied =
             Duration::from_micros(self.below(link.jitter_ms.saturating_mul(2_000).saturating_add(1)));
         let mut delay = (latency + varied).saturating_sub(jitter);
+
+        // Each loss adds a retransmission, whose timeout doubles.
         for retry in 0..RETRIES {
             if self.below(MILLION) >= u64::from(link.loss_ppm) {
                 break;
             }
             delay += RETRANSMISSION * 2u32.pow(retry);
         }
+
         delay
     }
 

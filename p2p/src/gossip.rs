@@ -47,7 +47,7 @@ type HandlerEvent = THandlerOutEvent<Gossipsub>;
 #[derive(Debug)]
 pub(crate) enum GossipEvent {
     Library(gossipsub::Event),
-    /// A frame broke rule 4, and was dropped.
+    /// A frame was malformed or exceeded the rate limit, and was dropped.
     Violation(PeerId, Violation),
 }
 
@@ -71,11 +71,18 @@ impl Gossip {
             WhitelistSubscriptionFilter(topics.clone().into()),
         )
         .map_err(|error| Error::Setup(error.to_owned()))?;
+
         for topic in [&names.agreement, &names.transactions] {
             inner.subscribe(topic).map_err(|error| Error::Setup(error.to_string()))?;
         }
-        let (control_frames, violations) = Default::default();
-        Ok(Gossip { inner, topics, control_frames, period_start: Instant::now(), violations })
+
+        Ok(Gossip {
+            inner,
+            topics,
+            control_frames: HashMap::new(),
+            period_start: Instant::now(),
+            violations: VecDeque::new(),
+        })
     }
 
     /// The peers to which votes and proposals are forwarded.
@@ -83,11 +90,12 @@ impl Gossip {
         self.inner.mesh_peers(&self.topics[0])
     }
 
-    /// Checks a frame against rule 4.
+    /// Checks that a frame has either one message or only control data, and limits the rate of the latter.
     fn check(&mut self, connection: ConnectionId, event: &HandlerEvent) -> Result<(), Violation> {
         let HandlerEvent::Message { rpc, invalid_messages } = event else { return Ok(()) };
         // The library adds one control message (for extensions) to every decoded frame. Do not count it.
         let controls = rpc.control_msgs.len().saturating_sub(1);
+
         match (&rpc.messages[..], controls, rpc.subscriptions.len(), invalid_messages.len()) {
             ([message], 0, 0, 0) if self.is_well_formed(message) => Ok(()),
             ([], 0 | 1, 0..=2, 0) => self.count_control_frame(connection, Instant::now()),
@@ -105,6 +113,7 @@ impl Gossip {
             && self.topics.contains(&message.topic)
     }
 
+    /// Counts a frame without a message. Fails if the connection has had too many in this period.
     pub(crate) fn count_control_frame(
         &mut self,
         connection: ConnectionId,
@@ -114,6 +123,7 @@ impl Gossip {
             self.control_frames = HashMap::new();
             self.period_start = now;
         }
+
         let count = self.control_frames.entry(connection).or_default();
         *count = count.saturating_add(1);
         if *count <= CONTROL_FRAMES { Ok(()) } else { Err(Violation::Useless) }
@@ -124,7 +134,7 @@ impl Gossip {
 pub(crate) fn config(names: &Names) -> gossipsub::ConfigBuilder {
     let mut config = gossipsub::ConfigBuilder::default();
     config
-        // This selects version 1.1. Version 1.2 would send IDONTWANT, which breaks rule 4.
+        // This selects version 1.1. Version 1.2 would send IDONTWANT, which exceeds the limit on control frames.
         .protocol_id_prefix(names.gossip.clone())
         .validation_mode(ValidationMode::Anonymous)
         .message_id_fn(message_id)

@@ -64,6 +64,7 @@ impl BodyCache {
         if self.bodies.iter().any(|body| body.hash == hash) {
             return;
         }
+
         self.bytes += bytes.len();
         self.bodies.push_back(Body { hash, bytes, sent_to: HashSet::new() });
         while self.bytes > BODY_CACHE_BYTES {
@@ -74,7 +75,9 @@ impl BodyCache {
 
     /// Applies the replica's verdict to a waiting body: an accepted body is cached, and any other body is dropped.
     pub(crate) fn judge(&mut self, id: &MessageId, is_accepted: bool) {
-        if let Some((hash, bytes)) = self.unjudged.remove(id).filter(|_| is_accepted) {
+        if let Some((hash, bytes)) = self.unjudged.remove(id)
+            && is_accepted
+        {
             self.add(hash, bytes);
         }
     }
@@ -101,6 +104,7 @@ impl SwarmLoop {
                 let Some(payload) = self.of_our_branch(peer, &message.data) else {
                     return self.report(&id, &peer, MessageAcceptance::Ignore);
                 };
+
                 match codec::read_payload(payload) {
                     Ok(Payload::Inline(inline)) => {
                         self.deliver(peer, *inline, message.data.len(), Some((id, message.topic)));
@@ -135,11 +139,13 @@ impl SwarmLoop {
         let fetches = || self.pending.values().filter(|pending| pending.fetch.is_some());
         let of_peer = fetches().filter(|pending| pending.peer == peer).count();
         let of_others = fetches().filter(|pending| !is_authority(&pending.peer)).count();
+
         let has_place = is_authority(&peer) || of_others < FETCHES;
         if !has_place || of_peer >= FETCHES_PER_PEER || !self.peers.reserve(&peer, 0) {
             self.metrics.dropped(DropReason::NotFetched);
             return self.report(&fetch.id, &peer, MessageAcceptance::Ignore);
         }
+
         let request = Ok(Request::Body(fetch.announcement.hash));
         let request = self.swarm.behaviour_mut().direct.send_request(&peer, request);
         self.pending.insert(request, Pending { peer, bytes: 0, fetch: Some(fetch) });
@@ -160,17 +166,25 @@ impl SwarmLoop {
             self.reject(peer, id, Violation::WrongTopic);
             return false;
         }
+
         // The peer may have disconnected in the meantime.
         let Some(from) = self.peers.node(&peer) else { return false };
         let lane = message.lane();
         let mut id = gossip.map(|(id, _)| id);
-        if let Some(id) = id.take_if(|_| self.is_everywhere(&message)) {
+
+        // If all nodes have this vote already, tell gossip at once not to forward it. It then needs no verdict.
+        if id.is_some()
+            && self.is_everywhere(&message)
+            && let Some(id) = id.take()
+        {
             self.report(&id, &peer, MessageAcceptance::Ignore);
         }
+
         let memory = bytes + message.extra_memory();
         let needs_verdict = id.is_some() || lane == Lane::Transactions;
         let event = Event::Received { from, message, id: needs_verdict.then(|| GossipId(id.clone(), lane)) };
         let is_delivered = self.events.push(lane, event, memory);
+
         if is_delivered {
             self.metrics.received(lane, bytes);
         } else {
@@ -180,6 +194,7 @@ impl SwarmLoop {
                 self.report(&id, &peer, MessageAcceptance::Ignore);
             }
         }
+
         is_delivered
     }
 
@@ -242,10 +257,12 @@ impl SwarmLoop {
                     // sit in this node's mempool without ever reaching a proposer.
                     Ok(Message::Transaction(_)) => self.add_violation(peer, Violation::WrongTopic),
                     // Each transaction of a page gets its own verdict, like one of a batch.
-                    Ok(Message::Waiting(page)) => page.into_iter().for_each(|transaction| {
-                        let bytes = transaction.size();
-                        self.deliver(peer, Message::Transaction(transaction), bytes, None);
-                    }),
+                    Ok(Message::Waiting(page)) => {
+                        for transaction in page {
+                            let bytes = transaction.size();
+                            self.deliver(peer, Message::Transaction(transaction), bytes, None);
+                        }
+                    }
                     Ok(message) => drop(self.deliver(peer, message, bytes.len(), None)),
                     Err(_) => self.add_violation(peer, Violation::BadBytes),
                 }
@@ -261,6 +278,7 @@ impl SwarmLoop {
         Some(pending)
     }
 
+    /// Handles the response to a request of this node: for a report, for a direct message, or for an announced body.
     fn on_response(&mut self, peer: PeerId, request: OutboundRequestId, response: Response) {
         if let Some(reply) = self.reporting.finish(request) {
             if !crate::reports::deliver(reply, response) {
@@ -268,6 +286,7 @@ impl SwarmLoop {
             }
             return;
         }
+
         let Some(pending) = self.finish(request) else { return };
         match (pending.fetch, response) {
             (None, Response::Received) => {}
@@ -289,6 +308,7 @@ impl SwarmLoop {
         }
     }
 
+    /// Delivers a fetched body, and keeps it until the replica's verdict.
     fn on_fetched(&mut self, peer: PeerId, fetch: Fetch, body: Vec<u8>) {
         let Fetch { id, topic, announcement } = fetch;
         match codec::read_message(&body) {
@@ -305,6 +325,7 @@ impl SwarmLoop {
         self.reporting.finish(request);
         let Some(pending) = self.finish(request) else { return };
         tracing::debug!(%peer, %error, "direct request failed");
+
         match pending.fetch {
             None => {
                 self.metrics.dropped(DropReason::NotAcknowledged);
@@ -318,6 +339,7 @@ impl SwarmLoop {
                 }
             }
         }
+
         // `InvalidData` means that the peer sent a malformed response. Other I/O errors mean that the connection broke.
         if matches!(error, OutboundFailure::Io(error) if error.kind() == io::ErrorKind::InvalidData) {
             self.add_violation(peer, Violation::BadBytes);

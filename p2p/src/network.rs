@@ -60,7 +60,7 @@ pub struct Network {
     pub listening: Vec<Address>,
     /// The link faults, which can be changed at any time.
     pub links: FaultControl,
-    /// Asks peers how they are, and answers them.
+    /// Asks peers for reports on their health, and answers their requests.
     #[doc(hidden)]
     pub reports: Reports,
     /// The nodes at the addresses of [`Config::peers`]; `None` for one that has no id and has not been reached.
@@ -86,6 +86,7 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
     let metrics = Metrics::new(registry);
     let (started, network) = oneshot::channel();
     let failed = |error: io::Error| Error::Setup(format!("its thread cannot start: {error}"));
+
     let body = move || {
         // `_ending` must outlive `runtime`, because the connections close when the runtime shuts down.
         let (_ending, ended) = oneshot::channel();
@@ -95,6 +96,7 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
             Ok(runtime) => runtime,
             Err(error) => return drop(started.send(Err(failed(error)))),
         };
+
         match runtime.block_on(start(config, metrics, ended)) {
             Ok((network, swarm_loop)) => {
                 // If the caller is gone, `network` is dropped, and the loop ends at once.
@@ -103,9 +105,11 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
             }
             Err(error) => drop(started.send(Err(error))),
         }
+
         // Do not wait for a slow DNS lookup.
         runtime.shutdown_background();
     };
+
     thread::Builder::new().name("network".into()).spawn(body).map_err(failed)?;
     network.await.map_err(|_| Error::Setup("its thread panicked".into()))?
 }
@@ -120,16 +124,20 @@ async fn start(
     let names = Names::of(&config.network)?;
     let links = FaultControl::new(config.link_faults)?;
     let behaviour = Behaviour::new(&key, &names, &config.limits)?;
+
     // Each direct message opens a stream. `V1Lazy` sends the message without waiting until the protocol is confirmed.
     let swarm_config = swarm::Config::with_tokio_executor()
         .with_idle_connection_timeout(IDLE_TIME)
         .with_substream_upgrade_protocol_override(Version::V1Lazy);
+
     let throttle = Throttle::new(&config.limits);
     let transport = transport::build(&key, &links, Arc::clone(&throttle), config.limits.unread_time)?;
+
     let (commands, receiver) = mpsc::channel(COMMAND_QUEUE);
     let (sender, events) = event_queue();
     let (connected, peers) = watch::channel(Vec::new());
     let (reporting, reports) = Reporting::new();
+
     let mut swarm_loop = SwarmLoop {
         swarm: Swarm::new(transport, behaviour, key.public().to_peer_id(), swarm_config),
         names,
@@ -148,8 +156,12 @@ async fn start(
         throttle,
         metrics,
     };
+
     let listening = swarm_loop.listen(&config.listen).await?;
-    config.peers.iter().for_each(|address| swarm_loop.add_target(address.clone()));
+    for address in &config.peers {
+        swarm_loop.add_target(address.clone());
+    }
     let configured = swarm_loop.dialer.watch(config.peers);
+
     Ok((Network { commands, events, peers, listening, links, reports, configured, ended }, swarm_loop))
 }

@@ -5,8 +5,8 @@
 //!    a member of this network uses them. Only admitted peers count as connected. A peer that is not admitted within
 //!    [`HANDSHAKE_TIME`] is refused.
 //! 2. Violations are counted. The count drops by one for each [`FORGIVE_AFTER`] without a new violation. A peer whose
-//!    count reaches [`VIOLATIONS`] is banned for [`BAN_TIME`]. Reconnecting does not reset the peer's [`Record`]. An
-//!    invalid message counts even if the peer has disconnected by the time it is validated.
+//!    count reaches [`VIOLATIONS`] is banned for [`BAN_TIME`]. Reconnecting does not reset the peer's [`Reputation`].
+//!    An invalid message counts even if the peer has disconnected by the time it is validated.
 //! 3. A *useless* message is valid but not needed, such as a late vote. One such message is not a violation, but too
 //!    many in a short time count as one violation ([`Limits::useless`]).
 //! 4. The direct messages that are queued for each peer are limited, so that a peer that stops reading cannot exhaust
@@ -30,14 +30,16 @@ struct Peer {
     capabilities: Option<Vec<Capability>>,
     /// The requests with messages for healing that may still be on their way.
     healing: Vec<OutboundRequestId>,
-    record: Record,
+    reputation: Reputation,
+    /// The number of direct requests to this peer that have no response yet.
     waiting: usize,
+    /// Their total length.
     waiting_bytes: usize,
 }
 
 /// The misbehavior of a peer.
 #[derive(Clone, Copy, Debug)]
-struct Record {
+struct Reputation {
     violations: u32,
     last_violation: Instant,
     /// Useless messages that are not forgiven yet.
@@ -45,34 +47,49 @@ struct Record {
     last_useless: Instant,
 }
 
-impl Record {
-    fn clean(now: Instant) -> Record {
-        Record { violations: 0, last_violation: now, useless: 0, last_useless: now }
+impl Reputation {
+    fn clean(now: Instant) -> Reputation {
+        Reputation { violations: 0, last_violation: now, useless: 0, last_useless: now }
     }
+}
+
+/// A peer whose deadline has passed, and which must be disconnected.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Overdue {
+    pub(crate) peer: PeerId,
+    pub(crate) node: NodeId,
+    /// Whether it was refused. Otherwise it has not used any of our protocols in time.
+    pub(crate) is_refused: bool,
 }
 
 /// The connected, former and banned peers.
 #[derive(Debug)]
 pub(crate) struct Peers {
     connected: HashMap<PeerId, Peer>,
-    /// The records of the last [`FORMER_PEERS`] peers that disconnected, oldest first.
-    former: VecDeque<(PeerId, Record)>,
+    /// The reputations of the last [`FORMER_PEERS`] peers that disconnected, oldest first.
+    former: VecDeque<(PeerId, Reputation)>,
+    /// The banned peers with the end of their ban, oldest first.
     bans: VecDeque<(PeerId, Instant)>,
+    /// The limit on useless messages ([`Limits::useless`]).
     useless: u32,
 }
 
 impl Peers {
     pub(crate) fn new(limits: &Limits) -> Peers {
-        let connected = HashMap::new();
-        let former = VecDeque::new();
-        let bans = VecDeque::new();
-        Peers { connected, former, bans, useless: limits.useless }
+        Peers {
+            connected: HashMap::new(),
+            former: VecDeque::new(),
+            bans: VecDeque::new(),
+            useless: limits.useless,
+        }
     }
 
     /// Adds a peer after the first connection to it.
     pub(crate) fn opened(&mut self, id: PeerId, node: NodeId, now: Instant) {
+        // A peer that reconnects keeps its reputation.
         let known = self.former.iter().position(|(former, _)| *former == id);
-        let record = known.and_then(|known| self.former.remove(known)).map(|(_, record)| record);
+        let reputation = known.and_then(|known| self.former.remove(known)).map(|(_, reputation)| reputation);
+
         self.connected.entry(id).or_insert(Peer {
             node,
             admitted: false,
@@ -81,7 +98,7 @@ impl Peers {
             refused: false,
             capabilities: None,
             healing: Vec::new(),
-            record: record.unwrap_or_else(|| Record::clean(now)),
+            reputation: reputation.unwrap_or_else(|| Reputation::clean(now)),
             waiting: 0,
             waiting_bytes: 0,
         });
@@ -90,11 +107,13 @@ impl Peers {
     /// Removes a peer after its last connection closed. Returns its node id if the peer was admitted.
     pub(crate) fn closed(&mut self, id: &PeerId) -> Option<NodeId> {
         let peer = self.connected.remove(id)?;
+
         if self.former.len() >= FORMER_PEERS {
             self.former.pop_front();
         }
-        self.former.push_back((*id, peer.record));
-        Some(peer.node).filter(|_| peer.admitted)
+        self.former.push_back((*id, peer.reputation));
+
+        peer.admitted.then_some(peer.node)
     }
 
     /// The peer id of a node. Computing it costs a tenth of a signature check, so connected peers are searched first.
@@ -103,11 +122,11 @@ impl Peers {
         known.map(|(id, _)| *id).or_else(|| peer_id(node))
     }
 
-    /// The record of a connected or former peer.
-    fn record(&mut self, id: &PeerId) -> Option<&mut Record> {
+    /// The reputation of a connected or former peer.
+    fn reputation(&mut self, id: &PeerId) -> Option<&mut Reputation> {
         match self.connected.get_mut(id) {
-            Some(peer) => Some(&mut peer.record),
-            None => self.former.iter_mut().find(|(former, _)| former == id).map(|(_, record)| record),
+            Some(peer) => Some(&mut peer.reputation),
+            None => self.former.iter_mut().find(|(former, _)| former == id).map(|(_, reputation)| reputation),
         }
     }
 
@@ -155,37 +174,42 @@ impl Peers {
 
     /// Counts a violation. Returns whether the peer must be banned.
     pub(crate) fn add_violation(&mut self, id: &PeerId, now: Instant) -> bool {
-        let Some(record) = self.record(id) else { return false };
-        let forgiven = (now - record.last_violation).as_secs() / FORGIVE_AFTER.as_secs();
-        let left = record.violations.saturating_sub(u32::try_from(forgiven).unwrap_or(u32::MAX));
-        record.violations = left + 1;
-        record.last_violation = now;
-        record.violations >= VIOLATIONS
+        let Some(reputation) = self.reputation(id) else { return false };
+
+        let forgiven = (now - reputation.last_violation).as_secs() / FORGIVE_AFTER.as_secs();
+        let left = reputation.violations.saturating_sub(u32::try_from(forgiven).unwrap_or(u32::MAX));
+        reputation.violations = left + 1;
+        reputation.last_violation = now;
+        reputation.violations >= VIOLATIONS
     }
 
     /// Counts useless messages. If the count exceeds the limit, resets the count and returns `true`.
     pub(crate) fn add_useless(&mut self, id: &PeerId, messages: u32, now: Instant) -> bool {
         let limit = self.useless;
-        let Some(record) = self.record(id) else { return false };
+        let Some(reputation) = self.reputation(id) else { return false };
+
+        // A quarter of the limit is forgiven each second.
         let per_second = f64::from(limit) / 4.0;
-        let forgiven = ((now - record.last_useless).as_secs_f64() * per_second) as u32;
+        let forgiven = ((now - reputation.last_useless).as_secs_f64() * per_second) as u32;
         if forgiven > 0 {
-            record.useless = record.useless.saturating_sub(forgiven);
-            record.last_useless = now;
+            reputation.useless = reputation.useless.saturating_sub(forgiven);
+            reputation.last_useless = now;
         }
-        record.useless = record.useless.saturating_add(messages);
-        let too_many = record.useless > limit;
+
+        reputation.useless = reputation.useless.saturating_add(messages);
+        let too_many = reputation.useless > limit;
         if too_many {
-            record.useless = 0;
+            reputation.useless = 0;
         }
         too_many
     }
 
-    /// Bans a peer and clears its record. If the ban list is full, lifts the oldest ban and returns the unbanned peer.
+    /// Bans a peer and resets its reputation. If the ban list is full, lifts the oldest ban and returns that peer.
     pub(crate) fn ban(&mut self, id: PeerId, now: Instant) -> Option<PeerId> {
-        if let Some(record) = self.record(&id) {
-            *record = Record::clean(now);
+        if let Some(reputation) = self.reputation(&id) {
+            *reputation = Reputation::clean(now);
         }
+
         let oldest = if self.bans.len() >= BANS { self.bans.pop_front() } else { None };
         self.bans.push_back((id, now + BAN_TIME));
         oldest.map(|(id, _)| id)
@@ -202,12 +226,12 @@ impl Peers {
         if over { self.bans.pop_front().map(|(id, _)| id) } else { None }
     }
 
-    /// Returns one peer whose deadline has passed, and whether it was refused before.
-    pub(crate) fn overdue(&mut self, now: Instant) -> Option<(PeerId, NodeId, bool)> {
+    /// Returns one peer whose deadline has passed, and clears that deadline.
+    pub(crate) fn overdue(&mut self, now: Instant) -> Option<Overdue> {
         let mut peers = self.connected.iter_mut();
         let (id, peer) = peers.find(|(_, peer)| peer.deadline.is_some_and(|deadline| deadline <= now))?;
         peer.deadline = None;
-        Some((*id, peer.node, peer.refused))
+        Some(Overdue { peer: *id, node: peer.node, is_refused: peer.refused })
     }
 
     /// The earliest time at which a peer's deadline passes or a ban ends.
@@ -296,7 +320,10 @@ mod tests {
         let (mut peers, id) = with_peer(now);
         assert_eq!(peers.next_wake(), Some(now + HANDSHAKE_TIME));
         assert_eq!(peers.overdue(now), None);
-        assert_eq!(peers.overdue(now + HANDSHAKE_TIME), Some((id, NodeId::default(), false)));
+        assert_eq!(
+            peers.overdue(now + HANDSHAKE_TIME),
+            Some(Overdue { peer: id, node: NodeId::default(), is_refused: false })
+        );
         assert_eq!(peers.overdue(now + HANDSHAKE_TIME), None, "an overdue peer is reported only once");
         assert_eq!(peers.closed(&id), None, "the peer was never admitted");
     }
@@ -308,7 +335,10 @@ mod tests {
         assert_eq!(peers.refuse(&id, now), Some(NodeId::default()));
         assert_eq!(peers.refuse(&id, now), None, "a refusal is reported only once");
         assert_eq!(peers.admit(&id), None);
-        assert_eq!(peers.overdue(now + REFUSAL_GRACE), Some((id, NodeId::default(), true)));
+        assert_eq!(
+            peers.overdue(now + REFUSAL_GRACE),
+            Some(Overdue { peer: id, node: NodeId::default(), is_refused: true })
+        );
     }
 
     #[test]
@@ -348,7 +378,7 @@ mod tests {
             peers.closed(&other);
         }
         assert_eq!(peers.former.len(), FORMER_PEERS);
-        assert!(peers.record(&id).is_none());
+        assert!(peers.reputation(&id).is_none());
     }
 
     #[test]

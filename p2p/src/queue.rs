@@ -73,13 +73,15 @@ const TRANSACTIONS_PER_SYNC: usize = 64;
 
 #[derive(Default)]
 struct Queue {
+    /// For each lane: the events, each with its size.
     lanes: [VecDeque<(Event, usize)>; 3],
+    /// For each lane: the total size of its events.
     bytes: [usize; 3],
     /// For each lane: the number and total size of the queued messages from each peer.
     senders: [HashMap<NodeId, (usize, usize)>; 3],
     /// How many transactions go before the next sync message.
     transactions_first: usize,
-    /// The peer that has not answered this node's last sync request yet (rule 5).
+    /// The peer that has not answered this node's last sync request yet. Its response may enter a full lane.
     asked: Option<NodeId>,
     closed: bool,
 }
@@ -90,7 +92,7 @@ impl Queue {
         self.lanes[lane as usize].len() >= events || self.bytes[lane as usize] >= bytes
     }
 
-    /// Whether one more message is within the share of a peer (rule 4).
+    /// Whether one more message is within a peer's equal share of the lane's limits.
     fn is_in_share(&self, lane: Lane, from: &NodeId, size: usize) -> bool {
         let senders = &self.senders[lane as usize];
         let (max_events, max_bytes) = LIMITS[lane as usize];
@@ -99,19 +101,24 @@ impl Queue {
         events < max_events / peers && bytes + size <= max_bytes / peers
     }
 
+    /// Removes the next event, by priority.
     fn pop(&mut self) -> Option<Event> {
         let order = match self.transactions_first {
             0 => [Lane::Agreement, Lane::Sync, Lane::Transactions],
             _ => [Lane::Agreement, Lane::Transactions, Lane::Sync],
         };
         let lane = order.into_iter().find(|lane| !self.lanes[*lane as usize].is_empty())?;
+
         self.transactions_first = match lane {
             Lane::Agreement => self.transactions_first,
             Lane::Sync => TRANSACTIONS_PER_SYNC,
             Lane::Transactions => self.transactions_first.saturating_sub(1),
         };
+
         let (event, size) = self.lanes[lane as usize].pop_front()?;
         self.bytes[lane as usize] -= size;
+
+        // Take the message off its sender's share.
         if let Event::Received { from, .. } = &event
             && let Entry::Occupied(mut sender) = self.senders[lane as usize].entry(*from)
         {
@@ -120,6 +127,7 @@ impl Queue {
                 (events, bytes) => sender.insert((events - 1, bytes - size)),
             };
         }
+
         Some(event)
     }
 }
@@ -197,17 +205,22 @@ impl EventSender {
         if let Event::Received { from, .. } = &event
             && lane != Lane::Agreement
         {
-            if queue.is_full(lane)
-                && !queue.is_in_share(lane, from, bytes)
-                && queue.asked.take_if(|asked| lane == Lane::Sync && asked == from).is_none()
-            {
-                return false;
+            // A full lane drops the message, unless it is within its sender's share or is the expected response.
+            if queue.is_full(lane) && !queue.is_in_share(lane, from, bytes) {
+                if lane != Lane::Sync || queue.asked != Some(*from) {
+                    return false;
+                }
+                queue.asked = None;
             }
-            let sender = queue.senders[lane as usize].entry(*from).or_default();
-            *sender = (sender.0 + 1, sender.1 + bytes);
+
+            let (sender_events, sender_bytes) = queue.senders[lane as usize].entry(*from).or_default();
+            *sender_events += 1;
+            *sender_bytes += bytes;
         }
+
         queue.lanes[lane as usize].push_back((event, bytes));
         queue.bytes[lane as usize] += bytes;
+
         drop(queue);
         self.0.filled.notify_one();
         true
@@ -219,7 +232,7 @@ impl EventSender {
         *queue = Queue { closed: queue.closed, ..Queue::default() };
     }
 
-    /// Lets the next sync message from this peer into the lane, even if the lane is full (rule 5).
+    /// Lets the next sync message from this peer into the lane, even if the lane is full.
     pub(crate) fn expect_response(&self, from: NodeId) {
         self.0.queue().asked = Some(from);
     }

@@ -72,24 +72,28 @@ impl Reach {
 }
 
 impl SwarmLoop {
-    /// If an announcement is due, sends it to the peers that do not have it (rule 1).
+    /// If an announcement is due, sends this node's reach to the peers that do not have it yet.
     pub(crate) fn announce_reach(&mut self, now: Instant) {
         if self.reach.due.take_if(|due| *due <= now).is_none() {
             return;
         }
+
         let mut reach = self.peers.nodes();
         reach.retain(|node| self.links.borrow().link(node).status == LinkStatus::Open);
         reach.truncate(REACH_NODES);
+
         for (&peer, last) in &mut self.reach.listeners {
             if !self.peers.is_admitted(&peer) || last.as_ref().is_some_and(|sent| sent.reach == reach) {
                 continue;
             }
+
             // Announcements must not pile up at a slow peer, or overtake each other.
             let is_in_transit = last.as_ref().is_some_and(|sent| self.pending.contains_key(&sent.request));
             if is_in_transit || !self.peers.reserve(&peer, 0) {
                 self.reach.due = Some(now + REACH_PAUSE);
                 continue;
             }
+
             let request = Ok(Request::Reach(reach.clone()));
             let request = self.swarm.behaviour_mut().direct.send_request(&peer, request);
             self.pending.insert(request, Pending { peer, bytes: 0, fetch: None });
@@ -97,6 +101,7 @@ impl SwarmLoop {
         }
     }
 
+    /// Stores the reach that a peer has announced.
     pub(crate) fn on_reach(&mut self, peer: PeerId, nodes: Vec<NodeId>) {
         if nodes.len() > REACH_NODES {
             self.add_violation(peer, Violation::BadBytes);
@@ -105,7 +110,7 @@ impl SwarmLoop {
         }
     }
 
-    /// Whether `message` is a vote that need not be forwarded (rule 2).
+    /// Whether `message` is a vote that need not be forwarded, because its author reaches our whole gossip mesh.
     pub(crate) fn is_everywhere(&self, message: &Message) -> bool {
         let Message::Vote(vote) = message else { return false };
         let Some(reach) = self.reach.announced.get(&vote.voter) else { return false };

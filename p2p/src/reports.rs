@@ -1,4 +1,4 @@
-//! Lets a node ask its peers how they are.
+//! Lets a node ask its peers for a report on their health.
 //!
 //! Rules:
 //! 1. A *report* is some bytes that the node writes and reads; this crate only carries them. The network's thread
@@ -24,8 +24,13 @@ const MAX_REPORT_BYTES: usize = 64 * 1024;
 /// How many questions may wait for the network's thread. Further callers wait.
 const WAITING_QUESTIONS: usize = 64;
 
+/// The function that writes this node's report, once the node has set it.
 type Source = Arc<OnceLock<Box<dyn Fn() -> Option<Vec<u8>> + Send + Sync>>>;
+
+/// Takes a peer's report back to the caller of [`Reports::ask`].
 type Reply = oneshot::Sender<Option<Vec<u8>>>;
+
+/// The node to ask, and where to send its report.
 type Question = (NodeId, Reply);
 
 /// The node's end of the exchange.
@@ -72,7 +77,10 @@ impl Reporting {
     /// Sends the node's question. `peer` is the node that it is for, if that node offers reports.
     pub(crate) fn ask(&mut self, direct: &mut Behaviour<Frames>, peer: Option<PeerId>, reply: Reply) {
         match peer {
-            Some(peer) => drop(self.open.insert(direct.send_request(&peer, Ok(Request::Report)), reply)),
+            Some(peer) => {
+                let request = direct.send_request(&peer, Ok(Request::Report));
+                self.open.insert(request, reply);
+            }
             // The node may have stopped waiting.
             None => drop(reply.send(None)),
         }

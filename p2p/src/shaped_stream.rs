@@ -51,6 +51,7 @@ pub const PIPE_BYTES: usize = 256 * 1024;
 /// A longer write is divided into pieces of this length, each with its own delay.
 pub const PIECE_BYTES: usize = 32 * 1024;
 
+/// Delayed bytes, which are sent at `due`. The first `sent` of them have been written already.
 struct Piece {
     due: Instant,
     bytes: Vec<u8>,
@@ -103,11 +104,13 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
         cx: &Context<'_>,
     ) -> Poll<io::Result<usize>> {
         self.check()?;
+
         let taken = bytes.len().min(PIECE_BYTES).min(PIPE_BYTES - self.bytes);
         if taken == 0 && !bytes.is_empty() {
             self.waiting.register(cx.waker());
             return Poll::Pending;
         }
+
         self.bytes += taken;
         self.pieces.push_back(Piece { due: due(taken), bytes: bytes[..taken].to_vec(), sent: 0 });
         Poll::Ready(Ok(taken))
@@ -138,9 +141,11 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
             self.pieces.clear();
             self.bytes = 0;
         }
+
         if self.bytes < PIPE_BYTES {
             self.waiting.wake();
         }
+
         match next {
             Poll::Ready(Ok(None)) if self.abandoned => self.stream().poll_close(cx).map(|_| None),
             next => next.map(|next| next.unwrap_or(None)),
@@ -154,16 +159,19 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
                 let next = piece.due;
                 return self.stream().poll_flush(cx).map_ok(|()| Some(next));
             }
+
             let sent = ready!(Pin::new(&mut self.stream).poll_write(cx, &piece.bytes[piece.sent..]))?;
             if sent == 0 {
                 return Poll::Ready(Err(io::ErrorKind::WriteZero.into()));
             }
+
             piece.sent += sent;
             self.bytes -= sent;
             if piece.sent == piece.bytes.len() {
                 self.pieces.pop_front();
             }
         }
+
         self.stream().poll_flush(cx).map_ok(|()| None)
     }
 }
@@ -204,10 +212,13 @@ pub(crate) fn connect(
     if state.link().status != LinkStatus::Open {
         return Err(cut());
     }
+
+    // A stream that yields whenever the faults change, so that the connection's task wakes up.
     let changes = stream::unfold(link_faults, |mut link_faults| async move {
         link_faults.changed().await.ok()?;
         Some(((), link_faults))
     });
+
     let connection = ShapedConnection {
         muxer,
         state: Arc::new(state),
@@ -228,12 +239,13 @@ struct LinkState {
     pipes: Mutex<Vec<SharedPipe>>,
     /// Wakes the task of the connection, which sends the delayed bytes.
     task: AtomicWaker,
-    /// Whether a stream has waited too long (rule 5).
+    /// Whether a stream has been blocked for too long, because the peer does not read.
     is_unread: AtomicBool,
 }
 
 impl LinkState {
     fn new(node: NodeId, link_faults: watch::Receiver<NodeFaults>) -> LinkState {
+        // Each peer gets its own sequence of random numbers.
         let [a, b, c, d, e, f, g, h, ..] = node.0;
         let seed = link_faults.borrow().seed ^ u64::from_le_bytes([a, b, c, d, e, f, g, h]);
         let delays = Mutex::new(Delays::new(seed));
@@ -259,8 +271,10 @@ impl LinkState {
             pipes.retain(|pipe| !lock(pipe).abandoned);
             return None;
         }
+
         let now = Instant::now();
         let mut next = None::<Instant>;
+        // Keep the pipes that still have delayed bytes, and find the earliest time at which some are due.
         pipes.retain(|pipe| match lock(pipe).pump(now, cx) {
             Poll::Ready(None) => false,
             Poll::Pending => true,
@@ -269,6 +283,7 @@ impl LinkState {
                 true
             }
         });
+
         next
     }
 }
@@ -314,16 +329,20 @@ impl StreamMuxer for ShapedConnection {
     }
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<StreamMuxerEvent>> {
+        // Polling `changes` only registers the waker. The current faults are read below.
         while let Poll::Ready(Some(())) = self.changes.poll_next_unpin(cx) {}
         if self.state.link().status == LinkStatus::Cut {
             return Poll::Ready(Err(cut()));
         }
+
+        // Send the delayed bytes that are due, and set the timer for the next ones.
         while let Some(next) = self.state.pump(cx) {
             self.sleep.as_mut().reset(next);
             if self.sleep.as_mut().poll(cx).is_pending() {
                 break;
             }
         }
+
         if self.state.is_unread.load(Ordering::Relaxed) {
             return Poll::Ready(Err(unread()));
         }
@@ -341,7 +360,7 @@ struct ShapedStream {
 
 impl ShapedStream {
     /// Returns `result`, the outcome of a write or a flush. If the stream has been blocked for too long, also makes the
-    /// connection fail (rule 5).
+    /// connection fail.
     fn watch<T>(&mut self, result: Poll<T>, cx: &mut Context<'_>) -> Poll<T> {
         if result.is_pending() && is_over(&mut self.blocked, self.unread_time, cx) {
             self.state.is_unread.store(true, Ordering::Relaxed);
@@ -369,18 +388,22 @@ impl AsyncWrite for ShapedStream {
         let link = self.link()?;
         let mut pipe = lock(&self.pipe);
         let was_empty = pipe.is_empty();
+
+        // Without faults, write directly, unless delayed bytes must go first.
         if was_empty && link == Link::default() {
             let written = pipe.stream().poll_write(cx, buf);
             drop(pipe);
             return self.watch(written, cx);
         }
+
         let due = |bytes| lock(&self.state.delays).send_time(Instant::now(), &link, bytes);
         let written = pipe.delay(buf, due, cx);
-        let begins = was_empty && !pipe.is_empty();
+        let has_first_bytes = was_empty && !pipe.is_empty();
         drop(pipe);
-        if begins {
+        if has_first_bytes {
             self.state.pump_later(&self.pipe);
         }
+
         written
     }
 

@@ -26,7 +26,7 @@ use crate::{
     gossip::{self, Gossip, GossipEvent},
     messages::{BodyCache, Fetch},
     metrics::{DropReason, Metrics, RefusalReason, Violation},
-    peers::Peers,
+    peers::{Overdue, Peers},
     queue::{Event, EventSender, GossipId},
     reach::Reach,
     reports::Reporting,
@@ -159,6 +159,7 @@ impl SwarmLoop {
         for address in addresses {
             self.swarm.listen_on(address.multiaddr()).map_err(|error| listen_error(address, error))?;
         }
+
         let mut listening = Vec::new();
         while listening.len() < addresses.len() {
             match self.swarm.select_next_some().await {
@@ -168,6 +169,7 @@ impl SwarmLoop {
                 other => self.on_swarm_event(other),
             }
         }
+
         Ok(listening)
     }
 
@@ -185,6 +187,7 @@ impl SwarmLoop {
             let has_room = self.events.has_room();
             let deadline = [self.peers.next_wake(), self.dialer.next_wake(), self.reach.due];
             let deadline = deadline.into_iter().flatten().min();
+
             tokio::select! {
                 command = self.commands.recv() => match command {
                     Some(command) => self.on_command(command),
@@ -212,7 +215,7 @@ impl SwarmLoop {
             Command::Broadcast(message) => self.broadcast(&message),
             Command::Batch { transactions, verdicts } => {
                 self.publish_transactions(
-                    transactions.into_iter().map(|one| Message::Transaction(one).encode()),
+                    transactions.into_iter().map(|transaction| Message::Transaction(transaction).encode()),
                 );
                 self.on_verdicts(&verdicts);
             }
@@ -254,8 +257,10 @@ impl SwarmLoop {
         let Some(topic) = self.names.topic(message) else {
             return tracing::error!("message not broadcast: this kind of message must be sent to one peer");
         };
+
         let Some(bytes) = self.encode(message) else { return };
         self.metrics.sent(message.lane(), bytes.len());
+
         let payload = if bytes.len() <= GOSSIP_BYTES {
             codec::inline(&bytes)
         } else {
@@ -285,6 +290,8 @@ impl SwarmLoop {
             tracing::debug!(node = %to, "message not sent: the node is not connected");
             return self.metrics.dropped(DropReason::NotConnected);
         };
+
+        // An old node cannot read the messages for healing. A `Recall` is answered here on its behalf.
         if message.is_for_healing() && self.peers.has(&peer, Capability::Healing) == Some(false) {
             if let Message::Recall { asked } = *message {
                 let message = Message::Recollection(Recollection::of_old_node(asked));
@@ -292,11 +299,13 @@ impl SwarmLoop {
             }
             return tracing::debug!(node = %to, "message not sent: the node is too old to read it");
         }
+
         let Some(bytes) = self.encode(message) else { return };
         if self.is_surplus(&peer, message) || !self.peers.reserve(&peer, bytes.len()) {
             tracing::debug!(node = %to, "message not sent: the send queue to this node is full");
             return self.metrics.dropped(DropReason::Slow);
         }
+
         self.metrics.sent(message.lane(), bytes.len());
         if matches!(
             message,
@@ -304,11 +313,14 @@ impl SwarmLoop {
         ) {
             self.events.expect_response(*to);
         }
+
         let pending = Pending { peer, bytes: bytes.len(), fetch: None };
         let request = Ok(Request::Message(self.with_branch(bytes)));
         let request = self.swarm.behaviour_mut().direct.send_request(&peer, request);
         self.pending.insert(request, pending);
-        if let Some(healing) = self.peers.healing(&peer).filter(|_| message.is_for_healing()) {
+        if message.is_for_healing()
+            && let Some(healing) = self.peers.healing(&peer)
+        {
             healing.push(request);
         }
     }
@@ -319,6 +331,7 @@ impl SwarmLoop {
         let Some(healing) = self.peers.healing(peer) else { return false };
         healing.retain(|request| self.pending.contains_key(request));
         let healing = healing.len();
+
         match message {
             Message::Status(_) => self.peers.waiting(peer).saturating_sub(healing) >= STATUS_BACKLOG,
             Message::Recall { .. } | Message::Settings(_) | Message::Waiting(_) => healing >= HEALING_BACKLOG,
@@ -327,12 +340,16 @@ impl SwarmLoop {
     }
 
     fn on_verdicts(&mut self, verdicts: &[(NodeId, Option<GossipId>, Acceptance)]) {
+        // Finding a peer's id takes time, so do it once for each run of verdicts about the same node.
         for of_node in verdicts.chunk_by(|a, b| a.0 == b.0) {
             let Some(peer) = self.peers.id_of(&of_node[0].0) else { continue };
-            of_node.iter().for_each(|(_, id, verdict)| self.on_verdict(peer, id.as_ref(), *verdict));
+            for (_, id, verdict) in of_node {
+                self.on_verdict(peer, id.as_ref(), *verdict);
+            }
         }
     }
 
+    /// Applies the replica's verdict on one message: tells gossip whether to forward it, and penalizes the peer.
     fn on_verdict(&mut self, peer: PeerId, id: Option<&GossipId>, verdict: Acceptance) {
         let (acceptance, violation) = match verdict {
             Acceptance::Accept => (MessageAcceptance::Accept, None),
@@ -346,6 +363,7 @@ impl SwarmLoop {
                 (MessageAcceptance::Reject, Some(Violation::Rejected))
             }
         };
+
         if let Some(GossipId(Some(id), _)) = id
             && !self.judge_batch(&peer, id, verdict == Acceptance::Accept)
         {
@@ -353,6 +371,7 @@ impl SwarmLoop {
             self.bodies.judge(id, verdict == Acceptance::Accept);
             self.report(id, &peer, acceptance);
         }
+
         if let Some(violation) = violation {
             self.add_violation(peer, violation);
         }
@@ -461,6 +480,7 @@ impl SwarmLoop {
         | Sent { peer_id, .. }
         | Pushed { peer_id, .. }
         | Error { peer_id, .. }) = *event;
+
         let counted =
             self.swarm.behaviour_mut().gossip.count_control_frame(event.connection_id(), Instant::now());
         match (counted, event) {
@@ -476,11 +496,13 @@ impl SwarmLoop {
         }
     }
 
+    /// Refuses a peer if the network that it has named is not ours.
     fn on_identified(&mut self, peer: PeerId, network: &str) {
         if network == self.names.network {
             return;
         }
         let Some(node) = self.peers.refuse(&peer, Instant::now()) else { return };
+
         let theirs: String = network.chars().take(SHOWN_NAME).flat_map(char::escape_debug).collect();
         let ours = &self.names.network;
         tracing::warn!(%node, %theirs, %ours, "peer refused: it belongs to another network");
@@ -493,15 +515,21 @@ impl SwarmLoop {
     /// the peer sent before its ban still get a verdict, but do not count as further violations.
     pub(crate) fn add_violation(&mut self, peer: PeerId, violation: Violation) {
         let now = Instant::now();
-        let Some(node) = node_id(&peer).filter(|_| !self.peers.is_banned(&peer)) else { return };
+        let Some(node) = node_id(&peer) else { return };
+        if self.peers.is_banned(&peer) {
+            return;
+        }
+
         self.metrics.violation(violation);
         tracing::debug!(%node, ?violation, "violation");
         if !self.peers.add_violation(&peer, now) {
             return;
         }
+
         tracing::warn!(%node, ?violation, "peer banned for a minute: too many violations");
         self.metrics.refused(RefusalReason::Banned);
         self.dialer.set_pause(peer, REFUSED_RETRY);
+
         let oldest = self.peers.ban(peer, now);
         let banned = &mut self.swarm.behaviour_mut().banned;
         banned.block_peer(peer);
@@ -514,7 +542,8 @@ impl SwarmLoop {
     /// announces this node's reach, and starts the dials that are due.
     pub(crate) fn handle_deadlines(&mut self, now: Instant) {
         self.swarm.behaviour_mut().admission.check_memory(now);
-        while let Some((peer, node, is_refused)) = self.peers.overdue(now) {
+
+        while let Some(Overdue { peer, node, is_refused }) = self.peers.overdue(now) {
             if !is_refused {
                 tracing::warn!(%node, "peer refused: it did not answer in time");
                 self.metrics.refused(RefusalReason::Silent);
@@ -522,9 +551,11 @@ impl SwarmLoop {
             }
             self.disconnect(&peer);
         }
+
         while let Some(peer) = self.peers.unban(now) {
             self.swarm.behaviour_mut().banned.unblock_peer(peer);
         }
+
         self.announce_reach(now);
         while let Some(dial) = self.dialer.due(now, |peer| self.swarm.is_connected(peer)) {
             let connection = dial.connection_id();

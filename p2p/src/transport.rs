@@ -74,11 +74,14 @@ pub(crate) fn build(
     let noise = noise::Config::new(key).map_err(|error| Error::Key(error.to_string()))?;
     let mut yamux = yamux::Config::default();
     yamux.set_max_num_streams(STREAMS);
+
     let tcp = Tcp::default()
         .upgrade(upgrade::Version::V1Lazy)
         .authenticate(noise)
         .multiplex_ext(move |&peer, _| ThrottledYamux { yamux, throttle, peer })
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
+
+    // The link faults are applied on top of the finished connection.
     let links = links.clone();
     let shaped =
         tcp.and_then(move |(peer, muxer), _| ready(shaped_stream::connect(peer, muxer, &links, unread_time)));
@@ -116,7 +119,7 @@ impl Transport for Tcp {
         let address =
             Address::from_multiaddr(&address).map_err(|_| TransportError::MultiaddrNotSupported(address))?;
         let connect = async move {
-            prepared(match address.host.as_deref() {
+            without_delay(match address.host.as_deref() {
                 Some(host) => TcpStream::connect((host, address.socket().port())).await?,
                 None => TcpStream::connect(address.socket()).await?,
             })
@@ -143,7 +146,7 @@ fn listener_events(
         let event = match socket.accept().await {
             Ok((stream, from)) => TransportEvent::Incoming {
                 listener_id,
-                upgrade: ready(prepared(stream)),
+                upgrade: ready(without_delay(stream)),
                 local_addr: address.clone(),
                 send_back_addr: multiaddr(from),
             },
@@ -167,7 +170,7 @@ fn listen(address: SocketAddr) -> io::Result<TcpListener> {
 }
 
 /// Disables Nagle's algorithm, because votes are small and urgent.
-fn prepared(stream: TcpStream) -> io::Result<Compat<TcpStream>> {
+fn without_delay(stream: TcpStream) -> io::Result<Compat<TcpStream>> {
     stream.set_nodelay(true)?;
     Ok(stream.compat())
 }
@@ -206,7 +209,7 @@ impl Transport for Handshakes {
         address: Multiaddr,
         options: DialOpts,
     ) -> Result<Self::Dial, TransportError<io::Error>> {
-        self.transport.dial(address, options).map(|handshake| in_time(handshake).boxed())
+        self.transport.dial(address, options).map(|handshake| with_timeout(handshake).boxed())
     }
 
     fn poll(
@@ -219,27 +222,27 @@ impl Transport for Handshakes {
                 _ => None,
             };
             event.map_upgrade(|handshake| {
-                let displaced = self.incoming.add(from);
-                unless(displaced, in_time(handshake)).boxed()
+                let evicted = self.incoming.add(from);
+                abort_on(evicted, with_timeout(handshake)).boxed()
             })
         })
     }
 }
 
 /// Fails a handshake that takes longer than [`HANDSHAKE_TIME`].
-async fn in_time<T>(handshake: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+async fn with_timeout<T>(handshake: impl Future<Output = io::Result<T>>) -> io::Result<T> {
     timeout(HANDSHAKE_TIME, handshake).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }
 
-/// Runs a handshake, but aborts it as soon as `displaced` resolves.
-async fn unless<T>(
-    displaced: oneshot::Receiver<Infallible>,
+/// Runs a handshake, but aborts it as soon as `evicted` resolves.
+async fn abort_on<T>(
+    evicted: oneshot::Receiver<Infallible>,
     handshake: impl Future<Output = io::Result<T>>,
 ) -> io::Result<T> {
     tokio::select! {
         biased;
         result = handshake => result,
-        _ = displaced => Err(io::Error::new(io::ErrorKind::ConnectionAborted, "too many handshakes at once")),
+        _ = evicted => Err(io::Error::new(io::ErrorKind::ConnectionAborted, "too many handshakes at once")),
     }
 }
 
@@ -262,22 +265,30 @@ struct Incoming(VecDeque<(Option<IpAddr>, oneshot::Sender<Infallible>)>);
 impl Incoming {
     /// Adds a handshake. The caller must abort the handshake when the returned receiver resolves.
     fn add(&mut self, from: Option<IpAddr>) -> oneshot::Receiver<Infallible> {
-        self.0.retain(|(_, end)| !end.is_closed());
+        // Forget the handshakes that have finished.
+        self.0.retain(|(_, abort)| !abort.is_closed());
+
+        // At the limit, abort the oldest handshake of the address that has the most.
         if self.0.len() >= HANDSHAKES {
             let count = |from| self.0.iter().filter(|(other, _)| *other == from).count();
-            let most = self.0.iter().map(|(from, _)| count(*from)).max();
-            let oldest = self.0.iter().position(|(from, _)| Some(count(*from)) == most);
-            oldest.and_then(|oldest| self.0.remove(oldest));
+            let max = self.0.iter().map(|(from, _)| count(*from)).max();
+            let oldest = self.0.iter().position(|(from, _)| Some(count(*from)) == max);
+            if let Some(oldest) = oldest {
+                self.0.remove(oldest);
+            }
         }
-        let (end, displaced) = oneshot::channel();
-        self.0.push_back((from, end));
-        displaced
+
+        let (abort, evicted) = oneshot::channel();
+        self.0.push_back((from, abort));
+        evicted
     }
 }
 
 /// The rate limit that all strangers share.
 pub(crate) struct Throttle {
+    /// How long one turn takes at the allowed rate.
     turn_time: Duration,
+    /// The time in which every possible connection could have one turn.
     longest_pause: Duration,
     /// A virtual clock. Each turn adds `turn_time` to it. If this clock is more than [`BURST_TIME`] ahead of real
     /// time when a turn ends, the connection pauses until the lead has shrunk to `BURST_TIME`.
@@ -305,6 +316,7 @@ impl Throttle {
         if lock(&self.authorities).contains(peer) {
             return None;
         }
+
         let mut busy_until = lock(&self.busy_until);
         *busy_until = (now.max(*busy_until) + self.turn_time).min(now + BURST_TIME + self.longest_pause);
         busy_until.checked_duration_since(now + BURST_TIME)
@@ -369,9 +381,11 @@ impl<C: AsyncRead + Unpin> AsyncRead for Throttled<C> {
             std::task::ready!(pause.as_mut().poll(cx));
             self.pause = None;
         }
-        let most = buf.len().min(self.left);
-        let read = std::task::ready!(Pin::new(&mut self.socket).poll_read(cx, &mut buf[..most]))?;
+
+        let max = buf.len().min(self.left);
+        let read = std::task::ready!(Pin::new(&mut self.socket).poll_read(cx, &mut buf[..max]))?;
         self.left -= read;
+
         if self.left == 0 {
             let pause =
                 self.limit.as_ref().and_then(|(throttle, peer)| throttle.end_turn(peer, Instant::now()));
@@ -427,9 +441,9 @@ mod tests {
     #[tokio::test]
     async fn a_displaced_handshake_ends_at_once() {
         let mut incoming = Incoming::default();
-        let displaced = unless(incoming.add(None), future::pending::<io::Result<()>>());
+        let evicted = abort_on(incoming.add(None), future::pending::<io::Result<()>>());
         drop(incoming);
-        assert_eq!(displaced.await.map_err(|error| error.kind()), Err(io::ErrorKind::ConnectionAborted));
+        assert_eq!(evicted.await.map_err(|error| error.kind()), Err(io::ErrorKind::ConnectionAborted));
     }
 
     #[test]

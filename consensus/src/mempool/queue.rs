@@ -29,13 +29,13 @@ pub(super) struct Entry {
     /// The tip in RAO per 1,024 bytes. Always 0 for free calls (calls without a fee). Validators set weights with free
     /// calls and have no TAO for tips. If tips counted, others could outbid them.
     pub(super) tip_per_kib: u64,
-    /// Whether this is a neuron's small free call, which is protected from eviction (rule 8 of the mempool).
+    /// Whether this is a neuron's small free call, which is protected from eviction.
     pub(super) is_protected: bool,
-    /// Whether the transaction is likely to enter a block and really pay its tip (rule 10 of the mempool).
+    /// Whether the transaction is likely to enter a block and really pay its tip.
     pub(super) will_pay: bool,
     /// The height at which it arrived.
     pub(super) arrived: u64,
-    /// What it uses up (rule 13 of the mempool).
+    /// What it uses up, such as a hotkey's next commit of weights. Two waiting transactions may not have the same tag.
     pub(super) tag: Option<Tag>,
 }
 
@@ -45,6 +45,7 @@ impl Entry {
         let size = transaction.size() + transaction.body.call.extra_memory();
         let tip = if transaction.body.call.is_free() { 0 } else { transaction.body.tip.units() };
         let tip_per_kib = tip.saturating_mul(1_024).checked_div(size as u64).unwrap_or(0);
+
         Entry {
             transaction,
             id,
@@ -61,6 +62,7 @@ impl Entry {
     pub(super) fn classify(&mut self, state: &dyn StateRead, height: u64) {
         let body = &self.transaction.body;
         let settings = settings(state);
+
         self.is_protected = body.call.is_free()
             && body.cost() <= MAX_PROTECTED_COST
             && self.size <= MAX_PROTECTED_BYTES
@@ -85,10 +87,12 @@ impl Entry {
         self.transaction.body.nonce
     }
 
-    /// Whether `self` may replace `old`, given that both are preempting transactions (rule 9 of the mempool).
+    /// Whether `self` may replace `old`, given that both are preempting transactions (see [`crate::mempool`]).
     pub(super) fn outranks(&self, old: &Entry) -> bool {
         let new = &self.transaction.body;
         let waiting = &old.transaction.body;
+
+        // A transaction that never expires may replace one that does, without a higher tip.
         if new.valid_until == u64::MAX && waiting.valid_until < u64::MAX {
             return new.tip >= waiting.tip;
         }
@@ -132,11 +136,13 @@ impl Rank {
         let count = waiting.count();
         let account = last.account();
         let last_nonce = last.nonce();
+
         // All nonces in the queue are at least `next`. So there is no gap if the queue has `last_nonce - next + 1`
         // entries.
         let is_gapless =
             last_nonce.checked_sub(next).is_some_and(|gap| gap.saturating_add(1) == count as u64);
         let is_protected = count == 1 && last.is_protected;
+
         Some(Rank {
             is_gapless,
             is_protected,
@@ -161,7 +167,7 @@ impl Rank {
 /// A candidate for the next transaction of a block. The candidate that compares greatest is taken first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Next {
-    /// The number of blocks by which a protected call is overdue (rule 8 of the mempool); 0 for all other transactions.
+    /// The number of blocks by which a protected call is overdue; 0 for all other transactions.
     pub(super) overdue: u64,
     pub(super) tip_per_kib: u64,
     /// The number of earlier transactions of the same account in this block.

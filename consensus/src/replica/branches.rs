@@ -23,13 +23,15 @@ pub(super) struct Branches {
 impl Branches {
     /// The network on which the first vote of a certificate is valid, or else the present one.
     pub(super) fn of(&mut self, certificate: &Certificate) -> Network {
-        let (Some(last), Some(vote)) = (&mut self.last, certificate.votes().next()) else {
-            return self.present;
-        };
+        let Some(last) = &mut self.last else { return self.present };
+        let Some(vote) = certificate.votes().next() else { return self.present };
+
+        // Try the likely branches first. The number of tries is limited, because each checks a signature.
         let on = |branch| Network { branch, ..self.present };
         let first = (0..self.present.branch).take(MAX_TRIED_BRANCHES);
         let latest = (0..self.present.branch).skip(MAX_TRIED_BRANCHES).rev().take(MAX_TRIED_BRANCHES);
         let mut branches = [*last, self.present.branch].into_iter().chain(first).chain(latest);
+
         *last = branches.find(|branch| vote.verify(&on(*branch))).unwrap_or(self.present.branch);
         on(*last)
     }
@@ -41,8 +43,12 @@ impl Branches {
         change: &AuthoritySetChange,
     ) -> Result<(), taonet_chain::Error> {
         let network = self.of(&change.certified.certificate);
+
+        // Work on a copy, so that `light` stays as it is if the change is invalid.
         let mut moved = LightChain::at(network, light.height(), light.authorities().clone());
-        moved.apply(change).map(|()| *light = moved)
+        moved.apply(change)?;
+        *light = moved;
+        Ok(())
     }
 }
 

@@ -46,7 +46,7 @@ impl<S: Store> Replica<S> {
         self.now = self.now.max(self.control.clock(wall));
     }
 
-    /// Rule 1: whether the height in progress may start once its slot has come.
+    /// Whether the mode of production lets the height in progress start once its slot has come.
     pub(super) fn may_start(&self) -> bool {
         match self.control.production {
             // An observer may not know the mode yet.
@@ -69,12 +69,12 @@ impl<S: Store> Replica<S> {
         self.current.agreement.has_messages()
     }
 
-    /// Rule 2: sets the clock forward to the timestamp of the head.
+    /// Sets the clock forward to the timestamp of the head, after a block was mined or fetched.
     pub(super) fn follow_chain_clock(&mut self) {
         self.forward_clock(self.chain.head.timestamp_ms);
     }
 
-    /// Rule 2: with instant production, sets the clock forward to the slot of the height in progress.
+    /// With instant production, sets the clock forward to the slot of the height in progress.
     pub(super) fn skip_to_slot(&mut self) {
         if self.control.production == Production::Instant && !self.current.is_due {
             self.forward_clock(self.chain.head.timestamp_ms.saturating_add(self.config.timing.slot_ms));
@@ -82,6 +82,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Sets the clock forward and stores the new offset. Does nothing outside development networks.
     pub(super) fn forward_clock(&mut self, to: Time) {
         let ahead = to.saturating_sub(self.now);
         if ahead > 0 && settings(&self.chain.store).dev {
@@ -91,24 +92,28 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Mines one block (rule 3). This method is called directly, not through [`Replica::step`]. Call
-    /// [`Replica::finish_mining`] after the last block of a series. On an error nothing has changed.
+    /// Builds one block and certifies it with `keys`. This method is called directly, not through [`Replica::step`].
+    /// Call [`Replica::finish_mining`] after the last block of a series. On an error nothing has changed.
     pub fn mine(&mut self, wall: Time, keys: &[DevKey], out: &mut Vec<Outgoing>) -> Result<(), Error> {
         self.check_mining(keys)?;
         self.advance_clock(wall);
         self.mining = true;
+
         let proposer = self.current.agreement.proposer(0).unwrap_or(self.me);
         let timestamp_ms = match self.chain.head.timestamp_ms {
             0 => self.now, // the first block of the chain
             parent => timing::stamp(&self.config.timing, parent, 0),
         };
         let value = self.build_block(proposer, timestamp_ms).id();
+
+        // Sign the precommits of a quorum, and decide the block as if its certificate had been fetched.
         self.current.certificate = self.current.agreement.certify(0, value, |id| {
             let key = keys.iter().find(|key| key.account() == *id)?;
             Some(Vote::sign_mined(key, &self.config.network, self.height(), value))
         });
         self.feed(Input::Certified { round: 0, value });
         self.settle();
+
         self.mining = false;
         self.sync_wal_and_release(out);
         Ok(())
@@ -144,6 +149,7 @@ impl<S: Store> Replica<S> {
         if !is_idle || !self.is_held() {
             return Err(Error::InProgress);
         }
+
         let signers = agreement.authorities().iter().map(|authority| &authority.id).filter(has_key);
         let is_quorum = agreement.authorities().is_quorum(agreement.power_of(signers));
         if is_quorum { Ok(()) } else { Err(Error::NoQuorum) }

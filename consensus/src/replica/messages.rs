@@ -76,6 +76,7 @@ impl<S: Store> Replica<S> {
         if hooks::contradicts(&self.chain.head, &transaction) {
             return Err(Error::Invalid(InvalidTransaction::UnknownBlock));
         }
+
         let height = self.height();
         let is_checked = |id: &_| self.current.has_checked(id);
         self.mempool.insert_with(&self.chain.store, height, transaction, &is_checked).map(drop)
@@ -128,25 +129,30 @@ impl<S: Store> Replica<S> {
         // An authority could sign votes for any number of rounds. To limit the work, verify at most one such vote from
         // each authority per heartbeat interval.
         let heartbeat = timing::heartbeat(&self.config.timing);
-        let is_enough =
+        let makes_it_needless =
             |(known, at): &(Vote, Time)| known.round >= round || self.now < at.saturating_add(heartbeat);
-        if self.current.future_votes.get(&vote.voter).is_some_and(is_enough) {
+        if self.current.future_votes.get(&vote.voter).is_some_and(makes_it_needless) {
             return Acceptance::Ignore;
         }
         if !vote.verify(&self.config.network) {
             return Acceptance::Reject(Misbehavior::Signature);
         }
+
         self.current.future_votes.insert(vote.voter, (vote, self.now));
+        // Pass on the votes of this round once they have more than a third of the power.
         let future = self.current.future_votes.values().map(|(vote, _)| vote);
         let same_round = future.filter(|vote| vote.round == round);
         let votes: Vec<Vote> = same_round.cloned().collect();
         let power = self.current.agreement.power_of(votes.iter().map(|vote| &vote.voter));
         if self.current.agreement.authorities().is_blocking(power) {
-            votes.into_iter().for_each(|vote| self.append_to_wal_and_handle(WalEntry::Vote(vote)));
+            for vote in votes {
+                self.append_to_wal_and_handle(WalEntry::Vote(vote));
+            }
         }
         Acceptance::Ignore
     }
 
+    /// Keeps a vote for the next height. It is never forwarded, so the verdict for a valid vote is `Ignore`.
     fn on_early_vote(&mut self, vote: Vote) -> Acceptance {
         let key = (vote.round, vote.kind, vote.voter);
         let is_authority = self.current.agreement.authorities().power(&vote.voter) > 0;
@@ -169,6 +175,7 @@ impl<S: Store> Replica<S> {
             // verify votes for any number of rounds.
             return Acceptance::Reject(Misbehavior::Votes);
         }
+
         let mut result = Acceptance::Ignore;
         for vote in votes {
             if self.current.decision.is_some() {
@@ -205,12 +212,16 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Keeps a proposal for the next height. Like an early vote, it is never forwarded.
     fn on_early_proposal(&mut self, proposed: ProposedBlock) -> Acceptance {
-        let key = (proposed.proposal.round, proposed.proposal.proposer);
-        let is_authority = self.current.agreement.authorities().power(&key.1) > 0;
-        if !is_authority || key.0 > MAX_EARLY_ROUND || self.next.proposals.contains_key(&key) {
+        let round = proposed.proposal.round;
+        let proposer = proposed.proposal.proposer;
+        let key = (round, proposer);
+        let is_authority = self.current.agreement.authorities().power(&proposer) > 0;
+        if !is_authority || round > MAX_EARLY_ROUND || self.next.proposals.contains_key(&key) {
             return Acceptance::Ignore;
         }
+
         match self.check_proposal(&proposed) {
             // The attached prevotes are not a quorum of the current authorities, but the next height may have different
             // authorities. So the sender is not penalized.
@@ -218,17 +229,23 @@ impl<S: Store> Replica<S> {
             Err(misbehavior) => return Acceptance::Reject(misbehavior),
             Ok(()) => drop(self.next.proposals.insert(key, proposed)),
         }
+
         Acceptance::Ignore
     }
 
     /// Processes the messages that arrived before the current height began.
     pub(super) fn use_early_messages(&mut self) {
         let NextHeight { votes, proposals } = std::mem::take(&mut self.next);
+
+        // Only now is it known who proposes in each round.
         let agreement = &self.current.agreement;
         let proposals =
             proposals.into_iter().filter(|((round, id), _)| agreement.proposer(*round) == Some(*id));
         self.current.early_proposals = proposals.map(|(_, proposed)| proposed).collect();
-        votes.into_values().for_each(|vote| self.append_to_wal_and_handle(WalEntry::Vote(vote)));
+
+        for vote in votes.into_values() {
+            self.append_to_wal_and_handle(WalEntry::Vote(vote));
+        }
     }
 
     /// Executes the block of a proposal whose signatures were verified, and logs the proposal.
@@ -237,6 +254,7 @@ impl<S: Store> Replica<S> {
         if !self.current.agreement.wants_proposal(&proposal) {
             return Acceptance::Ignore;
         }
+
         self.backoff.on_proposal(proposal.round);
         let validity = self.check_block(&proposal, block.clone());
         self.append_to_wal_and_handle(WalEntry::Proposal { proposal, block, validity });
@@ -249,6 +267,7 @@ impl<S: Store> Replica<S> {
         let agreement = &self.current.agreement;
         let power = || agreement.power_of(proposal.polka.iter().map(|vote| &vote.voter));
         let is_valid = |vote: &Vote| agreement.has_vote(vote) || vote.verify(&self.config.network);
+
         if !is_consistent(proposed) {
             Err(Misbehavior::Proposal)
         } else if !proposal.verify(&self.config.network) {

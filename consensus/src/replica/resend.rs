@@ -33,7 +33,7 @@ pub(super) struct Resend {
 }
 
 impl<S: Store> Replica<S> {
-    /// Rule 1.
+    /// Sends the first page of the mempool to a peer that has just caught up.
     pub(super) fn send_waiting(&mut self, to: NodeId) {
         let page = Vec::from_iter(self.page_after(None).cloned());
         if !page.is_empty() {
@@ -41,21 +41,27 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Rule 2.
+    /// At the end of a period, sends the transactions of its page that still wait, and chooses the next page.
     pub(super) fn resend_if_due(&mut self, peers: &[NodeId]) {
         let wall = self.control.wall(self.now);
         if wall < self.resend.due {
             return;
         }
+
         let waiting =
             self.resend.page.iter().filter_map(|(account, nonce)| self.mempool.waiting(account, *nonce));
         let overdue = Vec::from_iter(one_page(waiting).cloned());
+
+        // The next page continues after the last account of this one.
         let page = self.page_after(self.resend.page.last().map(|(account, _)| *account));
         let page = page.map(|transaction| (transaction.body.signer, transaction.body.nonce)).collect();
         let period = self.config.timing.slot_ms.saturating_mul(2).max(MIN_PERIOD_MS);
         self.resend = Resend { page, due: wall.saturating_add(period) };
-        for peer in peers.iter().filter(|_| !overdue.is_empty()) {
-            self.respond(*peer, Message::Waiting(overdue.clone()));
+
+        if !overdue.is_empty() {
+            for peer in peers {
+                self.respond(*peer, Message::Waiting(overdue.clone()));
+            }
         }
     }
 
@@ -63,6 +69,7 @@ impl<S: Store> Replica<S> {
         one_page(self.mempool.transactions_after(account))
     }
 
+    /// Adds the transactions of a peer's page to the mempool.
     pub(super) fn on_waiting(&mut self, transactions: Vec<Transaction>) -> Acceptance {
         let mut result = Acceptance::Ignore;
         for transaction in transactions {
@@ -76,7 +83,7 @@ impl<S: Store> Replica<S> {
     }
 }
 
-/// Rule 3.
+/// Takes as many transactions as one page may have.
 fn one_page<'a>(
     transactions: impl Iterator<Item = &'a Transaction>,
 ) -> impl Iterator<Item = &'a Transaction> {

@@ -68,12 +68,17 @@ impl Restore {
         now.saturating_sub(self.since) > SLOW_START_MS.saturating_add(self.bytes / MIN_BYTES_PER_MS)
     }
 
+    /// Decides what to do next. The steps are: verify the changes of authorities, verify the header, fetch the chunks,
+    /// and install.
     fn next<S: Store>(&mut self, config: &Config, chain: &mut Chain<S>) -> Next {
         let height = self.manifest.height();
         let (trusted, _) = config.trust.unwrap_or_default();
-        if height <= chain.head.height || self.light.is_none() && height <= trusted {
+        if height <= chain.head.height || (self.light.is_none() && height <= trusted) {
             return Next::Abandon; // the snapshot is not newer than our head or the trusted block
         }
+
+        // Verify the header. If it was signed by authorities that the light client does not know yet, fetch more
+        // changes.
         if self.missing.is_none() {
             let Some(light) = &self.light else {
                 return Next::Request(Message::FetchAuthoritySetChanges(trusted));
@@ -86,6 +91,7 @@ impl Restore {
                 Err(_) => return Next::Reject,
             }
         }
+
         match self.missing.as_ref().and_then(BTreeSet::first) {
             Some(&first) => {
                 Next::Request(Message::FetchChunks { height, first, from: self.pieces.position() })
@@ -101,6 +107,7 @@ impl Restore {
         if kept.is_none() {
             store.begin_snapshot(&self.manifest);
         }
+
         self.missing = Some(kept.map_or_else(|| self.manifest.wanted(), |kept| kept.missing));
         self.set_changes.push(self.manifest.change.clone());
     }
@@ -123,11 +130,13 @@ impl Restore {
                 }
                 (None, _) => return false,
             };
+
             if verified.is_err() {
                 return false;
             }
             self.set_changes.push(set_change);
         }
+
         self.set_changes.len() > known
     }
 
@@ -139,6 +148,7 @@ impl Restore {
         if !unfinished {
             return chunks.into_iter().all(|chunk| self.add_chunk(store, chunk));
         }
+
         let Ok([piece]) = <[Chunk; 1]>::try_from(chunks) else { return false };
         // An honest server fills each response, so reject small pieces. A server could use many of them to delay this
         // node.
@@ -151,14 +161,19 @@ impl Restore {
         if !self.pieces.add(chunk.entries, self.chunk_bytes) {
             return false;
         }
+
         let chunk = Chunk { index: chunk.index, entries: std::mem::take(&mut self.pieces).into_entries() };
         let is_missing = self.missing.as_ref().is_some_and(|missing| missing.contains(&chunk.index));
         let is_correct = is_missing && self.manifest.has(&chunk);
-        if let Some(missing) = self.missing.as_mut().filter(|_| is_correct) {
-            store.put_chunk(&chunk);
+        if !is_correct {
+            return false;
+        }
+
+        store.put_chunk(&chunk);
+        if let Some(missing) = &mut self.missing {
             missing.remove(&chunk.index);
         }
-        is_correct
+        true
     }
 }
 
@@ -181,32 +196,34 @@ impl<S: Store> Replica<S> {
         if !manifest.has_valid_hashes() {
             return self.reject_snapshot(&from);
         }
+
         self.peers.lacks(&from, height);
         if self.peers.has_better(&from, height, &self.chain.head.authorities) {
             self.request_blocks();
             return Acceptance::Accept;
         }
+
+        // Verification starts at this node's head, unless the operator trusts a later block.
         let chain = &self.chain;
-        let since = self.now;
-        let is_trusted = self.config.trust.is_some_and(|(height, _)| height > chain.head.height);
-        let light = (!is_trusted)
-            .then(|| LightChain::at(chain.network, chain.head.height, chain.head.authorities.clone()));
-        let set_changes = Vec::new();
-        let missing = None;
-        let pieces = Pieces::default();
+        let trusts_later_block = self.config.trust.is_some_and(|(height, _)| height > chain.head.height);
+        let light = if trusts_later_block {
+            None
+        } else {
+            Some(LightChain::at(chain.network, chain.head.height, chain.head.authorities.clone()))
+        };
         let start = light.as_ref().map(LightChain::height);
-        let chunk_bytes = self.config.chunk_bytes;
+
         self.restore = Some(Restore {
-            since,
+            since: self.now,
             bytes: 0,
             manifest,
             light,
             branches: self.branches(0),
             start,
-            set_changes,
-            missing,
-            pieces,
-            chunk_bytes,
+            set_changes: Vec::new(),
+            missing: None,
+            pieces: Pieces::default(),
+            chunk_bytes: self.config.chunk_bytes,
         });
         self.continue_restore(from)
     }
@@ -216,6 +233,7 @@ impl<S: Store> Replica<S> {
         let Some(restore) = &mut self.restore else { return Acceptance::Ignore };
         let bytes = borsh::object_length(&response).unwrap_or_default();
         restore.bytes = restore.bytes.saturating_add(bytes as u64);
+
         let is_correct = match response {
             Message::AuthoritySetChanges(set_changes) => restore.add_set_changes(&self.config, set_changes),
             Message::Chunks { chunks, unfinished, .. } => {
@@ -227,6 +245,9 @@ impl<S: Store> Replica<S> {
             }
             _ => false,
         };
+
+        // If authorities with more than a third of the power have sent a chunk that is too long, one of them is
+        // honest. So the chunk really is that long, and the limit must grow.
         let authorities = &restore.manifest.change.authorities;
         if restore.pieces.exceeds(restore.chunk_bytes) {
             self.sent_long_chunk.insert(from);
@@ -237,15 +258,18 @@ impl<S: Store> Replica<S> {
                 self.sent_long_chunk.clear();
             }
         }
+
         if is_correct { self.continue_restore(from) } else { self.reject_snapshot(&from) }
     }
 
+    /// Takes the next step of the restore, after a valid response from the server.
     fn continue_restore(&mut self, from: NodeId) -> Acceptance {
         let Some(restore) = &mut self.restore else { return Acceptance::Ignore };
         let chain = &mut self.chain;
         let keeps_blocks = self.peers.prefers_authority(&from, chain.next_height(), &chain.head.authorities)
             || !chain.store.accepts_snapshot();
         let next = if keeps_blocks { Next::Abandon } else { restore.next(&self.config, chain) };
+
         match next {
             Next::Request(request) if !restore.is_slow(self.now) => {
                 self.peers.request(from, request.clone(), self.now);
@@ -263,6 +287,7 @@ impl<S: Store> Replica<S> {
             }
             Next::Reject => return self.reject_snapshot(&from),
         }
+
         Acceptance::Accept
     }
 
@@ -278,11 +303,13 @@ impl<S: Store> Replica<S> {
         let Some(Restore { manifest, start, set_changes, .. }) = self.restore.take() else { return };
         let head = manifest.head();
         let log = self.next_log();
+
         // Reading all stored changes of authorities is expensive, and any peer can offer a snapshot. So the changes are
         // not read until the snapshot has been verified.
         let mut all = self.chain.store.authority_set_changes(0, usize::MAX);
         all.retain(|change| Some(change.height()) <= start);
         all.extend(set_changes);
+
         self.chain.store.install(&all, &log);
         self.chain.tree = Tree::of(&self.chain.store);
         self.next = NextHeight::default();

@@ -20,7 +20,7 @@ use crate::{
 };
 use taonet_chain::ledger::params::settings;
 
-/// See rule 1.
+/// How often a node repeats its settings to its peers.
 const PERIOD_MS: Time = 1_000;
 
 /// A clock that is behind by less than this stays as it is. Messages take time, so clocks never look equal.
@@ -34,9 +34,10 @@ const LONG_AGO: Time = 1;
 pub(super) struct Following {
     /// The system time of the command that set the mode; 0 if there was none.
     changed: Time,
-    /// Whether the clock is that of the network (rule 4).
+    /// Whether the clock is known to be the network's. It is not after the node has lost its store.
     has_clock: bool,
-    /// Whether a command has set the mode since this node may have missed one (rule 3).
+    /// Whether a command has set the mode since this node last may have missed one. If so, it ignores the modes of
+    /// peers.
     is_commanded: bool,
     /// When the peers are told next.
     due: Time,
@@ -66,16 +67,19 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Stores the mode, and the time of the command that set it.
     fn keep_production(&mut self, production: Production, changed: Time) {
         if production != self.control.production {
             self.control.production = production;
             self.chain.store.keep_control(&self.control);
             self.must_sync = true;
         }
+
         self.following.changed = changed;
         self.chain.store.keep_production_changed(changed);
     }
 
+    /// Whether this node has lost its store, and has not got the settings from a peer yet.
     fn lacks_settings(&self) -> bool {
         !self.following.has_clock && !self.signing.may_sign() && settings(&self.chain.store).dev
     }
@@ -85,11 +89,13 @@ impl<S: Store> Replica<S> {
         (!self.lacks_settings()).then_some(settings)
     }
 
-    /// Rule 1.
+    /// Sends this node's settings to `peers`, unless they were never changed.
     pub(super) fn tell_settings(&mut self, peers: &[NodeId]) {
         let is_changed = |own: &Settings| own.changed > LONG_AGO || own.control != Control::default();
         if let Some(own) = self.own_settings().filter(is_changed) {
-            peers.iter().for_each(|peer| self.send(*peer, Message::Settings(own)));
+            for peer in peers {
+                self.send(*peer, Message::Settings(own));
+            }
         }
     }
 
@@ -101,10 +107,12 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Adopts a peer's mode if it is newer, and its clock if it is ahead.
     pub(super) fn on_settings(&mut self, from: NodeId, theirs: Settings) -> Acceptance {
         if !self.listens_to(&from) || !settings(&self.chain.store).dev {
             return Acceptance::Ignore;
         }
+
         let is_first = self.lacks_settings();
         let changed = theirs.changed.max(LONG_AGO);
         let is_configured =
@@ -112,8 +120,12 @@ impl<S: Store> Replica<S> {
         if changed > self.following.changed && (is_first || is_configured) && !self.following.is_commanded {
             self.keep_production(theirs.control.production, changed);
         }
-        let offsets = theirs.control.offset_ms.saturating_sub(self.control.offset_ms).max(0).unsigned_abs();
-        let behind = theirs.clock.saturating_sub(self.now).min(offsets);
+
+        // Catch up with the peer's clock, but only as far as its offset is ahead. The rest is a difference between
+        // the system clocks.
+        let offset_ahead =
+            theirs.control.offset_ms.saturating_sub(self.control.offset_ms).max(0).unsigned_abs();
+        let behind = theirs.clock.saturating_sub(self.now).min(offset_ahead);
         if is_first {
             self.take_clock(theirs.control.offset_ms);
             self.await_start();
@@ -121,16 +133,19 @@ impl<S: Store> Replica<S> {
             self.forward_clock(self.now.saturating_add(behind));
             self.await_start();
         }
+
         Acceptance::Accept
     }
 
-    /// Rule 4. Only here can the clock go back.
+    /// Adopts a peer's offset after this node has lost its store. Only here can the clock go back.
     fn take_clock(&mut self, offset_ms: i64) {
         let wall = self.control.wall(self.now);
         self.control.offset_ms = offset_ms;
         self.chain.store.keep_control(&self.control);
         self.now = self.control.clock(wall);
         self.follow_chain_clock();
+
+        // Times that were noted with the old clock may now be in the future.
         self.peers.set_clock_back(self.now);
         self.current.entered = self.current.entered.min(self.now);
         self.current.is_due = false;

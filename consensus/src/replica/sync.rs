@@ -36,17 +36,25 @@ impl<S: Store> Replica<S> {
         // A node that mines needs the heights of its followers, however fast they move.
         let is_moving = self.now < self.current.entered.saturating_add(heartbeat) && !self.is_held();
         let receivers = self.peers.status_receivers(self.me, &self.chain.head.authorities, is_moving);
-        receivers.iter().for_each(|peer| self.send_status(*peer));
+
+        for peer in &receivers {
+            self.send_status(*peer);
+        }
         self.tell_settings_if_due(&receivers);
         self.resend_if_due(&receivers);
-        Vec::from_iter(self.peers.ids()).into_iter().for_each(|peer| self.ask_to_recall(peer));
+
+        for peer in Vec::from_iter(self.peers.ids()) {
+            self.ask_to_recall(peer);
+        }
         self.request_blocks();
         self.wake_at(self.now.saturating_add(heartbeat), Timer::Heartbeat);
     }
 
     pub(super) fn send_statuses(&mut self) {
         let peers: Vec<NodeId> = self.peers.ids().collect();
-        peers.iter().for_each(|peer| self.send_status(*peer));
+        for peer in peers {
+            self.send_status(peer);
+        }
     }
 
     pub(super) fn add_peer(&mut self, peer: NodeId) {
@@ -75,12 +83,15 @@ impl<S: Store> Replica<S> {
         if status.height > self.height() && !self.accepts_blocks_from(&from) {
             return Acceptance::Ignore;
         }
+
         self.peers.set_status(&from, status);
         self.rejoin();
         self.start_if_ready();
         if status.height >= self.height() && self.peers.catches_up(&from) {
             self.send_waiting(from);
         }
+
+        // Whoever is behind gets help. Responses count against the peer's rate limit.
         match status.height.cmp(&self.height()) {
             Ordering::Greater => self.request_blocks(),
             Ordering::Less | Ordering::Equal if !self.peers.allows(&from, self.now) => {}
@@ -108,6 +119,7 @@ impl<S: Store> Replica<S> {
             self.respond(to, Message::Votes(votes));
         }
         self.repeat_abstention(to, status);
+
         if !status.proposal {
             self.send_proposal(to, status.round);
         }
@@ -127,6 +139,7 @@ impl<S: Store> Replica<S> {
         self.outgoing.push(Outgoing::Send { to, message });
     }
 
+    /// Sends a message, and counts it against the peer's rate limit.
     pub(super) fn respond(&mut self, to: NodeId, response: Message) {
         self.peers.count_response(&to, borsh::object_length(&response).unwrap_or(usize::MAX));
         self.send(to, response);
@@ -139,19 +152,22 @@ impl<S: Store> Replica<S> {
             if let Some(at) = self.peers.postpone(&from, request) {
                 self.wake_at(at, Timer::Response { peer: from });
             }
-        } else {
-            // Answering this kind of request reads a whole block, even if the answer is short.
-            let reads_block = matches!(request, Message::FetchAuthoritySetChanges(_));
-            let trusted = self.config.trust.map(|(height, _)| height);
-            if let Some(response) = self.chain.respond(request, self.restore.is_some(), trusted) {
-                // After a power failure, this node would mine other blocks in the place of those that it has lost.
-                self.must_sync |= self.has_unsynced_blocks;
-                self.respond(from, response);
-            }
-            if reads_block {
-                self.peers.count_response(&from, BLOCK_READ_BYTES);
-            }
+            return Acceptance::Accept;
         }
+
+        // Answering this kind of request reads a whole block, even if the answer is short.
+        let reads_block = matches!(request, Message::FetchAuthoritySetChanges(_));
+        let trusted = self.config.trust.map(|(height, _)| height);
+        if let Some(response) = self.chain.respond(request, self.restore.is_some(), trusted) {
+            // Make mined blocks durable before a peer gets them. Otherwise, after a power failure, this node would mine
+            // other blocks at the same heights.
+            self.must_sync |= self.has_unsynced_blocks;
+            self.respond(from, response);
+        }
+        if reads_block {
+            self.peers.count_response(&from, BLOCK_READ_BYTES);
+        }
+
         Acceptance::Accept
     }
 
@@ -184,6 +200,7 @@ impl<S: Store> Replica<S> {
         if self.received.is_some() || self.is_restoring() {
             return;
         }
+
         let height = self.height();
         let heartbeat = self.backoff.heartbeat(&self.config.timing);
         // During the first heartbeat interval of a height, this node will probably decide the block without help. In
@@ -191,6 +208,7 @@ impl<S: Store> Replica<S> {
         // have decided it before this node was connected.
         let is_early = self.now < self.current.entered.saturating_add(heartbeat) && !self.chain.is_new();
         let lead = if is_early && !self.is_held() { 2 } else { 1 };
+
         if let Some(peer) = self.peers.request_blocks(height, lead, self.now, &self.chain.head.authorities) {
             self.send(peer, Message::Fetch(height));
         }
@@ -205,10 +223,12 @@ impl<S: Store> Replica<S> {
             self.request_blocks();
             return Acceptance::Reject(Misbehavior::Block);
         }
+
         // As a shortcut, this node may skip all certificates but the last. The skipped certificates are stored
         // unchecked, so the shortcut is allowed only for blocks mined on development networks.
         let are_mined = self.is_held() && self.chain.head.authorities.power(&from) > 0;
         let is_proven = are_mined && self.last_proves_all(&blocks);
+
         let branch = self.config.network.branch;
         self.received = Some(ReceivedBlocks { from, blocks: blocks.into_iter(), is_proven, branch });
         self.following.may_have_missed_a_command();
@@ -233,20 +253,27 @@ impl<S: Store> Replica<S> {
         let from = received.from;
         let is_proven = received.is_proven;
         let branch = received.branch;
+
         // Skip the blocks that this node has decided by itself in the meantime.
         let next = received.blocks.find(|next| next.block.header.height >= height);
-        let is_wrong = next.is_some_and(|next| {
+        let mut is_wrong = false;
+        if let Some(next) = next {
             let network = self.branches(branch).of(&next.certificate);
-            self.received.iter_mut().for_each(|received| received.branch = network.branch);
-            !self.apply_block(next, network, is_proven)
-        });
+            if let Some(received) = &mut self.received {
+                received.branch = network.branch;
+            }
+            is_wrong = !self.apply_block(next, network, is_proven);
+        }
+
         let is_last = self.received.as_ref().is_none_or(|received| received.blocks.len() == 0);
+
         if is_wrong {
             self.peers.distrust(&from);
             self.outgoing.push(Outgoing::Penalty { peer: from, misbehavior: Misbehavior::Block });
         } else if is_last {
             self.peers.helped(&from);
         }
+
         if is_wrong || is_last {
             self.received = None;
             self.must_sync = true;
@@ -273,6 +300,7 @@ impl<S: Store> Replica<S> {
         if !fits || !(is_proven || is_certified()) {
             return false;
         }
+
         // The evidence in the block was signed on the same branch as its certificate.
         self.chain.network = network;
         let executed = self.execute(id, block);
@@ -281,11 +309,16 @@ impl<S: Store> Replica<S> {
             self.halt(reason);
             return true;
         }
-        // An authority has double signed if its vote in the certificate differs from the vote that it sent us.
-        let agreement = &self.current.agreement;
-        let verified = certificate.votes().filter(|_| !is_proven && network == self.config.network);
-        let evidence: Vec<_> = verified.filter_map(|vote| agreement.contradiction(&vote)).collect();
-        evidence.into_iter().for_each(|evidence| self.add_evidence(evidence));
+
+        // An authority has double signed if its vote in the certificate differs from the vote that it sent us. Only
+        // signatures that were checked, and are of this branch, can be evidence.
+        if !is_proven && network == self.config.network {
+            let agreement = &self.current.agreement;
+            let evidence: Vec<_> =
+                certificate.votes().filter_map(|vote| agreement.contradiction(&vote)).collect();
+            evidence.into_iter().for_each(|evidence| self.add_evidence(evidence));
+        }
+
         let round = certificate.round;
         self.current.certificate = Some(certificate);
         self.feed(Input::Certified { round, value: id });
@@ -298,6 +331,7 @@ pub(super) fn status_of(network: Network, agreement: &Agreement) -> Status {
     let round = agreement.round();
     let voters =
         |kind| agreement.votes(round, kind).fold(0, |bits, vote| bits | position_bit(agreement, &vote.voter));
+
     Status {
         network,
         height: agreement.height(),
@@ -357,9 +391,12 @@ impl<S: Store> Chain<S> {
         if let Some(manifest) = self.complete_snapshot().filter(is_current) {
             return Some(manifest);
         }
+
         if self.store.is_taking_snapshot() {
             return None;
         }
+
+        // Prefer the last multiple of `INTERVAL`, so that different nodes offer the same snapshot.
         let regular = self.head.height - self.head.height % INTERVAL;
         let composed = if regular >= height { self.compose(regular) } else { None };
         let (manifest, differences) = composed.or_else(|| self.compose(self.head.height))?;
@@ -378,6 +415,7 @@ impl<S: Store> Chain<S> {
     /// block.
     fn compose(&self, height: u64) -> Option<(SnapshotManifest, Changes)> {
         let set_change = self.change_at(height)?;
+
         let mut differences = Changes::new();
         for later in height.saturating_add(1)..=self.head.height {
             for (key, value) in self.store.undo(later)? {
@@ -385,6 +423,7 @@ impl<S: Store> Chain<S> {
                 differences.entry(key).or_insert(value);
             }
         }
+
         let mut tree = self.tree.clone();
         tree.apply(tree.preview(&differences));
         let manifest = SnapshotManifest { change: set_change, chunks: tree.chunks() };
@@ -404,10 +443,13 @@ impl<S: Store> Chain<S> {
     /// `None` if this node started from a later `trusted` block and therefore lacks some of these changes. Any other
     /// node has verified its way from the genesis, so its changes suffice, even if it has never seen the first block.
     fn changes_from(&self, height: u64, trusted: Option<u64>) -> Option<Vec<AuthoritySetChange>> {
-        let knows_all = |first: &&AuthoritySetChange| {
+        let knows_all = |first: &AuthoritySetChange| {
             first.height() <= height || is_first(&first.certified.header) || trusted != Some(first.height())
         };
-        self.store.authority_set_changes(0, 1).first().filter(knows_all)?;
+        if !self.store.authority_set_changes(0, 1).first().is_some_and(knows_all) {
+            return None;
+        }
+
         let mut set_changes = self.store.authority_set_changes(height, MAX_SET_CHANGES);
         if set_changes.first().map(AuthoritySetChange::height) != Some(height) {
             set_changes.splice(0..0, self.change_at(height));
@@ -416,6 +458,7 @@ impl<S: Store> Chain<S> {
         (!set_changes.is_empty()).then_some(set_changes)
     }
 
+    /// The response to a request for chunks; `None` if the stored snapshot is not the one at `height`.
     fn chunks(&self, height: u64, first: u16, from: Position) -> Option<Message> {
         let manifest = self.complete_snapshot().filter(|manifest| manifest.height() == height)?;
         let wanted = manifest.wanted().into_iter().filter(|index| *index >= first);

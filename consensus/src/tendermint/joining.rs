@@ -14,13 +14,16 @@ impl Agreement {
         out: &mut Vec<Output>,
     ) {
         self.join(me);
+
         if locked > self.locked_round() {
             // Without a value, the node prevotes only for a block that has had a polka since that round (L29).
             self.locked = locked.map(|round| Lock { round, value: None });
         }
+
         if round > self.round {
             return self.start_round(round, out);
         }
+
         for kind in [VoteKind::Prevote, VoteKind::Precommit] {
             if self.has_passed(kind) && self.votes(self.round, kind).all(|vote| vote.voter != me) {
                 self.vote(kind, None, out);

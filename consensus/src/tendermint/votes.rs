@@ -51,6 +51,7 @@ impl Tally {
             self.votes.insert(vote.voter, vote);
             return None;
         };
+
         (first.value != vote.value && self.double_voters.insert(vote.voter)).then(|| first.clone())
     }
 
@@ -115,8 +116,8 @@ impl RoundMessages {
     }
 
     pub(super) fn wants_proposal(&self, proposal: &Proposal) -> bool {
-        let says = |proposal: &Proposal| (proposal.value, proposal.valid_round);
-        let is_known = self.proposals.iter().any(|(known, _)| says(known) == says(proposal));
+        let content = |proposal: &Proposal| (proposal.value, proposal.valid_round);
+        let is_known = self.proposals.iter().any(|(known, _)| content(known) == content(proposal));
         !is_known && self.proposals.len() < PROPOSALS_PER_ROUND
     }
 
@@ -125,6 +126,7 @@ impl RoundMessages {
         if !self.wants_proposal(proposal) {
             return None;
         }
+
         let first = self.proposals.first().map(|(first, _)| without_polka(first));
         self.proposals.push((proposal.clone(), validity));
         first.map(|first| Evidence::Proposals(first, without_polka(proposal)))

@@ -1,9 +1,9 @@
-//! The runtime APIs: the methods with which clients query the state, as on the public network.
+//! The runtime APIs: the methods with which clients query the state, as in subtensor.
 //!
 //! Rules:
 //! 1. One entry of the table defines a method: its name, the names and types of its arguments, the type of its result,
 //!    and the function that computes the result. Both [`call`] and the metadata are generated from the table.
-//! 2. Names and types are the public network's, except that amounts and netuids are plain numbers.
+//! 2. Names and types are subtensor's, except that amounts and netuids are plain numbers.
 //! 3. For a subnet, neuron or key that does not exist, the result is `None`, an empty list, or 0.
 //! 4. The methods of features that this network does not model answer as on a chain on which nobody has used them.
 
@@ -65,8 +65,10 @@ const OLD_METADATA: u32 = 14;
 pub(super) const WEIGHT_PER_COST: u64 = 1_000_000;
 
 /// The APIs of features that this network does not model.
-const UNUSED: [&str; 2] = ["GammaRuntimeApi", "ContractsApi"];
+const UNMODELLED_APIS: [&str; 2] = ["GammaRuntimeApi", "ContractsApi"];
 
+/// Generates `call` and `APIS` from a table of `Api { method(arguments) -> Result = expression; }` entries. `$at` is
+/// the name by which the expressions refer to the state of the queried block.
 macro_rules! apis {
     ($at:ident; $($api:ident {
         $($name:ident($($argument:ident: $type:ty),*) -> $result:ty = $value:expr;)*
@@ -83,6 +85,7 @@ macro_rules! apis {
                 let result: $result = $value;
                 return Ok(result.encode());
             })*)*
+
             let sentence = format!("there is no runtime API {}", quoted(method));
             Err(ApiError::not_found(sentence, "Connect again to read the current metadata, which lists all APIs."))
         }
@@ -101,15 +104,17 @@ pub(super) fn runtime_apis() -> Vec<RuntimeApiMetadata> {
     let method = |&(name, inputs, output): &Method| {
         let inputs = inputs.iter().map(|&(name, kind)| RuntimeApiMethodParamMetadata { name, ty: kind() });
         // Baskets do not trade here, and there is no index of their prices.
-        let is_unused = name.contains("_beta_") || name == "get_basket_trading_status";
-        let docs = if is_unused { vec![NOT_MODELLED] } else { Vec::new() };
+        let is_unmodelled = name.contains("_beta_") || name == "get_basket_trading_status";
+        let docs = if is_unmodelled { vec![NOT_MODELLED] } else { Vec::new() };
         RuntimeApiMethodMetadata { name, inputs: inputs.collect(), output: output(), docs }
     };
+
     let api = |&(name, methods): &(&'static str, &[Method])| RuntimeApiMetadata {
         name,
         methods: methods.iter().map(method).collect(),
-        docs: if UNUSED.contains(&name) { vec![NOT_MODELLED] } else { Vec::new() },
+        docs: if UNMODELLED_APIS.contains(&name) { vec![NOT_MODELLED] } else { Vec::new() },
     };
+
     APIS.iter().map(api).collect()
 }
 
@@ -199,8 +204,10 @@ apis! { at;
         get_stake_fee(
             origin: Option<(AccountId, u16)>, origin_coldkey_account: AccountId,
             destination: Option<(AccountId, u16)>, destination_coldkey_account: AccountId, amount: u64
-        ) -> u64 = destination.or(origin).filter(|_| origin != destination)
-            .map_or(0, |(_, netuid)| stakes::fee(at, netuid, amount));
+        ) -> u64 = match destination.or(origin) {
+            Some((_, netuid)) if origin != destination => stakes::fee(at, netuid, amount),
+            _ => 0,
+        };
         get_coldkey_lock(coldkey: AccountId, netuid: u16) -> Option<LockState> = stakes::lock(at, &coldkey, netuid);
         get_hotkey_conviction(hotkey: AccountId, netuid: u16) -> FixedU128 = stakes::conviction(at, &hotkey, netuid);
         get_most_convicted_hotkey_on_subnet(netuid: u16) -> Option<AccountId> = stakes::most_convicted(at, netuid);
@@ -306,7 +313,7 @@ fn wrong_arguments(method: &str, expected: &[&str]) -> ApiError {
     ApiError::invalid(sentence, "Encode them with SCALE as the metadata says, with no extra bytes.")
 }
 
-/// The version of an API on the public network. polkadot.js chooses the types of some methods by it.
+/// The version of an API in subtensor. polkadot.js chooses the types of some methods by it.
 fn api_version(name: &str) -> u32 {
     match name {
         "Core" => 5,
@@ -333,21 +340,29 @@ pub(super) fn runtime_version(form: Form) -> RuntimeVersion {
 fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchInfo, ApiError> {
     let invalid = |error: taonet_chain::Error| ApiError::invalid(error, "Build the extrinsic anew.");
     let settings = params::settings(at.state);
+
     let birth = extrinsic::era(&bytes).map_err(invalid)?.map_or(0, |era| era.birth(at.height));
+
     // Any hash works for the era's birth block, because only the signature depends on it.
     let genesis = settings.genesis;
     let birth_hash = settings.genesis;
     let spec_version = Form::of(at.state).spec_version();
     let extrinsic = Extrinsic { genesis, spec_version, birth, birth_hash, bytes };
     let body = extrinsic.decode().map_err(invalid)?;
+
     let block = BlockContext { number: at.next_height(), author: None, parent_hash: at.hash };
     let units = fees::cost_of_entries(at.state, &block, &body).units;
+
+    // The fee has a part that depends only on the call, and a part for the state entries that the call works
+    // through.
     let fee = fees::due(at.state, &settings, &body).saturating_sub(body.tip);
     let fee = fee.saturating_add(settings.limits.fee_per_cost.saturating_mul(units));
+
     let weight = weight(body.cost().saturating_add(units).saturating_mul(WEIGHT_PER_COST), 0);
     Ok(RuntimeDispatchInfo { weight, class: DispatchClass::Normal, partial_fee: fee.units() })
 }
 
+/// Reads a subnet and converts it to the result type of a method; `None` if the subnet does not exist.
 fn subnet<T: for<'s> From<Subnet<'s>>>(at: &BlockState<'_>, netuid: u16) -> Option<T> {
     Subnet::read(at, netuid).map(T::from)
 }
@@ -361,6 +376,7 @@ fn mechanism(at: &BlockState<'_>, netuid: u16, number: u8) -> Option<Metagraph> 
     Subnet::with_mechanism(at, netuid, number).map(Metagraph::from)
 }
 
+/// The metagraph of every mechanism of every subnet.
 fn all_mechanisms(at: &BlockState<'_>) -> Vec<Option<Metagraph>> {
     let of_subnet = |netuid| {
         let count = params::subnet(at.state, netuid).mechanism_count;

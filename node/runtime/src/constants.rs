@@ -1,4 +1,4 @@
-//! The constants in the metadata. Where this network has no parameter for one, it has the public network's value.
+//! The pallet constants in the metadata. A constant without a matching parameter on this network has mainnet's value.
 //!
 //! Deviation: on this network, governance or the genesis can change some of these values. The metadata always shows
 //! their defaults.
@@ -23,8 +23,8 @@ use taonet_chain::{
 const SUBNET: SubnetParams = SubnetParams::DEFAULT;
 const NETWORK: NetworkParams = NetworkParams::DEFAULT;
 
-/// The time between blocks on the public network. Its local networks with faster blocks have shorter periods.
-const PUBLIC_SLOT_MS: u64 = 12_000;
+/// The time between blocks on mainnet. With faster blocks, some periods are shorter, as on subtensor's local networks.
+const MAINNET_SLOT_MS: u64 = 12_000;
 
 macro_rules! constants {
     ($slot_ms:ident, $form:ident; $($pallet:ident { $($name:ident = $value:expr;)* })*) => {
@@ -115,8 +115,8 @@ constants! { slot_ms, form;
     Crowdloan {
         PalletId = PalletId(*b"bt/cloan"); MinimumDeposit = 10_000_000_000_u64;
         AbsoluteMinimumContribution = 100_000_000_u64;
-        MinimumBlockDuration = if slot_ms < PUBLIC_SLOT_MS { 50u32 } else { 50_400 };
-        MaximumBlockDuration = if slot_ms < PUBLIC_SLOT_MS { 20_000u32 } else { 432_000 };
+        MinimumBlockDuration = if slot_ms < MAINNET_SLOT_MS { 50u32 } else { 50_400 };
+        MaximumBlockDuration = if slot_ms < MAINNET_SLOT_MS { 20_000u32 } else { 432_000 };
         RefundContributorsLimit = 50u32; MaxContributors = 500u32;
     }
     Swap {
@@ -154,21 +154,38 @@ pub(crate) const fn weight(ref_time: u64, proof_size: u64) -> Weight {
     Weight { ref_time: Compact(ref_time), proof_size: Compact(proof_size) }
 }
 
+/// Mainnet's limits on the weight of a block, for each dispatch class. They are only reported, not enforced.
 fn block_weights() -> BlockWeights {
-    let class = |limits: Option<[(u64, u64); 3]>| {
-        let limit = |place: usize| limits.map(|limits| weight(limits[place].0, limits[place].1));
-        let base_extrinsic = weight(108_157_000, 0);
-        WeightsPerClass { base_extrinsic, max_extrinsic: limit(0), max_total: limit(1), reserved: limit(2) }
-    };
-    let block = (4_000_000_000_000, u64::MAX);
-    let quarter = (1_000_000_000_000, 1 << 62);
-    let rest = (block.0 - quarter.0, block.1 - quarter.1);
+    let base_extrinsic = || weight(108_157_000, 0);
+    let block_time = 4_000_000_000_000;
+    let block_proof = u64::MAX;
+
+    // A quarter of the block is reserved for operational extrinsics.
+    let reserved_time = 1_000_000_000_000;
+    let reserved_proof = 1 << 62;
+
     let per_class = PerDispatchClass {
-        normal: class(Some([(2_599_891_843_000, 11_990_383_647_911_208_550), rest, (0, 0)])),
-        operational: class(Some([(3_599_891_843_000, 16_602_069_666_338_596_454), block, quarter])),
-        mandatory: class(None),
+        normal: WeightsPerClass {
+            base_extrinsic: base_extrinsic(),
+            max_extrinsic: Some(weight(2_599_891_843_000, 11_990_383_647_911_208_550)),
+            max_total: Some(weight(block_time - reserved_time, block_proof - reserved_proof)),
+            reserved: Some(weight(0, 0)),
+        },
+        operational: WeightsPerClass {
+            base_extrinsic: base_extrinsic(),
+            max_extrinsic: Some(weight(3_599_891_843_000, 16_602_069_666_338_596_454)),
+            max_total: Some(weight(block_time, block_proof)),
+            reserved: Some(weight(reserved_time, reserved_proof)),
+        },
+        mandatory: WeightsPerClass {
+            base_extrinsic: base_extrinsic(),
+            max_extrinsic: None,
+            max_total: None,
+            reserved: None,
+        },
     };
-    BlockWeights { base_block: weight(431_614_000, 0), max_block: weight(block.0, block.1), per_class }
+
+    BlockWeights { base_block: weight(431_614_000, 0), max_block: weight(block_time, block_proof), per_class }
 }
 
 /// The range in which the owner of a subnet can set a parameter.

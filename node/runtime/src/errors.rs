@@ -1,8 +1,8 @@
-//! The errors of calls, as the tools of the public network read them.
+//! The errors of calls, as the tools of subtensor read them.
 //!
 //! Rules:
-//! 1. An error has the pallet and the number that the error of the same name has on the public network. If several
-//!    pallets have that name, the first in the table counts, except for two errors of the setters in `AdminUtils`.
+//! 1. An error has the pallet and the number that the error of the same name has in subtensor. If several pallets have
+//!    that name, the first in the table counts, except for two errors of the setters in `AdminUtils`.
 //! 2. The errors that only this network has belong to `SubtensorModule`. They follow its other errors without a
 //!    gap, because SDK 9 finds an error by its position.
 
@@ -17,8 +17,8 @@ use taonet_chain::{
 const SUBTENSOR_MODULE: u8 = 7;
 const ADMIN_UTILS: u8 = 19;
 
-/// The name of an error on the public network, which has one error for all filters.
-const fn public_name(error: CallError) -> &'static str {
+/// The name of an error in subtensor. It differs from ours in a few cases, such as its single error for all filters.
+const fn subtensor_name(error: CallError) -> &'static str {
     match error {
         CallError::ProxyFiltered => CallError::CallFiltered.name(),
         CallError::InvalidAdminValue => CallError::InvalidValue.name(),
@@ -28,7 +28,7 @@ const fn public_name(error: CallError) -> &'static str {
     }
 }
 
-/// The error of the public network with this name.
+/// The error of subtensor with this name.
 pub(crate) fn named(name: &str) -> Option<DispatchError> {
     match name {
         "BadOrigin" => Some(DispatchError::BadOrigin),
@@ -41,6 +41,7 @@ pub(crate) fn named(name: &str) -> Option<DispatchError> {
     }
 }
 
+/// The error with this name in the pallet with this index. An error's number is its position in the pallet's list.
 fn named_in(pallet: u8, name: &str) -> Option<DispatchError> {
     let (_, names) = ERRORS.iter().find(|(index, _)| *index == pallet)?;
     (0..).zip(*names).find(|(_, other)| **other == name).map(|(number, _)| of_pallet(pallet, number))
@@ -51,23 +52,30 @@ fn of_pallet(index: u8, number: u8) -> DispatchError {
 }
 
 /// The errors that only this network has, with their numbers.
-fn own() -> impl Iterator<Item = (u8, &'static CallError)> {
-    let public = ERRORS.first().map_or(0, |(_, names)| names.len());
-    (0..=u8::MAX)
-        .skip(public)
-        .zip(CallError::ALL.iter().filter(|error| named(public_name(**error)).is_none()))
+fn taonet_only_errors() -> impl Iterator<Item = (u8, &'static CallError)> {
+    // Their numbers continue after subtensor's errors of `SubtensorModule`, the first pallet in the table.
+    let first_number = ERRORS.first().map_or(0, |(_, names)| names.len());
+    let errors = CallError::ALL.iter().filter(|error| named(subtensor_name(**error)).is_none());
+    (0..=u8::MAX).skip(first_number).zip(errors)
 }
 
 impl From<CallError> for DispatchError {
     fn from(error: CallError) -> DispatchError {
-        let own = || {
-            own().find(|(_, other)| **other == error).map(|(number, _)| of_pallet(SUBTENSOR_MODULE, number))
+        let in_subtensor = match error {
+            // Several pallets have errors of these names. The setters return those of `AdminUtils`.
+            CallError::InvalidAdminValue | CallError::Deprecated => {
+                named_in(ADMIN_UTILS, subtensor_name(error))
+            }
+            _ => named(subtensor_name(error)),
         };
-        let public = match error {
-            CallError::InvalidAdminValue | CallError::Deprecated => named_in(ADMIN_UTILS, public_name(error)),
-            _ => named(public_name(error)),
-        };
-        public.or_else(own).unwrap_or(DispatchError::Other)
+        if let Some(dispatch_error) = in_subtensor {
+            return dispatch_error;
+        }
+
+        match taonet_only_errors().find(|(_, other)| **other == error) {
+            Some((number, _)) => of_pallet(SUBTENSOR_MODULE, number),
+            None => DispatchError::Other,
+        }
     }
 }
 
@@ -75,9 +83,13 @@ impl From<CallError> for DispatchError {
 pub(crate) fn variants(pallet: u8) -> Vec<Variant<MetaForm>> {
     let names =
         ERRORS.iter().filter(|(index, _)| *index == pallet).flat_map(|(_, names)| names.iter().copied());
-    let own = own().filter(|_| pallet == SUBTENSOR_MODULE).map(|(number, error)| (number, error.name()));
+    let mut errors: Vec<(u8, &'static str)> = (0..).zip(names).collect();
+    if pallet == SUBTENSOR_MODULE {
+        errors.extend(taonet_only_errors().map(|(number, error)| (number, error.name())));
+    }
+
     let variant = |(number, name)| Variant::new(name, Vec::new(), number, wording::docs(name));
-    (0..).zip(names).chain(own).map(variant).collect()
+    errors.into_iter().map(variant).collect()
 }
 
 macro_rules! errors {
@@ -184,7 +196,7 @@ mod tests {
             match DispatchError::from(*error) {
                 DispatchError::Module(module) => {
                     let found = &variants(module.index)[usize::from(module.error[0])];
-                    assert_eq!((found.index, found.name), (module.error[0], super::public_name(*error)));
+                    assert_eq!((found.index, found.name), (module.error[0], super::subtensor_name(*error)));
                 }
                 _ => assert!(
                     [

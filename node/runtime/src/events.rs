@@ -1,8 +1,8 @@
-//! The events of a block, as the tools of the public network read them.
+//! Translates the events of a block into the form that subtensor's clients read from `System.Events`.
 //!
 //! Rules:
-//! 1. Names and fields are the public network's ([`table`]). Events that the public network does not have are left out.
-//! 2. Receipts show only some movements of TAO. The node executes the block again for the others ([`balances`]).
+//! 1. Names and fields are subtensor's ([`table`]). Events that subtensor does not have are left out.
+//! 2. Receipts show only some movements of TAO. The node executes the block again to find the others ([`balances`]).
 //! 3. The last two events of every extrinsic are the fee that it paid and its outcome. From these events a client
 //!    learns whether its call succeeded.
 //! 4. `Sudo.sudo` succeeds even if its inner call fails, and so does an Ethereum transaction that reverts. The events
@@ -17,7 +17,7 @@ pub(crate) mod types;
 
 use crate::{constants::weight, metadata::pallet_enums, not_modelled};
 use std::collections::BTreeMap;
-use table::Public;
+use table::SubtensorEvent;
 use taonet_chain::{
     CallError, Event, Extrinsic, Hash, Receipt, Transaction,
     extrinsic::{
@@ -57,6 +57,8 @@ impl EventRecord {
 impl Encode for EventRecord {
     fn encode_to<O: Output + ?Sized>(&self, output: &mut O) {
         output.write(&self.bytes);
+
+        // The topics of the event, which are always empty.
         Vec::<Hash>::new().encode_to(output);
     }
 }
@@ -84,98 +86,112 @@ impl TypeInfo for RuntimeEvent {
     }
 }
 
-/// The type of a pallet's events.
+/// The type of a pallet's events in the metadata: those that taonet emits, and those that only subtensor has.
 pub(crate) fn of_pallet(index: u8, module: &'static str) -> Type {
-    let own = |(pallet, event): table::Row| (pallet == index).then_some(event);
-    let emitted =
-        table::EVENTS.iter().copied().chain(table::OF_PARAMETERS.iter().map(table::OfParameter::row));
-    let emitted = enum_type(module, "Event", &emitted.filter_map(own).collect::<Vec<_>>());
-    add_not_modelled(
-        emitted,
-        &not_modelled::events::EVENTS.iter().copied().filter_map(own).collect::<Vec<_>>(),
-    )
+    let in_this_pallet = |(pallet, event): table::Row| (pallet == index).then_some(event);
+
+    let of_parameters = table::OF_PARAMETERS.iter().map(table::OfParameter::row);
+    let emitted: Vec<_> =
+        table::EVENTS.iter().copied().chain(of_parameters).filter_map(in_this_pallet).collect();
+    let never_emitted: Vec<_> =
+        not_modelled::events::EVENTS.iter().copied().filter_map(in_this_pallet).collect();
+
+    add_not_modelled(enum_type(module, "Event", &emitted), &never_emitted)
 }
 
-/// The events of a block so far.
+/// Collects the translated events of a block.
 #[derive(Default)]
-struct Records {
+struct EventCollector {
     /// The index of the extrinsic; `None` in the block step.
     extrinsic: Option<u32>,
     all: Vec<EventRecord>,
-    /// The pay of miners by netuid and index, for subnets with several mechanisms.
+    /// The emissions of miners by netuid and mechanism index, for subnets with several mechanisms.
     mined: BTreeMap<(u16, u16), Vec<u64>>,
     /// Whether the last event was a `BatchWeightItemFailed`.
     is_in_failures: bool,
 }
 
-impl Records {
+impl EventCollector {
     fn phase(&self) -> Phase {
         self.extrinsic.map_or(Phase::Initialization, Phase::ApplyExtrinsic)
     }
 
-    fn add(&mut self, event: &Public) {
+    fn add(&mut self, event: &SubtensorEvent) {
         self.all.push(EventRecord::new(&self.phase(), &event.bytes()));
     }
 
-    /// Adds the public network's form of an event of this network, if it has one.
+    /// Translates a taonet event and adds the result, which may be none, one or several events.
     fn convert(&mut self, event: &Event) {
+        // One extra event announces each run of failed items in a batch of weights.
         let is_failure = matches!(event, Event::BatchWeightItemFailed { .. });
-        if !std::mem::replace(&mut self.is_in_failures, is_failure) && is_failure {
-            self.add(&Public::BatchWeightsFailed());
+        if is_failure && !self.is_in_failures {
+            self.add(&SubtensorEvent::BatchWeightsFailed());
         }
+        self.is_in_failures = is_failure;
+
         if let Event::ParamSet { netuid, setting } = *event {
             let phase = self.phase();
             self.all.extend(table::of_setting(netuid, setting).map(|event| EventRecord::new(&phase, &event)));
         } else if let Event::IncentiveAlphaEmittedToMiners { netuid, .. } = *event
             && self.mined.contains_key(&(netuid, netuid))
         {
-            for ((_, index), emissions) in self.mined.clone().into_iter().filter(|((of, _), _)| *of == netuid)
-            {
-                self.add(&Public::IncentiveAlphaEmittedToMiners { netuid: index, emissions });
+            // taonet has one event for the whole subnet, and subtensor has one for each mechanism.
+            for ((subnet, index), emissions) in self.mined.clone() {
+                if subnet == netuid {
+                    self.add(&SubtensorEvent::IncentiveAlphaEmittedToMiners { netuid: index, emissions });
+                }
             }
-        } else if let Some(public) = convert::public(event) {
-            self.add(&public);
+        } else if let Some(converted) = convert::to_subtensor(event) {
+            self.add(&converted);
         }
     }
 }
 
-/// The events of a block. `parent` is the state before the block, and the block's movements. Without it,
+/// The events of a block. `parent` has the state before the block, and the block's movements of TAO. Without it,
 /// `Balances` has only the transfers that the receipts show.
 pub(crate) fn of_block(
     at: &BlockState<'_>,
     parent: Option<(&dyn StateRead, &[Movement])>,
 ) -> Vec<EventRecord> {
     let Some((transactions, results)) = (at.executed)() else { return Vec::new() };
-    let mut records = Records::default();
+    let mut collector = EventCollector::default();
+
+    // The movements come in parts: first that of the block step, then one for each transaction.
     let mut parts = parent.iter().flat_map(|(_, all)| all.split(|movement| *movement == Movement::EndOfPart));
-    let of_step =
+
+    // The events before the first transaction are those of the block step.
+    let step_event_count =
         results.receipts.first().map_or(results.events.len(), |receipt| receipt.first_event as usize);
-    balances::merge(&mut records, results.events.get(..of_step).unwrap_or_default(), parts.next());
+    balances::merge(&mut collector, results.events.get(..step_event_count).unwrap_or_default(), parts.next());
     if parent.is_some_and(|(before, _)| safe_mode(before).until == at.height) {
-        records.add(&Public::Exited { reason: SafeModeExit::Timeout });
+        collector.add(&SubtensorEvent::Exited { reason: SafeModeExit::Timeout });
     }
+
     // Extrinsic 0 sets the time, so the transactions are numbered from 1.
-    records.extrinsic = Some(0);
+    collector.extrinsic = Some(0);
     let dispatch_info =
         DispatchEventInfo { weight: weight(0, 0), class: DispatchClass::Mandatory, pays_fee: Pays::Yes };
-    records.add(&Public::ExtrinsicSuccess { dispatch_info });
+    collector.add(&SubtensorEvent::ExtrinsicSuccess { dispatch_info });
+
     for (index, (transaction, receipt)) in (1..).zip(transactions.iter().zip(&results.receipts)) {
-        records.extrinsic = Some(index);
+        collector.extrinsic = Some(index);
+        let events = receipt.events(&results.events);
         let later = results.events.get(receipt.first_event as usize..).unwrap_or_default();
-        let is_unreported_sudo = is_unreported_sudo(at, transaction, receipt.events(&results.events), later);
-        let executed =
-            Executed { transaction, receipt, events: receipt.events(&results.events), is_unreported_sudo };
-        executed.report(&mut records, parts.next());
+        let is_unreported_sudo = is_unreported_sudo(at, transaction, events, later);
+        Executed { transaction, receipt, events, is_unreported_sudo }.report(&mut collector, parts.next());
     }
+
+    // The end of the block.
     for event in &results.events {
         if let Event::NetworkRemoved { netuid } = *event
             && runtime(at.state).cleanup_event
         {
-            let completed = Public::NetworkDissolveCleanupCompleted { netuid };
-            records.all.push(EventRecord::new(&Phase::Finalization, &completed.bytes()));
+            let completed = SubtensorEvent::NetworkDissolveCleanupCompleted { netuid };
+            collector.all.push(EventRecord::new(&Phase::Finalization, &completed.bytes()));
         }
     }
-    records.all
+
+    collector.all
 }
 
 /// Whether the governing account signed a `Sudo.sudo` whose receipt has no `Sudid`, as in blocks of taonet 0.1. `later`
@@ -186,10 +202,12 @@ fn is_unreported_sudo(
     own: &[Event],
     later: &[Event],
 ) -> bool {
+    // `at` is the state after the block. If the governing account changed later in the block, use the former one.
     let former = later.iter().find_map(|event| match event {
         Event::GovernanceChanged { from, .. } => Some(*from),
         _ => None,
     });
+
     transaction.extrinsic().and_then(Extrinsic::pallet) == Some(SUDO)
         && !own.iter().any(|event| matches!(event, Event::Sudid { .. }))
         && transaction.body.signer == former.unwrap_or_else(|| governance(at.state).account)
@@ -204,60 +222,76 @@ struct Executed<'a> {
 }
 
 impl Executed<'_> {
-    fn report(&self, records: &mut Records, movements: Option<&[Movement]>) {
+    /// Adds the events of this transaction in subtensor's order: the withdrawal of the fee, the call, the payment of
+    /// the fee, and the outcome.
+    fn report(&self, collector: &mut EventCollector, movements: Option<&[Movement]>) {
         let Executed { transaction, receipt, .. } = *self;
-        let who =
-            if let [Event::FeePaidBy { who }, ..] = self.events { *who } else { transaction.body.signer };
+        let who = match self.events {
+            [Event::FeePaidBy { who }, ..] => *who,
+            _ => transaction.body.signer,
+        };
         let tip = transaction.body.tip.units();
         let fee = receipt.fee.units();
-        let (in_alpha, events) = match self.events {
+
+        // A fee in alpha is the first event here, but is reported after the call.
+        let (fee_in_alpha, events) = match self.events {
             [first @ Event::TransactionFeePaidWithAlpha { .. }, rest @ ..] => (Some(first), rest),
             all => (None, all),
         };
-        let (charge, of_call, payment) = balances::around_call(movements.unwrap_or_default());
-        balances::report(records, charge);
-        balances::merge(records, events, movements.map(|_| of_call));
+
+        let balances::Phases { charge, call, payment } = balances::around_call(movements.unwrap_or_default());
+        balances::report(collector, charge);
+        balances::merge(collector, events, movements.map(|_| call));
+
+        // An Ethereum transaction or a `Sudo.sudo` reports the inner result in an event, and itself succeeds.
         let mut outcome = receipt.result.map_err(DispatchError::from);
         if let Some(executed) = events.iter().find_map(|event| ethereum(event, receipt.result)) {
-            records.add(&executed);
+            collector.add(&executed);
             outcome = Ok(());
         }
         if self.is_unreported_sudo {
-            records.add(&Public::Sudid { sudo_result: std::mem::replace(&mut outcome, Ok(())) });
+            collector.add(&SubtensorEvent::Sudid { sudo_result: outcome });
+            outcome = Ok(());
         }
         if let Some(ciphertext) = transaction.extrinsic().and_then(Extrinsic::encrypted) {
-            records.add(&Public::EncryptedSubmitted { id: blake2_256(&ciphertext), who });
+            collector.add(&SubtensorEvent::EncryptedSubmitted { id: blake2_256(&ciphertext), who });
         }
-        in_alpha.inspect(|event| records.convert(event));
+
+        if let Some(event) = fee_in_alpha {
+            collector.convert(event);
+        }
         if !charge.is_empty() {
-            // As on the public network, the payer's refund is reported even though it is 0.
-            records.add(&Public::Deposit { who, amount: 0 });
+            // As in subtensor, the payer's refund is reported even though it is 0.
+            collector.add(&SubtensorEvent::Deposit { who, amount: 0 });
         }
-        balances::report(records, payment);
-        records.add(&Public::TransactionFeePaid { who, actual_fee: fee, tip });
+        balances::report(collector, payment);
+        collector.add(&SubtensorEvent::TransactionFeePaid { who, actual_fee: fee, tip });
+
         let dispatch_info = DispatchEventInfo {
             weight: weight(transaction.body.cost().saturating_mul(crate::apis::WEIGHT_PER_COST), 0),
             class: DispatchClass::Normal,
             pays_fee: if fee == tip { Pays::No } else { Pays::Yes },
         };
-        records.add(&match outcome {
-            Ok(()) => Public::ExtrinsicSuccess { dispatch_info },
-            Err(dispatch_error) => Public::ExtrinsicFailed { dispatch_error, dispatch_info },
+        collector.add(&match outcome {
+            Ok(()) => SubtensorEvent::ExtrinsicSuccess { dispatch_info },
+            Err(dispatch_error) => SubtensorEvent::ExtrinsicFailed { dispatch_error, dispatch_info },
         });
     }
 }
 
 /// The event that ends an Ethereum transaction; `None` for other events.
-fn ethereum(event: &Event, result: Result<(), CallError>) -> Option<Public> {
+fn ethereum(event: &Event, result: Result<(), CallError>) -> Option<SubtensorEvent> {
     let Event::EthereumExecuted { hash, from, to, reason, .. } = event else { return None };
+
     let exit_reason = match result {
         Ok(()) => ExitReason::Succeed(ExitSucceed::Returned),
         Err(CallError::ContractReverted) => ExitReason::Revert(ExitRevert::Reverted),
         Err(CallError::OutOfGas) => ExitReason::Error(ExitError::OutOfGas),
         Err(error) => ExitReason::Error(ExitError::Other(error.name().to_owned())),
     };
+
     let from = H160(from.0);
     let to = H160(to.0);
     let extra_data = reason.clone().into_bytes();
-    Some(Public::Executed { from, to, transaction_hash: *hash, exit_reason, extra_data })
+    Some(SubtensorEvent::Executed { from, to, transaction_hash: *hash, exit_reason, extra_data })
 }

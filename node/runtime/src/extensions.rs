@@ -1,4 +1,7 @@
-//! The form of extrinsics in the metadata, with their signed extensions.
+//! The format of extrinsics in the metadata, with their signed extensions.
+//!
+//! A signed extension is an extra field of a transaction, such as its nonce or its tip. There are two formats:
+//! [`Form::Public`] has the same extensions as subtensor, and [`Form::Short`] has only six of them.
 
 use frame_metadata::{
     v14,
@@ -19,8 +22,8 @@ use taonet_chain::{
 /// The version of the extrinsics that clients sign.
 const EXTRINSIC_VERSION: u8 = 4;
 
-/// Declares the public network's extensions, in order. Each has its module, its name, the fields that an extrinsic
-/// contains, and the type that is signed but not sent.
+/// Declares subtensor's extensions, in order. Each has its module, its name, the fields that an extrinsic contains, and
+/// the type that is signed but not sent.
 macro_rules! extensions {
     ($($module:literal $name:ident $fields:tt signs $signed:ty;)*) => {
         /// The fields of an extrinsic between its signature and its call.
@@ -67,6 +70,7 @@ public_types! {
 /// Like [`PublicExtra`], for the extensions of [`short`].
 type ShortExtra = ((), (), (), Era, Compact<u32>, Compact<u64>);
 
+/// The extensions of [`Form::Short`].
 fn short() -> Vec<SignedExtensionMetadata> {
     vec![
         extension::<(), u32>("CheckSpecVersion"),
@@ -78,17 +82,20 @@ fn short() -> Vec<SignedExtensionMetadata> {
     ]
 }
 
+/// Describes an extension. `Sent` is what the extrinsic contains; `Signed` is signed in addition, but not sent.
 fn extension<Sent: TypeInfo + 'static, Signed: TypeInfo + 'static>(
     identifier: &'static str,
 ) -> SignedExtensionMetadata {
     SignedExtensionMetadata { identifier, ty: meta_type::<Sent>(), additional_signed: meta_type::<Signed>() }
 }
 
+/// The format of extrinsics, for version 15 of the metadata.
 pub(super) fn extrinsic_15(form: Form) -> ExtrinsicMetadata {
     let (extra_ty, signed_extensions) = match form {
         Form::Short => (meta_type::<ShortExtra>(), short()),
         Form::Public => (meta_type::<PublicExtra>(), public()),
     };
+
     ExtrinsicMetadata {
         version: EXTRINSIC_VERSION,
         address_ty: meta_type::<MultiAddress>(),
@@ -99,15 +106,18 @@ pub(super) fn extrinsic_15(form: Form) -> ExtrinsicMetadata {
     }
 }
 
+/// The format of extrinsics, for version 14 of the metadata.
 pub(super) fn extrinsic_14(form: Form) -> v14::ExtrinsicMetadata {
     let (ty, extensions) = match form {
         Form::Short => (meta_type::<UncheckedExtrinsic<ShortExtra>>(), short()),
         Form::Public => (meta_type::<UncheckedExtrinsic>(), public()),
     };
-    let older = |SignedExtensionMetadata { identifier, ty, additional_signed }: SignedExtensionMetadata| {
+
+    let to_v14 = |SignedExtensionMetadata { identifier, ty, additional_signed }: SignedExtensionMetadata| {
         v14::SignedExtensionMetadata { identifier, ty, additional_signed }
     };
-    let signed_extensions = extensions.into_iter().map(older).collect();
+    let signed_extensions = extensions.into_iter().map(to_v14).collect();
+
     v14::ExtrinsicMetadata { ty, version: EXTRINSIC_VERSION, signed_extensions }
 }
 
@@ -139,10 +149,12 @@ impl TypeInfo for Era {
     fn type_info() -> Type {
         static MORTAL: LazyLock<Vec<String>> =
             LazyLock::new(|| (1..=u8::MAX).map(|first| format!("Mortal{first}")).collect());
+
         let immortal = Variants::new().variant("Immortal", |immortal| immortal.index(0));
         let variants = (1..=u8::MAX).zip(MORTAL.iter()).fold(immortal, |variants, (first, name)| {
             variants.variant(name.as_str(), |mortal| mortal.index(first).fields(one_field::<u8>()))
         });
+
         Type::builder().path(Path::new("Era", "sp_runtime::generic::era")).variant(variants)
     }
 }

@@ -1,16 +1,16 @@
-//! Forks a subnet: reads its state from a node of the public network or of taonet, and builds a genesis from that
-//! state.
+//! Forks a subnet: reads its state from a subtensor or taonet node, and builds a genesis from that state.
 //!
-//! Rules:
-//! 1. Everything is read after one finalized block: the version of the runtime, its metadata, and values of the state.
-//!    The [`source`] checks each item against the metadata.
-//! 2. The [`conversion`] is a pure function of the known values. It records the keys of the values that it lacks. The
-//!    fork fetches these and converts again, until no value is missing. So there are few requests, and the code
-//!    needs no separate list of keys.
-//! 3. The fork limits the number of values and their total length.
-//! 4. A [`Download`] hands out each page before it asks for the next, so that its caller can save it.
+//! Everything is read at one finalized block: the runtime version, the metadata, and the storage values. The [`source`]
+//! holds them, and checks each storage item against the metadata.
 //!
-//! A [`check`] forks the subnet before its last epoch, and compares the next block with the source's.
+//! There is no list of the keys to download. Instead, the [`conversion`] runs on the values that are known so far, and
+//! records the key of each value that it lacks. The fork fetches all of these together and converts again, until
+//! nothing is missing. This takes few requests. The number of values and their total size are limited.
+//!
+//! A [`Download`] passes each page of values to its caller before it requests the next, so that the caller can save the
+//! page and resume later.
+//!
+//! A [`check`] forks the subnet just before its last epoch, runs the next block, and compares it with the source's.
 
 mod baskets;
 mod check;
@@ -83,29 +83,33 @@ pub struct Download {
     /// The hash of the block.
     block: String,
     values: Values,
-    /// Whether the fork has continued an earlier download, at that one's block.
+    /// Whether the fork has resumed an earlier download, at the block of that download.
     pub is_resumed: bool,
     /// Whether nothing is left to read.
     pub is_complete: bool,
-    /// The genesis of a fork that has read all that it could, and has then failed.
+    /// An incomplete genesis, if the fork has read all that it could and has then failed.
     pub draft: Option<Genesis>,
 }
 
 impl Download {
-    /// Reads the pages that [`Download::fork`] has handed out, up to the first that is cut short.
+    /// Restores a download from the pages that [`Download::fork`] has saved. Stops at the first incomplete page.
     pub fn from_pages(mut bytes: &[u8]) -> Option<Download> {
         let (block, mut values) = <(String, Values)>::decode(&mut bytes).ok()?;
-        while let Ok((of, page)) = <(String, Values)>::decode(&mut bytes)
-            && of == block
+
+        while let Ok((page_block, page)) = <(String, Values)>::decode(&mut bytes)
+            && page_block == block
         {
             values.extend(page);
         }
+
         Some(Download { block, values, ..Download::default() })
     }
 
-    /// Like [`fork_subnet_with`], after the block `height` if one is named. It continues this download if that has the
-    /// named block, or without one if the node has the state of its block. `save` gets each page; the first has all
-    /// values of a continued download.
+    /// Like [`fork_subnet_with`], but at the block `height` if one is given, and able to resume.
+    ///
+    /// With a `height`, this download is resumed if it is of that block. Without one, it is resumed if the node still
+    /// has the state of its block. `save` is called with each page; when resuming, the first page has all earlier
+    /// values.
     pub fn fork<'a>(
         &'a mut self,
         url: &'a str,
@@ -117,13 +121,16 @@ impl Download {
         // Without the box, the future would be compiled in the caller's crate, with needless optimizations.
         Box::pin(async move {
             let mut node = Reader::open(url, progress).await?;
+
             let Some(height) = height else {
+                // Any value that was downloaded before serves to test whether the node still has that state.
                 let known = self.values.iter().find_map(|(key, value)| Some((key, value.as_ref()?)));
                 if let Some((key, value)) = known {
                     self.is_resumed = node.return_to(&self.block, key, value).await?;
                 }
                 return Ok(self.copy(&mut node, url, netuid, save).await?.0);
             };
+
             go_to_named(&mut node, url, height).await?;
             self.is_resumed = self.block == node.block();
             let copied = self.copy(&mut node, url, netuid, save).await;
@@ -131,7 +138,7 @@ impl Download {
         })
     }
 
-    /// Copies the subnet after the block of `node`. Also returns what was read.
+    /// Copies the subnet at the block that `node` is reading. Also returns what was read.
     async fn copy(
         &mut self,
         node: &mut Reader<'_>,
@@ -140,24 +147,29 @@ impl Download {
         save: &mut dyn FnMut(&[u8]),
     ) -> Result<(Genesis, Source), ApiError> {
         let mut source = Source::new(node.spec_version().await?, &node.metadata().await?)?;
+
         let earlier = std::mem::take(&mut self.values);
         if self.is_resumed {
             save(&(node.block(), &earlier).encode());
             source.values = earlier;
         }
+
+        // Convert, fetch what was missing, and repeat.
         let mut genesis = loop {
             check_size(url, &source, 0)?;
             match convert(&source, netuid) {
-                Ok(Err(missing)) => fetch(node, url, &mut source, &missing, save).await?,
-                Ok(Ok(genesis)) => break Ok(genesis),
+                Ok(Attempt::Missing(keys)) => fetch(node, url, &mut source, &keys, save).await?,
+                Ok(Attempt::Complete(genesis)) => break Ok(*genesis),
                 Err(error) => break Err(error),
             }
         };
+
         self.is_complete = true;
         self.draft = source.draft.take();
         for copy in genesis.iter_mut().chain(&mut self.draft) {
             SOURCE_HASH.write(&mut copy.params, node.block().to_owned());
         }
+
         Ok((genesis?, source))
     }
 }
@@ -179,14 +191,14 @@ async fn fetch(
     Ok(())
 }
 
-/// The number of the node's block, as its state has it.
+/// The number of the block that `node` is reading, according to the state.
 async fn number(node: &mut Reader<'_>) -> Result<u64, ApiError> {
     let key = [storage::raw_key("System", "Number", &[])];
     let value = node.page(&mut &key[..]).await?.into_values().flatten().next().unwrap_or_default();
     Ok(u32::decode(&mut &*value).unwrap_or_default().into())
 }
 
-/// Changes from the last finalized block to the one that the user has named.
+/// Moves `node` from the last finalized block to the one that the user has named.
 async fn go_to_named(node: &mut Reader<'_>, url: &str, height: u64) -> Result<(), ApiError> {
     let last = number(node).await?;
     if height > last {
@@ -205,7 +217,8 @@ const DISCARDED: &str = "StateDiscarded";
 /// What a user can do instead of naming an archive node, if `--block` names a pruned state.
 const LATER_BLOCK: &str = "Or name a later block.";
 
-/// Changes to a final block. Some nodes answer for a state that they lack as if it were empty, so its number is read.
+/// Moves `node` to a final block. Some nodes answer queries for a pruned state as if it were empty, so this also checks
+/// that the state contains the right block number.
 async fn go_to(node: &mut Reader<'_>, height: u64) -> Result<(), ApiError> {
     if node.go_to(height).await? && number(node).await? == height {
         Ok(())
@@ -214,7 +227,7 @@ async fn go_to(node: &mut Reader<'_>, height: u64) -> Result<(), ApiError> {
     }
 }
 
-/// If the error is about a pruned state, says which. `otherwise` is a second remedy.
+/// If the error is about a pruned state, adds the block to its message. `otherwise` is a second hint on what to do.
 fn naming_block(error: ApiError, url: &str, height: u64, otherwise: &str) -> ApiError {
     if error.name != DISCARDED {
         return error;
@@ -227,7 +240,7 @@ fn naming_block(error: ApiError, url: &str, height: u64, otherwise: &str) -> Api
     ApiError { sentence, remedy, ..error }
 }
 
-/// Applies rule 3 to the values of `source`, and to those that are still `wanted`.
+/// Fails if the values of `source`, together with the `wanted` ones that are still to come, exceed the limits.
 fn check_size(url: &str, source: &Source, wanted: usize) -> Result<(), ApiError> {
     let bytes: usize = source.values.values().flatten().map(Vec::len).sum();
     if source.values.len().saturating_add(wanted) > MAX_VALUES || bytes > MAX_BYTES {
@@ -237,27 +250,48 @@ fn check_size(url: &str, source: &Source, wanted: usize) -> Result<(), ApiError>
     Ok(())
 }
 
-/// The genesis, or the keys of the values that it still needs.
-fn convert(source: &Source, netuid: u16) -> Result<Result<Genesis, Vec<Vec<u8>>>, ApiError> {
+/// The result of one attempt to convert the source.
+enum Attempt {
+    Complete(Box<Genesis>),
+    /// The conversion needs the values of these keys.
+    Missing(Vec<Vec<u8>>),
+}
+
+/// Tries to build the genesis from the values that are known so far.
+fn convert(source: &Source, netuid: u16) -> Result<Attempt, ApiError> {
+    // Every attempt writes its notes anew.
     source.notes.take();
     source.forked.set(netuid);
+
     // Which items must exist depends on the runtime, so nothing else is read until the runtime is known.
     let genesis = source.version().map(|_| conversion::genesis(source, netuid));
     source.check_age()?;
+
+    // While values are missing, the conversion has used defaults, so its result and its errors mean nothing yet.
     let checked = source.check();
     let missing: Vec<Vec<u8>> = source.missing.take().into_iter().collect();
     if !missing.is_empty() {
-        return Ok(Err(missing));
+        return Ok(Attempt::Missing(missing));
     }
-    let unnamed = || ApiError::invalid("that network names no runtime", "Name another node.");
-    let mut genesis = match genesis.unwrap_or_else(|| Err(unnamed())) {
+
+    let no_runtime = || ApiError::invalid("that network names no runtime", "Name another node.");
+    let mut genesis = match genesis.unwrap_or_else(|| Err(no_runtime())) {
         Ok(genesis) => genesis,
-        Err(error) => return checked.and(Err(error)),
+        Err(error) => {
+            // An unreadable item may be the cause of this error, so it is reported first.
+            checked?;
+            return Err(error);
+        }
     };
+
     let broken = |error| {
         ApiError::invalid(format!("the copy of subnet {netuid} cannot start: {error}"), "Correct that field.")
     };
-    let Err(error) = checked.and_then(|()| genesis.build().map_err(broken)) else { return Ok(Ok(genesis)) };
+    let Err(error) = checked.and_then(|()| genesis.build().map_err(broken)) else {
+        return Ok(Attempt::Complete(Box::new(genesis)));
+    };
+
+    // The genesis is faulty. Keep it as a draft, with a note on what is wrong, so that the user can correct it.
     let mut record = genesis.fork().unwrap_or_default();
     record.notes.insert(0, format!("This fork is incomplete: {}.", error.sentence.trim_end_matches('.')));
     genesis.set_fork(&record);

@@ -1,11 +1,11 @@
-//! The chain as the tools of the public network see it. Substrate calls this part of a node its *runtime*.
+//! Presents the chain the way that Bittensor's tools expect it. Substrate calls this part of a node its *runtime*.
 //!
 //! Tools learn everything from the `metadata`: the calls that they can sign ([`taonet_chain::extrinsic`]), the
-//! `storage` that they can read, the runtime `apis`, the `events`, `errors` and `constants`. Names are the public
-//! network's, and what this network lacks is listed in `not_modelled`. The node's endpoint ([`taonet_node::substrate`])
+//! `storage` that they can read, the runtime `apis`, the `events`, `errors` and `constants`. Names are subtensor's,
+//! and what taonet lacks is listed in `not_modelled`. The node's endpoint ([`taonet_node::substrate`])
 //! receives the requests, and [`Subtensor`] computes the answers.
 //!
-//! The client side is [`fork_subnet`]: it reads a subnet from a node of taonet or of the public network.
+//! The client side is [`fork_subnet`]: it reads a subnet from a node of taonet or of subtensor.
 //!
 //! This crate compiles without optimizations. The node must not depend on it, because the compiler would then use this
 //! crate's slow copies of generic functions in the node too.
@@ -35,7 +35,7 @@ use taonet_node::{
 pub use fork::{Check, Compared, Difference, Download};
 pub use fork::{fork_subnet, fork_subnet_with};
 
-/// The runtime that imitates Subtensor, the runtime of the public network.
+/// The runtime that imitates subtensor, the runtime of Bittensor's mainnet.
 pub struct Subtensor;
 
 impl Runtime for Subtensor {

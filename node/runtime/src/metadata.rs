@@ -1,9 +1,9 @@
 //! The metadata, from which clients learn the calls, the storage, the events and the types of this network.
 //!
 //! Rules:
-//! 1. Pallets have the public network's names and numbers. Their calls, events and storage are generated from the same
-//!    types and tables that the node uses to decode calls and answer queries.
-//! 2. Clients recognize some types by their path, so those have the paths of the public network.
+//! 1. Pallets have subtensor's names and numbers. Their calls, events and storage are generated from the same types and
+//!    tables that the node uses to decode calls and answer queries.
+//! 2. Clients recognize some types by their path, so those have the paths of subtensor.
 //! 3. Clients keep the metadata of a spec version forever. So changed metadata needs a new
 //!    [`SPEC_VERSION`](taonet_chain::extrinsic::SPEC_VERSION); a test enforces this.
 
@@ -61,7 +61,8 @@ pub(super) fn metadata_at(at: &BlockState<'_>, version: u32) -> Option<Vec<u8>> 
 /// The metadata in version 14 or 15. Each result is computed once.
 fn cached(version: u32, slot_ms: u64, form: Form, wraps_balances: bool) -> Option<Vec<u8>> {
     type Key = (u32, u64, Form, bool);
-    static KNOWN: Mutex<BTreeMap<Key, Vec<u8>>> = Mutex::new(BTreeMap::new());
+    static CACHE: Mutex<BTreeMap<Key, Vec<u8>>> = Mutex::new(BTreeMap::new());
+
     let describe: fn(Vec<PalletMetadata>, Form) -> RuntimeMetadataPrefixed = match version {
         14 => |pallets, form| metadata_14(pallets, form).into(),
         15 => |pallets, form| metadata_15(pallets, form).into(),
@@ -74,8 +75,9 @@ fn cached(version: u32, slot_ms: u64, form: Form, wraps_balances: bool) -> Optio
         }
         describe(pallets, form).encode()
     };
-    let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-    Some(known.entry((version, slot_ms, form, wraps_balances)).or_insert_with(compute).clone())
+
+    let mut cache = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
+    Some(cache.entry((version, slot_ms, form, wraps_balances)).or_insert_with(compute).clone())
 }
 
 fn metadata_15(pallets: Vec<PalletMetadata>, form: Form) -> RuntimeMetadataV15 {
@@ -84,6 +86,7 @@ fn metadata_15(pallets: Vec<PalletMetadata>, form: Form) -> RuntimeMetadataV15 {
         event_enum_ty: meta_type::<RuntimeEvent>(),
         error_enum_ty: meta_type::<RuntimeError>(),
     };
+
     let (mut registry, pallets) = registered(pallets);
     RuntimeMetadataV15 {
         pallets,
@@ -106,6 +109,7 @@ fn metadata_14(pallets: Vec<PalletMetadata>, form: Form) -> RuntimeMetadataV14 {
         error: pallet.error,
         index: pallet.index,
     };
+
     let (mut registry, pallets) = registered(pallets);
     RuntimeMetadataV14 {
         pallets: pallets.into_iter().map(pallet).collect(),
@@ -138,7 +142,7 @@ struct Events<const INDEX: u8>;
 /// Describes the errors of the pallet with this number.
 struct Errors<const INDEX: u8>;
 
-/// Declares the pallets: number, name, and the crate that has the pallet on the public network.
+/// Declares the pallets: number, name, and the crate that has the pallet in subtensor.
 macro_rules! pallets {
     ($($index:literal $name:ident $module:literal)*) => {
         const PALLETS: &[Pallet] = &[$(Pallet {
@@ -168,7 +172,7 @@ pallets! {
     26 Drand "pallet_drand" 27 Crowdloan "pallet_crowdloan" 28 Swap "pallet_subtensor_swap"
     29 Contracts "pallet_contracts" 30 MevShield "pallet_shield" 31 AlphaAssets "pallet_alpha_assets"
     32 LimitOrders "pallet_limit_orders"
-    // The items that only taonet has. The public network does not use this number.
+    // The items that only taonet has. Subtensor does not use this number.
     200 Taonet "taonet"
 }
 
@@ -196,13 +200,15 @@ impl<const INDEX: u8> TypeInfo for Errors<INDEX> {
 /// An enum with a variant for each pallet whose own enum, `inner`, is not empty.
 pub(super) fn pallet_enums(name: &'static str, inner: fn(&Pallet) -> fn() -> MetaType) -> Type {
     let variant = |pallet: &Pallet| {
-        let field = Field::new(None, filled(inner(pallet)())?, None, Vec::new());
+        let field = Field::new(None, if_not_empty(inner(pallet)())?, None, Vec::new());
         Some(Variant::new(pallet.name, vec![field], pallet.index, Vec::new()))
     };
+
     let variants = TypeDefVariant::new(PALLETS.iter().filter_map(variant));
     Type::new(Path::new(name, "node_subtensor_runtime"), [], variants, Vec::new())
 }
 
+/// The variants of an enum type; none for other types.
 fn variants(kind: MetaType) -> Vec<Variant> {
     match kind.type_info().type_def {
         TypeDef::Variant(all) => all.variants,
@@ -211,28 +217,33 @@ fn variants(kind: MetaType) -> Vec<Variant> {
 }
 
 /// An enum, if it has variants.
-fn filled(kind: MetaType) -> Option<MetaType> {
+fn if_not_empty(kind: MetaType) -> Option<MetaType> {
     (!variants(kind).is_empty()).then_some(kind)
 }
 
+/// Describes each pallet: its storage, calls, events, constants and errors.
 fn pallets(slot_ms: u64, form: Form) -> Vec<PalletMetadata> {
     let all_calls = variants(meta_type::<calls::RuntimeCall>());
     let pallet = |&Pallet { index, name, events, errors }: &Pallet| {
         let mut entries = storage::entries(name);
         entries.extend(not_modelled::storage::entries(name));
+
+        // `RuntimeCall` has one variant for each pallet, whose only field is the enum of that pallet's calls.
         let calls =
             all_calls.iter().find(|calls| calls.index == index).and_then(|calls| calls.fields.first());
+
         PalletMetadata {
             name,
             storage: (!entries.is_empty()).then_some(PalletStorageMetadata { prefix: name, entries }),
             calls: calls.map(|calls| calls.ty.into()),
-            event: filled(events()).map(Into::into),
+            event: if_not_empty(events()).map(Into::into),
             constants: constants::of_pallet(name, slot_ms, form),
-            error: filled(errors()).map(Into::into),
+            error: if_not_empty(errors()).map(Into::into),
             index,
             docs: Vec::new(),
         }
     };
+
     PALLETS.iter().map(pallet).collect()
 }
 
@@ -240,6 +251,7 @@ fn pallets(slot_ms: u64, form: Form) -> Vec<PalletMetadata> {
 pub(super) fn zero(kind: MetaType) -> Vec<u8> {
     use TypeDefPrimitive::{Bool, Char, I8, I16, I32, I64, I128, I256, Str, U8, U16, U32, U64, U128, U256};
     let of_fields = |fields: &[Field]| fields.iter().flat_map(|field| zero(field.ty)).collect();
+
     match kind.type_info().type_def {
         TypeDef::Composite(composite) => of_fields(&composite.fields),
         TypeDef::Variant(all) => {

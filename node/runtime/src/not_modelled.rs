@@ -1,4 +1,4 @@
-//! The features of the public network that this network does not model, as tables.
+//! The features of subtensor that this network does not model, as tables.
 //!
 //! Rules:
 //! 1. They look as on a chain on which nobody has used them: maps are empty, single values have their defaults, and no

@@ -1,4 +1,6 @@
-//! How the public network encodes the value of a parameter, in its storage item and in its event.
+//! How subtensor encodes the value of a parameter, in its storage item and in its event.
+//!
+//! taonet handles every parameter as an `i128`. Subtensor gives each its own type, which clients expect.
 
 use taonet_chain::{
     extrinsic::{
@@ -11,10 +13,13 @@ use taonet_chain::{
     params::{Param, ParamId},
 };
 
-/// A type whose encoding is the low bytes of a parameter's integer.
+/// Subtensor's type for a parameter. Its SCALE encoding is the low bytes of the parameter's integer, in little-endian.
 pub(crate) struct PublicType {
+    /// The name of the type in Rust, such as `u16`.
     pub(crate) name: &'static str,
+    /// The description of the type for the metadata.
     pub(crate) meta: fn() -> MetaType,
+    /// The length of the encoding.
     bytes: usize,
 }
 
@@ -25,6 +30,7 @@ macro_rules! public {
 }
 
 impl PublicType {
+    /// The type of a parameter. It follows from the parameter's Rust type (`kind`), with a few exceptions by name.
     pub(crate) fn of(param: &Param) -> PublicType {
         match (param.id, param.kind) {
             (ParamId::recycle_withheld, _) => public!(RecycleOrBurnEnum),
@@ -47,12 +53,14 @@ impl PublicType {
         value.to_le_bytes()[..self.bytes].to_vec()
     }
 
-    /// The integer, up to the largest `i128`; `None` if `bytes` have another length than this type.
+    /// Decodes a value; `None` if `bytes` has the wrong length. Values above `i128::MAX` are capped.
     pub(crate) fn decode(&self, bytes: &[u8]) -> Option<i128> {
         if bytes.len() != self.bytes {
             return None;
         }
+
         let bits = bytes.iter().rfold(0u128, |bits, byte| bits << 8 | u128::from(*byte));
+        // The two signed types need their sign restored.
         Some(match self.name {
             "i16" => i16::from_le_bytes(*bytes.first_chunk()?).into(),
             "FixedI128" => bits.cast_signed(),
@@ -66,14 +74,14 @@ mod tests {
     use std::{collections::BTreeSet, fs};
     use taonet_chain::params::{AddedNetworkParams, AddedSubnetParams, Param, WhoMaySet};
 
-    /// A place that names parameters, because it has a fact of the public network that their rows lack.
+    /// A place that names parameters, because it has a fact of subtensor that their rows lack.
     struct Place {
         /// A file or a folder.
         path: &'static str,
         /// The text after which the list begins.
         after: &'static str,
         is_only_for_owners: bool,
-        /// The parameters that the public network does not have there.
+        /// The parameters that subtensor does not have there.
         except: &'static str,
     }
 

@@ -1,4 +1,4 @@
-//! Proxies as the tools of the public network read them: the storage of the pallet `Proxy`, and the filters.
+//! Proxies as the tools of subtensor read them: the storage of the pallet `Proxy`, and the filters.
 
 use crate::{BlockState, storage::types::block_number};
 use taonet_chain::{
@@ -31,7 +31,7 @@ public_types! {
     }
 }
 
-/// A list with its deposit.
+/// A list, and the deposit that is reserved for it; `None` if the list is empty.
 type WithDeposit<T> = Option<(BoundedVec<T>, u64)>;
 
 fn with_deposit<T>(entries: Vec<T>, deposit: Deposit) -> WithDeposit<T> {
@@ -39,41 +39,44 @@ fn with_deposit<T>(entries: Vec<T>, deposit: Deposit) -> WithDeposit<T> {
     (!entries.is_empty()).then_some((BoundedVec(entries), amount))
 }
 
+/// The value of `Proxy.Proxies`: the proxies that may act for the account `real`.
 pub(crate) fn grants(at: &BlockState<'_>, real: AccountId) -> WithDeposit<ProxyDefinition> {
-    let public = |Grant { delegate, proxy_type, delay }| ProxyDefinition { delegate, proxy_type, delay };
-    with_deposit(proxies::grants(at.state, &real).into_iter().map(public).collect(), Deposit::GRANTS)
+    let convert = |Grant { delegate, proxy_type, delay }| ProxyDefinition { delegate, proxy_type, delay };
+    with_deposit(proxies::grants(at.state, &real).into_iter().map(convert).collect(), Deposit::GRANTS)
 }
 
+/// The value of `Proxy.Announcements`: the calls that a proxy has announced.
 pub(crate) fn announcements(at: &BlockState<'_>, delegate: AccountId) -> WithDeposit<Announcement> {
-    let public = |AnnouncedCall { real, call_hash, height }| Announcement {
+    let convert = |AnnouncedCall { real, call_hash, height }| Announcement {
         real,
         call_hash,
         height: block_number(height),
     };
-    let all = proxies::announcements(at.state, &delegate).into_iter().map(public);
+    let all = proxies::announcements(at.state, &delegate).into_iter().map(convert);
     with_deposit(all.collect(), Deposit::ANNOUNCEMENTS)
 }
 
+/// All proxy types.
 pub(crate) fn types() -> Vec<ProxyTypeInfo> {
-    let info = |one: &ProxyType| ProxyTypeInfo {
-        name: one.name().into(),
-        index: *one as u8,
-        deprecated: one.is_deprecated(),
+    let info = |kind: &ProxyType| ProxyTypeInfo {
+        name: kind.name().into(),
+        index: *kind as u8,
+        deprecated: kind.is_deprecated(),
     };
     ProxyType::ALL.iter().map(info).collect()
 }
 
 /// The filters of the types with these numbers, or of all types.
 pub(crate) fn filters(state: &dyn StateRead, numbers: Option<&[u8]>) -> Vec<ProxyFilterInfo> {
-    let wanted = ProxyType::ALL.iter().filter(|one| numbers.is_none_or(|all| all.contains(&(**one as u8))));
-    let info = |&one: &ProxyType| ProxyFilterInfo {
-        proxy_type: one as u8,
-        name: one.name().into(),
-        deprecated: one.is_deprecated(),
-        filter_mode: if one == ProxyType::Any {
+    let wanted = ProxyType::ALL.iter().filter(|kind| numbers.is_none_or(|all| all.contains(&(**kind as u8))));
+    let info = |&kind: &ProxyType| ProxyFilterInfo {
+        proxy_type: kind as u8,
+        name: kind.name().into(),
+        deprecated: kind.is_deprecated(),
+        filter_mode: if kind == ProxyType::Any {
             FilterMode::AllowAll
         } else {
-            FilterMode::Allow(allowed(state, one))
+            FilterMode::Allow(allowed(state, kind))
         },
     };
     wanted.map(info).collect()
@@ -86,23 +89,29 @@ fn allowed(state: &dyn StateRead, proxy_type: ProxyType) -> Vec<CallInfo> {
         if pallet.name == "Utility" && !proxies::may_batch(state, proxy_type) {
             continue;
         }
+
         let calls = pallet.fields.iter().flat_map(|field| variants(field.ty.type_info()));
         for call in calls.filter(|call| proxy_type.allows_numbers([pallet.index, call.index])) {
-            let amount =
-                call.fields.iter().find_map(|field| field.name.filter(|name| AMOUNTS.contains(name)));
-            let limit = |name: &str| CallConstraint::ParamLessThan {
-                param_name: name.into(),
-                limit: SMALL_TRANSFER.into(),
-            };
+            let mut constraint = None;
+            if proxy_type == ProxyType::SmallTransfer {
+                let amount =
+                    call.fields.iter().find_map(|field| field.name.filter(|name| AMOUNTS.contains(name)));
+                constraint = amount.map(|name| CallConstraint::ParamLessThan {
+                    param_name: name.into(),
+                    limit: SMALL_TRANSFER.into(),
+                });
+            }
+
             all.push(CallInfo {
                 pallet_name: pallet.name.into(),
                 pallet_index: pallet.index,
                 call_name: call.name.into(),
                 call_index: call.index,
-                constraint: amount.filter(|_| proxy_type == ProxyType::SmallTransfer).map(limit),
+                constraint,
             });
         }
     }
+
     all
 }
 

@@ -1,8 +1,8 @@
 //! The storage that clients read: Substrate storage items, computed from the chain's own state.
 //!
 //! Rules:
-//! 1. Pallets, items, keys and types are the public network's. Each item is declared once, in [`items`]. Its entry in
-//!    the metadata, its value and the list of its keys are generated from that declaration.
+//! 1. Pallets, items, keys and types are subtensor's. Each item is declared once, in [`items`]. Its entry in the
+//!    metadata, its value and the list of its keys are generated from that declaration.
 //! 2. A raw key starts with the 128-bit xxHashes of the pallet and of the item. Then come the parts of the map key,
 //!    each as its hash followed by the part itself.
 //! 3. Where there is no value, clients use the default that the metadata gives. The items of features that this
@@ -48,11 +48,13 @@ pub(super) fn raw_key(pallet: &str, name: &str, mut parts: &[u8]) -> Vec<u8> {
     let mut raw = raw_prefix(pallet, name);
     let item = ITEMS.get(&raw);
     debug_assert!(item.is_some(), "{pallet}.{name} is not declared");
+
     for part in item.into_iter().flat_map(|item| &item.parts) {
         let (plain, rest) = parts.split_at_checked(part.bytes).unwrap_or_default();
         raw.extend(part.hashed(plain));
         parts = rest;
     }
+
     raw
 }
 
@@ -81,8 +83,9 @@ impl Item {
             let key = K::decode_all(&mut &*key).ok()?;
             read(at, key).as_ref().map(V::encode)
         };
-        let types = (meta_type::<K>(), meta_type::<V>());
-        Item::encoded(pallet, name, parts, types, default.as_ref().map(V::encode), Box::new(read))
+
+        let default = default.as_ref().map(V::encode);
+        Item::encoded(pallet, name, parts, meta_type::<K>(), meta_type::<V>(), default, Box::new(read))
     }
 
     /// The part of [`Item::new`] that is not generic, so that it is compiled only once.
@@ -90,13 +93,14 @@ impl Item {
         pallet: &'static str,
         name: &'static str,
         parts: &[fn() -> Part],
-        types: (MetaType, MetaType),
+        key_type: MetaType,
+        value_type: MetaType,
         default: Option<Vec<u8>>,
         read: Box<Reader>,
     ) -> Item {
         let parts: Vec<Part> = parts.iter().map(|part| part()).collect();
         let hashers = parts.iter().map(|part| part.hasher.clone()).collect();
-        Item { pallet, entry: entry(name, hashers, types, default), parts, read }
+        Item { pallet, entry: entry(name, hashers, key_type, value_type, default), parts, read }
     }
 }
 
@@ -104,7 +108,8 @@ impl Item {
 pub(super) fn entry(
     name: &'static str,
     hashers: Vec<StorageHasher>,
-    (key, value): (MetaType, MetaType),
+    key: MetaType,
+    value: MetaType,
     default: Option<Vec<u8>>,
 ) -> StorageEntryMetadata {
     StorageEntryMetadata {
@@ -118,6 +123,7 @@ pub(super) fn entry(
         } else {
             StorageEntryType::Map { hashers, key, value }
         },
+        // For an optional item, this is the encoding of `None`.
         default: default.unwrap_or(vec![0]),
         docs: Vec::new(),
     }
@@ -144,6 +150,7 @@ impl Part {
             let parts = K::decode(&mut before).map(|before| list(at, before));
             parts.unwrap_or_default().iter().map(Encode::encode).collect()
         };
+
         // Every other part is a number or some bytes, so its encoded size equals its size in memory.
         let bytes = if matches!(P::type_info().type_def, TypeDef::Variant(_)) { 0 } else { size_of::<P>() };
         Part { hasher, bytes, list: Box::new(list) }
@@ -160,15 +167,16 @@ impl Part {
         [&hash, plain].concat()
     }
 
-    /// Removes this part and its hash from the front of a raw key, and returns the part.
+    /// Removes this part and its hash from the front of a raw key, and returns the part; `None` if the hash is wrong.
     fn read(&self, raw: &mut &[u8]) -> Option<Vec<u8>> {
         let hash_bytes = match self.hasher {
             StorageHasher::Blake2_128Concat => 16,
             StorageHasher::Twox64Concat => 8,
             _ => 0,
         };
-        let (part, rest) =
-            raw.split_at_checked(if self.bytes == 0 { raw.len() } else { hash_bytes + self.bytes })?;
+
+        let length = if self.bytes == 0 { raw.len() } else { hash_bytes + self.bytes };
+        let (part, rest) = raw.split_at_checked(length)?;
         let plain = part.get(hash_bytes..)?;
         *raw = rest;
         (self.hashed(plain) == part).then(|| plain.to_vec())
@@ -206,7 +214,7 @@ pub(super) fn keys(at: &BlockState<'_>, prefix: &[u8], after: Option<&[u8]>, lim
     page.found
 }
 
-/// A page of keys.
+/// Collects one page of keys, by a depth-first walk over the parts of each item's keys.
 struct Page<'a> {
     at: &'a BlockState<'a>,
     prefix: &'a [u8],
@@ -219,11 +227,14 @@ impl Page<'_> {
     /// Adds each key of `item` that begins with `raw`. `raw` holds the first parts of a key, and `plain` holds them
     /// without hashes. `parts` are the remaining parts.
     fn add(&mut self, item: &Item, raw: &[u8], plain: &[u8], parts: &[Part]) {
+        // Skip this branch if none of its keys can match the prefix or come after `after`, or if the page is full.
         let is_wanted = raw.starts_with(self.prefix) || self.prefix.starts_with(raw);
         let is_above = raw > self.after || self.after.starts_with(raw);
         if !is_wanted || !is_above || self.found.len() >= self.limit {
             return;
         }
+
+        // The key is complete. It is listed only if it has a value.
         let Some((part, parts)) = parts.split_first() else {
             let is_new = raw.starts_with(self.prefix) && raw != self.after;
             if is_new && (item.read)(self.at, plain).is_some() {
@@ -231,12 +242,22 @@ impl Page<'_> {
             }
             return;
         };
-        let known =
-            self.prefix.get(raw.len()..).filter(|_| part.bytes > 0).and_then(|mut rest| part.read(&mut rest));
-        let all = known.map_or_else(|| (part.list)(self.at, plain), |one| vec![one]);
-        let all: BTreeMap<Vec<u8>, Vec<u8>> = all.into_iter().map(|one| (part.hashed(&one), one)).collect();
-        for (hashed, one) in all {
-            self.add(item, &[raw, &hashed].concat(), &[plain, &one].concat(), parts);
+
+        // If the prefix contains the next part, only that value can match. Otherwise try all values of the part.
+        let in_prefix = match self.prefix.get(raw.len()..) {
+            Some(mut rest) if part.bytes > 0 => part.read(&mut rest),
+            _ => None,
+        };
+        let values = match in_prefix {
+            Some(value) => vec![value],
+            None => (part.list)(self.at, plain),
+        };
+
+        // The map sorts the values by their raw bytes, and removes duplicates.
+        let by_raw: BTreeMap<Vec<u8>, Vec<u8>> =
+            values.into_iter().map(|value| (part.hashed(&value), value)).collect();
+        for (hashed, value) in by_raw {
+            self.add(item, &[raw, &hashed].concat(), &[plain, &value].concat(), parts);
         }
     }
 }

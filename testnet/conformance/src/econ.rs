@@ -1,4 +1,7 @@
-//! Checks the golden vectors of the economic rules: pools, emission, shares, prices, selections, payouts, locks.
+//! Checks the golden vectors of the economic rules: pools, emission, shares, prices, deregistration, payouts, locks.
+//!
+//! Most functions here are *rules*. A rule reads the inputs of one case from its JSON object, runs taonet's code on
+//! them, and returns the results under the names of the fields with which they must be compared.
 //!
 //! A file is an object with one list of cases per rule. The name of a list determines its rule. If two lists have the
 //! same name, the rule is chosen by a field that occurs in only one of the two lists. The name of the file does not
@@ -14,7 +17,7 @@ mod run;
 mod take_guard;
 
 use super::{
-    Cases, Outcome, Report,
+    Cases, Fallible, Report,
     record::{Fields, Results, object, read, results},
 };
 use pool::{pool, share_pool_sequence};
@@ -55,11 +58,11 @@ pub fn econ(dir: &Path) -> io::Result<Report> {
 #[derive(Clone, Copy)]
 enum Check {
     /// Each element is one case.
-    Each(fn(&Fields<'_>) -> Outcome<Results>),
+    Each(fn(&Fields<'_>) -> Fallible<Results>),
     /// Each element is one case, written as an array with these columns.
-    Columns(&'static [&'static str], fn(&Fields<'_>) -> Outcome<Results>),
+    Columns(&'static [&'static str], fn(&Fields<'_>) -> Fallible<Results>),
     /// Each element is a sequence with a case for each of its steps.
-    Sequence(fn(&mut Cases<'_>, &str, &Fields<'_>) -> Outcome),
+    Sequence(fn(&mut Cases<'_>, &str, &Fields<'_>) -> Fallible),
 }
 
 /// The known lists. Each entry has the list's name, a field that distinguishes lists of the same name, and the check to
@@ -100,11 +103,12 @@ const LISTS: &[(&str, Option<&str>, Check)] = &[
     ("roll_forward", None, Check::Each(roll_forward)),
 ];
 
-fn check_file(cases: &mut Cases<'_>, root: &Value) -> Outcome {
+fn check_file(cases: &mut Cases<'_>, root: &Value) -> Fallible {
     let root = root.as_object().ok_or("it is not an object of lists")?;
     if root.contains_key("steps") {
         return run::run(cases, root);
     }
+
     let mut has_cases = false;
     for (name, content) in root {
         match content {
@@ -114,14 +118,18 @@ fn check_file(cases: &mut Cases<'_>, root: &Value) -> Outcome {
         }
         has_cases = true;
     }
+
     if has_cases { Ok(()) } else { Err("it has no list of cases".into()) }
 }
 
-fn check_list(cases: &mut Cases<'_>, name: &str, list: &[Value]) -> Outcome {
+/// Checks all cases of the list with this name.
+fn check_list(cases: &mut Cases<'_>, name: &str, list: &[Value]) -> Fallible {
+    // If several lists have this name, the fields of the first case tell which one it is.
     let first = list.first().unwrap_or(&Value::Null);
     let fits = |field: &Option<&str>| field.is_none_or(|field| first.get(field).is_some());
     let known = LISTS.iter().find(|(key, field, _)| *key == name && fits(field));
     let (_, _, check) = known.ok_or_else(|| format!("the list {name:?} is not known"))?;
+
     for (position, item) in list.iter().enumerate() {
         let case = format!("{name}[{position}]");
         match check {
@@ -139,22 +147,24 @@ fn check_list(cases: &mut Cases<'_>, name: &str, list: &[Value]) -> Outcome {
 
 // Halving, shares of the block's TAO, injection terms and moving prices (emission.md, pools.md section 10).
 
-fn boundary(item: &Fields<'_>) -> Outcome<Results> {
+/// The block emission just below and at an issuance where it halves.
+fn boundary(item: &Fields<'_>) -> Fallible<Results> {
     let threshold: u64 = item.get("first_issuance_with_new_emission")?;
     let [before, after] = [threshold.saturating_sub(1), threshold].map(Tao::new).map(halving::block_emission);
     Ok(results! { emission_before: before, emission_after: after })
 }
 
 /// TAO and alpha follow the same halving schedule, so both results are compared with the recorded field `emission`.
-fn block_emission(item: &Fields<'_>) -> Outcome<Results> {
+fn block_emission(item: &Fields<'_>) -> Fallible<Results> {
     let issuance = item.get("issuance")?;
     let tao = halving::block_emission(Tao::new(issuance));
     let alpha = halving::alpha_emission(Alpha::new(issuance));
     Ok(results! { error: None::<String>, emission: tao, emission: alpha })
 }
 
-fn price_shares(item: &Fields<'_>) -> Outcome<Results> {
+fn price_shares(item: &Fields<'_>) -> Fallible<Results> {
     let subnets = item.list("subnets", |subnet| {
+        // Not needed, but a field that is never read counts as unknown.
         subnet.get::<u16>("netuid")?;
         let mechanism: u16 = subnet.get("mechanism")?;
         Ok(Candidate {
@@ -165,6 +175,7 @@ fn price_shares(item: &Fields<'_>) -> Outcome<Results> {
             flow: FlowAverages::default(),
         })
     })?;
+
     Ok(results! {
         price_share_bits: emission::price_shares(&subnets),
         share_bits: emission::shares(ShareRule::PriceAndMiners, &subnets),
@@ -173,10 +184,12 @@ fn price_shares(item: &Fields<'_>) -> Outcome<Results> {
     })
 }
 
-fn subnet_terms(item: &Fields<'_>) -> Outcome<Results> {
+/// How one block's emission to a subnet is divided: into the pool, to the participants, and for the chain's buy.
+fn subnet_terms(item: &Fields<'_>) -> Fallible<Results> {
     let pool = pool(item)?;
     let issuance = pool.alpha.saturating_add(item.get("alpha_out")?);
     let proportion = root_proportion(item.get("root_tao")?, tao_weight(item.get("tao_weight")?), issuance);
+
     let input = TermsInput {
         emission: item.get("tao_emission_bits")?,
         block_emission: Tao::ZERO,
@@ -185,6 +198,7 @@ fn subnet_terms(item: &Fields<'_>) -> Outcome<Results> {
         root_proportion: proportion,
     };
     let terms = terms(InjectionRule::RootProportion, &input);
+
     Ok(results! {
         root_proportion_bits: proportion,
         tao_in_bits: terms.tao_in,
@@ -194,12 +208,13 @@ fn subnet_terms(item: &Fields<'_>) -> Outcome<Results> {
     })
 }
 
-fn moving_price(item: &Fields<'_>) -> Outcome<Results> {
+fn moving_price(item: &Fields<'_>) -> Fallible<Results> {
     let averaging = read!(item, Averaging { alpha: "moving_alpha_bits", halving_blocks });
     let spot = item.get("price_bits")?;
     let first = item.get("first_emission_block")?;
     let mut price: I96F32 = item.get("moving_price_bits")?;
     let blocks = item.get::<Vec<I96F32>>("after_3_consecutive_blocks_bits")?.len();
+
     let mut after = Vec::new();
     for block in (item.get::<u64>("block")?..).take(blocks) {
         price = next_moving_price(price, spot, averaging, block, first);
@@ -212,22 +227,25 @@ fn moving_price(item: &Fields<'_>) -> Outcome<Results> {
 /// approximations.
 const FLOW_TOLERANCE: u128 = (1 << 64) / 1_000;
 
-fn flow_shares(item: &Fields<'_>) -> Outcome<Results> {
+fn flow_shares(item: &Fields<'_>) -> Fallible<Results> {
     let smoothing = item.get("smoothing")?;
     let averages = item.list("subnets", |subnet| {
         subnet.get::<u16>("netuid")?;
         let before = read!(subnet, FlowAverages { user: "user_ema_bits", protocol: "protocol_ema_bits" });
         Ok(before.after(smoothing, subnet.get("user_flow")?, subnet.get("protocol_flow")?))
     })?;
+
     let rule =
         read!(item, FlowRule { net: "net_flow_enabled", cutoff: "cutoff_bits", exponent: "exponent_bits" });
     let mut shares = shares_by_flow(rule, &averages);
+
     // A share within the tolerance is replaced by the recorded share, so that the comparison passes.
     for (share, recorded) in shares.iter_mut().zip(item.get::<Vec<U64F64>>("share_bits")?) {
         if share.to_bits().abs_diff(recorded.to_bits()) <= FLOW_TOLERANCE {
             *share = recorded;
         }
     }
+
     Ok(results! {
         user_ema_after_bits: averages.iter().map(|flow| flow.user).collect::<Vec<_>>(),
         protocol_ema_after_bits: averages.iter().map(|flow| flow.protocol).collect::<Vec<_>>(),
@@ -237,15 +255,18 @@ fn flow_shares(item: &Fields<'_>) -> Outcome<Results> {
 
 // Registration costs, and the pruning of neurons and subnets (registration.md).
 
-fn decay_factor(item: &Fields<'_>) -> Outcome<Results> {
+fn decay_factor(item: &Fields<'_>) -> Fallible<Results> {
     Ok(results! { factor: registration::decay_factor(item.get("half_life")?) })
 }
 
-fn burn_trajectory(item: &Fields<'_>) -> Outcome<Results> {
+/// The cost of registration over several blocks. It decays in each block, and rises with each registration.
+fn burn_trajectory(item: &Fields<'_>) -> Fallible<Results> {
     let rule =
         read!(item, BurnRule { half_life, increase: "increase_mult_bits", min: "min_burn", max: "max_burn" });
     let mut burn: Tao = item.get("initial_burn")?;
     let mut steps: Vec<(u64, Tao, Vec<Tao>)> = item.get("steps_block_burn_bumps")?;
+
+    // Overwrite the recorded prices with the computed ones, so that the result has the same shape.
     for (block, decayed, registrations) in &mut steps {
         burn = rule.decayed(burn, *block);
         *decayed = burn;
@@ -254,10 +275,11 @@ fn burn_trajectory(item: &Fields<'_>) -> Outcome<Results> {
             *price = burn;
         }
     }
+
     Ok(results! { steps_block_burn_bumps: steps })
 }
 
-fn lock_cost(item: &Fields<'_>) -> Outcome<Results> {
+fn lock_cost(item: &Fields<'_>) -> Fallible<Results> {
     let emission = halving::block_emission(item.get("total_issuance")?);
     let interval = registration::reduction_interval(item.get("reduction_interval")?, emission);
     let price = read!(item, LockPrice {
@@ -266,25 +288,28 @@ fn lock_cost(item: &Fields<'_>) -> Outcome<Results> {
     Ok(results! { effective_interval: interval, lock_cost: price.at(item.get("block")?) })
 }
 
-fn pow_seal(item: &Fields<'_>) -> Outcome<Results> {
+fn pow_seal(item: &Fields<'_>) -> Fallible<Results> {
     let seal = Work::new(&item.get("block_hash")?, &item.get("hotkey")?).seal(item.get("nonce")?);
     Ok(results! { seal: seal, meets: historic::meets(&seal, item.get("difficulty")?) })
 }
 
-fn neuron_to_prune(item: &Fields<'_>) -> Outcome<Results> {
+fn neuron_to_prune(item: &Fields<'_>) -> Fallible<Results> {
     let neurons: Vec<(u16, u64, u64, bool)> = item.get("neurons_uid_emission_regblock_owned")?;
     let slot =
         |&(uid, emission, registered, _): &(u16, u64, u64, bool)| NeuronSlot { uid, emission, registered };
+
     let slots: Vec<NeuronSlot> = neurons.iter().map(slot).collect();
-    let owned: Vec<NeuronSlot> = neurons.iter().filter(|neuron| neuron.3).map(slot).collect();
+    let owned: Vec<NeuronSlot> = neurons.iter().filter(|(.., is_owned)| *is_owned).map(slot).collect();
+
     let owner = item.get("subnet_owner_hotkey_uid")?;
     let immortal = registration::immortal_uids(&owned, owner, item.get("immune_owner_uids_limit")?);
+
     let rule = read!(item, PruneRule { immunity_period, min_non_immune: "min_non_immune_uids" });
     let pruned = registration::neuron_to_prune(&slots, &immortal, item.get("block")?, rule);
     Ok(results! { immortal_uids: immortal, prune_uid: pruned })
 }
 
-fn subnet_to_prune(item: &Fields<'_>) -> Outcome<Results> {
+fn subnet_to_prune(item: &Fields<'_>) -> Fallible<Results> {
     let subnets = item.list("subnets", |subnet| {
         Ok(read!(
             subnet,
@@ -294,24 +319,25 @@ fn subnet_to_prune(item: &Fields<'_>) -> Outcome<Results> {
     Ok(results! { prune: registration::subnet_to_prune(&subnets, item.get("block")?, item.get("immunity")?) })
 }
 
-fn median_price(item: &Fields<'_>) -> Outcome<Results> {
+fn median_price(item: &Fields<'_>) -> Fallible<Results> {
     Ok(results! { median_bits: registration::median_price(item.get::<Vec<_>>("prices_bits")?) })
 }
 
 // Claims of root dividends, and locks of stake (emission.md section 9, staking.md section 10).
 
-fn auto_claim_indices(item: &Fields<'_>) -> Outcome<Results> {
+fn auto_claim_indices(item: &Fields<'_>) -> Fallible<Results> {
     let indices = claims::auto_claim_indices(&item.get("block_hash")?, item.get("k")?, item.get("n")?);
     Ok(results! { indices: indices })
 }
 
-fn roll_forward(item: &Fields<'_>) -> Outcome<Results> {
+fn roll_forward(item: &Fields<'_>) -> Fallible<Results> {
     let lock = read!(item, Lock { mass: "locked_mass", conviction: "conviction_bits", last_update });
     let terms = read!(
         item,
         LockTerms { unlock: "unlock_rate", maturity: "maturity_rate", perpetual, owner: "owner_lock" }
     );
     let rolled = lock.rolled(item.get("now")?, &terms);
+
     let after = results! {
         locked_mass: rolled.mass, conviction_bits: rolled.conviction, last_update: rolled.last_update
     };
@@ -323,22 +349,27 @@ fn roll_forward(item: &Fields<'_>) -> Outcome<Results> {
 /// The value of `tao_weight` that was used when the payouts were recorded.
 const TAO_WEIGHT: u64 = 971_718_665_099_567_868;
 
-fn stakes(item: &Fields<'_>) -> Outcome<HotkeyStake> {
+fn stakes(item: &Fields<'_>) -> Fallible<HotkeyStake> {
     Ok(read!(item, HotkeyStake { alpha: "alpha_stake", root: "root_stake" }))
 }
 
-fn validator_split(item: &Fields<'_>) -> Outcome<Results> {
+/// How the validators' emission is divided into dividends on alpha stake and dividends on root stake.
+fn validator_split(item: &Fields<'_>) -> Fallible<Results> {
     let mut hotkeys = item.list("hotkeys", |hotkey| {
         let earned = Earned { dividend: hotkey.get("dividend")?, stake: stakes(hotkey)? };
         Ok((hotkey.get::<u64>("hotkey")?, earned, hotkey.get::<bool>("in_stake_map")?))
     })?;
+
     // A hotkey without an entry in the stake map gets nothing and is not listed.
     hotkeys.retain(|(.., has_stake)| *has_stake);
     hotkeys.sort_by_key(|(hotkey, ..)| *hotkey);
     let (hotkeys, earned): (Vec<u64>, Vec<Earned>) =
         hotkeys.into_iter().map(|(hotkey, earned, _)| (hotkey, earned)).unzip();
-    let pending = (item.get("pending_validator_alpha")?, item.get("pending_root_alpha")?);
-    let split = split_by_stake(pending.0, pending.1, item.get("tao_weight_bits")?, &earned);
+
+    let pending_alpha = item.get("pending_validator_alpha")?;
+    let pending_root = item.get("pending_root_alpha")?;
+    let split = split_by_stake(pending_alpha, pending_root, item.get("tao_weight_bits")?, &earned);
+
     let paid = || hotkeys.iter().copied().zip(&split);
     Ok(results! {
         alpha_dividends_bits: paid().map(|(hotkey, paid)| (hotkey, paid.alpha)).collect::<Vec<_>>(),
@@ -346,30 +377,56 @@ fn validator_split(item: &Fields<'_>) -> Outcome<Results> {
     })
 }
 
-fn parent_child(item: &Fields<'_>) -> Outcome<Results> {
+/// The hotkey whose dividend is shared with its parents.
+struct Child {
+    hotkey: u64,
+    coldkey: u64,
+    stake: HotkeyStake,
+    /// The proportions of its stake that it lends to its own children.
+    children: Vec<u64>,
+    terms: ChildTerms,
+}
+
+/// How a hotkey inherits stake from its parents, and shares its dividend with them.
+fn parent_child(item: &Fields<'_>) -> Fallible<Results> {
     let burn = item.get("ck_burn")?;
-    let (child, coldkey, own_stake, children, terms) = item.object("child", |child| {
-        let terms =
-            ChildTerms { take: child.get("childkey_take")?, burn, tao_weight: tao_weight(TAO_WEIGHT) };
-        let children: Vec<u64> = child.get("children_proportions")?;
-        Ok((child.get::<u64>("hotkey")?, child.get::<u64>("coldkey")?, stakes(child)?, children, terms))
-    })?;
+    let Child { hotkey: child, coldkey, stake: own_stake, children, terms } =
+        item.object("child", |child| {
+            Ok(Child {
+                terms: ChildTerms {
+                    take: child.get("childkey_take")?,
+                    burn,
+                    tao_weight: tao_weight(TAO_WEIGHT),
+                },
+                children: child.get("children_proportions")?,
+                hotkey: child.get("hotkey")?,
+                coldkey: child.get("coldkey")?,
+                stake: stakes(child)?,
+            })
+        })?;
+
     let parents = item.list("parents", |parent| {
         let same_owner = parent.get::<u64>("coldkey")? == coldkey;
         let lender = Parent { stake: stakes(parent)?, proportion: parent.get("proportion")?, same_owner };
         Ok((parent.get::<u64>("hotkey")?, lender))
     })?;
+
     let (hotkeys, lenders): (Vec<u64>, Vec<Parent>) = parents.into_iter().unzip();
+
+    // The child's stake, including what it inherits, in alpha and on root.
     let lent = |stake: fn(&Parent) -> u64| {
         lenders.iter().map(|lender| (stake(lender), lender.proportion)).collect::<Vec<_>>()
     };
     let alpha =
         stake::inherited(own_stake.alpha.units(), &children, &lent(|lender| lender.stake.alpha.units()));
     let root = stake::inherited(own_stake.root.units(), &children, &lent(|lender| lender.stake.root.units()));
+
+    // The split of its dividend between itself and its parents.
     let own = self_contribution(own_stake, &children, tao_weight(TAO_WEIGHT));
     let payout = share_with_parents(item.get("dividend")?, own, &lenders, &terms);
     let mut paid: Vec<(u64, Alpha)> = hotkeys.into_iter().zip(payout.parents).collect();
     paid.push((child, payout.own));
+
     Ok(results! {
         self_contribution: own,
         inherited_alpha: alpha,
@@ -410,8 +467,11 @@ struct Owner {
 /// The tables that a payout changes.
 #[derive(Default)]
 struct Tables {
+    /// The share pool of each hotkey.
     pools: BTreeMap<u64, SharePool>,
+    /// The shares by hotkey and coldkey.
     shares: BTreeMap<(u64, u64), SafeFloat>,
+    /// The claimable dividends per unit of root stake, by hotkey.
     rates: BTreeMap<u64, I96F32>,
 }
 
@@ -421,12 +481,13 @@ impl Tables {
         *share = self.pools.entry(hotkey).or_default().deposit(*share, amount);
     }
 
-    /// Pays out an epoch, in the order given in emission.md section 8.4. Returns the incentive that was withheld from
-    /// the owner's miners, and the total incentive.
+    /// Pays out an epoch in the chain's order: the owner's cut, incentives, alpha dividends, root dividends. Returns
+    /// the incentive that was withheld from the owner's miners, and the total incentive.
     fn pay(&mut self, owner: Option<Owner>, hotkeys: &[Hotkey]) -> (u64, u64) {
         if let Some(owner) = owner {
             self.stake(owner.hotkey, owner.coldkey, owner.cut);
         }
+
         let mut withheld = 0;
         let mut total = 0;
         for paid in hotkeys {
@@ -439,6 +500,8 @@ impl Tables {
                 self.stake(destination, paid.coldkey, Alpha::new(incentive));
             }
         }
+
+        // The take goes to the hotkey's owner. The rest raises the value of all shares.
         for paid in hotkeys {
             if let Some(dividend) = paid.alpha_dividend {
                 let (take, rest) = split_take(dividend, paid.take);
@@ -446,6 +509,8 @@ impl Tables {
                 self.pools.entry(paid.hotkey).or_default().distribute(rest);
             }
         }
+
+        // Root stakers claim their dividends later. If the rest cannot be credited to them, the owner gets it.
         for paid in hotkeys {
             if let Some(dividend) = paid.root_dividend {
                 let (take, rest) = split_take(dividend, paid.take);
@@ -461,7 +526,8 @@ impl Tables {
     }
 }
 
-fn distribution(item: &Fields<'_>) -> Outcome<Results> {
+/// The stakes after the payout of an epoch.
+fn distribution(item: &Fields<'_>) -> Fallible<Results> {
     let mut hotkeys = item.list("hotkeys", |hotkey| {
         hotkey.get::<u16>("uid")?;
         Ok(read!(
@@ -481,26 +547,31 @@ fn distribution(item: &Fields<'_>) -> Outcome<Results> {
             }
         ))
     })?;
+
     let mut tables = Tables::default();
     for paid in &hotkeys {
         tables.stake(paid.hotkey, paid.coldkey, paid.own_stake);
         tables.stake(paid.hotkey, paid.nominator, paid.nominator_stake);
     }
+
     hotkeys.sort_by_key(|paid| paid.hotkey);
     let owner = read!(item, Owner { hotkey: "owner_hotkey", coldkey: "owner_coldkey", cut: "owner_cut" });
     let (withheld, total) = tables.pay(item.get::<bool>("has_owner")?.then_some(owner), &hotkeys);
+
     let recycled = match item.get::<String>("recycle_or_burn")?.as_str() {
         "recycle" => withheld,
         // Burning is the default.
         "burn" | "unset" => 0,
         other => return Err(format!("{other:?} is neither recycle, burn nor unset").into()),
     };
+
     let Tables { pools, shares, rates } = tables;
     let stakes =
         shares.into_iter().filter(|(_, share)| !share.is_zero()).map(|((hotkey, coldkey), share)| {
             let value = pools.get(&hotkey).map_or(Alpha::ZERO, |pool| pool.value_of(share));
             (hotkey, coldkey, value, share)
         });
+
     let after = results! {
         alpha_out_decrease: recycled,
         miner_burned_bits: miner_burned(withheld, total),

@@ -14,7 +14,7 @@ pub mod yuma;
 pub use econ::econ;
 pub use yuma::yuma;
 
-use record::{Fields, Outcome, Results};
+use record::{Fallible, Fields, Results};
 use serde_json::{Value, json};
 use std::{error::Error, fmt, fs, io, path::Path};
 
@@ -86,10 +86,11 @@ impl fmt::Display for Report {
 
 /// Runs all JSON files of `dir` in the order of their names; `check` runs the cases of one file. With `strict`, a case
 /// fails if its check leaves a field unread.
-fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Outcome) -> io::Result<Report> {
+fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Fallible) -> io::Result<Report> {
     let failed = |what| io::Error::other(format!("{what}. Give the directory that holds the JSON files."));
     let unreadable =
         |error: io::Error| failed(format!("cannot read the directory {}: {error}", dir.display()));
+
     let mut paths = Vec::new();
     for entry in fs::read_dir(dir).map_err(unreadable)? {
         let path = entry.map_err(unreadable)?.path();
@@ -97,10 +98,12 @@ fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Outco
             paths.push(path);
         }
     }
+
     if paths.is_empty() {
         return Err(failed(format!("no JSON file in {}", dir.display())));
     }
     paths.sort();
+
     let mut report = Report::default();
     for path in paths {
         let file = path.file_name().unwrap_or_default().to_string_lossy();
@@ -109,33 +112,35 @@ fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Outco
             cases.fail("", "", "a file of golden vectors", reason.to_string());
         }
     }
+
     Ok(report)
 }
 
-fn read(path: &Path) -> Outcome<Value> {
-    let about = fs::metadata(path)?;
-    if !about.is_file() {
+fn read(path: &Path) -> Fallible<Value> {
+    let metadata = fs::metadata(path)?;
+    if !metadata.is_file() {
         return Err("something that is not a regular file".into());
     }
-    if about.len() > MAX_FILE_BYTES {
-        let size = about.len().div_ceil(1 << 20);
+    if metadata.len() > MAX_FILE_BYTES {
+        let size = metadata.len().div_ceil(1 << 20);
         let limit = MAX_FILE_BYTES >> 20;
         return Err(format!("one that is too long: it has {size} MiB, and the limit is {limit} MiB").into());
     }
+
     Ok(serde_json::from_slice(&fs::read(path)?)?)
 }
 
 /// The error of a case that is skipped, with the reason. Such a case neither passes nor fails.
 #[derive(Debug)]
-struct LeftOut(String);
+struct Skipped(String);
 
-impl fmt::Display for LeftOut {
+impl fmt::Display for Skipped {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
 }
 
-impl Error for LeftOut {}
+impl Error for Skipped {}
 
 /// The cases of one file.
 struct Cases<'a> {
@@ -146,20 +151,26 @@ struct Cases<'a> {
 
 impl Cases<'_> {
     /// Runs one case and returns whether it passed. A case passes if `body` records no difference and returns no error.
-    fn case(&mut self, name: &str, body: impl FnOnce(&mut Case) -> Outcome) -> bool {
+    fn case(&mut self, name: &str, body: impl FnOnce(&mut Case) -> Fallible) -> bool {
         let mut case = Case::default();
         if let Err(reason) = body(&mut case) {
-            if reason.is::<LeftOut>() {
+            if reason.is::<Skipped>() {
                 self.skip(&format!("{name}, as {reason}"));
                 return false;
             }
-            case.differences.push((String::new(), "a case that can be run".into(), reason.to_string()));
+            case.differences.push(Difference {
+                path: String::new(),
+                expected: "a case that can be run".into(),
+                got: reason.to_string(),
+            });
         }
+
         let passed = case.differences.is_empty();
         self.report.passed += u64::from(passed);
-        for (field, expected, got) in case.differences {
-            self.fail(name, &field, &expected, got);
+        for Difference { path, expected, got } in case.differences {
+            self.fail(name, &path, &expected, got);
         }
+
         passed
     }
 
@@ -171,7 +182,7 @@ impl Cases<'_> {
         name: &str,
         item: &Value,
         columns: &[&str],
-        rule: impl FnOnce(&Fields<'_>) -> Outcome<Results>,
+        rule: impl FnOnce(&Fields<'_>) -> Fallible<Results>,
     ) {
         let strict = self.strict;
         self.case(name, |case| {
@@ -197,24 +208,33 @@ impl Cases<'_> {
 /// One running case.
 #[derive(Default)]
 struct Case {
-    /// For each difference: the field, the expected value, and the computed value.
-    differences: Vec<(String, String, String)>,
+    differences: Vec<Difference>,
+}
+
+/// A value that is not as expected.
+struct Difference {
+    /// Where it is, such as `bonds[0][1]`.
+    path: String,
+    expected: String,
+    got: String,
 }
 
 impl Case {
     /// Compares a result and records the first difference inside it.
     fn equal(&mut self, field: &str, expected: &Value, got: &Value) {
-        if let Some((path, expected, got)) = first_difference(expected, got) {
-            self.differences.push((format!("{field}{path}"), expected, got));
+        if let Some(found) = first_difference(expected, got) {
+            self.differences.push(Difference { path: format!("{field}{}", found.path), ..found });
         }
     }
 }
 
-/// Finds the first difference between two JSON values. Returns its path, the expected value and the computed value.
-fn first_difference(expected: &Value, got: &Value) -> Option<(String, String, String)> {
+/// Finds the first difference between two JSON values. Its path is relative to these values.
+fn first_difference(expected: &Value, got: &Value) -> Option<Difference> {
+    // Searches the elements at `place`, and puts `place` in front of the path.
     let below = |place: String, a: &Value, b: &Value| {
-        first_difference(a, b).map(|(path, a, b)| (format!("{place}{path}"), a, b))
+        first_difference(a, b).map(|found| Difference { path: format!("{place}{}", found.path), ..found })
     };
+
     match (expected, got) {
         (Value::Array(a), Value::Array(b)) if a.len() == b.len() => {
             a.iter().zip(b).enumerate().find_map(|(position, (a, b))| below(format!("[{position}]"), a, b))
@@ -224,7 +244,8 @@ fn first_difference(expected: &Value, got: &Value) -> Option<(String, String, St
         {
             a.iter().find_map(|(name, a)| below(format!(".{name}"), a, &b[name]))
         }
-        _ => (expected != got).then(|| (String::new(), expected.to_string(), got.to_string())),
+        _ if expected == got => None,
+        _ => Some(Difference { path: String::new(), expected: expected.to_string(), got: got.to_string() }),
     }
 }
 

@@ -19,7 +19,7 @@ use taonet_subnets::{
 };
 
 /// The result of running a case or a file. An error says why it could not be run, and is reported as a failure.
-pub(super) type Outcome<T = ()> = Result<T, Box<dyn Error>>;
+pub(super) type Fallible<T = ()> = Result<T, Box<dyn Error>>;
 
 /// The results of a rule, each with the name of its field in the vector files.
 pub(super) type Results = Vec<(&'static str, Value)>;
@@ -59,13 +59,14 @@ pub(super) use {read, results};
 /// The fields of a recorded item. Each field is marked when it is read, so that [`Fields::finish`] can report unknown
 /// fields.
 pub(super) struct Fields<'a> {
+    /// Each field's value, and whether it has been read.
     fields: BTreeMap<&'a str, (&'a Value, Cell<bool>)>,
     strict: bool,
 }
 
 impl<'a> Fields<'a> {
     /// The fields of an object, or of an array with these `columns`.
-    pub(super) fn new(value: &'a Value, columns: &[&'a str], strict: bool) -> Outcome<Fields<'a>> {
+    pub(super) fn new(value: &'a Value, columns: &[&'a str], strict: bool) -> Fallible<Fields<'a>> {
         let fields: Vec<(&str, &Value)> = match value {
             Value::Object(fields) => fields.iter().map(|(name, value)| (name.as_str(), value)).collect(),
             Value::Array(row) if row.len() == columns.len() => columns.iter().copied().zip(row).collect(),
@@ -74,6 +75,7 @@ impl<'a> Fields<'a> {
             }
             _ => return Err(format!("invalid type: {value}, expected an object").into()),
         };
+
         let unused = |(name, value)| (name, (value, Cell::new(false)));
         Ok(Fields { fields: fields.into_iter().map(unused).collect(), strict })
     }
@@ -88,7 +90,7 @@ impl<'a> Fields<'a> {
     }
 
     /// The value of a field.
-    pub(super) fn get<T: Recorded>(&self, name: &str) -> Outcome<T> {
+    pub(super) fn get<T: Recorded>(&self, name: &str) -> Fallible<T> {
         let value = self.value(name);
         let is_missing = !self.fields.contains_key(name);
         T::read(value).map_err(|reason| match value {
@@ -99,17 +101,17 @@ impl<'a> Fields<'a> {
     }
 
     /// Reads a field that is an object.
-    pub(super) fn object<T>(&self, name: &str, read: impl FnOnce(&Fields<'a>) -> Outcome<T>) -> Outcome<T> {
+    pub(super) fn object<T>(&self, name: &str, read: impl FnOnce(&Fields<'a>) -> Fallible<T>) -> Fallible<T> {
         self.nested(self.value(name), read)
     }
 
     /// Reads a field that is a list of objects.
-    pub(super) fn list<T>(&self, name: &str, read: impl Fn(&Fields<'a>) -> Outcome<T>) -> Outcome<Vec<T>> {
+    pub(super) fn list<T>(&self, name: &str, read: impl Fn(&Fields<'a>) -> Fallible<T>) -> Fallible<Vec<T>> {
         let list = self.value(name).as_array().ok_or_else(|| format!("{name} is not a list"))?;
         list.iter().map(|item| self.nested(item, &read)).collect()
     }
 
-    fn nested<T>(&self, value: &'a Value, read: impl FnOnce(&Fields<'a>) -> Outcome<T>) -> Outcome<T> {
+    fn nested<T>(&self, value: &'a Value, read: impl FnOnce(&Fields<'a>) -> Fallible<T>) -> Fallible<T> {
         let fields = Fields::new(value, &[], self.strict)?;
         let result = read(&fields)?;
         fields.finish()?;
@@ -117,24 +119,31 @@ impl<'a> Fields<'a> {
     }
 
     /// In strict mode, fails if a field was never read.
-    pub(super) fn finish(&self) -> Outcome {
-        let mut unused = self.fields.iter().filter(|(_, (_, used))| self.strict && !used.get());
-        unused.next().map_or(Ok(()), |(name, _)| Err(format!("unknown field `{name}`").into()))
+    pub(super) fn finish(&self) -> Fallible {
+        if !self.strict {
+            return Ok(());
+        }
+
+        match self.fields.iter().find(|(_, (_, used))| !used.get()) {
+            Some((name, _)) => Err(format!("unknown field `{name}`").into()),
+            None => Ok(()),
+        }
     }
 }
 
 /// A type that occurs in vector files.
 pub(super) trait Recorded: Sized {
     /// Reads a value from the JSON of a vector file.
-    fn read(value: &Value) -> Outcome<Self>;
+    fn read(value: &Value) -> Fallible<Self>;
     /// Writes the value as a vector file would.
     fn write(&self) -> Value;
 }
 
+/// Implements [`Recorded`] from entries `Type: |value| how to read it, |this| how to write it;`.
 macro_rules! recorded {
     ($($type:ty: |$value:ident| $read:expr, |$this:ident| $write:expr;)*) => { $(
         impl Recorded for $type {
-            fn read($value: &Value) -> Outcome<Self> {
+            fn read($value: &Value) -> Fallible<Self> {
                 Ok($read)
             }
 
@@ -150,6 +159,7 @@ macro_rules! recorded_by_serde {
     ($($type:ty)*) => { recorded! { $($type: |value| <$type>::deserialize(value)?, |this| this;)* } };
 }
 
+/// A fixed-point number is recorded as its raw bits.
 macro_rules! recorded_fixed_point {
     ($($type:ident)*) => {
         recorded! { $($type: |value| $type::from_bits(Recorded::read(value)?), |this| this.to_bits().write();)* }
@@ -175,7 +185,7 @@ recorded! {
 }
 
 impl<T: Recorded> Recorded for Option<T> {
-    fn read(value: &Value) -> Outcome<Self> {
+    fn read(value: &Value) -> Fallible<Self> {
         if value.is_null() { Ok(None) } else { T::read(value).map(Some) }
     }
 
@@ -185,7 +195,7 @@ impl<T: Recorded> Recorded for Option<T> {
 }
 
 impl<T: Recorded> Recorded for Vec<T> {
-    fn read(value: &Value) -> Outcome<Self> {
+    fn read(value: &Value) -> Fallible<Self> {
         value.as_array().ok_or_else(|| format!("{value} is not a list"))?.iter().map(T::read).collect()
     }
 
@@ -194,10 +204,11 @@ impl<T: Recorded> Recorded for Vec<T> {
     }
 }
 
+/// A tuple is recorded as an array.
 macro_rules! recorded_tuple {
     ($($type:ident $position:tt),*) => {
         impl<$($type: Recorded),*> Recorded for ($($type,)*) {
-            fn read(value: &Value) -> Outcome<Self> {
+            fn read(value: &Value) -> Fallible<Self> {
                 let columns = [$($position),*].len();
                 match value.as_array() {
                     Some(row) if row.len() == columns => Ok(($($type::read(&row[$position])?,)*)),

@@ -1,5 +1,8 @@
 //! Checks the vectors of Yuma consensus. Some files test a single rule, and others test whole epochs with their
 //! intermediate results.
+//!
+//! A *rule* reads the inputs of one case from its JSON object, runs taonet's code on them, and returns the results
+//! under the names of the fields with which they must be compared.
 
 mod comparison;
 mod versions;
@@ -8,7 +11,7 @@ mod versions;
 pub use comparison::Comparison;
 
 use super::{
-    Case, Cases, LeftOut, Outcome, Report,
+    Case, Cases, Fallible, Report, Skipped,
     record::{Fields, Recorded, Results, object, read, results},
 };
 use serde_json::{Map, Value, json};
@@ -49,9 +52,9 @@ fn run_with(version: &Version, dir: &Path) -> io::Result<Report> {
 #[derive(Clone, Copy)]
 enum Rule {
     /// A rule that has one implementation. It runs with the fast version.
-    Single(fn(&Fields<'_>) -> Outcome<Results>),
+    Single(fn(&Fields<'_>) -> Fallible<Results>),
     /// A rule that each version has.
-    Versioned(fn(&Version, &Fields<'_>) -> Outcome<Results>),
+    Versioned(fn(&Version, &Fields<'_>) -> Fallible<Results>),
 }
 
 /// The kinds of files that have a list of `items`. Each entry has the name of the kind, the names of the columns if the
@@ -74,15 +77,17 @@ const KINDS: &[(&str, &[&str], Rule)] = &[
     ("num_stake", &[], Rule::Versioned(stake)),
 ];
 
-fn check_items(version: &Version, cases: &mut Cases<'_>, kind: &str, root: &Value) -> Outcome {
+fn check_items(version: &Version, cases: &mut Cases<'_>, kind: &str, root: &Value) -> Fallible {
     let known = KINDS.iter().find(|(name, ..)| *name == kind);
     let (_, columns, rule) = known.ok_or_else(|| format!("the kind {kind:?} is not known"))?;
     let items = root["items"].as_array().ok_or("it has no list of items")?;
+
     if version.is_reference && matches!(rule, Rule::Single(_)) {
         let unit = if items.len() == 1 { "case" } else { "cases" };
         cases.skip(&format!("{} {unit}, as this rule has one version", items.len()));
         return Ok(());
     }
+
     for (position, item) in items.iter().enumerate() {
         let name = item["name"].as_str().map_or_else(|| format!("item {position}"), str::to_owned);
         cases.item(&name, item, columns, |item| match rule {
@@ -93,32 +98,32 @@ fn check_items(version: &Version, cases: &mut Cases<'_>, kind: &str, root: &Valu
     Ok(())
 }
 
-fn binary(item: &Fields<'_>, operation: fn(I32F32, I32F32) -> I32F32) -> Outcome<Results> {
+fn binary(item: &Fields<'_>, operation: fn(I32F32, I32F32) -> I32F32) -> Fallible<Results> {
     Ok(results! { result: operation(item.get("a")?, item.get("b")?) })
 }
 
-fn upscale(item: &Fields<'_>) -> Outcome<Results> {
+fn upscale(item: &Fields<'_>) -> Fallible<Results> {
     Ok(results! { out: submission::max_upscale(&item.get::<Vec<u16>>("in")?) })
 }
 
-fn exp(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+fn exp(version: &Version, item: &Fields<'_>) -> Fallible<Results> {
     Ok(results! { exp: (version.exp)(item.get("x")?) })
 }
 
-fn proportion_to_u16(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+fn proportion_to_u16(version: &Version, item: &Fields<'_>) -> Fallible<Results> {
     Ok(results! { u16: (version.to_u16)(item.get("x")?) })
 }
 
-fn normalize(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+fn normalize(version: &Version, item: &Fields<'_>) -> Fallible<Results> {
     Ok(results! { out: (version.normalized)(item.get("in")?) })
 }
 
-fn weighted_median(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+fn weighted_median(version: &Version, item: &Fields<'_>) -> Fallible<Results> {
     let scores: Vec<I32F32> = item.get("score")?;
     Ok(results! { median: (version.median)(&scores, item.get("stake")?, item.get("kappa")?) })
 }
 
-fn liquid_alpha(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+fn liquid_alpha(version: &Version, item: &Fields<'_>) -> Fallible<Results> {
     let params = Params {
         alpha_low: item.get("alpha_low")?,
         alpha_high: item.get("alpha_high")?,
@@ -129,49 +134,61 @@ fn liquid_alpha(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
     Ok(results! { alpha: rate })
 }
 
-fn stake(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+fn stake(version: &Version, item: &Fields<'_>) -> Fallible<Results> {
     let alpha: Vec<u64> = item.get("alpha_stake")?;
     let tao: Vec<u64> = item.get("tao_stake")?;
     let tao_weight = item.get("tao_weight")?;
+
     let totals: Vec<_> =
         alpha.iter().zip(&tao).map(|(&alpha, &tao)| (version.total_stake)(alpha, tao, tao_weight)).collect();
     let floors: Vec<u64> = totals.iter().map(|total| total.to_u64()).collect();
     Ok(results! { total_bits: totals, total_floor: floors, normalized: (version.stake_shares)(&totals) })
 }
 
-fn inherited(item: &Fields<'_>) -> Outcome<Results> {
-    let link = |link: &Fields<'_>| -> Outcome<(usize, usize, u64)> {
-        Ok((link.get("parent")?, link.get("child")?, link.get("proportion")?))
+/// One hotkey lends a proportion of its stake to another. The hotkeys are indices into the lists of stakes.
+struct ChildLink {
+    parent: usize,
+    child: usize,
+    proportion: u64,
+}
+
+/// Checks the stake that each hotkey has after lending to its children and inheriting from its parents.
+fn inherited(item: &Fields<'_>) -> Fallible<Results> {
+    let links = item.list("links", |link| Ok(read!(link, ChildLink { parent, child, proportion })))?;
+
+    let inherited = |own_stakes: Vec<u64>| -> Fallible<Vec<u64>> {
+        let mut all = Vec::new();
+        for (key, &own) in own_stakes.iter().enumerate() {
+            let children: Vec<u64> =
+                links.iter().filter(|link| link.parent == key).map(|link| link.proportion).collect();
+
+            let mut parents = Vec::new();
+            for link in links.iter().filter(|link| link.child == key) {
+                let stake = own_stakes.get(link.parent).ok_or("a link names a key that does not exist")?;
+                parents.push((*stake, link.proportion));
+            }
+
+            all.push(stakes::inherited(own, &children, &parents));
+        }
+        Ok(all)
     };
-    let links = item.list("links", link)?;
-    let inherited = |base: Vec<u64>| -> Outcome<Vec<u64>> {
-        let stake = |key: usize, own: u64| {
-            let children = links.iter().filter(|(parent, ..)| *parent == key).map(|link| link.2);
-            let parents =
-                links.iter().filter(|(_, child, _)| *child == key).map(|&(parent, _, proportion)| {
-                    let stake = base.get(parent).ok_or("a link names a key that does not exist")?;
-                    Outcome::Ok((*stake, proportion))
-                });
-            let parents = parents.collect::<Outcome<Vec<_>>>()?;
-            Ok(stakes::inherited(own, &children.collect::<Vec<_>>(), &parents))
-        };
-        base.iter().enumerate().map(|(key, &own)| stake(key, own)).collect()
-    };
+
     let alpha = inherited(item.get("alpha")?)?;
     let tao = inherited(item.get("tao")?)?;
     Ok(results! { inherited_alpha: alpha, inherited_tao: tao })
 }
 
-fn split(item: &Fields<'_>) -> Outcome<Results> {
+fn split(item: &Fields<'_>) -> Fallible<Results> {
     let split: Option<Vec<u16>> = item.get("split")?;
     let parts = mechanisms::split_emission(item.get("emission")?, item.get("count")?, split.as_deref());
     Ok(results! { parts: parts })
 }
 
-fn commit_hash(item: &Fields<'_>) -> Outcome<Results> {
+fn commit_hash(item: &Fields<'_>) -> Fallible<Results> {
     let hotkey: [u8; 32] = item.get("hotkey")?;
     let uids: Vec<u16> = item.get("uids")?;
     let values: Vec<u16> = item.get("values")?;
+
     let commitment = Commitment {
         hotkey: &hotkey,
         storage_index: item.get("storage_index")?,
@@ -180,12 +197,13 @@ fn commit_hash(item: &Fields<'_>) -> Outcome<Results> {
         salt: &item.get::<Vec<u16>>("salt")?,
         version_key: item.get("version_key")?,
     };
+
     Ok(results! { preimage: hex::encode(commitment.preimage()), hash: commitment.hash() })
 }
 
 /// Checks the epoch schedule: which subnets run or defer their epochs in each block. Between blocks, a case may change
 /// a tempo or trigger an epoch.
-fn schedule(item: &Fields<'_>) -> Outcome<Results> {
+fn schedule(item: &Fields<'_>) -> Fallible<Results> {
     let max_epochs: u8 = item.get("max_epochs_per_block")?;
     let mut subnets = item.list("subnets", |subnet| {
         let counters = read!(
@@ -202,8 +220,11 @@ fn schedule(item: &Fields<'_>) -> Outcome<Results> {
         Ok((subnet.get::<u16>("netuid")?, counters))
     })?;
     subnets.sort_by_key(|(netuid, _)| *netuid);
+
     let actions = item.value("actions").as_array().ok_or("it has no list of actions")?;
+    // This only checks that every action names its block.
     item.list("actions", |action| action.get::<u64>("after_block"))?;
+
     let mut blocks = Vec::new();
     for block in item.list("blocks", |recorded| recorded.get::<u64>("block"))? {
         let mut ran = Vec::new();
@@ -216,14 +237,17 @@ fn schedule(item: &Fields<'_>) -> Outcome<Results> {
                 EpochDecision::Wait | EpochDecision::Skipped => {}
             }
         }
+
         for (_, counters) in subnets.iter_mut().filter(|(netuid, _)| ran.contains(netuid)) {
             counters.stepped(block);
         }
+
         blocks.push(object(results! { block: block, ran: ran, deferred: deferred }));
         for action in actions.iter().filter(|action| action["after_block"] == block) {
             apply(&Fields::new(action, &[], false)?, block, &mut subnets)?;
         }
     }
+
     let counters = subnets.into_iter().map(|(netuid, counters)| {
         object(results! {
             netuid: netuid,
@@ -237,10 +261,12 @@ fn schedule(item: &Fields<'_>) -> Outcome<Results> {
     Ok(vec![("blocks", blocks.into()), ("final", counters.collect())])
 }
 
-fn apply(action: &Fields<'_>, block: u64, subnets: &mut [(u16, Counters)]) -> Outcome {
+/// Applies an action of a schedule, which happens after `block`.
+fn apply(action: &Fields<'_>, block: u64, subnets: &mut [(u16, Counters)]) -> Fallible {
     let named: u16 = action.get("netuid")?;
     let subnet = subnets.iter_mut().find(|(netuid, _)| *netuid == named);
     let (_, counters) = subnet.ok_or("an action names a subnet that does not exist")?;
+
     match action.get::<String>("action")?.as_str() {
         "trigger" => counters.pending_epoch_at = action.get("value")?,
         "tempo" => counters.set_tempo(action.get("value")?, block),
@@ -250,10 +276,11 @@ fn apply(action: &Fields<'_>, block: u64, subnets: &mut [(u16, Counters)]) -> Ou
 }
 
 /// Runs the epochs of a file, each as one case. Bonds, permits and `last_step_block` carry over to the next epoch.
-fn check_epochs(version: &Version, cases: &mut Cases<'_>, root: &Value) -> Outcome {
+fn check_epochs(version: &Version, cases: &mut Cases<'_>, root: &Value) -> Fallible {
     let object =
         |name: &str| root[name].as_object().cloned().ok_or_else(|| format!("{name} is not an object"));
     let mut network = Network { params: object("params")?, state: object("state")?, is_stale: false };
+
     let steps = root["epochs"].as_array().filter(|steps| !steps.is_empty());
     for (position, step) in steps.ok_or("it has no list of epochs")?.iter().enumerate() {
         cases.case(&format!("epoch {position}"), |case| network.step(version, case, step));
@@ -270,10 +297,12 @@ struct Network {
 }
 
 impl Network {
-    fn step(&mut self, version: &Version, case: &mut Case, step: &Value) -> Outcome {
+    /// Runs one epoch, keeps its results for the next, and compares them with what the step expects.
+    fn step(&mut self, version: &Version, case: &mut Case, step: &Value) -> Fallible {
         if self.is_stale {
-            return Err(LeftOut("it follows an epoch that was left out".into()).into());
+            return Err(Skipped("it follows an epoch that was left out".into()).into());
         }
+
         self.set(&step["set"])?;
         let recorded = Fields::new(step, &[], false)?;
         let params = Value::Object(self.params.clone());
@@ -282,12 +311,17 @@ impl Network {
         let subnet = subnet(&Fields::new(&params, &[], false)?, &state)?;
         let mut ballots = ballots(&state)?;
         same_length(subnet.neurons.len(), &[ballots.len()])?;
-        version.accept(&ballots).inspect_err(|_| self.is_stale = true)?;
+        if let Err(left_out) = version.accept(&ballots) {
+            self.is_stale = true;
+            return Err(left_out);
+        }
 
         let block = recorded.get("block")?;
         let mut recorder = Recorder::default();
         let output =
             (version.epoch)(&[], &subnet, &mut ballots, block, recorded.get("emission")?, &mut recorder);
+
+        // The next epoch starts from these results.
         let bonds = flat_bonds(&ballots);
         self.state.insert("bonds".into(), bonds.clone());
         self.state.insert("validator_permit".into(), bits(&output.validator_permit).write());
@@ -297,11 +331,13 @@ impl Network {
         if !expect.contains_key("bonds_digest") {
             return Err("a step has no digest of the bonds".into());
         }
+
         let mut results = outputs(&output);
         results.extend([("bonds", bonds), ("bonds_digest", json!(digest(&ballots)))]);
         for (field, expected) in expect.iter().filter(|(field, _)| *field != "trace") {
             case.equal(field, expected, find(&results, field)?);
         }
+
         match expect.get("trace") {
             Some(trace) => {
                 recorder.compare(version, case, trace.as_object().ok_or("a trace is not an object")?)
@@ -312,7 +348,7 @@ impl Network {
 
     /// Applies the changes that a file lists before an epoch. Each change overwrites a parameter, a whole state field,
     /// or one UID's entry in a state field.
-    fn set(&mut self, changes: &Value) -> Outcome {
+    fn set(&mut self, changes: &Value) -> Fallible {
         for (field, change) in changes.as_object().ok_or("the changes of a step are not an object")? {
             if field == "params" {
                 for (name, value) in change.as_object().ok_or("changed parameters are not an object")? {
@@ -320,6 +356,7 @@ impl Network {
                 }
                 continue;
             }
+
             let current =
                 self.state.get_mut(field).ok_or_else(|| format!("the changed {field} is not known"))?;
             match (current, change) {
@@ -337,19 +374,21 @@ impl Network {
 }
 
 /// Reads the inputs of an epoch that all mechanisms share.
-fn subnet(params: &Fields<'_>, state: &Fields<'_>) -> Outcome<Subnet> {
+fn subnet(params: &Fields<'_>, state: &Fields<'_>) -> Fallible<Subnet> {
     let alpha_stake: Vec<u64> = state.get("alpha_stake")?;
     let tao_stake: Vec<u64> = state.get("tao_stake")?;
     let registered: Vec<u64> = state.get("block_at_registration")?;
     let permits: Vec<u8> = state.get("validator_permit")?;
     let n = alpha_stake.len();
     same_length(n, &[tao_stake.len(), registered.len(), permits.len()])?;
+
     let neuron = |uid: usize| Neuron {
         alpha_stake: alpha_stake[uid],
         tao_stake: tao_stake[uid],
         registered_at: registered[uid],
         validator_permit: permits[uid] != 0,
     };
+
     Ok(Subnet {
         params: read!(
             params,
@@ -377,13 +416,14 @@ fn subnet(params: &Fields<'_>, state: &Fields<'_>) -> Outcome<Subnet> {
 }
 
 /// Reads the weights and bonds of all validators in one mechanism. The field `commit_block` is optional.
-fn ballots(mechanism: &Fields<'_>) -> Outcome<Vec<Ballot>> {
+fn ballots(mechanism: &Fields<'_>) -> Fallible<Vec<Ballot>> {
     let last_update: Vec<u64> = mechanism.get("last_update")?;
     let n = last_update.len();
     let commits = mechanism.get::<Option<Vec<Option<u64>>>>("commit_block")?.unwrap_or_else(|| vec![None; n]);
     let weights: Vec<Vec<u16>> = mechanism.get("weights")?;
     let bonds: Vec<Vec<u16>> = mechanism.get("bonds")?;
     same_length(n, &[commits.len(), weights.len(), bonds.len()])?;
+
     let ballot = |uid: usize| {
         let weights = row(&weights[uid])?;
         let bonds = row(&bonds[uid])?;
@@ -392,13 +432,13 @@ fn ballots(mechanism: &Fields<'_>) -> Outcome<Vec<Ballot>> {
     (0..n).map(ballot).collect()
 }
 
-fn same_length(n: usize, lengths: &[usize]) -> Outcome {
+fn same_length(n: usize, lengths: &[usize]) -> Fallible {
     let same = lengths.iter().all(|&length| length == n);
     if same { Ok(()) } else { Err("arrays by uid differ in length".into()) }
 }
 
 /// Reads a row in the flat format of the vector files: uid, value, uid, value, …
-fn row(flat: &[u16]) -> Outcome<Row> {
+fn row(flat: &[u16]) -> Fallible<Row> {
     let (pairs, rest) = flat.as_chunks::<2>();
     if !rest.is_empty() {
         return Err("a row ends in the middle of a pair".into());
@@ -432,7 +472,7 @@ fn outputs(output: &Output) -> Results {
     }
 }
 
-fn find<'r>(results: &'r Results, field: &str) -> Outcome<&'r Value> {
+fn find<'r>(results: &'r Results, field: &str) -> Fallible<&'r Value> {
     let found = results.iter().find(|(name, _)| *name == field);
     Ok(&found.ok_or_else(|| format!("the expected field {field:?} is not known"))?.1)
 }
@@ -477,7 +517,8 @@ impl Trace for Recorder {
 }
 
 impl Recorder {
-    fn compare(&self, version: &Version, case: &mut Case, trace: &Map<String, Value>) -> Outcome {
+    /// Compares the intermediate results that `trace` lists.
+    fn compare(&self, version: &Version, case: &mut Case, trace: &Map<String, Value>) -> Fallible {
         for (name, expected) in trace {
             let got =
                 self.results.get(name.as_str()).ok_or_else(|| format!("the trace {name:?} is not known"))?;
@@ -495,7 +536,7 @@ impl Recorder {
 }
 
 /// Sparse rows as the reference reports them. Its matrices have no order, and do not tell a 0 from a missing entry.
-fn sorted_without_zeros(rows: &Value) -> Outcome<Value> {
+fn sorted_without_zeros(rows: &Value) -> Fallible<Value> {
     let sorted = |flat: &Vec<i64>| {
         let mut pairs = Vec::from_iter(flat.chunks(2).filter(|pair| pair.get(1) != Some(&0)));
         pairs.sort();
@@ -506,36 +547,50 @@ fn sorted_without_zeros(rows: &Value) -> Outcome<Value> {
 
 /// Keeps only those entries of the dense matrix `expected` that also exist in the sparse matrix `got`. A file lists the
 /// bond rate of every pair of neurons, but the epoch computes a rate only for pairs with a weight.
-fn pick(expected: &Value, got: &Value) -> Outcome<Value> {
+fn pick(expected: &Value, got: &Value) -> Fallible<Value> {
     let dense: Vec<Vec<i64>> = Recorded::read(expected)?;
     let sparse: Vec<Vec<i64>> = Recorded::read(got)?;
     same_length(sparse.len(), &[dense.len()])?;
-    let picked = |(dense, sparse): (&Vec<i64>, &Vec<i64>)| {
-        let value = |uid: i64| usize::try_from(uid).ok().and_then(|uid| dense.get(uid)).copied();
-        let pair = |&uid| value(uid).map(|value| [uid, value]).ok_or("a matrix is smaller than the subnet");
-        sparse.iter().step_by(2).map(pair).collect::<Result<Vec<_>, _>>().map(|pairs| pairs.concat())
-    };
-    Ok(dense.iter().zip(&sparse).map(picked).collect::<Result<Vec<_>, _>>()?.write())
+
+    let mut picked: Vec<Vec<i64>> = Vec::new();
+    for (dense_row, sparse_row) in dense.iter().zip(&sparse) {
+        // A sparse row is flat: uid, value, uid, value, …
+        let mut row = Vec::new();
+        for &uid in sparse_row.iter().step_by(2) {
+            let value = usize::try_from(uid).ok().and_then(|uid| dense_row.get(uid));
+            row.extend([uid, *value.ok_or("a matrix is smaller than the subnet")?]);
+        }
+        picked.push(row);
+    }
+    Ok(picked.write())
 }
 
 /// Checks one epoch of a subnet that has several mechanisms.
-fn mechanisms(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+fn mechanisms(version: &Version, item: &Fields<'_>) -> Fallible<Results> {
     let subnet = item.object("params", |params| item.object("state", |state| subnet(params, state)))?;
     let mut mechanisms = item.list("mechanisms", ballots)?;
     same_length(subnet.neurons.len(), &Vec::from_iter(mechanisms.iter().map(Vec::len)))?;
+
     let split: Option<Vec<u16>> = item.get("split")?;
     let block = item.get("block")?;
     let emission = item.get("emission")?;
-    mechanisms.iter().try_for_each(|ballots| version.accept(ballots))?;
-    let combined = epochs_with(mechanisms.len(), split.as_deref(), emission, |m, part| {
-        (version.epoch)(&[], &subnet, &mut mechanisms[m], block, part, &mut ())
+    for ballots in &mechanisms {
+        version.accept(ballots)?;
+    }
+
+    let combined = epochs_with(mechanisms.len(), split.as_deref(), emission, |mechanism, part| {
+        (version.epoch)(&[], &subnet, &mut mechanisms[mechanism], block, part, &mut ())
     });
+
     let netuid = item.get("netuid")?;
-    let stored = (0..).zip(combined.incentive.iter().zip(&mechanisms)).map(|(m, (incentive, ballots))| {
-        json!({ "storage_index": storage_index(m, netuid), "incentive": incentive, "bonds": flat_bonds(ballots) })
-    });
+    let stored =
+        (0..).zip(combined.incentive.iter().zip(&mechanisms)).map(|(mechanism, (incentive, ballots))| {
+            let index = storage_index(mechanism, netuid);
+            json!({ "storage_index": index, "incentive": incentive, "bonds": flat_bonds(ballots) })
+        });
     let mut results = outputs(&combined.total);
     results.extend([("parts", combined.parts.write()), ("per_mechanism", stored.collect())]);
+
     // A file may record only some of the results.
     let expect = item.value("expect").as_object().ok_or("it does not say what to expect")?;
     for field in expect.keys() {

@@ -1,5 +1,5 @@
-//! The answers of `BetaBasketRuntimeApi`. The public network calls a share of a basket *beta*, and its value *NAV*.
-//! Under a runtime without baskets, every basket is empty.
+//! The answers of `BetaBasketRuntimeApi`. Subtensor calls a share of a basket *beta*, and its value *NAV*. Under a
+//! runtime without baskets, every basket is empty.
 
 use taonet_chain::{
     AccountId,
@@ -25,6 +25,7 @@ taonet_chain::public_types! {
     }
 }
 
+/// The value of the holdings at the current prices, without the slippage that a sale would cause.
 fn spot(holdings: &[Holding]) -> Tao {
     holdings.iter().fold(Tao::ZERO, |sum, holding| sum.saturating_add(holding.spot))
 }
@@ -32,12 +33,13 @@ fn spot(holdings: &[Holding]) -> Tao {
 pub(super) fn summary(state: &dyn StateRead, hotkey: AccountId) -> BasketSummary {
     let basket = baskets::basket(state, &hotkey).unwrap_or_default();
     let holdings = baskets::holdings(state, &hotkey);
-    let holding = |one: &Holding| BasketHolding {
-        netuid: one.netuid,
-        alpha: one.alpha.units(),
-        spot_tao: one.spot.units(),
-        realizable_tao: one.value.units(),
+    let describe = |holding: &Holding| BasketHolding {
+        netuid: holding.netuid,
+        alpha: holding.alpha.units(),
+        spot_tao: holding.spot.units(),
+        realizable_tao: holding.value.units(),
     };
+
     BasketSummary {
         hotkey,
         nav_tao: baskets::value(&holdings).units(),
@@ -45,7 +47,7 @@ pub(super) fn summary(state: &dyn StateRead, hotkey: AccountId) -> BasketSummary
         shares: basket.shares,
         deposited_tao: basket.deposited.units(),
         redeemed_tao: basket.redeemed.units(),
-        holdings: holdings.iter().map(holding).collect(),
+        holdings: holdings.iter().map(describe).collect(),
     }
 }
 
@@ -59,18 +61,22 @@ pub(super) fn summaries(state: &dyn StateRead) -> Vec<BasketSummary> {
 pub(super) fn holdings(state: &dyn StateRead, hotkey: &AccountId) -> Vec<(u16, u64, u64)> {
     baskets::holdings(state, hotkey)
         .iter()
-        .map(|one| (one.netuid, one.alpha.units(), one.value.units()))
+        .map(|holding| (holding.netuid, holding.alpha.units(), holding.value.units()))
         .collect()
 }
 
+/// The shares that a coldkey has in a hotkey's basket, and their value; `None` if it has no shares.
 pub(super) fn position(
     state: &dyn StateRead,
     hotkey: AccountId,
     coldkey: &AccountId,
 ) -> Option<BasketPosition> {
     let basket = baskets::basket(state, &hotkey)?;
-    let beta =
-        Some(baskets::owed(state, &hotkey, coldkey).min(basket.shares)).filter(|shares| *shares > 0)?;
+    let beta = baskets::owed(state, &hotkey, coldkey).min(basket.shares);
+    if beta == 0 {
+        return None;
+    }
+
     let holdings = baskets::holdings(state, &hotkey);
     let value = baskets::value(&holdings);
     Some(BasketPosition {
@@ -83,6 +89,7 @@ pub(super) fn position(
     })
 }
 
+/// The positions of a coldkey in all baskets.
 pub(super) fn portfolio(state: &dyn StateRead, coldkey: &AccountId) -> Vec<BasketPosition> {
     baskets::hotkeys_of(state, coldkey)
         .into_iter()
@@ -92,19 +99,23 @@ pub(super) fn portfolio(state: &dyn StateRead, coldkey: &AccountId) -> Vec<Baske
 
 /// The hotkey, the shares and their value, for each basket in which a coldkey has shares.
 pub(super) fn positions(state: &dyn StateRead, coldkey: &AccountId) -> Vec<(AccountId, u64, u64)> {
-    portfolio(state, coldkey).iter().map(|one| (one.hotkey, one.beta, one.value_tao)).collect()
+    portfolio(state, coldkey)
+        .iter()
+        .map(|position| (position.hotkey, position.beta, position.value_tao))
+        .collect()
 }
 
 /// The value of all shares of a coldkey.
 pub(super) fn owed(state: &dyn StateRead, coldkey: &AccountId) -> u64 {
-    portfolio(state, coldkey).iter().map(|one| one.value_tao).fold(0, u64::saturating_add)
+    portfolio(state, coldkey).iter().map(|position| position.value_tao).fold(0, u64::saturating_add)
 }
 
 /// The value of all baskets.
 pub(super) fn total(state: &dyn StateRead) -> u64 {
-    summaries(state).iter().map(|one| one.nav_tao).fold(0, u64::saturating_add)
+    summaries(state).iter().map(|summary| summary.nav_tao).fold(0, u64::saturating_add)
 }
 
+/// What a coldkey would get if it claimed its shares in a hotkey's basket now.
 pub(super) fn preview(
     state: &dyn StateRead,
     hotkey: AccountId,
@@ -112,6 +123,7 @@ pub(super) fn preview(
 ) -> Option<BasketClaimPreview> {
     let plan = baskets::preview(state, &hotkey, coldkey)?;
     let count = |rows: usize| u32::try_from(rows).unwrap_or(u32::MAX);
+
     Some(BasketClaimPreview {
         hotkey,
         owed_shares: plan.shares,

@@ -17,22 +17,27 @@ structure! {
     }
 }
 
+/// How a subnet's alpha emission is split; `None` if the subnet does not exist.
 pub(super) fn weights(at: &BlockState<'_>, netuid: u16) -> Option<SubnetEmissionWeightsInfo> {
-    subnets::exists(at.state, netuid).then(|| {
-        let weights = emission::split(at.state, netuid).parts().map(Compact);
-        let [burn, recycle, owner, validator, miner] = weights;
-        let baseline = as_part(emission::root_baseline(at.state, netuid));
-        SubnetEmissionWeightsInfo {
-            netuid: Compact(netuid),
-            weights: weights.to_vec(),
-            burn,
-            recycle,
-            owner,
-            validator,
-            miner,
-            root_baseline_share: Compact(baseline),
-            root_share: Compact(baseline.min(validator.0)),
-            created_via_lease: false,
-        }
+    if !subnets::exists(at.state, netuid) {
+        return None;
+    }
+
+    let weights = emission::split(at.state, netuid).parts().map(Compact);
+    let [burn, recycle, owner, validator, miner] = weights;
+    let baseline = as_part(emission::root_baseline(at.state, netuid));
+
+    Some(SubnetEmissionWeightsInfo {
+        netuid: Compact(netuid),
+        weights: weights.to_vec(),
+        burn,
+        recycle,
+        owner,
+        validator,
+        miner,
+        root_baseline_share: Compact(baseline),
+        // Root's share comes out of the validators' part, so it cannot exceed that part.
+        root_share: Compact(baseline.min(validator.0)),
+        created_via_lease: false,
     })
 }

@@ -16,7 +16,9 @@ use taonet_chain::{
 /// A neuron of a subnet.
 pub(super) struct Neuron<'a> {
     subnet: &'a Subnet<'a>,
+    /// The UID.
     number: u16,
+    /// The hotkey.
     key: AccountId,
 }
 
@@ -31,7 +33,7 @@ pub(super) fn one<T: for<'n> From<Neuron<'n>>>(at: &BlockState<'_>, netuid: u16,
 pub(super) fn all<T: for<'n> From<Neuron<'n>>>(at: &BlockState<'_>, netuid: u16) -> Vec<T> {
     let Some(subnet) = Subnet::read(at, netuid) else { return Vec::new() };
     let neurons = (0..).zip(&subnet.neurons);
-    neurons.map(|(number, one)| T::from(Neuron { subnet: &subnet, number, key: one.hotkey })).collect()
+    neurons.map(|(number, neuron)| T::from(Neuron { subnet: &subnet, number, key: neuron.hotkey })).collect()
 }
 
 impl Neuron<'_> {
@@ -49,6 +51,8 @@ fn entries(row: Vec<(u16, u16)>) -> Vec<(Compact<u16>, Compact<u16>)> {
         .collect()
 }
 
+// Every field that a neuron can have in a result, as `name: type = how to compute it`. The structures below select
+// from these.
 values! {
     of_neuron: Neuron<'_> as self;
     hotkey: AccountId = self.key;

@@ -28,7 +28,7 @@ use taonet_subnets::{
 /// The maximum number of coldkeys in one call, because each coldkey can have thousands of stakes.
 const MAX_COLDKEYS: usize = 256;
 
-/// Blocks in a day on the public network, for the returns of delegates.
+/// Blocks in a day on mainnet, for the returns of delegates.
 const BLOCKS_PER_DAY: u64 = 7_200;
 
 structure! {
@@ -79,6 +79,7 @@ pub(super) fn distinct(mut coldkeys: Vec<AccountId>) -> Result<Vec<AccountId>, A
         let sentence = format!("the call asks for more than {MAX_COLDKEYS} coldkeys");
         return Err(ApiError::invalid(sentence, "Ask for fewer at a time."));
     }
+
     let mut known = BTreeSet::new();
     coldkeys.retain(|coldkey| known.insert(*coldkey));
     Ok(coldkeys)
@@ -100,24 +101,22 @@ fn by_subnet(state: &dyn StateRead, coldkey: &AccountId) -> BTreeMap<u16, Vec<(A
 
 /// The stakes of a coldkey, by subnet.
 pub(super) fn of_coldkey(at: &BlockState<'_>, coldkey: &AccountId) -> Vec<StakeInfo> {
-    let on = |(netuid, stakes): (u16, Vec<(AccountId, Alpha)>)| {
-        stakes.into_iter().map(move |(hotkey, alpha)| info(at, netuid, (hotkey, *coldkey), alpha))
-    };
-    by_subnet(at.state, coldkey).into_iter().flat_map(on).collect()
+    let mut infos = Vec::new();
+    for (netuid, stakes) in by_subnet(at.state, coldkey) {
+        for (hotkey, alpha) in stakes {
+            infos.push(info(at, netuid, hotkey, *coldkey, alpha));
+        }
+    }
+    infos
 }
 
 /// The stake that a coldkey has on a hotkey. If there is no such stake, its amount is 0.
 pub(super) fn one(at: &BlockState<'_>, hotkey: AccountId, coldkey: AccountId, netuid: u16) -> StakeInfo {
     let alpha = stakes::stake(at.state, netuid, &hotkey, &coldkey);
-    info(at, netuid, (hotkey, coldkey), alpha)
+    info(at, netuid, hotkey, coldkey, alpha)
 }
 
-fn info(
-    at: &BlockState<'_>,
-    netuid: u16,
-    (hotkey, coldkey): (AccountId, AccountId),
-    alpha: Alpha,
-) -> StakeInfo {
+fn info(at: &BlockState<'_>, netuid: u16, hotkey: AccountId, coldkey: AccountId, alpha: Alpha) -> StakeInfo {
     StakeInfo {
         hotkey,
         coldkey,
@@ -138,18 +137,29 @@ pub(super) fn availability(
     netuids: &[u16],
 ) -> BTreeMap<u16, StakeAvailability> {
     let stakes = by_subnet(at.state, coldkey);
-    let on = |netuid| {
-        let stakes = stakes.get(&netuid).into_iter().flatten();
-        let total = stakes.fold(Alpha::ZERO, |sum, (_, alpha)| sum.saturating_add(*alpha));
+    let mut availabilities = BTreeMap::new();
+
+    for &netuid in netuids {
+        let on_subnet = stakes.get(&netuid).into_iter().flatten();
+        let total = on_subnet.fold(Alpha::ZERO, |sum, (_, alpha)| sum.saturating_add(*alpha));
         let locked = lock(at, coldkey, netuid).map_or(0, |lock| lock.locked_mass);
-        let unbound = total.saturating_sub(collateral::total(at.state, netuid, coldkey));
-        let available = unbound.units().saturating_sub(locked);
-        let total = Compact(total.units());
-        let locked = Compact(locked);
-        let available = Compact(available);
-        (total.0 > 0 || locked.0 > 0).then_some((netuid, StakeAvailability { total, locked, available }))
-    };
-    netuids.iter().copied().filter_map(on).collect()
+        if total.is_zero() && locked == 0 {
+            continue;
+        }
+
+        // Neither collateral nor locked stake can be unstaked.
+        let without_collateral = total.saturating_sub(collateral::total(at.state, netuid, coldkey));
+        let available = without_collateral.units().saturating_sub(locked);
+
+        let availability = StakeAvailability {
+            total: Compact(total.units()),
+            locked: Compact(locked),
+            available: Compact(available),
+        };
+        availabilities.insert(netuid, availability);
+    }
+
+    availabilities
 }
 
 /// The lock of a coldkey on a subnet.
@@ -168,8 +178,8 @@ pub(super) fn conviction(at: &BlockState<'_>, hotkey: &AccountId, netuid: u16) -
 /// The hotkey with the highest conviction on a subnet; `None` if no hotkey has any conviction.
 pub(super) fn most_convicted(at: &BlockState<'_>, netuid: u16) -> Option<AccountId> {
     let all = locks::convictions(at.state, netuid, at.next_height()).into_iter();
-    let some = all.filter(|(_, conviction)| *conviction > U64F64::ZERO);
-    some.max_by_key(|(_, conviction)| *conviction).map(|(hotkey, _)| hotkey)
+    let positive = all.filter(|(_, conviction)| *conviction > U64F64::ZERO);
+    positive.max_by_key(|(_, conviction)| *conviction).map(|(hotkey, _)| hotkey)
 }
 
 /// A delegate with its nominators.
@@ -179,6 +189,7 @@ pub(super) fn delegate(at: &BlockState<'_>, hotkey: &AccountId) -> Option<Delega
         let alpha = stakes::stake(at.state, netuid, hotkey, &coldkey);
         nominators.entry(coldkey).or_default().push((Compact(netuid), Compact(alpha.units())));
     }
+
     Some(DelegateInfo { nominators: nominators.into_iter().collect(), ..without_nominators(at, hotkey)? })
 }
 
@@ -188,7 +199,7 @@ pub(super) fn delegates(at: &BlockState<'_>) -> Vec<DelegateInfo> {
     in_storage_order(hotkeys.collect()).iter().filter_map(|hotkey| delegate(at, hotkey)).collect()
 }
 
-/// The keys of the item `Delegates` begin with this hash of the hotkey.
+/// Sorts hotkeys as subtensor's storage item `Delegates` does: by the hash with which its keys begin.
 fn in_storage_order(mut hotkeys: Vec<AccountId>) -> Vec<AccountId> {
     hotkeys.sort_by_cached_key(|hotkey| Blake2b::<U16>::digest(hotkey.0));
     hotkeys
@@ -210,16 +221,20 @@ pub(super) fn delegated(at: &BlockState<'_>, coldkey: &AccountId) -> Vec<Delegat
     all
 }
 
+/// A delegate with an empty list of nominators; `None` if the hotkey has no take, and so is not a delegate.
 fn without_nominators(at: &BlockState<'_>, hotkey: &AccountId) -> Option<DelegateInfo> {
     let take = stakes::take(at.state, hotkey)?;
     let registrations = neurons::registrations(at.state, hotkey);
     let has_permit = |(netuid, uid): &&(u16, u16)| epochs::has_permit(at.state, *netuid, *uid);
+
+    // The daily return: on each subnet, the emission of the last epoch times the number of epochs in a day.
     let daily = registrations.iter().fold(U64F64::ZERO, |sum, (netuid, uid)| {
         let emission =
             epochs::emission(at.state, *netuid).get(usize::from(*uid)).copied().unwrap_or_default();
         let tempo = params::subnet(at.state, *netuid).tempo;
         sum.add(U64F64::from_int(emission).mul(U64F64::from_ratio(BLOCKS_PER_DAY, tempo)))
     });
+
     Some(DelegateInfo {
         delegate_ss58: *hotkey,
         take: Compact(take),
@@ -236,7 +251,7 @@ fn without_nominators(at: &BlockState<'_>, hotkey: &AccountId) -> Option<Delegat
     })
 }
 
-/// What 1,000 TAO on root get of a delegate's daily return. Each step rounds as on the public network.
+/// The part of a delegate's daily return that 1,000 TAO staked on root would earn. Each step rounds as in subtensor.
 pub(super) fn return_per_1000(daily: U64F64, take: u16, stake: Tao) -> u64 {
     let without_take = U64F64::from_int(1).sub(U64F64::from_ratio(take, u16::MAX));
     daily.mul(without_take).div(U64F64::from_ratio(stake.units(), 1_000 * RAO_PER_TAO)).to_u64()
@@ -263,6 +278,7 @@ pub(super) fn buy(at: &BlockState<'_>, netuid: u16, tao: u64) -> Option<SimSwapR
     let (pool, fee_rate) = market(at, netuid)?;
     let trade = pool.quote_buy(Tao::new(tao), DEFAULT_BUY_LIMIT, fee_rate).ok()?;
     let without_slippage = U64F64::from_int(tao).div(pool.price()).to_u64();
+
     Some(SimSwapResult {
         tao_amount: trade.paid_in.units(),
         alpha_amount: trade.paid_out.units(),
@@ -277,6 +293,7 @@ pub(super) fn sell(at: &BlockState<'_>, netuid: u16, alpha: u64) -> Option<SimSw
     let (pool, fee_rate) = market(at, netuid)?;
     let trade = pool.quote_sell(Alpha::new(alpha), DEFAULT_SELL_LIMIT, fee_rate).ok()?;
     let without_slippage = pool.worth(Alpha::new(alpha));
+
     Some(SimSwapResult {
         tao_amount: trade.paid_out.units(),
         alpha_amount: trade.paid_in.units(),
@@ -293,10 +310,12 @@ pub(super) fn weakest_subnet(at: &BlockState<'_>) -> Option<u16> {
         moving_price: current.moving_price,
         registered: subnets::subnet(at.state, netuid).map_or(0, |subnet| subnet.registered_at),
     };
+
     let all = subnets::states(at.state).into_iter();
     let live =
         all.filter(|(netuid, _)| *netuid != subnets::ROOT && !subnets::is_dissolving(at.state, *netuid));
     let live: Vec<SubnetSlot> = live.map(slot).collect();
+
     subnet_to_prune(&live, at.next_height(), params::network(at.state).network_immunity_period)
 }
 

@@ -6,12 +6,12 @@
 //! 2. The stake of a neuron includes what its parents lend to it, and excludes what it lends to its children.
 //!
 //! Deviations:
-//! - Rank, trust and pruning score are lists of zeros, where the public network has empty lists. They are remnants of
-//!   an earlier consensus, and no rule reads them.
+//! - Rank, trust and pruning score are lists of zeros, where subtensor has empty lists. They are remnants of an earlier
+//!   consensus, and no rule reads them.
 //! - Under runtime 425, `pow_registration_allowed` shows the setting of the whole network, although only some subnets
 //!   accept registration by proof of work.
-//! - The next epoch of root is the next multiple of its tempo. The public network names a past block instead. The
-//!   official tests wait for the named block, so with a past block they would not wait at all.
+//! - The next epoch of root is the next multiple of its tempo. Subtensor names a past block instead. The official tests
+//!   wait for the named block, so with a past block they would not wait at all.
 
 use super::types::{AxonInfo, ChainIdentityV2, FixedI64, source, structure, structures, values};
 use crate::{
@@ -43,18 +43,18 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::Alpha;
 
-/// The public network gives these names to subnets 2 to 24 if they have no identity.
-const PUBLIC_NAMES: &str = "omron templar targon kaito infinite subvortex ptn pretrain sturdy dippy horde dataverse \
+/// Subtensor gives these names to subnets 2 to 24 if they have no identity.
+const MAINNET_NAMES: &str = "omron templar targon kaito infinite subvortex ptn pretrain sturdy dippy horde dataverse \
     palaidn deval bitads 3gen cortex inference bitagent any-any meta social omega";
 
-/// A subnet after a block, with one of its mechanisms.
+/// A subnet as of one block, together with one of its mechanisms. All results of this module are computed from it.
 pub(super) struct Subnet<'a> {
     pub(super) state: &'a dyn StateRead,
     height: u64,
     pub(super) netuid: u16,
     /// The index of the mechanism, which equals the netuid for the first mechanism.
     pub(super) index: u16,
-    record: subnets::Subnet,
+    info: subnets::Subnet,
     current: subnets::SubnetState,
     params: SubnetParams,
     pub(super) neurons: Vec<Neuron>,
@@ -70,7 +70,7 @@ impl<'a> Subnet<'a> {
             height: at.height,
             netuid,
             index: netuid,
-            record: subnets::subnet(state, netuid)?,
+            info: subnets::subnet(state, netuid)?,
             current: subnets::state_of(state, netuid)?,
             params: params::subnet(state, netuid),
             neurons: neurons::neurons(state, netuid),
@@ -90,6 +90,8 @@ impl<'a> Subnet<'a> {
         let tempo = u64::from(self.params.tempo);
         let passed = self.height.saturating_sub(clock.last_epoch_block).checked_rem(tempo)?;
         let due = self.height.saturating_add(tempo.saturating_sub(passed));
+
+        // An epoch that is already scheduled may come before the regular one. 0 means that none is scheduled.
         Some(if clock.pending_epoch_at == 0 { due } else { due.min(clock.pending_epoch_at) })
     }
 
@@ -98,34 +100,40 @@ impl<'a> Subnet<'a> {
         let paid =
             |hotkey: &AccountId| records::staker_dividends(self.state, self.netuid, hotkey).alpha.units();
         if records::are_kept(self.state) {
-            self.each(|hotkey| (*hotkey, Compact(paid(hotkey))))
+            self.per_neuron(|hotkey| (*hotkey, Compact(paid(hotkey))))
         } else {
             Vec::new()
         }
     }
 
     /// Computes a value from the hotkey of each neuron, in the order of the UIDs.
-    fn each<T>(&self, value: impl Fn(&AccountId) -> T) -> Vec<T> {
+    fn per_neuron<T>(&self, value: impl Fn(&AccountId) -> T) -> Vec<T> {
         self.neurons.iter().map(|neuron| value(&neuron.hotkey)).collect()
     }
 
-    /// The subnet's name. If the owner has not set a name, this is the public network's name for the netuid.
-    fn name_or_public_one(&self) -> String {
+    /// The subnet's name. If the owner has not set a name, this is mainnet's name for the netuid, if there is one.
+    fn display_name(&self) -> String {
         let name = identities::subnet_name(self.state, self.netuid);
-        let public =
-            usize::from(self.netuid).checked_sub(2).and_then(|index| PUBLIC_NAMES.split(' ').nth(index));
-        public.filter(|_| name == format!("subnet {}", self.netuid)).map_or(name, str::to_owned)
+        let is_unnamed = name == format!("subnet {}", self.netuid);
+        let mainnet_name =
+            usize::from(self.netuid).checked_sub(2).and_then(|index| MAINNET_NAMES.split(' ').nth(index));
+
+        match mainnet_name {
+            Some(mainnet_name) if is_unnamed => mainnet_name.to_owned(),
+            _ => name,
+        }
     }
 
-    /// A part of the collateral that each neuron's owner has with it.
-    fn collateral(&self, part: fn(Collateral) -> Alpha) -> Vec<Compact<u64>> {
-        self.each(|hotkey| {
-            Compact(collateral::of_hotkey(self.state, self.netuid, hotkey).map_or(0, |one| part(one).units()))
+    /// For each neuron, one field of the collateral that is held for it. `field` selects which.
+    fn collateral(&self, field: fn(Collateral) -> Alpha) -> Vec<Compact<u64>> {
+        self.per_neuron(|hotkey| {
+            let collateral = collateral::of_hotkey(self.state, self.netuid, hotkey);
+            Compact(collateral.map_or(0, |collateral| field(collateral).units()))
         })
     }
 
     fn zeros(&self) -> Vec<Compact<u16>> {
-        self.each(|_| Compact(0))
+        self.per_neuron(|_| Compact(0))
     }
 
     pub(super) fn coldkey(&self, hotkey: &AccountId) -> AccountId {
@@ -138,26 +146,29 @@ impl<'a> Subnet<'a> {
 
     /// What the hotkeys of this subnet last earned on every subnet: one row per subnet, one column per hotkey.
     fn last_emissions(&self) -> Vec<Vec<Compact<u64>>> {
-        let on = |netuid| {
+        let row_of = |netuid| {
             let hotkeys = neurons::neurons(self.state, netuid).into_iter().map(|neuron| neuron.hotkey);
             let earned: BTreeMap<_, _> = hotkeys.zip(epochs::emission(self.state, netuid)).collect();
-            self.each(|hotkey| Compact(earned.get(hotkey).copied().unwrap_or_default()))
+            self.per_neuron(|hotkey| Compact(earned.get(hotkey).copied().unwrap_or_default()))
         };
-        subnets::netuids(self.state).into_iter().map(on).collect()
+        subnets::netuids(self.state).into_iter().map(row_of).collect()
     }
 
     /// The neurons with a permit and enough stake, sorted from the lowest stake to the highest.
-    fn by_stake(&self) -> Vec<Compact<u16>> {
+    fn validators_by_stake(&self) -> Vec<Compact<u16>> {
         let threshold = params::network(self.state).stake_threshold;
         let stake = |hotkey| children::stake_weight(self.state, self.netuid, hotkey);
+
         let permitted = (0..).zip(&self.neurons).zip(&self.vectors.permits).filter(|(_, permit)| **permit);
-        let mut all: Vec<(u64, u16)> = permitted.map(|((uid, one), _)| (stake(&one.hotkey), uid)).collect();
+        let mut all: Vec<(u64, u16)> =
+            permitted.map(|((uid, neuron), _)| (stake(&neuron.hotkey), uid)).collect();
         all.retain(|(stake, _)| *stake > threshold);
+
         all.sort_unstable();
         all.into_iter().map(|(_, uid)| Compact(uid)).collect()
     }
 
-    /// The commitments as they are stored on the public network: deposit, block, and fields.
+    /// The commitments as they are stored in subtensor: deposit, block, and fields.
     fn all_commitments(&self) -> Vec<(AccountId, Vec<Compact<u8>>)> {
         let encoded = |(hotkey, commitment)| (hotkey, compact(&Registration::from(commitment).encode()));
         identities::commitments(self.state, self.netuid).into_iter().map(encoded).collect()
@@ -168,15 +179,17 @@ fn compact<T: Copy>(values: &[T]) -> Vec<Compact<T>> {
     values.iter().copied().map(Compact).collect()
 }
 
+// Every field that a subnet can have in a result, as `name: type = how to compute it`. Each becomes a method of
+// `Subnet`. The structures below select from these.
 values! {
     of_subnet: Subnet<'_> as self;
     netuid: Compact<u16> = self.index;
-    name: Vec<Compact<u8>> = compact(self.name_or_public_one().as_bytes());
-    symbol: Vec<Compact<u8>> = compact(self.record.symbol.as_bytes());
+    name: Vec<Compact<u8>> = compact(self.display_name().as_bytes());
+    symbol: Vec<Compact<u8>> = compact(self.info.symbol.as_bytes());
     identity: Option<SubnetIdentityV3> = identities::subnet_identity(self.state, self.netuid).map(subnet_identity);
-    network_registered_at: Compact<u64> = self.record.registered_at;
-    owner_hotkey: AccountId = self.record.owner_hotkey.unwrap_or_default();
-    owner_coldkey: AccountId = self.record.owner.unwrap_or_default();
+    network_registered_at: Compact<u64> = self.info.registered_at;
+    owner_hotkey: AccountId = self.info.owner_hotkey.unwrap_or_default();
+    owner_coldkey: AccountId = self.info.owner.unwrap_or_default();
     block: Compact<u64> = self.height;
     tempo: Compact<u16> = self.params.tempo;
     last_step: Compact<u64> = self.current.clock.last_step_block;
@@ -242,11 +255,11 @@ values! {
     network_modality: Compact<u16> = 0;
     network_connect: Vec<[u16; 2]> = Vec::<[u16; 2]>::new();
 
-    hotkeys: Vec<AccountId> = self.each(|hotkey| *hotkey);
-    coldkeys: Vec<AccountId> = self.each(|hotkey| self.coldkey(hotkey));
+    hotkeys: Vec<AccountId> = self.per_neuron(|hotkey| *hotkey);
+    coldkeys: Vec<AccountId> = self.per_neuron(|hotkey| self.coldkey(hotkey));
     identities: Vec<Option<ChainIdentityV2>> =
-        self.each(|hotkey| identities::identity(self.state, &self.coldkey(hotkey)).map(ChainIdentityV2::from));
-    axons: Vec<AxonInfo> = self.each(|hotkey| self.axon(hotkey));
+        self.per_neuron(|hotkey| identities::identity(self.state, &self.coldkey(hotkey)).map(ChainIdentityV2::from));
+    axons: Vec<AxonInfo> = self.per_neuron(|hotkey| self.axon(hotkey));
     active: Vec<bool> = self.vectors.active.clone();
     validator_permit: Vec<bool> = self.vectors.permits.clone();
     pruning_score: Vec<Compact<u16>> = self.zeros();
@@ -260,15 +273,15 @@ values! {
     block_at_registration: Vec<Compact<u64>> =
         self.neurons.iter().map(|neuron| Compact(neuron.registered_at)).collect::<Vec<_>>();
     alpha_stake: Vec<Compact<u64>> =
-        self.each(|hotkey| Compact(children::inherited(self.state, self.netuid, hotkey).0.units()));
+        self.per_neuron(|hotkey| Compact(children::inherited(self.state, self.netuid, hotkey).0.units()));
     tao_stake: Vec<Compact<u64>> =
-        self.each(|hotkey| Compact(children::inherited(self.state, self.netuid, hotkey).1.units()));
+        self.per_neuron(|hotkey| Compact(children::inherited(self.state, self.netuid, hotkey).1.units()));
     total_stake: Vec<Compact<u64>> =
-        self.each(|hotkey| Compact(children::stake_weight(self.state, self.netuid, hotkey)));
-    tao_dividends_per_hotkey: Vec<(AccountId, Compact<u64>)> = self.each(|hotkey| (*hotkey, Compact(0)));
+        self.per_neuron(|hotkey| Compact(children::stake_weight(self.state, self.netuid, hotkey)));
+    tao_dividends_per_hotkey: Vec<(AccountId, Compact<u64>)> = self.per_neuron(|hotkey| (*hotkey, Compact(0)));
     alpha_dividends_per_hotkey: Vec<(AccountId, Compact<u64>)> = self.staker_dividends();
     emission_history: Vec<Vec<Compact<u64>>> = self.last_emissions();
-    validators: Vec<Compact<u16>> = self.by_stake();
+    validators: Vec<Compact<u16>> = self.validators_by_stake();
     commitments: Vec<(AccountId, Vec<Compact<u8>>)> = self.all_commitments();
 
     epoch_consensus: Compact<u16> = u16::from(added_params::subnet(self.state, self.netuid).epoch_consensus);
@@ -280,6 +293,8 @@ values! {
     collateral_earned: Vec<Compact<u64>> = self.collateral(|entry| entry.earned);
 }
 
+/// Defines `Metagraph` and `SelectiveMetagraph` from three lists of fields. Both structures have the first and the last
+/// list; only `SelectiveMetagraph` has the middle one. The order matters, because clients select fields by position.
 macro_rules! metagraphs {
     ($($field:ident)*; $($selected:ident)*; $($last:ident)*) => {
         structures! { of_subnet: Subnet;
@@ -299,11 +314,14 @@ macro_rules! metagraphs {
 
         impl SelectiveMetagraph {
             pub(super) fn new(subnet: &Subnet<'_>, indexes: &[u16]) -> SelectiveMetagraph {
+                // Each call of `is_chosen` moves on to the next position. Position 0 is the netuid, which is always
+                // present.
                 let mut index = 0;
                 let mut is_chosen = || {
                     index += 1;
                     indexes.contains(&index)
                 };
+
                 SelectiveMetagraph {
                     netuid: Compact(subnet.netuid),
                     $($field: is_chosen().then(|| subnet.$field()),)*
@@ -407,6 +425,7 @@ pub(super) enum HyperparamValue {
     U64F64(FixedU128),
 }
 
+/// Lists the hyperparameters that `get_subnet_hyperparams_v3` returns, grouped by their variant of `HyperparamValue`.
 macro_rules! hyperparams {
     ($($kind:ident: $($name:ident)*;)*) => {
         impl From<Subnet<'_>> for Vec<HyperparamEntry> {

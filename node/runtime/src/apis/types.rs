@@ -10,8 +10,9 @@ use taonet_chain::{
     ledger::neurons,
 };
 
-/// Declares the values that can be read from a type. Each value gets a method that returns it, and a type alias of the
-/// same name in a module.
+/// Declares the values that can be read from `$thing`. Each entry `name: Type = expression;` becomes a method
+/// `name(&self) -> Type`, and a type alias `name` in the module `$types`. With both, `structures!` can define a field
+/// from its name alone.
 macro_rules! values {
     ($types:ident: $thing:ty as $this:ident; $($name:ident: $type:ty = $value:expr;)*) => {
         #[allow(dead_code, non_camel_case_types)]
@@ -66,7 +67,8 @@ macro_rules! structures {
     )*};
 }
 
-/// The type of a field, or its value.
+/// Expands to the type of a field (with `type` in front) or to its value. Both come from the value of the field's own
+/// name, unless `$source` names another.
 macro_rules! source {
     (type $types:ident $field:ident) => {
         $types::$field

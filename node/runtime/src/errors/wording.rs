@@ -1,16 +1,16 @@
-//! The documentation of errors in the metadata. Clients show it as the error's message, and programs search it for the
-//! public network's words.
+//! The documentation of errors in the metadata. Clients show it as the error's message, and some programs search it for
+//! the words that subtensor uses.
 //!
-//! Rules:
-//! 1. It has a heading, this network's sentence, and the remedy. The heading is the error's name in words, which has
-//!    the key words of most of the public network's texts. [`HEADINGS`] has the others.
-//! 2. The errors in [`WHOLE`] have only that text.
+//! The documentation of an error has three parts: a heading, taonet's own message, and a hint on what to do. The
+//! heading is normally the error's name split into words, which contains the keywords of most of subtensor's messages.
+//! Where it does not, [`HEADINGS`] has a better one. The errors in [`FIXED_TEXTS`] get a fixed text instead of all
+//! this.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 use taonet_chain::CallError;
 
 /// The official SDK's tests compare the texts of the pallet `Proxy` word for word.
-const WHOLE: &[(&str, &str)] = &[
+const FIXED_TEXTS: &[(&str, &str)] = &[
     (
         "CallFiltered",
         "The origin filter prevents the call. The type of the proxy does not allow this call, or a batch directly \
@@ -23,6 +23,7 @@ const WHOLE: &[(&str, &str)] = &[
     ("NoSelfProxy", "Cannot add self as proxy."),
 ];
 
+/// The headings of errors whose names lack the keywords of subtensor's message.
 const HEADINGS: &[(&str, &str)] = &[
     ("ActiveLockExists", "An active lock already exists"),
     ("CannotAffordLockCost", "Insufficient funds"),
@@ -47,7 +48,8 @@ pub(super) fn docs(name: &str) -> Vec<&'static str> {
             |error: &CallError| (format!("{}. {}", heading(error.name()), error.sentence()), error.remedy());
         CallError::ALL.iter().map(|error| (error.name(), lines(error))).collect()
     });
-    match find(WHOLE, name) {
+
+    match find(FIXED_TEXTS, name) {
         Some(text) => vec![text],
         None => LINES.get(name).map_or(Vec::new(), |(first, remedy)| vec![first.as_str(), *remedy]),
     }
@@ -57,10 +59,13 @@ fn find(table: &[(&str, &'static str)], name: &str) -> Option<&'static str> {
     table.iter().find(|(other, _)| *other == name).map(|(_, text)| *text)
 }
 
+/// The heading of an error. By default, a name such as `HotKeyAlreadyDelegate` becomes "Hotkey already delegate".
 fn heading(name: &str) -> String {
     if let Some(heading) = find(HEADINGS, name) {
         return heading.to_owned();
     }
+
+    // These have capitals inside a word, and would be split in the wrong place.
     let words = [
         ("HotKey", "Hotkey"),
         ("ColdKey", "Coldkey"),
@@ -70,6 +75,7 @@ fn heading(name: &str) -> String {
         ("POW", "Pow"),
     ];
     let name = words.iter().fold(name.to_owned(), |name, (written, word)| name.replace(written, word));
+
     let mut heading = String::new();
     for letter in name.chars() {
         if letter.is_ascii_uppercase() && !heading.is_empty() {
@@ -78,5 +84,6 @@ fn heading(name: &str) -> String {
             heading.push(letter);
         }
     }
+
     heading
 }

@@ -1,17 +1,18 @@
-//! Converts the events of this network to the public network's form.
+//! Converts taonet's events to subtensor's form. Most keep their name and fields, and are listed in `unchanged`.
 
 use super::{
-    table::Public,
+    table::SubtensorEvent,
     types::{Log, RevealFailure, SafeModeExit},
 };
 use crate::storage::types::block_number;
 use taonet_chain::{Event, drand, extrinsic::types::public::H160, ledger::epochs::Mechanism};
 use taonet_subnets::amount::{Alpha, Tao};
 
-/// The event in the public network's form; `None` if the public network has no such event.
-pub(super) fn public(event: &Event) -> Option<Public> {
-    let parts = [of_calls, of_proxies, of_stake, of_subnets, unchanged];
-    parts.iter().find_map(|part| part(event.clone()))
+/// The event in subtensor's form; `None` if subtensor has no such event.
+pub(super) fn to_subtensor(event: &Event) -> Option<SubtensorEvent> {
+    // Each converter knows one group of events, and returns `None` for the rest.
+    let converters = [of_calls, of_proxies, of_stake, of_subnets, unchanged];
+    converters.iter().find_map(|convert| convert(event.clone()))
 }
 
 /// Events name a mechanism by the index under which its weights are stored.
@@ -19,23 +20,25 @@ fn index(netuid: u16, number: u8) -> u16 {
     Mechanism { netuid, number }.index().unwrap_or(netuid)
 }
 
-fn of_calls(event: Event) -> Option<Public> {
+fn of_calls(event: Event) -> Option<SubtensorEvent> {
     Some(match event {
-        Event::BatchInterrupted { index, error } => Public::BatchInterrupted { index, error: error.into() },
-        Event::ItemFailed { error, .. } => Public::ItemFailed { error: error.into() },
-        Event::ItemCompleted => Public::ItemCompleted(),
-        Event::BatchCompleted => Public::BatchCompleted(),
-        Event::BatchCompletedWithErrors => Public::BatchCompletedWithErrors(),
+        Event::BatchInterrupted { index, error } => {
+            SubtensorEvent::BatchInterrupted { index, error: error.into() }
+        }
+        Event::ItemFailed { error, .. } => SubtensorEvent::ItemFailed { error: error.into() },
+        Event::ItemCompleted => SubtensorEvent::ItemCompleted(),
+        Event::BatchCompleted => SubtensorEvent::BatchCompleted(),
+        Event::BatchCompletedWithErrors => SubtensorEvent::BatchCompletedWithErrors(),
         Event::Sudid { error } => {
-            Public::Sudid { sudo_result: error.map_or(Ok(()), |error| Err(error.into())) }
+            SubtensorEvent::Sudid { sudo_result: error.map_or(Ok(()), |error| Err(error.into())) }
         }
-        Event::GovernanceChanged { from, to } => Public::KeyChanged { old: Some(from), new: to },
+        Event::GovernanceChanged { from, to } => SubtensorEvent::KeyChanged { old: Some(from), new: to },
         Event::SafeModeEntered { until, .. } => {
-            Public::Entered { until: block_number(until.saturating_sub(1)) }
+            SubtensorEvent::Entered { until: block_number(until.saturating_sub(1)) }
         }
-        Event::SafeModeLeft { .. } => Public::Exited { reason: SafeModeExit::Force },
+        Event::SafeModeLeft { .. } => SubtensorEvent::Exited { reason: SafeModeExit::Force },
         Event::TransactionFeePaidWithAlpha { who, netuid, alpha, tao } => {
-            Public::TransactionFeePaidWithAlpha {
+            SubtensorEvent::TransactionFeePaidWithAlpha {
                 who,
                 netuid,
                 alpha_fee: alpha.units(),
@@ -43,25 +46,25 @@ fn of_calls(event: Event) -> Option<Public> {
             }
         }
         Event::ContractLog { address, topics, data } => {
-            Public::Log { log: Log { address: H160(address.0), topics, data } }
+            SubtensorEvent::Log { log: Log { address: H160(address.0), topics, data } }
         }
         _ => return None,
     })
 }
 
-fn of_proxies(event: Event) -> Option<Public> {
+fn of_proxies(event: Event) -> Option<SubtensorEvent> {
     Some(match event {
         Event::ProxyExecuted { error, .. } => {
-            Public::ProxyExecuted { result: error.map_or(Ok(()), |error| Err(error.into())) }
+            SubtensorEvent::ProxyExecuted { result: error.map_or(Ok(()), |error| Err(error.into())) }
         }
         Event::PureCreated { pure, who, proxy_type, disambiguation_index, .. } => {
-            Public::PureCreated { pure, who, proxy_type, disambiguation_index }
+            SubtensorEvent::PureCreated { pure, who, proxy_type, disambiguation_index }
         }
         _ => return None,
     })
 }
 
-fn of_stake(event: Event) -> Option<Public> {
+fn of_stake(event: Event) -> Option<SubtensorEvent> {
     Some(match event {
         Event::StakeAndHotkeyTransferred {
             origin_coldkey,
@@ -71,7 +74,7 @@ fn of_stake(event: Event) -> Option<Public> {
             origin_netuid,
             destination_netuid,
             tao,
-        } => Public::StakeAndHotkeyTransferred {
+        } => SubtensorEvent::StakeAndHotkeyTransferred {
             origin_coldkey,
             destination_coldkey,
             origin_hotkey,
@@ -80,40 +83,46 @@ fn of_stake(event: Event) -> Option<Public> {
             destination_netuid,
             amount: tao.units(),
         },
-        Event::RootClaimed { coldkey, tao, .. } => Public::RootClaimed { coldkey, tao: tao.units() },
+        Event::RootClaimed { coldkey, tao, .. } => SubtensorEvent::RootClaimed { coldkey, tao: tao.units() },
         Event::RootClaimTypeSet { coldkey, claim_type } => {
-            Public::RootClaimTypeSet { coldkey, root_claim_type: claim_type.into() }
+            SubtensorEvent::RootClaimTypeSet { coldkey, root_claim_type: claim_type.into() }
         }
         _ => return None,
     })
 }
 
-fn of_subnets(event: Event) -> Option<Public> {
+fn of_subnets(event: Event) -> Option<SubtensorEvent> {
     Some(match event {
-        Event::SymbolUpdated { netuid, symbol } => Public::SymbolUpdated { netuid, symbol: symbol.into() },
-        Event::WeightsSet { netuid, mechanism, uid } => Public::WeightsSet(index(netuid, mechanism), uid),
+        Event::SymbolUpdated { netuid, symbol } => {
+            SubtensorEvent::SymbolUpdated { netuid, symbol: symbol.into() }
+        }
+        Event::WeightsSet { netuid, mechanism, uid } => {
+            SubtensorEvent::WeightsSet(index(netuid, mechanism), uid)
+        }
         Event::WeightsCommitted { hotkey, netuid, mechanism, hash } => {
-            Public::WeightsCommitted(hotkey, index(netuid, mechanism), hash)
+            SubtensorEvent::WeightsCommitted(hotkey, index(netuid, mechanism), hash)
         }
         Event::WeightsRevealed { hotkey, netuid, mechanism, hash } => {
-            Public::WeightsRevealed(hotkey, index(netuid, mechanism), hash)
+            SubtensorEvent::WeightsRevealed(hotkey, index(netuid, mechanism), hash)
         }
         Event::TimelockedWeightsCommitted { hotkey, netuid, mechanism, hash, round } => {
-            Public::TimelockedWeightsCommitted(hotkey, index(netuid, mechanism), hash, round)
+            SubtensorEvent::TimelockedWeightsCommitted(hotkey, index(netuid, mechanism), hash, round)
         }
         Event::TimelockedWeightsRevealed { netuid, mechanism, hotkey } => {
-            Public::TimelockedWeightsRevealed(index(netuid, mechanism), hotkey)
+            SubtensorEvent::TimelockedWeightsRevealed(index(netuid, mechanism), hotkey)
         }
         Event::IncentiveAlphaEmittedToMiners { netuid, amounts } => {
             let emissions = amounts.iter().map(|amount| amount.units()).collect();
-            Public::IncentiveAlphaEmittedToMiners { netuid, emissions }
+            SubtensorEvent::IncentiveAlphaEmittedToMiners { netuid, emissions }
         }
-        Event::BatchWeightItemFailed { netuid, error } => Public::BatchWeightItemFailed(netuid, error.into()),
+        Event::BatchWeightItemFailed { netuid, error } => {
+            SubtensorEvent::BatchWeightItemFailed(netuid, error.into())
+        }
         Event::BatchWeightsCompleted { netuids, hotkey } => {
-            Public::BatchWeightsCompleted(netuids.into_iter().map(Into::into).collect(), hotkey)
+            SubtensorEvent::BatchWeightsCompleted(netuids.into_iter().map(Into::into).collect(), hotkey)
         }
         Event::EvmKeyAssociated { netuid, hotkey, evm_key, block_associated } => {
-            Public::EvmKeyAssociated { netuid, hotkey, evm_key: H160(evm_key.0), block_associated }
+            SubtensorEvent::EvmKeyAssociated { netuid, hotkey, evm_key: H160(evm_key.0), block_associated }
         }
         Event::CommitmentRevealFailed { netuid, who, reveal_round, error } => {
             let error = match error {
@@ -121,16 +130,16 @@ fn of_subnets(event: Event) -> Option<Public> {
                 drand::RevealFailure::Decrypt => RevealFailure::Decrypt,
                 drand::RevealFailure::EmptyPlaintext => RevealFailure::EmptyPlaintext,
             };
-            Public::CommitmentRevealFailed { netuid, who, reveal_round, error }
+            SubtensorEvent::CommitmentRevealFailed { netuid, who, reveal_round, error }
         }
         Event::EpochDeferred { netuid, from, to } => {
-            Public::EpochDeferred { netuid, from_block: from, to_block: to }
+            SubtensorEvent::EpochDeferred { netuid, from_block: from, to_block: to }
         }
         _ => return None,
     })
 }
 
-/// A field as the public network has it: an amount is a plain number of units, and all else stays as it is.
+/// A field as subtensor has it: an amount is a plain number of units, and all else stays as it is.
 trait IntoField<T> {
     fn into_field(self) -> T;
 }
@@ -153,19 +162,19 @@ impl IntoField<u64> for Alpha {
     }
 }
 
-/// Converts the events that have the same name and fields on both networks. Brackets show whether the fields have
-/// names on the public network.
+/// Converts the events that have the same name and fields in taonet and subtensor. `Name(a, b)` becomes an event with
+/// unnamed fields, in this order. `Name { a, b }`, after the semicolon, becomes one with named fields.
 macro_rules! same {
     ($event:ident; $($tuple:ident($($unnamed:ident),*))*; $($record:ident { $($named:ident),* })*) => {
         match $event {
-            $(Event::$tuple { $($unnamed),* } => Some(Public::$tuple($($unnamed.into_field()),*)),)*
-            $(Event::$record { $($named),* } => Some(Public::$record { $($named: $named.into_field()),* }),)*
+            $(Event::$tuple { $($unnamed),* } => Some(SubtensorEvent::$tuple($($unnamed.into_field()),*)),)*
+            $(Event::$record { $($named),* } => Some(SubtensorEvent::$record { $($named: $named.into_field()),* }),)*
             _ => None,
         }
     };
 }
 
-fn unchanged(event: Event) -> Option<Public> {
+fn unchanged(event: Event) -> Option<SubtensorEvent> {
     same! { event;
         StakeAdded(coldkey, hotkey, tao_in, alpha_out, netuid, fee)
         StakeRemoved(coldkey, hotkey, tao_out, alpha_in, netuid, fee)

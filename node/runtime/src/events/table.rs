@@ -1,4 +1,4 @@
-//! The events that this network emits, with the numbers, names and fields that they have on the public network.
+//! The events that this network emits, with the numbers, names and fields that they have in subtensor.
 
 use super::types::{DispatchError, DispatchEventInfo, ExitReason, Log, RevealFailure, SafeModeExit};
 use crate::params::PublicType;
@@ -17,25 +17,27 @@ use taonet_chain::{
 /// The number of a pallet, and one of its events: number, name and fields.
 pub(crate) type Row = (u8, (u8, &'static str, &'static [FieldInfo]));
 
-/// If two pallets have events of one name, the second has another name here, and its public name after `as`.
+/// Generates the enum of all events and the table `EVENTS` from entries `number Name fields;`, grouped by pallet. If
+/// two pallets have an event of the same name, the second needs another name here; its real name follows `as`.
 macro_rules! events {
     ($($index:literal $pallet:ident { $($number:literal $name:ident $fields:tt $(as $public:literal)?;)* })*) => {
-        /// An event in the public network's form.
+        /// An event in subtensor's form.
         #[derive(Encode)]
         #[codec(crate = codec)]
-        pub(super) enum Public {
+        pub(super) enum SubtensorEvent {
             $($($name $fields,)*)*
         }
 
-        /// The variants of [`Public`], in their order.
+        /// The variants of [`SubtensorEvent`], in their order.
         pub(super) const EVENTS: &[Row] =
             &[$($(($index, ($number, [$($public,)? stringify!($name)][0], field_infos!($fields))),)*)*];
     };
 }
 
-impl Public {
+impl SubtensorEvent {
     /// The numbers of the pallet and of the event, followed by the fields.
     pub(super) fn bytes(&self) -> Vec<u8> {
+        // The derived encoding starts with the position of the variant, which is also its position in `EVENTS`.
         let encoded = self.encode();
         let (pallet, (number, ..)) = EVENTS[usize::from(encoded[0])];
         [&[pallet, number], &encoded[1..]].concat()
@@ -129,15 +131,15 @@ events! {
         142 RejectLockedAlphaUpdated { coldkey: AccountId, enabled: bool };
         144 CollateralLocked { netuid: u16, hotkey: AccountId, locked: u64, total_locked: u64 };
         145 MinCollateralSet { netuid: u16, hotkey: AccountId, min_locked: u64 };
-        // The public network's number for this event is not known.
+        // Subtensor's number for this event is not known.
         200 SubnetEmissionWeightsSet { netuid: u16, weights: Vec<u64> };
-        // The public network no longer has this event, or its call.
+        // Subtensor no longer has this event, or its call.
         143 StakeAndHotkeyTransferred {
             origin_coldkey: AccountId, destination_coldkey: AccountId, origin_hotkey: AccountId,
             destination_hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: u64
         };
         148 BasketAlphaWrittenOff { hotkey: AccountId, netuid: u16, alpha: u64 };
-        // The public network's number for this event is not known.
+        // Subtensor's number for this event is not known.
         250 NullUidsPruningProgress { netuid: u16, target: u16, remaining: u16, removed: u16, cleared_commits: u32 };
         255 RootClaimTypeSet { coldkey: AccountId, root_claim_type: RootClaimTypeEnum };
     }
@@ -197,8 +199,9 @@ impl OfParameter {
     }
 }
 
-/// A row has the number of an event and its parameter, from which the name and the types follow. If the fields have
-/// names, that of the value is in braces. A second event of one parameter has its name after `as`.
+/// Generates `OF_PARAMETERS` from entries `number parameter;`, grouped by pallet. The event's name and types follow
+/// from the parameter. `{ name }` gives the event named fields, and names the value's field. `as "Name"` sets the
+/// event's name, which a second event of the same parameter needs.
 macro_rules! parameters {
     ($($index:literal $pallet:ident {
         $($number:literal $param:ident $({ $value:ident })? $(as $name:literal)?;)*
@@ -224,13 +227,14 @@ fn fields(param: &Param, value: &'static str) -> Vec<FieldInfo> {
     let has_names = !value.is_empty();
     let netuid: FieldInfo = (has_names.then_some("netuid"), meta_type::<u16>, Some("u16"));
     let value = (has_names.then_some(value), public.meta, Some(public.name));
+
     if param.scope == Scope::Network { vec![value] } else { vec![netuid, value] }
 }
 
-/// The encoded events that report a setting. The public network has none for some parameters, and two for one.
+/// The encoded events that report a setting. Subtensor has none for some parameters, and two for one.
 pub(super) fn of_setting(netuid: Option<u16>, setting: Setting) -> impl Iterator<Item = Vec<u8>> {
-    let own = OF_PARAMETERS.iter().filter(move |event| event.param.id == setting.param);
-    own.map(move |&OfParameter { param, pallet, number, .. }| {
+    let events = OF_PARAMETERS.iter().filter(move |event| event.param.id == setting.param);
+    events.map(move |&OfParameter { param, pallet, number, .. }| {
         let netuid = netuid.as_ref().map(u16::encode).unwrap_or_default();
         [vec![pallet, number], netuid, PublicType::of(param).encode(setting.value)].concat()
     })

@@ -1,4 +1,4 @@
-//! The types in the fields of events.
+//! The types in the fields of events. Each entry starts with the module path that the type has in subtensor's metadata.
 
 use taonet_chain::{
     Hash,

@@ -22,33 +22,42 @@ use taonet_subnets::{
 
 /// Adds the baskets of `owners`, which are pairs of hotkey and coldkey.
 pub(super) fn add(
-    chain: &Source,
+    source: &Source,
     genesis: &mut Genesis,
     record: &mut ForkRecord,
     owners: &[(AccountId, AccountId)],
 ) {
-    if !chain.has_newer(|runtime| runtime.baskets, "BasketShares") {
+    if !source.has_newer(|runtime| runtime.baskets, "BasketShares") {
         return;
     }
-    genesis.root.params.extend(params::of_root(chain));
+    genesis.root.params.extend(params::of_root(source));
+
     for (hotkey, _) in owners {
         // A hotkey keeps its basket when it leaves root.
-        let shares: u64 = chain.get("BasketShares", hotkey);
+        let shares: u64 = source.get("BasketShares", hotkey);
         if shares == 0 && record.root_members.iter().all(|member| member.hotkey != *hotkey) {
             continue;
         }
-        let waiting = Alpha::new(chain.get("PendingBasketDeposits", &(hotkey, record.netuid)));
+
+        let waiting = Alpha::new(source.get("PendingBasketDeposits", &(hotkey, record.netuid)));
         let mut holdings = Vec::new();
         for subnet in &mut genesis.subnets {
-            let alpha = chain.about(subnet.netuid, || holding(chain, hotkey, subnet.netuid));
-            holdings.extend((!alpha.is_zero()).then_some((subnet.netuid, alpha)));
+            let alpha = source.about(subnet.netuid, || holding(source, hotkey, subnet.netuid));
+            if !alpha.is_zero() {
+                holdings.push((subnet.netuid, alpha));
+            }
+
+            // The basket's alpha is part of the hotkey's merged stake, so take it out of that.
             if let Some(merged) = subnet.stakes.iter_mut().find(|stake| stake.hotkey == *hotkey) {
                 merged.alpha = merged.alpha.saturating_sub(alpha);
             }
             subnet.stakes.retain(|stake| !stake.alpha.is_zero());
         }
-        let cash = chain.about(ROOT, || holding(chain, hotkey, ROOT));
+
+        // What a basket holds on root is plain TAO.
+        let cash = source.about(ROOT, || holding(source, hotkey, ROOT));
         add_cash(&mut genesis.root.stakes, hotkey, Tao::new(cash.units()));
+
         if shares > 0 || !waiting.is_zero() || !holdings.is_empty() {
             record.baskets.push(ForkBasket { hotkey: *hotkey, shares, holdings, waiting });
         }
@@ -56,27 +65,33 @@ pub(super) fn add(
 }
 
 /// The stake of a hotkey's basket on a subnet.
-fn holding(chain: &Source, hotkey: &AccountId, netuid: u16) -> Alpha {
+fn holding(source: &Source, hotkey: &AccountId, netuid: u16) -> Alpha {
     let float = |name, (mantissa, exponent): (u128, i64)| {
         SafeFloat::new(mantissa, exponent).unwrap_or_else(|| {
-            chain.refuse(name);
+            source.refuse(name);
             SafeFloat::default()
         })
     };
-    let share = float("AlphaV2", chain.get("AlphaV2", &(hotkey, ESCROW, netuid)));
+
+    let share = float("AlphaV2", source.get("AlphaV2", &(hotkey, ESCROW, netuid)));
     if share.is_zero() {
         return Alpha::ZERO;
     }
-    let all = float("TotalHotkeySharesV2", chain.get("TotalHotkeySharesV2", &(hotkey, netuid)));
-    let total = Alpha::new(chain.get("TotalHotkeyAlpha", &(hotkey, netuid)));
-    let written = chain.counter("AlphaShareEpoch", "AlphaV2", &(hotkey, ESCROW, netuid));
-    if written < chain.counter("AlphaSharePoolEpoch", "TotalHotkeySharesV2", &(hotkey, netuid)) {
+
+    let total_shares = float("TotalHotkeySharesV2", source.get("TotalHotkeySharesV2", &(hotkey, netuid)));
+    let total = Alpha::new(source.get("TotalHotkeyAlpha", &(hotkey, netuid)));
+
+    // The share is worthless if the pool has been closed since the share was written.
+    let share_epoch = source.counter("AlphaShareEpoch", "AlphaV2", &(hotkey, ESCROW, netuid));
+    if share_epoch < source.counter("AlphaSharePoolEpoch", "TotalHotkeySharesV2", &(hotkey, netuid)) {
         return Alpha::ZERO;
     }
-    SharePool::with_shares(total, all, &[]).value_of(share)
+
+    SharePool::with_shares(total, total_shares, &[]).value_of(share)
 }
 
-/// Gives a part of a hotkey's root stake to its basket, unless a part would be too small for a stake of a genesis.
+/// Moves `cash` from a hotkey's merged root stake to its basket. Does nothing if either part would be smaller than the
+/// minimum stake of a genesis.
 fn add_cash(stakes: &mut Vec<GenesisRootStake>, hotkey: &AccountId, cash: Tao) {
     let Some(merged) = stakes.iter_mut().find(|stake| stake.hotkey == *hotkey) else { return };
     let rest = merged.tao.saturating_sub(cash);

@@ -54,7 +54,7 @@ pub struct Check {
 pub struct Compared {
     /// What they are, such as "incentives".
     pub what: &'static str,
-    /// The least effect that changes them. It is [`Effect::Pool`] for the values that each subnet has.
+    /// The smallest effect that can change them. It is [`Effect::Pool`] for the values that each subnet has.
     changed_by: Effect,
     /// How many were compared.
     pub count: usize,
@@ -86,12 +86,14 @@ struct Replay {
 }
 
 impl Replay {
-    fn of(mut fork: MemoryChain, (netuid, block): (u16, u64), commits: Vec<Commits>) -> Replay {
+    /// Writes the commits into the fork, and runs one block without transactions.
+    fn of(mut fork: MemoryChain, netuid: u16, block: u64, commits: Vec<Commits>) -> Replay {
         let mut state = Overlay::new(&fork.state);
         record_commits(&mut state, netuid, block, commits);
         let changes = state.into_changes();
         fork.state.apply(&changes);
         fork.tree = Tree::of(&fork.state);
+
         fork.produce(Vec::new());
         Replay { netuid, block, after: fork.state }
     }
@@ -113,8 +115,11 @@ impl Download {
             if let Some(height) = height {
                 go_to_named(&mut node, url, height).await?;
             }
+
             let mut source = Source::new(node.spec_version().await?, &node.metadata().await?)?;
-            let (block, next) = read(&mut node, url, &mut source, |chain| epochs(chain, netuid)).await??;
+            let (block, next) = read(&mut node, url, &mut source, |source| epochs(source, netuid)).await??;
+
+            // If the state before the epoch turns out to be pruned, this is the alternative to an archive node.
             let otherwise = match (height, next) {
                 (Some(_), _) => "Or leave out --block.".to_owned(),
                 (None, Some(next)) => {
@@ -122,18 +127,21 @@ impl Download {
                 }
                 (None, None) => "Or name a subnet that still runs epochs.".to_owned(),
             };
-            let checked = self.check_block(&mut node, url, (netuid, block), save).await;
+            let checked = self.check_block(&mut node, url, netuid, block, save).await;
             checked.map_err(|error| naming_block(error, url, block - 1, &otherwise))
         })
     }
 
+    /// Checks the epoch that the source has run in `block`.
     async fn check_block(
         &mut self,
         node: &mut Reader<'_>,
         url: &str,
-        (netuid, block): (u16, u64),
+        netuid: u16,
+        block: u64,
         save: &mut dyn FnMut(&[u8]),
     ) -> Result<Check, ApiError> {
+        // Fork the subnet just before the epoch.
         go_to(node, block - 1).await?;
         self.is_resumed = self.block == node.block();
         let (genesis, mut source) = self.copy(node, url, netuid, save).await?;
@@ -141,36 +149,45 @@ impl Download {
             |error| ApiError::invalid(format!("the fork cannot start: {error}"), "Name another node.");
         let fork = MemoryChain::new(&genesis).map_err(broken)?;
         let notes = source.notes.take();
-        let before = |chain: &Source| {
-            (compare::Earlier::read(chain, &fork.state), commits::before(chain, &fork.state, netuid))
+
+        // Read what else the comparison needs from before the block.
+        let before = |source: &Source| {
+            (compare::Earlier::read(source, &fork.state), commits::before(source, &fork.state, netuid))
         };
         let (earlier, committed) = read(node, url, &mut source, before).await?;
-        // The runtime of a block's parent executes the block, so the metadata stays.
+
+        // Move on to the state after the block. The runtime of a block's parent executes the block, so the metadata
+        // stays the same.
         go_to(node, block).await?;
         source.values.clear();
-        let at_epoch = |chain: &Source| commits::at_epoch(chain, &fork.state, (netuid, block), &committed);
+        let at_epoch = |source: &Source| commits::at_epoch(source, &fork.state, netuid, block, &committed);
         let (commits, erased) = read(node, url, &mut source, at_epoch).await?;
-        let replay = Replay::of(fork, (netuid, block), commits);
-        let mut check = read(node, url, &mut source, |chain| compare::all(chain, &replay, &earlier)).await?;
+
+        // Run the block on the fork, and compare.
+        let replay = Replay::of(fork, netuid, block, commits);
+        let mut check =
+            read(node, url, &mut source, |source| compare::all(source, &replay, &earlier)).await?;
+
         let record = genesis.fork().unwrap_or_default();
         check.block = block;
         check.hash = node.block().to_owned();
         check.source_runtime = record.source_runtime;
         check.runtime = genesis.runtime().number;
-        check.causes = causes::all(&source, &replay, &check, (&record, notes), &Vec::from_iter(erased));
+        check.causes = causes::all(&source, &replay, &check, &record, notes, &Vec::from_iter(erased));
+
         Ok(check)
     }
 }
 
-/// Fetches values until `of` has all that it reads, and returns its result.
+/// Calls `compute`, fetches the values that it lacked, and repeats until it lacks none. Returns its last result.
 async fn read<T>(
     node: &mut Reader<'_>,
     url: &str,
     source: &mut Source,
-    of: impl Fn(&Source) -> T,
+    compute: impl Fn(&Source) -> T,
 ) -> Result<T, ApiError> {
     loop {
-        let result = of(source);
+        let result = compute(source);
         source.check_age()?;
         let checked = source.check();
         let missing = Vec::from_iter(source.missing.take());
@@ -182,16 +199,19 @@ async fn read<T>(
 }
 
 /// The block of a subnet's last epoch, which is above 0, and that of its next one.
-fn epochs(chain: &Source, netuid: u16) -> Result<(u64, Option<u64>), ApiError> {
-    let exists: bool = chain.get("NetworksAdded", &netuid);
-    let tempo: u16 = chain.get("Tempo", &netuid);
-    let [last, since]: [u64; 2] =
-        ["LastMechansimStepBlock", "LastEpochBlock"].map(|name| chain.get(name, &netuid));
+fn epochs(source: &Source, netuid: u16) -> Result<(u64, Option<u64>), ApiError> {
+    let exists: bool = source.get("NetworksAdded", &netuid);
+    let tempo: u16 = source.get("Tempo", &netuid);
+    // "Mechansim" is subtensor's spelling.
+    let last: u64 = source.get("LastMechansimStepBlock", &netuid);
+    let since: u64 = source.get("LastEpochBlock", &netuid);
     let next = (tempo > 0).then(|| since.saturating_add(tempo.into()));
+
     if !exists || netuid == 0 {
         let sentence = format!("that network has no subnet {netuid} with epochs");
         return Err(ApiError::not_found(sentence, "Name another one with --netuid."));
     }
+
     if last == 0 {
         let remedy = next.map_or("Name another subnet with --netuid.".to_owned(), |next| {
             format!("Check after its first epoch, in block {next}.")
@@ -199,10 +219,11 @@ fn epochs(chain: &Source, netuid: u16) -> Result<(u64, Option<u64>), ApiError> {
         let sentence = format!("subnet {netuid} has run no epoch, so there is nothing to compare");
         return Err(ApiError::new(Code::NotFound, "NoEpoch", sentence, &remedy));
     }
+
     Ok((last, next))
 }
 
-/// The numbers in words, such as "UIDs 3, 4, 7". Of many, only the first are named.
+/// Formats a list such as "UIDs 3, 4, 7". A long list is cut short.
 fn listed(noun: &str, numbers: &[u16]) -> String {
     const NAMED: usize = 12;
     let named = Vec::from_iter(numbers.iter().take(NAMED).map(u16::to_string)).join(", ");

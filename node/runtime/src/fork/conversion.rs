@@ -31,65 +31,77 @@ const MAX_NETUID: u16 = 4_095;
 /// The fork looks for netuids from this number on only if the source counts more subnets than are below it.
 const USUAL_NETUIDS: u16 = 1_024;
 
-/// Builds the genesis. The result is valid only if `chain` has all values that this function reads.
-pub(super) fn genesis(chain: &Source, netuid: u16) -> Result<Genesis, ApiError> {
+/// Builds the genesis. The result is valid only if `source` has all values that this function reads.
+pub(super) fn genesis(source: &Source, netuid: u16) -> Result<Genesis, ApiError> {
     // This comes first, so that a source with an older kind of pool fails before any value is read.
-    let mut forked = market(chain, netuid);
-    let netuids = netuids(chain);
+    let mut forked = market(source, netuid);
+    let netuids = netuids(source);
     if !netuids.contains(&netuid) {
         let known = netuids.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
         let sentence = format!("that network has no subnet {netuid}; it has: {known}");
         return Err(ApiError::not_found(sentence, "Name another one with --netuid."));
     }
-    let owners = neurons::add(chain, &mut forked);
-    emission::add(chain, &mut forked);
+
+    let owners = neurons::add(source, &mut forked);
+    emission::add(source, &mut forked);
+
+    // The other subnets are copied only as markets.
     let others = netuids.into_iter().filter(|other| *other != netuid);
-    let others = others.filter_map(|other| chain.about(other, || other_subnet(chain, other)));
+    let others = others.filter_map(|other| source.about(other, || other_subnet(source, other)));
     let mut subnets: Vec<GenesisSubnet> = others.chain([forked]).collect();
     subnets.sort_by_key(|subnet| subnet.netuid);
 
     let root_stake = |&(hotkey, coldkey): &(AccountId, AccountId)| {
-        let tao = Tao::new(chain.get("TotalHotkeyAlpha", &(hotkey, ROOT)));
+        let tao = Tao::new(source.get("TotalHotkeyAlpha", &(hotkey, ROOT)));
         GenesisRootStake { hotkey, coldkey, tao }
     };
     let root_stakes =
         owners.iter().map(root_stake).filter(|stake| stake.tao >= EXISTENTIAL_DEPOSIT).collect();
-    let height = chain.get::<u32>("System.Number", &()).into();
+    let height = source.get::<u32>("System.Number", &()).into();
     let mut copy = Continued { height, root_stakes, subnets, ..Continued::default() };
-    supply::fit_tao(chain, &mut copy);
-    let mut genesis = Genesis::continuing(format!("subnet-{netuid}"), copy).with_runtime(chain.runtime());
-    let mut record = record::record(chain, &genesis, netuid, &owners);
-    genesis.params.extend(params::of_network(chain, record.mechanisms.len() + 1));
+    supply::fit_tao(source, &mut copy);
+
+    let mut genesis = Genesis::continuing(format!("subnet-{netuid}"), copy).with_runtime(source.runtime());
+    let mut record = record::record(source, &genesis, netuid, &owners);
+
+    // The parameters of the network and of root must leave room for what was copied.
+    genesis.params.extend(params::of_network(source, record.mechanisms.len() + 1));
     if record.root_members.len() > SubnetParams::ROOT.max_allowed_uids.into() {
         genesis.root.params.insert("max_allowed_uids".to_owned(), record.root_members.len().into());
     }
-    baskets::add(chain, &mut genesis, &mut record, &owners);
-    supply::fit_alpha(chain, &mut genesis, &mut record);
-    record.notes = chain.notes.borrow().iter().map(|(_, sentence, _)| sentence.clone()).collect();
+
+    baskets::add(source, &mut genesis, &mut record, &owners);
+    supply::fit_alpha(source, &mut genesis, &mut record);
+
+    record.notes = source.notes.borrow().iter().map(|note| note.sentence.clone()).collect();
     genesis.set_fork(&record);
     Ok(genesis.with_revision(Revision::LATEST))
 }
 
 /// The subnets of the source, without root.
-pub(super) fn netuids(chain: &Source) -> Vec<u16> {
-    let exists = |netuid: &u16| chain.about(*netuid, || chain.get::<bool>("NetworksAdded", netuid));
+pub(super) fn netuids(source: &Source) -> Vec<u16> {
+    let exists = |netuid: &u16| source.about(*netuid, || source.get::<bool>("NetworksAdded", netuid));
     let mut all: Vec<u16> = (1..USUAL_NETUIDS).filter(exists).collect();
+
+    // Most networks use only low netuids. Ask for the higher ones only if some subnets are still unaccounted for.
     let with_root: u16 =
-        if chain.has_optional("TotalNetworks") { chain.get("TotalNetworks", &()) } else { 0 };
-    if all.len() + 1 < with_root.into() || chain.forked.get() >= USUAL_NETUIDS {
+        if source.has_optional("TotalNetworks") { source.get("TotalNetworks", &()) } else { 0 };
+    if all.len() + 1 < with_root.into() || source.forked.get() >= USUAL_NETUIDS {
         all.extend((USUAL_NETUIDS..=MAX_NETUID).filter(exists));
     }
     all
 }
 
-/// A subnet that is not the forked one; `None` if it is no market, because a pool without reserves has no price.
-fn other_subnet(chain: &Source, netuid: u16) -> Option<GenesisSubnet> {
-    let mut subnet = GenesisSubnet { params: params::of_market(chain, netuid), ..market(chain, netuid) };
-    emission::add(chain, &mut subnet);
+/// Copies a subnet other than the forked one; `None` if its pool is empty, because such a pool has no price.
+fn other_subnet(source: &Source, netuid: u16) -> Option<GenesisSubnet> {
+    let mut subnet = GenesisSubnet { params: params::of_market(source, netuid), ..market(source, netuid) };
+    emission::add(source, &mut subnet);
+
     if subnet.tao.is_zero() || subnet.alpha.is_zero() {
-        chain.notes.borrow_mut().retain(|(about, ..)| *about != netuid);
+        // The earlier notes about this subnet no longer matter.
+        source.notes.borrow_mut().retain(|note| note.netuid != netuid);
         let effect = if subnet.started { Effect::Markets } else { Effect::Nothing };
-        chain.note(netuid, effect, format!("Subnet {netuid} is left out, because its pool is empty."));
+        source.note(netuid, effect, format!("Subnet {netuid} is left out, because its pool is empty."));
         return None;
     }
     Some(subnet)

@@ -1,30 +1,36 @@
 //! Which results of a block can differ because a fork has changed a value, or left it out.
+//!
+//! Each note of a fork has an [`Effect`]. When a check finds differences, it uses the effects to select the notes that
+//! could explain them.
 
 use taonet_chain::params::{Param, ParamId};
 
-/// What a value can change in the block of an epoch, at most.
+/// The most that a value can change in the block of an epoch. The order matters: `Bonds` includes `Rewards`, and
+/// `Epoch` includes both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Effect {
     /// Nothing that a check compares.
     Nothing,
     /// The emission of its subnet's neurons.
-    Pay,
-    /// That, and their bonds and dividends.
+    Rewards,
+    /// The emission, bonds and dividends of its subnet's neurons.
     Bonds,
-    /// Those, and their incentives.
+    /// All results of its subnet's epoch, including the incentives.
     Epoch,
     /// The emission to its subnet, and that subnet's reserve.
     Pool,
-    /// The same for all subnets.
+    /// The emission and the reserves of all subnets.
     Markets,
+    /// Any value that a check compares.
     Everything,
 }
 
-/// The items of a market that neither the emission nor a pool reads.
+/// The storage items of a subnet that affect neither the emission nor a pool.
 const UNREAD: &str = "AlphaValues Burn NetworkRegisteredAt RootClaimableThreshold SubnetIdentitiesV3 SubnetLocked \
                       SubnetOwner SubnetOwnerHotkey";
 
 impl Effect {
+    /// The effect of a wrong value of this parameter.
     pub(super) const fn of_param(id: ParamId) -> Effect {
         match id {
             ParamId::tao_weight => Effect::Everything,
@@ -57,7 +63,7 @@ impl Effect {
             | ParamId::split_owner
             | ParamId::split_recycle
             | ParamId::split_validator
-            | ParamId::subnet_owner_cut => Effect::Pay,
+            | ParamId::subnet_owner_cut => Effect::Rewards,
             _ => Effect::Nothing,
         }
     }

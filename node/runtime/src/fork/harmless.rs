@@ -1,5 +1,5 @@
-//! The storage of the public network that taonet does not declare, and on which no payment of a fork depends. A fork
-//! does not warn of it.
+//! Subtensor's storage items that taonet does not declare, and that do not affect the emissions of a fork. A fork warns
+//! of other unknown items, but not of these.
 
 /// The names, without the pallet `SubtensorModule`. A final `*` stands for any text.
 const HARMLESS: [&str; 6] = [
@@ -24,5 +24,8 @@ const HARMLESS: [&str; 6] = [
 pub(super) fn is_harmless(name: &str) -> bool {
     let name = name.trim_start_matches("SubtensorModule.");
     let mut patterns = HARMLESS.iter().flat_map(|group| group.split(' '));
-    patterns.any(|pattern| pattern.strip_suffix('*').map_or(pattern == name, |start| name.starts_with(start)))
+    patterns.any(|pattern| match pattern.strip_suffix('*') {
+        Some(prefix) => name.starts_with(prefix),
+        None => name == pattern,
+    })
 }

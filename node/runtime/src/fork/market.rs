@@ -13,41 +13,46 @@ use taonet_subnets::{
 };
 
 /// A subnet without neurons and parameters.
-pub(super) fn market(chain: &Source, netuid: u16) -> GenesisSubnet {
-    let first_emission_block = chain.find::<u64>("FirstEmissionBlockNumber", &netuid);
-    let is_initialised: bool = chain.get("Swap.PalSwapInitialized", &netuid);
-    let quote_weight = quote_weight(chain, netuid);
-    // Both have 32 fraction bits.
-    let price = chain.get::<i128>("SubnetMovingPrice", &netuid);
-    let price = chain.clamp(netuid, Effect::Markets, "SubnetMovingPrice", price, 0..=u64::MAX.into());
-    let burned = chain.get::<u128>("MinerBurned", &netuid);
-    let burned = chain.clamp(netuid, Effect::Markets, "MinerBurned", burned, 0..=1 << 32);
-    // The genesis opens a started subnet for trade, which would make it emit.
-    let trades: bool = chain.get("SubtokenEnabled", &netuid);
-    if first_emission_block.is_some() && !trades {
-        chain.note_on(netuid, Effect::Nothing, "subtoken_enabled is off, so it counts as not started");
+pub(super) fn market(source: &Source, netuid: u16) -> GenesisSubnet {
+    let first_emission_block = source.find::<u64>("FirstEmissionBlockNumber", &netuid);
+    let is_initialised: bool = source.get("Swap.PalSwapInitialized", &netuid);
+    let quote_weight = quote_weight(source, netuid);
+
+    // Both are fixed-point numbers with 32 fraction bits, so `1 << 32` is 1.
+    let price = source.get::<i128>("SubnetMovingPrice", &netuid);
+    let price = source.clamp(netuid, Effect::Markets, "SubnetMovingPrice", price, 0..=u64::MAX.into());
+    let burned = source.get::<u128>("MinerBurned", &netuid);
+    let burned = source.clamp(netuid, Effect::Markets, "MinerBurned", burned, 0..=1 << 32);
+
+    // A genesis enables trading on every started subnet. So a subnet without trading must count as not started, or it
+    // would begin to emit.
+    let is_trading_enabled: bool = source.get("SubtokenEnabled", &netuid);
+    if first_emission_block.is_some() && !is_trading_enabled {
+        source.note_on(netuid, Effect::Nothing, "subtoken_enabled is off, so it counts as not started");
     }
+
     let history = SubnetHistory {
-        registered_at: chain.get("NetworkRegisteredAt", &netuid),
-        locked: Tao::new(chain.get("SubnetLocked", &netuid)),
+        registered_at: source.get("NetworkRegisteredAt", &netuid),
+        locked: Tao::new(source.get("SubnetLocked", &netuid)),
         first_emission_block: first_emission_block.unwrap_or_default(),
-        burn: Tao::new(chain.get("Burn", &netuid)),
+        burn: Tao::new(source.get("Burn", &netuid)),
         moving_price: I96F32::from_bits(price),
         quote_weight: if is_initialised { quote_weight } else { 0 },
         shares_per_unit: 0,
         miner_burned: I96F32::from_bits(burned.cast_signed()),
-        other_alpha: Alpha::new(chain.get("SubnetAlphaOut", &netuid)),
-        identity: identity(chain, netuid),
+        other_alpha: Alpha::new(source.get("SubnetAlphaOut", &netuid)),
+        identity: identity(source, netuid),
         ..SubnetHistory::default()
     };
+
     GenesisSubnet {
         netuid,
         name: format!("subnet {netuid}"),
-        owner: chain.get("SubnetOwner", &netuid),
-        owner_hotkey: chain.get("SubnetOwnerHotkey", &netuid),
-        tao: Tao::new(chain.get("SubnetTAO", &netuid)),
-        alpha: Alpha::new(chain.get("SubnetAlphaIn", &netuid)),
-        started: first_emission_block.is_some() && trades,
+        owner: source.get("SubnetOwner", &netuid),
+        owner_hotkey: source.get("SubnetOwnerHotkey", &netuid),
+        tao: Tao::new(source.get("SubnetTAO", &netuid)),
+        alpha: Alpha::new(source.get("SubnetAlphaIn", &netuid)),
+        started: first_emission_block.is_some() && is_trading_enabled,
         params: ParamTexts::new(),
         neurons: Vec::new(),
         stakes: Vec::new(),
@@ -56,9 +61,9 @@ pub(super) fn market(chain: &Source, netuid: u16) -> GenesisSubnet {
 }
 
 /// The weight of TAO in a subnet's pool.
-pub(super) fn quote_weight(chain: &Source, netuid: u16) -> u64 {
-    let quote = chain.find("Swap.SwapBalancer", &netuid).unwrap_or(QuoteWeight::EQUAL.quote());
-    chain.clamp(
+pub(super) fn quote_weight(source: &Source, netuid: u16) -> u64 {
+    let quote = source.find("Swap.SwapBalancer", &netuid).unwrap_or(QuoteWeight::EQUAL.quote());
+    source.clamp(
         netuid,
         Effect::Pool,
         "the quote_weight of its pool",
@@ -67,15 +72,17 @@ pub(super) fn quote_weight(chain: &Source, netuid: u16) -> u64 {
     )
 }
 
-fn identity(chain: &Source, netuid: u16) -> Option<SubnetIdentity> {
-    let stored: SubnetIdentityV3 = chain.find("SubnetIdentitiesV3", &netuid)?;
+/// The identity of a subnet; `None` if it has none, or one that a genesis would refuse.
+fn identity(source: &Source, netuid: u16) -> Option<SubnetIdentity> {
+    let stored: SubnetIdentityV3 = source.find("SubnetIdentitiesV3", &netuid)?;
     let identity = SubnetIdentity::try_from(stored).ok().filter(SubnetIdentity::is_valid);
     if identity.is_none() {
-        chain.note(
+        source.note(
             netuid,
             Effect::Nothing,
             format!("The identity of subnet {netuid} is left out, because it is too long or not UTF-8."),
         );
     }
+
     identity
 }

@@ -24,58 +24,74 @@ const MAX_PARENTS: usize = 4_096;
 const MAX_CHILDREN: usize = 64;
 
 /// Adds the neurons and the parameters. Returns the hotkeys of the neurons and of their parents, each with its owner.
-pub(super) fn add(chain: &Source, subnet: &mut GenesisSubnet) -> Vec<(AccountId, AccountId)> {
+pub(super) fn add(source: &Source, subnet: &mut GenesisSubnet) -> Vec<(AccountId, AccountId)> {
     let netuid = subnet.netuid;
     let mut budget = Budget::of_alpha();
-    let mut count: u16 = chain.get("SubnetworkN", &netuid);
+    let mut count: u16 = source.get("SubnetworkN", &netuid);
     if count > MAX_NEURONS {
-        chain.refuse(&format!("SubnetworkN ({count} neurons; the limit is {MAX_NEURONS})"));
+        source.refuse(&format!("SubnetworkN ({count} neurons; the limit is {MAX_NEURONS})"));
         count = 0;
     }
-    let hotkeys = hotkeys(chain, netuid, count);
-    let children = children(chain, netuid, &hotkeys);
+
+    let hotkeys = hotkeys(source, netuid, count);
+    let children = children(source, netuid, &hotkeys);
+
+    // Stake matters for the neurons and for their parents. List the neurons first, and each hotkey only once.
     let mut known: BTreeSet<AccountId> = hotkeys.iter().copied().collect();
-    let parents = children.iter().map(|child| child.parent).filter(|parent| known.insert(*parent));
-    let all: Vec<AccountId> = hotkeys.iter().copied().chain(parents).collect();
-    let owners: Vec<_> = all.into_iter().map(|hotkey| (hotkey, chain.get("Owner", &hotkey))).collect();
+    let mut all = hotkeys.clone();
+    for link in &children {
+        if known.insert(link.parent) {
+            all.push(link.parent);
+        }
+    }
+    let owners: Vec<_> = all.into_iter().map(|hotkey| (hotkey, source.get("Owner", &hotkey))).collect();
+
+    // All stakes on a hotkey are merged into one, which belongs to the hotkey's owner.
     let stake = |&(hotkey, coldkey): &(AccountId, AccountId)| {
-        let units = chain.get("TotalHotkeyAlpha", &(hotkey, netuid));
-        let alpha = Alpha::new(budget.take(chain, netuid, Effect::Epoch, "a stake", units));
+        let units = source.get("TotalHotkeyAlpha", &(hotkey, netuid));
+        let alpha = Alpha::new(budget.take(source, netuid, Effect::Epoch, "a stake", units));
         GenesisStake { hotkey, coldkey, alpha }
     };
     subnet.stakes = owners.iter().map(stake).filter(|stake| !stake.alpha.is_zero()).collect();
-    subnet.neurons = neurons(chain, netuid, owners.get(..hotkeys.len()).unwrap_or_default());
+    subnet.neurons = neurons(source, netuid, owners.get(..hotkeys.len()).unwrap_or_default());
 
-    subnet.params = params::of_forked(chain, netuid, count);
+    subnet.params = params::of_forked(source, netuid, count);
     let history = subnet.history.get_or_insert_default();
     history.children = children;
+
+    // The alpha that has accumulated for the next epoch.
     let mut alpha =
-        |name| Alpha::new(budget.take(chain, netuid, Effect::Pay, name, chain.get(name, &netuid)));
+        |name| Alpha::new(budget.take(source, netuid, Effect::Rewards, name, source.get(name, &netuid)));
     history.pending = Pending {
         server: alpha("PendingServerEmission"),
         validator: alpha("PendingValidatorEmission"),
         root: alpha("PendingRootAlphaDivs"),
         owner: alpha("PendingOwnerCut"),
     };
+
     history.clock = Clock {
-        last_epoch_block: chain.get("LastEpochBlock", &netuid),
-        pending_epoch_at: chain.get("PendingEpochAt", &netuid),
-        blocks_since_last_step: chain.get("BlocksSinceLastStep", &netuid),
-        epoch_index: chain.get("SubnetEpochIndex", &netuid),
-        last_step_block: chain.get("LastMechansimStepBlock", &netuid),
+        last_epoch_block: source.get("LastEpochBlock", &netuid),
+        pending_epoch_at: source.get("PendingEpochAt", &netuid),
+        blocks_since_last_step: source.get("BlocksSinceLastStep", &netuid),
+        epoch_index: source.get("SubnetEpochIndex", &netuid),
+        last_step_block: source.get("LastMechansimStepBlock", &netuid),
     };
+
     owners
 }
 
 /// The hotkeys by UID. A UID gets a placeholder if it has no hotkey, or that of an earlier UID.
-fn hotkeys(chain: &Source, netuid: u16, count: u16) -> Vec<AccountId> {
+fn hotkeys(source: &Source, netuid: u16, count: u16) -> Vec<AccountId> {
+    // The burn account and the accounts of subnets cannot be hotkeys either.
     let mut taken = BTreeSet::from([BURN_ACCOUNT]);
     let hotkey = |uid: u16| {
-        let Some(hotkey) = chain.find("Keys", &(netuid, uid)) else { return BURN_ACCOUNT };
+        let Some(hotkey) = source.find("Keys", &(netuid, uid)) else { return BURN_ACCOUNT };
+
         if taken.insert(hotkey) && !is_subnet_account(&hotkey) {
             return hotkey;
         }
-        chain.note_on(
+
+        source.note_on(
             netuid,
             Effect::Epoch,
             format!("UID {uid} has no hotkey of its own; it gets one without stake"),
@@ -88,92 +104,104 @@ fn hotkeys(chain: &Source, netuid: u16, count: u16) -> Vec<AccountId> {
 }
 
 /// The `Weights` or the `Bonds` of a neuron in the mechanism with this index.
-pub(super) fn row(chain: &Source, name: &str, index: u16, uid: u16) -> Row {
-    let mut row = chain.get::<Row>(name, &(index, uid));
+pub(super) fn row(source: &Source, name: &str, index: u16, uid: u16) -> Row {
+    let mut row = source.get::<Row>(name, &(index, uid));
+
     let mut seen = BTreeSet::new();
-    if row.extract_if(.., |(target, _)| !seen.insert(*target)).count() > 0 {
-        chain.note_on(
-            chain.forked.get(),
+    let length_before = row.len();
+    row.retain(|(target, _)| seen.insert(*target));
+    if row.len() < length_before {
+        source.note_on(
+            source.forked.get(),
             if name == "Bonds" { Effect::Bonds } else { Effect::Epoch },
             format!("the {name} of UID {uid} name a UID twice; the first counts"),
         );
     }
+
     row
 }
 
 /// The neurons with these hotkeys and coldkeys, by UID.
-fn neurons(chain: &Source, netuid: u16, keys: &[(AccountId, AccountId)]) -> Vec<GenesisNeuron> {
-    fn of<T: Copy + Default>(vector: &[T], uid: u16) -> T {
+fn neurons(source: &Source, netuid: u16, keys: &[(AccountId, AccountId)]) -> Vec<GenesisNeuron> {
+    fn at_uid<T: Copy + Default>(vector: &[T], uid: u16) -> T {
         vector.get(usize::from(uid)).copied().unwrap_or_default()
     }
-    let shares = |name| chain.get::<Vec<u16>>(name, &netuid);
-    let flags = |name| chain.get::<Vec<bool>>(name, &netuid);
-    let numbers = |name| chain.get::<Vec<u64>>(name, &netuid);
+
+    let shares = |name| source.get::<Vec<u16>>(name, &netuid);
+    let flags = |name| source.get::<Vec<bool>>(name, &netuid);
+    let numbers = |name| source.get::<Vec<u64>>(name, &netuid);
     let permits = flags("ValidatorPermit");
     let active = flags("Active");
     let last_update = numbers("LastUpdate");
     let emission = numbers("Emission");
     let [stake_weight, consensus, incentive, dividends, validator_trust] =
         ["StakeWeight", "Consensus", "Incentive", "Dividends", "ValidatorTrust"].map(shares);
+
     let neuron = |(uid, &(hotkey, coldkey)): (u16, &(AccountId, AccountId))| GenesisNeuron {
         hotkey,
         coldkey,
-        permit: of(&permits, uid),
+        permit: at_uid(&permits, uid),
         history: Some(NeuronHistory {
-            registered_at: chain.get("BlockAtRegistration", &(netuid, uid)),
-            last_update: of(&last_update, uid),
-            active: of(&active, uid),
-            stake_weight: of(&stake_weight, uid),
-            consensus: of(&consensus, uid),
-            incentive: of(&incentive, uid),
-            dividends: of(&dividends, uid),
-            validator_trust: of(&validator_trust, uid),
-            emission: of(&emission, uid),
-            take: take(chain, &hotkey),
-            childkey_take: chain.get("ChildkeyTake", &(hotkey, netuid)),
-            weights: row(chain, "Weights", netuid, uid),
-            bonds: row(chain, "Bonds", netuid, uid),
+            registered_at: source.get("BlockAtRegistration", &(netuid, uid)),
+            last_update: at_uid(&last_update, uid),
+            active: at_uid(&active, uid),
+            stake_weight: at_uid(&stake_weight, uid),
+            consensus: at_uid(&consensus, uid),
+            incentive: at_uid(&incentive, uid),
+            dividends: at_uid(&dividends, uid),
+            validator_trust: at_uid(&validator_trust, uid),
+            emission: at_uid(&emission, uid),
+            take: take(source, &hotkey),
+            childkey_take: source.get("ChildkeyTake", &(hotkey, netuid)),
+            weights: row(source, "Weights", netuid, uid),
+            bonds: row(source, "Bonds", netuid, uid),
         }),
     };
+
     (0..).zip(keys).map(neuron).collect()
 }
 
 /// The take of a hotkey; `None` if it has never set one, and the source's default is this chain's.
-fn take(chain: &Source, hotkey: &AccountId) -> Option<u16> {
-    let is_stored = chain.stored("Delegates", hotkey).flatten().is_some();
-    chain.find("Delegates", hotkey).filter(|take| is_stored || *take != DEFAULT_TAKE)
+fn take(source: &Source, hotkey: &AccountId) -> Option<u16> {
+    let is_stored = source.stored("Delegates", hotkey).flatten().is_some();
+    source.find("Delegates", hotkey).filter(|take| is_stored || *take != DEFAULT_TAKE)
 }
 
 /// All parent-child pairs in which the parent or the child is a neuron. The parents of a neuron keep their order.
-fn children(chain: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<GenesisChild> {
+fn children(source: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<GenesisChild> {
     let link = |parent: AccountId, child: AccountId, proportion| GenesisChild {
         parent,
-        coldkey: chain.get("Owner", &parent),
-        take: take(chain, &parent),
+        coldkey: source.get("Owner", &parent),
+        take: take(source, &parent),
         child,
         proportion,
     };
+
     let links = |name, hotkey: &AccountId, max| {
-        let links = chain.get::<Vec<(u64, AccountId)>>(name, &(*hotkey, netuid));
+        let links = source.get::<Vec<(u64, AccountId)>>(name, &(*hotkey, netuid));
         if links.len() > max {
-            chain.refuse(name);
+            source.refuse(name);
             return Vec::new();
         }
         links
     };
+
     let mut all = Vec::new();
     for child in hotkeys {
         let parents = links("ParentKeys", child, MAX_PARENTS).into_iter();
         all.extend(parents.map(|(proportion, parent)| link(parent, *child, proportion)));
     }
+
+    // The links to children that are neurons are already there.
     for parent in hotkeys {
         let others = links("ChildKeys", parent, MAX_CHILDREN)
             .into_iter()
             .filter(|(_, child)| !hotkeys.contains(child));
         all.extend(others.map(|(proportion, child)| link(*parent, child, proportion)));
     }
+
     for link in all.extract_if(.., |link| link.parent == link.child) {
-        chain.note_on(
+        source.note_on(
             netuid,
             Effect::Epoch,
             format!("{} is its own child; that link is left out", link.child),

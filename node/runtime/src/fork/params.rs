@@ -1,9 +1,7 @@
-//! Copies parameters. Each is read from the storage item that its row names.
+//! Copies parameters. Each is read from the storage item that the table of parameters names for it.
 //!
-//! Rules:
-//! 1. A value outside its range stays if the rules work with it ([`UNBOUNDED`]). Otherwise it gets the nearest value
-//!    inside, with a note.
-//! 2. An unknown choice has no nearest value. It gets the default, with a note.
+//! A value outside its allowed range is kept if the rules still work with it ([`UNBOUNDED`]). Otherwise it is clamped,
+//! with a note. An unknown variant of an enum cannot be clamped, so it gets the default, with a note.
 
 use super::{effect::Effect, source::Source};
 use crate::params::PublicType;
@@ -22,7 +20,7 @@ use taonet_chain::{
 
 type Values = BTreeMap<ParamId, i128>;
 
-/// The parameters that a source may lack, because no payment of the public network depends on them.
+/// The parameters that a source may lack, because no emission on mainnet depends on them.
 const OPTIONAL: [ParamId; 10] = [
     ParamId::activity_cutoff,
     ParamId::adjustment_alpha,
@@ -37,75 +35,103 @@ const OPTIONAL: [ParamId; 10] = [
 ];
 
 /// The parameters of the network, whose forked subnet has this many mechanisms.
-pub(super) fn of_network(chain: &Source, mechanisms: usize) -> ParamTexts {
-    let mut values = read(chain, None, |param| param.scope == Scope::Network);
-    if let Some(most) = values.get_mut(&ParamId::max_mechanism_count) {
-        *most =
-            chain.clamp(None, Effect::Nothing, "max_mechanism_count", *most, mechanisms as i128..=i128::MAX);
+pub(super) fn of_network(source: &Source, mechanisms: usize) -> ParamTexts {
+    let mut values = read(source, None, |param| param.scope == Scope::Network);
+
+    // The limit must allow the mechanisms that the subnet already has.
+    if let Some(limit) = values.get_mut(&ParamId::max_mechanism_count) {
+        *limit = source.clamp(
+            None,
+            Effect::Nothing,
+            "max_mechanism_count",
+            *limit,
+            mechanisms as i128..=i128::MAX,
+        );
     }
+
     // The genesis converts the cut into a split, of which an owner gets at most 33 %.
-    if chain.runtime().owner_split
+    if source.runtime().owner_split
         && let Some(cut) = values.get_mut(&ParamId::subnet_owner_cut)
     {
-        *cut = chain.clamp(None, Effect::Pay, "subnet_owner_cut", *cut, 0..=i128::from(u16::MAX) * 33 / 100);
+        *cut = source.clamp(
+            None,
+            Effect::Rewards,
+            "subnet_owner_cut",
+            *cut,
+            0..=i128::from(u16::MAX) * 33 / 100,
+        );
     }
-    let mut params = texts(chain, None, &values);
-    GATE_BAR
-        .write(&mut params, chain.find_if(|rules| rules.emission_gate, "EmissionGateBar", &()).unwrap_or(0));
+
+    let mut params = texts(source, None, &values);
+    let gate_bar = source.find_if(|rules| rules.emission_gate, "EmissionGateBar", &());
+    GATE_BAR.write(&mut params, gate_bar.unwrap_or(0));
     params
 }
 
 /// The parameters of root that baskets use.
-pub(super) fn of_root(chain: &Source) -> ParamTexts {
+pub(super) fn of_root(source: &Source) -> ParamTexts {
     let values =
-        chain.about(ROOT, || read(chain, Some(ROOT), |param| param.id == ParamId::root_claim_threshold));
-    texts(chain, Some(ROOT), &values)
+        source.about(ROOT, || read(source, Some(ROOT), |param| param.id == ParamId::root_claim_threshold));
+    texts(source, Some(ROOT), &values)
 }
 
 /// The parameters of a subnet that is copied without neurons and epochs.
-pub(super) fn of_market(chain: &Source, netuid: u16) -> ParamTexts {
+pub(super) fn of_market(source: &Source, netuid: u16) -> ParamTexts {
     // A subnet emits if it accepts proofs of work, even if it accepts no burn.
     let is_wanted = |param: &Param| {
-        SubnetParams::DEFAULT.get(param.id).is_some() && param.id != ParamId::mechanism_count
+        (SubnetParams::DEFAULT.get(param.id).is_some() && param.id != ParamId::mechanism_count)
             || param.id == ParamId::pow_registration_allowed
     };
-    let mut values = read(chain, Some(netuid), is_wanted);
+
+    let mut values = read(source, Some(netuid), is_wanted);
+
+    // With a tempo of 0, the subnet runs no epochs.
     values.insert(ParamId::tempo, 0);
     if let Some(slots) = values.get_mut(&ParamId::max_allowed_uids) {
-        *slots = chain.clamp(netuid, Effect::Nothing, "max_allowed_uids", *slots, 0..=MAX_UIDS.into());
+        *slots = source.clamp(netuid, Effect::Nothing, "max_allowed_uids", *slots, 0..=MAX_UIDS.into());
     }
-    texts(chain, Some(netuid), &values)
+
+    texts(source, Some(netuid), &values)
 }
 
 /// The parameters of the forked subnet.
-pub(super) fn of_forked(chain: &Source, netuid: u16, neurons: u16) -> ParamTexts {
-    let mut values = read(chain, Some(netuid), |param| param.scope != Scope::Network);
+pub(super) fn of_forked(source: &Source, netuid: u16, neurons: u16) -> ParamTexts {
+    let mut values = read(source, Some(netuid), |param| param.scope != Scope::Network);
+
+    // The subnet needs at least one slot for each neuron.
     let slots = values.entry(ParamId::max_allowed_uids).or_insert(MAX_UIDS.into());
-    *slots = chain.clamp(netuid, Effect::Nothing, "max_allowed_uids", *slots, neurons.into()..=i128::MAX);
+    *slots = source.clamp(netuid, Effect::Nothing, "max_allowed_uids", *slots, neurons.into()..=i128::MAX);
+
     if values.get(&ParamId::commit_reveal_enabled) == Some(&1) {
         // A check replays the commits, so for it nothing is missing.
         let clause = "it uses commit-reveal; weights that are committed but not revealed are left out";
-        chain.note_on(netuid, Effect::Nothing, clause);
+        source.note_on(netuid, Effect::Nothing, clause);
     }
-    // Under Null the source shows one validator. The genesis has the number for Yuma, and saves it as the switch does.
-    let saved = chain.find_if::<u16>(|rules| rules.null_consensus, "SavedYumaMaxAllowedValidators", &netuid);
+
+    // Under the Null consensus, the source shows a limit of one validator and keeps the limit for Yuma in another item.
+    // A genesis expects the limit for Yuma.
+    let saved = source.find_if::<u16>(|rules| rules.null_consensus, "SavedYumaMaxAllowedValidators", &netuid);
     if values.get(&ParamId::epoch_consensus) == Some(&(EpochConsensus::Null as i128)) {
         values.extend(saved.map(|saved| (ParamId::max_allowed_validators, saved.into())));
     }
-    texts(chain, Some(netuid), &values)
+
+    texts(source, Some(netuid), &values)
 }
 
-/// The values that differ from those of a new subnet or network (rule 1).
-pub(super) fn texts(chain: &Source, netuid: Option<u16>, values: &Values) -> ParamTexts {
+/// Formats the values for a genesis, leaving out those that equal the default of a new subnet or network. Notes each
+/// value that has to be clamped.
+pub(super) fn texts(source: &Source, netuid: Option<u16>, values: &Values) -> ParamTexts {
     // Whether a new subnet emits depends on the runtime, so that is always written.
     let usual = |id| if id == ParamId::emission_enabled { None } else { Some(Param::by_id(id)?.new) };
     let mut params = changed(|id| values.get(&id).copied(), usual);
+
+    // Handle the values that are out of range.
     for param in Param::all() {
         let Some(&value) = values.get(&param.id).filter(|value| !param.allows(**value)) else { continue };
         if UNBOUNDED.contains(&param.id) {
             params.insert(param.name.to_owned(), value.into());
         } else {
-            chain.note_change(
+            source.note_change(
                 netuid,
                 Effect::of_param(param.id),
                 param.name,
@@ -117,28 +143,34 @@ pub(super) fn texts(chain: &Source, netuid: Option<u16>, values: &Values) -> Par
     params
 }
 
-fn read(chain: &Source, netuid: Option<u16>, is_wanted: fn(&Param) -> bool) -> Values {
+/// Reads the wanted parameters of a subnet, or of the network if `netuid` is `None`.
+fn read(source: &Source, netuid: Option<u16>, is_wanted: fn(&Param) -> bool) -> Values {
     let value = |param: &Param| match param.id {
-        ParamId::alpha_low => Some(chain.find::<(u16, u16)>("AlphaValues", &netuid?)?.0.into()),
-        ParamId::alpha_high => Some(chain.find::<(u16, u16)>("AlphaValues", &netuid?)?.1.into()),
-        ParamId::root_claim_threshold => Some(chain.find::<i128>("RootClaimableThreshold", &netuid?)? >> 32),
-        _ => of_item(chain, netuid, param),
+        // The first two share one item, and the third is stored as a fixed-point number.
+        ParamId::alpha_low => Some(source.find::<(u16, u16)>("AlphaValues", &netuid?)?.0.into()),
+        ParamId::alpha_high => Some(source.find::<(u16, u16)>("AlphaValues", &netuid?)?.1.into()),
+        ParamId::root_claim_threshold => Some(source.find::<i128>("RootClaimableThreshold", &netuid?)? >> 32),
+        _ => of_item(source, netuid, param),
     };
+
     Param::all()
         .filter(|param| param.who != WhoMaySet::Constant && is_wanted(param))
         .filter_map(|param| Some((param.id, value(param)?)))
         .collect()
 }
 
-fn of_item(chain: &Source, netuid: Option<u16>, param: &Param) -> Option<i128> {
-    let item = param.storage_item().filter(|item| is_copied(chain, param.id, item))?;
-    let bytes = netuid.map_or_else(|| chain.bytes(item, &()), |netuid| chain.bytes(item, &netuid))?;
+/// Reads a parameter from its storage item; `None` if it is not copied, not known yet, or has an unusable value.
+fn of_item(source: &Source, netuid: Option<u16>, param: &Param) -> Option<i128> {
+    let item = param.storage_item().filter(|item| is_copied(source, param.id, item))?;
+    let bytes = netuid.map_or_else(|| source.bytes(item, &()), |netuid| source.bytes(item, &netuid))?;
+
     let value = PublicType::of(param).decode(bytes);
     let is_choice = param.kind == "bool" || !param.unit.choices().is_empty();
+
     match value {
-        None => chain.refuse(item),
+        None => source.refuse(item),
         Some(number) if is_choice && !param.allows(number) => {
-            chain.note_change(
+            source.note_change(
                 netuid,
                 Effect::of_param(param.id),
                 param.name,
@@ -151,17 +183,18 @@ fn of_item(chain: &Source, netuid: Option<u16>, param: &Param) -> Option<i128> {
     None
 }
 
-fn is_copied(chain: &Source, id: ParamId, item: &str) -> bool {
+/// Whether to read a parameter from this source. Not every runtime has every parameter.
+fn is_copied(source: &Source, id: ParamId, item: &str) -> bool {
     match id {
-        _ if OPTIONAL.contains(&id) => chain.has_optional(item),
-        // Automatic claims went when baskets came.
-        ParamId::num_root_claims => !chain.runtime().baskets,
+        _ if OPTIONAL.contains(&id) => source.has_optional(item),
+        // Baskets have replaced the automatic claims.
+        ParamId::num_root_claims => !source.runtime().baskets,
         // Version 0.1.0 of taonet has a fixed limit, and does not show it.
-        ParamId::max_mechanism_count => !chain.is_taonet() || chain.has(item),
+        ParamId::max_mechanism_count => !source.is_taonet() || source.has(item),
         // Older runtimes have this switch too, but without effect.
         ParamId::pow_registration_allowed => {
-            chain.has_newer(|rules| rules.has(id), "LastPowRegistrationBlock")
+            source.has_newer(|rules| rules.has(id), "LastPowRegistrationBlock")
         }
-        _ => Runtime::FIRST.has(id) || chain.has_newer(|rules| rules.has(id), item),
+        _ => Runtime::FIRST.has(id) || source.has_newer(|rules| rules.has(id), item),
     }
 }

@@ -20,9 +20,10 @@ use taonet_subnets::{amount::Alpha, pool::QuoteWeight, yuma::mechanisms::is_vali
 /// The fork reads at most this many neurons of root.
 const MAX_ROOT_NEURONS: u16 = 256;
 
-/// The table of a fork. `owners` are the hotkeys of the subnet's neurons and of their parents, each with its owner.
+/// Builds the `[fork]` table. `owners` are the hotkeys of the subnet's neurons and of their parents, each with its
+/// owner.
 pub(super) fn record(
-    chain: &Source,
+    source: &Source,
     genesis: &Genesis,
     netuid: u16,
     owners: &[(AccountId, AccountId)],
@@ -30,60 +31,75 @@ pub(super) fn record(
     let subnet = genesis.subnets.iter().find(|subnet| subnet.netuid == netuid);
     let neurons = subnet.map_or(&[][..], |subnet| &subnet.neurons);
     let hotkeys = Vec::from_iter(neurons.iter().map(|neuron| neuron.hotkey));
-    let count: u8 = chain.get("MechanismCountCurrent", &netuid);
+
+    // The first mechanism was copied with the neurons. These are the storage indices of the others.
+    let count: u8 = source.get("MechanismCountCurrent", &netuid);
     let indices = (1..count).filter_map(|number| Mechanism { netuid, number }.index());
-    let consensus = |index| chain.find_if(|rules| rules.liquid_alpha_modes, "ConsensusByMechanism", &index);
-    let burned = chain.find_if(|rules| rules.takeover_by_leader, "AlphaAssets.AlphaBurned", &netuid);
+    let consensus = |index| source.find_if(|rules| rules.liquid_alpha_modes, "ConsensusByMechanism", &index);
+    let burned = source.find_if(|rules| rules.takeover_by_leader, "AlphaAssets.AlphaBurned", &netuid);
+
+    // The parents whose child keys are suspended.
     let links = subnet.iter().flat_map(|subnet| &subnet.history).flat_map(|history| &history.children);
     let suspended = links.map(|link| link.parent).filter(|parent| {
-        chain.find_if::<()>(|rules| rules.suspended_parents, "ChildkeyThresholdSuspended", parent).is_some()
+        source.find_if::<()>(|rules| rules.suspended_parents, "ChildkeyThresholdSuspended", parent).is_some()
     });
-    let untraded = |one: &GenesisSubnet| chain.about(one.netuid, || untraded_pool(chain, one.netuid));
+
+    let untraded =
+        |subnet: &GenesisSubnet| source.about(subnet.netuid, || untraded_pool(source, subnet.netuid));
+
     ForkRecord {
         netuid,
         consensus: [netuid].into_iter().chain(indices.clone()).filter_map(consensus).collect(),
-        last_yuma_epoch: chain.find_if(|rules| rules.null_consensus, "LastYumaStepBlock", &netuid),
+        last_yuma_epoch: source.find_if(|rules| rules.null_consensus, "LastYumaStepBlock", &netuid),
         burned: burned.map(Alpha::new),
         suspended: Vec::from_iter(BTreeSet::from_iter(suspended)),
-        collateral: (0..).zip(neurons).filter_map(|(uid, one)| collateral(chain, netuid, uid, one)).collect(),
-        source_runtime: chain.version().unwrap_or_default(),
-        not_modelled: chain.unknown(),
+        collateral: (0..)
+            .zip(neurons)
+            .filter_map(|(uid, neuron)| collateral(source, netuid, uid, neuron))
+            .collect(),
+        source_runtime: source.version().unwrap_or_default(),
+        not_modelled: source.unknown(),
         untraded_pools: genesis.subnets.iter().filter_map(untraded).collect(),
-        mechanism_split: mechanism_split(chain, netuid, indices.clone().count() as u8 + 1),
-        mechanisms: indices.map(|index| mechanism(chain, index, hotkeys.len())).collect(),
-        commitments: commitments(chain, netuid, &hotkeys),
+        mechanism_split: mechanism_split(source, netuid, indices.clone().count() as u8 + 1),
+        mechanisms: indices.map(|index| mechanism(source, index, hotkeys.len())).collect(),
+        commitments: commitments(source, netuid, &hotkeys),
         revealed: (0..)
             .zip(&hotkeys)
-            .flat_map(|(uid, hotkey)| revealed(chain, netuid, uid, hotkey))
+            .flat_map(|(uid, hotkey)| revealed(source, netuid, uid, hotkey))
             .collect(),
-        root_members: chain.about(ROOT, || root_members(chain, owners)),
+        root_members: source.about(ROOT, || root_members(source, owners)),
         ..ForkRecord::default()
     }
 }
 
-fn collateral(chain: &Source, netuid: u16, uid: u16, neuron: &GenesisNeuron) -> Option<ForkCollateral> {
-    let (locked, drain_ratio, min_locked, earned): (u64, u128, u64, u64) = chain.find_if(
+/// The collateral of a neuron; `None` if it has none.
+fn collateral(source: &Source, netuid: u16, uid: u16, neuron: &GenesisNeuron) -> Option<ForkCollateral> {
+    let (locked, drain_ratio, min_locked, earned): (u64, u128, u64, u64) = source.find_if(
         |rules| rules.collateral,
         "MinerCollateral",
         &(netuid, neuron.hotkey, neuron.coldkey),
     )?;
+
     let locked = Alpha::new(locked);
     let earned = Alpha::new(earned);
     Some(ForkCollateral { uid, locked, drain_ratio: drain_ratio.to_string(), min_locked, earned })
 }
 
-fn untraded_pool(chain: &Source, netuid: u16) -> Option<(u16, u64)> {
-    let quote = quote_weight(chain, netuid);
-    let has_traded: bool = chain.get("Swap.PalSwapInitialized", &netuid);
+/// The netuid and the quote weight of a pool that has never traded, unless that weight is the default.
+fn untraded_pool(source: &Source, netuid: u16) -> Option<(u16, u64)> {
+    let quote = quote_weight(source, netuid);
+    let has_traded: bool = source.get("Swap.PalSwapInitialized", &netuid);
     (!has_traded && quote != QuoteWeight::EQUAL.quote()).then_some((netuid, quote))
 }
 
-fn mechanism_split(chain: &Source, netuid: u16, count: u8) -> Vec<u16> {
-    let split: Vec<u16> = chain.get("MechanismEmissionSplit", &netuid);
+/// How the emission is split among the `count` mechanisms. An empty list means equal shares.
+fn mechanism_split(source: &Source, netuid: u16, count: u8) -> Vec<u16> {
+    let split: Vec<u16> = source.get("MechanismEmissionSplit", &netuid);
     if split.is_empty() || is_valid_split(&split, count) {
         return split;
     }
-    chain.note_on(
+
+    source.note_on(
         netuid,
         Effect::Epoch,
         "the shares of its mechanisms do not add up; they are equal in the fork",
@@ -91,25 +107,29 @@ fn mechanism_split(chain: &Source, netuid: u16, count: u8) -> Vec<u16> {
     Vec::new()
 }
 
-fn mechanism(chain: &Source, index: u16, neurons: usize) -> ForkMechanism {
+/// The weights, bonds and results of the mechanism with this storage index.
+fn mechanism(source: &Source, index: u16, neurons: usize) -> ForkMechanism {
     let ballot = |uid: u16| ForkBallot {
         uid,
-        weights: row(chain, "Weights", index, uid),
-        bonds: row(chain, "Bonds", index, uid),
+        weights: row(source, "Weights", index, uid),
+        bonds: row(source, "Bonds", index, uid),
     };
     let ballots = (0..).take(neurons).map(ballot);
+
     ForkMechanism {
-        last_update: chain.get("LastUpdate", &index),
-        incentive: chain.get("Incentive", &index),
-        ballots: ballots.filter(|one| !one.weights.is_empty() || !one.bonds.is_empty()).collect(),
+        last_update: source.get("LastUpdate", &index),
+        incentive: source.get("Incentive", &index),
+        ballots: ballots.filter(|ballot| !ballot.weights.is_empty() || !ballot.bonds.is_empty()).collect(),
     }
 }
 
-fn commitments(chain: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<ForkCommitment> {
+/// The commitments of the neurons. Those that taonet cannot represent are left out, with a note.
+fn commitments(source: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<ForkCommitment> {
     let mut all = Vec::new();
     let mut left_out = 0;
+
     for (uid, hotkey) in (0..).zip(hotkeys) {
-        let Some(mut bytes) = chain.bytes("Commitments.CommitmentOf", &(netuid, hotkey)) else { continue };
+        let Some(mut bytes) = source.bytes("Commitments.CommitmentOf", &(netuid, hotkey)) else { continue };
         // A deposit and a block come before the fields.
         let block = <(u64, u32)>::decode(&mut bytes).ok().map(|(_, block)| block);
         match block.and_then(|block| ForkCommitment::new(uid, block.into(), bytes)) {
@@ -117,8 +137,9 @@ fn commitments(chain: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<ForkCo
             None => left_out += 1,
         }
     }
+
     if left_out > 0 {
-        chain.note_on(
+        source.note_on(
             netuid,
             Effect::Nothing,
             format!("commitments with an unknown or too long field are left out: {left_out}"),
@@ -127,29 +148,34 @@ fn commitments(chain: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<ForkCo
     all
 }
 
-fn revealed(chain: &Source, netuid: u16, uid: u16, hotkey: &AccountId) -> Vec<ForkRevealed> {
+/// The timelocked commitments of a neuron that have been revealed.
+fn revealed(source: &Source, netuid: u16, uid: u16, hotkey: &AccountId) -> Vec<ForkRevealed> {
     const NAME: &str = "Commitments.RevealedCommitments";
     // Version 0.1.0 of taonet has no timelocked commitments.
-    if chain.is_taonet() && !chain.has(NAME) {
+    if source.is_taonet() && !source.has(NAME) {
         return Vec::new();
     }
-    let mut all: Vec<(Vec<u8>, u64)> = chain.get(NAME, &(netuid, hotkey));
+
+    let mut all: Vec<(Vec<u8>, u64)> = source.get(NAME, &(netuid, hotkey));
     if all.extract_if(.., |(payload, _)| payload.len() > MAX_TIMELOCKED_FIELD_BYTES).count() > 0 {
-        chain.note_on(
+        source.note_on(
             netuid,
             Effect::Nothing,
             format!("a revealed commitment of UID {uid} is too long, and is left out"),
         );
     }
+
     all.iter().map(|(payload, block)| ForkRevealed::new(uid, *block, payload)).collect()
 }
 
-fn root_members(chain: &Source, owners: &[(AccountId, AccountId)]) -> Vec<ForkRootMember> {
-    let count: u16 = chain.get("SubnetworkN", &ROOT);
-    let count = chain.clamp(ROOT, Effect::Nothing, "the number of neurons", count, 0..=MAX_ROOT_NEURONS);
+/// The neurons of root whose hotkeys are among `owners`.
+fn root_members(source: &Source, owners: &[(AccountId, AccountId)]) -> Vec<ForkRootMember> {
+    let count: u16 = source.get("SubnetworkN", &ROOT);
+    let count = source.clamp(ROOT, Effect::Nothing, "the number of neurons", count, 0..=MAX_ROOT_NEURONS);
+
     let member = |uid: u16| ForkRootMember {
-        hotkey: chain.get("Keys", &(ROOT, uid)),
-        registered_at: chain.get("BlockAtRegistration", &(ROOT, uid)),
+        hotkey: source.get("Keys", &(ROOT, uid)),
+        registered_at: source.get("BlockAtRegistration", &(ROOT, uid)),
     };
     let all = (0..count).map(member);
     all.filter(|member| owners.iter().any(|(hotkey, _)| *hotkey == member.hotkey)).collect()

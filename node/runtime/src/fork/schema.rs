@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. Versions 14 and 15 of the metadata are read, up to the end of the pallets.
 //! 2. Two types are the same if they have the same encoding, and their fields and variants have the same names. A
-//!    struct with one field counts as that field, because the public network wraps numbers in types such as `NetUid`.
+//!    struct with one field counts as that field, because subtensor wraps numbers in types such as `NetUid`.
 //! 3. One enum may have variants that the other lacks. A value of such a variant fails when it is decoded.
 
 use std::collections::BTreeMap;
@@ -12,7 +12,9 @@ use taonet_chain::extrinsic::codec::{self, Compact, Decode};
 /// Two types are compared to this depth.
 const MAX_DEPTH: usize = 32;
 
-/// The number of a type.
+// The types below mirror the layout of `frame_metadata`, so that the encoded metadata can be decoded into them.
+
+/// The number of a type in the metadata's registry.
 type Id = Compact<u32>;
 
 type Docs = Vec<String>;
@@ -20,12 +22,20 @@ type Docs = Vec<String>;
 /// A name, a type, the name of the type, and documentation.
 type Field = (Option<String>, Id, Option<String>, Docs);
 
-/// A name, fields, a number and documentation.
-type Variant = (String, Vec<Field>, u8, Docs);
-
+/// A variant of an enum.
 #[derive(Decode)]
 #[codec(crate = codec)]
-enum Form {
+struct Variant {
+    name: String,
+    fields: Vec<Field>,
+    number: u8,
+    _docs: Docs,
+}
+
+/// What a type consists of.
+#[derive(Decode)]
+#[codec(crate = codec)]
+enum TypeDef {
     Struct(Vec<Field>),
     Enum(Vec<Variant>),
     List(Id),
@@ -37,11 +47,12 @@ enum Form {
 }
 
 /// A number, a path, type parameters, a form and documentation.
-type Type = (Id, Vec<String>, Vec<(String, Option<Id>)>, Form, Docs);
+type Type = (Id, Vec<String>, Vec<(String, Option<Id>)>, TypeDef, Docs);
 
+/// Whether a storage item is a single value or a map.
 #[derive(Decode)]
 #[codec(crate = codec)]
-enum Access {
+enum ItemType {
     /// The type of the value.
     Plain(Id),
     /// The hashers, the type of the key, and the type of the value.
@@ -49,7 +60,7 @@ enum Access {
 }
 
 /// A name, whether an absent value has the default, the types, the default and documentation.
-type Entry = (String, bool, Access, Vec<u8>, Docs);
+type Entry = (String, bool, ItemType, Vec<u8>, Docs);
 
 /// A name, the prefix and the entries of its storage, calls, events, constants, errors and a number.
 type Pallet = (
@@ -64,9 +75,9 @@ type Pallet = (
 
 /// The storage of a runtime.
 pub(super) struct Schema {
-    types: BTreeMap<u32, Form>,
+    types: BTreeMap<u32, TypeDef>,
     /// The types and the default of each item, by `Pallet.Item`.
-    items: BTreeMap<String, (Access, Option<Vec<u8>>)>,
+    items: BTreeMap<String, (ItemType, Option<Vec<u8>>)>,
 }
 
 impl Schema {
@@ -76,11 +87,14 @@ impl Schema {
         if magic != *b"meta" || !(14..=15).contains(&version) {
             return Err("it has neither version 14 nor 15".into());
         }
+
         let types =
             Vec::<Type>::decode(&mut input)?.into_iter().map(|(id, _, _, form, _)| (id.0, form)).collect();
+
         let mut items = BTreeMap::new();
         for _ in 0..Id::decode(&mut input)?.0 {
             let (_, storage, ..) = Pallet::decode(&mut input)?;
+            // Version 15 has added documentation at the end of each pallet.
             if version == 15 {
                 Docs::decode(&mut input)?;
             }
@@ -89,6 +103,7 @@ impl Schema {
                 items.insert(format!("{prefix}.{name}"), (access, has_default.then_some(default)));
             }
         }
+
         Ok(Schema { types, items })
     }
 
@@ -111,32 +126,35 @@ impl Schema {
         let (Some((own, _)), Some((theirs, _))) = (self.items.get(name), other.items.get(name)) else {
             return Some("is missing");
         };
-        let values = match (own, theirs) {
-            (Access::Plain(own), Access::Plain(theirs)) => (*own, *theirs),
-            (Access::Map(hashers, key, own), Access::Map(their_hashers, their_key, theirs))
-                if hashers == their_hashers && self.is_same(other, (*key, *their_key), 0) =>
+
+        let (own_value, their_value) = match (own, theirs) {
+            (ItemType::Plain(own), ItemType::Plain(theirs)) => (*own, *theirs),
+            (ItemType::Map(hashers, key, own), ItemType::Map(their_hashers, their_key, theirs))
+                if hashers == their_hashers && self.is_same(other, *key, *their_key, 0) =>
             {
                 (*own, *theirs)
             }
             _ => return Some("has other keys"),
         };
-        (!self.is_same(other, values, 0)).then_some("has another type")
+
+        if self.is_same(other, own_value, their_value, 0) { None } else { Some("has another type") }
     }
 
     /// Whether two items are maps with the same keys.
     pub(super) fn have_same_keys(&self, one: &str, other: &str) -> bool {
         match (self.items.get(one), self.items.get(other)) {
             (
-                Some((Access::Map(hashers, key, _), _)),
-                Some((Access::Map(other_hashers, other_key, _), _)),
-            ) => hashers == other_hashers && self.is_same(self, (*key, *other_key), 0),
+                Some((ItemType::Map(hashers, key, _), _)),
+                Some((ItemType::Map(other_hashers, other_key, _), _)),
+            ) => hashers == other_hashers && self.is_same(self, *key, *other_key, 0),
             _ => false,
         }
     }
 
     /// The form of a type, without the structs of one field around it.
-    fn unwrapped(&self, id: Id) -> Option<&Form> {
+    fn unwrapped(&self, id: Id) -> Option<&TypeDef> {
         let mut form = self.types.get(&id.0)?;
+
         for _ in 0..MAX_DEPTH {
             match form.fields().as_deref() {
                 Some([(_, only)]) => form = self.types.get(&only.0)?,
@@ -146,9 +164,11 @@ impl Schema {
         None
     }
 
-    fn is_same(&self, other: &Schema, (own, theirs): (Id, Id), depth: usize) -> bool {
+    /// Whether the type `own` of this schema matches the type `theirs` of `other`.
+    fn is_same(&self, other: &Schema, own: Id, theirs: Id, depth: usize) -> bool {
         let (Some(own), Some(theirs)) = (self.unwrapped(own), other.unwrapped(theirs)) else { return false };
-        let same = |own, theirs| depth < MAX_DEPTH && self.is_same(other, (own, theirs), depth + 1);
+        let same = |own, theirs| depth < MAX_DEPTH && self.is_same(other, own, theirs, depth + 1);
+
         let same_fields = |own: Fields<'_>, theirs: Fields<'_>| {
             let agree = |((name, own), (their_name, theirs)): (&Named<'_>, &Named<'_>)| {
                 let is_renamed = name.zip(*their_name).is_some_and(|(name, theirs)| name != theirs);
@@ -156,21 +176,26 @@ impl Schema {
             };
             own.len() == theirs.len() && own.iter().zip(&theirs).all(agree)
         };
+
         match (own, theirs) {
-            (Form::Primitive(own), Form::Primitive(theirs)) => own == theirs,
-            (Form::List(own), Form::List(theirs)) | (Form::Compact(own), Form::Compact(theirs)) => {
-                same(*own, *theirs)
-            }
-            (Form::Array(length, own), Form::Array(their_length, theirs)) => {
+            (TypeDef::Primitive(own), TypeDef::Primitive(theirs)) => own == theirs,
+            (TypeDef::List(own), TypeDef::List(theirs))
+            | (TypeDef::Compact(own), TypeDef::Compact(theirs)) => same(*own, *theirs),
+            (TypeDef::Array(length, own), TypeDef::Array(their_length, theirs)) => {
                 length == their_length && same(*own, *theirs)
             }
-            (Form::Bits(store, order), Form::Bits(their_store, their_order)) => {
+            (TypeDef::Bits(store, order), TypeDef::Bits(their_store, their_order)) => {
                 same(*store, *their_store) && same(*order, *their_order)
             }
-            (Form::Enum(own), Form::Enum(theirs)) => own.iter().all(|(name, fields, number, _)| {
-                let mut alike = theirs.iter().filter(|one| one.0 == *name || one.2 == *number);
-                alike.all(|one| {
-                    one.0 == *name && one.2 == *number && same_fields(named(fields), named(&one.1))
+            // A variant may be missing on one side. But if its name or its number is there, everything must match.
+            (TypeDef::Enum(own), TypeDef::Enum(theirs)) => own.iter().all(|variant| {
+                let mut counterparts = theirs
+                    .iter()
+                    .filter(|their| their.name == variant.name || their.number == variant.number);
+                counterparts.all(|their| {
+                    their.name == variant.name
+                        && their.number == variant.number
+                        && same_fields(named(&variant.fields), named(&their.fields))
                 })
             }),
             _ => own.fields().zip(theirs.fields()).is_some_and(|(own, theirs)| same_fields(own, theirs)),
@@ -187,12 +212,12 @@ fn named(fields: &[Field]) -> Fields<'_> {
     fields.iter().map(|(name, id, ..)| (name.as_deref(), *id)).collect()
 }
 
-impl Form {
+impl TypeDef {
     /// The fields of a struct or a tuple.
     fn fields(&self) -> Option<Fields<'_>> {
         match self {
-            Form::Struct(fields) => Some(named(fields)),
-            Form::Tuple(ids) => Some(ids.iter().map(|id| (None, *id)).collect()),
+            TypeDef::Struct(fields) => Some(named(fields)),
+            TypeDef::Tuple(ids) => Some(ids.iter().map(|id| (None, *id)).collect()),
             _ => None,
         }
     }

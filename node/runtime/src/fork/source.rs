@@ -1,5 +1,9 @@
 //! What is known about the network from which a subnet is forked: its runtime, and the values that have been fetched.
 //!
+//! Reading a value never waits for the network. If the value has not been fetched yet, the read returns nothing and
+//! records the key in [`Source::missing`]. The caller then fetches those keys and runs again. Problems are recorded in
+//! the same way, and [`Source::check`] reports them together.
+//!
 //! Rules:
 //! 1. The fork follows the newest of taonet's runtimes that is not newer than the source's. A source that has the
 //!    emission gate gets at least the first runtime with the gate, because that is nearer to it.
@@ -7,8 +11,8 @@
 //! 3. An absent value is the default that the source's metadata gives.
 //! 4. A source that is older than the fork's runtime may lack the items of newer rules ([`Source::has_newer`]).
 //! 5. A value that cannot be read fails the fork, unless it is another subnet's ([`Source::about`]).
-//! 6. If an item of a source from before taonet's newest runtime is missing or different, the fork fails before it
-//!    reads more. Only a later block helps then.
+//! 6. If the source is older than taonet's newest runtime and an item is missing or different, the fork fails at once,
+//!    because only a later block can help.
 
 use super::{effect::Effect, harmless::is_harmless, schema::Schema};
 use crate::{ApiError, metadata::metadata, storage};
@@ -24,7 +28,7 @@ use taonet_chain::{
     params::{ROOT, runtimes::Runtime},
 };
 
-/// The public network's first runtime with the emission gate.
+/// Mainnet's first runtime with the emission gate.
 const FIRST_WITH_GATE: u32 = 440;
 
 /// The item in which a node of taonet names its runtime. Its `spec_version` counts the versions of its metadata
@@ -37,9 +41,15 @@ const ECONOMY: [&str; 4] = ["SubtensorModule", "Swap", "AlphaAssets", "Commitmen
 /// A fork lists at most this many pallets and items that taonet does not know.
 const MAX_UNKNOWN: usize = 1_000;
 
-/// A sentence about what the fork has changed or left out, between its netuid and its effect. Those about the network
-/// are under root.
-pub(super) type Note = (u16, String, Effect);
+/// A note on what the fork has changed or left out. Notes are sorted by subnet, then by text.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Note {
+    /// The subnet that it is about. Notes about the whole network are filed under root.
+    pub(super) netuid: u16,
+    pub(super) sentence: String,
+    /// Which results can differ because of the change.
+    pub(super) effect: Effect,
+}
 
 /// The network that is forked. An item is named `Pallet.Item`, or only `Item` in the pallet `SubtensorModule`.
 pub(super) struct Source {
@@ -55,20 +65,22 @@ pub(super) struct Source {
     used: RefCell<BTreeMap<String, Option<&'static str>>>,
     /// The items that have a value which cannot be read.
     unreadable: RefCell<BTreeSet<String>>,
+    /// What the fork has changed or left out so far.
     pub(super) notes: RefCell<BTreeSet<Note>>,
     /// The subnet that is forked.
     pub(super) forked: Cell<u16>,
     /// The subnet whose values are being read, if it is not the forked one.
     other: Cell<Option<u16>>,
-    /// What a conversion that has failed could make of the values.
+    /// The incomplete genesis of a conversion that has failed.
     pub(super) draft: Cell<Option<Genesis>>,
 }
 
-fn full(name: &str) -> String {
+/// The name of an item with its pallet, which is `SubtensorModule` by default.
+fn full_name(name: &str) -> String {
     if name.contains('.') { name.to_owned() } else { format!("SubtensorModule.{name}") }
 }
 
-fn other_form(sentence: String) -> ApiError {
+fn incompatible(sentence: String) -> ApiError {
     let remedy = "That network is older or newer than taonet; update taonet, or fork a compatible network.";
     ApiError::new(Code::Unknown, "OtherForm", sentence, remedy)
 }
@@ -78,23 +90,24 @@ impl Source {
     pub(super) fn new(spec_version: u32, encoded_metadata: &[u8]) -> Result<Source, ApiError> {
         let read = |bytes: &[u8]| {
             Schema::read(bytes)
-                .map_err(|error| other_form(format!("that network's metadata cannot be read: {error}")))
+                .map_err(|error| incompatible(format!("that network's metadata cannot be read: {error}")))
         };
+
         let schema = read(encoded_metadata)?;
         let own = read(&metadata(14, Timing::DEV.slot_ms).unwrap_or_default())?;
-        let (values, missing, used, unreadable, notes, forked, other, draft) = Default::default();
+
         Ok(Source {
             spec_version,
             schema,
             own,
-            values,
-            missing,
-            used,
-            unreadable,
-            notes,
-            forked,
-            other,
-            draft,
+            values: BTreeMap::new(),
+            missing: RefCell::default(),
+            used: RefCell::default(),
+            unreadable: RefCell::default(),
+            notes: RefCell::default(),
+            forked: Cell::default(),
+            other: Cell::default(),
+            draft: Cell::default(),
         })
     }
 
@@ -103,12 +116,14 @@ impl Source {
         self.spec_version < Runtime::FIRST.number.into() && self.schema.has("Taonet.Governance")
     }
 
-    /// The public network's number for the source's runtime; `None` if it is not known yet.
+    /// Subtensor's number for the source's runtime; `None` if it is not known yet.
     pub(super) fn version(&self) -> Option<u32> {
-        match (self.is_taonet(), self.schema.has(OWN_RUNTIME)) {
-            (false, _) => Some(self.spec_version),
-            (true, false) => Some(Runtime::FIRST.number.into()),
-            (true, true) => self.find::<u16>(OWN_RUNTIME, &()).map(u32::from),
+        if !self.is_taonet() {
+            Some(self.spec_version)
+        } else if self.schema.has(OWN_RUNTIME) {
+            self.find::<u16>(OWN_RUNTIME, &()).map(u32::from)
+        } else {
+            Some(Runtime::FIRST.number.into())
         }
     }
 
@@ -120,15 +135,16 @@ impl Source {
         if version >= FIRST_WITH_GATE && !older.emission_gate { with_gate.unwrap_or(older) } else { older }
     }
 
-    /// Whether to read an item that belongs to a rule which not every runtime has.
+    /// Whether to read an item that only some runtimes have. `rule` says whether the fork's runtime needs it. If the
+    /// source is older than that runtime, the item is read only if it exists.
     pub(super) fn has_newer(&self, rule: impl Fn(&Runtime) -> bool, name: &str) -> bool {
         let runtime = self.runtime();
         rule(runtime) && (self.version() >= Some(runtime.number.into()) || self.has(name))
     }
 
-    /// Whether to read an item that a fork can do without. Notes it if the source has it in another form.
+    /// Whether an item that the fork can do without can be read. Adds a note if the source has it with another type.
     pub(super) fn has_optional(&self, name: &str) -> bool {
-        let Some(difference) = self.own.difference(&self.schema, &full(name)) else { return true };
+        let Some(difference) = self.own.difference(&self.schema, &full_name(name)) else { return true };
         if self.has(name) {
             self.note(ROOT, Effect::Nothing, format!("{name} {difference} there; the fork has its default."));
         }
@@ -137,23 +153,32 @@ impl Source {
 
     /// Whether the source has an item.
     pub(super) fn has(&self, name: &str) -> bool {
-        self.schema.has(&full(name))
+        self.schema.has(&full_name(name))
     }
 
     /// The source's pallets, and the items of its economy, that this program does not know and that may matter.
     pub(super) fn unknown(&self) -> Vec<String> {
         let pallet_of = |name: &str| name.split('.').next().unwrap_or_default().to_owned();
         let pallets: BTreeSet<String> = self.own.names().map(pallet_of).collect();
-        let is_plain = |name: &&str| name.len() <= 128 && name.bytes().all(|byte| byte.is_ascii_graphic());
-        let unknown =
-            self.schema.names().filter(is_plain).filter(|name| !self.own.has(name) && !is_harmless(name));
-        let listed = unknown.filter_map(|name| match pallet_of(name) {
-            pallet if ECONOMY.contains(&pallet.as_str()) => {
-                Some(name.trim_start_matches("SubtensorModule.").into())
+        // The names come from another node and are shown to the user.
+        let is_printable =
+            |name: &&str| name.len() <= 128 && name.bytes().all(|byte| byte.is_ascii_graphic());
+
+        let mut unknown = BTreeSet::new();
+        for name in self.schema.names().filter(is_printable) {
+            if self.own.has(name) || is_harmless(name) {
+                continue;
             }
-            pallet => (!pallets.contains(&pallet)).then(|| format!("{pallet}.*")),
-        });
-        listed.collect::<BTreeSet<String>>().into_iter().take(MAX_UNKNOWN).collect()
+
+            let pallet = pallet_of(name);
+            if ECONOMY.contains(&pallet.as_str()) {
+                unknown.insert(name.trim_start_matches("SubtensorModule.").to_owned());
+            } else if !pallets.contains(&pallet) {
+                unknown.insert(format!("{pallet}.*"));
+            }
+        }
+
+        unknown.into_iter().take(MAX_UNKNOWN).collect()
     }
 
     /// The items that were requested since the last check and are missing or different, as clauses.
@@ -161,16 +186,17 @@ impl Source {
         self.used.borrow().iter().filter_map(|(name, wrong)| Some(format!("{name} {}", (*wrong)?))).collect()
     }
 
-    /// Applies rule 6.
+    /// Fails if the source is an older subtensor whose storage lacks a requested item, or has it with another type.
     pub(super) fn check_age(&self) -> Result<(), ApiError> {
         let version = self.spec_version;
         let wrong = self.differences().join("; ");
         if wrong.is_empty() || self.is_taonet() || version >= Runtime::LATEST.number.into() {
             return Ok(());
         }
+
         Err(ApiError {
             remedy: "Name a later block with --block, or a network with a newer runtime.".to_owned(),
-            ..other_form(format!(
+            ..incompatible(format!(
                 "that block has runtime {version}, whose storage is too old for a fork: {wrong}"
             ))
         })
@@ -184,14 +210,19 @@ impl Source {
         wrong.extend(
             self.unreadable.take().iter().map(|name| format!("{name} has a value that taonet cannot read")),
         );
+
         if wrong.is_empty() {
             Ok(())
         } else {
-            Err(other_form(format!("that network's storage is not as taonet expects: {}", wrong.join("; "))))
+            Err(incompatible(format!(
+                "that network's storage is not as taonet expects: {}",
+                wrong.join("; ")
+            )))
         }
     }
 
-    /// Calls `read`, which reads values of one subnet (rule 5).
+    /// Calls `read`, which reads values of subnet `netuid`. Unless that is the forked subnet, a value that cannot be
+    /// read only causes a note, and does not fail the fork.
     pub(super) fn about<T>(&self, netuid: u16, read: impl FnOnce() -> T) -> T {
         let outer = self.other.replace((netuid != self.forked.get()).then_some(netuid));
         let result = read();
@@ -199,7 +230,8 @@ impl Source {
         result
     }
 
-    /// Records that a value of an item cannot be used.
+    /// Records that a value of an item cannot be used. This fails the fork, except within [`Source::about`] for another
+    /// subnet.
     pub(super) fn refuse(&self, name: &str) {
         if let Some(netuid) = self.other.get() {
             self.note_on(
@@ -208,13 +240,13 @@ impl Source {
                 format!("a value of {name} cannot be read, and is left out"),
             );
         } else {
-            self.unreadable.borrow_mut().insert(full(name));
+            self.unreadable.borrow_mut().insert(full_name(name));
         }
     }
 
     /// Records what the fork changes or leaves out. `netuid` gives the sentence its place in the list.
     pub(super) fn note(&self, netuid: u16, effect: Effect, sentence: String) {
-        self.notes.borrow_mut().insert((netuid, sentence, effect));
+        self.notes.borrow_mut().insert(Note { netuid, sentence, effect });
     }
 
     /// Like [`Source::note`], and begins the sentence with the subnet; with `None`, with the network.
@@ -237,7 +269,7 @@ impl Source {
         self.note_on(netuid, effect, format!("{what} is {theirs} there, and {own} in the fork"));
     }
 
-    /// The nearest value in `range`. Notes it if that is another.
+    /// Clamps the source's value to `range`, with a note if that changes it.
     pub(super) fn clamp<T: Copy + Display + Ord>(
         &self,
         netuid: impl Into<Option<u16>>,
@@ -256,10 +288,12 @@ impl Source {
     /// A counter of `SubtensorModule` that this program does not declare, and that has the keys of the item `beside`.
     /// It is 0 if the source lacks it.
     pub(super) fn counter(&self, name: &str, beside: &str, key: &impl Encode) -> u64 {
-        if !self.schema.have_same_keys(&full(name), &full(beside)) {
-            self.used.borrow_mut().insert(full(name), self.has(name).then_some("has other keys"));
+        if !self.schema.have_same_keys(&full_name(name), &full_name(beside)) {
+            self.used.borrow_mut().insert(full_name(name), self.has(name).then_some("has other keys"));
             return 0;
         }
+
+        // Only declared items have raw keys. So build the key of `beside`, and replace its prefix.
         let mut raw = storage::raw_key("SubtensorModule", beside, &key.encode());
         let prefix = storage::raw_prefix("SubtensorModule", name);
         raw[..prefix.len()].copy_from_slice(&prefix);
@@ -272,18 +306,21 @@ impl Source {
 
     /// The encoded value of a key; `Some(None)` if it is absent, and `None` if it is not known yet.
     pub(super) fn stored(&self, name: &str, key: &impl Encode) -> Option<Option<&[u8]>> {
-        self.stored_at(&full(name), &key.encode())
+        self.stored_at(&full_name(name), &key.encode())
     }
 
     fn stored_at(&self, name: &str, key: &[u8]) -> Option<Option<&[u8]>> {
+        // An item that differs from taonet's declaration is not read. `check` reports it.
         let difference = || self.own.difference(&self.schema, name);
         if self.used.borrow_mut().entry(name.to_owned()).or_insert_with(difference).is_some() {
             return None;
         }
+
         let (pallet, item) = name.split_once('.')?;
         self.fetched(storage::raw_key(pallet, item, key))
     }
 
+    /// The value of a raw key, in the form of [`Source::stored`]. Records the key if it has not been fetched.
     fn fetched(&self, raw: Vec<u8>) -> Option<Option<&[u8]>> {
         let value = self.values.get(&raw);
         if value.is_none() {
@@ -294,7 +331,7 @@ impl Source {
 
     /// An encoded value, or the item's default; `None` if there is neither, or if it is not known yet.
     pub(super) fn bytes(&self, name: &str, key: &impl Encode) -> Option<&[u8]> {
-        self.stored(name, key)?.or_else(|| self.schema.default_of(&full(name)))
+        self.stored(name, key)?.or_else(|| self.schema.default_of(&full_name(name)))
     }
 
     /// A value, or the item's default; `None` if there is neither, or if it is not known yet.
@@ -302,7 +339,7 @@ impl Source {
         self.decode(name, self.bytes(name, key)?)
     }
 
-    /// A value of an item that has a default. Until the value is known, the default of its type stands in.
+    /// A value of an item that has a default. Until the value is fetched, this returns the default of its type.
     pub(super) fn get<V: Decode + Default>(&self, name: &str, key: &impl Encode) -> V {
         self.find(name, key).unwrap_or_default()
     }

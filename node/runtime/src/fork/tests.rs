@@ -70,8 +70,8 @@ fn read(chain: &MemoryChain, source: &mut Source, netuid: u16) -> Result<Genesis
     let at = BlockState { state, height, hash, timestamp_ms: 0, slot_ms: 250, executed: &|| None };
     for _ in 0..12 {
         match convert(source, netuid)? {
-            Ok(genesis) => return Ok(genesis),
-            Err(keys) => {
+            super::Attempt::Complete(genesis) => return Ok(*genesis),
+            super::Attempt::Missing(keys) => {
                 source.values.extend(keys.into_iter().map(|key| (key.clone(), storage::value(&at, &key))));
             }
         }

@@ -1,9 +1,10 @@
 //! The types of `System.Account` on a network with `wrapped_balances`.
 //!
-//! Today's public network wraps a balance in a type of its own. A client with generated code, such as subxt, compares
-//! the types, so code from today's metadata needs that wrapper. Code from older metadata and SDK 9 fail on it, and all
-//! of them read the same item of the metadata. So the user chooses, and the default is what every release has served.
-//! The bytes are those of plain numbers, so the spec version is the same for both.
+//! Current subtensor wraps a balance in the type `TaoBalance`. Clients with generated code, such as subxt, compare
+//! types, so code that was generated from current metadata needs this wrapper. But code from older metadata, and SDK 9,
+//! fail on it. One metadata cannot serve both, so it is a setting, and plain numbers are the default.
+//!
+//! The encoded values are the same either way, so the setting does not change the spec version.
 
 use crate::storage::types::ExtraFlags;
 use frame_metadata::v15::{PalletMetadata, StorageEntryType};

@@ -1,4 +1,4 @@
-//! The events of the public network that this network never emits.
+//! The events of subtensor that this network never emits.
 
 use super::types::{BalanceStatus, DepositKind, LinkedAsset, OrderSide, Origin};
 use crate::events::{table::Row, types::DispatchError};
@@ -11,6 +11,7 @@ use taonet_chain::{
     field_infos,
 };
 
+/// Generates `EVENTS` from entries `number Name fields;`, grouped by pallet. They appear only in the metadata.
 macro_rules! events {
     ($($index:literal $pallet:ident { $($number:literal $name:ident $fields:tt;)* })*) => {
         pub(crate) const EVENTS: &[Row] = &[$($(($index, ($number, stringify!($name), field_infos!($fields))),)*)*];

@@ -1,7 +1,8 @@
-//! The storage items of the public network that never have a value here.
+//! The storage items of subtensor that never have a value here.
 //!
-//! Each line has the name of an item, the hashers and types of its keys, and the type of its value. Clients read the
-//! default, which is zero or empty unless the line gives another; `None` declares an optional item.
+//! Each entry reads `Name[hasher KeyType, ..]: ValueType = default;`. The hashers are `B` (Blake2_128Concat), `I`
+//! (Identity) and `T` (Twox64Concat). Clients always read the default. It is zero or empty if the entry gives none, and
+//! `= None` declares an optional item.
 
 use super::types::{
     BalanceLock, BetaBaselineOf, BetaIndexFundSampleOf, BetaIndexSnapshotOf, BetaIndexSweepOf, CodeInfo,
@@ -26,15 +27,23 @@ use taonet_chain::{
     },
 };
 
-/// The pallet and the name of an item, its hashers, the types of its key and its value, and its encoded default.
-type Item =
-    (&'static str, &'static str, &'static [StorageHasher], [fn() -> MetaType; 2], fn() -> Option<Vec<u8>>);
+/// A storage item that never has a value.
+struct Item {
+    pallet: &'static str,
+    name: &'static str,
+    hashers: &'static [StorageHasher],
+    key_type: fn() -> MetaType,
+    value_type: fn() -> MetaType,
+    /// The encoded default; `None` for an optional item.
+    default: fn() -> Option<Vec<u8>>,
+}
 
 /// The items of a pallet for the metadata.
 pub(crate) fn entries(pallet: &str) -> impl Iterator<Item = StorageEntryMetadata> {
-    ITEMS.iter().filter(move |item| item.0 == pallet).map(|&(_, name, hashers, [key, value], default)| {
-        let docs = vec![NOT_MODELLED];
-        StorageEntryMetadata { docs, ..entry(name, hashers.to_vec(), (key(), value()), default()) }
+    ITEMS.iter().filter(move |item| item.pallet == pallet).map(|item| {
+        let entry =
+            entry(item.name, item.hashers.to_vec(), (item.key_type)(), (item.value_type)(), (item.default)());
+        StorageEntryMetadata { docs: vec![NOT_MODELLED], ..entry }
     })
 }
 
@@ -43,10 +52,14 @@ macro_rules! items {
     (@default $type:ty = $default:expr) => { || Option::<$type>::as_ref(&$default).map(Encode::encode) };
     ($($pallet:ident { $($name:ident[$($hasher:ident $key:ty),*]: $type:ty $(= $default:expr)?;)* })*) => {
         #[allow(unused_parens)]
-        const ITEMS: &[Item] = &[$($((
-            stringify!($pallet), stringify!($name), &[$($hasher),*], [meta_type::<($($key),*)>, meta_type::<$type>],
-            items!(@default $type $(= $default)?),
-        ),)*)*];
+        const ITEMS: &[Item] = &[$($(Item {
+            pallet: stringify!($pallet),
+            name: stringify!($name),
+            hashers: &[$($hasher),*],
+            key_type: meta_type::<($($key),*)>,
+            value_type: meta_type::<$type>,
+            default: items!(@default $type $(= $default)?),
+        },)*)*];
     };
 }
 

@@ -1,4 +1,5 @@
-//! The types of the storage items, events and methods that this network does not model.
+//! The types of the storage items, events and methods that taonet does not model. They appear only in the metadata and
+//! in empty answers. Each entry starts with the module path that the type has in subtensor.
 
 use std::collections::BTreeMap;
 use taonet_chain::{

@@ -1,6 +1,7 @@
 //! Reads the storage items of the emission gate, the splits and the reservoirs.
 //!
-//! A runtime without these rules shows the defaults, and the split that equals the owner's cut.
+//! Each function is the reader of one item in the table of `items.rs`. `None` makes clients use the item's default. A
+//! runtime without these rules shows the defaults, and a split that is derived from the owner's cut.
 
 use crate::BlockState;
 use taonet_chain::{
@@ -8,10 +9,12 @@ use taonet_chain::{
     ledger::{emission, subnets},
 };
 
+/// `EmissionGateBar`.
 pub(super) fn bar(at: &BlockState<'_>, (): ()) -> Option<FixedU128> {
     Some(FixedU128 { bits: emission::gate_bar(at.state).to_bits() })
 }
 
+/// `SubnetEmissionWeights`: how the subnet's alpha is split among burn, recycling, owner, validators and miners.
 pub(super) fn split(at: &BlockState<'_>, netuid: u16) -> Option<BoundedVec<u64>> {
     subnets::exists(at.state, netuid).then(|| BoundedVec(emission::split(at.state, netuid).parts().to_vec()))
 }

@@ -1,20 +1,26 @@
-//! The table of storage items. Each line has the name of an item, the parts of its keys, its default (`None` for an
-//! optional item), and how its value is read. Each part of a key is a hasher (`B`, `I` or `T`) and a function that
-//! lists the values of that part.
+//! The table of storage items. Each entry reads `Name[hasher lister, ..] = default, reader;`:
+//!
+//! - The brackets have the parts of the key. Each has a hasher, which is `B` (Blake2_128Concat), `I` (Identity) or `T`
+//!   (Twox64Concat), and a function that lists the values of that part, given the earlier parts.
+//! - The default is what clients use if there is no value. `None` declares an optional item.
+//! - The reader takes the state of a block and the key, and returns the value, if there is one.
+//!
+//! For example, `Keys[I netuids, I uids] = Some(NOBODY), |at, (netuid, uid)| ..` is a map from netuid and UID to a
+//! hotkey. Most listers and readers are in `readers.rs`.
 //!
 //! Deviations:
 //! - Timelocked weights are encrypted for this chain's own beacon. The rounds of that beacon are block heights.
-//! - `LastHotkeyEmissionOnNetuid` and `LastAdjustmentBlock` have values, although the public network writes neither.
+//! - `LastHotkeyEmissionOnNetuid` and `LastAdjustmentBlock` have values, although subtensor writes neither.
 //! - The pallet `Taonet` is an addition. Like the gRPC API, it shows the guardian and the guards as they will be in the
 //!   next block.
 
 use super::{
     Item, Part, emission, miners,
     readers::{
-        self, account, all_of, authorities, contract_words, contracts_with, filled, first_of, hotkeys,
+        self, account, all_of, all_second_of, authorities, contract_words, contracts_with, first_of, hotkeys,
         indices, last_adjustment, last_emission, last_of, last_rate_limited, lifecycle, locked, middle_of,
-        netuids, neuron, no_value, of_basket, of_network, of_params, of_state, of_subnet, of_vectors,
-        others_of, positive, rate_limit_keys, recent_blocks, recent_hash, safe_float, second_of, shares,
+        netuids, neuron, no_value, non_empty, of_basket, of_network, of_params, of_state, of_subnet,
+        of_vectors, positive, rate_limit_keys, recent_blocks, recent_hash, safe_float, second_of, shares,
         sqrt_price, timelocked_commits, uids, word,
     },
     records, timelocks,
@@ -62,7 +68,7 @@ use taonet_subnets::{
 /// The account that means "no account".
 const NOBODY: AccountId = AccountId([0; 32]);
 
-/// All items: those of the table below, and those that only the row of a parameter names.
+/// All items: those of the table below, and one for each parameter that names an item which is not in the table.
 pub(super) fn all() -> Vec<Item> {
     let mut all = Vec::from_iter(DECLARED.iter().map(|item| item()));
     for derived in Param::all().filter_map(of_param) {
@@ -73,24 +79,29 @@ pub(super) fn all() -> Vec<Item> {
     all
 }
 
+/// The storage item of a parameter; `None` if it has none.
 fn of_param(param: &'static Param) -> Option<Item> {
     let name = param.storage_item()?;
     let public = PublicType::of(param);
     let (pallet, name) = name.split_once('.').unwrap_or(("SubtensorModule", name));
+
+    // A parameter of subnets is a map by netuid. Subtensor does not use the same hasher for all of them.
     let parts: &[fn() -> Part] = match param.id {
         _ if param.scope == Scope::Network => &[],
         ParamId::liquid_alpha_enabled | ParamId::yuma3_enabled => &[|| Part::new(B, netuids)],
         ParamId::fee_rate | ParamId::mechanism_count | ParamId::reveal_period => &[|| Part::new(T, netuids)],
         _ => &[|| Part::new(I, netuids)],
     };
-    let types = (meta_type::<u16>(), (public.meta)());
+
+    let value_type = (public.meta)();
     let default = public.encode(param.default);
     let read = move |at: &BlockState<'_>, key: &[u8]| {
         let netuid = key.first_chunk().copied().map(u16::from_le_bytes);
         let value = added_params::value(at.state, netuid, param.id)?;
         netuid.is_none_or(|netuid| subnets::exists(at.state, netuid)).then(|| public.encode(value))
     };
-    Some(Item::encoded(pallet, name, parts, types, Some(default), Box::new(read)))
+
+    Some(Item::encoded(pallet, name, parts, meta_type::<u16>(), value_type, Some(default), Box::new(read)))
 }
 
 macro_rules! items {
@@ -125,7 +136,7 @@ items! {
     }
     EVM {
         AccountCodes[B contracts_with(keys::CODES)] = Some(Vec::new()),
-            |at, H160(address)| filled(contracts::code(at.state, Address(address)));
+            |at, H160(address)| non_empty(contracts::code(at.state, Address(address)));
         AccountStorages[B contracts_with(keys::CODES), B contract_words] = Some(Hash::ZERO),
             |at, (H160(address), index)| {
                 Some(ledger::contracts::storage(at.state, Address(address), index)).filter(|word| *word != Hash::ZERO)
@@ -155,7 +166,7 @@ items! {
     Proxy {
         Proxies[T all_of(keys::GRANTS)] = Some((BoundedVec(Vec::new()), 0)), proxies::grants;
         Announcements[T all_of(keys::ANNOUNCED_CALLS)] = Some((BoundedVec(Vec::new()), 0)), proxies::announcements;
-        // The public network clears this map at the end of every block.
+        // Subtensor clears this map at the end of every block.
         LastCallResult[T all_of(keys::GRANTS)] = None, no_value::<AccountId, Result<(), DispatchError>>;
         RealPaysFeeConsentV1[T first_of(keys::PAID_DELEGATES), T second_of(keys::PAID_DELEGATES)] = None,
             |at, (real, delegate)| ledger::proxies::real_pays_fee(at.state, &real, &delegate).then_some(());
@@ -292,7 +303,7 @@ items! {
         NullPruningTarget[I netuids] = None, |at, netuid| null::trim_target(at.state, netuid);
         SavedYumaMaxAllowedValidators[I netuids] = None, |at, netuid| null::saved_validators(at.state, netuid);
         LastYumaStepBlock[I netuids] = None, miners::last_yuma_epoch;
-        ConsensusByMechanism[I indices] = Some(Vec::new()), |at, index| filled(liquid::stored(at.state, index));
+        ConsensusByMechanism[I indices] = Some(Vec::new()), |at, index| non_empty(liquid::stored(at.state, index));
         LastPowRegistrationBlock[B all_of(keys::LAST_WORK)] = None, |at, hotkey| work::last(at.state, &hotkey);
         MinerCollateral[I netuids, B miners::hotkeys, B miners::coldkeys] = None, miners::entry;
         ColdkeyMinerCollateral[I netuids, B middle_of(keys::COLLATERAL)] = Some(0),
@@ -323,26 +334,26 @@ items! {
         Dividends[I netuids] = Some(Vec::new()), of_vectors(|vectors| vectors.dividends);
         ValidatorTrust[I netuids] = Some(Vec::new()), of_vectors(|vectors| vectors.validator_trust);
         Emission[I netuids] = Some(Vec::new()), of_vectors(|vectors| vectors.emission);
-        Incentive[I indices] = Some(Vec::new()), |at, index| filled(epochs::incentive(at.state, index));
-        LastUpdate[I indices] = Some(Vec::new()), |at, index| filled(epochs::last_update(at.state, index));
+        Incentive[I indices] = Some(Vec::new()), |at, index| non_empty(epochs::incentive(at.state, index));
+        LastUpdate[I indices] = Some(Vec::new()), |at, index| non_empty(epochs::last_update(at.state, index));
         Weights[I indices, I uids] = Some(Vec::new()),
-            |at, (index, uid)| filled(epochs::weights(at.state, index, uid));
-        Bonds[I indices, I uids] = Some(Vec::new()), |at, (index, uid)| filled(epochs::bonds(at.state, index, uid));
+            |at, (index, uid)| non_empty(epochs::weights(at.state, index, uid));
+        Bonds[I indices, I uids] = Some(Vec::new()), |at, (index, uid)| non_empty(epochs::bonds(at.state, index, uid));
         WeightCommits[T indices, T second_of(keys::HASH_COMMITS)] = None, |at, (index, hotkey)| {
             let commits = commits::by_hash(at.state, index, &hotkey).into_iter();
             // The order is that of SDK 10: the block comes before the epoch.
-            filled(commits.map(|one| (one.hash, one.block, one.epoch, 0u64)).collect())
+            non_empty(commits.map(|commit| (commit.hash, commit.block, commit.epoch, 0u64)).collect())
         };
         TimelockedWeightCommits[T indices, T second_of(keys::TIMELOCKED)] = Some(Vec::new()), timelocked_commits;
 
         // Hotkeys.
         Owner[B all_of(keys::OWNERS)] = Some(NOBODY), |at, hotkey| stakes::owner(at.state, &hotkey);
         Delegates[B all_of(keys::TAKES)] = Some(stakes::DEFAULT_TAKE), |at, hotkey| stakes::take(at.state, &hotkey);
-        TotalHotkeyAlpha[B others_of(keys::STAKE_POOLS), I netuids] = Some(0), |at, (hotkey, netuid)| {
+        TotalHotkeyAlpha[B all_second_of(keys::STAKE_POOLS), I netuids] = Some(0), |at, (hotkey, netuid)| {
             positive(stakes::hotkey_total(at.state, netuid, &hotkey).units())
         };
         // This is read from an earlier state: see `storage::earlier_block`.
-        TotalHotkeyAlphaLastEpoch[B others_of(keys::STAKE_POOLS), I netuids] = Some(0), |at, (hotkey, netuid)| {
+        TotalHotkeyAlphaLastEpoch[B all_second_of(keys::STAKE_POOLS), I netuids] = Some(0), |at, (hotkey, netuid)| {
             readers::last_epoch(at, netuid).map(|_| stakes::hotkey_total(at.state, netuid, &hotkey).units())
         };
         TotalAlphaStaked[I netuids] = Some(0), |at, netuid| {
@@ -350,30 +361,30 @@ items! {
             positive(stakes.fold(Alpha::ZERO, Alpha::saturating_add).units())
         };
         // SDK 9 computes a stake from its shares. Here a share is one alpha.
-        TotalHotkeyShares[B others_of(keys::STAKE_POOLS), I netuids] = Some(FixedU128 { bits: 0 }),
+        TotalHotkeyShares[B all_second_of(keys::STAKE_POOLS), I netuids] = Some(FixedU128 { bits: 0 }),
             |at, (hotkey, netuid)| shares(stakes::hotkey_total(at.state, netuid, &hotkey));
-        Alpha[B others_of(keys::STAKE_POOLS), B middle_of(keys::SHARE_ORDER), I last_of(keys::SHARE_ORDER)] =
+        Alpha[B all_second_of(keys::STAKE_POOLS), B middle_of(keys::SHARE_ORDER), I last_of(keys::SHARE_ORDER)] =
             Some(FixedU128 { bits: 0 }),
             |at, (hotkey, coldkey, netuid)| shares(stakes::stake(at.state, netuid, &hotkey, &coldkey));
-        ChildKeys[B others_of(keys::CHILDREN), I netuids] = Some(Vec::new()),
-            |at, (hotkey, netuid)| filled(children::children(at.state, netuid, &hotkey));
-        ParentKeys[B others_of(keys::PARENTS), I netuids] = Some(Vec::new()),
-            |at, (hotkey, netuid)| filled(children::parents(at.state, netuid, &hotkey));
+        ChildKeys[B all_second_of(keys::CHILDREN), I netuids] = Some(Vec::new()),
+            |at, (hotkey, netuid)| non_empty(children::children(at.state, netuid, &hotkey));
+        ParentKeys[B all_second_of(keys::PARENTS), I netuids] = Some(Vec::new()),
+            |at, (hotkey, netuid)| non_empty(children::parents(at.state, netuid, &hotkey));
         PendingChildKeys[I netuids, B second_of(keys::PENDING_CHILDREN)] = Some((Vec::new(), 0)),
             |at, (netuid, hotkey)| {
                 children::pending(at.state, netuid, &hotkey).map(|pending| (pending.children, pending.cool_down))
             };
         ChildkeyThresholdSuspended[B all_of(keys::SUSPENDED)] = None,
             |at, hotkey| suspension::is_suspended(at.state, &hotkey).then_some(());
-        ChildkeyTake[B others_of(keys::CHILDKEY_TAKES), I netuids] = Some(0),
+        ChildkeyTake[B all_second_of(keys::CHILDKEY_TAKES), I netuids] = Some(0),
             |at, (hotkey, netuid)| positive(children::take(at.state, netuid, &hotkey));
         RootClaimable[B first_of(keys::ROOT_RATES)] = Some(BTreeMap::new()), |at, hotkey| {
-            let rates = filled(claims::rates(at.state, &hotkey))?.into_iter();
+            let rates = non_empty(claims::rates(at.state, &hotkey))?.into_iter();
             Some(rates.map(|(netuid, rate)| (netuid, FixedI128 { bits: rate.to_bits() })).collect())
         };
-        TotalHotkeySharesV2[B others_of(keys::STAKE_POOLS), I netuids] = Some(SafeFloat::ZERO),
+        TotalHotkeySharesV2[B all_second_of(keys::STAKE_POOLS), I netuids] = Some(SafeFloat::ZERO),
             |at, (hotkey, netuid)| safe_float(stakes::share_pool(at.state, netuid, &hotkey).denominator);
-        AlphaV2[B others_of(keys::STAKE_POOLS), B middle_of(keys::SHARE_ORDER), I last_of(keys::SHARE_ORDER)] =
+        AlphaV2[B all_second_of(keys::STAKE_POOLS), B middle_of(keys::SHARE_ORDER), I last_of(keys::SHARE_ORDER)] =
             Some(SafeFloat::ZERO),
             |at, (hotkey, coldkey, netuid)| safe_float(stakes::share(at.state, netuid, &hotkey, &coldkey));
         AlphaDividendsPerSubnet[I netuids, B second_of(keys::STAKER_DIVIDENDS)] = Some(0),
@@ -390,9 +401,9 @@ items! {
 
         // Coldkeys.
         OwnedHotkeys[B first_of(keys::OWNED)] = Some(Vec::new()),
-            |at, coldkey| filled(stakes::owned_hotkeys(at.state, &coldkey));
+            |at, coldkey| non_empty(stakes::owned_hotkeys(at.state, &coldkey));
         StakingHotkeys[B first_of(keys::STAKING)] = Some(Vec::new()),
-            |at, coldkey| filled(stakes::staking_hotkeys(at.state, &coldkey));
+            |at, coldkey| non_empty(stakes::staking_hotkeys(at.state, &coldkey));
         AutoStakeDestination[B first_of(keys::AUTO_STAKE), I second_of(keys::AUTO_STAKE)] = None,
             |at, (coldkey, netuid)| stakes::auto_stake(at.state, &coldkey, netuid);
         LastHotkeySwapOnNetuid[I netuids, B second_of(keys::SUBNET_SWAP_CLOCKS)] = Some(0),
@@ -424,17 +435,18 @@ items! {
             |at, (hotkey, coldkey)| Some(baskets::watermark(at.state, &hotkey, &coldkey)).filter(|mark| *mark != 0);
         PendingBasketDeposits[B first_of(keys::BASKET_WAITING), I second_of(keys::BASKET_WAITING)] = Some(0),
             |at, (hotkey, netuid): (_, u16)| {
-                baskets::waiting(at.state, &hotkey).iter().find(|one| one.0 == netuid).map(|one| one.1.units())
+                let waiting = baskets::waiting(at.state, &hotkey);
+                waiting.iter().find(|(subnet, _)| *subnet == netuid).map(|(_, alpha)| alpha.units())
             };
 
         // Locks.
-        Lock[B others_of(keys::LOCKS), I netuids, B locked] = None, |at, (coldkey, netuid, hotkey)| {
-            let (of, lock) = locks::lock(at.state, netuid, &coldkey)?;
-            (of == hotkey).then(|| LockState::from(lock))
+        Lock[B all_second_of(keys::LOCKS), I netuids, B locked] = None, |at, (coldkey, netuid, hotkey)| {
+            let (locked_for, lock) = locks::lock(at.state, netuid, &coldkey)?;
+            (locked_for == hotkey).then(|| LockState::from(lock))
         };
         LockingColdkeys[I netuids, B middle_of(keys::LOCKERS), B last_of(keys::LOCKERS)] = None,
             |at, (netuid, hotkey, coldkey)| (locks::lock(at.state, netuid, &coldkey)?.0 == hotkey).then_some(());
-        DecayingLock[B others_of(keys::PERPETUAL_LOCKS), I netuids] = None,
+        DecayingLock[B all_second_of(keys::PERPETUAL_LOCKS), I netuids] = None,
             |at, (coldkey, netuid)| locks::is_perpetual(at.state, netuid, &coldkey).then_some(false);
         HotkeyLock[I netuids, B middle_of(keys::HOTKEY_LOCKS)] = None,
             |at, (netuid, hotkey)| locks::lock_sum(at.state, netuid, Some(&hotkey), true).map(LockState::from);
@@ -449,7 +461,7 @@ items! {
             ledger::evm_keys::of_uid(at.state, netuid, uid).map(|(address, block)| (H160(address.0), block))
         };
         AssociatedUidsByEvmAddress[T netuids, T readers::evm_addresses] = Some(BoundedVec(Vec::new())),
-            |at, (netuid, H160(key))| filled(ledger::evm_keys::uids(at.state, netuid, Address(key))).map(BoundedVec);
+            |at, (netuid, H160(key))| non_empty(ledger::evm_keys::uids(at.state, netuid, Address(key))).map(BoundedVec);
         VotingPower[I netuids, B readers::voters] = Some(0),
             |at, (netuid, hotkey)| voting_power::of_subnet(at.state, netuid)?.of_hotkeys.get(&hotkey).copied();
         TotalVotingPower[I netuids] = Some(0), |at, netuid| Some(voting_power::of_subnet(at.state, netuid)?.total());

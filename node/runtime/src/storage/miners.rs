@@ -15,13 +15,17 @@ public_types! {
     }
 }
 
+/// The consensus of a subnet; `None` for the default, which is Yuma.
 pub(super) fn epoch_consensus(at: &BlockState<'_>, netuid: u16) -> Option<EpochConsensus> {
     null::is_null(at.state, netuid).then_some(EpochConsensus::Null)
 }
 
+/// The block of the last epoch that ran Yuma. Only runtimes with the Null consensus show it.
 pub(super) fn last_yuma_epoch(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
-    let is_kept = added_params::runtime(at.state).null_consensus;
-    Some(null::last_yuma_epoch(at.state, netuid)).filter(|block| is_kept && *block > 0)
+    if !added_params::runtime(at.state).null_consensus {
+        return None;
+    }
+    Some(null::last_yuma_epoch(at.state, netuid)).filter(|block| *block > 0)
 }
 
 /// Whether clients read that a subnet allows a proof of work. Under runtime 425, that is a setting of the network.
@@ -44,6 +48,7 @@ pub(super) fn coldkeys(at: &BlockState<'_>, (netuid, hotkey): (u16, AccountId)) 
     all.filter(|(_, other, _)| *other == hotkey).map(|(coldkey, ..)| coldkey).collect()
 }
 
+/// The collateral that a coldkey has with a hotkey on a subnet.
 pub(super) fn entry(
     at: &BlockState<'_>,
     (netuid, hotkey, coldkey): (u16, AccountId, AccountId),
@@ -56,6 +61,7 @@ pub(super) fn entry(
     })
 }
 
+/// The hotkeys with which a coldkey has collateral on a subnet.
 pub(super) fn hotkeys_of(
     at: &BlockState<'_>,
     (netuid, coldkey): (u16, AccountId),

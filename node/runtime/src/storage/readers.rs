@@ -1,4 +1,8 @@
 //! The functions with which the table of [`items`](super::items) lists keys and reads values.
+//!
+//! All take the state of a block and a key, which is a tuple if it has several parts, and `()` if it has none. A
+//! *lister* gets the earlier parts of a key, and returns all values of the next part. A *reader* gets the whole key,
+//! and returns the value. It returns `None` if there is none, and clients then use the item's default.
 
 use super::types::{AccountInfo, Hyperparameter, RateLimitKey, SafeFloat, TimelockedCommit, block_number};
 use crate::BlockState;
@@ -38,7 +42,7 @@ pub(super) fn first_of<A: Key, B: Key>(table: Keys<(A, B)>) -> impl Fn(&BlockSta
 }
 
 /// The second fields of all keys.
-pub(super) fn others_of<A: Key, B: Key>(table: Keys<(A, B)>) -> impl Fn(&BlockState<'_>, ()) -> Vec<B> {
+pub(super) fn all_second_of<A: Key, B: Key>(table: Keys<(A, B)>) -> impl Fn(&BlockState<'_>, ()) -> Vec<B> {
     move |at: &BlockState<'_>, ()| table.list(at.state, &()).into_iter().map(|key| key.1).collect()
 }
 
@@ -126,7 +130,7 @@ pub(super) fn of_vectors<V>(read: fn(Vectors) -> V) -> impl Fn(&BlockState<'_>, 
 }
 
 /// A list, if it is not empty.
-pub(super) fn filled<V>(list: Vec<V>) -> Option<Vec<V>> {
+pub(super) fn non_empty<V>(list: Vec<V>) -> Option<Vec<V>> {
     (!list.is_empty()).then_some(list)
 }
 
@@ -145,6 +149,7 @@ pub(super) fn no_value<K, V>(_: &BlockState<'_>, _: K) -> Option<V> {
     None
 }
 
+/// The nonce and the balances of an account; `None` if all are 0.
 pub(super) fn account(at: &BlockState<'_>, account: AccountId) -> Option<AccountInfo> {
     let nonce = accounts::nonce(at.state, &account);
     let balance = accounts::balance(at.state, &account);
@@ -160,11 +165,15 @@ pub(super) fn neuron(at: &BlockState<'_>, netuid: u16, uid: u16) -> Option<Neuro
 /// The square root of the price of alpha; `None` before the first trade.
 pub(super) fn sqrt_price(at: &BlockState<'_>, netuid: u16) -> Option<FixedU128> {
     let pool = subnets::state_of(at.state, netuid)?.pool;
-    let bits = pool.initialised.then(|| pool.price().to_bits())?;
+    if !pool.initialised {
+        return None;
+    }
+    let bits = pool.price().to_bits();
+
     // This is the square root of `bits * 2^64`. For precision, `bits` is shifted left as far as possible before the
     // root is taken, and the rest of the factor is applied afterwards.
-    let inside = (bits.leading_zeros() / 2).min(32);
-    Some(FixedU128 { bits: (bits << (2 * inside)).isqrt() << (32 - inside) })
+    let shift = (bits.leading_zeros() / 2).min(32);
+    Some(FixedU128 { bits: (bits << (2 * shift)).isqrt() << (32 - shift) })
 }
 
 /// The block in which the price of registrations was last adjusted; only for subnets that adjust the price at fixed
@@ -180,11 +189,11 @@ pub(super) fn timelocked_commits(
     (index, epoch): (u16, u64),
 ) -> Option<Vec<TimelockedCommit>> {
     let all = commits::timelocked(at.state, index, epoch).into_iter();
-    let commit = |one: commits::Timelocked| {
-        let sealed = commits::sealed(at.state, index, epoch, &one);
-        (one.hotkey, one.block, BoundedVec(sealed), one.round)
+    let convert = |commit: commits::Timelocked| {
+        let sealed = commits::sealed(at.state, index, epoch, &commit);
+        (commit.hotkey, commit.block, BoundedVec(sealed), commit.round)
     };
-    filled(all.map(commit).collect())
+    non_empty(all.map(convert).collect())
 }
 
 /// The genesis, and the blocks before this one whose hashes the state has.
@@ -217,7 +226,7 @@ pub(super) fn contract_words(at: &BlockState<'_>, H160(address): H160) -> Vec<Ha
     second_of(keys::CONTRACT_STORAGE)(at, Address(address))
 }
 
-/// A number of the EVM.
+/// A number as a 256-bit word of the EVM.
 pub(super) fn word(number: u128) -> U256 {
     let half = |bits: u128| u64::try_from(bits & u128::from(u64::MAX)).unwrap_or_default();
     U256([half(number), half(number >> 64), 0, 0])
@@ -238,11 +247,17 @@ taonet_chain::public_types! {
 pub(super) fn lifecycle(at: &BlockState<'_>, netuid: u16) -> Option<SubnetLifecycleState> {
     let is_started =
         subnets::state_of(at.state, netuid)?.first_emission_block.is_some() || netuid == subnets::ROOT;
-    Some(match subnets::is_dissolving(at.state, netuid) {
-        true if is_dissolution_pending(at.state, netuid) => SubnetLifecycleState::PendingDissolution,
-        true => SubnetLifecycleState::Dissolving,
-        false if is_started => SubnetLifecycleState::Started,
-        false => SubnetLifecycleState::Registered,
+
+    Some(if subnets::is_dissolving(at.state, netuid) {
+        if is_dissolution_pending(at.state, netuid) {
+            SubnetLifecycleState::PendingDissolution
+        } else {
+            SubnetLifecycleState::Dissolving
+        }
+    } else if is_started {
+        SubnetLifecycleState::Started
+    } else {
+        SubnetLifecycleState::Registered
     })
 }
 
@@ -256,14 +271,17 @@ pub(super) fn last_epoch(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
     positive(subnets::state_of(at.state, netuid)?.clock.last_step_block)
 }
 
+/// What a hotkey has earned in the last epoch of a subnet.
 pub(super) fn last_emission(at: &BlockState<'_>, (hotkey, netuid): (AccountId, u16)) -> Option<u64> {
     let uid = neurons::uid(at.state, netuid, &hotkey)?;
     epochs::emission(at.state, netuid).get(usize::from(uid)).copied().and_then(positive)
 }
 
+/// A subnet's owner may change each hyperparameter only so often. This maps subtensor's name for each such rate limit
+/// to the parameter under which taonet records the block of the last change.
 macro_rules! owner_clocks {
     ($($name:ident $param:ident),*) => {
-        /// The changes that an owner must wait between.
+        /// The hyperparameters whose changes are rate-limited.
         const LIMITED: &[fn() -> Hyperparameter] = &[$(|| Hyperparameter::$name,)* || Hyperparameter::TriggerEpoch];
 
         /// The parameter whose clock records a change.
@@ -292,14 +310,17 @@ owner_clocks! {
     LiquidAlphaConsensusMode liquid_alpha_consensus_mode, EpochConsensus epoch_consensus
 }
 
+/// The keys of `LastRateLimitedBlock` that may have a value.
 pub(super) fn rate_limit_keys(at: &BlockState<'_>, (): ()) -> Vec<RateLimitKey> {
     let mut all = vec![RateLimitKey::NetworkLastRegistered];
     all.extend(all_of(keys::HOTKEY_SWAP_CLOCKS)(at, ()).into_iter().map(RateLimitKey::LastTxBlock));
     all.extend(all_of(keys::TAKE_SET_AT)(at, ()).into_iter().map(RateLimitKey::LastTxBlockDelegateTake));
+
     for netuid in netuids(at, ()) {
         all.extend(LIMITED.iter().map(|name| RateLimitKey::OwnerHyperparamUpdate(netuid, name())));
         all.push(RateLimitKey::SetSNOwnerHotkey(netuid));
     }
+
     all
 }
 

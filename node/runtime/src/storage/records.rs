@@ -1,7 +1,7 @@
-//! The items that show the chain's [`records`].
+//! The storage items that show the chain's [`records`]: facts about the past that are kept only for clients to read.
 //!
-//! A network of an older revision keeps no records. It refuses to read the items of [`ONLY_RECORDED`], because an
-//! empty answer would look like a fact. The other items show what its state still tells.
+//! A network of an older revision keeps no records. There, reading an item of [`ONLY_RECORDED`] is an error, because a
+//! client would mistake an empty answer for the truth. The other items are approximated from the current state.
 
 use super::{PREFIX_BYTES, raw_prefix, readers::positive, types::block_number};
 use crate::BlockState;
@@ -18,7 +18,7 @@ use taonet_chain::{
 use taonet_node::ApiError;
 use taonet_subnets::{emission::FlowAverages, fixed::I64F64};
 
-/// The items of `SubtensorModule` that nothing but a record can answer.
+/// The items of `SubtensorModule` that cannot be approximated without records.
 const ONLY_RECORDED: [&str; 6] = [
     "AlphaDividendsPerSubnet",
     "RootAlphaDividendsPerSubnet",
@@ -30,9 +30,11 @@ const ONLY_RECORDED: [&str; 6] = [
 
 /// Refuses a raw key, or the start of one, if the network cannot know its value.
 pub(crate) fn check(at: &BlockState<'_>, key: &[u8]) -> Result<(), ApiError> {
-    let Some(prefix) = key.get(..PREFIX_BYTES).filter(|_| !records::are_kept(at.state)) else {
+    let Some(prefix) = key.get(..PREFIX_BYTES) else { return Ok(()) };
+    if records::are_kept(at.state) {
         return Ok(());
-    };
+    }
+
     match ONLY_RECORDED.iter().find(|name| raw_prefix("SubtensorModule", name) == prefix) {
         Some(name) => Err(ApiError::invalid(
             format!("this network has the rules of an older revision, which do not record {name}"),
@@ -48,7 +50,7 @@ pub(super) fn burned(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
     positive(read(at.state, netuid).units())
 }
 
-/// The block of a dispute. Without a record, this is the block in which the swap is due.
+/// The block in which a coldkey swap was disputed. Without a record, this is the block in which the swap is due.
 pub(super) fn dispute(at: &BlockState<'_>, coldkey: AccountId) -> Option<u32> {
     let swap = swaps::announcement(at.state, &coldkey).filter(|swap| swap.disputed)?;
     Some(block_number(records::dispute(at.state, &coldkey).unwrap_or(swap.executable_at)))
@@ -63,7 +65,9 @@ pub(super) fn resetters(at: &BlockState<'_>, netuid: u16) -> Vec<AccountId> {
 /// The block of the last reset of a hotkey's bonds. Without a record, only the newest commitment can tell it.
 pub(super) fn last_bonds_reset(at: &BlockState<'_>, (netuid, hotkey): (u16, AccountId)) -> Option<u32> {
     let newest = identities::commitment(at.state, netuid, &hotkey);
-    let newest = newest.filter(|one| one.fields.contains(&Field::ResetBonds)).map(|one| one.block);
+    let newest = newest
+        .filter(|commitment| commitment.fields.contains(&Field::ResetBonds))
+        .map(|commitment| commitment.block);
     identities::bonds_reset(at.state, netuid, &hotkey).or(newest).map(block_number)
 }
 
@@ -72,7 +76,12 @@ pub(super) fn flow(
     part: fn(FlowAverages) -> I64F64,
 ) -> impl Fn(&BlockState<'_>, u16) -> Option<(u64, FixedI128)> {
     move |at: &BlockState<'_>, netuid| {
-        let average = part(subnets::state_of(at.state, netuid).filter(|_| netuid != ROOT)?.flow_averages);
+        let subnet = subnets::state_of(at.state, netuid)?;
+        if netuid == ROOT {
+            return None;
+        }
+
+        let average = part(subnet.flow_averages);
         Some((
             records::flow_update(at.state, netuid).unwrap_or(at.height),
             FixedI128 { bits: average.to_bits() },

@@ -1,6 +1,6 @@
 //! Reads the storage items of timelocks, and of the beacon that opens them.
 //!
-//! Deviation: every round has the pulse of drand's round 1, which opens all that is encrypted for this network.
+//! Deviation: every round has the signature of drand's round 1. It decrypts everything that is encrypted for taonet.
 
 use super::types::block_number;
 use crate::BlockState;
@@ -17,6 +17,7 @@ pub(super) fn recent_rounds(at: &BlockState<'_>, (): ()) -> Vec<u64> {
     (at.height.saturating_sub(KNOWN_BLOCKS) + 1..=at.height).collect()
 }
 
+/// The beacon's pulse of a round; `None` if that round has not come yet.
 pub(super) fn pulse(at: &BlockState<'_>, round: u64) -> Option<Pulse> {
     (round > 0 && Due::of(round, at.height).has_come(at.height, at.timestamp_ms)).then(|| Pulse {
         round,
@@ -31,11 +32,13 @@ pub(super) fn committers(at: &BlockState<'_>, netuid: u16) -> Vec<AccountId> {
     all.map(|(_, hotkey)| hotkey).collect::<BTreeSet<_>>().into_iter().collect()
 }
 
+/// The block of a hotkey's last commitment, even if that has been revealed and removed since.
 pub(super) fn last_commitment(at: &BlockState<'_>, (netuid, hotkey): (u16, AccountId)) -> Option<u32> {
-    let standing = identities::commitment(at.state, netuid, &hotkey).map(|commitment| commitment.block);
-    standing.or_else(|| Some(timelocks::revealed(at.state, netuid, &hotkey)?.committed)).map(block_number)
+    let current = identities::commitment(at.state, netuid, &hotkey).map(|commitment| commitment.block);
+    current.or_else(|| Some(timelocks::revealed(at.state, netuid, &hotkey)?.committed)).map(block_number)
 }
 
+/// The revealed commitments of a hotkey.
 pub(super) fn revealed(
     at: &BlockState<'_>,
     (netuid, hotkey): (u16, AccountId),

@@ -1,5 +1,5 @@
-//! Values of the storage, with the names and the order that their fields have on the public network. The values of the
-//! pallet `Taonet` use the names of the gRPC API.
+//! Values of the storage, with the names and the order that their fields have in subtensor. The values of the pallet
+//! `Taonet` use the names of the gRPC API.
 
 use taonet_chain::{
     AccountId, Call,
@@ -49,8 +49,8 @@ impl SafeFloat {
 }
 
 impl AccountInfo {
-    /// Only a reserved balance holds a reference to an account here. Every account of the public network has the
-    /// highest flag.
+    /// `consumers` and `providers` are Substrate's reference counts; here they only show whether a balance exists. The
+    /// highest bit of the flags is set, as it is for every account on mainnet.
     pub(super) fn new(nonce: u64, free: u64, reserved: u64) -> AccountInfo {
         let data = AccountData { free, reserved, frozen: 0, flags: ExtraFlags(1 << 127) };
         let nonce = u32::try_from(nonce).unwrap_or(u32::MAX);
@@ -138,6 +138,7 @@ pub(super) struct ChainIdentityV2 {
     additional: Vec<u8>,
 }
 
+/// Builds `$type` from the listed string fields of `$identity`, converting each to bytes.
 macro_rules! in_bytes {
     ($type:ident from $identity:ident: $($field:ident),*) => {
         $type { $($field: $identity.$field.into_bytes()),* }
@@ -208,7 +209,7 @@ pub(super) struct Balancer {
     pub(super) quote: u64,
 }
 
-/// A height as the `u32` that the public network uses.
+/// A height as the `u32` that subtensor uses.
 pub(crate) fn block_number(height: u64) -> u32 {
     u32::try_from(height).unwrap_or(u32::MAX)
 }
@@ -257,7 +258,8 @@ pub(super) struct ProposalInfo {
 impl ProposalInfo {
     pub(super) fn read(at: &BlockState<'_>, number: u32) -> Option<ProposalInfo> {
         let proposal = proposals::proposal(at.state, number)?;
-        let shown = |call: &Call| (call.name().to_owned(), arguments(call).to_string());
+        let convert = |call: &Call| (call.name().to_owned(), arguments(call).to_string());
+
         Some(ProposalInfo {
             proposer: proposal.proposer,
             deposit: proposal.deposit.units(),
@@ -271,7 +273,7 @@ impl ProposalInfo {
             quorum: proposal.quorum().units(),
             passing: proposal.is_passing(),
             failure: proposal.failure.map(|(index, error)| (index, error.name().to_owned())),
-            calls: proposals::calls(at.state, number).iter().map(|inner| shown(inner.call())).collect(),
+            calls: proposals::calls(at.state, number).iter().map(|inner| convert(inner.call())).collect(),
         })
     }
 }
@@ -297,12 +299,14 @@ struct GuardTermsInfo {
 impl GuardInfo {
     pub(super) fn read(at: &BlockState<'_>, coldkey: AccountId) -> Option<GuardInfo> {
         let guard = guards::guard(at.state, &coldkey, at.next_height());
-        let shown = |GuardTerms { daily, rescuer }| GuardTermsInfo { daily: daily.map(Tao::units), rescuer };
+        let convert =
+            |GuardTerms { daily, rescuer }| GuardTermsInfo { daily: daily.map(Tao::units), rescuer };
         let (pending, pending_from) = guard.pending.unzip();
+
         (guard.terms != GuardTerms::default()).then(|| GuardInfo {
-            terms: shown(guard.terms),
+            terms: convert(guard.terms),
             allowance: guard.allowance().map(Tao::units),
-            pending: pending.map(shown),
+            pending: pending.map(convert),
             pending_from,
         })
     }

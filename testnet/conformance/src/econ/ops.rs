@@ -1,7 +1,7 @@
 //! Reads the operations of a recorded run: the calls of users, and what the recording tool wrote directly.
 
 use crate::{
-    Outcome,
+    Fallible,
     record::{Fields, read},
 };
 use serde_json::Value;
@@ -12,9 +12,11 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::{Alpha, Tao};
 
-pub(super) fn call(name: &str, op: &Fields<'_>) -> Outcome<Call> {
+/// The call that subtensor names `name`, with the arguments in `op`.
+pub(super) fn call(name: &str, op: &Fields<'_>) -> Fallible<Call> {
     use Call::*;
     let tempo = || op.get::<u16>("tempo").map(i128::from);
+
     Ok(match name {
         "transfer" => read!(op, Transfer { to: "dest", amount }),
         "add_stake" => read!(op, AddStake { hotkey, netuid, amount }),
@@ -62,7 +64,7 @@ pub(super) fn call(name: &str, op: &Fields<'_>) -> Outcome<Call> {
         "set_children" => read!(op, SetChildren { hotkey, netuid, children }),
         "set_childkey_take" => read!(op, SetChildkeyTake { hotkey, netuid, take }),
         "set_auto_parent_delegation_enabled" => read!(op, SetAutoParentDelegationEnabled { hotkey, enabled }),
-        // On the public network, `register` ignores its proof of work and acts like `burned_register`.
+        // In subtensor, `register` ignores its proof of work and acts like `burned_register`.
         "burned_register" | "register" => read!(op, BurnedRegister { netuid, hotkey }),
         "register_limit" => read!(op, RegisterLimit { netuid, hotkey, limit: "limit_price" }),
         "root_register" => read!(op, RootRegister { hotkey }),
@@ -83,7 +85,7 @@ pub(super) fn call(name: &str, op: &Fields<'_>) -> Outcome<Call> {
     })
 }
 
-fn claim_type(op: &Fields<'_>) -> Outcome<RootClaimType> {
+fn claim_type(op: &Fields<'_>) -> Fallible<RootClaimType> {
     Ok(match op.get::<String>("type")?.as_str() {
         "swap" => RootClaimType::Swap,
         "keep" => RootClaimType::Keep,
@@ -123,9 +125,10 @@ const ALIASES: &[(&str, &str)] = &[
 ];
 
 /// The direct writes of a `set` operation. Its `param` names a parameter, or a state entry that no call can set.
-pub(super) fn set(op: &Fields<'_>) -> Outcome<Vec<Write>> {
+pub(super) fn set(op: &Fields<'_>) -> Fallible<Vec<Write>> {
     let value = || Fields::new(op.value("value"), &[], false);
     let netuid = || op.get("netuid");
+
     Ok(vec![match op.get::<String>("param")?.as_str() {
         "pool_override" => read!(value()?, Write::Pool {
             tao: "tao_reserve", alpha: "alpha_in", alpha_out, moving_price: "moving_price_bits"; netuid = netuid()?
@@ -145,9 +148,11 @@ pub(super) fn set(op: &Fields<'_>) -> Outcome<Vec<Write>> {
     }])
 }
 
-fn param(op: &Fields<'_>, name: &str, written: &Value) -> Outcome<Write> {
+/// The write that sets the parameter `name` to the value `written`.
+fn param(op: &Fields<'_>, name: &str, written: &Value) -> Fallible<Write> {
     let param = find_param(name).ok_or_else(|| format!("the parameter {name:?} is not known"))?;
     let netuid = if param.scope == Scope::Network { None } else { Some(op.get("netuid")?) };
+
     // A value is a number or a boolean, and may be written as a string. `recycle_withheld` is written as "recycle" or
     // "burn".
     let value = match written {
@@ -160,6 +165,7 @@ fn param(op: &Fields<'_>, name: &str, written: &Value) -> Outcome<Write> {
         },
         _ => None,
     };
+
     let value = value.ok_or_else(|| format!("invalid value {written} for {param}"))?;
     Ok(Write::Param { netuid, param: param.id, value })
 }

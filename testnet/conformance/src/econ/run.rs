@@ -6,7 +6,7 @@
 //! 2. the users' calls are executed through `dispatch`, and each result is compared. If the recording tool wrote to the
 //!    state directly, [`taonet_chain::conformance`] repeats that write. A take outside its range needs [`take_guard`];
 //! 3. the state is compared, if the run recorded it for this block;
-//! 4. the invariants of economics.md section 5 are checked. If a subnet's pool was written directly, the TAO and alpha
+//! 4. the ledger's invariants are checked. If a subnet's pool was written directly, the TAO and alpha
 //!    totals of that subnet are not checked.
 //!
 //! One block is one case. A run stops at the first block that differs, because the difference would carry over into all
@@ -17,7 +17,7 @@ use super::{
     take_guard,
 };
 use crate::{
-    Case, Cases, Outcome,
+    Case, Cases, Fallible,
     record::{Fields, Recorded, Results, account, object, read, results},
 };
 use serde::Deserialize;
@@ -61,15 +61,17 @@ struct Step {
 }
 
 /// Replays a file of blocks.
-pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Outcome {
+pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Fallible {
     if let Some((name, _)) = root.iter().find(|(name, content)| *name != "steps" && !content.is_string()) {
         return Err(format!("{name:?} is neither the list of steps nor a remark").into());
     }
+
     let steps = Vec::<Step>::deserialize(&root["steps"])?;
     if !steps.is_sorted_by(|a, b| a.block < b.block) {
         return Err("its blocks are not in ascending order".into());
     }
     let last = steps.last().ok_or("it has no steps")?.block;
+
     // A network with only the root subnet.
     let genesis = Genesis::mainnet(MainnetOptions {
         id: "run".to_owned(),
@@ -80,15 +82,17 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Outcome {
     })
     .with_newest_revision();
     let mut state = MemoryChain::new(&genesis)?.state;
-    let mut history = History::default();
+    let mut run_state = RunState::default();
     let mut steps = steps.into_iter().peekable();
+
     for number in 0..=last {
         let step = steps.next_if(|step| step.block == number).unwrap_or_default();
         let mut block = Overlay::new(&state);
         let agrees =
-            cases.case(&format!("block {number}"), |case| history.block(case, &mut block, number, &step));
+            cases.case(&format!("block {number}"), |case| run_state.block(case, &mut block, number, &step));
         let changes = block.into_changes();
         state.apply(&changes);
+
         if !agrees {
             if number < last {
                 cases.skip(&format!("blocks {} to {last}, as block {number} differs", number + 1));
@@ -101,7 +105,7 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Outcome {
 
 /// What a run must remember besides the state of the chain.
 #[derive(Default)]
-struct History {
+struct RunState {
     /// How often each netuid was created.
     created: BTreeMap<u16, u64>,
     /// The subnets whose reserves were written directly. A direct write moves no TAO, so the balance of such a subnet's
@@ -109,24 +113,28 @@ struct History {
     unbacked: BTreeSet<u16>,
 }
 
-impl History {
+impl RunState {
     /// Executes a block on `state`, and compares the results with the recording.
-    fn block(&mut self, case: &mut Case, state: &mut Overlay<'_>, number: u64, step: &Step) -> Outcome {
+    fn block(&mut self, case: &mut Case, state: &mut Overlay<'_>, number: u64, step: &Step) -> Fallible {
         let block = BlockContext {
             number,
             author: Some(account(AUTHOR)),
             parent_hash: Hash(Sha256::digest(number.to_le_bytes()).into()),
         };
+
         if number > 0 {
             execute_step(case, state, &block, &step.epochs)?;
         }
+
         for (position, op) in step.ops.iter().enumerate() {
             let place = format!("ops[{position}] {}", op["op"].as_str().unwrap_or_default());
             self.execute(case, state, &block, op, &place)?;
         }
+
         if let Some(expected) = &step.state {
             compare_state(case, state, expected, "state")?;
         }
+
         let broken: Vec<String> = violations(state)
             .iter()
             .filter(|found| !self.is_expected(found))
@@ -144,9 +152,10 @@ impl History {
         block: &BlockContext,
         op: &Value,
         place: &str,
-    ) -> Outcome {
+    ) -> Fallible {
         let fields = Fields::new(op, &[], false)?;
         let name: String = fields.get("op")?;
+
         let writes = match name.as_str() {
             // The genesis creates root.
             "create_root" => return Ok(()),
@@ -170,6 +179,7 @@ impl History {
                     let cost = query::lock_cost(state, block.number).write();
                     case.equal(&format!("{place} lock_cost_before"), &op["lock_cost_before"], &cost);
                 }
+
                 // A call without an origin comes from the sudo account.
                 let origin = fields.get::<Option<AccountId>>("origin")?.unwrap_or_default();
                 let (expected, result) = take_guard::replay(state, &call, &op["result"], |state| {
@@ -177,6 +187,7 @@ impl History {
                 })?;
                 let got = result.as_ref().map_or_else(|error| error.name(), |_| "Ok");
                 case.equal(&format!("{place} result"), &expected, &got.into());
+
                 for event in result.unwrap_or_default() {
                     if let Event::NetworkAdded { netuid, .. } = event {
                         *self.created.entry(netuid).or_default() += 1;
@@ -185,6 +196,7 @@ impl History {
                 return Ok(());
             }
         };
+
         for change in writes {
             if let Write::Pool { netuid, .. } = change {
                 self.unbacked.insert(netuid);
@@ -207,7 +219,12 @@ impl History {
 }
 
 /// Executes the block step with the recorded outcome of each epoch, and compares what the epochs distributed.
-fn execute_step(case: &mut Case, state: &mut Overlay<'_>, block: &BlockContext, epochs: &[Value]) -> Outcome {
+fn execute_step(
+    case: &mut Case,
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    epochs: &[Value],
+) -> Fallible {
     const OUTCOME: &str = "epoch_output_hotkey_incentive_dividend";
     let mut outcomes = BTreeMap::new();
     for epoch in epochs {
@@ -216,6 +233,8 @@ fn execute_step(case: &mut Case, state: &mut Overlay<'_>, block: &BlockContext, 
         let neurons: Vec<(AccountId, Alpha, u64)> = epoch.get(OUTCOME)?;
         outcomes.insert(epoch.get::<u16>("netuid")?, neurons.into_iter().map(earned).collect::<Vec<_>>());
     }
+
+    // This takes the place of Yuma consensus in the block step.
     let replay = |state: &mut Overlay<'_>, netuid: u16, _: u64, _: Alpha| {
         let earnings = outcomes.get(&netuid).cloned().unwrap_or_default();
         record_epoch(state, netuid, &earnings);
@@ -223,6 +242,7 @@ fn execute_step(case: &mut Case, state: &mut Overlay<'_>, block: &BlockContext, 
     };
     let mut events = Vec::new();
     step_observed(state, block, &replay, &mut events);
+
     let ran = events.iter().filter_map(|event| {
         let StepEvent::Took { netuid, pending } = event else { return None };
         let mut results = results! {
@@ -237,6 +257,7 @@ fn execute_step(case: &mut Case, state: &mut Overlay<'_>, block: &BlockContext, 
         results.extend(recorded.map(|epoch| (OUTCOME, epoch[OUTCOME].clone())));
         Some(object(results))
     });
+
     case.equal("epochs", &Value::Array(epochs.to_vec()), &ran.collect());
     Ok(())
 }
@@ -280,7 +301,7 @@ const ZERO_IS_NONE: [&str; 2] = ["balances", "hotkey_totals"];
 
 /// Compares a recorded state with the state of the chain. A recorded table lists all of its rows, and the first columns
 /// of a row are its key. Each missing, additional or different row is reported with its key.
-fn compare_state(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Outcome {
+fn compare_state(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Fallible {
     for (name, expected) in expected.as_object().ok_or("a state is an object of tables")? {
         let place = format!("{place}.{name}");
         match name.as_str() {
@@ -298,7 +319,7 @@ fn compare_state(case: &mut Case, state: &dyn StateRead, expected: &Value, place
 }
 
 /// Compares the fields that `expected` has.
-fn compare_fields(case: &mut Case, place: &str, expected: &Value, got: &Results) -> Outcome {
+fn compare_fields(case: &mut Case, place: &str, expected: &Value, got: &Results) -> Fallible {
     for (name, value) in expected.as_object().ok_or("not an object of fields")? {
         let found = got.iter().find(|(known, _)| known == name);
         case.equal(&format!("{place}.{name}"), value, found.map_or(&Value::Null, |(_, value)| value));
@@ -306,10 +327,11 @@ fn compare_fields(case: &mut Case, place: &str, expected: &Value, got: &Results)
     Ok(())
 }
 
-fn compare_subnets(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Outcome {
+fn compare_subnets(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Fallible {
     let recorded = expected.as_array().ok_or("not a list of subnets")?;
     let netuids = recorded.iter().map(|subnet| subnet["netuid"].clone()).collect();
     case.equal(&format!("{place}: netuids"), &netuids, &subnets::netuids(state).write());
+
     for (netuid, subnet) in subnets::states(state) {
         if let Some(expected) = recorded.iter().find(|recorded| recorded["netuid"] == netuid) {
             let fields = subnet_fields(state, netuid, &subnet);
@@ -319,7 +341,7 @@ fn compare_subnets(case: &mut Case, state: &dyn StateRead, expected: &Value, pla
     Ok(())
 }
 
-/// Compares a list of rows by their keys.
+/// Compares two lists of rows. The first `key` columns of a row are its key, and the next column is its value.
 fn compare_rows(
     case: &mut Case,
     place: &str,
@@ -327,28 +349,33 @@ fn compare_rows(
     zero_is_none: bool,
     expected: &Value,
     got: &[Value],
-) -> Outcome {
-    let by_key = |rows: &[Value]| -> Outcome<BTreeMap<Vec<u64>, Value>> {
+) -> Fallible {
+    let by_key = |rows: &[Value]| -> Fallible<BTreeMap<Vec<u64>, Value>> {
         rows.iter().map(|row| Ok((key_of(row, key)?, row.clone()))).collect()
     };
+
     let expected = by_key(expected.as_array().ok_or("not a list of rows")?)?;
     let got = by_key(got)?;
+
+    // A row that only one side has is a difference, unless its value is 0 and that counts as no row.
     let differ = |key_values: &&Vec<u64>| match (expected.get(*key_values), got.get(*key_values)) {
         (Some(row), None) | (None, Some(row)) => !(zero_is_none && row[key] == 0),
         (expected, got) => expected != got,
     };
     let keys: BTreeSet<&Vec<u64>> = expected.keys().chain(got.keys()).collect();
     let differing: Vec<&Vec<u64>> = keys.into_iter().filter(differ).collect();
+
     for key in differing.iter().take(MAX_REPORTED) {
         let row = |rows: &BTreeMap<Vec<u64>, Value>| rows.get(*key).cloned().unwrap_or_default();
         case.equal(&format!("{place}{key:?}"), &row(&expected), &row(&got));
     }
+
     let more = differing.len().saturating_sub(MAX_REPORTED);
     case.equal(&format!("{place}: further rows that differ"), &0.into(), &more.into());
     Ok(())
 }
 
-fn key_of(row: &Value, columns: usize) -> Outcome<Vec<u64>> {
+fn key_of(row: &Value, columns: usize) -> Fallible<Vec<u64>> {
     let key = row.as_array().and_then(|row| row.get(..columns)?.iter().map(Value::as_u64).collect());
     key.ok_or_else(|| format!("{row} does not start with {columns} numbers").into())
 }
@@ -398,19 +425,20 @@ fn subnet_fields(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Re
 
 /// The fields that a run records for a newly created subnet. `created` counts how often the netuid has been used.
 fn new_subnet(state: &dyn StateRead, netuid: u16, created: u64) -> Results {
-    let (Some(subnet), Some(changing)) = (subnets::subnet(state, netuid), subnets::state_of(state, netuid))
+    let (Some(subnet), Some(current)) = (subnets::subnet(state, netuid), subnets::state_of(state, netuid))
     else {
         return results! { netuid: None::<u16> };
     };
+
     results! {
         netuid: netuid,
-        alpha_in: changing.pool.alpha,
+        alpha_in: current.pool.alpha,
         emission_enabled: params::subnet(state, netuid).emission_enabled,
-        last_epoch_block: changing.clock.last_epoch_block,
+        last_epoch_block: current.clock.last_epoch_block,
         locked: subnet.locked,
         registered_counter: created,
         symbol: subnet.symbol,
-        tao_reserve: changing.pool.tao,
+        tao_reserve: current.pool.tao,
     }
 }
 

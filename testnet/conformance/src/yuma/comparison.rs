@@ -1,4 +1,5 @@
-//! Runs the vectors of Yuma consensus with both versions, and says which of them differs from a vector.
+//! Runs the vectors of Yuma consensus with both implementations, the fast one and the reference, and reports which of
+//! them differs from a vector.
 
 use super::{
     run_with,
@@ -60,8 +61,9 @@ impl Comparison {
     }
 
     fn failed_only_in_reference(&self) -> u64 {
-        let [fast, reference] = [&self.fast, &self.reference]
-            .map(|report| BTreeSet::from_iter(report.failures.iter().map(|one| (&one.file, &one.case))));
+        let [fast, reference] = [&self.fast, &self.reference].map(|report| {
+            BTreeSet::from_iter(report.failures.iter().map(|failure| (&failure.file, &failure.case)))
+        });
         reference.difference(&fast).count() as u64
     }
 
@@ -69,11 +71,13 @@ impl Comparison {
     fn failures(&self) -> Vec<(Culprit, &Failure)> {
         let [fast, reference] = [&self.fast, &self.reference]
             .map(|report| BTreeSet::from_iter(report.failures.iter().map(Failure::to_string)));
+
         let mut failures = Vec::new();
         for failure in &self.fast.failures {
             let is_shared = reference.contains(&failure.to_string());
             failures.push((if is_shared { Culprit::Both } else { Culprit::Fast }, failure));
         }
+
         let others = self.reference.failures.iter().filter(|failure| !fast.contains(&failure.to_string()));
         failures.extend(others.map(|failure| (Culprit::Reference, failure)));
         failures
@@ -86,8 +90,12 @@ impl Comparison {
             failure["version"] = culprit.names().0.into();
             failure
         });
-        let version =
-            |one: &Report| json!({ "passed": one.passed, "failed": one.failed(), "skipped": one.skipped });
+
+        let version = |report: &Report| {
+            let failed = report.failed();
+            json!({ "passed": report.passed, "failed": failed, "skipped": report.skipped })
+        };
+
         json!({
             "passed": self.passed(),
             "failures": Vec::from_iter(failures),
@@ -104,9 +112,11 @@ impl fmt::Display for Comparison {
         for (culprit, failure) in self.failures() {
             writeln!(f, "{failure} ({})", culprit.names().1)?;
         }
+
         for skipped in &self.reference.skipped {
             writeln!(f, "only the fast version ran {skipped}")?;
         }
+
         for (version, report) in [(Culprit::Fast, &self.fast), (Culprit::Reference, &self.reference)] {
             writeln!(f, "{}: {} right, {} wrong", version.names().1, report.passed, report.failed())?;
         }

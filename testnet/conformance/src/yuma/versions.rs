@@ -1,6 +1,6 @@
 //! The two versions of Yuma consensus: the fast one that nodes run, and the reference.
 
-use crate::{LeftOut, Outcome};
+use crate::{Fallible, Skipped};
 use std::collections::BTreeSet;
 use taonet_subnets::{
     fixed::{I32F32, I64F64},
@@ -41,7 +41,10 @@ pub(super) const FAST: Version = Version {
     },
     median: |scores, stakes, kappa| {
         let mut column = Rows::default();
-        scores.iter().for_each(|&score| column.push([(0, score)]));
+        // The fast version computes the medians of all columns of a matrix, so give it a matrix with one column.
+        for &score in scores {
+            column.push([(0, score)]);
+        }
         consensus(&column, &stakes, 1, kappa)[0]
     },
     liquid_rate: |params, consensus, weight, bond| {
@@ -64,18 +67,23 @@ pub(super) const REFERENCE: Version = Version {
 };
 
 impl Version {
-    /// Fails with [`LeftOut`] if this version cannot run an epoch with these ballots, one for each neuron.
-    pub(super) fn accept(&self, ballots: &[Ballot]) -> Outcome {
+    /// Fails with [`Skipped`] if this version cannot run an epoch with these ballots, one for each neuron.
+    pub(super) fn accept(&self, ballots: &[Ballot]) -> Fallible {
         if !self.is_reference {
             return Ok(());
         }
+
         if ballots.len() > MAX_REFERENCE_NEURONS {
-            return Err(LeftOut(format!("it has more than {MAX_REFERENCE_NEURONS} neurons")).into());
+            return Err(Skipped(format!("it has more than {MAX_REFERENCE_NEURONS} neurons")).into());
         }
-        let repeats = |row: &Row| BTreeSet::from_iter(row.iter().map(|&(uid, _)| uid)).len() < row.len();
-        if ballots.iter().any(|ballot| repeats(&ballot.weights) || repeats(&ballot.bonds)) {
-            return Err(LeftOut("a row has a uid twice, which a matrix cannot hold".into()).into());
+
+        let has_duplicate_uid =
+            |row: &Row| BTreeSet::from_iter(row.iter().map(|&(uid, _)| uid)).len() < row.len();
+        if ballots.iter().any(|ballot| has_duplicate_uid(&ballot.weights) || has_duplicate_uid(&ballot.bonds))
+        {
+            return Err(Skipped("a row has a uid twice, which a matrix cannot hold".into()).into());
         }
+
         Ok(())
     }
 }

@@ -138,6 +138,9 @@ impl MessageFilter for InvalidProposer {
             Message::Proposal(proposed) if context.is_own_new(&proposed.proposal) => proposed,
             message => return vec![message.clone()],
         };
+
+        // The filter runs once for each peer. Corrupt the block only the first time, so that all peers get the same
+        // one.
         let value = proposed.proposal.value;
         let round = proposed.proposal.round;
         match &self.last {
@@ -146,7 +149,10 @@ impl MessageFilter for InvalidProposer {
             }
             _ => {
                 let mut block = proposed.block.clone();
-                context.random.pick(&CORRUPTIONS).into_iter().for_each(|corrupt| corrupt(&mut block));
+                if let Some(corrupt) = context.random.pick(&CORRUPTIONS) {
+                    corrupt(&mut block);
+                }
+
                 let invalid = context.propose(&proposed.proposal, block);
                 self.last = Some((value, round, invalid.clone()));
                 vec![invalid]
@@ -223,16 +229,23 @@ impl MessageFilter for SyncForger {
             }
             message => Some(message.clone()),
         };
+
         forged.into_iter().collect()
     }
 }
 
+/// Tampers with the first block of a response in a random way, or empties the response.
 fn forge_blocks(mut blocks: Vec<CommittedBlock>, context: &mut Context<'_>) -> Vec<CommittedBlock> {
     let way = context.random.below(6);
     let Some(CommittedBlock { block, certificate }) = blocks.first_mut() else { return blocks };
+
     match way {
         0 => block.header.timestamp_ms += 1,
-        1 => certificate.signatures.iter_mut().for_each(|(_, signature)| *signature = Signature([7; 64])),
+        1 => {
+            for (_, signature) in &mut certificate.signatures {
+                *signature = Signature([7; 64]);
+            }
+        }
         2 => certificate.signatures.truncate(1),
         3 => drop(blocks.remove(0)),
         4 => {
@@ -241,6 +254,7 @@ fn forge_blocks(mut blocks: Vec<CommittedBlock>, context: &mut Context<'_>) -> V
         }
         _ => blocks.clear(),
     }
+
     blocks
 }
 
@@ -249,7 +263,9 @@ fn certify_alone(certificate: &mut Certificate, value: BlockId, context: &Contex
     certificate.value = value;
     let place = (certificate.height, certificate.round, VoteKind::Precommit);
     let signature = Vote::sign(context.key, context.network, place, Some(value)).signature;
-    certificate.signatures.iter_mut().for_each(|(_, signed)| *signed = signature);
+    for (_, signed) in &mut certificate.signatures {
+        *signed = signature;
+    }
 }
 
 /// Makes the forger the only authority of the next height.
@@ -257,6 +273,7 @@ fn appoint_self(set_change: &mut AuthoritySetChange, context: &Context<'_>) {
     set_change.authorities = AuthoritySet::new([Authority { id: context.key.account(), power: 1 }]);
 }
 
+/// Tampers with a snapshot's manifest in a random way; `None` to send no response.
 fn forge_snapshot(mut manifest: SnapshotManifest, context: &mut Context<'_>) -> Option<Message> {
     let certified = &mut manifest.change.certified;
     match context.random.below(6) {
@@ -266,14 +283,20 @@ fn forge_snapshot(mut manifest: SnapshotManifest, context: &mut Context<'_>) -> 
             certified.header.height += 1;
             certify_alone(&mut certified.certificate, certified.header.id(), context);
         }
-        2 => manifest.chunks.iter_mut().take(1).for_each(|chunk| *chunk = Hash([2; 32])),
+        2 => {
+            if let Some(first) = manifest.chunks.first_mut() {
+                *first = Hash([2; 32]);
+            }
+        }
         3 => manifest.chunks.truncate(9),
         4 => appoint_self(&mut manifest.change, context),
         _ => return None,
     }
+
     Some(Message::Snapshot(Box::new(manifest)))
 }
 
+/// Tampers with a list of authority set changes in a random way; `None` to send no response.
 fn forge_set_changes(mut set_changes: Vec<AuthoritySetChange>, context: &mut Context<'_>) -> Option<Message> {
     match (context.random.below(4), set_changes.first_mut()) {
         (0, Some(first)) => appoint_self(first, context),
@@ -285,6 +308,7 @@ fn forge_set_changes(mut set_changes: Vec<AuthoritySetChange>, context: &mut Con
         (2, _) => set_changes.clear(),
         _ => return None,
     }
+
     Some(Message::AuthoritySetChanges(set_changes))
 }
 
@@ -292,12 +316,17 @@ fn forge_set_changes(mut set_changes: Vec<AuthoritySetChange>, context: &mut Con
 /// `None` to send no response.
 fn forge_chunks(chunks: &mut Vec<Chunk>, context: &mut Context<'_>) -> Option<bool> {
     match (context.random.below(6), chunks.last_mut()) {
-        (0, Some(last)) => last.entries.iter_mut().for_each(|(_, value)| value.push(1)),
+        (0, Some(last)) => {
+            for (_, value) in &mut last.entries {
+                value.push(1);
+            }
+        }
         (1, Some(last)) => drop(last.entries.pop()),
         (2, Some(last)) => last.index += 1,
         (3, _) => chunks.clear(),
         (4, _) => return Some(true),
         _ => return None,
     }
+
     Some(false)
 }

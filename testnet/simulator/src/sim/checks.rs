@@ -202,11 +202,13 @@ impl Agreement {
         if self.is_decided(node, height, id)? {
             return Ok(None);
         }
+
         let is_next =
             height == self.head.height + 1 && (certificate.height, certificate.value) == (height, id);
         if !is_next || certificate.verify(&self.network, &self.head.authorities).is_err() {
             return Err(Violation::Certificate { node, height });
         }
+
         self.decided.insert(height, id);
         Ok(Some(std::mem::replace(&mut self.head, head)))
     }
@@ -244,10 +246,12 @@ impl Validity {
     fn decided(&mut self, committed: &CommittedBlock, parent: &Head) -> Result<(), Violation> {
         let Block { header, transactions, .. } = &committed.block;
         let ids: Vec<Hash> = transactions.iter().map(Transaction::id).collect();
+
         // The first block after the genesis may have any time.
         let is_due =
             parent.timestamp_ms == 0 || header.timestamp_ms >= parent.timestamp_ms + self.timing.slot_ms;
         let message = Message::Blocks(vec![committed.clone()]);
+
         let checks = [
             (header.parent == parent.id, "its parent is not the previous block"),
             (parent.authorities.power(&header.proposer) > 0, "its author is not an authority"),
@@ -267,6 +271,7 @@ impl Validity {
                 "one of its transactions was already included",
             ),
         ];
+
         match checks.into_iter().find(|(holds, _)| !holds) {
             Some((_, wrong)) => Err(Violation::Block { height: header.height, wrong }),
             None => Ok(()),
@@ -275,7 +280,7 @@ impl Validity {
 }
 
 /// The number of past heights for which votes and proposals are remembered.
-const HEIGHTS: u64 = 16;
+const REMEMBERED_HEIGHTS: u64 = 16;
 
 /// [`Accountability`] keeps at most this many pieces of evidence.
 const MAX_EVIDENCE: usize = 64;
@@ -287,7 +292,7 @@ const MAX_EVIDENCE: usize = 64;
 /// after a crash. If a Byzantine node contradicts itself, the two messages are kept as evidence.
 #[derive(Clone, Debug, Default)]
 pub struct Accountability {
-    /// The accounts of Byzantine nodes and of nodes with a twin (a second node with the same key).
+    /// The accounts of Byzantine nodes, and the keys that two nodes share.
     pub(super) faulty: BTreeSet<AccountId>,
     votes: BTreeMap<(u64, AccountId, u32, VoteKind), Vote>,
     proposals: BTreeMap<(u64, AccountId, u32), Proposal>,
@@ -315,11 +320,13 @@ impl Accountability {
             Message::Proposal(proposed) => self.proposal(&proposed.proposal),
             _ => None,
         };
+
         let Some((evidence, round)) = contradiction else { return Ok(()) };
         let (accused, height) = evidence.accused();
         if !self.faulty.contains(&accused) {
             return Err(Violation::Contradiction { node, height, round });
         }
+
         if self.evidence.len() < MAX_EVIDENCE {
             self.evidence.push(evidence);
         }
@@ -338,27 +345,33 @@ impl Accountability {
         }
     }
 
+    /// Remembers a vote. If its key has voted differently before, returns the evidence and the round.
     fn vote(&mut self, vote: &Vote) -> Option<(Evidence, u32)> {
-        let place = (vote.height, vote.voter, vote.round, vote.kind);
-        let first = self.votes.entry(place).or_insert_with(|| vote.clone());
+        let slot = (vote.height, vote.voter, vote.round, vote.kind);
+        let first = self.votes.entry(slot).or_insert_with(|| vote.clone());
         (first.value != vote.value).then(|| (Evidence::Votes(first.clone(), vote.clone()), vote.round))
     }
 
+    /// Like [`Accountability::vote`], for a proposal. The polka is not signed, so it is not compared.
     fn proposal(&mut self, proposal: &Proposal) -> Option<(Evidence, u32)> {
         let bare = Proposal { polka: Vec::new(), ..proposal.clone() };
-        let place = (proposal.height, proposal.proposer, proposal.round);
-        let first = self.proposals.entry(place).or_insert_with(|| bare.clone());
+        let slot = (proposal.height, proposal.proposer, proposal.round);
+        let first = self.proposals.entry(slot).or_insert_with(|| bare.clone());
         let differs = (first.value, first.valid_round) != (bare.value, bare.valid_round);
         differs.then(|| (Evidence::Proposals(first.clone(), bare), proposal.round))
     }
 
+    /// Checks that a decided block has evidence only against faulty authorities.
     fn decided(&mut self, block: &Block) -> Result<(), Violation> {
         let height = block.header.height;
         if block.evidence.iter().any(|evidence| !self.faulty.contains(&evidence.accused().0)) {
             return Err(Violation::Punished { height });
         }
+
         self.punished += block.evidence.len() as u64;
-        let oldest = height.saturating_sub(HEIGHTS);
+
+        // Forget the votes and proposals of old heights. Both maps are sorted by height first.
+        let oldest = height.saturating_sub(REMEMBERED_HEIGHTS);
         let id = AccountId::default();
         self.votes = self.votes.split_off(&(oldest, id, 0, VoteKind::Prevote));
         self.proposals = self.proposals.split_off(&(oldest, id, 0));
@@ -385,10 +398,11 @@ impl Conservation {
         if height < self.due {
             return Ok(());
         }
+
         self.due = height + 1;
-        violations(state)
-            .into_iter()
-            .next()
-            .map_or(Ok(()), |broken| Err(Violation::Ledger { height, broken }))
+        match violations(state).into_iter().next() {
+            Some(broken) => Err(Violation::Ledger { height, broken }),
+            None => Ok(()),
+        }
     }
 }

@@ -8,7 +8,7 @@
 //!    seed. Two runs with the same seed therefore have the same [`World::digest`], on every machine and in every build.
 //! 3. The [`checks`] run after every step of a node. A run ends at the first [`Violation`].
 //! 4. Links can be slow, lossy or cut ([`Link`]). Disks can fail at any write ([`Disk`]). Authorities can be Byzantine
-//!    ([`byzantine`]) or have a twin, which is a second node with the same key ([`Options::twin`]).
+//!    ([`byzantine`]), or run a second node with the same key ([`Options::twin`]).
 //!
 //! ```
 //! use taonet_simulator::sim::{Options, World};

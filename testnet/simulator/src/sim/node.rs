@@ -34,14 +34,14 @@ const GOSSIP_MEMORY: usize = 2_048;
 /// The nodes, links and genesis of a simulated network. Start with [`Options::calm`], then adjust the options with the
 /// builder methods.
 ///
-/// Nodes are numbered: first the authorities of the genesis, then observers, then twins.
+/// Nodes are numbered: first the authorities of the genesis, then observers, then duplicate-key nodes.
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The genesis. The authority at index `n` must have the key whose URI is [`DevOptions::authority_uri`]`(n)`.
     pub genesis: Genesis,
     /// The number of nodes that are not authorities.
     pub observers: u16,
-    /// The authorities that have a twin, which is a second node that follows the protocol with the same key.
+    /// The authorities that have a duplicate-key node: a second node that follows the protocol with the same key.
     pub twins: Vec<usize>,
     /// The settings of every link between two nodes.
     pub link: Link,
@@ -99,8 +99,9 @@ impl Options {
 
     /// Sets the powers of the authorities, in their order.
     pub fn powers(mut self, powers: &[u64]) -> Options {
-        let authorities = self.genesis.authorities.iter_mut().zip(powers);
-        authorities.for_each(|(authority, power)| authority.power = *power);
+        for (authority, power) in self.genesis.authorities.iter_mut().zip(powers) {
+            authority.power = *power;
+        }
         self
     }
 
@@ -121,14 +122,14 @@ impl Options {
         Options { history, ..self }
     }
 
-    /// The number of nodes, not counting twins.
-    fn nodes_without_twins(&self) -> usize {
+    /// The number of distinct keys, which is the number of nodes without the duplicate-key nodes.
+    fn distinct_keys(&self) -> usize {
         self.genesis.authorities.len() + usize::from(self.observers)
     }
 
     /// The number of nodes.
     pub(super) fn nodes(&self) -> usize {
-        self.nodes_without_twins() + self.twins.len()
+        self.distinct_keys() + self.twins.len()
     }
 }
 
@@ -161,7 +162,7 @@ pub(super) struct Node {
     /// Changes the messages that the node sends. A node with a filter is Byzantine.
     pub(super) filter: Option<Box<dyn MessageFilter>>,
     /// Whether the node runs with the key of another node.
-    pub(super) is_twin: bool,
+    pub(super) has_duplicate_key: bool,
     /// The errors with which the node refused client transactions, oldest first.
     pub(super) refused: Vec<taonet_consensus::Error>,
     /// The node's misbehavior, as reported by honest peers.
@@ -181,6 +182,7 @@ pub(super) struct Backup {
     pub(super) branch: u32,
 }
 
+/// Whether a node is running. A node that is down keeps only its store.
 #[derive(Debug)]
 pub(super) enum State {
     Up(Box<Replica<Disk>>),
@@ -191,14 +193,16 @@ pub(super) enum State {
 
 impl Node {
     pub(super) fn new(index: usize, options: &Options, store: MemoryStore) -> Node {
-        let twin_of =
-            index.checked_sub(options.nodes_without_twins()).and_then(|twin| options.twins.get(twin));
-        let original = *twin_of.unwrap_or(&index);
+        // A duplicate-key node takes the key of its original.
+        let duplicate_of =
+            index.checked_sub(options.distinct_keys()).and_then(|position| options.twins.get(position));
+        let original = *duplicate_of.unwrap_or(&index);
         let key = if original < options.genesis.authorities.len() {
             key(&DevOptions::authority_uri(original as u16))
         } else {
             observer_key(original)
         };
+
         Node {
             id: key.account(),
             key,
@@ -214,7 +218,7 @@ impl Node {
             crash_point: CrashPoint::default(),
             skew_ms: 0,
             filter: None,
-            is_twin: twin_of.is_some(),
+            has_duplicate_key: duplicate_of.is_some(),
             refused: Vec::new(),
             misbehavior: BTreeSet::new(),
             last: None,
@@ -327,7 +331,10 @@ impl Disk {
     /// Simulates a power loss, unless the disk has already failed. The oldest `survive` unsynced operations remain.
     /// Returns the content that is left and the number of lost operations.
     pub(super) fn lose_power(self, survive: u64) -> (MemoryStore, u64) {
-        self.remains.map_or_else(|| lose_power(self.memory, survive), |(remains, lost)| (*remains, lost))
+        match self.remains {
+            Some((remains, lost)) => (*remains, lost),
+            None => lose_power(self.memory, survive),
+        }
     }
 
     /// The content after a regular shutdown.
@@ -335,6 +342,7 @@ impl Disk {
         self.memory
     }
 
+    /// Counts a write that is about to happen. If the disk fails at this write, saves what survives.
     fn count(&mut self) {
         self.calls += 1;
         if let Some(survive) = self.crash_point.count() {

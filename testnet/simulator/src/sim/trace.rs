@@ -22,6 +22,7 @@ pub struct Line {
     pub(super) event: Event,
 }
 
+/// What happened to a node. `Line`'s `Display` says in words what each variant means.
 #[derive(Clone, Debug)]
 pub(super) enum Event {
     Received { from: usize, message: Arc<Message> },
@@ -58,6 +59,7 @@ impl fmt::Display for Line {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Line { at, node, height, event } = self;
         let since = at.saturating_sub(START_MS);
+
         let (name, detail) = match event {
             Event::Received { from, message } => received(*from, message),
             Event::TimedOut { height, round, step } => {
@@ -75,12 +77,15 @@ impl fmt::Display for Line {
             Event::Cut { to } => ("cut", format!("messages to node {to} are lost")),
             Event::Healed { to } => ("heal", format!("messages to node {to} arrive again")),
         };
+
         write!(f, "{:>7}.{:03}{node:>6}{height:>5}  {name:<9}  {detail}", since / 1_000, since % 1_000)
     }
 }
 
+/// The columns EVENT and DETAIL for a message that has arrived from node `from`.
 fn received(from: usize, message: &Message) -> (&'static str, String) {
     let count = |count: usize| format!("{count} from {from}");
+
     match message {
         Message::Proposal(proposed) => {
             let proposal = &proposed.proposal;

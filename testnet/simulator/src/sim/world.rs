@@ -63,6 +63,7 @@ pub struct World {
     now: Time,
     /// The pending events, each with its node. They are sorted by time, and then by insertion order.
     queue: BTreeMap<(Time, u64), (usize, Event)>,
+    /// The number of events that were ever added to the queue.
     added: u64,
     nodes: Vec<Node>,
     links: Links,
@@ -82,13 +83,15 @@ impl World {
         World::shared(options, seed, &[])
     }
 
-    /// Like [`World::new`], for a shared network in which some nodes belong to colleagues.
+    /// Like [`World::new`], for a shared network in which some nodes are guests: they do not belong to its owner.
     pub(crate) fn shared(options: Options, seed: u64, guests: &[usize]) -> Result<World, Violation> {
         let store = empty_store(&options);
         let count = options.nodes();
         let mut nodes: Vec<Node> =
             (0..count).map(|index| Node::new(index, &options, store.clone())).collect();
-        guests.iter().for_each(|node| nodes[*node].is_guest = true);
+        for guest in guests {
+            nodes[*guest].is_guest = true;
+        }
 
         // Operators list some peers, and discovery finds the rest. These draws leave the run's other draws as they are.
         let mut random = Random::new(!seed);
@@ -98,7 +101,11 @@ impl World {
 
         let network = Network { genesis: options.genesis.hash(), branch: 0 };
         let mut checks = Checks::new(network, options.genesis.timing, store.head());
-        checks.accountability.faulty.extend(nodes.iter().filter(|node| node.is_twin).map(|node| node.id));
+        checks
+            .accountability
+            .faulty
+            .extend(nodes.iter().filter(|node| node.has_duplicate_key).map(|node| node.id));
+
         let mut world = World {
             network,
             now: START_MS,
@@ -114,6 +121,7 @@ impl World {
             digest: seed,
             options,
         };
+
         for node in 0..count {
             if !world.options.late.contains(&node) {
                 world.start(node)?;
@@ -139,6 +147,7 @@ impl World {
                 self.now = deadline;
                 return Ok(goal(self));
             };
+
             let ((at, _), (node, event)) = next.remove_entry();
             self.now = at;
             match event {
@@ -164,14 +173,22 @@ impl World {
         self.step(node, Incoming::Submitted(transaction)).map(drop)
     }
 
+    /// Hands a message to its receiver, and forwards it if it is gossip that the receiver accepts.
     fn deliver(&mut self, from: usize, node: usize, packet: &Packet) -> Result<(), Violation> {
-        let arrives = self.hears(from, node) && self.is_up(node);
-        if !arrives || packet.gossip.is_some_and(|gossip| !self.nodes[node].sees(gossip)) {
+        // The link may have been cut, or the node may have crashed, since the message was sent.
+        if !self.hears(from, node) || !self.is_up(node) {
+            return Ok(());
+        }
+        // A node handles each gossip message only once.
+        if let Some(gossip) = packet.gossip
+            && !self.nodes[node].sees(gossip)
+        {
             return Ok(());
         }
         if packet.branch != self.nodes[node].branch {
             return self.on_other_branch(from, node, packet);
         }
+
         self.digest_event(node, 1);
         if trace::is_shown(&packet.message) {
             self.record(node, trace::Event::Received { from, message: Arc::clone(&packet.message) });
@@ -179,6 +196,7 @@ impl World {
         if let Some(filter) = &mut self.nodes[node].filter {
             filter.observe(&packet.message);
         }
+
         let message = Message::clone(&packet.message);
         let accepted = self.step(node, Incoming::Received { from: self.nodes[from].id, message })?;
         if accepted && packet.gossip.is_some() { self.forward(node, from, packet) } else { Ok(()) }
@@ -202,11 +220,14 @@ impl World {
         let mut out = Vec::new();
         let height = replica.head().height;
         replica.step(now, incoming, &mut out);
+
         if replica.store().has_failed() {
             self.crash(node);
             return Ok(false);
         }
-        let is_accept = |o: &Outgoing| matches!(o, Outgoing::Acceptance { verdict: Acceptance::Accept, .. });
+
+        let is_accept =
+            |action: &Outgoing| matches!(action, Outgoing::Acceptance { verdict: Acceptance::Accept, .. });
         let accepted = out.iter().any(is_accept);
         self.apply(node, height, out).map(|()| accepted)
     }
@@ -214,6 +235,7 @@ impl World {
     /// Starts a node on a store.
     fn open(&mut self, node: usize, store: MemoryStore) -> Result<(), Violation> {
         let head = store.head();
+
         // The node may have crashed after it committed a block but before it reported the commit. In that case the
         // checks have not seen the block yet, so check it now.
         if head.height > self.checks_of(node).agreement.highest()
@@ -221,6 +243,7 @@ impl World {
         {
             self.checks_of(node).decided(node, &block, head.clone())?;
         }
+
         let trust_empty = mem::take(&mut self.nodes[node].never_signed);
         let config = Config { trust_empty, ..self.config(node) };
         let disk = Disk::new(store, self.nodes[node].crash_point.clone());
@@ -228,12 +251,14 @@ impl World {
         let mut out = Vec::new();
         let replica = Replica::open_in(self.surroundings(node), config, disk, now, &mut out)
             .map_err(|_| Violation::Open { node })?;
+
         let has_failed = replica.store().has_failed();
         self.nodes[node].state = State::Up(Box::new(replica));
         if has_failed {
             self.crash(node);
             return Ok(());
         }
+
         self.apply(node, head.height, out)?;
         self.connect(node)
     }
@@ -289,8 +314,8 @@ impl World {
 
     /// Whether a node has never been Byzantine and is the only node with its key.
     pub fn is_honest(&self, node: usize) -> bool {
-        let Node { id, filter, is_twin, .. } = &self.nodes[node];
-        filter.is_none() && !is_twin && !self.checks.accountability.faulty.contains(id)
+        let Node { id, filter, has_duplicate_key, .. } = &self.nodes[node];
+        filter.is_none() && !has_duplicate_key && !self.checks.accountability.faulty.contains(id)
     }
 
     /// Whether messages from `from` reach `to`: the nodes have different keys, and the direction is not cut.
@@ -367,7 +392,7 @@ impl World {
         self.nodes[node].id
     }
 
-    /// The number of all nodes, including twins and nodes that are down.
+    /// The number of all nodes, including duplicate-key nodes and nodes that are down.
     #[allow(clippy::len_without_is_empty)]
     pub fn len(&self) -> usize {
         self.nodes.len()
@@ -410,15 +435,19 @@ fn empty_store(options: &Options) -> MemoryStore {
 impl World {
     /// Carries out the actions of a node after one step. `height` is the node's height before that step.
     fn apply(&mut self, node: usize, mut height: u64, out: Vec<Outgoing>) -> Result<(), Violation> {
-        let is_signed =
-            |o: &Outgoing| matches!(o, Outgoing::Broadcast(Message::Vote(_) | Message::Proposal(_)));
+        // A node must sync its log before it sends anything that it has signed.
+        let is_signed = |action: &Outgoing| {
+            matches!(action, Outgoing::Broadcast(Message::Vote(_) | Message::Proposal(_)))
+        };
         let at_risk = self.replica(node).is_some_and(|replica| replica.store().at_risk() > 0);
         if at_risk && out.iter().any(is_signed) {
             return Err(Violation::NotDurable { node });
         }
+
         if let Some(replica) = self.replica(node) {
             self.nodes[node].last_signed = replica.last_signed();
         }
+
         for outgoing in out {
             match outgoing {
                 Outgoing::Broadcast(message) => self.send(node, None, message)?,
@@ -446,17 +475,21 @@ impl World {
                 Outgoing::Acceptance { .. } | Outgoing::InvalidProposal { .. } => {}
             }
         }
+
+        // Check the ledger's invariants, with the checks of the node's branch.
         let Some(replica) = self.nodes[node].replica() else { return Ok(()) };
         let checks = self.earlier.get_mut(self.nodes[node].branch as usize).unwrap_or(&mut self.checks);
         checks.conservation.check(replica.head().height, replica.store())
     }
 
+    /// Checks and records a block that a node has committed. `parent` is the node's height before that block.
     fn committed(&mut self, node: usize, parent: u64, committed: Arc<Committed>) -> Result<(), Violation> {
         let Committed { block, id, authorities, .. } = &*committed;
         let Header { height, timestamp_ms, state_root, .. } = block.block.header;
         if height != parent + 1 {
             return Err(Violation::Order { node, expected: parent + 1, found: height });
         }
+
         let head = Head { height, id: *id, timestamp_ms, state_root, authorities: authorities.clone() };
         self.checks_of(node).decided(node, block, head)?;
         self.digest_event(node, id.0.first_chunk().map_or(0, |first| u64::from_le_bytes(*first)));
@@ -466,8 +499,8 @@ impl World {
     }
 
     /// Records that `node` reported a misbehaving peer. An honest node may report only Byzantine peers. Reports from
-    /// twins (two nodes with the same key) are ignored. Each twin also receives the responses to the other twin's
-    /// requests, and may mistake these unrequested responses for misbehavior.
+    /// nodes that share a key are ignored: each also receives the responses to the other's requests, and may mistake
+    /// these for misbehavior.
     fn accused(
         &mut self,
         node: usize,
@@ -477,6 +510,7 @@ impl World {
         if !self.is_honest(node) {
             return Ok(());
         }
+
         let peer = self.nodes.iter().position(|node| node.id == accused).unwrap_or(usize::MAX);
         if !self.checks.accountability.faulty.contains(&accused) {
             return Err(Violation::Accused { node, peer, misbehavior });
@@ -488,18 +522,21 @@ impl World {
     /// Sends a message to every node with the key `to`. If `to` is `None`, all nodes get the message, and they forward
     /// it if gossip is enabled.
     fn send(&mut self, from: usize, to: Option<AccountId>, message: Message) -> Result<(), Violation> {
+        // The messages of a Byzantine node are recorded in `send_to`, after its filter has changed them.
         if self.nodes[from].filter.is_none() {
             self.checks_of(from).accountability.sent(from, &message)?;
         }
         if let Message::Vote(vote) = &message {
             self.checks_of(from).accountability.signed(from, vote)?;
         }
+
         let mut packet = Packet { message: Arc::new(message), gossip: None, branch: self.nodes[from].branch };
         if to.is_none() && self.options.gossip {
             self.gossiped += 1;
             self.nodes[from].sees(self.gossiped);
             packet.gossip = Some(self.gossiped);
         }
+
         for receiver in 0..self.nodes.len() {
             if to.is_none_or(|id| self.nodes[receiver].id == id) {
                 self.send_to(from, receiver, &packet)?;
@@ -524,21 +561,24 @@ impl World {
         if !self.hears(from, to) || !self.is_up(to) {
             return Ok(());
         }
+
         let node = &mut self.nodes[from];
         let Some(filter) = &mut node.filter else {
             self.transmit(from, to, packet);
             return Ok(());
         };
+
         let mut context = Context { key: &node.key, network: &self.network, random: &mut self.random };
         for message in filter.filter(&packet.message, to, &mut context) {
             self.checks.accountability.sent(from, &message)?;
             // A changed message loses its gossip number, so that no node drops it as a duplicate of the original.
-            let gossip = packet.gossip.filter(|_| message == *packet.message);
+            let gossip = if message == *packet.message { packet.gossip } else { None };
             self.transmit(from, to, &Packet { message: Arc::new(message), gossip, branch: packet.branch });
         }
         Ok(())
     }
 
+    /// Puts a packet on a link, which may delay, lose or duplicate it.
     fn transmit(&mut self, from: usize, to: usize, packet: &Packet) {
         for at in self.links.arrivals(from, to, self.now, &mut self.random) {
             self.schedule(at, to, Event::Deliver { from, packet: packet.clone() });

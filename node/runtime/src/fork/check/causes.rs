@@ -1,11 +1,12 @@
-//! Finds what may explain the differences of a check.
+//! Suggests why the fork's results differ from the source's.
 //!
-//! Rules:
-//! 1. A cause is named only if it was found in the source, and if its [`Effect`] reaches a value that differs.
-//! 2. The last sentence is about a rule that the fork lacks. It says which values no other cause reaches, so that none
-//!    of them hides such a rule.
+//! The candidates are the notes that the fork took while copying (each says what it changed or left out), and a few
+//! conditions that are checked here. A candidate is reported only if its [`Effect`] can change a value that differs.
+//!
+//! The last suggestion is always that the source has a rule which the fork lacks. It also lists the differences that no
+//! other cause can explain, so that a minor cause does not hide a missing rule.
 
-use super::{Check, Compared, Replay, listed};
+use super::{Check, Compared, Difference, Replay, listed};
 use crate::fork::{
     effect::Effect,
     source::{Note, Source},
@@ -21,52 +22,78 @@ use taonet_subnets::emission::split::Split;
 /// At most this many causes are named, and as many storage items.
 const NAMED: usize = 8;
 
-/// The sentences. `notes` are those of the fork, and `erased` the UIDs whose revealed weights are not known.
+/// The possible causes, one sentence each. `notes` are those that the fork took while copying. `erased` are the UIDs
+/// whose revealed weights are not known.
 pub(super) fn all(
-    chain: &Source,
+    source: &Source,
     replay: &Replay,
     check: &Check,
-    (record, notes): (&ForkRecord, BTreeSet<Note>),
+    record: &ForkRecord,
+    notes: BTreeSet<Note>,
     erased: &[u16],
 ) -> Vec<String> {
     let differing = Vec::from_iter(check.compared.iter().filter(|kind| !kind.differences.is_empty()));
     if differing.is_empty() {
         return Vec::new();
     }
-    let pay = differing.iter().find(|kind| kind.changed_by == Effect::Pay);
+
+    // The candidates that are found here come before the fork's notes.
+    let rewards = differing.iter().find(|kind| kind.changed_by == Effect::Rewards);
     let found = [
         (erased_weights(erased), Effect::Epoch),
-        (pay.and_then(|pay| own_rounding(replay, pay)), Effect::Pay),
+        (rewards.and_then(|rewards| own_rounding(replay, rewards)), Effect::Rewards),
         (other_runtime(replay, record.source_runtime), Effect::Everything),
     ];
-    let found = found.into_iter().filter_map(|(sentence, effect)| Some((replay.netuid, sentence?, effect)));
-    let has_other_emission = differing.iter().any(|kind| kind.changed_by == Effect::Pool);
-    // Whether a cause can change a value of this kind and subnet.
-    let reaches = |&(about, _, effect): &Note, kind: &Compared, netuid: u16| match (effect, kind.changed_by) {
-        (Effect::Everything, _) | (Effect::Markets, Effect::Pool) => true,
-        // A part of the pay is the emission of this block.
-        (Effect::Markets, Effect::Pay) => has_other_emission,
-        (Effect::Pool, Effect::Pool | Effect::Pay) => about == netuid,
-        (Effect::Pay | Effect::Bonds | Effect::Epoch, least) => {
-            least <= effect && [ROOT, netuid].contains(&about)
+    let found = found
+        .into_iter()
+        .filter_map(|(sentence, effect)| Some(Note { netuid: replay.netuid, sentence: sentence?, effect }));
+
+    // Keep the candidates that can explain at least one difference.
+    let emission_differs = differing.iter().any(|kind| kind.changed_by == Effect::Pool);
+    let explains = |cause: &Note, kind: &Compared, difference: &Difference| {
+        can_change(cause, kind, difference.netuid, emission_differs)
+    };
+    let is_relevant = |cause: &Note| {
+        differing
+            .iter()
+            .any(|kind| kind.differences.iter().any(|difference| explains(cause, kind, difference)))
+    };
+    let causes = Vec::from_iter(found.chain(notes).filter(is_relevant).take(NAMED));
+
+    // Find the kinds of values with a difference that none of these causes can explain.
+    let mut unexplained = Vec::new();
+    for kind in &differing {
+        let is_explained =
+            |difference: &Difference| causes.iter().any(|cause| explains(cause, kind, difference));
+        if !kind.differences.iter().all(is_explained) {
+            unexplained.push(kind.what);
         }
-        _ => false,
-    };
-    let matters = |cause: &Note| {
-        differing.iter().any(|kind| kind.differences.iter().any(|one| reaches(cause, kind, one.netuid)))
-    };
-    let causes = Vec::from_iter(found.chain(notes).filter(matters).take(NAMED));
-    let is_open = |kind: &&&Compared| {
-        kind.differences.iter().any(|one| !causes.iter().any(|cause| reaches(cause, kind, one.netuid)))
-    };
-    let open = Vec::from_iter(differing.iter().filter(is_open).map(|kind| kind.what)).join(", ");
-    let mut last = rule_left_out(chain, record);
-    if !causes.is_empty() && !open.is_empty() {
-        last = format!("Nothing above can explain all differences in: {open}. {last}");
     }
-    causes.into_iter().map(|(_, sentence, _)| sentence).chain([last]).collect()
+
+    let mut last = rule_left_out(source, record);
+    if !causes.is_empty() && !unexplained.is_empty() {
+        last = format!("Nothing above can explain all differences in: {}. {last}", unexplained.join(", "));
+    }
+    causes.into_iter().map(|cause| cause.sentence).chain([last]).collect()
 }
 
+/// Whether `cause` can change a value of this `kind` on subnet `netuid`. `emission_differs` says whether the emission
+/// or the reserve of any subnet differs.
+fn can_change(cause: &Note, kind: &Compared, netuid: u16, emission_differs: bool) -> bool {
+    match (cause.effect, kind.changed_by) {
+        (Effect::Everything, _) | (Effect::Markets, Effect::Pool) => true,
+        // The rewards of an epoch include the emission of its own block.
+        (Effect::Markets, Effect::Rewards) => emission_differs,
+        (Effect::Pool, Effect::Pool | Effect::Rewards) => cause.netuid == netuid,
+        // Notes about the whole network are filed under root.
+        (Effect::Rewards | Effect::Bonds | Effect::Epoch, smallest) => {
+            smallest <= cause.effect && [ROOT, netuid].contains(&cause.netuid)
+        }
+        _ => false,
+    }
+}
+
+/// A cause if a registration has erased weights that the epoch used.
 fn erased_weights(uids: &[u16]) -> Option<String> {
     (!uids.is_empty()).then(|| {
         format!(
@@ -77,13 +104,17 @@ fn erased_weights(uids: &[u16]) -> Option<String> {
     })
 }
 
-/// A share has 32 fraction bits, so two roundings differ by a few of these steps of the whole emission.
-fn own_rounding(replay: &Replay, pay: &Compared) -> Option<String> {
+/// A cause if the subnet has its own emission split, and the rewards differ by no more than rounding could explain.
+fn own_rounding(replay: &Replay, rewards: &Compared) -> Option<String> {
     let Replay { netuid, after, .. } = replay;
+
+    // A share has 32 fraction bits. Allow an error of one such step of the total emission for each neuron.
     let paid = epochs::emission(after, *netuid);
     let total = paid.iter().copied().fold(0, u64::saturating_add);
-    let most = ((total >> 32) + 1).saturating_mul(paid.len() as u64);
-    let is_small = pay.differences.iter().all(|one| one.source.abs_diff(one.fork) <= most);
+    let tolerance = ((total >> 32) + 1).saturating_mul(paid.len() as u64);
+    let is_small =
+        rewards.differences.iter().all(|difference| difference.source.abs_diff(difference.fork) <= tolerance);
+
     let has_split =
         added_params::runtime(after).owner_split && emission::split(after, *netuid) != Split::DEFAULT;
     (is_small && has_split).then(|| {
@@ -93,21 +124,25 @@ fn own_rounding(replay: &Replay, pay: &Compared) -> Option<String> {
     })
 }
 
+/// A cause if the fork does not have the rules of the source's runtime, `theirs`.
 fn other_runtime(replay: &Replay, theirs: u32) -> Option<String> {
     let own = added_params::runtime(&replay.after);
-    let (age, remedy) = if theirs > Runtime::LATEST.number.into() {
+    if own.has_rules_of(theirs) {
+        return None;
+    }
+
+    let (age, hint) = if theirs > Runtime::LATEST.number.into() {
         ("a newer runtime", " Update taonet.")
     } else {
         ("another runtime", "")
     };
     let number = own.number;
-    (!own.has_rules_of(theirs))
-        .then(|| format!("The source ran {age}, {theirs}, and the fork follows runtime {number}.{remedy}"))
+    Some(format!("The source ran {age}, {theirs}, and the fork follows runtime {number}.{hint}"))
 }
 
-/// This is always possible, so it is the last cause of every difference.
-fn rule_left_out(chain: &Source, record: &ForkRecord) -> String {
-    if chain.is_taonet() {
+/// The cause that is always possible, and so comes last: the source has a rule that the fork lacks.
+fn rule_left_out(source: &Source, record: &ForkRecord) -> String {
+    if source.is_taonet() {
         return format!(
             "The source may have a rule that the fork leaves out. A fork has revision {}, and copies no parameter \
              that only taonet has, such as share_rule. Compare `taonet status` and `taonet hparams list` of the \
@@ -115,6 +150,7 @@ fn rule_left_out(chain: &Source, record: &ForkRecord) -> String {
             Revision::LATEST
         );
     }
+
     let (named, more) = record.not_modelled.split_at(record.not_modelled.len().min(NAMED));
     let storage = match (named.join(", "), more.len()) {
         (named, _) if named.is_empty() => String::new(),

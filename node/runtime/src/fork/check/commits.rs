@@ -1,19 +1,21 @@
-//! Gives the fork what the commits of its source contribute to the epoch. A fork cannot decrypt them, but the source's
-//! states before and after the block tell all that the epoch reads.
+//! Reconstructs how the source's weight commits affected the epoch, so that the fork can run it on the same inputs.
 //!
-//! Rules:
-//! 1. A block opens the timelocked commits that are due before it runs its epochs. A commit that was due, and is gone
-//!    after the block, gives its validator the weights that the source stores after the block.
-//! 2. No other weights are taken from after the block. A transaction has set those, after the epoch.
-//! 3. All other commits stay open, and hide the neurons that have registered after them.
-//! 4. A registration in the block erases the weights of its UID, and those for it. The weights from before the block
-//!    stand in for them.
+//! The fork cannot decrypt timelocked commits. But the source's states before and after the block show all that the
+//! epoch has read:
+//!
+//! - A block reveals the timelocked commits that are due before it runs its epochs. If a commit was due and is gone
+//!   after the block, the epoch has used the weights that the source stores for that validator after the block.
+//! - No other weights are taken from after the block, because a transaction has set those, after the epoch.
+//! - All other commits stay open. They mask the neurons that have registered after them.
+//! - A registration in the block erases the weights of its UID, and the weights for it. In that case the weights from
+//!   before the block are the best available substitute.
 
 use crate::fork::{neurons::row, source::Source};
 use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, Hash,
     conformance::Commits,
+    extrinsic::codec::{self, Decode},
     ledger::{epochs, neurons, params, subnets},
     params::{Param, ParamId},
     state::MemoryState,
@@ -23,90 +25,124 @@ use taonet_subnets::yuma::submission::CommitTime;
 const TIMELOCKED: &str = "TimelockedWeightCommits";
 const HASHED: &str = "WeightCommits";
 
-/// A hotkey, the block of its commit, the encrypted weights and the round that opens them.
-type Timelocked = (AccountId, u64, Vec<u8>, u64);
+/// A timelocked commit, as subtensor stores it.
+#[derive(Clone, Decode)]
+#[codec(crate = codec)]
+struct Timelocked {
+    hotkey: AccountId,
+    /// The block in which it was committed.
+    block: u64,
+    ciphertext: Vec<u8>,
+    /// The drand round that reveals it.
+    _round: u64,
+}
 
 /// What a neuron had committed in a mechanism before the block.
 pub(super) struct Committed {
+    /// The index of the mechanism.
     index: u16,
     uid: u16,
-    /// The commits that the block cannot open.
+    /// The commits that the block cannot reveal.
     open: Vec<CommitTime>,
-    /// Those that it can open, each with its epoch.
+    /// The commits that it can reveal, each with the epoch in which it was made.
     due: Vec<(u64, Timelocked)>,
 }
 
-/// Reads the commits of a subnet. `chain` and `state` are those before the block.
-pub(super) fn before(chain: &Source, state: &MemoryState, netuid: u16) -> Vec<Committed> {
+/// Reads the commits of a subnet. `source` and `state` are those before the block.
+pub(super) fn before(source: &Source, state: &MemoryState, netuid: u16) -> Vec<Committed> {
     let rules = params::subnet(state, netuid);
     // Timelocked commits are opened even if commit-reveal was turned off meanwhile.
-    if !rules.commit_reveal_enabled && !chain.has_optional(TIMELOCKED) {
+    if !rules.commit_reveal_enabled && !source.has_optional(TIMELOCKED) {
         return Vec::new();
     }
-    let now = subnets::state_of(state, netuid).unwrap_or_default().clock.epoch_index.saturating_add(1);
-    let longest = Param::by_id(ParamId::reveal_period).map_or(0, |param| param.max as u64);
-    let first = now.saturating_sub(rules.reveal_period.min(longest));
+
+    // Timelocked commits are stored by epoch. Only those of the last reveal period can still matter.
+    let this_epoch = subnets::state_of(state, netuid).unwrap_or_default().clock.epoch_index.saturating_add(1);
+    let longest_period = Param::by_id(ParamId::reveal_period).map_or(0, |param| param.max as u64);
+    let first_epoch = this_epoch.saturating_sub(rules.reveal_period.min(longest_period));
+
     let mut all = Vec::new();
     for index in epochs::indices(state, netuid) {
-        let of_epoch = |epoch| {
-            chain.get::<Vec<Timelocked>>(TIMELOCKED, &(index, epoch)).into_iter().map(move |one| (epoch, one))
-        };
-        let timelocked = Vec::from_iter((first..=now).flat_map(of_epoch));
+        let mut timelocked = Vec::new();
+        for epoch in first_epoch..=this_epoch {
+            let commits: Vec<Timelocked> = source.get(TIMELOCKED, &(index, epoch));
+            timelocked.extend(commits.into_iter().map(|commit| (epoch, commit)));
+        }
+
         for (uid, neuron) in (0..).zip(neurons::neurons(state, netuid)) {
-            let own = timelocked.iter().filter(|(_, one)| one.0 == neuron.hotkey).cloned();
+            let own = timelocked.iter().filter(|(_, commit)| commit.hotkey == neuron.hotkey).cloned();
             let (due, later): (Vec<_>, Vec<_>) =
-                own.partition(|(epoch, _)| epoch.saturating_add(rules.reveal_period) == now);
+                own.partition(|(epoch, _)| epoch.saturating_add(rules.reveal_period) == this_epoch);
             let mut open = Vec::from_iter(later.iter().map(time));
+
+            // A hashed commit is revealed by a transaction, so it is still open when the epoch runs.
             if rules.commit_reveal_enabled && epochs::has_permit(state, netuid, uid) {
-                let hashed: Vec<(Hash, u64, u64, u64)> = chain.get(HASHED, &(index, neuron.hotkey));
-                // The public network has the epoch first, and taonet the block. No chain has more epochs than blocks.
+                let hashed: Vec<(Hash, u64, u64, u64)> = source.get(HASHED, &(index, neuron.hotkey));
+                // Subtensor stores the epoch first, and taonet the block. The smaller number is the epoch, because no
+                // chain has more epochs than blocks.
                 open.extend(
                     hashed.iter().map(|&(_, a, b, _)| CommitTime { epoch: a.min(b), block: a.max(b) }),
                 );
             }
-            all.extend((!open.is_empty() || !due.is_empty()).then_some(Committed { index, uid, open, due }));
+
+            if !open.is_empty() || !due.is_empty() {
+                all.push(Committed { index, uid, open, due });
+            }
         }
     }
+
     all
 }
 
 const fn time((epoch, commit): &(u64, Timelocked)) -> CommitTime {
-    CommitTime { epoch: *epoch, block: commit.1 }
+    CommitTime { epoch: *epoch, block: commit.block }
 }
 
-/// What the epoch in `block` has read, and the UIDs for which rule 4 had to stand in. `chain` has the state after the
-/// block, and `state` is the fork before it.
+/// The commits as the epoch in `block` saw them, and the UIDs whose weights a registration in that block has erased.
+/// `source` has the state after the block, and `state` is the fork before it.
 pub(super) fn at_epoch(
-    chain: &Source,
+    source: &Source,
     state: &MemoryState,
-    (netuid, block): (u16, u64),
+    netuid: u16,
+    block: u64,
     committed: &[Committed],
 ) -> (Vec<Commits>, BTreeSet<u16>) {
     let mut all = Vec::new();
     let mut erased = BTreeSet::new();
+
+    // Whether a new neuron has taken over `uid` in this block. Also records such UIDs in `erased`.
     let count = neurons::count(state, netuid);
     let mut is_erased = |uid: u16| {
         let is_replaced =
-            usize::from(uid) < count && chain.get::<u64>("BlockAtRegistration", &(netuid, uid)) == block;
-        erased.extend(is_replaced.then_some(uid));
+            usize::from(uid) < count && source.get::<u64>("BlockAtRegistration", &(netuid, uid)) == block;
+        if is_replaced {
+            erased.insert(uid);
+        }
         is_replaced
     };
+
     for &Committed { index, uid, ref open, ref due } in committed {
-        // A swap in the block may have given the commit another hotkey.
-        let is_left = |(epoch, commit): &&(u64, Timelocked)| {
-            let left: Vec<Timelocked> = chain.get(TIMELOCKED, &(index, epoch));
-            left.iter().any(|one| (one.1, &one.2) == (commit.1, &commit.2))
+        // The hotkey is not compared, because a swap in the block may have changed it.
+        let is_still_stored = |(epoch, commit): &&(u64, Timelocked)| {
+            let stored: Vec<Timelocked> = source.get(TIMELOCKED, &(index, epoch));
+            stored.iter().any(|other| other.block == commit.block && other.ciphertext == commit.ciphertext)
         };
-        let left = Vec::from_iter(due.iter().filter(is_left).map(time));
-        let revealed = (left.len() < due.len() && !is_erased(uid)).then(|| {
+        let unrevealed = Vec::from_iter(due.iter().filter(is_still_stored).map(time));
+
+        let mut revealed = None;
+        if unrevealed.len() < due.len() && !is_erased(uid) {
             let old = epochs::weights(state, index, uid);
-            let mut new = row(chain, "Weights", index, uid);
-            for (target, weight) in new.iter_mut().filter(|(target, _)| is_erased(*target)) {
-                *weight = old.iter().find(|one| one.0 == *target).map_or(0, |one| one.1);
+            let mut new = row(source, "Weights", index, uid);
+            for (target, weight) in &mut new {
+                if is_erased(*target) {
+                    *weight = old.iter().find(|(other, _)| *other == *target).map_or(0, |(_, old)| *old);
+                }
             }
-            new
-        });
-        all.push((index, uid, revealed, [&open[..], &left].concat()));
+            revealed = Some(new);
+        }
+
+        all.push((index, uid, revealed, [&open[..], &unrevealed].concat()));
     }
+
     (all, erased)
 }

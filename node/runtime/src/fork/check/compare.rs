@@ -1,4 +1,8 @@
-//! Sets the fork's values beside those that the source has stored after the block of the epoch.
+//! Compares the fork's values with those that the source has stored after the block of the epoch.
+//!
+//! There are two groups: the results of the epoch on the checked subnet, and the emission to the pools of all subnets.
+//! The source's block also had transactions, which the fork does not run. A value that one of them may have overwritten
+//! is not compared, and `Check::not_compared` says why.
 
 use super::{Check, Compared, Difference, Replay, listed};
 use crate::fork::{effect::Effect, source::Source};
@@ -16,28 +20,52 @@ use taonet_chain::{
 };
 use taonet_subnets::yuma::Row;
 
-/// The name of a value of each subnet, its storage item, and how the fork has it.
-type OfSubnet = (&'static str, &'static str, fn(&SubnetState) -> u64);
+/// A value that every subnet has.
+struct SubnetValue {
+    /// Its name in the report.
+    what: &'static str,
+    /// The storage item in which the source has it.
+    item: &'static str,
+    /// Reads it from the fork.
+    in_fork: fn(&SubnetState) -> u64,
+}
 
 /// What a block emits to a subnet.
-const EMISSION: [OfSubnet; 4] = [
-    ("TAO into pools", "SubnetTaoInEmission", |subnet| subnet.last.tao_in.units()),
-    ("TAO for chain buys", EXCESS, |subnet| subnet.last.excess.units()),
-    ("alpha into pools", "SubnetAlphaInEmission", |subnet| subnet.last.alpha_in.units()),
-    ("alpha for participants", "SubnetAlphaOutEmission", |subnet| subnet.last.alpha_out.units()),
+const EMISSION: [SubnetValue; 4] = [
+    SubnetValue {
+        what: "TAO into pools",
+        item: "SubnetTaoInEmission",
+        in_fork: |subnet| subnet.last.tao_in.units(),
+    },
+    SubnetValue { what: "TAO for chain buys", item: EXCESS, in_fork: |subnet| subnet.last.excess.units() },
+    SubnetValue {
+        what: "alpha into pools",
+        item: "SubnetAlphaInEmission",
+        in_fork: |subnet| subnet.last.alpha_in.units(),
+    },
+    SubnetValue {
+        what: "alpha for participants",
+        item: "SubnetAlphaOutEmission",
+        in_fork: |subnet| subnet.last.alpha_out.units(),
+    },
 ];
 
+/// The storage item for the emitted TAO with which the chain buys alpha.
 const EXCESS: &str = "SubnetExcessTao";
 
-/// The reserve shows what the chain's buy has got.
-const RESERVE: OfSubnet = ("alpha reserves", "SubnetAlphaIn", |subnet| subnet.pool.alpha.units());
+/// The alpha in the pool. It shows how much alpha the chain has bought.
+const RESERVE: SubnetValue = SubnetValue {
+    what: "alpha reserves",
+    item: "SubnetAlphaIn",
+    in_fork: |subnet| subnet.pool.alpha.units(),
+};
 
-/// The results of an epoch, each with the least effect that changes it.
+/// The results of an epoch, each with the smallest effect that can change it.
 const OF_EPOCH: [(&str, Effect); 4] = [
     ("incentives", Effect::Epoch),
     ("dividends", Effect::Bonds),
     ("bonds", Effect::Bonds),
-    ("emission of neurons", Effect::Pay),
+    ("emission of neurons", Effect::Rewards),
 ];
 
 /// What the source had stored for each subnet before the block, and the fork does not copy.
@@ -49,25 +77,29 @@ pub(super) struct Earlier {
 }
 
 impl Earlier {
-    pub(super) fn read(chain: &Source, fork: &MemoryState) -> Earlier {
-        let (copied, left_out): (Vec<u16>, _) = crate::fork::conversion::netuids(chain)
+    pub(super) fn read(source: &Source, fork: &MemoryState) -> Earlier {
+        let (copied, left_out): (Vec<u16>, _) = crate::fork::conversion::netuids(source)
             .into_iter()
             .partition(|netuid| subnets::exists(fork, *netuid));
+
         Earlier {
-            emission: copied.iter().map(|netuid| (*netuid, emission(chain, *netuid))).collect(),
-            volume: copied.iter().map(|netuid| (*netuid, optional(chain, "SubnetVolume", *netuid))).collect(),
+            emission: copied.iter().map(|netuid| (*netuid, emission(source, *netuid))).collect(),
+            volume: copied
+                .iter()
+                .map(|netuid| (*netuid, optional(source, "SubnetVolume", *netuid)))
+                .collect(),
             left_out,
         }
     }
 }
 
 /// A value of a subnet; `None` if the source lacks the item, or if the value cannot be read.
-fn optional<V: Decode>(chain: &Source, name: &str, netuid: u16) -> Option<V> {
-    chain.has_optional(name).then(|| chain.about(netuid, || chain.find(name, &netuid))).flatten()
+fn optional<V: Decode>(source: &Source, name: &str, netuid: u16) -> Option<V> {
+    source.has_optional(name).then(|| source.about(netuid, || source.find(name, &netuid))).flatten()
 }
 
-fn emission(chain: &Source, netuid: u16) -> [Option<u64>; 4] {
-    EMISSION.map(|(_, item, _)| optional(chain, item, netuid))
+fn emission(source: &Source, netuid: u16) -> [Option<u64>; 4] {
+    EMISSION.map(|value| optional(source, value.item, netuid))
 }
 
 impl Compared {
@@ -75,6 +107,7 @@ impl Compared {
         Compared { what, changed_by, count: 0, is_unknown: false, differences: Vec::new() }
     }
 
+    /// Compares one value. `of` says whose value it is, and is called only if the two differ.
     fn add(&mut self, netuid: u16, of: impl FnOnce() -> String, source: u64, fork: u64) {
         self.count += 1;
         if source != fork {
@@ -83,30 +116,34 @@ impl Compared {
     }
 }
 
-/// Compares everything. `chain` has the state after the block.
-pub(super) fn all(chain: &Source, replay: &Replay, earlier: &Earlier) -> Check {
+/// Compares everything. `source` has the state after the block.
+pub(super) fn all(source: &Source, replay: &Replay, earlier: &Earlier) -> Check {
     let mut check = Check::default();
-    of_epoch(chain, replay, &mut check);
-    of_subnets(chain, replay, earlier, &mut check);
+    of_epoch(source, replay, &mut check);
+    of_subnets(source, replay, earlier, &mut check);
+
     for kind in &mut check.compared {
-        kind.differences.sort_by_key(|one| Reverse(one.source.abs_diff(one.fork)));
+        kind.differences.sort_by_key(|difference| Reverse(difference.source.abs_diff(difference.fork)));
     }
     check
 }
 
-/// The UIDs whose results the source still has; an error if it has none that belong to the fork's.
-fn kept_uids(chain: &Source, replay: &Replay, check: &mut Check) -> Result<Vec<u16>, &'static str> {
+/// The UIDs whose results can be compared: those that no registration in the block has reset. Fails with the reason if
+/// the epoch cannot be compared at all.
+fn kept_uids(source: &Source, replay: &Replay, check: &mut Check) -> Result<Vec<u16>, &'static str> {
     let Replay { netuid, block, after } = replay;
     let own = neurons::count(after, *netuid);
-    let theirs = chain.get::<u16>("SubnetworkN", netuid);
-    if epochs_ran(replay) != Some(*block) {
+    let theirs = source.get::<u16>("SubnetworkN", netuid);
+
+    if last_epoch_block(replay) != Some(*block) {
         return Err("the fork has run no epoch in that block, although the source has");
     }
     if usize::from(theirs) < own {
         return Err("a transaction in that block has removed neurons");
     }
+
     let is_new = |uid: &u16| {
-        usize::from(*uid) >= own || chain.get::<u64>("BlockAtRegistration", &(netuid, uid)) == *block
+        usize::from(*uid) >= own || source.get::<u64>("BlockAtRegistration", &(netuid, uid)) == *block
     };
     let (new, kept): (Vec<u16>, Vec<u16>) = (0..theirs).partition(is_new);
     if !new.is_empty() {
@@ -115,55 +152,71 @@ fn kept_uids(chain: &Source, replay: &Replay, check: &mut Check) -> Result<Vec<u
             .not_compared
             .push(format!("The results of {new}: a registration in that block has reset them."));
     }
+
     Ok(kept)
 }
 
-fn epochs_ran(replay: &Replay) -> Option<u64> {
+fn last_epoch_block(replay: &Replay) -> Option<u64> {
     subnets::state_of(&replay.after, replay.netuid).map(|subnet| subnet.clock.last_step_block)
 }
 
-fn of_epoch(chain: &Source, replay: &Replay, check: &mut Check) {
+/// Compares the incentives, dividends, bonds and emissions that the epoch has computed.
+fn of_epoch(source: &Source, replay: &Replay, check: &mut Check) {
     let Replay { netuid, after, .. } = replay;
     let mut kinds = OF_EPOCH.map(|(what, effect)| Compared::new(what, effect));
-    let uids = match kept_uids(chain, replay, check) {
+    let uids = match kept_uids(source, replay, check) {
         Ok(uids) => uids,
         Err(why) => {
             check.not_compared.push(format!("The results of the epoch: {why}."));
-            return check.compared.extend(kinds.map(|kind| Compared { is_unknown: true, ..kind }));
+            check.compared.extend(kinds.map(|kind| Compared { is_unknown: true, ..kind }));
+            return;
         }
     };
-    let reset = reset_bonds(chain, replay);
+
+    let reset = reset_bonds(source, replay);
     if !reset.is_empty() {
         let to = listed("UID", &reset);
         check.not_compared.push(format!("The bonds to {to}: a transaction in that block has reset them."));
     }
-    let [incentives, dividends, bonds, pay] = &mut kinds;
-    let mut by_uid = |kind: &mut Compared, place: &str, source: Vec<u64>, fork: Vec<u64>| {
+
+    let [incentives, dividends, bonds, rewards] = &mut kinds;
+
+    // Compares two vectors that are indexed by UID. `place` names the mechanism in the report.
+    let mut compare_vectors = |kind: &mut Compared, place: &str, in_source: Vec<u64>, in_fork: Vec<u64>| {
         let (stored, lacking): (Vec<u16>, Vec<u16>) =
-            uids.iter().partition(|uid| usize::from(**uid) < source.len());
+            uids.iter().partition(|uid| usize::from(**uid) < in_source.len());
         for (uid, at) in stored.into_iter().map(|uid| (uid, usize::from(uid))) {
-            kind.add(*netuid, || format!("UID {uid}{place}"), source[at], fork.get(at).copied().unwrap_or(0));
+            kind.add(
+                *netuid,
+                || format!("UID {uid}{place}"),
+                in_source[at],
+                in_fork.get(at).copied().unwrap_or(0),
+            );
         }
         if !lacking.is_empty() {
             let whose = listed("UID", &lacking);
             check.not_compared.push(format!("The {} of {whose}{place}: the source stores none.", kind.what));
         }
     };
-    let wide = |shares: Vec<u16>| shares.into_iter().map(u64::from).collect();
+
+    let widen = |shares: Vec<u16>| shares.into_iter().map(u64::from).collect();
     let vectors = epochs::vectors(after, *netuid);
+
+    // Incentives and bonds exist for each mechanism; dividends and emissions only for the whole subnet.
     for (mechanism, index) in epochs::indices(after, *netuid).enumerate() {
         let place = if mechanism == 0 { String::new() } else { format!(" in mechanism {mechanism}") };
-        by_uid(
+        compare_vectors(
             incentives,
             &place,
-            wide(chain.get("Incentive", &index)),
-            wide(epochs::incentive(after, index)),
+            widen(source.get("Incentive", &index)),
+            widen(epochs::incentive(after, index)),
         );
-        add_bonds(chain, replay, (index, &place), (&uids, &reset), bonds);
+        add_bonds(source, replay, index, &place, &uids, &reset, bonds);
     }
-    by_uid(dividends, "", wide(chain.get("Dividends", netuid)), wide(vectors.dividends));
-    by_uid(pay, "", chain.get("Emission", netuid), vectors.emission);
-    for kind in [incentives, dividends, pay] {
+    compare_vectors(dividends, "", widen(source.get("Dividends", netuid)), widen(vectors.dividends));
+    compare_vectors(rewards, "", source.get("Emission", netuid), vectors.emission);
+
+    for kind in [incentives, dividends, rewards] {
         kind.is_unknown = kind.count == 0;
     }
     if uids.is_empty() {
@@ -173,91 +226,107 @@ fn of_epoch(chain: &Source, replay: &Replay, check: &mut Check) {
 }
 
 /// The UIDs to which a transaction of the block has reset all bonds.
-fn reset_bonds(chain: &Source, replay: &Replay) -> Vec<u16> {
+fn reset_bonds(source: &Source, replay: &Replay) -> Vec<u16> {
     const NAME: &str = "Commitments.LastBondsReset";
     let Replay { netuid, block, after } = replay;
-    if !params::subnet(after, *netuid).bonds_reset_enabled || !chain.has_optional(NAME) {
+    if !params::subnet(after, *netuid).bonds_reset_enabled || !source.has_optional(NAME) {
         return Vec::new();
     }
+
     let has_reset = |(_, neuron): &(u16, neurons::Neuron)| {
-        chain.find::<u32>(NAME, &(netuid, neuron.hotkey)).map(u64::from) == Some(*block)
+        source.find::<u32>(NAME, &(netuid, neuron.hotkey)).map(u64::from) == Some(*block)
     };
     (0..).zip(neurons::neurons(after, *netuid)).filter(has_reset).map(|(uid, _)| uid).collect()
 }
 
-/// Compares the bonds of a mechanism that are above 0 on either side, except those to `reset`. `uids` ascend.
+/// Compares the bonds of the mechanism `index` that are above 0 on either side. Bonds to the miners in `reset` are
+/// skipped. `uids` must be sorted.
 fn add_bonds(
-    chain: &Source,
+    source: &Source,
     replay: &Replay,
-    (index, place): (u16, &str),
-    (uids, reset): (&[u16], &[u16]),
+    index: u16,
+    place: &str,
+    uids: &[u16],
+    reset: &[u16],
     kind: &mut Compared,
 ) {
     for uid in uids {
-        let rows: [Row; 2] = [chain.get("Bonds", &(index, uid)), epochs::bonds(&replay.after, index, *uid)];
+        let rows: [Row; 2] = [source.get("Bonds", &(index, uid)), epochs::bonds(&replay.after, index, *uid)];
         let miners: BTreeSet<u16> =
-            rows.iter().flatten().filter(|bond| bond.1 > 0).map(|bond| bond.0).collect();
+            rows.iter().flatten().filter(|(_, bond)| *bond > 0).map(|(miner, _)| *miner).collect();
         let rows = rows.map(BTreeMap::from_iter);
+
         for miner in
             miners.into_iter().filter(|miner| uids.binary_search(miner).is_ok() && !reset.contains(miner))
         {
-            let [source, fork] = rows.each_ref().map(|row| row.get(&miner).copied().unwrap_or(0).into());
-            kind.add(replay.netuid, || format!("UID {uid} to UID {miner}{place}"), source, fork);
+            let [in_source, in_fork] =
+                rows.each_ref().map(|row| row.get(&miner).copied().unwrap_or(0).into());
+            kind.add(replay.netuid, || format!("UID {uid} to UID {miner}{place}"), in_source, in_fork);
         }
     }
 }
 
-fn of_subnets(chain: &Source, replay: &Replay, earlier: &Earlier, check: &mut Check) {
-    let kind = |(what, ..): OfSubnet| Compared::new(what, Effect::Pool);
+/// Compares the emission and the alpha reserve of every subnet.
+fn of_subnets(source: &Source, replay: &Replay, earlier: &Earlier, check: &mut Check) {
+    let kind = |value: SubnetValue| Compared::new(value.what, Effect::Pool);
     let mut kinds = EMISSION.map(kind);
     let mut reserves = kind(RESERVE);
-    // By what was not compared, and why.
+
+    // The netuids that were skipped, grouped by what was not compared and why.
     let mut skipped: BTreeMap<(&str, &str), Vec<u16>> = BTreeMap::new();
     let mut skip = |what, why, netuid| skipped.entry((what, why)).or_default().push(netuid);
-    earlier.left_out.iter().for_each(|netuid| skip("emission", "the fork has no such market", *netuid));
+    for netuid in &earlier.left_out {
+        skip("emission", "the fork has no such market", *netuid);
+    }
+
     for (netuid, own) in subnets::states(&replay.after).into_iter().filter(|(netuid, _)| *netuid != ROOT) {
-        let stored = emission(chain, netuid);
+        let stored = emission(source, netuid);
         let of = || format!("subnet {netuid}");
-        let volume = optional::<u128>(chain, "SubnetVolume", netuid);
-        let reserve = optional(chain, RESERVE.1, netuid);
-        if optional(chain, "NetworksAdded", netuid) == Some(false) {
+        let volume = optional::<u128>(source, "SubnetVolume", netuid);
+        let reserve = optional(source, RESERVE.item, netuid);
+        if optional(source, "NetworksAdded", netuid) == Some(false) {
             skip("emission", "a transaction in that block has dissolved it", netuid);
             continue;
         }
+
         // A subnet that stops emitting keeps the amounts of its last emission.
-        let is_old = own.last.alpha_out.is_zero()
+        let is_stale = own.last.alpha_out.is_zero()
             && stored.iter().flatten().any(|amount| *amount > 0)
             && earlier.emission.get(&netuid) == Some(&stored);
-        if is_old {
+        if is_stale {
             skip(
                 "emission",
                 "the fork emits nothing there, and the source shows the amounts of the block before",
                 netuid,
             );
-        }
-        for ((kind, (_, _, fork)), source) in kinds.iter_mut().zip(EMISSION).zip(stored).filter(|_| !is_old) {
-            match source {
-                Some(source) => kind.add(netuid, of, source, fork(&own)),
-                None => skip(kind.what, UNREADABLE, netuid),
+        } else {
+            for ((kind, value), in_source) in kinds.iter_mut().zip(EMISSION).zip(stored) {
+                match in_source {
+                    Some(amount) => kind.add(netuid, of, amount, (value.in_fork)(&own)),
+                    None => skip(kind.what, UNREADABLE, netuid),
+                }
             }
         }
-        // The volume counts the chain's buy and all trades.
-        let bought = if is_old { 0 } else { optional::<u64>(chain, EXCESS, netuid).unwrap_or(0) };
+
+        // The volume counts the chain's buy and all trades. If it grew by more than the buy, somebody has traded.
+        let bought = if is_stale { 0 } else { optional::<u64>(source, EXCESS, netuid).unwrap_or(0) };
         let before = earlier.volume.get(&netuid).copied().flatten();
         let has_trade =
             before.zip(volume).is_some_and(|(before, now)| now.saturating_sub(before) > bought.into());
+
         match reserve {
-            Some(_) if has_trade => skip(RESERVE.0, "a trade in that block has moved the pool", netuid),
-            Some(source) => reserves.add(netuid, of, source, RESERVE.2(&own)),
-            None => skip(RESERVE.0, UNREADABLE, netuid),
+            Some(_) if has_trade => skip(RESERVE.what, "a trade in that block has moved the pool", netuid),
+            Some(amount) => reserves.add(netuid, of, amount, (RESERVE.in_fork)(&own)),
+            None => skip(RESERVE.what, UNREADABLE, netuid),
         }
     }
+
     let sentence = |((what, why), netuids): (_, Vec<u16>)| {
         format!("The {what} of {}: {why}.", listed("subnet", &netuids))
     };
     check.not_compared.extend(skipped.into_iter().map(sentence));
     check.compared.extend(kinds.map(|kind| Compared { is_unknown: kind.count == 0, ..kind }));
-    // A trade in each pool is nothing unusual, and the emission is compared without the reserves.
+    // The reserves never count as unknown: it is normal for every pool to have had a trade.
     check.compared.push(reserves);
 }
 

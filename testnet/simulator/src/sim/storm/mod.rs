@@ -4,8 +4,8 @@
 //! Rules:
 //! 1. The seed and the number of nodes determine everything: the nodes (`Plan`), the faults, and the
 //!    transactions of clients. A failed storm can therefore be repeated with one command (`taonet sim replay`).
-//! 2. Faulty nodes always hold less than a third of the voting power in total. These are Byzantine nodes, twins (two
-//!    nodes with one key) and, beside them, nodes that lost their disk. Without Byzantine nodes and twins, any nodes
+//! 2. Faulty nodes always hold less than a third of the voting power in total. These are Byzantine nodes, authorities
+//!    with a duplicate-key node, and nodes that lost their disk. If a storm has none of the first two kinds, any nodes
 //!    may lose their disks at any time. All other nodes are honest, but may crash, be cut off or be slow.
 //! 3. After each period of faults all honest nodes are up and connected, and must decide within a few rounds.
 //! 4. After the last period of faults, only a random quorum recovers. All other honest nodes stay down or cut off. The
@@ -44,7 +44,7 @@ pub const HOUR_MS: Time = 3_600_000;
 pub struct Storm {
     /// The seed of all random choices.
     pub seed: u64,
-    /// The number of nodes, not counting twins.
+    /// The number of nodes, not counting duplicate-key nodes.
     pub nodes: u16,
     /// The length in virtual time, in milliseconds.
     pub duration_ms: Time,
@@ -57,7 +57,7 @@ pub struct Storm {
 }
 
 impl Storm {
-    /// A storm of several hours with the block times of the public network.
+    /// A storm of several hours with the block times of mainnet.
     pub fn hours(seed: u64, nodes: u16, hours: u64) -> Storm {
         let duration_ms = hours.saturating_mul(HOUR_MS);
         let timing = Timing::MAINNET;
@@ -93,6 +93,7 @@ pub fn check_replay(world: &World, node: usize) -> Result<bool, Violation> {
     let Some(replica) = world.replica(node) else { return Ok(false) };
     let store = replica.store().clone().into_memory();
     let has_log = !store.read_wal().is_empty();
+
     let reopened = Replica::open(world.config(node), store, world.now(), &mut Vec::new());
     let is_same = reopened.is_ok_and(|reopened| reopened.agreement() == replica.agreement());
     if is_same { Ok(has_log) } else { Err(Violation::Replay { node }) }
@@ -119,7 +120,7 @@ pub struct Report {
     pub partitions: u64,
     /// The number of times that links were cut in one direction only.
     pub one_way: u64,
-    /// Authorities that had a twin.
+    /// Authorities that ran a second node with the same key.
     pub twins: u64,
     /// Byzantine authorities.
     #[serde(alias = "liars")]
@@ -164,7 +165,10 @@ impl Report {
             (&mut self.punished, other.punished),
             (&mut self.quorum_recoveries, other.quorum_recoveries),
         ];
-        sums.into_iter().for_each(|(sum, more)| *sum = sum.saturating_add(more));
+        for (sum, more) in sums {
+            *sum = sum.saturating_add(more);
+        }
+
         self.rounds = self.rounds.max(other.rounds);
         self.recovery_ms = self.recovery_ms.max(other.recovery_ms);
         self.digest ^= other.digest;
@@ -189,8 +193,8 @@ struct Plan {
     observers: u16,
     /// The powers of the authorities.
     powers: Vec<u64>,
-    /// The authorities with a twin.
-    twins: Vec<usize>,
+    /// The authorities that run a second node with the same key.
+    duplicated: Vec<usize>,
     /// The Byzantine authorities, each with the number that selects its behavior in [`byzantine::by_number`].
     byzantine: Vec<(usize, u64)>,
     /// How far the clock of each node is ahead.
@@ -226,12 +230,15 @@ impl Plan {
         let authorities = nodes - observers;
         let by_stake = consensus == ConsensusMode::Stake;
         let mut plan = Plan { authorities, observers, by_stake, history: HISTORY, ..Plan::default() };
+
         let unequal = random.chance(40);
         plan.powers = (0..authorities).map(|_| if unequal { random.between(1, 5) } else { 1 }).collect();
         plan.draw_byzantine(random);
+
         let skew = timing.max_drift_ms / SKEW_PART;
-        let clocks = nodes + plan.twins.len() as u16;
+        let clocks = nodes + plan.duplicated.len() as u16;
         plan.skews_ms = (0..clocks).map(|_| random.between(0, 2 * skew) as i64 - skew as i64).collect();
+
         plan.replaces_authorities = random.chance(50);
         plan.gossip = random.chance(50);
         if by_stake {
@@ -241,10 +248,11 @@ impl Plan {
         // Byzantine nodes and lost disks together must stay below a third of the power, which is not sure if the powers
         // change.
         plan.has_accidents = plan.byzantine_power() == 0;
-        plan.wipes = plan.has_accidents || !by_stake && !plan.replaces_authorities;
+        plan.wipes = plan.has_accidents || (!by_stake && !plan.replaces_authorities);
         if plan.has_accidents && random.chance(60) {
             plan.guests = (1..usize::from(nodes)).filter(|_| random.chance(40)).collect();
         }
+
         plan
     }
 
@@ -253,9 +261,11 @@ impl Plan {
         self.replaces_authorities = false;
         self.era_length = random.between(ERAS.0, ERAS.1);
         self.history = if random.chance(30) { SHORT_HISTORY } else { HISTORY };
+
         let total: u64 = self.powers.iter().sum();
         let byzantine = self.byzantine_power();
         let honest: Vec<usize> = (0..self.powers.len()).filter(|node| !self.is_byzantine(*node)).collect();
+
         let pick = |random: &mut Random, is_spare: &dyn Fn(u64) -> bool| {
             let spare: Vec<usize> =
                 honest.iter().copied().filter(|node| is_spare(self.powers[*node])).collect();
@@ -263,12 +273,13 @@ impl Plan {
         };
         let may_leave = pick(random, &|power| byzantine * 3 < total - power);
         let late = pick(random, &|power| (byzantine + power) * 3 < total);
+
         self.may_leave = may_leave;
         self.late = late;
     }
 
     /// Picks some authorities that together have less than a third of the power. Each of them becomes Byzantine or gets
-    /// a twin.
+    /// a duplicate-key node.
     fn draw_byzantine(&mut self, random: &mut Random) {
         let total: u64 = self.powers.iter().sum();
         for _ in 0..random.below(u64::from(self.authorities)) / 2 {
@@ -276,9 +287,10 @@ impl Plan {
             if self.is_byzantine(node) || (self.byzantine_power() + self.powers[node]) * 3 >= total {
                 continue;
             }
+
             match random.below(byzantine::BEHAVIORS + 2) {
                 behavior if behavior < byzantine::BEHAVIORS => self.byzantine.push((node, behavior)),
-                _ => self.twins.push(node),
+                _ => self.duplicated.push(node),
             }
         }
     }
@@ -287,13 +299,13 @@ impl Plan {
         (0..self.powers.len()).filter(|node| self.is_byzantine(*node)).map(|node| self.powers[node]).sum()
     }
 
-    /// Whether a node is Byzantine or has a twin.
+    /// Whether a node is Byzantine or shares its key with a second node.
     fn is_byzantine(&self, node: usize) -> bool {
-        self.twins.contains(&node) || self.byzantine.iter().any(|(byzantine, _)| *byzantine == node)
+        self.duplicated.contains(&node) || self.byzantine.iter().any(|(byzantine, _)| *byzantine == node)
     }
 
-    /// The number of nodes, not counting twins.
-    fn nodes_without_twins(&self) -> usize {
+    /// The number of distinct keys, which is the number of nodes without the duplicate-key nodes.
+    fn distinct_keys(&self) -> usize {
         usize::from(self.authorities + self.observers)
     }
 
@@ -338,37 +350,45 @@ impl Load {
         let node = random.below(world.len() as u64) as usize;
         let client = random.pick(&self.clients);
         let call = self.call(random);
-        match client.zip(call) {
-            Some((client, call)) if world.is_up(node) => {
-                let tip = random.below(1_000_000);
-                // These calls have no tip, because a real account pays only for such a call of its proxy.
-                let height = world.replica(node).map_or(0, |replica| replica.head().height);
-                let of_extension = match tip % 24 {
-                    // Timelocks are rare, because each takes milliseconds to open.
-                    1 => timelocks::draw(self, &mut Random::new(tip), height),
-                    4 | 5 | 7 => world
-                        .replica(node)
-                        .and_then(|one| miners::draw(self, &mut Random::new(tip), one.head())),
-                    2 => emission::draw(self, &mut Random::new(tip)),
-                    _ => proxies::draw(self, &mut Random::new(tip)).filter(|_| tip.is_multiple_of(3)),
-                };
-                match of_extension {
-                    Some((signer, call)) => submit(world, node, signer, call, Tao::ZERO, LOAD_VALIDITY),
-                    None => submit(world, node, client, call, Tao::new(tip), LOAD_VALIDITY),
-                }
-            }
-            _ => Ok(()),
+        let Some((client, call)) = client.zip(call) else { return Ok(()) };
+        if !world.is_up(node) {
+            return Ok(());
+        }
+
+        // The tip also seeds the choice of a special call, so that these calls do not disturb the storm's other draws.
+        let tip = random.below(1_000_000);
+        match self.special_call(world, node, tip) {
+            // Special calls have no tip, because an account pays the fee for its proxy only if there is none.
+            Some((signer, call)) => submit(world, node, signer, call, Tao::ZERO, LOAD_VALIDITY),
+            None => submit(world, node, client, call, Tao::new(tip), LOAD_VALIDITY),
         }
     }
 
+    /// For some seeds, a call of one of the modules `timelocks`, `emission`, `miners` and `proxies`, with its signer.
+    fn special_call(&self, world: &World, node: usize, seed: u64) -> Option<(&Keypair, Call)> {
+        let head = world.replica(node)?.head();
+        let random = &mut Random::new(seed);
+
+        match seed % 24 {
+            // Timelocks are rare, because each takes milliseconds to open.
+            1 => timelocks::draw(self, random, head.height),
+            2 => emission::draw(self, random),
+            4 | 5 | 7 => miners::draw(self, random, head),
+            _ if seed.is_multiple_of(3) => proxies::draw(self, random),
+            _ => None,
+        }
+    }
+
+    /// A random transfer or change of stake. Some fail: they name another subnet, or an amount that nobody has.
     fn call(&self, random: &mut Random) -> Option<Call> {
         let hotkey = random.pick(&self.hotkeys)?.account();
         let netuid = if random.chance(90) { DEV_NETUID } else { random.below(3) as u16 };
-        let milli = 1_000_000 * random.between(1, 2_000);
+        let units = 1_000_000 * random.between(1, 2_000);
+
         Some(match random.below(6) {
-            0 | 1 => Call::Transfer { to: random.pick(&self.clients)?.account(), amount: Tao::new(milli) },
-            2 | 3 => Call::AddStake { hotkey, netuid, amount: Tao::new(milli) },
-            4 => Call::RemoveStake { hotkey, netuid, amount: Alpha::new(milli) },
+            0 | 1 => Call::Transfer { to: random.pick(&self.clients)?.account(), amount: Tao::new(units) },
+            2 | 3 => Call::AddStake { hotkey, netuid, amount: Tao::new(units) },
+            4 => Call::RemoveStake { hotkey, netuid, amount: Alpha::new(units) },
             _ => Call::Transfer { to: hotkey, amount: Tao::new(u64::MAX / 2) },
         })
     }
@@ -402,6 +422,7 @@ pub fn submit(
     let nonce = accounts::nonce(replica.store(), &signer);
     let height = replica.head().height;
     let genesis = world.network().genesis;
+
     let body = Body { signer, nonce, genesis, valid_from: 0, valid_until: height + validity, tip, call };
     world.submit(node, Transaction::sign(client, body))
 }

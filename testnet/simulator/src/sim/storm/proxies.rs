@@ -1,4 +1,4 @@
-//! The part of a storm's load that uses proxies, weights for several subnets, and the calls for contracts.
+//! Random calls for a storm that use proxies, weights for several subnets, Ethereum keys and voting power.
 
 use super::{Load, Random};
 use taonet_chain::{
@@ -11,15 +11,17 @@ use taonet_subnets::amount::Tao;
 /// A random call and its signer. Only three accounts take part, so that a call often finds the grant or the
 /// announcement that it needs. The first of them is the sudo key.
 pub(super) fn draw<'a>(load: &'a Load, random: &mut Random) -> Option<(&'a Keypair, Call)> {
-    let few = load.clients.get(..3)?;
+    let accounts = load.clients.get(..3)?;
     let netuid = DEV_NETUID;
-    let owner = random.pick(few)?;
-    let agent = random.pick(few)?;
+    let owner = random.pick(accounts)?;
+    let proxy = random.pick(accounts)?;
     let hotkey = random.pick(&load.hotkeys)?;
     let real = owner.account();
-    let delegate = agent.account();
+    let delegate = proxy.account();
     let proxy_type = *random.pick(&[ProxyType::Any, ProxyType::Staking])?;
     let delay = 2 * random.below(2) as u32;
+
+    // The call that the proxy announces or makes. A `Staking` proxy may stake, but not transfer.
     let amount = Tao::whole(1);
     let inner = if random.chance(70) {
         Call::AddStake { hotkey: load.hotkeys.first()?.account(), netuid, amount }
@@ -28,15 +30,17 @@ pub(super) fn draw<'a>(load: &'a Load, random: &mut Random) -> Option<(&'a Keypa
     };
     let call_hash = call_hash(&inner);
     let call = Inner::new(inner)?;
+
     let force_proxy_type = None;
     let netuids = vec![netuid, 9];
     let spawner = real;
+
     Some(match random.below(24) {
         0..=2 => (owner, Call::AddProxy { delegate, proxy_type, delay }),
-        3..=6 => (agent, Call::Proxy { real, force_proxy_type, call }),
-        7 | 8 => (agent, Call::Announce { real, call_hash }),
-        9 | 10 => (agent, Call::ProxyAnnounced { delegate, real, force_proxy_type, call }),
-        11 => (agent, Call::RemoveAnnouncement { real, call_hash }),
+        3..=6 => (proxy, Call::Proxy { real, force_proxy_type, call }),
+        7 | 8 => (proxy, Call::Announce { real, call_hash }),
+        9 | 10 => (proxy, Call::ProxyAnnounced { delegate, real, force_proxy_type, call }),
+        11 => (proxy, Call::RemoveAnnouncement { real, call_hash }),
         12 => (owner, Call::RejectAnnouncement { delegate, call_hash }),
         13 => (owner, Call::SetRealPaysFee { delegate, pays_fee: random.chance(80) }),
         14 => (owner, Call::RemoveProxy { delegate, proxy_type, delay }),

@@ -59,9 +59,11 @@ impl Storm {
             trace,
             command: self.command(),
         };
+
         let mut run = Run::new(self).map_err(|failure| failed(failure, Vec::new()))?;
         let result = run.run();
         let trace = run.world.trace().map(ToString::to_string).collect();
+
         match result {
             Ok(()) => Ok((run.report, trace)),
             Err(failure) => Err(failed(failure, trace)),
@@ -86,24 +88,27 @@ impl Run {
     fn new(storm: &Storm) -> Result<Run, Violation> {
         let mut random = Random::new(storm.seed ^ 0x5707_14A1);
         let plan = Plan::draw(storm, &mut random);
+
         let mut options = Options::calm(plan.authorities).observers(plan.observers).powers(&plan.powers);
         options = options.timing(storm.timing).gossip(plan.gossip).history(plan.history);
         options.trace = storm.trace;
         options.late = plan.late.into_iter().collect();
-        options.twins.clone_from(&plan.twins);
+        options.twins.clone_from(&plan.duplicated);
         options.genesis = options.genesis.with_runtime(storm.runtime()).with_revision(Revision::LATEST);
         if plan.by_stake {
             elect_by_stake(&mut options.genesis, &plan);
         }
+
         let mut world = World::shared(options, storm.seed, &plan.guests)?;
         plan.apply(&mut world);
+
         let end = world.now() + storm.duration_ms;
         let timing = storm.timing;
-        let twins = plan.twins.len() as u64;
+        let twins = plan.duplicated.len() as u64;
         let byzantine = plan.byzantine.len() as u64;
         let report = Report { runs: 1, twins, byzantine, ..Report::default() };
         let faults = Faults {
-            twins: (plan.nodes_without_twins()..).zip(plan.twins.iter().copied()).collect(),
+            duplicates: (plan.distinct_keys()..).zip(plan.duplicated.iter().copied()).collect(),
             ..Faults::default()
         };
         Ok(Run { plan, world, random, load: Load::new(), faults, timing, end, report })
@@ -111,11 +116,14 @@ impl Run {
 
     fn run(&mut self) -> Result<(), Violation> {
         start_late_authority(self)?;
+
         while self.world.now() < self.end {
             self.cause_faults(true)?;
             recover_everyone(self)?;
             accidents::revert_without_some(self)?;
         }
+
+        // The last period of faults ends with only a quorum, so the authorities must not change during it.
         self.cause_faults(false)?;
         recover_quorum(self)?;
         self.finish_report();
@@ -127,11 +135,13 @@ impl Run {
         let slot = self.timing.slot_ms;
         let end = self.world.now() + FAULTY_SLOTS * slot;
         self.world.set_links(bad_link(self.timing, &mut self.random));
+
         while self.world.now() < end {
             self.world.run_for(self.random.between(slot / 20, slot))?;
             if self.random.chance(50) {
                 self.load.submit_any(&mut self.world, &mut self.random)?;
             }
+
             inject(self)?;
             accidents::inject(self)?;
             if authorities_may_change {
@@ -147,10 +157,12 @@ impl Run {
         report.blocks = world.highest();
         report.transactions = world.checks().validity.included.len() as u64;
         report.punished = world.checks().accountability.punished();
+
         let furthest = (0..world.len()).max_by_key(|node| world.height(*node));
         let ledger = furthest.and_then(|node| world.ledger(node));
         report.eras = ledger.map_or(0, |ledger| era(ledger).number.saturating_sub(1));
         report.snapshots = world.checks().snapshots();
+
         report.digest = world.digest();
     }
 }
@@ -162,17 +174,17 @@ struct Faults {
     side: BTreeSet<usize>,
     /// Links that are cut in one direction, as `(from, to)`, in addition to the partition.
     one_way: BTreeSet<(usize, usize)>,
-    /// Pairs of nodes that are disconnected from each other. The first node of each pair has a twin, which is another
-    /// node with the same key.
-    hidden_twins: BTreeSet<(usize, usize)>,
+    /// Pairs of nodes that are disconnected from each other. The first node of each pair shares its key with another
+    /// node.
+    hidden_duplicates: BTreeSet<(usize, usize)>,
     /// Nodes that lost their disk or missed a revert, and do not vote yet.
     wiped: BTreeSet<usize>,
-    /// Pairs `(twin, original)` of nodes that share a key.
-    twins: Vec<(usize, usize)>,
+    /// Pairs `(duplicate, original)` of nodes that share a key.
+    duplicates: Vec<(usize, usize)>,
 }
 
 impl Faults {
-    /// Removes all cuts except those in `hidden_twins`.
+    /// Removes all cuts except those in `hidden_duplicates`.
     fn clear(&mut self, world: &mut World) -> Result<(), Violation> {
         self.side.clear();
         self.one_way.clear();
@@ -185,21 +197,23 @@ impl Faults {
         &self.wiped
     }
 
+    /// Applies the current cuts to the links of the world.
     fn cut(&self, world: &mut World) -> Result<(), Violation> {
         world.rewire_all(|a, b| {
-            let is_hidden = self.hidden_twins.contains(&(a, b)) || self.hidden_twins.contains(&(b, a));
+            let is_hidden =
+                self.hidden_duplicates.contains(&(a, b)) || self.hidden_duplicates.contains(&(b, a));
             is_hidden || self.side.contains(&a) != self.side.contains(&b) || self.one_way.contains(&(a, b))
         })
     }
 
-    /// Randomly hides twins from their peers. Each peer stays connected to the twin, to the original, or to both.
-    fn hide_twins(&mut self, world: &mut World, random: &mut Random) -> Result<(), Violation> {
-        self.hidden_twins.clear();
-        for &(twin, original) in &self.twins {
+    /// For each key that two nodes share, randomly connects each peer to the duplicate, to the original, or to both.
+    fn hide_duplicates(&mut self, world: &mut World, random: &mut Random) -> Result<(), Violation> {
+        self.hidden_duplicates.clear();
+        for &(duplicate, original) in &self.duplicates {
             for node in 0..world.len() {
                 match random.below(5) {
-                    0 | 1 => drop(self.hidden_twins.insert((twin, node))),
-                    2 | 3 => drop(self.hidden_twins.insert((original, node))),
+                    0 | 1 => drop(self.hidden_duplicates.insert((duplicate, node))),
+                    2 | 3 => drop(self.hidden_duplicates.insert((original, node))),
                     _ => {}
                 }
             }
@@ -231,9 +245,11 @@ fn inject(run: &mut Run) -> Result<(), Violation> {
     let count = world.len() as u64;
     let any_node = |random: &mut Random| random.below(count) as usize;
     let node = any_node(random);
+
     if !world.is_up(node) {
         return restart(run, node);
     }
+
     match random.below(16) {
         0 => {
             world.crash(node);
@@ -258,7 +274,7 @@ fn inject(run: &mut Run) -> Result<(), Violation> {
             let other = any_node(random);
             world.set_link(node, other, bad_link(*timing, random));
         }
-        9 if !faults.twins.is_empty() => faults.hide_twins(world, random)?,
+        9 if !faults.duplicates.is_empty() => faults.hide_duplicates(world, random)?,
         10 | 11 => world.back_up(node),
         _ => {}
     }
@@ -293,11 +309,11 @@ fn may_wipe(run: &mut Run, node: usize) -> bool {
     let wiped = faults.wiped(world);
     let authorities = world.checks().agreement.authorities();
 
-    let suspects = (0..plan.nodes_without_twins())
+    let suspects = (0..plan.distinct_keys())
         .filter(|other| *other == node || plan.is_byzantine(*other) || wiped.contains(other));
     let power: u128 = suspects.map(|other| u128::from(authorities.power(&world.id(other)))).sum();
 
-    plan.has_accidents || world.height(node) > 0 && world.is_honest(node) && power * 3 < authorities.total()
+    plan.has_accidents || (world.height(node) > 0 && world.is_honest(node) && power * 3 < authorities.total())
 }
 
 /// The number of extra rounds that nodes get to catch up after the faults have ended.
@@ -324,10 +340,14 @@ fn start_late_authority(run: &mut Run) -> Result<(), Violation> {
     if !run.world.run_until(at_most_ms, |world| world.highest() >= height)? {
         return Err(Violation::Stuck { height: run.world.highest() + 1, round: 0 });
     }
+
     run.world.start(late)?;
     let quorum = draw_quorum(&run.world, vec![late], &BTreeSet::new(), &mut run.random);
-    let others = (0..run.world.len()).filter(|node| !quorum.contains(node));
-    others.for_each(|node| run.world.crash(node));
+    for node in 0..run.world.len() {
+        if !quorum.contains(&node) {
+            run.world.crash(node);
+        }
+    }
     check_progress(run, &quorum)
 }
 
@@ -337,15 +357,18 @@ fn recover_everyone(run: &mut Run) -> Result<(), Violation> {
     let world = &mut run.world;
     world.set_links(Link::CALM);
     for node in 0..world.len() {
+        // Cancel any planned crash.
         world.crash_at_call(node, 0, 0);
         start(world, node)?;
     }
+
     if run.plan.has_accidents {
-        // No node with a log may be left, and none is Byzantine, so all must come back.
+        // Every node may have lost its log, and none is Byzantine. So an operator steps in, and all must come back.
         let all = Vec::from_iter(0..world.len());
         operator::repair(run)?;
         return check_progress(run, &all);
     }
+
     let wiped = run.faults.wiped(world);
     let voting = (0..world.len()).filter(|node| world.is_honest(*node) && !wiped.contains(node));
     let voting: Vec<usize> = voting.collect();
@@ -355,15 +378,17 @@ fn recover_everyone(run: &mut Run) -> Result<(), Violation> {
 /// Ends the faults of a random quorum of honest authorities, and checks that the quorum decides. All other honest nodes
 /// are stopped or cut off.
 fn recover_quorum(run: &mut Run) -> Result<(), Violation> {
-    // A node that lost its disk needs all others to come back.
+    // A node that lost its disk can vote again only with the help of all others, so let those recover first.
     for _ in 0..MAX_RECOVERIES {
         if !run.faults.wiped(&run.world).is_empty() && run.plan.byzantine_power() == 0 {
             recover_everyone(run)?;
         }
     }
+
     let wiped = run.faults.wiped(&run.world);
     let quorum = draw_quorum(&run.world, Vec::new(), wiped, &mut run.random);
     run.faults.clear(&mut run.world)?;
+
     for node in 0..run.world.len() {
         run.world.crash_at_call(node, 0, 0);
         if quorum.contains(&node) {
@@ -372,11 +397,13 @@ fn recover_quorum(run: &mut Run) -> Result<(), Violation> {
             isolate(&mut run.world, node, &quorum, &mut run.random)?;
         }
     }
+
     run.world.set_links(Link::CALM);
     if run.plan.has_accidents {
         // A node may have stopped while the network was held.
         run.world.release()?;
     }
+
     run.report.quorum_recoveries += 1;
     check_progress(run, &quorum)
 }
@@ -398,13 +425,16 @@ fn draw_quorum(
     let sets = [Some(world.checks().agreement.authorities().clone()), next];
     let is_authority = |node: &usize| sets.iter().flatten().any(|set| set.power(&world.id(*node)) > 0);
     let can_vote = |node: &usize| world.is_honest(*node) && !wiped.contains(node) && is_authority(node);
-    let mut left: Vec<usize> =
+
+    let mut candidates: Vec<usize> =
         (0..world.len()).filter(|node| can_vote(node) && !quorum.contains(node)).collect();
+
     let is_quorum = |quorum: &[usize], set: &AuthoritySet| {
         set.is_quorum(quorum.iter().map(|node| u128::from(set.power(&world.id(*node)))).sum())
     };
-    while !sets.iter().flatten().all(|set| is_quorum(&quorum, set)) && !left.is_empty() {
-        quorum.push(left.swap_remove(random.below(left.len() as u64) as usize));
+
+    while !sets.iter().flatten().all(|set| is_quorum(&quorum, set)) && !candidates.is_empty() {
+        quorum.push(candidates.swap_remove(random.below(candidates.len() as u64) as usize));
     }
     quorum
 }
@@ -421,6 +451,7 @@ fn isolate(world: &mut World, node: usize, quorum: &[usize], random: &mut Random
         2 => (true, false),
         _ => (false, true),
     };
+
     for &other in quorum {
         if cuts_incoming {
             world.cut(other, node)?;
@@ -440,16 +471,21 @@ fn check_progress(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
     let from = highest_round(world, nodes, height);
     let authorities =
         agreements(world, nodes, height).next().map(|agreement| agreement.authorities().clone());
+
+    // The nodes must reach the goal in time.
     let goal = height + HEIGHTS - 1;
     let is_done = |world: &World| nodes.iter().all(|node| world.height(*node) >= goal);
     if !world.run_until(MAX_TIMEOUTS * run.timing.max_timeout_ms, is_done)? {
         let height = nodes.iter().map(|node| world.height(*node)).min().unwrap_or(0) + 1;
         return Err(Violation::Stuck { height, round: highest_round(world, nodes, height) });
     }
+
+    // They must also have decided the first height within the allowed rounds.
     let blocks = nodes.iter().filter_map(|node| world.replica(*node)?.store().block(height));
     let to = blocks.map(|block| block.certificate.round).min().unwrap_or(0);
     let abstained = if run.faults.wiped.is_empty() { 0 } else { ABSTAINED_ROUNDS };
     let latest = latest_round(world, nodes, &authorities.unwrap_or_default(), height, from + abstained);
+
     run.report.rounds = run.report.rounds.max(to.saturating_sub(from));
     run.report.recovery_ms = run.report.recovery_ms.max(world.now() - began);
     if to > latest { Err(Violation::Slow { height, from, to, latest }) } else { Ok(()) }

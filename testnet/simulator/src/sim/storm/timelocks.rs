@@ -1,4 +1,4 @@
-//! The timelocked weights and commitments in the load of a storm, in the format of the official SDK.
+//! Random timelocked weights and commitments for a storm, in the format of the official SDK.
 
 use super::Load;
 use crate::sim::random::Random;
@@ -12,10 +12,12 @@ use taonet_subnets::yuma::submission::WeightsPayload;
 pub(super) fn draw<'a>(load: &'a Load, random: &mut Random, height: u64) -> Option<(&'a Keypair, Call)> {
     let validator = random.pick(&load.hotkeys)?;
     let round = height + random.below(50);
+
     let hotkey = Some(validator.account().0);
     let uids = vec![random.below(10) as u16];
     let sealed =
         drand::seal(&[1; 32], &WeightsPayload { hotkey, uids, values: vec![1], version_key: 0 }.encode())?;
+
     Some(match random.below(3) {
         0 => (
             load.clients.first()?,

@@ -15,16 +15,19 @@ impl World {
         if !self.is_up(node) {
             return;
         }
+
         let State::Up(replica) = mem::replace(&mut self.nodes[node].state, State::Changing) else { return };
         let disk = replica.into_store();
         let survive = self.random.below(disk.at_risk() as u64 + 1);
         let (memory, lost) = disk.lose_power(survive);
+
         let crashed = &mut self.nodes[node];
         crashed.state = State::Down(Box::new(memory));
         crashed.restarts += 1;
         crashed.lost = lost;
         crashed.crash_point.set(0, 0);
         crashed.seen.clear();
+
         self.record(node, trace::Event::Crashed { lost });
         self.disconnect(node);
     }

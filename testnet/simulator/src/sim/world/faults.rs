@@ -44,7 +44,7 @@ impl World {
         self.record(node, Event::Wiped);
     }
 
-    /// Restarts a node with the operator's word that its key has signed nothing on the node's branch.
+    /// Restarts a node, and tells it that its key has never signed anything on its branch, as an operator would.
     pub(crate) fn restart_as_new(&mut self, node: usize) -> Result<(), Violation> {
         self.crash(node);
         self.nodes[node].never_signed = true;
@@ -77,12 +77,13 @@ impl World {
         self.nodes[node].state = State::Down(store);
         self.nodes[node].branch = branch;
 
+        // Drop the responses that are on their way: they answer requests that the node no longer knows of.
         self.queue.retain(|_, (to, event)| {
             *to != node || !matches!(event, super::Event::Deliver { packet, .. } if packet.message.lane() == Lane::Sync)
         });
     }
 
-    /// What a node knows beside its disk.
+    /// What a node knows in addition to its disk: its configured peers, the network's owners, and what it last signed.
     pub(super) fn surroundings(&self, node: usize) -> Surroundings {
         let own = &self.nodes[node];
         let owners = self.nodes.iter().filter(|node| !node.is_guest).map(|node| node.id);
@@ -153,19 +154,24 @@ impl World {
         let before = self.links.clone();
         for (from, to, cut) in changes.into_iter().filter(|(from, to, _)| from != to) {
             let cuts = &mut self.links.cut;
-            let is_new = if cut { cuts.insert((from, to)) } else { cuts.remove(&(from, to)) };
-            if is_new {
+            let has_changed = if cut { cuts.insert((from, to)) } else { cuts.remove(&(from, to)) };
+            if has_changed {
                 self.record(from, if cut { Event::Cut { to } } else { Event::Healed { to } });
             }
         }
+
         for a in 0..self.nodes.len() {
             for b in (0..self.nodes.len()).filter(|b| *b != a) {
                 let id = self.nodes[b].id;
-                match (before.connects(a, b), self.links.connects(a, b)) {
-                    (true, false) if !self.reaches(a, id) => self.step(a, Incoming::Disconnected(id))?,
-                    (false, true) if self.is_connected(a, b) => self.step(a, Incoming::Connected(id))?,
-                    _ => false,
-                };
+                let was_connected = before.connects(a, b);
+                let is_connected = self.links.connects(a, b);
+
+                // `a` may still reach the same key through a duplicate-key node, and then sees no disconnection.
+                if was_connected && !is_connected && !self.reaches(a, id) {
+                    self.step(a, Incoming::Disconnected(id))?;
+                } else if !was_connected && is_connected && self.is_connected(a, b) {
+                    self.step(a, Incoming::Connected(id))?;
+                }
             }
         }
         Ok(())
@@ -197,6 +203,7 @@ impl Links {
         if link.status != LinkStatus::Open || draw_loss(link, random) {
             return Vec::new();
         }
+
         let copies = if random.chance(link.duplicate_percent) { 2 } else { 1 };
         (0..copies).map(|_| now + draw_delay(link, random)).collect()
     }

@@ -63,13 +63,15 @@ fn replace(run: &mut Run) -> Result<(), Violation> {
     if !world.is_up(node) {
         return Ok(());
     }
+
     // The call is executed in the next block at the earliest, and takes effect one block later.
     let next = world.highest() + 2;
     let removed = world.checks().agreement.authorities().proposer(&world.network().genesis, next, 0);
+
     let equal = random.chance(50);
     let mut byzantine = 0;
     let mut authorities = Vec::new();
-    for node in 0..plan.nodes_without_twins() {
+    for node in 0..plan.distinct_keys() {
         let id = world.id(node);
         if removed != Some(id) && random.chance(85) {
             let power = if equal { 1 } else { random.between(1, 5) };
@@ -77,10 +79,12 @@ fn replace(run: &mut Run) -> Result<(), Violation> {
             authorities.push(Authority { id, power });
         }
     }
+
     let total: u64 = authorities.iter().map(|authority| authority.power).sum();
     if authorities.len() < MIN_AUTHORITIES || byzantine * 3 >= total {
         return Ok(());
     }
+
     report.set_changes += 1;
     replace_authorities(world, node, authorities, VALIDITY)
 }
@@ -88,14 +92,17 @@ fn replace(run: &mut Run) -> Result<(), Violation> {
 /// Changes a genesis to stake mode. Each authority gets a stake in proportion to its power.
 pub(super) fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
     genesis.consensus = ConsensusMode::Stake;
+
     let stakes = genesis.authorities.iter().map(|authority| GenesisRootStake {
         hotkey: authority.account,
         coldkey: authority.account,
         tao: Tao::whole(STAKE_PER_POWER * authority.power),
     });
     genesis.root.stakes.extend(stakes);
+
+    // Every node needs a balance, so that it can stake and pay fees.
     let authorities = genesis.authorities.iter().map(|authority| authority.account);
-    let observers = usize::from(plan.authorities)..plan.nodes_without_twins();
+    let observers = usize::from(plan.authorities)..plan.distinct_keys();
     let nodes: Vec<AccountId> =
         authorities.chain(observers.map(|index| observer_key(index).account())).collect();
     for account in nodes {
@@ -103,6 +110,7 @@ pub(super) fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
             genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(BALANCE) });
         }
     }
+
     let params = [
         ("era_length", plan.era_length),
         ("jail_blocks", plan.era_length / 2),
@@ -115,9 +123,13 @@ pub(super) fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
 /// switches the consensus mode.
 fn change_stakes(run: &mut Run) -> Result<(), Violation> {
     let Run { world, plan, random, report, .. } = run;
-    let through = random.below(world.len() as u64) as usize;
-    let node = random.below(plan.nodes_without_twins() as u64) as usize;
-    let Some(ledger) = world.ledger(through).filter(|_| world.is_up(through)) else { return Ok(()) };
+    let receiver = random.below(world.len() as u64) as usize;
+    let node = random.below(plan.distinct_keys() as u64) as usize;
+    if !world.is_up(receiver) {
+        return Ok(());
+    }
+    let Some(ledger) = world.ledger(receiver) else { return Ok(()) };
+
     let (signer, call) = if random.chance(4) {
         let mode = match era(ledger).next_mode {
             ConsensusMode::Stake => ConsensusMode::Authority,
@@ -127,9 +139,10 @@ fn change_stakes(run: &mut Run) -> Result<(), Violation> {
     } else {
         (Some(world.key(node).clone()), candidate_call(ledger, plan, node, world.id(node), random))
     };
+
     let Some((signer, call)) = signer.zip(call) else { return Ok(()) };
     report.set_changes += 1;
-    submit(world, through, &signer, call, Tao::whole(1), VALIDITY)
+    submit(world, receiver, &signer, call, Tao::whole(1), VALIDITY)
 }
 
 /// The next call by which a node changes its own stake or candidacy. A node uses one key as hotkey and coldkey.
@@ -140,22 +153,26 @@ fn candidate_call(
     hotkey: AccountId,
     random: &mut Random,
 ) -> Option<Call> {
+    // A Byzantine node only ever asks to be released from jail, so its stake cannot grow.
     if plan.is_byzantine(node) {
         return jail_term(ledger, &hotkey).map(|_| Call::UnjailAuthority { authority: hotkey });
     }
-    let least = Alpha::whole(STAKE_PER_POWER * plan.powers.get(node).copied().unwrap_or(1)).units();
+
+    let genesis_stake = Alpha::whole(STAKE_PER_POWER * plan.powers.get(node).copied().unwrap_or(1)).units();
     let stake = stakes::stake(ledger, ROOT, &hotkey, &hotkey).units();
     let is_candidate = candidates(ledger).iter().any(|(candidate, _)| *candidate == hotkey);
     let may_leave = node >= usize::from(plan.authorities) || plan.may_leave == Some(node);
     let add = |units| Some(Call::AddStake { hotkey, netuid: ROOT, amount: Tao::new(units) });
+
+    // The first three arms are the steps to becoming a candidate. Only then does the random number matter.
     match random.below(6) {
         _ if stakes::owner(ledger, &hotkey).is_none() => Some(Call::TryAssociateHotkey { hotkey }),
-        _ if stake < least => add(least - stake),
+        _ if stake < genesis_stake => add(genesis_stake - stake),
         _ if !is_candidate => Some(Call::JoinAuthorities { hotkey }),
         0 if may_leave => Some(Call::LeaveAuthorities { hotkey }),
         0..=3 => add(random.between(1, STAKE_PER_POWER) * Tao::whole(1).units()),
-        _ if stake > least => {
-            let amount = Alpha::new(random.between(1, stake - least));
+        _ if stake > genesis_stake => {
+            let amount = Alpha::new(random.between(1, stake - genesis_stake));
             Some(Call::RemoveStake { hotkey, netuid: ROOT, amount })
         }
         _ => None,
