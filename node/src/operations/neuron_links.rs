@@ -101,11 +101,16 @@ impl NeuronLinks {
         if !genesis.is_dev() || !file.exists() {
             return Ok(());
         }
+
         let list = NeuronLinkList::decode(&*files::read_bytes(&file, files::MAX_FILE_BYTES)?);
         let loaded = list.map_err(|error| error.to_string());
         let loaded = loaded.and_then(|list| self.set(list).map_err(|error| error.sentence));
         loaded.map_err(|error| Error::config(&file, error, "remove the file, and restart the neurons"))?;
-        self.all.borrow().values().for_each(|link| locked(&link.counts).traffic.is_partial = true);
+
+        // The traffic from before this start of the node was not counted.
+        for link in self.all.borrow().values() {
+            locked(&link.counts).traffic.is_partial = true;
+        }
         Ok(())
     }
 
@@ -115,6 +120,7 @@ impl NeuronLinks {
             let sentence = format!("at most {MAX_NEURON_LINKS} neurons can have ports of their own");
             return Err(ApiError::invalid(sentence, "Remove a neuron."));
         }
+
         for link in &links {
             link.faults.iter().try_for_each(check)?;
             if link.api_port.max(link.sdk_port) > u16::MAX.into() {
@@ -122,12 +128,15 @@ impl NeuronLinks {
                 return Err(ApiError::invalid(sentence, "Choose a port below 65536."));
             }
         }
+
         self.all.send_modify(|all| {
+            // A link that is no longer listed is cut and loses its ports, which ends its connections.
             let gone = all.extract_if(.., |name, _| links.iter().all(|link| link.name != *name));
             let cut = NeuronFaults { status: LinkStatus::Cut.into(), ..NeuronFaults::default() };
             for (_, link) in gone {
                 link.change(proto::NeuronLink { faults: Some(cut.clone()), ..Default::default() });
             }
+
             for link in links {
                 let new = || Arc::new(NeuronLink::new(link.name.clone(), self.progress.clone()));
                 all.entry(link.name.clone()).or_insert_with(new).change(link);
@@ -144,15 +153,18 @@ impl NeuronLinks {
         self.all.subscribe()
     }
 
-    /// After a revert, the heights of earlier refusals mean nothing.
+    /// Forgets at which heights requests were refused. Those heights mean nothing after a revert.
     pub(crate) fn forget_refusals(&self) {
-        self.all.borrow().values().for_each(|link| locked(&link.counts).traffic.refused_at = None);
+        for link in self.all.borrow().values() {
+            locked(&link.counts).traffic.refused_at = None;
+        }
     }
 }
 
+/// The ports and faults of one link. The tasks of its connections watch them for changes.
 #[derive(Default)]
 struct Settings {
-    /// By [`Port`]; 0 if the node does not listen.
+    /// The port numbers, indexed by [`Port`]; 0 if the node does not listen.
     ports: [u16; 2],
     faults: NeuronFaults,
     /// Grows with each cut, so that a connection also ends if the link is open again before its task runs.
@@ -165,7 +177,7 @@ struct Settings {
 pub(crate) struct NeuronLink {
     name: String,
     settings: watch::Sender<Settings>,
-    /// By [`Port`], until its server takes it.
+    /// The listeners, indexed by [`Port`]. Each stays here until its server takes it.
     listeners: Mutex<[Option<TcpListener>; 2]>,
     counts: Mutex<Counts>,
     progress: watch::Receiver<Progress>,
@@ -178,6 +190,7 @@ impl NeuronLink {
         NeuronLink { name, settings, listeners: Mutex::default(), counts, progress }
     }
 
+    /// Applies new ports and faults.
     fn change(&self, wanted: proto::NeuronLink) {
         let faults = wanted.faults.unwrap_or_default();
         self.settings.send_modify(|settings| {
@@ -188,14 +201,18 @@ impl NeuronLink {
                     locked(&self.listeners)[index] = listener;
                 }
             }
+
             let mut counts = locked(&self.counts);
             counts.fail_next = wanted.fail_next.unwrap_or(counts.fail_next);
+            // A new rate limit starts with a new period.
             if (faults.limit, faults.period_ms) != (settings.faults.limit, settings.faults.period_ms) {
                 counts.period = None;
             }
             if wanted.fail_next == Some(0) {
                 counts.traffic.refused_at = None;
             }
+
+            // A new stall affects all connections so far, and no later ones.
             if faults.stalls != settings.faults.stalls {
                 settings.last_stalled = if faults.stalls == 0 { 0 } else { counts.traffic.connections };
             }
@@ -204,9 +221,15 @@ impl NeuronLink {
         });
     }
 
+    /// Listens on a loopback port; `None` for port 0, or if that fails.
     fn listen(&self, port: u16) -> Option<TcpListener> {
-        let listener = (port != 0).then(|| TcpListener::bind((Ipv4Addr::LOCALHOST, port)))?;
+        if port == 0 {
+            return None;
+        }
+
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port));
         let listener = listener.and_then(|listener| listener.set_nonblocking(true).map(|()| listener));
+
         let name = quoted(&self.name);
         let warn = |error: &io::Error| {
             tracing::warn!(
@@ -222,17 +245,23 @@ impl NeuronLink {
         kind: Port,
     ) -> Option<(TcpListener, impl Future<Output = ()> + use<>)> {
         let mut settings = self.settings.subscribe();
+
         let (port, listener) = {
             let now = settings.borrow();
             (now.ports[kind as usize], locked(&self.listeners)[kind as usize].take()?)
         };
-        Some((listener, async move { drop(settings.wait_for(|now| now.ports[kind as usize] != port).await) }))
+
+        let port_changed = async move {
+            let _ = settings.wait_for(|now| now.ports[kind as usize] != port).await;
+        };
+        Some((listener, port_changed))
     }
 
     fn to_proto(&self) -> proto::NeuronLink {
         let settings = self.settings.borrow();
         let [api_port, sdk_port] = settings.ports.map(u32::from);
         let counts = locked(&self.counts);
+
         proto::NeuronLink {
             name: self.name.clone(),
             api_port,
@@ -266,12 +295,14 @@ impl NeuronLink {
         Some((faults.limit?, Duration::from_millis(faults.period_ms.into())))
     }
 
-    /// Counts a request.
+    /// Counts a request. Fails if it is over the rate limit.
     pub(crate) fn admit(&self, port: Port) -> Result<(), Limited> {
         let limit = self.limit();
         let retry_after = locked(&self.counts).request(Instant::now(), port == Port::Sdk, limit);
         let (Some(retry_after), Some((limit, period))) = (retry_after, limit) else { return Ok(()) };
+
         self.refuse(|hits| &mut hits.limited);
+
         let sentence =
             format!("rate limit exceeded: {limit} requests in {period:?}; retry after {retry_after}s");
         let error = ApiError::new(Code::RateLimited, "RateLimited", sentence, &self.remedy());
@@ -282,10 +313,12 @@ impl NeuronLink {
         format!("This is a fault of the test. `taonet net heal {}` takes it back.", quoted(&self.name))
     }
 
-    /// Fails if the state of a block that is `age` blocks before the last one counts as discarded. The error is advice.
+    /// Fails if a fault has discarded the state of the block that is `age` blocks before the last one. The error says
+    /// what to do.
     pub(crate) fn check_state(&self, age: u64) -> Result<(), String> {
         let kept = self.settings.borrow().faults.kept_states;
         let Some(kept) = kept.filter(|kept| age > u64::from(*kept)) else { return Ok(()) };
+
         self.refuse(|hits| &mut hits.discarded);
         Err(format!("Ask for one of the last {kept} blocks. {}", self.remedy()))
     }
@@ -303,10 +336,15 @@ impl NeuronLink {
             let sentence = "the node was told to refuse this call";
             return Err(ApiError::new(Code::PolicyViolation, "FailedOnRequest", sentence, &self.remedy()));
         }
+
+        // After a simulated upgrade, a bad signature may come from a client that still signs for an older version.
+        // Trying each earlier version lets the error say so.
         let raise = self.version_raise(self.progress.borrow().height);
-        let Some(extrinsic) = transaction.extrinsic().filter(|one| raise > 0 && !one.verify()) else {
-            return Ok(());
+        let extrinsic = match transaction.extrinsic() {
+            Some(extrinsic) if raise > 0 && !extrinsic.verify() => extrinsic,
+            _ => return Ok(()),
         };
+
         let now = extrinsic.spec_version;
         let mut earlier = (VERSION_GAP + 1..raise).chain([0]).filter_map(|old| now.checked_sub(raise - old));
         match earlier.find(|&spec_version| Extrinsic { spec_version, ..extrinsic.clone() }.verify()) {

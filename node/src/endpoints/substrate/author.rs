@@ -1,4 +1,4 @@
-//! Extrinsics on their way from a client into a block.
+//! The `author_*` methods, which submit extrinsics (Substrate's transactions) and report what becomes of them.
 //!
 //! Rules:
 //! 1. A watched extrinsic is reported as `ready` at once, or as `future` while an earlier nonce is missing. Then it is
@@ -42,8 +42,8 @@ pub(super) struct Watched {
     status: &'static str,
 }
 
-/// What has become of a watched extrinsic.
-pub(super) enum Outcome {
+/// Where a watched extrinsic is now.
+pub(super) enum WatchStatus {
     Waiting,
     InBlock(Hash),
     Gone,
@@ -56,8 +56,14 @@ impl Watched {
         Watched { id, signer: body.signer, nonce: body.nonce, valid_until: body.valid_until, status: "" }
     }
 
-    fn becomes(&mut self, status: &'static str) -> Option<Value> {
-        (std::mem::replace(&mut self.status, status) != status).then(|| status.into())
+    /// Changes the status. Returns the notice to send, or `None` if the client already knows this status.
+    fn update_status(&mut self, status: &'static str) -> Option<Value> {
+        if self.status == status {
+            return None;
+        }
+
+        self.status = status;
+        Some(status.into())
     }
 }
 
@@ -77,6 +83,7 @@ impl Endpoint {
             }
             None => None,
         };
+
         self.add(&outer).await?;
         if let Some(inner) = inner {
             self.add(&inner).await?;
@@ -95,44 +102,50 @@ impl Endpoint {
                 "Look at the calls and the signed extensions in this network's metadata.",
             ))
         };
+
+        // An extrinsic is signed over data that it does not contain: the genesis hash, the runtime version, and the
+        // hash of its birth block, which is the first block of its era (its period of validity).
         let era = extrinsic::era(&bytes).map_err(invalid)?;
         let endpoint = Arc::clone(self);
-        let birth = move |view: &View<'_>| {
-            let last = view.head()?.height;
-            let height = era.map_or(0, |era| era.birth(last));
-            Ok((
-                height,
-                blocks::hash(view, &endpoint.context, height)?,
-                Form::of(view),
-                endpoint.version_raise(last),
-            ))
+        let read_signed_data = move |view: &View<'_>| {
+            let head_height = view.head()?.height;
+            let birth = era.map_or(0, |era| era.birth(head_height));
+            let birth_hash = blocks::hash(view, &endpoint.context, birth)?;
+            let spec_version = Form::of(view).spec_version() + endpoint.version_raise(head_height);
+
+            Ok(Extrinsic {
+                genesis: endpoint.context.genesis_hash,
+                spec_version,
+                birth,
+                birth_hash: birth_hash.unwrap_or_default(),
+                bytes,
+            })
         };
-        let (birth, birth_hash, form, raise) = self.read(birth).await?;
-        let extrinsic = Extrinsic {
-            genesis: self.context.genesis_hash,
-            spec_version: form.spec_version() + raise,
-            birth,
-            birth_hash: birth_hash.unwrap_or_default(),
-            bytes,
-        };
+
+        let extrinsic = self.read(read_signed_data).await?;
+
         if let Some(ciphertext) = extrinsic.encrypted()
             && self.read(|view| Ok(is_corrected(view, Correction::PoolChecks))).await?
         {
             shield::check(era, &ciphertext).map_err(|error| {
-                let transaction = Transaction::from_extrinsic(extrinsic.clone());
-                transaction.iter().for_each(|transaction| self.context.refuse(transaction, &error));
+                if let Ok(transaction) = Transaction::from_extrinsic(extrinsic.clone()) {
+                    self.context.refuse(&transaction, &error);
+                }
                 refused(&error)
             })?;
         }
+
         Transaction::from_extrinsic(extrinsic).map_err(invalid)
     }
 
-    /// Puts a transaction into the mempool (rule 2).
+    /// Puts a transaction into the mempool. One that is already there, or already executed, counts as accepted.
     async fn add(&self, transaction: &Transaction) -> Answer<()> {
+        // At a neuron's own port, an injected fault may refuse the call.
         if let Some(Err(error)) = self.neuron.as_ref().map(|link| link.check_call(transaction)) {
             self.context.refuse(transaction, &error);
             return Err(refused(&error));
         }
+
         let submitted = Box::new(transaction.clone());
         match self.context.ask(|reply| Request::Submit { transaction: submitted, reply }).await? {
             Ok(()) | Err(taonet_consensus::Error::Known) => Ok(()),
@@ -141,6 +154,7 @@ impl Endpoint {
                 Ok(())
             }
             Err(error) => {
+                // A bad signature has two common causes that the client cannot see, so the error names them.
                 let mut error = ApiError::from(error);
                 if error.name == "BadSignature" && !self.context.genesis.has_substrate_hashes() {
                     error.remedy += " This network's block hashes are not in Substrate's form, so polkadot.js must \
@@ -152,6 +166,7 @@ impl Endpoint {
                     error.remedy +=
                         " The metadata hash must be that of this node's metadata, for TAO with 9 decimals.";
                 }
+
                 self.context.refuse(transaction, &error);
                 Err(refused(&error))
             }
@@ -162,6 +177,7 @@ impl Endpoint {
         let id = transaction.id();
         let signer = transaction.body.signer;
         let nonce = transaction.body.nonce;
+
         self.read(move |view| Ok(accounts::nonce(view, &signer) > nonce && view.location_of(&id)?.is_some()))
             .await
     }
@@ -171,20 +187,25 @@ impl Endpoint {
         let Some(([_source, bytes @ ..], _hash)) = arguments.split_last_chunk::<32>() else {
             return Err(errors::params("the arguments must be a source, an extrinsic and a block hash"));
         };
+
         let transaction = self.transaction(bytes.to_vec()).await?;
         let validity = self.at(block, move |at| {
             if let Err(error) = admit(at.state.state, at.next_height(), &transaction) {
                 // `Err(TransactionValidityError::Invalid(..))`
                 return [vec![1, 0], errors::encoded_refusal(error.name())].concat();
             }
+
             let body = &transaction.body;
             let tag = |nonce: u64| (body.signer, u32::try_from(nonce).unwrap_or(u32::MAX)).encode();
             let is_ahead = body.nonce > accounts::nonce(at.state.state, &body.signer);
-            let requires = Vec::from_iter(is_ahead.then(|| tag(body.nonce - 1)));
+            let requires = if is_ahead { vec![tag(body.nonce - 1)] } else { Vec::new() };
             let priority = body.tip.units();
             let longevity = body.valid_until.saturating_sub(at.height);
+
+            // The fields of Substrate's `ValidTransaction`: priority, requires, provides, longevity and propagate.
             Ok::<_, ()>((priority, requires, vec![tag(body.nonce)], longevity, true)).encode()
         });
+
         Ok(hex_text(&validity.await?).into())
     }
 
@@ -193,44 +214,60 @@ impl Endpoint {
         Ok(self.context.waiting(MAX_PENDING).await?)
     }
 
-    /// The new notices about an extrinsic (rule 1). `since` is the first block that it has not been looked for in.
-    pub(super) async fn follow(&self, watched: &mut Watched, since: u64) -> Answer<(Vec<Value>, Outcome)> {
+    /// Returns the new notices about an extrinsic, and where it is now. `since` is the first block that has not been
+    /// searched for it yet.
+    pub(super) async fn follow(
+        &self,
+        watched: &mut Watched,
+        since: u64,
+    ) -> Answer<(Vec<Value>, WatchStatus)> {
         let Watched { id, signer, nonce, valid_until, status } = *watched;
         let mut notices = Vec::new();
+
         if status != "ready" {
             let next = self.context.next_nonce(signer).await?;
-            notices.extend(watched.becomes(if nonce > next { "future" } else { "ready" }));
+            notices.extend(watched.update_status(if nonce > next { "future" } else { "ready" }));
         }
+
         // The mempool is checked before the database, because a block is stored before its transactions leave the
         // mempool.
         if self.context.read_replica(move |replica| replica.mempool().contains(&id)).await? {
-            return Ok((notices, Outcome::Waiting));
+            return Ok((notices, WatchStatus::Waiting));
         }
+
         let block = self.read(move |view| {
             let block = view.location_of(&id)?.map(|location| view.block(location.height)).transpose()?;
             Ok(block.flatten().map(|committed| committed.block.id()))
         });
         if let Some(hash) = block.await? {
-            notices.extend(watched.becomes("ready"));
+            notices.extend(watched.update_status("ready"));
             notices.push(json!({ "inBlock": hex_text(&hash.0) }));
-            return Ok((notices, Outcome::InBlock(hash)));
+            return Ok((notices, WatchStatus::InBlock(hash)));
         }
+
+        // The extrinsic is neither in the mempool nor in a block. Another one with the same signer and nonce may
+        // have replaced it.
         let waiting = self.pending().await?;
-        let last = self.read(move |view| {
-            let is_rival = |other: &Transaction| (other.body.signer, other.body.nonce) == (signer, nonce);
+        let final_notice = self.read(move |view| {
+            let has_same_nonce =
+                |other: &Transaction| (other.body.signer, other.body.nonce) == (signer, nonce);
             let head = view.head()?.height;
-            let mut rival = waiting.into_iter().find(is_rival);
+            let mut replacement = waiting.into_iter().find(has_same_nonce);
             for height in (since..=head).take(blocks::MAX_REPORTED as usize) {
                 let executed = view.block(height)?.map(|committed| committed.block.transactions);
-                rival = executed.unwrap_or_default().into_iter().find(is_rival).or(rival);
+                replacement = executed.unwrap_or_default().into_iter().find(has_same_nonce).or(replacement);
             }
-            Ok(match rival {
-                Some(rival) => json!({ "usurped": hex_text(&blake2_256(&Form::of(view).show(&rival)).0) }),
+
+            Ok(match replacement {
+                Some(replacement) => {
+                    json!({ "usurped": hex_text(&blake2_256(&Form::of(view).show(&replacement)).0) })
+                }
                 None if head >= valid_until || accounts::nonce(view, &signer) > nonce => "invalid".into(),
                 None => "dropped".into(),
             })
         });
-        notices.push(last.await?);
-        Ok((notices, Outcome::Gone))
+
+        notices.push(final_notice.await?);
+        Ok((notices, WatchStatus::Gone))
     }
 }

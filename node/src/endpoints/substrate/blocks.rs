@@ -1,4 +1,4 @@
-//! Blocks as the tools of the public network read them.
+//! Presents blocks, and the state after them, in the form that Substrate clients expect.
 
 use super::{BlockState, Runtime, hex_text};
 use crate::{
@@ -70,8 +70,10 @@ fn header_json(SubstrateHeader { parent, number, state_root, extrinsics_root }: 
 /// The header and the extrinsics of the block at a height; `None` if this node has no such block.
 pub(super) fn block(view: &View<'_>, context: &Context, height: u64) -> Result<Option<Value>, ApiError> {
     let Some(header) = header(view, context, height)? else { return Ok(None) };
+
     let extrinsics: Vec<String> = match view.block(height)? {
         Some(committed) => {
+            // As in Substrate, the first extrinsic of a block sets its time.
             let form = Form::of(view);
             let time = form.timestamp(committed.block.header.timestamp_ms);
             let others = committed.block.transactions.iter().map(|transaction| form.show(transaction));
@@ -79,6 +81,7 @@ pub(super) fn block(view: &View<'_>, context: &Context, height: u64) -> Result<O
         }
         None => Vec::new(),
     };
+
     let block = json!({ "header": header, "extrinsics": extrinsics });
     Ok(Some(json!({ "block": block, "justifications": null })))
 }
@@ -93,7 +96,7 @@ type ReadEvents<'a> = dyn Fn(&dyn Runtime, &BlockState<'_>) -> Option<Vec<u8>> +
 /// Asks a runtime for the value of a key after an earlier block.
 type ReadEarlier<'a> = dyn Fn(&dyn Runtime, u64, &[u8]) -> Option<Vec<u8>> + 'a;
 
-/// The state after a block, with the means to read its events and earlier states.
+/// The state after a block, with callbacks that read its events and earlier states on demand.
 pub(super) struct At<'a> {
     pub(super) state: BlockState<'a>,
     pub(super) events: &'a ReadEvents<'a>,
@@ -114,6 +117,7 @@ impl At<'_> {
         if let Some(height) = runtime.earlier_block(&self.state, key) {
             return (self.earlier)(runtime, height, key);
         }
+
         let is_events = key == EVENTS.map(u128::to_be_bytes).as_flattened();
         let events = if is_events { (self.events)(runtime, &self.state) } else { None };
         events.or_else(|| runtime.value(&self.state, key))
@@ -129,36 +133,51 @@ pub(super) fn with_state<T>(
 ) -> Result<T, ApiError> {
     let head = view.head()?;
     let state = history.state(view, height)?;
-    let is_new = height == context.genesis.height;
+    let is_genesis = height == context.genesis.height;
     let (hash, timestamp_ms) = match height {
-        _ if is_new => (context.genesis_hash, context.genesis.timestamp_ms),
+        _ if is_genesis => (context.genesis_hash, context.genesis.timestamp_ms),
         _ if height == head.height => (head.id, head.timestamp_ms),
         _ => match view.block(height)? {
             Some(committed) => (committed.block.header.id(), committed.block.header.timestamp_ms),
             None => Default::default(),
         },
     };
+
+    // The three callbacks below are called through the runtime, and can only return an `Option`. So they leave
+    // their errors here, and an error replaces the answer at the end.
     let failure = std::cell::Cell::new(None);
     let executed = || {
-        let stored = (!is_new).then(|| StoredBlock::read(view, height))?;
-        let stored = stored.map_err(|error| failure.set(Some(error))).ok()?;
+        if is_genesis {
+            return None;
+        }
+        let stored = StoredBlock::read(view, height).map_err(|error| failure.set(Some(error))).ok()?;
         Some((stored.committed.block.transactions, stored.results))
     };
+
     let slot_ms = context.genesis.timing().slot_ms;
     let events = |runtime: &dyn Runtime, at: &BlockState<'_>| {
+        if is_genesis {
+            return None;
+        }
+
+        // It is not an error if the parent's state is no longer kept: `At::value` then asks `Runtime::value`.
         let fail = |error: ApiError| failure.set(Some(error).filter(|error| error.code != Code::NotFound));
-        let parent = height.checked_sub(1).filter(|_| !is_new)?;
+        let parent = height.checked_sub(1)?;
         let committed = view.block(height).map_err(|error| fail(error.into())).ok()??;
         let before = history.state(view, parent).map_err(fail).ok()?;
-        runtime.events(at, &before, &movements(&context.network(), &before, &committed.block).ok()?)
+
+        let movements = movements(&context.network(), &before, &committed.block).ok()?;
+        runtime.events(at, &before, &movements)
     };
+
     let state = BlockState { state: &state, height, hash, timestamp_ms, slot_ms, executed: &executed };
+
     // One request can name many keys, so it computes each earlier state only once.
-    let known = RefCell::new(BTreeMap::new());
+    let earlier_states = RefCell::new(BTreeMap::new());
     let earlier = |runtime: &dyn Runtime, height: u64, key: &[u8]| {
         let height = height.max(context.genesis.height);
-        let mut known = known.borrow_mut();
-        let past = match known.entry(height) {
+        let mut earlier_states = earlier_states.borrow_mut();
+        let past = match earlier_states.entry(height) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {
                 let fail = |error| failure.set(Some(earlier_not_kept(error, height)));
@@ -167,11 +186,12 @@ pub(super) fn with_state<T>(
         };
         runtime.value(&BlockState { state: past.as_ref()?, height, ..state }, key)
     };
+
     let answer = read(&At { state: BlockState { ..state }, events: &events, earlier: &earlier });
     failure.take().map_or(Ok(answer), Err)
 }
 
-/// If a state is missing, says that it is not the one which the client has named.
+/// Rewords the error for a missing state, because it is an earlier state than the one that the client asked for.
 fn earlier_not_kept(error: ApiError, height: u64) -> ApiError {
     if error.code != Code::NotFound {
         return error;

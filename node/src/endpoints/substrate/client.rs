@@ -1,9 +1,9 @@
-//! A client of the Substrate endpoint. A fork uses it to read the state of taonet or of the public network.
+//! A client of the Substrate endpoint. A fork uses it to read the state of a taonet network or of mainnet.
 //!
 //! Rules:
 //! 1. The client limits the size of each answer, and the time that it waits for an answer.
 //! 2. `wss://` accepts only servers with a certificate from a public certificate authority.
-//! 3. The client sends each request once. It tells a [`Reader`](super::Reader) which failures can pass.
+//! 3. The client sends each request once. It classifies failures, so that a [`Reader`](super::Reader) can retry.
 
 use super::hex_text;
 use crate::{
@@ -42,7 +42,7 @@ pub struct Client {
     url: String,
     socket: WebSocketStream<Box<dyn Stream>>,
     /// The number of the last request.
-    last: u64,
+    last_request_id: u64,
     /// Whether the node has closed the connection.
     pub(super) is_closed: bool,
 }
@@ -105,24 +105,28 @@ impl Client {
     }
 
     pub(super) async fn open(url: &str) -> Result<Client, Failure> {
-        let late = |_| (Cause::Lost, format!("no connection within {CONNECT_TIME:?}"));
-        let socket = timeout(CONNECT_TIME, open(url)).await.map_err(late)??;
-        Ok(Client { url: url.to_owned(), socket, last: 0, is_closed: false })
+        let timed_out = |_| (Cause::Lost, format!("no connection within {CONNECT_TIME:?}"));
+        let socket = timeout(CONNECT_TIME, open(url)).await.map_err(timed_out)??;
+        Ok(Client { url: url.to_owned(), socket, last_request_id: 0, is_closed: false })
     }
 
     /// Calls a method and returns its result.
     pub(super) async fn call(&mut self, method: &str, params: Value) -> Result<Value, Failure> {
-        let late = |_| (Cause::Lost, format!("no answer within {ANSWER_TIME:?}"));
-        let mut answer = timeout(ANSWER_TIME, self.answer(method, params)).await.map_err(late)??;
+        let timed_out = |_| (Cause::Lost, format!("no answer within {ANSWER_TIME:?}"));
+        let mut answer = timeout(ANSWER_TIME, self.answer(method, params)).await.map_err(timed_out)??;
+
         let Some(error) = answer.get("error") else { return Ok(answer["result"].take()) };
         let reason = error["message"].as_str().map_or_else(|| error.to_string(), str::to_owned);
         Err((cause_of(error), format!("it refuses {method}: {reason}")))
     }
 
+    /// Sends a request, and waits for the message that answers it.
     async fn answer(&mut self, method: &str, params: Value) -> Result<Value, Failure> {
-        self.last += 1;
-        let request = json!({ "jsonrpc": "2.0", "id": self.last, "method": method, "params": params });
+        self.last_request_id += 1;
+        let request =
+            json!({ "jsonrpc": "2.0", "id": self.last_request_id, "method": method, "params": params });
         self.socket.send(Message::text(request.to_string())).await.map_err(failure_of)?;
+
         while let Some(message) = self.socket.next().await {
             let text = match message.map_err(failure_of)? {
                 Message::Text(text) => text,
@@ -137,11 +141,13 @@ impl Client {
                 }
                 _ => continue,
             };
+
             // A gateway may refuse in plain text.
             let no_json = |_| (cause_of(&text.as_str().into()), format!("its answer is no JSON: {text}"));
             let answer: Value = serde_json::from_str(&text).map_err(no_json)?;
+
             // A server that could not read the request answers without its id.
-            if answer["id"] == self.last || answer.get("error").is_some() {
+            if answer["id"] == self.last_request_id || answer.get("error").is_some() {
                 return Ok(answer);
             }
         }
@@ -160,7 +166,9 @@ pub(super) fn query(keys: &[Vec<u8>], block: &Value) -> Value {
 /// Reads the result of [`QUERY`].
 pub(super) fn values(url: &str, keys: &[Vec<u8>], answer: &Value) -> Result<Values, ApiError> {
     let invalid = || unreachable(url, "its values cannot be read");
+    // Keys that the answer leaves out have no value.
     let mut values: Values = keys.iter().map(|key| (key.clone(), None)).collect();
+
     for change in answer[0]["changes"].as_array().ok_or_else(invalid)? {
         if let Some(value) = bytes(&change[0]).and_then(|key| values.get_mut(&key)) {
             *value = if change[1].is_null() { None } else { Some(bytes(&change[1]).ok_or_else(invalid)?) };
@@ -177,7 +185,9 @@ pub(super) fn bytes(value: &Value) -> Option<Vec<u8>> {
 /// itself uses -32007 and -32008 for long messages, and -32009 and -32999 when it is busy.
 fn cause_of(error: &Value) -> Cause {
     let text = error.to_string().to_lowercase();
-    let says = |words: &[&str]| words.iter().any(|words| text.contains(words));
+    let mentions = |words: &[&str]| words.iter().any(|words| text.contains(words));
+
+    // Gateways give the time to wait under several names, as a number or as text.
     let number = |name: &str| {
         let value = &error["data"][name];
         value.as_f64().or_else(|| value.as_str()?.parse().ok())
@@ -185,32 +195,38 @@ fn cause_of(error: &Value) -> Cause {
     let millis = number("retry_after_ms").or(number("retryAfterMs")).map(|millis| millis / 1_000.0);
     let seconds = millis.or(number("retry_after")).or(number("retryAfter"));
     let limited = Cause::Limited(seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()));
+
     match error["code"].as_i64() {
         Some(429 | -32004 | -32005 | -32009 | -32999) => limited,
         Some(-32007 | -32008) => Cause::TooLong,
-        _ if says(&["rate limit", "too many requests"]) => limited,
-        _ if says(&["too long", "too big"]) => Cause::TooLong,
-        _ if says(&["state already discarded"]) => Cause::Discarded,
-        _ if says(&["unknownblock", "unknown block"]) => Cause::Lost,
+        _ if mentions(&["rate limit", "too many requests"]) => limited,
+        _ if mentions(&["too long", "too big"]) => Cause::TooLong,
+        _ if mentions(&["state already discarded"]) => Cause::Discarded,
+        _ if mentions(&["unknownblock", "unknown block"]) => Cause::Lost,
         _ => Cause::Other,
     }
 }
 
+/// Classifies an error of the WebSocket. A gateway that refuses the handshake explains why in its HTTP response.
 fn failure_of(error: tungstenite::Error) -> Failure {
     let tungstenite::Error::Http(response) = &error else { return (Cause::Lost, error.to_string()) };
     let header = |name: &str| Some(response.headers().get(name)?.to_str().ok()?.trim());
     let seconds = |name| Duration::try_from_secs_f64(header(name)?.parse().ok()?).ok();
+
     // Some gateways name the seconds until the reset, and others its Unix time.
     let now = UNIX_EPOCH.elapsed().unwrap_or_default();
     let reset = seconds("x-ratelimit-reset")
         .map(|reset| if reset > now / 2 { reset.saturating_sub(now) } else { reset });
     let wait = seconds("retry-after").or(reset);
+
     let cause = match response.status().as_u16() {
         403 if wait.is_none() => Cause::Forbidden,
         403 | 429 => Cause::Limited(wait),
         500.. => Cause::Lost,
         _ => Cause::Other,
     };
+
+    // The reason quotes everything that the gateway said.
     let status = error.to_string();
     let body = String::from_utf8_lossy(response.body().as_deref().unwrap_or_default());
     let parts = [
@@ -225,11 +241,13 @@ fn failure_of(error: tungstenite::Error) -> Failure {
 async fn open(url: &str) -> Result<WebSocketStream<Box<dyn Stream>>, Failure> {
     let address: Uri =
         url.parse().map_err(|error| (Cause::Other, format!("the address is invalid: {error}")))?;
+
     let is_encrypted = match address.scheme_str() {
         Some("wss") => true,
         Some("ws") => false,
         _ => return Err((Cause::Other, "the address must begin with ws:// or wss://".to_owned())),
     };
+
     let stream = connect(&address, is_encrypted).await.map_err(|error| (Cause::Lost, error.to_string()))?;
     let config = WebSocketConfig::default()
         .max_message_size(Some(MAX_ANSWER_BYTES))

@@ -1,5 +1,5 @@
 //! Errors with the codes and words of a Substrate node, because clients match on them. What taonet knows about the
-//! cause and the remedy goes into `data`.
+//! cause and the fix goes into `data`.
 
 use crate::{
     api_error::{ApiError, quoted},
@@ -10,7 +10,7 @@ use taonet_chain::{Code, Hash};
 /// The code of all errors that come from reading a block, its state or a runtime API.
 const CLIENT_ERROR: i32 = 4003;
 
-/// The public network's numbers for the calls that it refuses before they reach a block.
+/// Subtensor's numbers for the calls that it refuses before they reach a block.
 const CUSTOM_ERRORS: &[(&str, u8)] = &[
     ("ColdkeySwapAnnounced", 0),
     ("AmountTooLow", 1),
@@ -71,13 +71,18 @@ const STANDARD_ERRORS: &[(&str, u8, &str)] = &[
     ("RequireSudo", 10, "Invalid signing address"),
 ];
 
-/// The refusal with this name as Substrate's `InvalidTransaction`, in SCALE. Subtensor's number for any other is 255.
+/// Encodes the refusal with this name as Substrate's `InvalidTransaction`, in SCALE.
 pub(super) fn encoded_refusal(name: &str) -> Vec<u8> {
+    /// The index of the variant `InvalidTransaction::Custom`.
     const CUSTOM: u8 = 7;
-    match STANDARD_ERRORS.iter().find(|error| error.0 == name) {
-        Some(error) => vec![error.1],
-        None => vec![CUSTOM, CUSTOM_ERRORS.iter().find(|error| error.0 == name).map_or(255, |error| error.1)],
+
+    if let Some((_, index, _)) = STANDARD_ERRORS.iter().find(|(known, ..)| *known == name) {
+        return vec![*index];
     }
+
+    // Subtensor uses 255 for every error without a number of its own.
+    let number = CUSTOM_ERRORS.iter().find(|(known, _)| *known == name).map_or(255, |(_, number)| *number);
+    vec![CUSTOM, number]
 }
 
 pub(super) fn unknown_method(method: &str) -> RpcError {
@@ -95,8 +100,8 @@ pub(super) fn needs_websocket() -> RpcError {
         .with_data("Subscriptions need a WebSocket. Connect with ws://.".into())
 }
 
-/// The state after a block is no longer kept. Clients then turn to an archive node. The SDK takes the end of the
-/// message for the hash.
+/// The state after a block is no longer kept. Clients then turn to an archive node. The block must come last, because
+/// the SDK reads its hash from the end of the message.
 pub(super) fn discarded(block: impl std::fmt::Display) -> RpcError {
     let message =
         format!("Client error: Api called for an unknown Block: State already discarded for {block}");
@@ -137,6 +142,7 @@ pub(super) fn refused(error: &ApiError) -> RpcError {
         words.map_or(String::new(), |(.., words)| format!("{words}. ")),
         describe(error)
     );
+
     match (error.name.as_str(), CUSTOM_ERRORS.iter().find(|(name, _)| *name == error.name)) {
         (_, Some((_, number))) => {
             RpcError::new(1010, format!("{REFUSED}: {reason}")).with_data(format!("Custom error: {number}"))

@@ -1,8 +1,8 @@
-//! What the endpoint answers differently at the port of a neuron that has faults ([`crate::neuron_links`]).
+//! How the endpoint's answers change at the port of a neuron that has injected faults ([`crate::neuron_links`]).
 //!
 //! Rules:
-//! 1. A new runtime differs only in its version. As on the public network, it is in force from the state after its
-//!    block on. Earlier states keep their version.
+//! 1. A simulated runtime upgrade changes only the version. As on mainnet, it applies from the state after its block
+//!    on. Earlier states keep their version.
 //! 2. A request over the limit is refused as by the gateways of public nodes: with the status 429 and `Retry-After`
 //!    over HTTP, and with the error -32005 on an open WebSocket.
 //! 3. The path `/archive` stands for an archive node, so no fault discards its states.
@@ -15,8 +15,8 @@ use crate::{
 use std::sync::Arc;
 use taonet_chain::extrinsic::codec::{Decode, Encode};
 
-/// The fields of a runtime version up to its `spec_version`.
-type Named = (String, String, u32, u32);
+/// The first fields of a runtime version: `spec_name`, `impl_name`, `authoring_version` and `spec_version`.
+type VersionPrefix = (String, String, u32, u32);
 
 impl Endpoint {
     /// The endpoint at the port of a neuron.
@@ -24,18 +24,18 @@ impl Endpoint {
         Endpoint { neuron: Some(Arc::clone(link)), ..self.clone() }
     }
 
-    /// Counts a request.
+    /// Counts a request. Fails if it is over the neuron's rate limit.
     pub(super) fn admit(&self) -> Result<(), Limited> {
         self.neuron.as_ref().map_or(Ok(()), |link| link.admit(Port::Sdk))
     }
 
-    /// By how much the runtime version after a block is above the real one.
+    /// How much simulated upgrades add to the real runtime version, after the block at `height`.
     pub(super) fn version_raise(&self, height: u64) -> u32 {
         self.neuron.as_ref().map_or(0, |link| link.version_raise(height))
     }
 
-    /// Puts the version after the block at `height` into an encoded version, or into metadata, which has it as a
-    /// constant.
+    /// Replaces the real runtime version in `bytes` by the one that the neuron sees after the block at `height`.
+    /// `bytes` is an encoded version, or metadata, which contains the version as a constant.
     pub(super) fn with_version(
         &self,
         at: &BlockState<'_>,
@@ -43,12 +43,17 @@ impl Endpoint {
         mut bytes: Vec<u8>,
     ) -> Answer<Vec<u8>> {
         let raise = self.version_raise(height);
-        let Some(link) = self.neuron.as_ref().filter(|_| raise > 0) else { return Ok(bytes) };
+        let link = match &self.neuron {
+            Some(link) if raise > 0 => link,
+            _ => return Ok(bytes),
+        };
+
         let real = self.runtime.call(at, "Core_version", &[])?;
-        let mut named =
-            Named::decode(&mut &*real).map_err(|error| RpcError::new(-32603, error.to_string()))?;
-        named.3 += raise;
-        let raised = named.encode();
+        let (spec_name, impl_name, authoring_version, spec_version) =
+            VersionPrefix::decode(&mut &*real).map_err(|error| RpcError::new(-32603, error.to_string()))?;
+        let raised = (spec_name, impl_name, authoring_version, spec_version + raise).encode();
+
+        // The prefix keeps its length, so it can be overwritten in place.
         if let Some(start) = bytes.windows(real.len()).position(|window| window == real) {
             bytes[start..start + raised.len()].copy_from_slice(&raised);
             link.hit(|hits| &mut hits.announced);
@@ -57,12 +62,12 @@ impl Endpoint {
     }
 }
 
-/// Whether the result of a runtime API has the runtime's version.
+/// Whether the result of a runtime API contains the runtime's version.
 pub(super) fn has_version(method: &str) -> bool {
     method == "Core_version" || method.starts_with("Metadata_")
 }
 
-/// The error for a request over the limit (rule 2).
+/// The JSON-RPC error for a request over the rate limit.
 pub(super) fn limit_exceeded(Limited { retry_after, error }: Limited) -> RpcError {
     RpcError::limited(format!("{}. {}", error.sentence, error.remedy), retry_after)
 }

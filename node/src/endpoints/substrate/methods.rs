@@ -1,4 +1,4 @@
-//! The methods about the node and its blocks. The other methods that are no subscriptions are passed on from here.
+//! Dispatches every request that is not a subscription, and answers the `system_*` and `chain_*` methods.
 
 use super::{
     Endpoint, author, blocks, errors, hex_text,
@@ -26,7 +26,7 @@ impl Endpoint {
     pub(super) async fn answer(self: &Arc<Self>, params: &Params<'_>) -> Answer {
         match params.method {
             "rpc_methods" => {
-                let names = params::methods().flat_map(|(names, _)| names.split(' '));
+                let names = params::methods().flat_map(params::Method::names);
                 let mut names: Vec<&str> = names.chain(ethereum::METHODS.iter().copied()).collect();
                 names.sort_unstable();
                 Ok(json!({ "methods": names }))
@@ -48,10 +48,11 @@ impl Endpoint {
                 let waiting = self.pending().await?;
                 let show = move |view: &View<'_>| {
                     let form = Form::of(view);
-                    Ok(waiting.iter().map(|one| hex_text(&form.show(one))).collect())
+                    Ok(waiting.iter().map(|transaction| hex_text(&form.show(transaction))).collect())
                 };
                 self.read(show).await
             }
+            // The other methods are grouped by their prefix.
             method => match method.split('_').next() {
                 Some("system" | "chainSpec") => self.system(method).await,
                 Some("chain") => self.chain(params).await,
@@ -61,9 +62,11 @@ impl Endpoint {
         }
     }
 
+    /// Answers the methods that describe the node and its network.
     async fn system(&self, method: &str) -> Answer {
         let context = &self.context;
         let head = || self.read(|view| Ok(view.head()?));
+
         Ok(match method {
             "system_name" => "taonet".into(),
             "system_version" => env!("CARGO_PKG_VERSION").into(),
@@ -104,13 +107,16 @@ impl Endpoint {
         json!({ "peers": peers, "isSyncing": false, "shouldHavePeers": peers > 0 })
     }
 
+    /// Answers the methods that read blocks.
     async fn chain(self: &Arc<Self>, params: &Params<'_>) -> Answer {
         let endpoint = Arc::clone(self);
-        let newest = |view: &View<'_>| Ok(hex_text(&view.head()?.id.0).into());
+        let head_hash = |view: &View<'_>| Ok(hex_text(&view.head()?.id.0).into());
+
         match params.method {
             // A block is final as soon as it exists.
-            "chain_getFinalizedHead" => self.read(newest).await,
+            "chain_getFinalizedHead" => self.read(head_hash).await,
             "chain_getBlockHash" => {
+                // The client gives one height or a list of them, and gets the answer in the same form.
                 let heights = |value: &Value| match as_number(value) {
                     Some(height) => Some((vec![height], false)),
                     None => as_list(value, as_number)
@@ -119,8 +125,9 @@ impl Endpoint {
                 };
                 let expected = format!("the number of a block, or a list of at most {MAX_HEIGHTS}");
                 let Some((heights, is_list)) = params.optional(0, &expected, heights)? else {
-                    return self.read(newest).await;
+                    return self.read(head_hash).await;
                 };
+
                 let read = move |view: &View<'_>| {
                     Ok(heights
                         .into_iter()
@@ -128,8 +135,10 @@ impl Endpoint {
                         .collect::<Answer>())
                 };
                 let mut hashes = self.read(read).await??;
+
                 Ok(if is_list { hashes } else { hashes[0].take() })
             }
+            // `chain_getBlock` or `chain_getHeader`.
             method => {
                 let hash = params.block(0)?;
                 let get = if method == "chain_getBlock" { blocks::block } else { blocks::header };
@@ -137,6 +146,7 @@ impl Endpoint {
                     Some(height) => Ok(get(view, &endpoint.context, height)?.into()),
                     None => Ok(Value::Null),
                 };
+
                 self.read(read).await
             }
         }

@@ -1,9 +1,9 @@
-//! The Substrate endpoint: JSON-RPC over WebSocket and HTTP, for the official SDK, `btcli` and other tools of the
-//! public network. As on that network's nodes, the same port also serves Ethereum's methods.
+//! The Substrate endpoint: JSON-RPC over WebSocket and HTTP, for the official SDK, `btcli` and Bittensor's other
+//! tools. As on subtensor's nodes, the same port also serves Ethereum's methods.
 //!
 //! Rules:
-//! 1. The endpoint handles connections, blocks and subscriptions. A [`Runtime`] translates the state into the public
-//!    network's form. The crate `taonet-runtime` implements it.
+//! 1. The endpoint handles connections, blocks and subscriptions. A [`Runtime`] translates the state into subtensor's
+//!    form. The crate `taonet-runtime` implements it.
 //! 2. Tools can read the chain's own state as of any recent block. A block is final when it is decided.
 //! 3. Every resource that a client can use is limited: connections, messages, subscriptions, and the time that the
 //!    client may take to read an answer. The endpoint and the gRPC API share the same limits on reads.
@@ -78,9 +78,9 @@ pub(crate) struct Endpoint {
     /// The addresses on which the node listens for peers.
     listening: Vec<Address>,
     limiter: Arc<ConnectionLimiter>,
-    /// The neuron whose own port this is.
+    /// The link of the neuron, if this endpoint serves one neuron's own port.
     neuron: Option<Arc<NeuronLink>>,
-    /// Whether that neuron gets the states that its fault discards.
+    /// Whether the neuron uses the path `/archive`, where no fault discards old states.
     is_archive: bool,
 }
 
@@ -106,7 +106,7 @@ impl Endpoint {
     }
 }
 
-/// Computes the answers that need the public network's types. All bytes are encoded as on that network.
+/// Computes the answers that need subtensor's types. All bytes are encoded as on mainnet.
 pub trait Runtime: Sync {
     /// The metadata in this version; `None` if there is no such version. `slot_ms` is the time between blocks.
     fn metadata(&self, version: u32, slot_ms: u64) -> Option<Vec<u8>>;

@@ -1,13 +1,14 @@
 //! How many values a [`Reader`](super::Reader) asks for at once, and how long it pauses before a request.
 //!
-//! A node does not say whether it refuses a request for its size or for its rate. Smaller pages cure only the first,
-//! and make the second worse. So:
+//! A *page* is the set of values in one request. A node does not say whether it refuses a request for its size or for
+//! its rate. Smaller pages help only in the first case, and make the second worse. So:
 //! 1. A rate limit lengthens the pause by the time that the node asks for, but at most doubles it. The page stays.
 //! 2. If the same page keeps failing, it is halved instead, but not to below [`MIN_PAGE`] values. That happens sooner
 //!    if the node has never answered a page so large.
 //! 3. A page that the node calls too long is halved at once, down to one value.
 //! 4. Each answer shortens the pause by a quarter, and lets the page grow by a quarter. A page that has shrunk first
-//!    stays for [`HELD`] answers, in which the pause loses more than the next refusal adds to it.
+//!    stays for [`ANSWERS_BEFORE_GROWTH`] answers, in which the pause loses more than the next refusal
+//!    adds to it.
 
 use super::client::Cause;
 use std::time::Duration;
@@ -21,8 +22,8 @@ const MAX_PAGE: usize = 1_000;
 /// The smallest page that failures lead to (rule 2).
 const MIN_PAGE: usize = 100;
 
-/// The answers for which a page that has shrunk stays small (rule 4).
-const HELD: u8 = 4;
+/// The number of answers for which a page that has shrunk stays small.
+const ANSWERS_BEFORE_GROWTH: u8 = 4;
 
 /// A fork gives up after this many failures in a row, which take up to nine minutes if the node names no time.
 const MAX_FAILURES: u32 = 8;
@@ -33,6 +34,7 @@ const MAX_BACKOFF: Duration = Duration::from_secs(60);
 /// A fork gives up if the node asks it to wait longer than this.
 const MAX_WAIT: Duration = Duration::from_secs(600);
 
+/// The current page size and pause of a reader, and what it has learnt about the node's limits.
 pub(super) struct Pace {
     /// The time before each request.
     pub(super) pause: Duration,
@@ -40,50 +42,66 @@ pub(super) struct Pace {
     pub(super) page: usize,
     least_pause: Duration,
     /// The most values that the node has given at once.
-    largest: usize,
+    largest_answered: usize,
     /// The answers that must come before the page grows.
-    held: u8,
+    answers_before_growth: u8,
     /// The failures since the last answer.
     failures: u32,
 }
 
 impl Pace {
     pub(super) const fn new(least_pause: Duration) -> Pace {
-        Pace { pause: least_pause, page: MAX_PAGE, least_pause, largest: 0, held: 0, failures: 0 }
+        Pace {
+            pause: least_pause,
+            page: MAX_PAGE,
+            least_pause,
+            largest_answered: 0,
+            answers_before_growth: 0,
+            failures: 0,
+        }
     }
 
     /// The node has answered a request for this many values.
     pub(super) fn answered(&mut self, values: usize) {
         self.pause = (self.pause * 3 / 4).max(self.least_pause);
-        match self.held.checked_sub(1) {
-            Some(held) => self.held = held,
+
+        match self.answers_before_growth.checked_sub(1) {
+            Some(left) => self.answers_before_growth = left,
             None => self.page = (self.page + self.page.div_ceil(4)).min(MAX_PAGE),
         }
-        self.largest = self.largest.max(values);
+
+        self.largest_answered = self.largest_answered.max(values);
         self.failures = 0;
     }
 
     /// A request for this many values has failed. Returns the wait before the next pause, or `None` to give up.
     pub(super) fn failed(&mut self, cause: Cause, values: usize) -> Option<Duration> {
+        // The backoff doubles with each failure in a row.
         let backoff = (PUBLIC_PAUSE * (1 << self.failures)).min(MAX_BACKOFF);
         self.failures += 1;
-        let patience = if values > self.largest { 1 } else { MAX_FAILURES / 2 };
+
+        // If the node has never answered a page this large, the size is the likely cause, so it is halved sooner.
+        let tolerated_failures = if values > self.largest_answered { 1 } else { MAX_FAILURES / 2 };
         if cause == Cause::TooLong {
             self.page = values.div_ceil(2).max(1);
-            self.held = HELD;
-        } else if self.failures > patience && values > MIN_PAGE {
+            self.answers_before_growth = ANSWERS_BEFORE_GROWTH;
+        } else if self.failures > tolerated_failures && values > MIN_PAGE {
             self.page = values.div_ceil(2).max(MIN_PAGE);
-            self.held = HELD;
+            self.answers_before_growth = ANSWERS_BEFORE_GROWTH;
         } else if let Cause::Limited(asked) = cause {
+            // Add the time that the node asks for, but no more than the current pause (or one second, if that is
+            // longer).
             let longer = asked.unwrap_or(MAX_BACKOFF).min(self.pause.max(PUBLIC_PAUSE));
             self.pause = (self.pause + longer).min(MAX_BACKOFF);
         }
+
         let wait = match cause {
             Cause::Limited(asked) => asked.unwrap_or(backoff),
             Cause::Lost => backoff,
             Cause::TooLong => Duration::ZERO,
             Cause::Discarded | Cause::Forbidden | Cause::Other => return None,
         };
+
         (self.failures < MAX_FAILURES && wait <= MAX_WAIT).then_some(wait)
     }
 }
@@ -92,7 +110,7 @@ impl Pace {
 mod tests {
     use super::{Cause, Duration, MAX_PAGE, MIN_PAGE, PUBLIC_PAUSE, Pace};
 
-    /// A full subnet of the public network needs this many values.
+    /// A full subnet on mainnet needs this many values.
     const VALUES: usize = 28_600;
 
     /// Reads [`VALUES`] on a simulated clock, after three requests without values. The node gets the seconds since the

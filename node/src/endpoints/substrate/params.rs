@@ -1,4 +1,4 @@
-//! The names of the methods and of their parameters.
+//! The table of JSON-RPC methods, and the parsing of a request's parameters.
 //!
 //! Rules:
 //! 1. Parameters come as a list, or as an object with Substrate's names, in `snake_case` or `camelCase`. `null` stands
@@ -11,125 +11,250 @@ use crate::{
     api_error::quoted,
     endpoints::json_rpc::{Answer, RpcError, note},
 };
-use serde_json::Value;
+use serde_json::{Map, Value};
+use std::fmt;
 use taonet_chain::{AccountId, Hash};
 
-/// Substrate's methods: the name with its aliases, and the names of the parameters. `a|b` are two names of one.
-const METHODS: &[(&str, &str)] = &[
-    ("author_pendingExtrinsics", ""),
-    ("author_submitAndWatchExtrinsic", "bytes"),
-    ("author_submitExtrinsic", "extrinsic"),
-    // turbobt writes `bytes` here.
-    ("author_unwatchExtrinsic", "subscription|bytes"),
-    ("chainSpec_v1_chainName", ""),
-    ("chainSpec_v1_genesisHash", ""),
-    ("chainSpec_v1_properties", ""),
-    ("chain_getBlock", "hash"),
-    ("chain_getBlockHash chain_getHead", "hash"),
-    ("chain_getFinalizedHead chain_getFinalisedHead", ""),
-    ("chain_getHeader", "hash"),
-    ("chain_subscribeAllHeads", ""),
-    ("chain_subscribeFinalizedHeads chain_subscribeFinalisedHeads", ""),
-    ("chain_subscribeNewHeads chain_subscribeNewHead subscribe_newHead", ""),
-    ("chain_unsubscribeAllHeads", "subscription"),
-    ("chain_unsubscribeFinalizedHeads chain_unsubscribeFinalisedHeads", "subscription"),
-    ("chain_unsubscribeNewHeads chain_unsubscribeNewHead unsubscribe_newHead", "subscription"),
-    ("rpc_methods", ""),
-    ("state_call state_callAt", "name bytes hash"),
-    ("state_getKeys", "prefix hash"),
-    ("state_getKeysPaged state_getKeysPagedAt", "prefix count start_key hash"),
-    ("state_getMetadata", "hash"),
-    ("state_getPairs", "prefix hash"),
-    ("state_getRuntimeVersion chain_getRuntimeVersion", "hash"),
-    ("state_getStorage state_getStorageAt", "key hash"),
-    ("state_getStorageHash state_getStorageHashAt", "key hash"),
-    ("state_getStorageSize state_getStorageSizeAt", "key hash"),
-    ("state_queryStorage", "keys block hash"),
-    // turbobt writes `hash` here.
-    ("state_queryStorageAt", "keys at|hash"),
-    ("state_subscribeRuntimeVersion chain_subscribeRuntimeVersion", ""),
-    ("state_subscribeStorage", "keys"),
-    ("state_unsubscribeRuntimeVersion chain_unsubscribeRuntimeVersion", "subscription"),
-    ("state_unsubscribeStorage", "subscription"),
-    // SDK 10 refuses to sign unless `account_nextIndex` is listed.
-    ("system_accountNextIndex account_nextIndex", "account"),
-    ("system_chain", ""),
-    ("system_chainType", ""),
-    ("system_health", ""),
-    ("system_localListenAddresses", ""),
-    ("system_localPeerId", ""),
-    ("system_name", ""),
-    ("system_nodeRoles", ""),
-    ("system_peers", ""),
-    ("system_properties", ""),
-    ("system_reservedPeers", ""),
-    ("system_syncState", ""),
-    ("system_version", ""),
-];
-
-/// All methods except Ethereum's, in the form of [`METHODS`].
-pub(super) fn methods() -> impl Iterator<Item = (&'static str, &'static str)> {
-    METHODS.iter().copied().chain(subtensor::METHODS.iter().map(|method| (method.0, method.1)))
+/// The signature of a JSON-RPC method.
+#[derive(Clone, Copy)]
+pub(super) struct Method {
+    /// The name that the handlers match on.
+    pub(super) name: &'static str,
+    /// Other names by which clients may call the method.
+    aliases: &'static [&'static str],
+    pub(super) parameters: &'static [Parameter],
 }
 
-/// A request: the first name of its method, and each parameter of that method with its name.
+impl Method {
+    pub(super) const fn new(name: &'static str, parameters: &'static [Parameter]) -> Method {
+        Method { name, aliases: &[], parameters }
+    }
+
+    const fn with_aliases(self, aliases: &'static [&'static str]) -> Method {
+        Method { aliases, ..self }
+    }
+
+    /// The name, followed by the aliases.
+    pub(super) fn names(self) -> impl Iterator<Item = &'static str> {
+        std::iter::once(self.name).chain(self.aliases.iter().copied())
+    }
+}
+
+/// A parameter of a [`Method`].
+#[derive(Clone, Copy)]
+pub(super) struct Parameter {
+    pub(super) name: &'static str,
+    /// Another name that some clients use.
+    alias: Option<&'static str>,
+    /// Whether the parameter selects the block that the answer is about.
+    is_block: bool,
+}
+
+impl Parameter {
+    /// The name, followed by the alias if there is one.
+    pub(super) fn names(self) -> impl Iterator<Item = &'static str> {
+        std::iter::once(self.name).chain(self.alias)
+    }
+
+    /// Whether `key` is one of the parameter's names, in `snake_case` or `camelCase`.
+    fn is_called(self, key: &str) -> bool {
+        self.names().any(|name| name == key || camel_case(name) == key)
+    }
+}
+
+/// Errors show a parameter as `name` or as `name|alias`.
+impl fmt::Display for Parameter {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.alias {
+            Some(alias) => write!(formatter, "{}|{alias}", self.name),
+            None => formatter.write_str(self.name),
+        }
+    }
+}
+
+/// An ordinary parameter.
+pub(super) const fn param(name: &'static str) -> Parameter {
+    Parameter { name, alias: None, is_block: false }
+}
+
+/// The parameter that selects the block. Most of Substrate's methods call it `hash`.
+const BLOCK: Parameter = Parameter { name: "hash", alias: None, is_block: true };
+
+/// The parameter that selects the block, for the methods that call it `at`.
+pub(super) const AT_BLOCK: Parameter = Parameter { name: "at", alias: None, is_block: true };
+
+/// The id of the subscription to end.
+pub(super) const SUBSCRIPTION: Parameter = param("subscription");
+
+/// Substrate's methods.
+const METHODS: &[Method] = &[
+    Method::new("author_pendingExtrinsics", &[]),
+    Method::new("author_submitAndWatchExtrinsic", &[param("bytes")]),
+    Method::new("author_submitExtrinsic", &[param("extrinsic")]),
+    // turbobt writes `bytes` here.
+    Method::new("author_unwatchExtrinsic", &[Parameter { alias: Some("bytes"), ..SUBSCRIPTION }]),
+    Method::new("chainSpec_v1_chainName", &[]),
+    Method::new("chainSpec_v1_genesisHash", &[]),
+    Method::new("chainSpec_v1_properties", &[]),
+    Method::new("chain_getBlock", &[BLOCK]),
+    // The parameter is called `hash`, but its value is a block number or a list of them.
+    Method::new("chain_getBlockHash", &[BLOCK]).with_aliases(&["chain_getHead"]),
+    Method::new("chain_getFinalizedHead", &[]).with_aliases(&["chain_getFinalisedHead"]),
+    Method::new("chain_getHeader", &[BLOCK]),
+    Method::new("chain_subscribeAllHeads", &[]),
+    Method::new("chain_subscribeFinalizedHeads", &[]).with_aliases(&["chain_subscribeFinalisedHeads"]),
+    Method::new("chain_subscribeNewHeads", &[])
+        .with_aliases(&["chain_subscribeNewHead", "subscribe_newHead"]),
+    Method::new("chain_unsubscribeAllHeads", &[SUBSCRIPTION]),
+    Method::new("chain_unsubscribeFinalizedHeads", &[SUBSCRIPTION])
+        .with_aliases(&["chain_unsubscribeFinalisedHeads"]),
+    Method::new("chain_unsubscribeNewHeads", &[SUBSCRIPTION])
+        .with_aliases(&["chain_unsubscribeNewHead", "unsubscribe_newHead"]),
+    Method::new("rpc_methods", &[]),
+    Method::new("state_call", &[param("name"), param("bytes"), BLOCK]).with_aliases(&["state_callAt"]),
+    Method::new("state_getKeys", &[param("prefix"), BLOCK]),
+    Method::new("state_getKeysPaged", &[param("prefix"), param("count"), param("start_key"), BLOCK])
+        .with_aliases(&["state_getKeysPagedAt"]),
+    Method::new("state_getMetadata", &[BLOCK]),
+    Method::new("state_getPairs", &[param("prefix"), BLOCK]),
+    Method::new("state_getRuntimeVersion", &[BLOCK]).with_aliases(&["chain_getRuntimeVersion"]),
+    Method::new("state_getStorage", &[param("key"), BLOCK]).with_aliases(&["state_getStorageAt"]),
+    Method::new("state_getStorageHash", &[param("key"), BLOCK]).with_aliases(&["state_getStorageHashAt"]),
+    Method::new("state_getStorageSize", &[param("key"), BLOCK]).with_aliases(&["state_getStorageSizeAt"]),
+    Method::new("state_queryStorage", &[param("keys"), param("block"), BLOCK]),
+    // turbobt writes `hash` here.
+    Method::new("state_queryStorageAt", &[param("keys"), Parameter { alias: Some("hash"), ..AT_BLOCK }]),
+    Method::new("state_subscribeRuntimeVersion", &[]).with_aliases(&["chain_subscribeRuntimeVersion"]),
+    Method::new("state_subscribeStorage", &[param("keys")]),
+    Method::new("state_unsubscribeRuntimeVersion", &[SUBSCRIPTION])
+        .with_aliases(&["chain_unsubscribeRuntimeVersion"]),
+    Method::new("state_unsubscribeStorage", &[SUBSCRIPTION]),
+    // SDK 10 refuses to sign unless `account_nextIndex` is listed.
+    Method::new("system_accountNextIndex", &[param("account")]).with_aliases(&["account_nextIndex"]),
+    Method::new("system_chain", &[]),
+    Method::new("system_chainType", &[]),
+    Method::new("system_health", &[]),
+    Method::new("system_localListenAddresses", &[]),
+    Method::new("system_localPeerId", &[]),
+    Method::new("system_name", &[]),
+    Method::new("system_nodeRoles", &[]),
+    Method::new("system_peers", &[]),
+    Method::new("system_properties", &[]),
+    Method::new("system_reservedPeers", &[]),
+    Method::new("system_syncState", &[]),
+    Method::new("system_version", &[]),
+];
+
+/// Substrate's and subtensor's methods. Ethereum's methods have their own list.
+pub(super) fn methods() -> impl Iterator<Item = Method> {
+    METHODS.iter().copied().chain(subtensor::METHODS.iter().map(|method| method.signature))
+}
+
+/// Matches the values in a request with the parameters of its method.
+struct Binder<'a> {
+    /// The name or alias that the client used.
+    called_as: &'a str,
+    /// Each parameter of the method with its value, which is `null` until the request gives one.
+    values: Vec<(Parameter, &'a Value)>,
+}
+
+impl<'a> Binder<'a> {
+    fn bind_by_position(&mut self, given: &'a [Value]) -> Answer<()> {
+        for ((_, value), given) in self.values.iter_mut().zip(given) {
+            *value = given;
+        }
+
+        // SDK 9 sometimes repeats the block hash at the end.
+        let last = self.values.last().map(|(_, value)| *value);
+        for extra in given.iter().skip(self.values.len()) {
+            if !extra.is_null() && Some(extra) != last {
+                let may_be_block = as_hash(extra).is_some();
+                self.skip_unknown(may_be_block, "there are too many parameters")?;
+            }
+        }
+        Ok(())
+    }
+
+    fn bind_by_name(&mut self, given: &'a Map<String, Value>) -> Answer<()> {
+        for (key, value) in given {
+            let Some(index) = self.values.iter().position(|(parameter, _)| parameter.is_called(key)) else {
+                let may_be_block = !value.is_null();
+                self.skip_unknown(may_be_block, &format!("there is no parameter {}", quoted(key)))?;
+                continue;
+            };
+            if value.is_null() {
+                continue;
+            }
+
+            // Two keys can be spellings of the same parameter.
+            let (parameter, earlier) = self.values[index];
+            if !earlier.is_null() {
+                return Err(self.error(&format!("`{parameter}` is given twice")));
+            }
+            self.values[index] = (parameter, value);
+        }
+        Ok(())
+    }
+
+    /// Ignores a value that fits no parameter. Fails instead if the client may have meant it as the method's block.
+    fn skip_unknown(&self, may_be_block: bool, reason: &str) -> Answer<()> {
+        let takes_block = self.values.iter().any(|(parameter, _)| parameter.is_block);
+        if may_be_block && takes_block {
+            return Err(self.error(reason));
+        }
+
+        note("a parameter that the method does not have is ignored");
+        Ok(())
+    }
+
+    /// An error that also shows the method's signature.
+    fn error(&self, reason: &str) -> RpcError {
+        let names: Vec<String> = self.values.iter().map(|(parameter, _)| parameter.to_string()).collect();
+        errors::params(format!("{reason}; the method is {}({})", self.called_as, names.join(", ")))
+    }
+}
+
+/// A parsed request.
 pub(super) struct Params<'a> {
+    /// The name of the method, even if the client used an alias.
     pub(super) method: &'static str,
-    pub(super) values: Vec<(&'static str, &'a Value)>,
+    /// Each parameter of the method with its value, which is `null` if it is absent.
+    pub(super) values: Vec<(Parameter, &'a Value)>,
 }
 
 impl<'a> Params<'a> {
+    /// Finds the method of a request and assigns its parameters. Their types are checked when a handler reads them.
     pub(super) fn read(request: &'a Value) -> Answer<Params<'a>> {
-        let called = request["method"].as_str().unwrap_or_default();
-        let found = methods().find(|(names, _)| names.split(' ').any(|name| name == called));
-        let (aliases, names) = found.ok_or_else(|| errors::unknown_method(called))?;
-        let wrong = |reason: String| {
-            errors::params(format!("{reason}; the method is {called}({})", names.replace(' ', ", ")))
-        };
-        let mut values: Vec<_> = names.split_whitespace().map(|name| (name, &Value::Null)).collect();
-        let ignore = |may_be_block: bool, reason: String| {
-            if may_be_block && matches!(names.rsplit([' ', '|']).next(), Some("hash" | "at")) {
-                return Err(wrong(reason));
-            }
-            note("a parameter that the method does not have is ignored");
-            Ok(())
-        };
+        let called_as = request["method"].as_str().unwrap_or_default();
+        let method = methods()
+            .find(|method| method.names().any(|name| name == called_as))
+            .ok_or_else(|| errors::unknown_method(called_as))?;
+
+        let values = method.parameters.iter().map(|parameter| (*parameter, &Value::Null)).collect();
+        let mut binder = Binder { called_as, values };
         match &request["params"] {
             Value::Null => {}
-            Value::Array(given) => {
-                values.iter_mut().zip(given).for_each(|((_, value), given)| *value = given);
-                // SDK 9 sometimes repeats the block hash at the end.
-                let last = values.last().map(|(_, value)| *value);
-                for extra in given.iter().skip(values.len()) {
-                    if !extra.is_null() && Some(extra) != last {
-                        ignore(as_hash(extra).is_some(), "there are too many parameters".to_owned())?;
-                    }
-                }
-            }
-            Value::Object(given) => {
-                for (key, given) in given {
-                    match values.iter_mut().find(|(name, _)| is_called(name, key)) {
-                        None => ignore(!given.is_null(), format!("there is no parameter {}", quoted(key)))?,
-                        Some(_) if given.is_null() => {}
-                        Some((_, value)) if value.is_null() => *value = given,
-                        Some((name, _)) => return Err(wrong(format!("`{name}` is given twice"))),
-                    }
-                }
-            }
-            _ => ignore(true, "`params` must be a list or an object".to_owned())?,
+            Value::Array(given) => binder.bind_by_position(given)?,
+            Value::Object(given) => binder.bind_by_name(given)?,
+            _ => binder.skip_unknown(true, "`params` must be a list or an object")?,
         }
-        Ok(Params { method: aliases.split(' ').next().unwrap_or(aliases), values })
+
+        Ok(Params { method: method.name, values: binder.values })
     }
 
-    /// A parameter as `read` understands it; `None` if it is absent. `expected` describes it in the error.
+    /// Parses the parameter at `index`; `None` if it is absent. `expected` describes a valid value in the error.
     pub(super) fn optional<T>(
         &self,
         index: usize,
         expected: &str,
-        read: impl FnOnce(&'a Value) -> Option<T>,
+        parse: impl FnOnce(&'a Value) -> Option<T>,
     ) -> Answer<Option<T>> {
-        let given = self.values.get(index).filter(|(_, value)| !value.is_null());
-        given.map(|(_, value)| read(value).ok_or_else(|| self.wrong(index, expected))).transpose()
+        match self.values.get(index) {
+            Some((_, value)) if !value.is_null() => {
+                parse(value).map(Some).ok_or_else(|| self.invalid(index, expected))
+            }
+            _ => Ok(None),
+        }
     }
 
     /// Like [`Params::optional`], but the parameter must be there.
@@ -137,13 +262,13 @@ impl<'a> Params<'a> {
         &self,
         index: usize,
         expected: &str,
-        read: impl FnOnce(&'a Value) -> Option<T>,
+        parse: impl FnOnce(&'a Value) -> Option<T>,
     ) -> Answer<T> {
-        self.optional(index, expected, read)?.ok_or_else(|| self.wrong(index, expected))
+        self.optional(index, expected, parse)?.ok_or_else(|| self.invalid(index, expected))
     }
 
-    fn wrong(&self, index: usize, expected: &str) -> RpcError {
-        let name = self.values.get(index).map_or("", |(name, _)| name);
+    fn invalid(&self, index: usize, expected: &str) -> RpcError {
+        let name = self.values.get(index).map(|(parameter, _)| parameter.to_string()).unwrap_or_default();
         errors::params(format!("parameter {index}, `{name}`, must be {expected}"))
     }
 
@@ -171,16 +296,19 @@ impl<'a> Params<'a> {
 
 const HEX: &str = "bytes, written as hex digits";
 
-/// Whether `key` is a spelling of the parameter that has these names.
-fn is_called(names: &str, key: &str) -> bool {
-    let camel_case = |name: &str| {
-        let capital = |(index, word): (usize, &str)| match word.split_at_checked(1) {
-            Some((first, rest)) if index > 0 => first.to_uppercase() + rest,
-            _ => word.to_owned(),
-        };
-        name.split('_').enumerate().map(capital).collect::<String>()
-    };
-    names.split('|').any(|name| name == key || camel_case(name) == key)
+/// Turns `start_key` into `startKey`.
+fn camel_case(snake_case: &str) -> String {
+    let mut result = String::new();
+    for (index, word) in snake_case.split('_').enumerate() {
+        match word.split_at_checked(1) {
+            Some((initial, rest)) if index > 0 => {
+                result.push_str(&initial.to_uppercase());
+                result.push_str(rest);
+            }
+            _ => result.push_str(word),
+        }
+    }
+    result
 }
 
 fn as_bytes(value: &Value) -> Option<Vec<u8>> {

@@ -22,7 +22,7 @@ use taonet_chain::Code;
 use tokio::time::sleep;
 use tokio_tungstenite::tungstenite::http::Uri;
 
-/// How far a [`Reader`] is.
+/// The progress of a [`Reader`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Progress {
@@ -60,6 +60,7 @@ impl<'a> Reader<'a> {
         let pace = Pace::new(pause);
         let began = Instant::now();
         let mut reader = Reader { url, client: None, block, pace, began, answers: 0, progress, report };
+
         reader.block = reader.call("chain_getFinalizedHead", json!([])).await?;
         if is_hash(&reader.block) { Ok(reader) } else { Err(unreachable(url, "it names no finalized block")) }
     }
@@ -70,11 +71,13 @@ impl<'a> Reader<'a> {
         self.block.as_str().unwrap_or_default()
     }
 
-    /// Changes to an earlier block, if the node has its state, in which `key` has `value`. Returns whether it has.
+    /// Switches to an earlier block, if the node still has its state and `key` has `value` there. Returns whether it
+    /// switched.
     #[doc(hidden)]
     pub async fn return_to(&mut self, block: &str, key: &[u8], value: &[u8]) -> Result<bool, ApiError> {
         let block = json!(block);
         let keys = [key.to_vec()];
+
         let values = loop {
             match self.attempt(client::QUERY, client::query(&keys, &block), 1).await {
                 Ok(answer) => break client::values(self.url, &keys, &answer).unwrap_or_default(),
@@ -82,6 +85,7 @@ impl<'a> Reader<'a> {
                 Err(_) => return Ok(false),
             }
         };
+
         let has_state = values.get(key).and_then(Option::as_deref) == Some(value);
         if has_state {
             self.block = block;
@@ -96,9 +100,11 @@ impl<'a> Reader<'a> {
         if block.is_null() {
             return Ok(false);
         }
+
         if !is_hash(&block) {
             return Err(unreachable(self.url, format!("its hash of block {height} cannot be read")));
         }
+
         self.block = block;
         Ok(true)
     }
@@ -119,13 +125,14 @@ impl<'a> Reader<'a> {
     /// Reads the values of the first keys, as many as the node gives at once, and removes those keys from `keys`.
     pub async fn page(&mut self, keys: &mut &[Vec<u8>]) -> Result<Values, ApiError> {
         self.progress.wanted = self.progress.done + keys.len();
+
         loop {
             let (page, rest) = keys.split_at(self.pace.page.min(keys.len()));
             match self.attempt(client::QUERY, client::query(page, &self.block), page.len()).await {
                 Ok(answer) => {
                     *keys = rest;
                     self.progress.done += page.len();
-                    self.tell(None);
+                    self.report_progress(None);
                     return client::values(self.url, page, &answer);
                 }
                 Err(failure) => self.recover(failure, page.len()).await?,
@@ -149,9 +156,11 @@ impl<'a> Reader<'a> {
             Some(client) => client,
             None => Client::open(self.url).await?,
         };
+
         // Opening a connection counts as a request too.
         sleep(self.pace.pause).await;
         let answer = self.client.insert(client).call(method, params).await?;
+
         self.pace.answered(values);
         self.answers += 1;
         Ok(answer)
@@ -159,32 +168,39 @@ impl<'a> Reader<'a> {
 
     /// Prepares the next attempt and waits for it, or gives up.
     async fn recover(&mut self, (cause, reason): Failure, values: usize) -> Result<(), ApiError> {
+        // Before the first answer, a lost connection means that no node is there, so a retry would not help.
         let is_absent = cause == Cause::Lost && self.block.is_null();
-        let Some(wait) = self.pace.failed(cause, values).filter(|_| !is_absent) else {
-            return Err(self.given_up(cause, &reason));
+        let wait = match self.pace.failed(cause, values) {
+            Some(wait) if !is_absent => wait,
+            _ => return Err(self.final_error(cause, &reason)),
         };
+
+        // Only a rate limit leaves the connection in use. After any other failure, the next attempt reconnects.
         if !matches!(cause, Cause::Limited(_)) {
             self.client = None;
         }
-        self.tell(Some((wait + self.pace.pause, quoted(reason))));
+
+        self.report_progress(Some((wait + self.pace.pause, quoted(reason))));
         sleep(wait).await;
         Ok(())
     }
 
-    /// Reports the progress. A page that is left takes as long as an answer has taken, and at least the pause.
-    fn tell(&mut self, waiting: Option<(Duration, String)>) {
+    /// Reports the progress. The estimate assumes that each remaining page takes the average time of an answer so far,
+    /// and at least the pause.
+    fn report_progress(&mut self, waiting: Option<(Duration, String)>) {
         let pages = self.progress.wanted.saturating_sub(self.progress.done).div_ceil(self.pace.page);
-        let each = (self.began.elapsed() / self.answers.max(1)).max(self.pace.pause);
-        let left = each.saturating_mul(pages.try_into().unwrap_or(u32::MAX));
+        let time_per_page = (self.began.elapsed() / self.answers.max(1)).max(self.pace.pause);
+        let left = time_per_page.saturating_mul(pages.try_into().unwrap_or(u32::MAX));
         (self.report)(&Progress { waiting, left, ..self.progress });
     }
 
-    fn given_up(&self, cause: Cause, reason: &str) -> ApiError {
+    fn final_error(&self, cause: Cause, reason: &str) -> ApiError {
         let error = |name, what: &str, remedy: &str| {
             ApiError::new(Code::Unknown, name, format!("{} {what}: {}", self.url, quoted(reason)), remedy)
         };
         let with_remedy =
             |remedy: &str| ApiError { remedy: remedy.to_owned(), ..unreachable(self.url, reason) };
+
         match cause {
             Cause::Limited(_) => error(
                 "RateLimited",

@@ -1,4 +1,5 @@
-//! The port: HTTP, and the upgrade to a WebSocket. The deadlines are those of the [API's server](crate::rpc).
+//! The endpoint's HTTP server, and the upgrade to a WebSocket. The deadlines are those of the
+//! [API's server](crate::rpc).
 //!
 //! Rules:
 //! 1. Every request passes the guard first, whatever its method and path. A page that the guard accepts also gets the
@@ -52,16 +53,20 @@ pub(super) const LIMITS: Limits = Limits {
 /// Serves clients on the listeners until the driver has ended.
 pub(crate) async fn serve(listeners: Vec<(TcpListener, rpc::Guard)>, endpoint: Arc<Endpoint>) {
     let Endpoint { context, limiter, .. } = &*endpoint;
-    let of_neurons = listeners.first().map(|&(_, guard)| {
+
+    // The ports of neurons use the same guard as the first listener.
+    let neuron_ports = listeners.first().map(|&(_, guard)| {
         let endpoint = Arc::clone(&endpoint);
         let router = move |link: &Arc<_>| router(Arc::new(endpoint.of_neuron(link)), guard);
         neurons::serve((&context.neuron_links, Port::Sdk), router, Arc::clone(limiter), context.stopped())
     });
+
     let serve = |(listener, guard)| {
         let router = router(Arc::clone(&endpoint), guard);
         rpc::serve_router(listener, None, router, Arc::clone(limiter), context.stopped())
     };
-    tokio::join!(join_all(listeners.into_iter().map(serve)), OptionFuture::from(of_neurons));
+
+    tokio::join!(join_all(listeners.into_iter().map(serve)), OptionFuture::from(neuron_ports));
 }
 
 fn router(endpoint: Arc<Endpoint>, guard: rpc::Guard) -> Router {
@@ -70,19 +75,23 @@ fn router(endpoint: Arc<Endpoint>, guard: rpc::Guard) -> Router {
     })
 }
 
+/// Answers one HTTP request.
 pub(super) async fn handle(mut session: Session, guard: rpc::Guard, request: Request) -> Response {
     if request.uri().path() == "/archive" {
         Arc::make_mut(&mut session.endpoint).is_archive = true;
     }
+
     let is_upgrade = request
         .headers()
         .get(header::UPGRADE)
         .is_some_and(|to| to.as_bytes().eq_ignore_ascii_case(b"websocket"));
+
     if let Err(ApiError { name, sentence, remedy, .. }) = guard.check_json_rpc(&request) {
         let needs_token = name == "TokenNeeded" && !is_upgrade;
         let code = if needs_token { StatusCode::UNAUTHORIZED } else { StatusCode::FORBIDDEN };
         return (code, format!("{sentence}\n{remedy}\n")).into_response();
     }
+
     // The requests in the body of a message are counted one by one, unless the whole message is refused.
     let is_limited = session.endpoint.neuron.as_ref().is_some_and(|link| link.retry_after().is_some());
     if (is_upgrade || is_limited)
@@ -90,6 +99,7 @@ pub(super) async fn handle(mut session: Session, guard: rpc::Guard, request: Req
     {
         return neurons::too_many_requests(request.headers(), limited);
     }
+
     let origin = request.headers().get(header::ORIGIN).cloned();
     let mut response = match *request.method() {
         _ if request.version() > Version::HTTP_11 => {
@@ -100,6 +110,7 @@ pub(super) async fn handle(mut session: Session, guard: rpc::Guard, request: Req
         Method::GET if matches!(request.uri().path(), "/health" | "/health/readiness") => {
             json(session.endpoint.health().to_string().into())
         }
+        // A browser's CORS preflight.
         Method::OPTIONS => {
             let asked = request.headers().get(header::ACCESS_CONTROL_REQUEST_HEADERS).cloned();
             let methods = [(header::ACCESS_CONTROL_ALLOW_METHODS, "POST")];
@@ -122,6 +133,8 @@ pub(super) async fn handle(mut session: Session, guard: rpc::Guard, request: Req
             (StatusCode::METHOD_NOT_ALLOWED, text).into_response()
         }
     };
+
+    // The guard has accepted the origin, so the browser may show the response to the page.
     if let Some(origin) = origin {
         response.headers_mut().insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
         response.headers_mut().insert(header::VARY, HeaderValue::from_static("origin"));
@@ -139,9 +152,11 @@ fn upgrade(session: Session, request: Request) -> Response {
         Ok(response) => response,
         Err(error) => return (StatusCode::BAD_REQUEST, format!("{error}\n")).into_response(),
     };
+
     let config = WebSocketConfig::default()
         .max_message_size(Some(MAX_MESSAGE_BYTES))
         .max_frame_size(Some(MAX_MESSAGE_BYTES));
+
     let finality_pause = finality::pause(request.headers());
     let upgraded = hyper::upgrade::on(request);
     tokio::spawn(CLIENT.scope(session.connection.address, async move {
@@ -151,6 +166,7 @@ fn upgrade(session: Session, request: Request) -> Response {
             let socket = WebSocketStream::from_raw_socket(stream, Role::Server, Some(config)).await;
             session.run(socket, finality_pause).await
         };
+
         tokio::select! {
             ended = served => if let Err(reason) = ended {
                 tracing::debug!("a connection of the Substrate endpoint ends: {reason}");
@@ -159,5 +175,6 @@ fn upgrade(session: Session, request: Request) -> Response {
             () = session.endpoint.context.stopped() => {}
         }
     }));
+
     response
 }

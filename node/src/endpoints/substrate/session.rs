@@ -46,8 +46,9 @@ const UNREAD_TIME: Duration = Duration::from_secs(60);
 type Socket = WebSocketStream<Box<dyn Stream>>;
 
 /// Why a connection ends.
-type Ended = String;
+type EndReason = String;
 
+/// The connection of one client.
 pub(super) struct Session {
     pub(super) endpoint: Arc<Endpoint>,
     pub(super) connection: Arc<Connection>,
@@ -55,13 +56,17 @@ pub(super) struct Session {
 
 impl Session {
     /// Serves a WebSocket connection until the client disconnects or breaks a rule.
-    pub(super) async fn run(&self, mut socket: Socket, finality_pause: Duration) -> Result<(), Ended> {
+    pub(super) async fn run(&self, mut socket: Socket, finality_pause: Duration) -> Result<(), EndReason> {
         let mut progress = self.endpoint.context.progress.clone();
         let mut branch = self.endpoint.context.branch.subscribe();
         let mut subscriptions = Subscriptions::new(Arc::clone(&self.endpoint), finality_pause);
-        let ended = |error: RpcError| error.to_json().to_string();
+        let to_reason = |error: RpcError| error.to_json().to_string();
+
         loop {
-            let _permit = (!subscriptions.is_empty()).then(|| self.connection.begin_request());
+            // A connection with subscriptions counts as busy, so that no new connection replaces it.
+            let _permit = if subscriptions.is_empty() { None } else { self.connection.begin_request() };
+
+            // Wait for a message, a new block, a revert, or the time of a delayed notification.
             tokio::select! {
                 message = socket.next() => match message.transpose().map_err(|error| error.to_string())? {
                     Some(message @ (Message::Text(_) | Message::Binary(_))) => {
@@ -76,23 +81,28 @@ impl Session {
                     Some(_) => {}
                 },
                 changed = progress.changed() => changed.map_err(|_| "the node stops".to_owned())?,
+                // `changed` marks the new branch as seen. Undo that, so that the check below finds it.
                 Ok(()) = branch.changed() => branch.mark_changed(),
                 Some(()) = OptionFuture::from(subscriptions.alarm().map(sleep_until)) => {}
             }
+
             if branch.has_changed().unwrap_or(false) {
                 subscriptions.revert(branch.borrow_and_update().first_height);
             }
+
+            // Send every notification that is due.
             let height = progress.borrow_and_update().height;
-            while let Some(notifications) = subscriptions.report(height).await.map_err(ended)? {
+            while let Some(notifications) = subscriptions.report(height).await.map_err(to_reason)? {
                 for text in notifications {
                     let bytes = text.len();
-                    send(&mut socket, vec![self.count(text, bytes).map_err(ended)?]).await?;
+                    send(&mut socket, vec![self.count_unread(text, bytes).map_err(to_reason)?]).await?;
                 }
             }
         }
     }
 
-    /// Answers a request, or a batch of them, in parts. HTTP has no `subscriptions`.
+    /// Answers a request, or a batch of them. The parts of the result form one JSON text. `subscriptions` is `None`
+    /// over HTTP.
     pub(super) async fn respond(
         &self,
         message: &[u8],
@@ -102,39 +112,48 @@ impl Session {
             Ok(parsed) => parsed,
             Err(error) => return vec![response(&Value::Null, Err(error))],
         };
+
         let mut parts = Vec::new();
         let mut bytes = 0;
         let mut refusal = None;
         for request in requests {
             if is_batch {
                 parts.push(if parts.is_empty() { "[" } else { "," }.into());
+                // A long batch must not starve other connections.
                 tokio::task::yield_now().await;
             }
+
             // After a refusal, the remaining requests are not executed. Each gets the same error.
             let part = match refusal.take() {
                 Some(error) => Err(error),
                 None => {
                     let text = response(&request, self.answer(&request, subscriptions.as_deref_mut()).await);
                     bytes += text.len();
-                    self.count(text, bytes)
+                    self.count_unread(text, bytes)
                 }
             };
             refusal = part.as_ref().err().cloned();
             parts.push(part.unwrap_or_else(|error| response(&request, Err(error))));
         }
-        parts.extend(is_batch.then(|| "]".into()));
+
+        if is_batch {
+            parts.push("]".into());
+        }
         parts
     }
 
     async fn answer(&self, request: &Value, subscriptions: Option<&mut Subscriptions>) -> Answer {
         self.endpoint.admit().map_err(faults::limit_exceeded)?;
+
         let method = request["method"].as_str().unwrap_or_default();
         if ethereum::is_method(method) {
-            return match subscriptions.filter(|_| matches!(method, "eth_subscribe" | "eth_unsubscribe")) {
-                Some(subscriptions) => subscriptions.answer_ethereum(request).await,
-                None => self.endpoint.ethereum.answer(request).await,
+            let is_about_subscription = matches!(method, "eth_subscribe" | "eth_unsubscribe");
+            return match subscriptions {
+                Some(subscriptions) if is_about_subscription => subscriptions.answer_ethereum(request).await,
+                _ => self.endpoint.ethereum.answer(request).await,
             };
         }
+
         let params = Params::read(request)?;
         if is_subscription(params.method) {
             subscriptions.ok_or_else(errors::needs_websocket)?.answer(&params).await
@@ -144,9 +163,10 @@ impl Session {
     }
 
     /// Counts a part of a message as unread until the part is sent. `total` is the length of all parts so far.
-    fn count(&self, part: Bytes, total: usize) -> Answer<Bytes> {
+    fn count_unread(&self, part: Bytes, total: usize) -> Answer<Bytes> {
         let busy = || ApiError::busy("unread answers").into();
         match total {
+            // Short answers are always sent, and are not counted.
             ..=MAX_FRAME_BYTES => Ok(part),
             _ if total > MAX_ANSWER_BYTES => Err(RpcError::too_long()),
             _ if self.endpoint.limiter.is_full() => Err(busy()),
@@ -155,8 +175,8 @@ impl Session {
     }
 }
 
-/// Sends the parts as one message.
-async fn send(socket: &mut Socket, parts: Vec<Bytes>) -> Result<(), Ended> {
+/// Sends the parts as one WebSocket message, split into frames.
+async fn send(socket: &mut Socket, parts: Vec<Bytes>) -> Result<(), EndReason> {
     let send = async {
         let mut kind = Data::Text;
         let mut left = parts.iter().map(Bytes::len).sum::<usize>();
@@ -170,6 +190,7 @@ async fn send(socket: &mut Socket, parts: Vec<Bytes>) -> Result<(), Ended> {
         }
         socket.flush().await
     };
+
     let sent = timeout(UNREAD_TIME, send).await.map_err(|_| "the client does not read its answers")?;
     sent.map_err(|error| error.to_string())
 }

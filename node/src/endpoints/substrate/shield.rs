@@ -8,8 +8,8 @@
 //!    cannot be decrypted or decoded, the node accepts neither.
 //! 3. A node generates a new key whenever it starts. Other nodes cannot decrypt what is encrypted with that key.
 //!
-//! Deviation: on the public network the author of the block decrypts, so that an extrinsic is hidden until it is in a
-//! block. Here it is hidden only on its way to the node.
+//! Deviation: on mainnet the author of the block decrypts, so that an extrinsic is hidden until it is in a block. Here
+//! it is hidden only on its way to the node.
 
 use crate::api_error::ApiError;
 use chacha20poly1305::{KeyInit, XChaCha20Poly1305, aead::Aead};
@@ -31,6 +31,7 @@ static KEYS: LazyLock<Option<(Vec<u8>, DecapsKey)>> = LazyLock::new(|| {
     let mut seed = [0; 32];
     let mut rejection = [0; 32];
     getrandom::fill(&mut seed).and_then(|()| getrandom::fill(&mut rejection)).ok()?;
+
     let (public, secret) = KG::keygen_from_seed(seed, rejection);
     Some((public.into_bytes().to_vec(), secret))
 });
@@ -43,18 +44,20 @@ pub fn public_key() -> Option<Vec<u8>> {
     KEYS.as_ref().map(|(public, _)| public.clone())
 }
 
-/// Checks the public network's limits on the outer extrinsic.
+/// Checks subtensor's limits on the outer extrinsic.
 pub(super) fn check(era: Option<Era>, ciphertext: &[u8]) -> Result<(), ApiError> {
     if ciphertext.len() > MAX_SHIELDED_BYTES {
         let sentence = format!("the encrypted extrinsic is longer than {MAX_SHIELDED_BYTES} bytes");
         return Err(ApiError::invalid(sentence, "Send a smaller call, or send it without the MEV shield."));
     }
+
     if era.is_none_or(|era| era.period > MAX_SHIELD_ERA) {
         let sentence = format!("an encrypted extrinsic must expire within {MAX_SHIELD_ERA} blocks");
         let mut error = ApiError::invalid(sentence, "Sign it with a shorter period.");
         error.name = "ShieldEraTooLong".into();
         return Err(error);
     }
+
     Ok(())
 }
 
@@ -64,6 +67,8 @@ pub(super) fn decrypt(bytes: &[u8]) -> Option<Vec<u8>> {
     let (_, secret) = KEYS.as_ref()?;
     let (encapsulated, rest) = bytes.get(HEAD_BYTES..)?.split_first_chunk::<CT_LEN>()?;
     let (nonce, encrypted) = rest.split_first_chunk::<24>()?;
+
+    // ML-KEM yields the shared secret, which is the key of the symmetric cipher.
     let key = secret.try_decaps(&CipherText::try_from_bytes(*encapsulated).ok()?).ok()?;
     XChaCha20Poly1305::new(&key.into_bytes().into()).decrypt(nonce.into(), encrypted).ok()
 }

@@ -43,13 +43,29 @@ impl WatchedKeys {
     pub(super) fn count(&self) -> usize {
         self.0.len()
     }
+
+    /// Remembers the current value of each key, and returns the keys whose values have changed.
+    fn update(&mut self, runtime: &dyn Runtime, at: &At<'_>) -> Vec<Vec<u8>> {
+        let mut changed = Vec::new();
+        for (key, last_hash) in &mut self.0 {
+            let hash = value(runtime, at, key).map_or(Hash::ZERO, |value| blake2_256(&value));
+            if *last_hash != Some(hash) {
+                *last_hash = Some(hash);
+                changed.push(key.clone());
+            }
+        }
+        changed
+    }
 }
 
 impl Endpoint {
+    /// Answers the `state_*` methods that are not subscriptions.
     pub(super) async fn state(self: &Arc<Self>, params: &Params<'_>) -> Answer {
         let runtime = self.runtime;
         let endpoint = Arc::clone(self);
-        let texts = |keys: Vec<Vec<u8>>| keys.iter().map(|key| hex_text(key)).collect();
+        let to_hex_list = |keys: Vec<Vec<u8>>| keys.iter().map(|key| hex_text(key)).collect();
+
+        // Most arms only build a future that reads the state. It is awaited once, at the end.
         let answer = match params.method {
             "state_getRuntimeVersion" => {
                 return self.runtime_version(self.require_state(params.block(0)?).await?).await;
@@ -88,11 +104,12 @@ impl Endpoint {
             method @ ("state_getKeys" | "state_getPairs") => {
                 let prefix = params.bytes(0)?;
                 self.at(params.block(1)?, move |at| {
+                    // Asking for one key more than the limit shows whether there are too many.
                     match list_keys(runtime, at, &prefix, None, MAX_KEYS + 1)? {
                         keys if keys.len() > MAX_KEYS => {
                             Err(errors::params("there are too many keys; use state_getKeysPaged"))
                         }
-                        keys if method == "state_getKeys" => Ok(texts(keys)),
+                        keys if method == "state_getKeys" => Ok(to_hex_list(keys)),
                         keys => Ok(changes(runtime, at, &keys)?["changes"].take()),
                     }
                 })
@@ -107,8 +124,9 @@ impl Endpoint {
                         format!("count exceeds maximum value. value: {count}, max: {MAX_PAGE}"),
                     ));
                 }
+
                 self.at(params.block(3)?, move |at| {
-                    Ok(texts(list_keys(runtime, at, &prefix, after.as_deref(), count)?))
+                    Ok(to_hex_list(list_keys(runtime, at, &prefix, after.as_deref(), count)?))
                 })
             }
             "state_queryStorageAt" => {
@@ -118,17 +136,21 @@ impl Endpoint {
             "state_queryStorage" => return self.query_range(params).await,
             other => return Err(errors::unknown_method(other)),
         };
+
         answer.await?
     }
 
-    /// What tools need to decode the state and to sign. Without a fault, it is the same at every height.
+    /// The runtime version, which tools need to decode the state and to sign. Only an injected fault changes it.
     pub(super) async fn runtime_version(self: &Arc<Self>, height: u64) -> Answer {
+        /// The fields of Substrate's `RuntimeVersion`.
         type Version = (String, String, u32, u32, u32, Vec<([u8; 8], u32)>, u32, u8);
+
         let endpoint = Arc::clone(self);
         let read = move |at: &At<'_>| {
             endpoint.with_version(at, height, endpoint.runtime.call(at, "Core_version", &[])?)
         };
         let bytes = self.at(None, read).await??;
+
         let (name, implementation, authoring, spec, version, apis, transaction, system) =
             Version::decode(&mut &*bytes).map_err(|error| RpcError::new(-32603, error.to_string()))?;
         let apis: Vec<Value> = apis.iter().map(|(id, version)| json!([hex_text(id), version])).collect();
@@ -145,11 +167,13 @@ impl Endpoint {
         let from = params.required(1, "a block hash", as_hash)?;
         let first = self.require_state(Some(from)).await?;
         let last = self.require_state(params.block(2)?).await?;
+
         if last.checked_sub(first).is_none_or(|later| later >= MAX_QUERIED) {
             let message = format!("Cannot resolve a block range ['{first}' ... '{last}'].");
             let advice = format!("Name the older block first, and at most {MAX_QUERIED} blocks.");
             return Err(RpcError::new(4001, message).with_data(advice));
         }
+
         let mut all = Vec::new();
         let mut bytes = 0;
         for height in first..=last {
@@ -174,15 +198,13 @@ impl Endpoint {
         let mut keys = watched.clone();
         let read = self.read(move |view| {
             Ok(endpoint.with_state(view, height, |at| {
-                let mut changed = Vec::new();
-                for (key, last) in &mut keys.0 {
-                    let hash =
-                        value(endpoint.runtime, at, key).map_or(Hash::ZERO, |value| blake2_256(&value));
-                    changed.extend((last.replace(hash) != Some(hash)).then(|| key.clone()));
-                }
-                ((!changed.is_empty()).then(|| changes(endpoint.runtime, at, &changed)), keys)
+                let changed = keys.update(endpoint.runtime, at);
+                let report =
+                    if changed.is_empty() { None } else { Some(changes(endpoint.runtime, at, &changed)) };
+                (report, keys)
             }))
         });
+
         let (changes, keys) = match read.await? {
             Ok(read) => read,
             Err(error) => return Ok(Err(error)),
@@ -217,16 +239,21 @@ impl Endpoint {
         let endpoint = Arc::clone(self);
         let check = move |view: &View<'_>| {
             let height = endpoint.height(view, block)?;
+            // A past state is rebuilt from the undo data of the blocks after it.
             let is_kept = height == view.head()?.height || view.undo(height.saturating_add(1))?.is_some();
             if is_kept { Ok(height) } else { Err(endpoint.discarded(view, height)?) }
         };
         self.read(move |view| Ok(check(view))).await?
     }
 
+    /// The height of a block. Fails if the block is unknown, or if an injected fault has discarded its state.
     fn height(&self, view: &View<'_>, block: Option<Hash>) -> Answer<u64> {
         let height = blocks::height(view, &self.context, block)?
             .ok_or_else(|| errors::unknown_block(block.unwrap_or_default()))?;
-        if let Some(link) = self.neuron.as_ref().filter(|_| block.is_some() && !self.is_archive)
+
+        if let Some(link) = &self.neuron
+            && block.is_some()
+            && !self.is_archive
             && let Err(advice) = link.check_state(view.head()?.height.saturating_sub(height))
         {
             return Err(self.discarded(view, height)?.with_data(advice));
@@ -234,6 +261,7 @@ impl Endpoint {
         Ok(height)
     }
 
+    /// The error that says that the state at `height` is no longer kept.
     fn discarded(&self, view: &View<'_>, height: u64) -> Answer<RpcError> {
         let hash = blocks::hash(view, &self.context, height)?.unwrap_or_default();
         Ok(errors::discarded(hex_text(&hash.0)))
@@ -264,17 +292,20 @@ fn list_keys(
 
 /// The values of keys after a block. Each key is read once, and reading ends as soon as the answer is too long.
 pub(super) fn changes(runtime: &dyn Runtime, at: &At<'_>, keys: &[Vec<u8>]) -> Answer {
-    let mut known = BTreeMap::new();
+    let mut values = BTreeMap::new();
     let mut changes = Vec::new();
     let mut digits = 0;
+
     for key in keys {
         runtime.check_key(at, key)?;
-        let value = known.entry(key.clone()).or_insert_with(|| value(runtime, at, key));
+        let value = values.entry(key.clone()).or_insert_with(|| value(runtime, at, key));
+        // Each byte takes two hex digits in the answer.
         digits += 2 * value.as_ref().map_or(0, Vec::len);
         if digits > MAX_ANSWER_BYTES {
             return Err(RpcError::too_long());
         }
         changes.push(json!([hex_text(key), value.as_deref().map(hex_text)]));
     }
+
     Ok(json!({ "block": hex_text(&at.hash.0), "changes": changes }))
 }

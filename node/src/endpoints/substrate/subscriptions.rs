@@ -3,17 +3,17 @@
 //! Rules:
 //! 1. A subscription remembers the next height, not a queue of blocks. Every block is reported once and in order. Only
 //!    a subscription to storage skips blocks, if it falls more than [`MAX_REPORTED`] behind.
-//! 2. An id is `0x` and 32 random hex digits, as on the public network.
+//! 2. An id is `0x` and 32 random hex digits, as on mainnet.
 //! 3. An extrinsic is `finalized` right after it is `inBlock`, or for some clients after a pause (`finality.rs`).
 //! 4. A revert to a checkpoint looks like a reorganization. Subscriptions to heads and to storage report the newest
 //!    block of the new branch. An extrinsic whose block is gone is `retracted`, and is then watched as before.
 
 use super::{
     Endpoint,
-    author::{Outcome, Watched},
+    author::{WatchStatus, Watched},
     blocks::{self, MAX_REPORTED},
     errors, hex_text,
-    params::Params,
+    params::{Params, SUBSCRIPTION},
     state::WatchedKeys,
 };
 use crate::{
@@ -62,7 +62,7 @@ enum Topic {
     Extrinsic(Watched),
     /// An extrinsic is in this block, and will be reported as finalized at this time.
     Finality(Watched, Hash, Instant),
-    /// The version of the runtime, with its raise that was reported last. Only a fault changes it.
+    /// The version of the runtime, with the simulated increase that was last reported. Only a fault changes it.
     Version(Option<u32>),
     Ethereum(Filter),
     /// Everything has been reported.
@@ -76,6 +76,7 @@ pub(super) fn is_subscription(method: &str) -> bool {
 }
 
 impl Subscription {
+    /// Whether there is something to report, now that the last block is at `height`.
     fn is_due(&self, height: u64) -> bool {
         match &self.topic {
             Topic::Finality(_, _, time) => *time <= Instant::now(),
@@ -94,24 +95,26 @@ impl Subscriptions {
         self.all.is_empty()
     }
 
-    /// Continues on another branch, whose last block is at `height` (rule 4).
+    /// Continues on another branch after a revert. The last block of that branch is at `height`.
     pub(super) fn revert(&mut self, height: u64) {
         self.headers = Default::default();
-        for one in &mut self.all {
-            match &mut one.topic {
+        for subscription in &mut self.all {
+            match &mut subscription.topic {
                 Topic::Ethereum(filter) => filter.revert(height),
-                _ => one.next = height,
+                _ => subscription.next = height,
             }
         }
     }
 
     /// Answers a request for which [`is_subscription`] holds.
     pub(super) async fn answer(&mut self, params: &Params<'_>) -> Answer {
-        if params.values.first().is_some_and(|(name, _)| name.starts_with("subscription")) {
+        // The methods that end a subscription are those that take its id.
+        if params.values.first().is_some_and(|(parameter, _)| parameter.name == SUBSCRIPTION.name) {
             return Ok(self.end(params.required(0, "the id of a subscription", Some)?));
         }
+
         let id = self.new_id()?;
-        // As on the public network, the newest block is reported at once.
+        // As on mainnet, the newest block is reported at once.
         let next = self.endpoint.context.progress.borrow().height;
         let (method, topic) = match params.method {
             "author_submitAndWatchExtrinsic" => {
@@ -125,6 +128,7 @@ impl Subscriptions {
             "chain_subscribeFinalizedHeads" => ("chain_finalizedHead", Topic::Heads),
             other => return Err(errors::unknown_method(other)),
         };
+
         self.all.push(Subscription { id: id.clone(), method, next, topic });
         Ok(id.into())
     }
@@ -137,6 +141,7 @@ impl Subscriptions {
                 _ => Err(errors::params("the only parameter must be the id of a subscription")),
             };
         }
+
         let id = self.new_id()?;
         let topic = Topic::Ethereum(self.endpoint.ethereum.subscribe(request).await?);
         self.all.push(Subscription { id: id.clone(), method: "eth_subscription", next: 0, topic });
@@ -145,18 +150,26 @@ impl Subscriptions {
 
     /// Ends a subscription, and tells whether it existed.
     fn end(&mut self, id: &Value) -> Value {
-        let index = self.all.iter().position(|one| *id == one.id);
-        index.map(|index| self.all.remove(index)).is_some().into()
+        let Some(index) = self.all.iter().position(|subscription| *id == subscription.id) else {
+            return false.into();
+        };
+        self.all.remove(index);
+        true.into()
     }
 
+    /// The topic for these storage keys, if the connection may watch them.
     fn storage(&self, keys: Vec<Vec<u8>>) -> Answer<Topic> {
-        let count = |one: &Subscription| if let Topic::Storage(keys) = &one.topic { keys.count() } else { 0 };
+        let count = |subscription: &Subscription| match &subscription.topic {
+            Topic::Storage(keys) => keys.count(),
+            _ => 0,
+        };
         let watched = keys.len() + self.all.iter().map(count).sum::<usize>();
         if watched > MAX_WATCHED_KEYS || keys.iter().any(|key| key.len() > MAX_KEY_BYTES) {
             return Err(errors::params(format!(
                 "a connection may watch at most {MAX_WATCHED_KEYS} keys of up to {MAX_KEY_BYTES} bytes"
             )));
         }
+
         Ok(Topic::Storage(WatchedKeys::new(keys)))
     }
 
@@ -166,49 +179,60 @@ impl Subscriptions {
             let reason = format!("a connection has at most {MAX_SUBSCRIPTIONS} subscriptions");
             return Err(RpcError::new(-32006, "Too many subscriptions on the connection").with_data(reason));
         }
+
         let mut id = [0; 16];
         getrandom::fill(&mut id).map_err(|error| RpcError::new(-32603, format!("no entropy: {error}")))?;
         Ok(hex_text(&id))
     }
 
-    /// When something will be due even without a new block.
+    /// The earliest time at which a notification becomes due without a new block.
     pub(super) fn alarm(&self) -> Option<Instant> {
-        let time =
-            |one: &Subscription| if let Topic::Finality(_, _, time) = one.topic { Some(time) } else { None };
+        let time = |subscription: &Subscription| match subscription.topic {
+            Topic::Finality(_, _, time) => Some(time),
+            _ => None,
+        };
         self.all.iter().filter_map(time).min()
     }
 
     /// The notifications of the first subscription that has not seen the blocks up to `height`; `None` if all have.
     pub(super) async fn report(&mut self, height: u64) -> Answer<Option<Vec<Bytes>>> {
-        let Some(index) = self.all.iter().position(|one| one.is_due(height)) else { return Ok(None) };
-        let mut one = self.all.remove(index);
+        let Some(index) = self.all.iter().position(|subscription| subscription.is_due(height)) else {
+            return Ok(None);
+        };
+        let mut subscription = self.all.remove(index);
         let branch = self.endpoint.context.branch.subscribe();
-        let results = match self.news(&mut one, height).await {
+
+        let results = match self.news(&mut subscription, height).await {
             Err(_) if branch.has_changed().unwrap_or(false) => {
                 // The blocks up to `height` are gone. The caller is about to learn of the new branch.
-                self.all.insert(index, one);
+                self.all.insert(index, subscription);
                 return Ok(None);
             }
             results => results?,
         };
-        let texts = results.into_iter().map(|result| notification(one.method, &one.id, result)).collect();
-        match one.topic {
+
+        let texts = results
+            .into_iter()
+            .map(|result| notification(subscription.method, &subscription.id, result))
+            .collect();
+        match subscription.topic {
             Topic::Ended => {}
-            // One that is far behind lets the others go first.
-            _ if one.is_due(height) => self.all.push(one),
-            _ => self.all.insert(index, one),
+            // A subscription that is far behind lets the others go first.
+            _ if subscription.is_due(height) => self.all.push(subscription),
+            _ => self.all.insert(index, subscription),
         }
         Ok(Some(texts))
     }
 
-    /// The results of one subscription for some of the blocks up to `height`.
-    async fn news(&mut self, one: &mut Subscription, height: u64) -> Answer<Vec<Value>> {
+    /// Advances one subscription by some of the blocks up to `height`, and returns the results to report.
+    async fn news(&mut self, subscription: &mut Subscription, height: u64) -> Answer<Vec<Value>> {
         let endpoint = Arc::clone(&self.endpoint);
-        let next = one.next;
+        let next = subscription.next;
         let after = height.saturating_add(1);
-        match &mut one.topic {
+
+        match &mut subscription.topic {
             Topic::Version(reported) => {
-                one.next = after;
+                subscription.next = after;
                 let raise = endpoint.version_raise(height);
                 if reported.replace(raise) == Some(raise) {
                     Ok(Vec::new())
@@ -217,38 +241,42 @@ impl Subscriptions {
                 }
             }
             Topic::Heads => {
-                one.next = after.min(next.saturating_add(MAX_REPORTED));
-                let heights = next..one.next;
+                subscription.next = after.min(next.saturating_add(MAX_REPORTED));
+                let heights = next..subscription.next;
+
                 if self.headers.0 != heights {
                     let read = move |view: &View<'_>| {
                         let headers = heights.map(|height| blocks::header(view, &endpoint.context, height));
                         headers.filter_map(Result::transpose).collect::<Result<_, ApiError>>()
                     };
-                    self.headers = (next..one.next, self.endpoint.read(read).await?);
+                    self.headers = (next..subscription.next, self.endpoint.read(read).await?);
                 }
                 Ok(self.headers.1.clone())
             }
             Topic::Storage(keys) => {
+                // A subscription that is too far behind skips to the newest block.
                 let at = if after.saturating_sub(next) > MAX_REPORTED { height } else { next };
-                one.next = at.saturating_add(1);
+                subscription.next = at.saturating_add(1);
                 // The state may have been discarded meanwhile. A later block then reports its changes.
                 Ok(Vec::from_iter(endpoint.changes_at(at, keys).await?.unwrap_or_default()))
             }
             Topic::Extrinsic(watched) => {
-                one.next = after;
-                let (notices, outcome) = endpoint.follow(watched, next).await?;
-                match outcome {
-                    Outcome::Waiting => {}
-                    Outcome::InBlock(hash) => {
-                        one.topic = Topic::Finality(*watched, hash, Instant::now() + self.finality_pause);
+                subscription.next = after;
+                let (notices, status) = endpoint.follow(watched, next).await?;
+                match status {
+                    WatchStatus::Waiting => {}
+                    WatchStatus::InBlock(hash) => {
+                        subscription.topic =
+                            Topic::Finality(*watched, hash, Instant::now() + self.finality_pause);
                     }
-                    Outcome::Gone => one.topic = Topic::Ended,
+                    WatchStatus::Gone => subscription.topic = Topic::Ended,
                 }
                 Ok(notices)
             }
             &mut Topic::Finality(watched, hash, _) => {
+                // A revert may have removed the block during the pause.
                 let is_kept = endpoint.read(move |view| Ok(view.height_of(&hash)?.is_some())).await?;
-                one.topic = if is_kept { Topic::Ended } else { Topic::Extrinsic(watched) };
+                subscription.topic = if is_kept { Topic::Ended } else { Topic::Extrinsic(watched) };
                 Ok(vec![json!({ if is_kept { "finalized" } else { "retracted" }: hex_text(&hash.0) })])
             }
             Topic::Ethereum(watch) => endpoint.ethereum.news(watch).await,

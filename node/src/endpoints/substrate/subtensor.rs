@@ -3,25 +3,31 @@
 
 use super::{
     Endpoint, errors,
-    params::{Params, as_list, as_number},
+    params::{AT_BLOCK, Method, Params, as_list, as_number, param},
 };
 use crate::endpoints::json_rpc::{Answer, RpcError};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use taonet_chain::extrinsic::codec::{Compact, DecodeAll, Encode};
 
-/// A method: its name, the names of its parameters, the runtime API that it calls, and how it shows the result.
-pub(super) type Method = (&'static str, &'static str, &'static str, fn(&[u8]) -> Option<Value>);
+/// A JSON-RPC method that calls a runtime API.
+pub(super) struct RuntimeMethod {
+    pub(super) signature: Method,
+    /// The runtime API, such as `SwapRuntimeApi_current_alpha_price`.
+    api: &'static str,
+    /// Converts the SCALE-encoded result to JSON; `None` if it cannot be decoded.
+    to_json: fn(&[u8]) -> Option<Value>,
+}
 
+/// Defines `METHODS`. Each line reads: `method(parameters) = function of the runtime API -> conversion to JSON;`.
 macro_rules! methods {
-    ($($api:ident { $($name:ident($($parameter:ident),*) = $function:ident -> $show:ident;)* })*) => {
-        /// All of them. The last parameter, `at`, is the hash of a block.
-        pub(super) const METHODS: &[Method] = &[$($((
-            stringify!($name),
-            concat!($(stringify!($parameter), " ",)* "at"),
-            concat!(stringify!($api), "_", stringify!($function)),
-            $show,
-        ),)*)*];
+    ($($api:ident { $($name:ident($($parameter:ident),*) = $function:ident -> $to_json:ident;)* })*) => {
+        /// Subtensor's methods. Each gets a last parameter `at`, which is the hash of a block.
+        pub(super) const METHODS: &[RuntimeMethod] = &[$($(RuntimeMethod {
+            signature: Method::new(stringify!($name), &[$(param(stringify!($parameter)),)* AT_BLOCK]),
+            api: concat!(stringify!($api), "_", stringify!($function)),
+            to_json: $to_json,
+        },)*)*];
     };
 }
 
@@ -87,28 +93,37 @@ methods! {
 const MAX_LISTED_BYTES: usize = 4 << 20;
 
 impl Endpoint {
+    /// Answers a request for one of subtensor's methods.
     pub(super) async fn subtensor(self: &Arc<Self>, params: &Params<'_>) -> Answer {
-        let found = METHODS.iter().find(|method| method.0 == params.method);
-        let &(_, _, api, show) = found.ok_or_else(|| errors::unknown_method(params.method))?;
-        let last = params.values.len().saturating_sub(1);
-        let arguments = (0..last).map(|index| argument(params, index)).collect::<Answer<Vec<_>>>()?.concat();
+        let found = METHODS.iter().find(|method| method.signature.name == params.method);
+        let &RuntimeMethod { api, to_json, .. } =
+            found.ok_or_else(|| errors::unknown_method(params.method))?;
+
+        // The last parameter is the block. All others are arguments of the runtime API.
+        let block_index = params.values.len().saturating_sub(1);
+        let mut arguments = Vec::new();
+        for index in 0..block_index {
+            arguments.extend(encode_argument(params, index)?);
+        }
+
         let runtime = self.runtime;
-        let answer = self.at(params.block(last)?, move |at| {
+        let answer = self.at(params.block(block_index)?, move |at| {
             let result =
                 runtime.call(at, api, &arguments).map_err(|error| errors::failed_call(api, &error))?;
             if result.len() > MAX_LISTED_BYTES {
                 return Err(RpcError::too_long());
             }
-            show(&result)
+
+            to_json(&result)
                 .ok_or_else(|| RpcError::new(-32603, format!("the result of {api} cannot be decoded")))
         });
         answer.await?
     }
 }
 
-/// A parameter in SCALE. Its name tells its type.
-fn argument(params: &Params<'_>, index: usize) -> Answer<Vec<u8>> {
-    Ok(match params.values.get(index).map_or("", |(name, _)| name) {
+/// Encodes a parameter in SCALE. The parameter's name determines its type.
+fn encode_argument(params: &Params<'_>, index: usize) -> Answer<Vec<u8>> {
+    Ok(match params.values.get(index).map_or("", |(parameter, _)| parameter.name) {
         "netuid" | "uid" => params.required(index, "a number of 16 bits", as_number::<u16>)?.encode(),
         "mecid" => params.required(index, "a number of 8 bits", as_number::<u8>)?.encode(),
         "tao" | "alpha" => params.required(index, "a number of 64 bits", as_number::<u64>)?.encode(),
@@ -117,10 +132,12 @@ fn argument(params: &Params<'_>, index: usize) -> Answer<Vec<u8>> {
             .required(index, "a list of numbers of 16 bits", |list| as_list(list, as_number::<u16>))?
             .encode(),
         "encoded_xt" => {
+            // The runtime API takes the extrinsic, followed by its length.
             let extrinsic = params.bytes(index)?;
             let length = u32::try_from(extrinsic.len()).unwrap_or(u32::MAX);
             [extrinsic, length.encode()].concat()
         }
+        // `delegate_account_vec` and `delegatee_account_vec`.
         _ => params.required(index, "an account as a list of 32 bytes", |list| {
             as_list(list, as_number::<u8>).filter(|bytes| bytes.len() == 32)
         })?,
@@ -130,6 +147,8 @@ fn argument(params: &Params<'_>, index: usize) -> Answer<Vec<u8>> {
 fn decoded<T: DecodeAll>(mut result: &[u8]) -> Option<T> {
     T::decode_all(&mut result).ok()
 }
+
+// The functions below convert the result of a runtime API to JSON.
 
 fn bytes(result: &[u8]) -> Option<Value> {
     Some(result.into())

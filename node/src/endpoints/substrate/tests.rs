@@ -256,12 +256,16 @@ fn reading_ends_when_the_values_are_too_long_for_an_answer() {
 
 /// A request to any method, by position or by name. Its values are right for some parameter, or nonsense.
 fn random_message(random: &mut Random, values: &[Value]) -> String {
-    let ethereum = ethereum::METHODS.iter().map(|name| (*name, "a b"));
-    let methods: Vec<_> = params::methods().chain(ethereum).collect();
+    // The names of each method, and the names of its parameters.
+    let substrate = params::methods().map(|method| {
+        let names: Vec<_> = method.parameters.iter().copied().flat_map(params::Parameter::names).collect();
+        (Vec::from_iter(method.names()), if names.is_empty() { vec![""] } else { names })
+    });
+    let ethereum = ethereum::METHODS.iter().map(|name| (vec![*name], vec!["a", "b"]));
+    let methods: Vec<_> = substrate.chain(ethereum).collect();
     let mut below = |count: usize| random.below(count as u64) as usize;
-    let (aliases, names) = methods[below(methods.len())];
-    let aliases: Vec<&str> = aliases.split(' ').collect();
-    let names: Vec<&str> = names.split([' ', '|']).chain(["startKey"]).collect();
+    let (aliases, mut names) = methods[below(methods.len())].clone();
+    names.push("startKey");
     let given = names[..below(names.len() + 1)].iter();
     let given: Vec<(String, Value)> =
         given.map(|name| (name.to_string(), values[below(values.len())].clone())).collect();

@@ -1,6 +1,7 @@
 //! Counts the requests of one neuron, in constant memory.
 //!
-//! A limit has periods of a fixed length. A period begins with the first request after the end of the last period.
+//! A rate limit works with fixed windows, called periods. A period begins with the first request after the end of the
+//! previous one.
 
 use crate::proto::NeuronTraffic;
 use std::time::Duration;
@@ -14,8 +15,9 @@ pub(super) struct Counts {
     pub(super) fail_next: u32,
     /// The end of the limit's current period, and the requests that were answered in it.
     pub(super) period: Option<(Instant, u32)>,
+    /// When the counting began.
     since: Instant,
-    /// The last seconds that had requests, each with their number, at the index `second % MINUTE`.
+    /// A ring buffer of `(second, requests in that second)`, at the index `second % MINUTE`.
     seconds: [(u64, u64); MINUTE as usize],
 }
 
@@ -29,37 +31,49 @@ impl Counts {
         NeuronTraffic { counted_ms: (now - self.since).as_millis() as u64, ..self.traffic }
     }
 
-    /// Counts a request. If it is over the limit, returns the seconds until the next period.
+    /// Counts a request. `limit` is the number of requests per period, and the length of a period. If the request is
+    /// over the limit, returns the seconds until the next period.
     pub(super) fn request(
         &mut self,
         now: Instant,
         is_json_rpc: bool,
         limit: Option<(u32, Duration)>,
     ) -> Option<u64> {
+        // The slot may still hold the count of an earlier minute.
         let second = (now - self.since).as_secs();
-        let slot = &mut self.seconds[(second % MINUTE) as usize];
-        *slot = (second, if slot.0 == second { slot.1 + 1 } else { 1 });
+        let (slot_second, slot_count) = &mut self.seconds[(second % MINUTE) as usize];
+        if *slot_second != second {
+            *slot_second = second;
+            *slot_count = 0;
+        }
+        *slot_count += 1;
+
+        let in_this_second = *slot_count;
+        let in_last_minute =
+            self.seconds.iter().filter(|(at, _)| at + MINUTE > second).map(|(_, count)| count).sum();
+
         let traffic = &mut self.traffic;
-        traffic.peak_per_second = traffic.peak_per_second.max(slot.1);
-        let minute = self.seconds.iter().filter(|(at, _)| at + MINUTE > second).map(|(_, count)| count).sum();
-        traffic.peak_per_minute = traffic.peak_per_minute.max(minute);
+        traffic.peak_per_second = traffic.peak_per_second.max(in_this_second);
+        traffic.peak_per_minute = traffic.peak_per_minute.max(in_last_minute);
         traffic.requests += 1;
         traffic.json_rpc_requests += u64::from(is_json_rpc);
 
+        // Only requests that are answered count against the limit.
         let (limit, length) = limit?;
         let wait = self.retry_after(now, limit, length);
-        let (end, answered) = self.current(now, length);
+        let (end, answered) = self.current_period(now, length);
         self.period = Some((end, answered + u32::from(wait.is_none())));
         wait
     }
 
     /// The seconds until the next period, if the current one has no room for a request.
     pub(super) fn retry_after(&self, now: Instant, limit: u32, length: Duration) -> Option<u64> {
-        let (end, answered) = self.current(now, length);
+        let (end, answered) = self.current_period(now, length);
         (answered >= limit).then(|| (end - now).as_nanos().div_ceil(1_000_000_000) as u64)
     }
 
-    fn current(&self, now: Instant, length: Duration) -> (Instant, u32) {
+    /// The end of the period that contains `now`, and the requests answered in it. Begins a new one if needed.
+    fn current_period(&self, now: Instant, length: Duration) -> (Instant, u32) {
         self.period.filter(|(end, _)| now < *end).unwrap_or((now + length, 0))
     }
 

@@ -1,4 +1,4 @@
-//! Carries the bytes between a neuron's socket and the server, with the faults of its link.
+//! Forwards the bytes between a neuron's socket and the node's server, and applies the faults of the neuron's link.
 //!
 //! Rules:
 //! 1. **Cut**: open connections are closed, and so is each new one.
@@ -22,110 +22,200 @@ use tokio::{
 /// The maximum number of open connections of a neuron whose link is mute. They can outlast those of the server.
 const MAX_MUTE_CONNECTIONS: u64 = 512;
 
-/// Counts a new connection, and returns the server's end of it; `None` if it is refused.
+/// Counts a new connection, and starts a task that forwards its bytes. Returns the stream that the server must use in
+/// place of the socket, or `None` if a fault refuses the connection.
 pub(crate) fn accept(link: &Arc<NeuronLink>, mut socket: TcpStream) -> Option<DuplexStream> {
     let mut settings = link.settings.subscribe();
-    let (status, cuts) = {
-        let now = settings.borrow();
-        (now.faults.status(), now.cuts)
+    let (status, cuts_so_far) = {
+        let current = settings.borrow();
+        (current.faults.status(), current.cuts)
     };
-    let (number, open) = {
+
+    // Connections are numbered from 1, including those that are refused.
+    let (connection, already_open) = {
         let traffic = &mut locked(&link.counts).traffic;
         traffic.connections += 1;
         (traffic.connections, traffic.open_connections)
     };
-    if status == LinkStatus::Cut || status == LinkStatus::Mute && open >= MAX_MUTE_CONNECTIONS {
+
+    let has_too_many = status == LinkStatus::Mute && already_open >= MAX_MUTE_CONNECTIONS;
+    if status == LinkStatus::Cut || has_too_many {
         link.hit(|hits| &mut hits.cut);
         return None;
     }
     locked(&link.counts).traffic.open_connections += 1;
-    let (ours, servers) = duplex(2 * PIECE_BYTES);
+
+    let (our_end, server_end) = duplex(2 * PIECE_BYTES);
     let link = Arc::clone(link);
     tokio::spawn(async move {
         let (from_neuron, to_neuron) = socket.split();
-        let (from_server, to_server) = split(ours);
+        let (from_server, to_server) = split(our_end);
+
+        let answers = Pipe::new(&link, connection, Direction::ToNeuron, to_neuron).forward(from_server);
         let requests = async {
-            // The neuron may close its direction and still read the answer.
-            if carry(&link, (from_neuron, to_server), number, true).await.is_ok() {
+            let pipe = Pipe::new(&link, connection, Direction::ToServer, to_server);
+
+            // The neuron may close its direction and still read the answer, so only an error ends this future.
+            if pipe.forward(from_neuron).await.is_ok() {
                 std::future::pending::<()>().await;
             }
         };
-        let was_cut = async { settings.wait_for(|now| now.cuts != cuts).await.is_ok() };
+        let was_cut = async { settings.wait_for(|current| current.cuts != cuts_so_far).await.is_ok() };
+
+        // The connection is closed as soon as one of the three ends.
         tokio::select! {
             biased;
             true = was_cut => link.hit(|hits| &mut hits.cut),
-            _ = carry(&link, (from_server, to_neuron), number, false) => {}
+            _ = answers => {}
             () = requests => {}
         }
         locked(&link.counts).traffic.open_connections -= 1;
     });
-    Some(servers)
+
+    Some(server_end)
 }
 
-/// Carries one direction of the connection with this number to its end. Fails if the connection is of no more use.
-async fn carry(
-    link: &NeuronLink,
-    (mut from, mut to): (impl AsyncRead + Unpin, impl AsyncWrite + Unpin),
-    number: u64,
-    is_from_neuron: bool,
-) -> io::Result<()> {
-    let mut settings = link.settings.subscribe();
-    let mut delays = Delays::new(2 * number + u64::from(is_from_neuron));
-    let mut waiting = VecDeque::<(Instant, Vec<u8>)>::new();
-    let mut bytes = 0;
-    let mut buffer = vec![0; PIECE_BYTES];
-    let mut has_ended = false;
-    loop {
-        let (is_mute, _) = link.shape(number);
-        if has_ended && is_mute && is_from_neuron {
-            return Err(io::ErrorKind::ConnectionAborted.into());
+/// Which way a [`Pipe`] forwards bytes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    ToServer,
+    ToNeuron,
+}
+
+/// The bytes of one read, which a fault holds back.
+struct QueuedPiece {
+    /// When the piece is written, unless the connection is mute.
+    due: Instant,
+    bytes: Vec<u8>,
+}
+
+/// One direction of a connection. It writes each piece at once, or queues it while a fault applies.
+struct Pipe<'a, W> {
+    link: &'a NeuronLink,
+    /// The number of the connection.
+    connection: u64,
+    direction: Direction,
+    writer: W,
+    /// Draws the random delay of each piece.
+    delays: Delays,
+    /// The pieces that were read but not written yet, oldest first.
+    queue: VecDeque<QueuedPiece>,
+    /// The total length of the pieces in `queue`.
+    queued_bytes: usize,
+    /// Whether the sender has closed its direction.
+    sender_has_closed: bool,
+}
+
+impl<'a, W: AsyncWrite + Unpin> Pipe<'a, W> {
+    fn new(link: &'a NeuronLink, connection: u64, direction: Direction, writer: W) -> Self {
+        // Each direction of each connection gets different random delays.
+        let seed = 2 * connection + u64::from(direction == Direction::ToServer);
+
+        Pipe {
+            link,
+            connection,
+            direction,
+            writer,
+            delays: Delays::new(seed),
+            queue: VecDeque::new(),
+            queued_bytes: 0,
+            sender_has_closed: false,
         }
-        if has_ended && !is_mute && waiting.is_empty() {
-            return to.shutdown().await;
-        }
-        let due = waiting.front().filter(|_| !is_mute).map(|(due, _)| sleep_until(*due));
-        let piece = tokio::select! {
-            biased;
-            _ = settings.changed() => None,
-            Some(()) = OptionFuture::from(due) => waiting.pop_front().map(|(_, piece)| piece),
-            read = from.read(&mut buffer), if !has_ended && bytes < PIPE_BYTES => {
-                let (piece, (is_mute, delay)) = (&buffer[..read?], link.shape(number));
-                has_ended = piece.is_empty();
-                let is_slow = delay != Link::default();
-                if !is_mute && !is_slow && waiting.is_empty() {
-                    write(&mut to, piece, is_from_neuron).await?;
-                } else if !has_ended {
-                    if is_mute {
-                        link.hit(|hits| &mut hits.muted);
-                    } else if is_slow {
-                        link.hit(|hits| &mut hits.delayed);
-                    }
-                    waiting.push_back((delays.send_time(Instant::now(), &delay, piece.len()), piece.to_vec()));
-                    bytes += piece.len();
+    }
+
+    /// Forwards everything from `reader`, and then closes the writer. Fails if the connection is broken.
+    async fn forward(mut self, mut reader: impl AsyncRead + Unpin) -> io::Result<()> {
+        let mut settings = self.link.settings.subscribe();
+        let mut buffer = vec![0; PIECE_BYTES];
+
+        loop {
+            let is_mute = self.link.faults_of(self.connection).is_mute;
+
+            if self.sender_has_closed {
+                // The neuron has given up on a mute connection, so its queued requests are lost.
+                if is_mute && self.direction == Direction::ToServer {
+                    return Err(io::ErrorKind::ConnectionAborted.into());
                 }
-                None
+                if !is_mute && self.queue.is_empty() {
+                    return self.writer.shutdown().await;
+                }
             }
-        };
-        if let Some(piece) = piece {
-            bytes -= piece.len();
-            write(&mut to, &piece, is_from_neuron).await?;
+
+            // Nothing becomes due on a mute connection.
+            let next_due = match self.queue.front() {
+                Some(oldest) if !is_mute => Some(sleep_until(oldest.due)),
+                _ => None,
+            };
+            // A full queue stops the reading, which slows the sender down.
+            let may_read = !self.sender_has_closed && self.queued_bytes < PIPE_BYTES;
+
+            tokio::select! {
+                biased;
+                // The next iteration applies the new faults.
+                _ = settings.changed() => {}
+                Some(()) = OptionFuture::from(next_due) => self.write_oldest().await?,
+                length = reader.read(&mut buffer), if may_read => self.receive(&buffer[..length?]).await?,
+            }
+        }
+    }
+
+    /// Writes or queues a piece that was just read. An empty piece means that the sender has closed its direction.
+    async fn receive(&mut self, piece: &[u8]) -> io::Result<()> {
+        if piece.is_empty() {
+            self.sender_has_closed = true;
+            return Ok(());
+        }
+
+        let ConnectionFaults { is_mute, delay } = self.link.faults_of(self.connection);
+        if is_mute {
+            self.link.hit(|hits| &mut hits.muted);
+        } else if delay != Link::default() {
+            self.link.hit(|hits| &mut hits.delayed);
+        } else if self.queue.is_empty() {
+            // No fault applies, and the piece would not overtake an earlier one.
+            return self.write(piece).await;
+        }
+
+        let due = self.delays.send_time(Instant::now(), &delay, piece.len());
+        self.queue.push_back(QueuedPiece { due, bytes: piece.to_vec() });
+        self.queued_bytes += piece.len();
+        Ok(())
+    }
+
+    async fn write_oldest(&mut self) -> io::Result<()> {
+        let Some(oldest) = self.queue.pop_front() else { return Ok(()) };
+        self.queued_bytes -= oldest.bytes.len();
+        self.write(&oldest.bytes).await
+    }
+
+    async fn write(&mut self, piece: &[u8]) -> io::Result<()> {
+        let written = self.writer.write_all(piece).await;
+
+        match self.direction {
+            // A server that has stopped reading is not an error, because its last answer may still be on its way.
+            Direction::ToServer => Ok(()),
+            Direction::ToNeuron => written,
         }
     }
 }
 
-/// A server that has stopped reading is no failure, because its last answer may still be on its way.
-async fn write(to: &mut (impl AsyncWrite + Unpin), piece: &[u8], is_to_server: bool) -> io::Result<()> {
-    to.write_all(piece).await.or_else(|error| if is_to_server { Ok(()) } else { Err(error) })
+/// The faults that currently apply to one connection.
+struct ConnectionFaults {
+    /// Whether its bytes are held back, because the link is mute or the connection is stalled.
+    is_mute: bool,
+    /// Its latency, jitter and packet loss.
+    delay: Link,
 }
 
 impl NeuronLink {
-    /// Whether the connection with this number is mute, and its delays.
-    fn shape(&self, number: u64) -> (bool, Link) {
+    /// The current faults of the connection with this number.
+    fn faults_of(&self, connection: u64) -> ConnectionFaults {
         let Settings { faults, last_stalled, .. } = &*self.settings.borrow();
         let delay = Link::delay(faults.latency_ms.into(), faults.jitter_ms.into());
-        (
-            faults.status() == LinkStatus::Mute || number <= *last_stalled,
-            Link { loss_ppm: faults.loss_ppm, ..delay },
-        )
+
+        ConnectionFaults {
+            is_mute: faults.status() == LinkStatus::Mute || connection <= *last_stalled,
+            delay: Link { loss_ppm: faults.loss_ppm, ..delay },
+        }
     }
 }
