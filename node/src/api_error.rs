@@ -89,7 +89,7 @@ impl ApiError {
         ApiError::new(Kind::Internal, "Stopping", "the node is stopping", remedy)
     }
 
-    /// A revert has overtaken a transaction.
+    /// The network was reverted to a checkpoint while a transaction was pending.
     #[doc(hidden)]
     pub fn reverted() -> ApiError {
         let sentence = "the network went back to a checkpoint while the transaction was pending";
@@ -174,6 +174,7 @@ impl From<ApiError> for Status {
             Kind::Internal | Kind::Unknown => Code::Internal,
             _ => Code::FailedPrecondition,
         };
+
         let detail = Any { type_url: DETAIL_TYPE.into(), value: error.to_detail().encode_to_vec() };
         let rich = RichStatus { code: code.into(), message: error.sentence.clone(), details: vec![detail] };
         Status::with_details(code, error.sentence, rich.encode_to_vec().into())
@@ -184,6 +185,7 @@ impl From<Status> for ApiError {
     fn from(status: Status) -> ApiError {
         let rich = RichStatus::decode(status.details()).unwrap_or_default();
         let detail = rich.details.iter().find(|detail| detail.type_url == DETAIL_TYPE);
+
         match detail.and_then(|detail| proto::ErrorDetail::decode(detail.value.as_slice()).ok()) {
             Some(detail) => detail.into(),
             None => without_detail(&status),
@@ -191,6 +193,7 @@ impl From<Status> for ApiError {
     }
 }
 
+/// Converts a gRPC status that has no [`proto::ErrorDetail`], because it does not come from a taonet node's handler.
 fn without_detail(status: &Status) -> ApiError {
     let text = status.message();
     match status.code() {
@@ -231,6 +234,7 @@ pub(crate) fn escaped(text: &str, length: usize) -> String {
 /// Explains why the node at `address` cannot be reached. There are three possible causes: the certificate is not
 /// trusted, the server does not use TLS, or no server answers.
 pub(crate) fn connect_error(error: &(dyn Error + 'static), address: &str) -> ApiError {
+    // Walk down the chain of causes until a TLS error or the root cause is found.
     let mut cause = error;
     loop {
         match (tls_error(cause), cause.source()) {

@@ -87,6 +87,7 @@ impl Request<'_> {
     ) -> Vec<(&'static str, String)> {
         let sender = key.account();
         let signature = key.sign_raw(self.payload(ED25519, sender, receiver, nonce).as_bytes());
+
         let mut headers = vec![
             (header::VERSION, VERSION.to_owned()),
             (header::HOTKEY, sender.to_string()),
@@ -153,15 +154,15 @@ impl IntoResponse for ErrorReply {
 /// Authenticates requests for one receiver. To detect replays, it remembers each request until the nonce is too old.
 #[derive(Debug)]
 pub struct Verifier {
-    me: AccountId,
+    own_hotkey: AccountId,
     accepts_unbound: bool,
     seen: ReplayMemory,
 }
 
 impl Verifier {
-    /// A verifier for requests to `me`.
-    pub fn new(me: AccountId) -> Verifier {
-        Verifier { me, accepts_unbound: false, seen: ReplayMemory::default() }
+    /// A verifier for requests to `own_hotkey`.
+    pub fn new(own_hotkey: AccountId) -> Verifier {
+        Verifier { own_hotkey, accepts_unbound: false, seen: ReplayMemory::default() }
     }
 
     /// Also accepts requests without a receiver. Whoever receives such a request can replay it to other servers.
@@ -206,6 +207,7 @@ impl Verifier {
         self.check_receiver(proof.receiver)?;
         check_age(proof.nonce, now)?;
         proof.check_signature(request)?;
+
         if known(&proof.sender) {
             self.seen.remember(proof.nonce, proof.sender, now.saturating_sub(MAX_AGE_NS))?;
         }
@@ -214,7 +216,7 @@ impl Verifier {
 
     fn check_receiver(&self, receiver: Option<AccountId>) -> Result<(), ErrorReply> {
         match receiver {
-            Some(receiver) if receiver == self.me => Ok(()),
+            Some(receiver) if receiver == self.own_hotkey => Ok(()),
             Some(receiver) => {
                 let message = format!(
                     "the request is for {receiver}, not for me; read my hotkey from the metagraph again"
@@ -278,6 +280,7 @@ impl Proof {
         if present(header::VERSION)? != VERSION {
             return Err(malformed(header::VERSION, "1"));
         }
+
         Ok(Proof {
             sender: account(header::HOTKEY, present(header::HOTKEY)?)?,
             nonce: nonce(present(header::NONCE)?)?,
@@ -295,9 +298,12 @@ impl Proof {
         let payload = request.payload(self.scheme, self.sender, self.receiver, self.nonce);
         let verify = if self.scheme == ED25519 { AccountId::verify_raw } else { AccountId::verify_sr25519 };
         let message = "the signature does not match; sign exactly the method, target and body that are sent";
-        verify(&self.sender, payload.as_bytes(), &self.signature)
-            .then_some(())
-            .ok_or_else(|| unauthorized("bad_signature", message))
+
+        if verify(&self.sender, payload.as_bytes(), &self.signature) {
+            Ok(())
+        } else {
+            Err(unauthorized("bad_signature", message))
+        }
     }
 }
 
@@ -348,31 +354,40 @@ impl ReplayMemory {
     /// Remembers a request. Forgets the requests older than `oldest`, because `check_age` refuses them anyway.
     fn remember(&mut self, nonce: u64, sender: AccountId, oldest: u64) -> Result<(), ErrorReply> {
         self.forget(oldest);
+
+        // If the clock was set back so far that all requests would be refused for a long time, accept them again
+        // now.
         let now = oldest.saturating_add(MAX_AGE_NS);
         if self.known_from > now.saturating_add(MAX_REFUSAL_NS) {
             self.known_from = now;
         }
+
         if nonce < self.known_from || self.seen.contains(&(nonce, sender)) {
             let message = "this request may have been received before; sign each retry with a fresh nonce";
             return Err(unauthorized("replayed_request", message));
         }
+
         let of_sender = self.counts.get(&sender).copied().unwrap_or(0);
         if self.seen.len() >= MAX_REMEMBERED || of_sender >= MAX_PER_SENDER {
             let message = "too many requests in the last seconds; try again shortly";
             return Err(ErrorReply::new(StatusCode::SERVICE_UNAVAILABLE, "overloaded", message));
         }
+
         self.seen.insert((nonce, sender));
         self.counts.insert(sender, of_sender + 1);
         Ok(())
     }
 
+    /// Forgets the requests whose nonces are below `oldest`.
     fn forget(&mut self, oldest: u64) {
         while let Some(&(nonce, sender)) = self.seen.first().filter(|(nonce, _)| *nonce < oldest) {
             self.known_from = self.known_from.max(nonce.saturating_add(1));
             self.seen.remove(&(nonce, sender));
             match self.counts.get_mut(&sender) {
                 Some(count) if *count > 1 => *count -= 1,
-                _ => drop(self.counts.remove(&sender)),
+                _ => {
+                    self.counts.remove(&sender);
+                }
             }
         }
     }

@@ -120,10 +120,12 @@ impl NodeCommand {
     }
 
     fn run_node(self, substrate: &'static dyn Runtime) -> Result<(), Error> {
+        // Flags on the command line override node.toml.
         let mut config = Config::load(&self.dir)?;
         config.settings.check_invariants |= self.check_invariants;
         config.settings.rpc.insecure |= self.insecure;
         config.settings.trust = self.trust.or(config.settings.trust);
+
         telemetry::init_logging(&config.settings.log, telemetry::LogFormat::Full);
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(WORKERS)
@@ -131,12 +133,14 @@ impl NodeCommand {
             .enable_all()
             .build();
         let runtime = runtime.map_err(|source| Error::System { doing: "start the runtime", source })?;
+
         let mut options = Options::new(substrate);
         options.addresses = self.substrate;
         options.allows_all_origins = self.rpc_cors.is_some();
         if let Some(count) = self.connections_per_address {
             options.connections_per_address = count.into();
         }
+
         let syncs = if self.no_sync { Syncs::Off } else { Syncs::On };
         runtime.block_on(async { node::run_with(config, &options, syncs, node::stop_signal()?).await })
     }

@@ -120,7 +120,7 @@ requests! {
     /// Submits up to 64 transactions, and returns an error for each refused transaction.
     submit_all(transactions: &[Transaction]) -> proto::SubmitTransactionsReply
         = chain.submit_transactions(proto::SubmitTransactionsRequest {
-            transactions: transactions.iter().map(|one| encoded(one).transaction).collect(),
+            transactions: transactions.iter().map(|transaction| encoded(transaction).transaction).collect(),
         });
     /// What a transaction would do on the current state.
     dry_run(transaction: &Transaction) -> proto::Forecast = chain.dry_run(encoded(transaction));
@@ -276,6 +276,7 @@ impl Client {
     pub async fn raw_block(&self, height: u64) -> Result<RawBlock, ApiError> {
         let request = GetBlockRequest { block: Some(BlockId::Height(height)) };
         let raw = self.chain().get_raw_block(request).await?.into_inner();
+
         let committed = decoded(&raw.block)?;
         let receipts = decoded(&raw.receipts)?;
         Ok(RawBlock { committed, receipts, events: decoded(&raw.events)? })
@@ -288,15 +289,19 @@ impl Client {
     pub async fn past_events(&self, last: u64, numbers: &[u8]) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
         let mut last_height = last;
         let mut events = Vec::new();
+
+        // The node answers in pages, from the newest block backwards.
         while last_height > 0 {
             let request = proto::ListRawEventsRequest { last_height, numbers: numbers.to_vec() };
             let page = self.chain().list_raw_events(request).await?.into_inner();
+            // No older block is stored.
             if page.first_height > last_height {
                 break;
             }
             events.extend(decoded::<Vec<(u64, Event)>>(&page.events)?);
             last_height = page.first_height.saturating_sub(1);
         }
+
         events.reverse();
         Ok((last_height.saturating_add(1), events))
     }
@@ -410,9 +415,11 @@ pub struct Access {
 /// Parses a token, or reads it from a file: `@token`.
 fn token(text: &str) -> Result<String, String> {
     let Some(file) = text.strip_prefix('@') else { return Ok(text.to_owned()) };
-    let read = files::read_text(file.as_ref(), files::MAX_FILE_BYTES)
+    let content = files::read_text(file.as_ref(), files::MAX_FILE_BYTES)
         .map_err(|error| format!("{error}. {}", error.remedy()))?;
-    if read.trim().is_empty() { Err(format!("{file} is empty")) } else { Ok(read.trim().to_owned()) }
+
+    let token = content.trim();
+    if token.is_empty() { Err(format!("{file} is empty")) } else { Ok(token.to_owned()) }
 }
 
 /// Whether an address belongs to this computer.
@@ -446,6 +453,7 @@ impl Access {
             header.set_sensitive(true);
             Ok::<_, ApiError>(header)
         };
+
         let header = self.token.as_ref().map(header).transpose()?;
         Ok(Client {
             connection: InterceptedService::new(channel, TokenHeader(header)),
@@ -454,6 +462,7 @@ impl Access {
         })
     }
 
+    /// Checks an address, and returns the settings for connecting to it together with its full URL.
     fn endpoint(&self, address: &str) -> Result<(Endpoint, String), ApiError> {
         let address = address.trim();
         if ["ws://", "wss://"].iter().any(|scheme| address.starts_with(scheme)) {
@@ -461,17 +470,20 @@ impl Access {
             let remedy = "Leave out --rpc, or use a node's http:// address from `taonet status`.";
             return Err(ApiError::invalid(sentence, remedy));
         }
+
         let address = if address.contains("://") { address.to_owned() } else { format!("http://{address}") };
         let invalid = |error: &dyn Display| {
             let remedy = "Use an address such as http://127.0.0.1:9850.";
             ApiError::invalid(format!("invalid address `{address}`: {error}"), remedy)
         };
+
         let mut endpoint = Endpoint::from_shared(address.clone())
             .map_err(|error| invalid(&error))?
             .connect_timeout(CONNECT_TIME)
             .http2_keep_alive_interval(PING_INTERVAL)
             .keep_alive_timeout(PING_TIMEOUT)
             .tcp_nodelay(true);
+
         if endpoint.uri().scheme_str() == Some("https") {
             endpoint = endpoint.tls_config(self.tls()?).map_err(|error| invalid(&error))?;
         } else if self.token.is_some() && !self.insecure && !is_local(endpoint.uri()) {
@@ -480,6 +492,7 @@ impl Access {
                           pass --insecure to send the token unencrypted.";
             return Err(ApiError::new(Code::PolicyViolation, "TokenUnencrypted", sentence, remedy));
         }
+
         Ok((endpoint, address))
     }
 
@@ -488,20 +501,25 @@ impl Access {
             let remedy = "Pass the node's certificate or its issuer's certificate with --ca or in TAONET_CA.";
             return Err(ApiError::invalid("https:// needs a trusted certificate", remedy));
         };
+
         let unreadable = |reason: &dyn Display| {
             let sentence = format!("no certificates can be read from {}: {reason}", file.display());
             let remedy = "Pass a PEM file with --ca or in TAONET_CA: -----BEGIN CERTIFICATE----- ...";
             ApiError::invalid(sentence, remedy)
         };
+
         let text = files::read_text(file, files::MAX_FILE_BYTES).map_err(|error| match error {
             Error::Config { sentence, .. } => unreadable(&sentence),
             other => other.into(),
         });
         let text = text?.into_bytes();
+
+        // Parse the file now, so that a wrong one gets a clear error before any connection is made.
         let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
         if found.map_err(|error| unreadable(&error))?.is_empty() {
             return Err(unreadable(&"the file contains no certificate"));
         }
+
         Ok(ClientTlsConfig::new().timeout(CONNECT_TIME).ca_certificate(Certificate::from_pem(text)))
     }
 }

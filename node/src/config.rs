@@ -258,6 +258,7 @@ impl Config {
     pub fn load(dir: &Path) -> Result<Config, Error> {
         let mut settings = NodeFile::load(&dir.join(FILE_NAME))?;
         crate::old_names::quic_to_tcp(&mut settings.p2p, &dir.join(FILE_NAME));
+
         let genesis = load_genesis(&dir.join(&settings.genesis))?;
         let key = load_key(&dir.join(&settings.key))?;
         Ok(Config { dir: dir.into(), settings, genesis, key })
@@ -282,6 +283,7 @@ impl NodeFile {
         taonet_chain::genesis::runtime::read_toml(&text, &[]).map_err(|(message, span)| {
             let pasted = span.as_ref().and_then(|span| taonet_chain::text::pasted(&text, span.start));
             let message = pasted.unwrap_or(&message);
+
             // Lines count from 1.
             let line =
                 span.map(|span| text.bytes().take(span.start).filter(|&byte| byte == b'\n').count() + 1);
@@ -315,10 +317,9 @@ const MAX_GENESIS_BYTES: u64 = 512 << 20;
 /// The text of a genesis or a fork.
 #[doc(hidden)]
 pub fn read_genesis(file: &Path) -> Result<String, Error> {
-    crate::system::files::read_text(
-        file,
-        if file.is_file() { MAX_GENESIS_BYTES } else { crate::system::files::MAX_DATA_BYTES },
-    )
+    // A pipe or a device gets the smaller limit.
+    let limit = if file.is_file() { MAX_GENESIS_BYTES } else { crate::system::files::MAX_DATA_BYTES };
+    crate::system::files::read_text(file, limit)
 }
 
 /// Reads a genesis file.
@@ -327,13 +328,13 @@ pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
     if !file.exists() {
         return Err(unreadable(file, io::ErrorKind::NotFound.into(), remedy));
     }
+
     let text = read_genesis(file)?;
     for remark in taonet_chain::genesis::spellings::remarks(&text, true) {
-        let _ = io::Write::write_all(
-            &mut io::stderr(),
-            format!("note: {}, {remark}\n", file.display()).as_bytes(),
-        );
+        let note = format!("note: {}, {remark}\n", file.display());
+        let _ = io::Write::write_all(&mut io::stderr(), note.as_bytes());
     }
+
     Genesis::from_toml(&text).map_err(|error| match error {
         taonet_chain::Error::Genesis { line, field, sentence, remedy } => {
             let sentence = if field.is_empty() { sentence } else { format!("field `{field}`: {sentence}") };
@@ -343,6 +344,7 @@ pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
     })
 }
 
+/// Reads a text file. `if_missing` is the advice for the error that the file does not exist.
 fn read(file: &Path, if_missing: &str) -> Result<String, Error> {
     crate::system::files::read(file).map_err(|error| unreadable(file, error, if_missing))
 }

@@ -37,14 +37,15 @@ pub const FREE_THE_DISK: &str =
 /// The words by which [`Error::NoSpace`] is found in a log.
 const NO_SPACE: &str = "MiB are free on the disk";
 
-/// What to try if this message tells of a full disk. RocksDB's errors and those in a log are known only as text.
+/// What to try if this message is about a full disk. RocksDB's errors and those in a log are known only as text.
 #[doc(hidden)]
 pub fn remedy_for_full_disk(message: &str) -> Option<&'static str> {
+    // The quota message lacks its first letter, so that it matches in upper and lower case.
     let signs = ["No space left on device", "uota exceeded", NO_SPACE];
     signs.iter().any(|sign| message.contains(sign)).then_some(FREE_THE_DISK)
 }
 
-/// What to try if this message tells that a process has too many open files.
+/// What to try if this message says that a process has too many open files.
 #[doc(hidden)]
 pub fn remedy_for_open_files(message: &str) -> Option<&'static str> {
     message.contains("Too many open files").then_some(
@@ -65,15 +66,17 @@ pub(crate) fn exit_code(result: Result<(), Error>) -> ExitCode {
 pub fn wrap(start: &str, indent: usize, text: &str) -> String {
     let mut lines = String::new();
     let mut line = start.to_owned();
-    let mut is_empty = true;
+    let mut is_first_word = true;
+
     for word in text.split_whitespace().map(printable) {
-        if !is_empty && line.chars().count() + word.chars().count() >= WIDTH {
+        if !is_first_word && line.chars().count() + word.chars().count() >= WIDTH {
             lines = lines + line.trim_end() + "\n";
             line = " ".repeat(indent);
         }
         line = line + &word + " ";
-        is_empty = false;
+        is_first_word = false;
     }
+
     lines + line.trim_end() + "\n"
 }
 
@@ -166,6 +169,7 @@ impl Error {
         if let Some(remedy) = remedy_for_open_files(&self.to_string()) {
             return remedy.into();
         }
+
         let remedy = match self {
             Error::Config { remedy, .. } | Error::Access(ApiError { remedy, .. }) => remedy,
             Error::OtherNetwork { .. } => {

@@ -45,16 +45,16 @@ pub struct Handle {
     /// The URL of the API, and the credentials for it.
     access: (String, Access),
     peer_addresses: Vec<Address>,
-    driving: Driving,
+    driver_thread: DriverThread,
     server: JoinHandle<()>,
     /// The addresses of the Substrate endpoint.
     pub(crate) substrate: Vec<SocketAddr>,
-    /// What a node needs that has joined the network of others.
+    /// Set if this node has joined a network that somebody else runs.
     joined: Option<Follower>,
 }
 
 /// The thread of a driver. Dropping this stops it.
-struct Driving {
+struct DriverThread {
     stop: oneshot::Sender<()>,
     ended: driver::Ended,
 }
@@ -84,18 +84,25 @@ pub(crate) async fn run_with(
     health::note_end(&config.dir, None);
     let failed = |error: &Error| health::note_end(&config.dir, Some(error));
     let mut stop = pin!(stop);
+
+    // The loop repeats only for a joined node whose network has been started anew.
     loop {
         let mut node = start(config.clone(), Some(options), syncs).await.inspect_err(failed)?;
-        node.substrate.iter().for_each(|address| tracing::info!("the Substrate endpoint is on {address}"));
+        for address in &node.substrate {
+            tracing::info!("the Substrate endpoint is on {address}");
+        }
+
         let port = node.peer_addresses.first().map_or(0, |address| address.socket().port());
         let following = node.joined.as_ref().map(|follower| follower.follow(port));
         let outdated = tokio::select! {
             () = &mut stop => None,
-            error = end_reason(&mut node.driving.ended) => return Err(error).inspect_err(failed),
+            error = end_reason(&mut node.driver_thread.ended) => return Err(error).inspect_err(failed),
             Some(outdated) = OptionFuture::from(following) => Some(outdated),
         };
+
         tracing::info!("stopping");
         node.stop().await?;
+
         let Some(team) = outdated.transpose()? else { return Ok(()) };
         follower::start_afresh(&config, &team)?;
     }
@@ -106,6 +113,7 @@ pub(crate) fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
     let listen = |kind| signal(kind).map_err(|source| Error::System { doing: "watch for signals", source });
     let mut terminate = listen(SignalKind::terminate())?;
     let mut interrupt = listen(SignalKind::interrupt())?;
+
     Ok(async move {
         tokio::select! {
             _ = terminate.recv() => {}
@@ -114,6 +122,8 @@ pub(crate) fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
     })
 }
 
+/// Opens the ports and the database, connects to the peers, and starts the driver and the servers. Without `options`,
+/// the node has no Substrate endpoint.
 pub(crate) async fn start(
     mut config: Config,
     options: Option<&Options>,
@@ -121,19 +131,24 @@ pub(crate) async fn start(
 ) -> Result<Handle, Error> {
     let team = Team::load(&config.dir)?.unwrap_or_default();
     config.settings.p2p.listen.extend(team.peers_address().map(|address| Address::tcp(address).to_string()));
+
+    // Open the ports first, because the system chooses the real number of a port 0.
     let ports = Ports::open(&config, &team, options).await?;
     let address = ports.address;
     let substrate = ports.substrate_addresses();
     config.settings.rpc.address = address;
     let access = config.settings.api_access(&config.dir)?;
+
     let store = open_store(&config, syncs)?;
     let branch = Branch { number: store.branch()?, first_height: store.head().height };
     let genesis_hash = config.genesis.hash();
+
     let mut registry = Registry::default();
     // Peers connect whatever their branch is. The driver tells the network which branch it is on.
     let peers = join_peers(&config, Network { genesis: genesis_hash, branch: 0 }, &mut registry).await?;
     let peer_addresses = peers.listening.clone();
 
+    // The context is what the servers share. They reach the driver through its channels.
     let (requests, received_requests) = mpsc::channel(MAX_WAITING_REQUESTS);
     let (published, progress) = watch::channel(Progress::default());
     let (branch_requests, received_branch_requests) = mpsc::channel(1);
@@ -157,17 +172,28 @@ pub(crate) async fn start(
         team: Roster::new(&config.dir, &team),
     });
     context.neuron_links.load(&config.dir, &config.genesis)?;
+
     let joined = team.joined.map(|_| {
         let context = Arc::clone(&context);
         let commands = peers.commands.clone();
         let branches = follow.clone();
         Follower { dir: config.dir.clone(), context, commands, branches }
     });
+
     let reader = Arc::new(StateReader::new(store.reader()));
     let monitor = Monitor::new(&context.name, &peers, context.metrics.clone());
-    let parts = (store, peers, monitor.observer());
-    let driving = drive(&config, &context, parts, (received_requests, published), follow, syncs).await?;
+    let inputs = DriverInputs {
+        store,
+        network: peers,
+        observer: monitor.observer(),
+        requests: received_requests,
+        progress: published,
+        follow,
+    };
+    let driver_thread = start_driver(&config, &context, inputs, syncs).await?;
     tracing::info!("node {} serves clients on {address}", context.name);
+
+    // One task runs the servers, the moves between branches, and the health log.
     let to_driver = context.requests.clone();
     let shared = Shared { context, reader, history: Arc::default() };
     let ethereum = Arc::new(ethereum::Endpoint::new(shared.clone()));
@@ -182,10 +208,11 @@ pub(crate) async fn start(
         }
     };
     let server = tokio::spawn(stop_node_after_panic(services, to_driver));
-    Ok(Handle { address, access, peer_addresses, driving, server, substrate, joined })
+
+    Ok(Handle { address, access, peer_addresses, driver_thread, server, substrate, joined })
 }
 
-/// Runs work that only describes the network. If it panics, the node goes on without it. Never ends.
+/// Runs work that only reports on the network. If it panics, the node goes on without it. Never returns.
 async fn keep_describing(work: impl Future<Output = ()>) {
     if AssertUnwindSafe(work).catch_unwind().await.is_err() {
         tracing::error!(
@@ -203,18 +230,28 @@ async fn stop_node_after_panic(services: impl Future<Output = ()>, driver: mpsc:
     }
 }
 
+/// The parts of a node that its driver takes over.
+struct DriverInputs {
+    store: RocksStore,
+    network: taonet_p2p::Network,
+    observer: Observer,
+    requests: mpsc::Receiver<driver::Request>,
+    progress: watch::Sender<Progress>,
+    /// Where the driver asks for a move to the branch of its peers.
+    follow: mpsc::Sender<u32>,
+}
+
 /// Starts a driver, and waits until its replica is open.
-async fn drive(
+async fn start_driver(
     config: &Config,
     context: &Context,
-    (store, network, observer): (RocksStore, taonet_p2p::Network, Observer),
-    (requests, progress): (mpsc::Receiver<driver::Request>, watch::Sender<Progress>),
-    follow: mpsc::Sender<u32>,
+    DriverInputs { store, network, observer, requests, progress, follow }: DriverInputs,
     syncs: Syncs,
-) -> Result<Driving, Error> {
+) -> Result<DriverThread, Error> {
     let is_shared = context.team.has_visitors || context.team.is_joined;
     let rejoin = driver::Rejoin::new(&config.dir, &network, is_shared, follow, syncs)?;
 
+    // A key that has never signed may vote at once, although the database is empty.
     let is_new = take_never_signed(&config.dir, syncs).map_err(|error| {
         let remedy = "make the node's directory writable for this user";
         Error::config(&config.dir.join(NEVER_SIGNED), error, remedy)
@@ -227,6 +264,7 @@ async fn drive(
         trust: config.settings.trust.map(|TrustedBlock { height, id }| (height, id)),
         chunk_bytes: config.settings.storage.chunk_mib.saturating_mul(1 << 20),
     };
+
     let (stop, stopping) = oneshot::channel();
     let (opened, ready) = oneshot::channel();
     let mut ended = driver::spawn(driver::Parts {
@@ -243,15 +281,18 @@ async fn drive(
         ready: opened,
         stop: stopping,
     })?;
+
     if ready.await.is_err() {
         return Err(end_reason(&mut ended).await);
     }
-    Ok(Driving { stop, ended })
+    Ok(DriverThread { stop, ended })
 }
 
 fn open_store(config: &Config, syncs: Syncs) -> Result<RocksStore, Error> {
     let mut store = RocksStore::open_with(&config.database(), &config.genesis, config.history(), syncs)?;
     store.keep_free(config.settings.storage.free_mib)?;
+
+    // A held development network makes its first block only on a developer's command.
     if config.settings.held && config.genesis.is_dev() && store.head().height == config.genesis.height {
         store.keep_control(&Control { production: Production::Manual { horizon: 0 }, ..store.control() });
     }
@@ -276,17 +317,22 @@ impl Ports {
         let credentials = config.api_credentials()?;
         let (api, address) = listen(config.settings.rpc.address).await?;
         let visitors = OptionFuture::from(team.visitors.map(listen)).await.transpose()?.map(|(api, _)| api);
+
         let token = credentials.token.as_deref();
         let mut substrate = Vec::new();
         if let Some(options) = options {
             let own = Vec::from_iter(config.settings.rpc.substrate.iter().chain(&options.addresses).copied());
-            own.iter().try_for_each(|address| config.check_unencrypted("Substrate endpoint", *address))?;
+            for address in &own {
+                config.check_unencrypted("Substrate endpoint", *address)?;
+            }
+
             for address in team.opened(&own) {
                 let (listener, _) = listen(address).await?;
                 let guard = Guard::new(token, rpc::is_local(&listener) && token.is_none());
                 substrate.push((listener, guard.allowing_all_origins(options.allows_all_origins)));
             }
         }
+
         Ok(Ports { api, visitors, address, credentials, substrate, options: options.cloned() })
     }
 
@@ -309,8 +355,10 @@ async fn serve(
             substrate::Endpoint::new(options, shared.clone(), Arc::clone(&ethereum), peer_addresses);
         substrate::serve(substrate, Arc::new(endpoint))
     });
+
     let api =
         rpc::serve((api, visitors), shared.clone(), credentials, monitoring, |body| ethereum.serve(body));
+
     tokio::join!(api, OptionFuture::from(substrate));
     shared.reader.close().await;
 }
@@ -323,6 +371,7 @@ async fn end_reason(ended: &mut driver::Ended) -> Error {
     }
 }
 
+/// Starts the peer-to-peer network with the addresses from node.toml.
 async fn join_peers(
     config: &Config,
     network: Network,
@@ -332,12 +381,13 @@ async fn join_peers(
     let parse = |key: &str, texts: &[String]| {
         let file = config.dir.join(FILE_NAME);
         let remedy = "correct the address under [p2p]";
-        let one = |(at, text): (usize, &String)| {
+        let parse_one = |(at, text): (usize, &String)| {
             text.parse::<Address>()
                 .map_err(|error| Error::config_key(&file, &format!("p2p.{key}.{at}"), error, remedy))
         };
-        texts.iter().enumerate().map(one).collect::<Result<Vec<_>, _>>()
+        texts.iter().enumerate().map(parse_one).collect::<Result<Vec<_>, _>>()
     };
+
     let settings = taonet_p2p::Config {
         key: config.key.clone(),
         network,
@@ -374,8 +424,8 @@ impl Handle {
         // The network's thread waits for commands as long as somebody can send them.
         drop(self.joined);
         // The driver may have ended already.
-        let _ = self.driving.stop.send(());
-        let result = self.driving.ended.await;
+        let _ = self.driver_thread.stop.send(());
+        let result = self.driver_thread.ended.await;
         let _ = self.server.await;
         result.unwrap_or_else(|_| Err(Error::Internal("the driver ended without a result".into())))
     }

@@ -47,7 +47,7 @@ impl BlockingClient {
 
     /// The state after a block.
     pub fn state_after(&self, height: u64) -> PastState<'_> {
-        PastState { source: self, height, known: RefCell::default(), failure: RefCell::default() }
+        PastState { source: self, height, cache: RefCell::default(), failure: RefCell::default() }
     }
 }
 
@@ -55,19 +55,19 @@ impl BlockingClient {
 pub struct PastState<'p> {
     source: &'p BlockingClient,
     height: u64,
-    known: RefCell<Known>,
+    cache: RefCell<Cache>,
     failure: RefCell<Option<ApiError>>,
 }
 
 /// The fetched entries, and the key ranges that were fetched completely. `ranges` maps the start of each range to its
 /// end.
 #[derive(Default)]
-struct Known {
+struct Cache {
     entries: BTreeMap<Vec<u8>, Vec<u8>>,
     ranges: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
 }
 
-impl Known {
+impl Cache {
     /// The end of the fetched range that contains `key`: `Some(None)` if that range has no end, `None` if there is no
     /// such range.
     fn end_of(&self, key: &[u8]) -> Option<Option<Vec<u8>>> {
@@ -84,11 +84,12 @@ impl PastState<'_> {
 
     /// Fetches the range that contains `from` if necessary, and returns its end: `Some(None)` for a range without an
     /// end, `None` after a failure.
-    fn require(&self, from: &[u8], to: &Option<Vec<u8>>, limit: u32) -> Option<Option<Vec<u8>>> {
-        let known = self.known.borrow().end_of(from);
-        if known.is_some() || self.failure.borrow().is_some() {
-            return known;
+    fn ensure_fetched(&self, from: &[u8], to: &Option<Vec<u8>>, limit: u32) -> Option<Option<Vec<u8>>> {
+        let cached_end = self.cache.borrow().end_of(from);
+        if cached_end.is_some() || self.failure.borrow().is_some() {
+            return cached_end;
         }
+
         match self.fetch(from, to, limit) {
             Ok(end) => Some(end),
             Err(error) => {
@@ -102,15 +103,18 @@ impl PastState<'_> {
     fn first(&self, from: &[u8], to: &Option<Vec<u8>>) -> Option<(Vec<u8>, Vec<u8>)> {
         let mut from = from.to_vec();
         while to.as_ref().is_none_or(|to| from < *to) {
-            let end = self.require(&from, to, SCAN_PAGE)?;
-            let known = self.known.borrow();
+            let end = self.ensure_fetched(&from, to, SCAN_PAGE)?;
+
+            let cache = self.cache.borrow();
             let low = Bound::Included(&from);
             let high = end.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
-            let next = known.entries.range::<Vec<u8>, _>((low, high)).next();
+            let next = cache.entries.range::<Vec<u8>, _>((low, high)).next();
             if let Some((key, value)) = next {
                 let inside = to.as_ref().is_none_or(|to| key < to);
                 return inside.then(|| (key.clone(), value.clone()));
             }
+
+            // This range has no further entry, so continue with the next one.
             from = end?;
         }
         None
@@ -122,19 +126,21 @@ impl PastState<'_> {
         let request =
             proto::ReadStateRequest { height: self.height, from: from.to_vec(), to: to_bytes, limit };
         let page = self.source.ask(|client| client.state_page(request))?;
+
         let end = if page.next.is_empty() { to.clone() } else { Some(page.next) };
-        let mut known = self.known.borrow_mut();
-        known.entries.extend(page.entries.into_iter().map(|entry| (entry.key, entry.value)));
-        known.ranges.insert(from.to_vec(), end.clone());
+        let mut cache = self.cache.borrow_mut();
+        cache.entries.extend(page.entries.into_iter().map(|entry| (entry.key, entry.value)));
+        cache.ranges.insert(from.to_vec(), end.clone());
         Ok(end)
     }
 }
 
 impl StateRead for PastState<'_> {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        // The first byte of a key is its table. Read ahead, but not beyond the end of that table.
         let table = key.get(..1).and_then(after);
-        self.require(key, &table, READ_AHEAD)?;
-        self.known.borrow().entries.get(key).cloned()
+        self.ensure_fetched(key, &table, READ_AHEAD)?;
+        self.cache.borrow().entries.get(key).cloned()
     }
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
@@ -142,6 +148,7 @@ impl StateRead for PastState<'_> {
         let to = after(prefix);
         Box::new(std::iter::from_fn(move || {
             let (key, value) = self.first(&from, &to)?;
+            // Appending a zero byte gives the smallest key after this one.
             from.clone_from(&key);
             from.push(0);
             Some((key, value))
@@ -171,12 +178,12 @@ mod tests {
 
     #[test]
     fn known_ranges_end_where_the_next_page_begins() {
-        let mut known = Known::default();
-        known.ranges.insert(vec![1], Some(vec![1, 9]));
-        known.ranges.insert(vec![2], None);
-        assert_eq!(known.end_of(&[1, 5]), Some(Some(vec![1, 9])));
-        assert_eq!(known.end_of(&[1, 9]), None);
-        assert_eq!(known.end_of(&[200]), Some(None));
-        assert_eq!(known.end_of(&[0]), None);
+        let mut cache = Cache::default();
+        cache.ranges.insert(vec![1], Some(vec![1, 9]));
+        cache.ranges.insert(vec![2], None);
+        assert_eq!(cache.end_of(&[1, 5]), Some(Some(vec![1, 9])));
+        assert_eq!(cache.end_of(&[1, 9]), None);
+        assert_eq!(cache.end_of(&[200]), Some(None));
+        assert_eq!(cache.end_of(&[0]), None);
     }
 }

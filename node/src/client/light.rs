@@ -96,10 +96,12 @@ impl LightClient {
     ) -> Result<VerifiedValue, ApiError> {
         let certified: CertifiedHeader = decoded(&answer.header)?;
         let proof: Proof = decoded(&answer.proof)?;
+
         self.switch_branch(answer.branch)?;
         if height.is_some_and(|height| height != certified.header.height) {
             return Err(unverified(Error::OtherBlock));
         }
+
         self.verify_header(&certified).await?;
         check_value(&certified.header, key, answer.value.as_deref(), &proof).map_err(unverified)?;
         Ok(VerifiedValue { header: certified.header, value: answer.value.clone() })
@@ -115,24 +117,31 @@ impl LightClient {
         if self.trusted.is_none() {
             return Err(reverted(branch));
         }
+
         self.network.branch = branch;
         self.known.clear();
         Ok(())
     }
 
+    /// Verifies that a quorum of the authorities at its height has signed a header. Fetches the changes of the
+    /// authority set up to that height, page by page, as far as they are needed.
     async fn verify_header(&mut self, certified: &CertifiedHeader) -> Result<(), ApiError> {
         let height = certified.header.height;
         if self.trusted.is_some_and(|trusted| trusted.id == certified.header.id()) {
             return Ok(());
         }
+
         for _ in 0..MAX_PAGES {
-            let before = self.known.iter().rev().find(|light| light.height() < height).cloned();
-            let from = match (&before, self.trusted) {
+            // Check against the last known authority set below the header, or find the height from which to fetch
+            // changes.
+            let last_set_below = self.known.iter().rev().find(|light| light.height() < height).cloned();
+            let from = match (&last_set_below, self.trusted) {
                 (Some(light), _) => match light.check(certified) {
                     // There may be a later change of authorities that is not known yet.
                     Err(Error::OtherAuthorities) if self.known.last() == Some(light) => light.height(),
                     checked => return checked.map_err(|error| self.header_error(error)),
                 },
+                // Nothing is known yet, so start at the trusted block.
                 (None, Some(trusted)) if self.known.is_empty() => trusted.height,
                 (None, _) => {
                     let known = self.known.first().map_or(0, LightChain::height);
@@ -163,6 +172,7 @@ impl LightClient {
             let change: AuthoritySetChange = decoded(&bytes)?;
             let next = match (self.known.last(), self.trusted) {
                 (None, None) => break,
+                // The first set is accepted because it belongs to the trusted block.
                 (None, Some(trusted)) => LightChain::at_header(self.network, &trusted.id, &change),
                 (Some(_), _) if change.height() >= end => break,
                 (Some(last), _) if change.height() <= last.height() => continue,
@@ -171,6 +181,7 @@ impl LightClient {
                     next.apply(&change).map(|()| next)
                 }
             };
+
             self.known.push(next.map_err(|error| self.header_error(error))?);
             learned = true;
         }

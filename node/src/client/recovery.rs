@@ -10,18 +10,19 @@ use tonic::{Status, client::Grpc, codegen::http::uri::PathAndQuery};
 use tonic_prost::ProstCodec;
 
 impl Client {
-    /// Checks that the node could go on after the last block of `copy`. Returns the latest branch that the node knows.
+    /// Checks that the node could resume after the last block of `copy`. Returns the latest branch that the node knows.
     #[doc(hidden)]
     pub async fn check_resume(&self, copy: &Facts) -> Result<u32, ApiError> {
         self.send_resume(copy, None).await
     }
 
-    /// Lets the node go on after the last block of `copy`, on a branch on which nobody has signed.
+    /// Lets the node resume after the last block of `copy`, on a branch on which nobody has signed.
     #[doc(hidden)]
     pub async fn resume(&self, copy: &Facts, branch: u32) -> Result<(), ApiError> {
         self.send_resume(copy, Some(branch)).await.map(drop)
     }
 
+    /// Without a branch, the node only checks the request.
     async fn send_resume(&self, copy: &Facts, branch: Option<u32>) -> Result<u32, ApiError> {
         let request = ResumeRequest { hash: copy.hash.to_string(), height: copy.height, branch };
         let path = PathAndQuery::from_static(RESUME_PATH);

@@ -52,16 +52,18 @@ pub fn save_key(file: &Path, key: &Keypair) -> io::Result<()> {
     crate::system::files::create(file, format!("{}\n", hex::encode(key.seed())).as_bytes(), 0o600)
 }
 
+/// Reads a file with a secret. Refuses a regular file that the group or other users may access.
 pub(super) fn read_secret(file: &Path, if_missing: &str) -> Result<String, Error> {
     let mode = fs::metadata(file)
         .ok()
         .filter(fs::Metadata::is_file)
-        .map_or(0, |about| about.permissions().mode() & 0o777);
+        .map_or(0, |metadata| metadata.permissions().mode() & 0o777);
     if mode & 0o077 != 0 {
         let sentence = format!("others can read this secret: its mode is {mode:04o}");
         let word = taonet_chain::text::quoted(&file.to_string_lossy());
         return Err(Error::config(file, sentence, format!("run `chmod 600 {word}`")));
     }
+
     read(file, if_missing)
 }
 
@@ -78,6 +80,7 @@ pub(crate) fn take_never_signed(dir: &Path, syncs: Syncs) -> io::Result<bool> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
         removed => removed?,
     }
+    // Sync the directory, so that the file does not come back after a power failure.
     if syncs == Syncs::On {
         File::open(dir)?.sync_all()?;
     }
@@ -93,16 +96,17 @@ pub(crate) struct ApiCredentials {
 }
 
 impl Config {
-    /// Reads the files named in the table `[rpc]`. Refuses to serve unencrypted connections on a non-loopback address
-    /// (rule 1 of [`super`]).
+    /// Reads the files named in the table `[rpc]`. Refuses to serve unencrypted connections on a non-loopback address,
+    /// unless `insecure` is set.
     pub(crate) fn api_credentials(&self) -> Result<ApiCredentials, Error> {
         let rpc = &self.settings.rpc;
         if rpc.tls.is_none() {
             self.check_unencrypted("API", rpc.address)?;
         }
-        rpc.substrate
-            .iter()
-            .try_for_each(|address| self.check_unencrypted("Substrate endpoint", *address))?;
+        if let Some(address) = rpc.substrate {
+            self.check_unencrypted("Substrate endpoint", address)?;
+        }
+
         let tls = rpc.tls.as_ref().map(|tls| acceptor(&self.dir, tls)).transpose()?;
         Ok(ApiCredentials { token: self.settings.token(&self.dir)?, tls })
     }
@@ -112,10 +116,13 @@ impl Config {
         if address.ip().is_loopback() || self.settings.rpc.insecure {
             return Ok(());
         }
+
         let sentence =
             format!("the {name} would be unencrypted on {address}, which is not a loopback address");
         let remedy = "set tls under [rpc] to a certificate (for the API only); or listen on 127.0.0.1 behind an \
                       SSH tunnel or a TLS proxy; or allow unencrypted connections with insecure = true";
+
+        // Point at the line of node.toml, unless the address comes from the command line.
         let file = self.dir.join(FILE_NAME);
         let rpc = &self.settings.rpc;
         Err(match address {
@@ -129,32 +136,39 @@ impl Config {
 }
 
 impl NodeFile {
+    /// Reads the API's token from its file, if the settings name one.
     pub(crate) fn token(&self, dir: &Path) -> Result<Option<String>, Error> {
         let Some(file) = &self.rpc.token else { return Ok(None) };
         let file = dir.join(file);
         let token = read_secret(&file, "write a token there, such as 32 random hex digits, mode 0600")?;
         let token = token.trim().to_owned();
+
         if token.len() >= SHORTEST_TOKEN {
             return Ok(Some(token));
         }
+
         let sentence = format!("the token is shorter than {SHORTEST_TOKEN} characters");
         Err(Error::config_at(&file, Some(1), sentence, "write a longer token of random characters"))
     }
 }
 
+/// Builds the TLS side of the API from a certificate chain and its key.
 fn acceptor(dir: &Path, settings: &TlsSettings) -> Result<TlsAcceptor, Error> {
     let certificate = dir.join(&settings.certificate);
     let key = dir.join(&settings.key);
+
     let text = read(&certificate, "write the node's certificate there, as PEM")?;
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
     let chain = chain.ok().filter(|chain| !chain.is_empty()).ok_or_else(|| {
         let remedy = "write PEM there: -----BEGIN CERTIFICATE----- ...";
         Error::config(&certificate, "no certificate found", remedy)
     })?;
+
     let text = read_secret(&key, "write the key of the node's certificate there, as PEM, mode 0600")?;
     let secret = PrivateKeyDer::from_pem_slice(text.as_bytes()).map_err(|_| {
         Error::config(&key, "no private key found", "write PEM there: -----BEGIN PRIVATE KEY----- ...")
     })?;
+
     let config = ServerConfig::builder().with_no_client_auth().with_single_cert(chain, secret);
     let mut config = config.map_err(|error| {
         Error::config(&key, error, "set tls under [rpc] to a certificate and its matching key")

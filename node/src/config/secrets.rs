@@ -14,7 +14,7 @@ use serde_json::Value;
 use std::{num::NonZeroU32, path::Path};
 use taonet_chain::{AccountId, Hash, Keypair, SigningKey, Sr25519Keypair, WalletKey};
 
-/// Stands before a URI that means the key of the official SDK: `sdk://Alice`.
+/// The prefix of a URI that means the official SDK's sr25519 key, as in `sdk://Alice`.
 pub const OF_SDK: &str = "sdk:";
 
 /// The rounds of PBKDF2 that turn the entropy of a mnemonic into a seed.
@@ -53,15 +53,19 @@ pub fn is_secret(text: &str) -> bool {
 /// A sentence that says what is wrong.
 pub fn parse_secret(text: &str) -> Result<SigningKey, String> {
     let (phrase, path) = split(text);
+
+    // Both kinds of sr25519 key are turned into a URI first. All other secrets are ed25519 keys.
     let uri = if phrase == OF_SDK && !path.is_empty() {
         path.to_owned()
     } else if is_mnemonic(phrase) {
+        // As in Substrate, `///` introduces a password.
         let (path, password) = path.split_once("///").unwrap_or((path, ""));
         hex::encode(seed_of_words(phrase, password)?) + path
     } else {
         let key = Keypair::from_uri(&(phrase.to_lowercase() + path));
         return key.map(SigningKey::from).map_err(|error| error.to_string());
     };
+
     let key = Sr25519Keypair::from_uri(&uri).map_err(|error| error.to_string())?;
     sr25519(&key.secret()).ok_or_else(|| "it gives no valid key".to_owned())
 }
@@ -82,6 +86,7 @@ fn seed_of_words(words: &str, password: &str) -> Result<[u8; 32], String> {
         }
         _ => "the checksum of the mnemonic is wrong: a word is mistyped or out of order".to_owned(),
     })?;
+
     let (entropy, length) = words.to_entropy_array();
     let mut seed = [0; 32];
     let salt = format!("mnemonic{password}");
@@ -100,7 +105,9 @@ pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
             remedy,
         ));
     }
+
     let text = read_secret(file, "write 64 hex digits of a secret seed there, mode 0600")?;
+    // The SDK's wallet files are JSON.
     if text.trim_start().starts_with('{') {
         return key_of_wallet(&serde_json::from_str(&text).unwrap_or_default()).ok_or_else(|| {
             let sentence = match public_account(&text) {
@@ -114,8 +121,10 @@ pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
             )
         });
     }
+
     let invalid =
         |sentence| Error::config_at(file, Some(1), sentence, "write 64 hex digits or a mnemonic into it");
+    // A bare URI such as `//Alice` is public, so it does not count as a secret in a key file.
     if split(&text).0.is_empty() || !is_secret(&text) {
         return Err(invalid("not a secret seed".to_owned()));
     }
@@ -124,8 +133,10 @@ pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
 
 /// The account of a key file. The file may also have only the address, as `coldkeypub.txt` does.
 pub fn load_account(file: &Path) -> Result<AccountId, Error> {
-    let public = files::read(file).ok().and_then(|text| public_account(&text));
-    public.map_or_else(|| load_signing_key(file).map(|key| key.account()), Ok)
+    match files::read(file).ok().and_then(|text| public_account(&text)) {
+        Some(account) => Ok(account),
+        None => load_signing_key(file).map(|key| key.account()),
+    }
 }
 
 fn is_encrypted(file: &Path) -> bool {
@@ -138,27 +149,32 @@ fn public_account(text: &str) -> Option<AccountId> {
     let Ok(wallet) = serde_json::from_str::<Value>(text) else { return text.trim().parse().ok() };
     let has_secret =
         ["privateKey", "secretSeed", "secretPhrase"].iter().any(|field| wallet[*field].is_string());
+
     let stated = stated_accounts(&wallet);
     stated.first().copied().filter(|first| !has_secret && stated.iter().all(|other| other == first))
 }
 
-/// The accounts in the public fields of a wallet file. In a sound file they are all the same.
+/// The accounts in the public fields of a wallet file. In a valid file they are all the same.
 fn stated_accounts(wallet: &Value) -> Vec<AccountId> {
-    let of_hex = |field: &str| hex_bytes(wallet[field].as_str()?).map(AccountId);
+    let from_hex_field = |field: &str| hex_bytes(wallet[field].as_str()?).map(AccountId);
     let address = wallet["ss58Address"].as_str().and_then(|address| address.parse().ok());
-    [of_hex("publicKey"), of_hex("accountId"), address].into_iter().flatten().collect()
+    [from_hex_field("publicKey"), from_hex_field("accountId"), address].into_iter().flatten().collect()
 }
 
 /// Releases of the SDK differ in which secret fields they write. Any of them will do, if it gives the stated account.
 fn key_of_wallet(wallet: &Value) -> Option<SigningKey> {
     let bytes = |field: &str| hex::decode(wallet[field].as_str()?.trim_start_matches("0x")).ok();
     let ed25519 = |seed| Some(SigningKey::from(Keypair::from_seed(seed)));
+
+    // Collect every key that the secret fields could mean, as ed25519 and as sr25519.
     let secret = bytes("privateKey").unwrap_or_default();
-    let of_secret = [secret.first_chunk().copied().and_then(ed25519), sr25519(&secret)];
-    let of_words = || seed_of_words(wallet["secretPhrase"].as_str()?, "").ok();
-    let seed = wallet["secretSeed"].as_str().and_then(hex_bytes).or_else(of_words);
-    let of_seed =
+    let keys_from_secret = [secret.first_chunk().copied().and_then(ed25519), sr25519(&secret)];
+
+    let seed_from_phrase = || seed_of_words(wallet["secretPhrase"].as_str()?, "").ok();
+    let seed = wallet["secretSeed"].as_str().and_then(hex_bytes).or_else(seed_from_phrase);
+    let keys_from_seed =
         seed.into_iter().flat_map(|seed| [ed25519(seed), sr25519(&Sr25519Keypair::from_seed(seed).secret())]);
+
     let account = *stated_accounts(wallet).first()?;
-    of_secret.into_iter().chain(of_seed).flatten().find(|key| key.account() == account)
+    keys_from_secret.into_iter().chain(keys_from_seed).flatten().find(|key| key.account() == account)
 }

@@ -20,8 +20,9 @@ const LONGEST_PAUSE_MS: Time = 1_000;
 
 /// The clock of a node.
 pub(super) struct Clock {
-    /// The time that this clock last returned, measured from the Unix epoch. `at` is the instant of that call.
-    shown: Duration,
+    /// The time that this clock last returned, measured from the Unix epoch.
+    last_reading: Duration,
+    /// The instant of that reading.
     at: Instant,
     /// Whether this clock was far ahead of the computer's clock at the last reading. If so, the warning has already
     /// been logged.
@@ -31,27 +32,30 @@ pub(super) struct Clock {
 impl Clock {
     /// A clock that shows the computer's time.
     pub(super) fn new() -> Clock {
-        Clock { shown: wall(), at: Instant::now(), is_ahead: false }
+        Clock { last_reading: wall(), at: Instant::now(), is_ahead: false }
     }
 
     /// The milliseconds since the Unix epoch.
     pub(super) fn now(&mut self) -> Time {
-        let now = self.show(wall(), Instant::now());
+        let now = self.advance(wall(), Instant::now());
         Time::try_from(now.as_millis()).unwrap_or(Time::MAX)
     }
 
-    fn show(&mut self, wall: Duration, at: Instant) -> Duration {
+    /// Returns the computer's time `wall`, unless that would advance the clock by less than 90% of the time passed.
+    fn advance(&mut self, wall: Duration, at: Instant) -> Duration {
         let passed = at.saturating_duration_since(self.at);
-        self.shown = wall.max(self.shown + (passed - passed / 10));
+        self.last_reading = wall.max(self.last_reading + (passed - passed / 10));
         self.at = at;
-        let ahead = self.shown - wall;
+
+        let ahead = self.last_reading - wall;
         if ahead > LOGGED_DIFFERENCE && !self.is_ahead {
             tracing::warn!(
                 "the computer's clock was set back by {ahead:?}; the node's clock runs slower until both agree"
             );
         }
         self.is_ahead = ahead > LOGGED_DIFFERENCE;
-        self.shown
+
+        self.last_reading
     }
 }
 
@@ -111,17 +115,21 @@ mod tests {
         let second = Duration::from_secs(1);
         let start = Instant::now();
         let wall = 1_000_000 * second;
-        let mut clock = Clock { shown: wall, at: start, is_ahead: false };
-        assert_eq!(clock.show(wall + second, start + second), wall + second);
+        let mut clock = Clock { last_reading: wall, at: start, is_ahead: false };
+        assert_eq!(clock.advance(wall + second, start + second), wall + second);
         let forward = wall + 60 * second;
-        assert_eq!(clock.show(forward, start + 2 * second), forward, "the computer's clock was set forward");
+        assert_eq!(
+            clock.advance(forward, start + 2 * second),
+            forward,
+            "the computer's clock was set forward"
+        );
         let mut before = forward;
         for n in 3..582 {
-            let now = clock.show(wall + n * second, start + n * second);
+            let now = clock.advance(wall + n * second, start + n * second);
             assert!(now > before && now - before < second, "the node's clock advances, but more slowly");
             before = now;
         }
         let later = 600 * second;
-        assert_eq!(clock.show(wall + later, start + later), wall + later, "both clocks agree again");
+        assert_eq!(clock.advance(wall + later, start + later), wall + later, "both clocks agree again");
     }
 }

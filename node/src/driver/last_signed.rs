@@ -2,8 +2,8 @@
 //!
 //! The file lies outside the database, so that the node notices if the database has been cut short or restored from a
 //! backup. It is written after each sync of the database, but is not synced itself. So it may lag behind the database,
-//! and is never ahead of it. Only a new branch is synced, because a node takes any later branch for one on which it has
-//! signed nothing.
+//! and is never ahead of it. Only a change of branch is synced, because a node assumes that it has signed nothing on
+//! any later branch.
 
 use crate::{config::LAST_SIGNED, error::Error, store::Syncs};
 use std::{
@@ -14,6 +14,7 @@ use std::{
 };
 use taonet_consensus::LogPosition;
 
+/// The file `last-signed`, and the position that it holds.
 pub(crate) struct LastSigned {
     path: PathBuf,
     /// Opened at the first write.

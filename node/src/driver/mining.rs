@@ -80,6 +80,7 @@ impl Driver {
         let started = if agreement.step() == Step::Waiting { head.height } else { agreement.height() };
         let highest = self.replica.peer_heights().map(|(_, height)| height).max().unwrap_or(0);
         let branch = self.config.network.branch;
+
         ControlStatus { control, clock_ms: control.clock(now), head, started, highest, branch }
     }
 
@@ -94,6 +95,7 @@ impl Driver {
         }
         self.check_may_mine()?;
         self.replica.check_mining(&DEVELOPMENT_KEYS)?;
+
         self.mining = Some(Mining::new(until, validators, progress, self.replica.store()));
         Ok(())
     }
@@ -104,23 +106,28 @@ impl Driver {
         let Some(mining) = &mut self.mining else { return false };
         let head = self.replica.head();
         let authorities = self.replica.peer_heights().filter(|(peer, _)| head.authorities.power(peer) > 0);
-        mining.client.is_closed() || !mining.followers.are_behind(authorities, head.height, Instant::now())
+        mining.client.is_closed()
+            || !mining.peer_progress.are_behind(authorities, head.height, Instant::now())
     }
 
     /// Mines the next block, and stops mining when the goal is reached.
     pub(super) async fn mine(&mut self) -> Result<(), Error> {
+        // `self.mining` is put back below, unless this block is the last.
         let Some(mut mining) = self.mining.take() else { return Ok(()) };
+
         let mut out = Vec::new();
         let mined = self.replica.mine(self.clock.now(), &DEVELOPMENT_KEYS, &mut out);
         let committed = out.iter().find_map(|outgoing| match outgoing {
             Outgoing::Committed(committed) => Some(Arc::clone(committed)),
             _ => None,
         });
+
         self.check_invariants()?;
         self.carry_out(out, Origin::Driver).await?;
         if let Some(committed) = &committed {
             mining.count(committed, self.replica.store());
         }
+
         if mined.is_ok() && !mining.is_over(self.replica.store()) {
             if mining.blocks.is_multiple_of(REPEAT_INTERVAL) {
                 self.repeat_weights(&mining).await?;
@@ -128,6 +135,8 @@ impl Driver {
             self.mining = Some(mining);
             return Ok(());
         }
+
+        // The goal is reached, the client is gone, or no block could be mined.
         let mut out = Vec::new();
         self.replica.finish_mining(self.clock.now(), &mut out);
         self.carry_out(out, Origin::Driver).await?;
@@ -139,6 +148,7 @@ impl Driver {
     async fn repeat_weights(&mut self, mining: &Mining) -> Result<(), Error> {
         let height = self.replica.head().height;
         let genesis = settings(self.replica.store()).genesis;
+
         for &account in &mining.validators {
             let calls = repeated_weights(self.replica.store(), height, &account);
             for call in calls.into_iter().filter_map(Inner::new) {
@@ -148,6 +158,7 @@ impl Driver {
                 let signer = key.account();
                 let call = Call::DevImpersonate { account, call };
                 let nonce = self.replica.mempool().next_nonce(self.replica.store(), &signer);
+
                 let body = Body {
                     signer,
                     nonce,
@@ -157,6 +168,7 @@ impl Driver {
                     tip: Tao::ZERO,
                     call,
                 };
+
                 // Drop the broadcast of the transaction: the peers will receive it as part of the next block.
                 let mut out = Vec::new();
                 self.replica.step(
@@ -174,18 +186,25 @@ impl Driver {
 
 /// The height of each peer, and when the peer reached that height.
 #[derive(Default)]
-struct Followers(BTreeMap<NodeId, (u64, Instant)>);
+struct PeerProgress(BTreeMap<NodeId, (u64, Instant)>);
 
-impl Followers {
+impl PeerProgress {
     /// Records the current heights of the peers. Returns whether one of them is far below `height`, but is still making
     /// progress.
     fn are_behind(&mut self, peers: impl Iterator<Item = (NodeId, u64)>, height: u64, now: Instant) -> bool {
-        let since =
-            |peer, at| self.0.get(&peer).filter(|(before, _)| *before == at).map_or(now, |(_, since)| *since);
-        self.0 = peers.map(|(peer, at)| (peer, (at, since(peer, at)))).collect();
-        self.0
-            .values()
-            .any(|&(at, since)| height.saturating_sub(at) > LEAD_BLOCKS && now < since + STALL_TIME)
+        let mut current = BTreeMap::new();
+        for (peer, peer_height) in peers {
+            let since = match self.0.get(&peer) {
+                Some(&(earlier_height, since)) if earlier_height == peer_height => since,
+                _ => now,
+            };
+            current.insert(peer, (peer_height, since));
+        }
+        self.0 = current;
+
+        self.0.values().any(|&(peer_height, since)| {
+            height.saturating_sub(peer_height) > LEAD_BLOCKS && now < since + STALL_TIME
+        })
     }
 }
 
@@ -199,7 +218,7 @@ pub(super) struct Mining {
     epochs: u64,
     client: mpsc::Sender<proto::Mined>,
     reported: Instant,
-    followers: Followers,
+    peer_progress: PeerProgress,
 }
 
 impl Mining {
@@ -211,8 +230,8 @@ impl Mining {
     ) -> Mining {
         let emission = issuance(state).block_emission;
         let reported = Instant::now();
-        let followers = Followers::default();
-        Mining { until, validators, emission, blocks: 0, epochs: 0, client, reported, followers }
+        let peer_progress = PeerProgress::default();
+        Mining { until, validators, emission, blocks: 0, epochs: 0, client, reported, peer_progress }
     }
 
     /// Counts a mined block, and sometimes reports to the client; a slow client misses some reports.
@@ -222,11 +241,13 @@ impl Mining {
         if self.emission.is_zero() {
             self.emission = issuance(state).block_emission;
         }
+
         if let Until::Epochs(epochs) = &self.until {
             let subnet = epochs.netuid;
             let ran = |event: &&Event| matches!(event, Event::EpochRan { netuid, .. } if u32::from(*netuid) == subnet);
             self.epochs += committed.events.iter().filter(ran).count() as u64;
         }
+
         if self.reported.elapsed() >= REPORT_INTERVAL {
             self.reported = Instant::now();
             let _ = self.client.try_send(self.progress(committed, false));
@@ -271,14 +292,14 @@ mod tests {
 
     #[test]
     fn mining_waits_for_a_peer_that_is_far_behind_while_it_makes_progress() {
-        let mut followers = Followers::default();
+        let mut peer_progress = PeerProgress::default();
         let start = Instant::now();
         let head = LEAD_BLOCKS + 10;
         for (stalls, slowest, waits) in
             [(0, 1, true), (1, 2, true), (2, 2, false), (3, 9, true), (3, 10, false)]
         {
             let peers = [(AccountId([1; 32]), head), (AccountId([2; 32]), slowest)];
-            assert_eq!(followers.are_behind(peers.into_iter(), head, start + STALL_TIME * stalls), waits);
+            assert_eq!(peer_progress.are_behind(peers.into_iter(), head, start + STALL_TIME * stalls), waits);
         }
     }
 }

@@ -1,6 +1,6 @@
-//! Tells the replica what only the driver knows about the node's past and its peers, and reports how a node comes back
-//! that has lost its database or missed a revert. The replica decides (`rejoin.rs` and `surroundings.rs` in
-//! `consensus/src/replica`).
+//! Helps a node to rejoin its network after it has lost its database or missed a revert. The replica makes the
+//! decisions (`rejoin.rs` and `surroundings.rs` in `consensus/src/replica`). This module gives it what only the driver
+//! knows about the node's past and its peers, and logs the progress.
 //!
 //! A node that has a block writes the file [`HAS_BLOCKS`] beside its database. If it later has the file but no block,
 //! it has lost its chain. If there is also nobody to ask, it refuses to start.
@@ -26,7 +26,7 @@ use tokio::sync::mpsc;
 pub(crate) struct Rejoin {
     /// The node's directory.
     dir: PathBuf,
-    /// Without `last_signed`, which the next field keeps up to date.
+    /// The replica's input, except for `last_signed`, which the next field keeps up to date.
     surroundings: Surroundings,
     last_signed: LastSigned,
     /// Asks for a move to a branch. The servers must take part in it, as in a revert.
@@ -72,7 +72,9 @@ impl Driver {
         let may_vote = self.replica.guard().is_open();
 
         if !self.has_no_blocks() {
-            if let Some(last) = self.replica.last_signed().filter(|_| self.replica.rejoining().is_some()) {
+            if let Some(last) = self.replica.last_signed()
+                && self.replica.rejoining().is_some()
+            {
                 tracing::warn!(
                     "the database ends at block {}, and does not have all that this key has signed, which was last \
                      at height {} of branch {}",
@@ -177,6 +179,7 @@ impl Driver {
         self.step(Incoming::Configured(self.rejoin.surroundings.peers.clone()), Origin::Driver).await
     }
 
+    /// Tells the replica that a peer is on another branch, and starts to follow that branch if the replica decides so.
     pub(super) async fn on_other_branch(&mut self, peer: NodeId, branch: u32) -> Result<(), Error> {
         self.step(Incoming::OtherBranch { peer, branch }, Origin::Driver).await?;
 

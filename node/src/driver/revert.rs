@@ -12,7 +12,7 @@ use taonet_consensus::{Incoming, Outgoing, Surroundings};
 use taonet_p2p::{Command, Event};
 use tokio::sync::oneshot;
 
-/// A move to another branch, whose writes are known.
+/// A move to another branch that has been prepared, but not yet written to the database.
 pub(super) struct Reverting {
     branch: u32,
     /// The mempool on the new branch.
@@ -64,7 +64,7 @@ impl Driver {
         Ok(self.config.network.branch.max(last_signed))
     }
 
-    /// Prepares to go on after the last block, on a branch on which the operator knows that nobody has signed.
+    /// Prepares to resume after the last block, on a branch on which the operator knows that nobody has signed.
     pub(super) fn prepare_to_resume(
         &mut self,
         block: BlockId,
@@ -88,7 +88,7 @@ impl Driver {
         self.prepare(difference, branch, waiting, reply);
     }
 
-    /// An error from sending the reply only means that the client has disconnected.
+    /// Schedules the move, or replies with the error. Sending the reply fails only if the client has disconnected.
     fn prepare<E: 'static>(
         &mut self,
         difference: Result<Difference, E>,
@@ -140,6 +140,7 @@ impl Driver {
     /// Moves the network to the branch of a new replica, and carries out the replica's first actions.
     pub(super) async fn join_branch(&mut self, out: Vec<Outgoing>) -> Result<(), Error> {
         self.command(Command::Branch(self.config.network.branch)).await;
+        // Discard the events from the old branch, until the network confirms the move.
         while !matches!(self.network.events.recv().await, Some(Event::Branch) | None) {}
 
         // The new replica does not know the peers yet.

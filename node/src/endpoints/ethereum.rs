@@ -7,7 +7,7 @@
 //! 2. A request costs the client nothing, but a contract call can take as long as executing a whole block. So contract
 //!    calls run one at a time, as *slow reads* ([`StateReader::read_slow`]). Searching the logs is a slow read too, and
 //!    so is reading a block or a receipt with many logs.
-//! 3. An argument is refused if the answer might be to another question than the client asks ([`arguments`]).
+//! 3. An argument that could be misunderstood is refused, so that no client gets a wrong answer ([`arguments`]).
 
 mod arguments;
 mod blocks;
@@ -91,15 +91,18 @@ pub(crate) fn is_method(name: &str) -> bool {
     ["eth_", "net_", "web3_", "debug_", "trace_", "txpool_"].iter().any(|prefix| name.starts_with(prefix))
 }
 
+/// The Ethereum endpoint. All ports and connections of a node share one.
 pub(crate) struct Endpoint {
     context: Arc<Context>,
     reader: Arc<StateReader>,
     history: Arc<History>,
     pub(crate) filters: Arc<Filters>,
+    /// Limits the number of messages that are answered at the same time.
     messages: Semaphore,
     /// Limits the number of messages that wait for a slow read. A quarter of [`MAX_MESSAGES`] therefore stays available
     /// for other requests, such as new transactions.
     slow: Semaphore,
+    /// Limits the same number for each IP address.
     addresses: AddressQueues,
 }
 
@@ -127,20 +130,30 @@ impl Endpoint {
         let bytes = to_bytes(body, MAX_MESSAGE_BYTES).await.map_err(|_| {
             RpcError::new(-32600, format!("the message is incomplete or exceeds {MAX_MESSAGE_BYTES} bytes"))
         })?;
+
+        // Wait for a turn before parsing, because a parsed message takes much more memory than its text.
         let _permits = (self.addresses.enter().await, self.messages.acquire().await);
         let (requests, is_batch) = parse(&String::from_utf8_lossy(&bytes), MAX_VALUES)?;
+
         let mut text = Vec::new();
         for request in requests {
-            text.extend(is_batch.then_some(if text.is_empty() { b'[' } else { b',' }));
-            let part = if text.len() < MAX_BATCH_BYTES {
-                Some(response(&request, self.answer(&request).await))
-            } else {
-                None
-            };
-            let part = part.filter(|part| text.len() + part.len() <= MAX_ANSWER_BYTES);
-            text.extend_from_slice(&part.unwrap_or_else(|| response(&request, Err(RpcError::too_long()))));
+            if is_batch {
+                text.push(if text.is_empty() { b'[' } else { b',' });
+            }
+
+            // Once the batch's answer is long, the remaining requests are not executed.
+            if text.len() < MAX_BATCH_BYTES {
+                let part = response(&request, self.answer(&request).await);
+                if text.len() + part.len() <= MAX_ANSWER_BYTES {
+                    text.extend_from_slice(&part);
+                    continue;
+                }
+            }
+            text.extend_from_slice(&response(&request, Err(RpcError::too_long())));
         }
-        text.extend(is_batch.then_some(b']'));
+        if is_batch {
+            text.push(b']');
+        }
         Ok(text)
     }
 
@@ -148,6 +161,7 @@ impl Endpoint {
     pub(crate) async fn answer(self: &Arc<Self>, request: &Value) -> Answer {
         let method = request["method"].as_str().unwrap_or_default();
         let params = &request["params"];
+
         match method {
             "eth_subscribe" | "eth_unsubscribe" => Err(RpcError::new(
                 -32601,
@@ -167,7 +181,10 @@ impl Endpoint {
                 let waiting = self.waiting(hash(take::<1>(params)?[0])?).await?;
                 self.read(method, params).await.map(|found| if found.is_null() { waiting } else { found })
             }
-            "eth_syncing" => take::<0>(params).map(|_| self.syncing())?.await,
+            "eth_syncing" => {
+                take::<0>(params)?;
+                self.syncing().await
+            }
             _ if METHODS.contains(&method) => self.read(method, params).await,
             _ => {
                 // When ethers sees these words, it does without the method.
@@ -185,6 +202,7 @@ impl Endpoint {
         if highest <= current.saturating_add(1) {
             return Ok(false.into());
         }
+
         let first = quantity(self.context.genesis.height);
         Ok(
             json!({ "startingBlock": first, "currentBlock": quantity(current), "highestBlock": quantity(highest) }),
@@ -195,20 +213,24 @@ impl Endpoint {
     async fn read(self: &Arc<Self>, method: &str, params: &Value) -> Answer {
         let request = Arc::new((Arc::clone(self), method.to_owned(), params.clone()));
         let client = CLIENT.try_with(|address| *address).ok().flatten();
+
         // Returns `None` if the read may not be slow, but would be.
         let read = move |view: &View<'_>, may_be_slow: bool| -> Answer<Option<Value>> {
             let (endpoint, method, params) = &*request;
             if !may_be_slow && endpoint.has_many_events(view, method, &params[0])? {
                 return Ok(None);
             }
-            endpoint.of_chain(&endpoint.chain(view)?, method, params, client).map(Some)
+            endpoint.answer_from_chain(&endpoint.chain(view)?, method, params, client).map(Some)
         };
+
+        // Try a normal read first. It gives up if the answer would have many events.
         if !SLOW.contains(&method) {
             let read = read.clone();
             if let Some(answer) = self.reader.read(move |view| Ok(read(view, false))).await?? {
                 return Ok(answer);
             }
         }
+
         let busy = |_| RpcError::new(-32005, "too many contract calls are waiting; try again later");
         let _waiting = self.slow.try_acquire().map_err(busy)?;
         Ok(self.reader.read_slow(move |view| Ok(read(view, true))).await??.unwrap_or_default())
@@ -232,22 +254,32 @@ impl Endpoint {
         Ok(count >= MANY_EVENTS)
     }
 
+    /// The blocks in a snapshot of the database. Fails if contracts are disabled on this network.
     fn chain<'a>(&'a self, view: &'a View<'a>) -> Answer<Chain<'a>> {
         chain_id(view).ok_or_else(|| RpcError::new(-32000, CallError::ContractsDisabled.to_string()))?;
         Ok(Chain { view, context: &self.context, head: view.head()? })
     }
 
+    /// Answers a method that only reads the chain or manages filters.
     #[allow(clippy::redundant_closure_for_method_calls, reason = "a method is bound to one lifetime")]
-    fn of_chain(&self, chain: &Chain<'_>, method: &str, params: &Value, client: Option<IpAddr>) -> Answer {
-        if let Some(value) = self.fact(chain, method) {
+    fn answer_from_chain(
+        &self,
+        chain: &Chain<'_>,
+        method: &str,
+        params: &Value,
+        client: Option<IpAddr>,
+    ) -> Answer {
+        if let Some(value) = self.answer_without_arguments(chain, method) {
             return take::<0>(params).map(|_| value);
         }
-        let only = || take::<1>(params).map(|[only]| only);
+
+        let only_argument = || take::<1>(params).map(|[only_argument]| only_argument);
         let install = |topic| self.filters.install(self.watch(chain, topic), client);
         let state =
             |block| -> Answer<_> { Ok(self.history.state(chain.view, chain.height(Block::any(block)?)?)?) };
+
         match method {
-            "web3_sha3" => Ok(hex_text(&keccak(&bytes(only()?)?).0).into()),
+            "web3_sha3" => Ok(hex_text(&keccak(&bytes(only_argument()?)?).0).into()),
             "eth_feeHistory" => fees::history(chain, params),
             "eth_call" | "eth_estimateGas" => {
                 simulation::answer(chain, &self.history, params, method != "eth_call")
@@ -268,21 +300,25 @@ impl Endpoint {
                 let index = slot(index)?;
                 Ok(hex_text(&storage(&state(block)?, owner, index).0).into())
             }
-            "eth_getTransactionByHash" => chain.with_transaction(hash(only()?)?, |one| one.transaction()),
-            "eth_getTransactionReceipt" => chain.with_transaction(hash(only()?)?, |one| one.receipt()),
-            "eth_getLogs" => Query::read(only()?)?.search(chain),
-            "eth_newFilter" => install(Topic::logs(only()?)?),
+            "eth_getTransactionByHash" => {
+                chain.with_transaction(hash(only_argument()?)?, |included| included.transaction())
+            }
+            "eth_getTransactionReceipt" => {
+                chain.with_transaction(hash(only_argument()?)?, |included| included.receipt())
+            }
+            "eth_getLogs" => Query::read(only_argument()?)?.search(chain),
+            "eth_newFilter" => install(Topic::logs(only_argument()?)?),
             "eth_newBlockFilter" => take::<0>(params).and_then(|_| install(Topic::BlockHashes)),
-            "eth_newPendingTransactionFilter" => install(self.accepted(only()?)?),
-            "eth_getFilterChanges" => self.filters.changes(chain, only()?),
-            "eth_getFilterLogs" => self.filters.logs(chain, only()?),
-            "eth_uninstallFilter" => self.filters.uninstall(only()?),
-            _ => of_block(chain, method, params),
+            "eth_newPendingTransactionFilter" => install(self.accepted(only_argument()?)?),
+            "eth_getFilterChanges" => self.filters.changes(chain, only_argument()?),
+            "eth_getFilterLogs" => self.filters.logs(chain, only_argument()?),
+            "eth_uninstallFilter" => self.filters.uninstall(only_argument()?),
+            _ => answer_about_block(chain, method, params),
         }
     }
 
-    /// The answer of a method without arguments.
-    fn fact(&self, chain: &Chain<'_>, method: &str) -> Option<Value> {
+    /// The answer of a method without arguments; `None` for all other methods.
+    fn answer_without_arguments(&self, chain: &Chain<'_>, method: &str) -> Option<Value> {
         Some(match method {
             "web3_clientVersion" => concat!("taonet/v", env!("CARGO_PKG_VERSION")).into(),
             "net_listening" => true.into(),
@@ -303,18 +339,25 @@ impl Endpoint {
 }
 
 /// The answer of a method whose first argument is a block; `null` if the chain has no such block.
-fn of_block(chain: &Chain<'_>, method: &str, params: &Value) -> Answer {
+fn answer_about_block(chain: &Chain<'_>, method: &str, params: &Value) -> Answer {
     let block = if method.contains("Hash") { Block::hashed(&params[0]) } else { Block::any(&params[0]) };
+
+    // A transaction or an uncle by its index. This chain has no uncles.
     if method.ends_with("AndIndex") {
         let index: usize = number(take::<2>(params)?[1])?;
         let is_uncle = method.starts_with("eth_getUncle");
-        let show =
-            |all: &[Included<'_>]| all.get(index).filter(|_| !is_uncle).map(Included::transaction).into();
+        let show = |all: &[Included<'_>]| match all.get(index) {
+            Some(included) if !is_uncle => included.transaction(),
+            _ => Value::Null,
+        };
         return chain.with_transactions(block?, show);
     }
+
     if method.starts_with("eth_getBlockBy") {
         return chain.block(block?, Some(flag(take::<2>(params)?[1])?));
     }
+
+    // The remaining methods take only the block: its receipts, its number of uncles, or its number of transactions.
     take::<1>(params)?;
     chain.with_transactions(block?, |all| match method {
         "eth_getBlockReceipts" => all.iter().map(Included::receipt).collect(),

@@ -8,10 +8,10 @@ use tokio_tungstenite::tungstenite::Bytes;
 /// The maximum number of requests in a batch.
 const MAX_BATCH: usize = 1_024;
 
-/// The public network's message for a refused transaction.
+/// Substrate's message for a refused transaction.
 pub(crate) const REFUSED: &str = "Invalid Transaction";
 
-/// Logs how the node reads an irregular request. Each text is logged once, so that no client can fill the log.
+/// Logs how the node interprets an irregular request. Each text is logged once, so that no client can fill the log.
 pub(crate) fn note(text: &'static str) {
     static LOGGED: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
     if locked(&LOGGED).insert(text) {
@@ -36,7 +36,7 @@ impl RpcError {
         RpcError { code, message: message.into(), data: None, is_terse_refusal: false, retry_after: None }
     }
 
-    /// A transaction is refused. As on the public network, the message does not say why.
+    /// A transaction is refused. As on mainnet, the message does not say why.
     pub(crate) fn refusal(reason: String) -> RpcError {
         RpcError { is_terse_refusal: true, ..RpcError::new(1010, REFUSED).with_data(reason) }
     }
@@ -66,8 +66,10 @@ impl RpcError {
     pub(crate) fn to_json(&self) -> Value {
         let mut error = json!({ "code": self.code, "message": self.message });
         if let Some(data) = &self.data {
-            let limited = |seconds| json!({ "reason": data, "retry_after": seconds });
-            error["data"] = self.retry_after.map_or_else(|| data.as_str().into(), limited);
+            error["data"] = match self.retry_after {
+                Some(seconds) => json!({ "reason": data, "retry_after": seconds }),
+                None => data.as_str().into(),
+            };
         }
         error
     }
@@ -90,6 +92,7 @@ pub(crate) fn describe(error: &ApiError) -> String {
     format!("{}: {}. {}", error.name, error.sentence.trim_end_matches('.'), error.remedy)
 }
 
+/// The result of a JSON-RPC method.
 pub(crate) type Answer<T = Value> = Result<T, RpcError>;
 
 /// Bytes as text: `0x` and hex digits.
@@ -99,12 +102,14 @@ pub(crate) fn hex_text(bytes: &[u8]) -> String {
 
 /// The requests of a message, and whether they are a batch.
 pub(crate) fn parse(text: &str, max_values: usize) -> Answer<(Vec<Value>, bool)> {
+    // Counting separators bounds the number of values before any memory is spent on parsing.
     if text.bytes().filter(|byte| matches!(byte, b'[' | b'{' | b',' | b':')).count() > max_values {
         return Err(RpcError::new(
             -32700,
             format!("Parse error: the message has more than {max_values} values"),
         ));
     }
+
     match serde_json::from_str(text) {
         Ok(Value::Array(requests)) if (1..=MAX_BATCH).contains(&requests.len()) => Ok((requests, true)),
         Ok(request @ Value::Object(_)) => Ok((vec![request], false)),
@@ -113,18 +118,21 @@ pub(crate) fn parse(text: &str, max_values: usize) -> Answer<(Vec<Value>, bool)>
     }
 }
 
+/// Encodes the response to a request.
 pub(crate) fn response(request: &Value, answer: Answer) -> Bytes {
     let mut response = json!({ "jsonrpc": "2.0", "id": request["id"] });
     match answer {
         Ok(result) => response["result"] = result,
         Err(error) => {
             response["error"] = error.to_json();
+
             // Versions 9 and 10 of the Bittensor SDK ignore errors from this method, and show a default value such as a
             // balance of 0. They fail only if they cannot decode the result. To make them fail, add an invalid result,
             // although JSON-RPC forbids a response with both a result and an error.
             if request["method"] == "state_getStorageAt" {
                 response["result"] = "error".into();
             }
+
             // For this method, the same versions show only `message`. For a watched extrinsic, they show both fields.
             if request["method"] == "author_submitExtrinsic" && error.is_terse_refusal {
                 response["error"]["message"] =
@@ -135,6 +143,7 @@ pub(crate) fn response(request: &Value, answer: Answer) -> Bytes {
     response.to_string().into()
 }
 
+/// Encodes a notification of a subscription.
 pub(crate) fn notification(method: &str, subscription: &str, result: Value) -> Bytes {
     let params = json!({ "subscription": subscription, "result": result });
     json!({ "jsonrpc": "2.0", "method": method, "params": params }).to_string().into()

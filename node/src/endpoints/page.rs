@@ -54,11 +54,14 @@ pub async fn serve(
     api: impl AsyncFn(Request) -> Result<String, ApiError>,
 ) {
     let handle = async |request: HttpRequest| {
-        let file = files.iter().find(|file| request.method() == "GET" && request.uri().path() == file.0);
-        check(&request, file.is_none().then_some(token))?;
+        // Static files need no token.
+        let file = files.iter().find(|(path, ..)| request.method() == "GET" && request.uri().path() == *path);
+        let needed_token = if file.is_none() { Some(token) } else { None };
+        check(&request, needed_token)?;
         if let Some((_, kind, text)) = file {
             return Ok(response(StatusCode::OK, kind, (*text).to_owned()));
         }
+
         let _protected = protect(&request);
         let answer = api(Request {
             method: request.method().to_string(),
@@ -68,18 +71,22 @@ pub async fn serve(
         });
         Ok(response(StatusCode::OK, JSON, answer.await?))
     };
+
     protocol::serve(listener, REQUEST_TIME, async |request| handle(request).await.unwrap_or_else(refusal))
         .await;
 }
 
+/// Refuses requests from pages of other sites, and requests without the `token` if one is needed.
 fn check(request: &HttpRequest, token: Option<&str>) -> Result<(), ApiError> {
     let remedy = "Open the complete URL that `taonet page` prints.";
     let header = |name| request.headers().get(name).map(header::HeaderValue::as_bytes);
+
     let is_own = |origin: &[u8]| origin == [b"http://", header(HOST).unwrap_or_default()].concat();
     if !header(ORIGIN).is_none_or(is_own) || Guard::new(None, true).check_upgrade(request).is_err() {
         let sentence = "a page of another site cannot use this network";
         return Err(ApiError::new(Code::PolicyViolation, "ForeignName", sentence, remedy));
     }
+
     let no_token =
         |_| ApiError::new(Code::NotAuthorized, "TokenNeeded", "the token is wrong or missing", remedy);
     Guard::new(token, true).check_upgrade(request).map_err(no_token)

@@ -35,7 +35,7 @@ impl Branches {
         }
     }
 
-    /// An error from sending the reply only means that the client has disconnected.
+    /// Carries out a client's request. Sending the reply fails only if the client has disconnected.
     async fn answer(&self, request: BranchRequest) {
         match request {
             BranchRequest::Revert { revert, reply } => drop(reply.send(self.revert(revert).await)),
@@ -47,17 +47,19 @@ impl Branches {
         self.shared.context.check_new_branch(revert.branch)?;
 
         let branch = Branch { number: revert.branch, first_height: revert.checkpoint.head.height };
-        let reverted = self.begin::<Error>(branch, |reply| Request::Revert { revert, reply }).await?;
+        let reverted = self.switch_to::<Error>(branch, |reply| Request::Revert { revert, reply }).await?;
         reverted.map_err(|error| rpc::broken_checkpoint(&error))
     }
 
+    /// Resumes the chain after a lost quorum, or only checks the request if it names no branch. Returns the latest
+    /// branch that the node knew before.
     async fn resume(&self, request: Resume) -> Result<u32, ApiError> {
         let block = request.block;
         let latest = self.shared.context.ask(|reply| Request::CheckResume { block, reply }).await??;
         let Some(number) = request.branch else { return Ok(latest) };
 
         let branch = Branch { number, first_height: request.height };
-        self.begin(branch, |reply| Request::Resume { block, branch: number, reply }).await??;
+        self.switch_to(branch, |reply| Request::Resume { block, branch: number, reply }).await??;
         tracing::warn!(
             "an operator has resumed the chain after block {}, on branch {number}",
             request.height
@@ -68,11 +70,14 @@ impl Branches {
     /// Follows the peers to the branch with this number, unless the node is there already.
     async fn follow(&self, number: u32) {
         let context = &self.shared.context;
-        let present = context.network().branch;
+        let current = context.network().branch;
+
+        if number == current {
+            return;
+        }
 
         // A node goes back only if it has nothing to lose. That may have changed while the request was waiting.
-        let may_go_back = async || context.read_replica(|replica| replica.is_blank()).await == Ok(true);
-        if number == present || number < present && !may_go_back().await {
+        if number < current && context.read_replica(|replica| replica.is_blank()).await != Ok(true) {
             return;
         }
 
@@ -81,7 +86,8 @@ impl Branches {
         );
         let genesis = Box::new(context.genesis.clone());
         let branch = Branch { number, first_height: genesis.height };
-        let followed = self.begin(branch, |reply| Request::Follow { genesis, branch: number, reply }).await;
+        let followed =
+            self.switch_to(branch, |reply| Request::Follow { genesis, branch: number, reply }).await;
 
         // The outer error means that the node is stopping.
         if let Ok(Err(error)) = followed {
@@ -91,7 +97,7 @@ impl Branches {
 
     /// Lets the driver move to a branch, and tells the servers. Meanwhile the reads of clients wait, so that no answer
     /// mixes two branches. After the inner error, which is the driver's, nothing has changed.
-    async fn begin<E>(
+    async fn switch_to<E>(
         &self,
         branch: Branch,
         request: impl FnOnce(oneshot::Sender<Result<(), E>>) -> Request,

@@ -1,13 +1,14 @@
-//! Keeps a joined node with its network. The mode and the clock come from its peers, as for any node that was away.
+//! Keeps a node that has joined somebody else's network (`taonet start --join`) connected to that network. It gets the
+//! mode of block production and the clock from its peers, like any node that was offline.
 //!
 //! Rules:
-//! 1. The node asks the network's own nodes in turn. It tells each where it listens, and dials every node that it hears
-//!    of. It stores the list, so that it also starts while the node is down through which it has joined.
-//! 2. It has no checkpoints. So when one of those nodes has a chain on a later branch, it drops its own and
+//! 1. The node asks the owner's nodes in turn. It tells each where it listens, and dials every node that it hears of.
+//!    It stores the list, so that it can start even if the node through which it joined is down.
+//! 2. It has no checkpoints. So when one of the owner's nodes has a chain on a later branch, it drops its own chain and
 //!    fetches that one.
-//! 3. A network that has been started anew from a state file has another history on the same branch. The node then
-//!    starts again with an empty database. It dials only after its first question, so that it mixes no histories.
-//!    So it does if the owner has begun a new chain.
+//! 3. If the owner restarts the network from a state file or begins a new chain, the same branch has another history.
+//!    The node then starts again with an empty database. It dials only after its first question, so that it never mixes
+//!    two histories.
 //! 4. A dropped chain is kept ([`OldChains`]), because it may be the only copy.
 
 use crate::{
@@ -32,17 +33,18 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// How long a node may take to answer.
 const ANSWER_TIME: Duration = Duration::from_secs(5);
 
-/// Moves the database of a stopped node aside, and notes what the next one will hold (rule 3).
+/// Moves the database of a stopped node aside, and saves the team of the network that it will sync from next.
 pub(crate) fn start_afresh(config: &Config, team: &Team) -> Result<(), Error> {
     let database = config.database();
     let failed = |error: io::Error| Error::storage(&database, error);
 
-    for note in [HAS_BLOCKS, LAST_SIGNED] {
-        match fs::remove_file(config.dir.join(note)) {
+    for marker in [HAS_BLOCKS, LAST_SIGNED] {
+        match fs::remove_file(config.dir.join(marker)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(failed(error)),
             _ => {}
         }
     }
+
     OldChains::beside(&database).move_database(&config.genesis)?;
     team.save(&config.dir).map_err(failed)
 }
@@ -58,17 +60,18 @@ pub(crate) struct Follower {
 }
 
 impl Follower {
-    /// Runs until the database is outdated (rule 3), and returns the new contents of the node's file. `p2p_port` is
-    /// where the node listens for peers.
+    /// Runs until the network has been started anew, and returns the new contents of `team.toml`. `p2p_port` is where
+    /// the node listens for peers.
     pub(crate) async fn follow(&self, p2p_port: u16) -> Result<Team, Error> {
         let mut team = Team::load(&self.dir)?.unwrap_or_default();
         let joined = team.joined.clone().unwrap_or_default();
         let mut turn = 0;
         let mut failures = 0;
         let access = Access { token: joined.token.clone(), ca: joined.ca.clone(), insecure: joined.insecure };
+
         loop {
-            let all = urls(&team, &joined);
-            let url = &all[turn % all.len()];
+            let node_urls = urls(&team, &joined);
+            let url = &node_urls[turn % node_urls.len()];
             match self.ask(&access.lazy(url).map_err(Error::Access)?, p2p_port).await {
                 Ok(Some((answer, branch))) => {
                     let members = Member::all_of(&answer, url);
@@ -78,16 +81,19 @@ impl Follower {
                         );
                         return Ok(Team { instance: answer.instance, members, ..team });
                     }
+
                     if members != team.members {
                         team.members = members;
                         team.save(&self.dir).map_err(|error| Error::storage(&self.dir, error))?;
                     }
+
                     if branch > self.context.network().branch {
                         // If the queue is full, the node is already moving.
                         let _ = self.branches.try_send(branch);
                     }
                     failures = 0;
                 }
+                // Another genesis is fatal only at the address through which this node has joined.
                 Ok(None) if *url == joined.address => {
                     let remedy = "to join that one, run `taonet start --join` again";
                     let sentence = format!("{url} runs another network now");
@@ -95,8 +101,9 @@ impl Follower {
                 }
                 Ok(None) => {}
                 Err(error) => {
+                    // Warn once, when all nodes have failed in a row.
                     failures += 1;
-                    if failures == all.len() {
+                    if failures == node_urls.len() {
                         tracing::warn!(
                             "none of the network's nodes answers, so this one waits; if they have moved, run \
                              `taonet start --join` with their new address; {url}: {error}"
@@ -104,6 +111,7 @@ impl Follower {
                     }
                 }
             }
+
             self.dial(&team.members).await;
             turn += 1;
             sleep(PAUSE).await;
@@ -125,6 +133,7 @@ impl Follower {
             let leading = own_facts.filter(|facts| facts.has_blocks() || facts.may_vote);
             Ok(Some((team, leading.map_or(0, |facts| facts.branch))))
         };
+
         let late = |_| ApiError::not_found(format!("no answer in {ANSWER_TIME:?}"), "Ask another node.");
         timeout(ANSWER_TIME, both).await.map_err(late)?
     }
@@ -143,10 +152,10 @@ impl Follower {
     }
 }
 
-/// The URLs of the network's own nodes. The first is that through which this node has joined.
+/// The URLs of the owner's nodes. The first is the one through which this node has joined.
 fn urls(team: &Team, joined: &Joined) -> Vec<String> {
     let scheme = if joined.address.starts_with("https") { "https" } else { "http" };
-    let own = team.members.iter().filter(|one| one.api_port != 0);
-    let others = own.map(|one| format!("{scheme}://{}:{}", one.host, one.api_port));
+    let own = team.members.iter().filter(|member| member.api_port != 0);
+    let others = own.map(|member| format!("{scheme}://{}:{}", member.host, member.api_port));
     [joined.address.clone()].into_iter().chain(others.filter(|url| *url != joined.address)).collect()
 }

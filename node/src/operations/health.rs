@@ -1,8 +1,9 @@
-//! Decides whether a network is well. `taonet status`, `/health`, the metric `taonet_well`, the log, `taonet top` and
-//! the page all show the result of one function, [`HealthSnapshot::verdict`].
+//! Decides whether a network is healthy. `taonet status`, `/health`, the metric `taonet_well`, the log, `taonet top`
+//! and the web page all show the result of one function, [`HealthSnapshot::verdict`].
 //!
-//! Each node tells its [`Facts`]. A node asks its peers for theirs (`monitor.rs`). The command line asks the nodes of
-//! its network itself, and adds what only their folders and processes tell ([`Recorded`]).
+//! Each node reports its own [`Facts`]. A [`HealthSnapshot`] collects the facts of several nodes: a node asks its peers
+//! (`monitor.rs`), and the command line asks the nodes of its network directly. The command line also adds what it
+//! reads from their folders and processes ([`Recorded`]). The [`Verdict`] lists each [`Problem`] with a way to fix it.
 
 mod absences;
 mod facts;
@@ -27,18 +28,19 @@ pub use snapshot::{HealthSnapshot, Member, Process, Recorded};
 use crate::{Error, config::DATABASE_NAME, system::files};
 use std::{fs, io::ErrorKind, path::Path};
 
-/// The paths at which a node's API serves an encoded [`HealthSnapshot`]: with its own facts, and with its peers' too.
+/// The paths at which a node's API serves an encoded [`HealthSnapshot`]. The first has only the node's own facts, and
+/// the second also those of its peers.
 pub(crate) const FACTS_PATHS: [&str; 2] = ["/health/own-facts", "/health/all-facts"];
 
-/// The file in the folder of a node whose last run has ended because it cannot go on with its database.
+/// A marker file in a node's folder. It exists if the node's last run ended because its database is unusable.
 const NEEDS_SYNC: &str = "needs-sync";
 
-/// Whether the node in this folder has ended because it cannot go on with its database.
+/// Whether the node in this folder exited because its database is unusable.
 pub fn needs_sync(dir: &Path) -> bool {
     dir.join(NEEDS_SYNC).exists()
 }
 
-/// Keeps [`needs_sync`] true. `end` is the error with which the node ends, and `None` when it starts.
+/// Updates the marker file of [`needs_sync`]. `end` is the error with which the node exits, or `None` when it starts.
 pub(crate) fn note_end(dir: &Path, end: Option<&Error>) {
     let file = dir.join(NEEDS_SYNC);
     let noted = match end {
@@ -50,6 +52,7 @@ pub(crate) fn note_end(dir: &Path, end: Option<&Error>) {
         None if file.exists() => fs::remove_file(&file),
         None => Ok(()),
     };
+
     if let Err(error) = noted
         && error.kind() != ErrorKind::NotFound
     {

@@ -72,17 +72,21 @@ pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, Error> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(NodeFaults::default()),
         text => text.map_err(|error| Error::config(&file, error, "make it readable for this user"))?,
     };
+
     if !genesis.is_dev() {
         let sentence = "link faults exist on development networks only";
         let remedy = "remove the file, or use the genesis of a development network";
         return Err(Error::config(&file, sentence, remedy));
     }
+
     let remedy = "correct the file, or remove it to run without link faults";
     let invalid = |error: &dyn ToString| Error::config(&file, error.to_string(), remedy);
     let LinksFile { seed, link } = read_toml(&text, &[]).map_err(|(message, span)| {
         Error::config_at(&file, span.map(|span| line_at(&text, span.start)), message, remedy)
     })?;
     crate::old_names::note_passage(&text, &file);
+
+    // `FaultControl` checks that the values are within their limits.
     let link_faults = link_faults(seed, link).map_err(|error| invalid(&error))?;
     FaultControl::new(link_faults.clone()).map_err(|error| invalid(&error))?;
     Ok(link_faults)
@@ -97,6 +101,7 @@ pub fn save(dir: &Path, link_faults: &NodeFaults) -> io::Result<()> {
             _ => Ok(()),
         };
     }
+
     let entries = LinksFile { seed: link_faults.seed, link: entries(link_faults).collect() };
     files::replace(&file, toml::to_string(&entries).map_err(io::Error::other)?.as_bytes())
 }
@@ -122,6 +127,7 @@ fn link_faults(seed: u64, entries: Vec<LinkEntry>) -> Result<NodeFaults, ApiErro
         let delay = Link::delay(entry.latency_ms.into(), entry.jitter_ms.into());
         Ok((peer, Link { status: entry.status, loss_ppm: entry.loss_ppm, ..delay }))
     };
+
     Ok(NodeFaults { seed, links: entries.into_iter().map(link).collect::<Result<_, ApiError>>()? })
 }
 
@@ -129,9 +135,10 @@ fn link_faults(seed: u64, entries: Vec<LinkEntry>) -> Result<NodeFaults, ApiErro
 pub fn to_proto(link_faults: &NodeFaults) -> proto::LinkConditions {
     let link = |entry: LinkEntry| {
         let LinkEntry { peer, status, latency_ms, jitter_ms, loss_ppm } = entry;
-        let status = STATUSES.iter().position(|one| *one == status).unwrap_or_default() as i32;
+        let status = STATUSES.iter().position(|known| *known == status).unwrap_or_default() as i32;
         proto::LinkCondition { peer, status, latency_ms, jitter_ms, loss_ppm }
     };
+
     proto::LinkConditions { seed: link_faults.seed, links: entries(link_faults).map(link).collect() }
 }
 
@@ -145,6 +152,7 @@ pub fn from_proto(message: &proto::LinkConditions) -> Result<NodeFaults, ApiErro
         let proto::LinkCondition { peer, latency_ms, jitter_ms, loss_ppm, .. } = link.clone();
         Ok(LinkEntry { peer, status, latency_ms, jitter_ms, loss_ppm })
     };
+
     link_faults(message.seed, message.links.iter().map(entry).collect::<Result<_, ApiError>>()?)
 }
 

@@ -2,7 +2,7 @@
 //!
 //! | subject | modules |
 //! |---|---|
-//! | whether a network is well, logs and metrics | [`health`], [`telemetry`] |
+//! | whether a network is healthy, logs and metrics | [`health`], [`telemetry`] |
 //! | what an account has sent, and what was refused | [`calls`], [`refusals`] |
 //! | simulated faults, between nodes and for single neurons | [`links`], [`neuron_links`] |
 //! | a network that other computers may join | [`team`], [`follower`] |

@@ -1,8 +1,8 @@
-//! The transactions that a node has refused or dropped. No block has them, and many programs hide these errors.
+//! The transactions that a node has refused or dropped. They are in no block, and many programs hide these errors.
 //!
 //! Rules:
 //! 1. A node remembers the last 2,048 in its memory, and fewer if they are large. It forgets them when it stops or
-//!    reverts, and it says from which block on it knows them all.
+//!    reverts, and it reports the block from which its list is complete.
 //! 2. If a signer repeats a call and gets the same error, that is one entry with a count.
 //! 3. A development node also logs them, and the transactions that fail in a block. `taonet up` shows the lines of a
 //!    program that does not start. Repetitions get a line after the next block, and then whenever they have doubled.
@@ -52,45 +52,48 @@ pub fn name_signers(namer: impl Fn(&AccountId) -> Option<String> + Send + Sync +
 pub(crate) struct Refusal {
     pub(crate) transaction: Arc<Transaction>,
     pub(crate) error: ApiError,
+    /// Whether the mempool had accepted it, and dropped it later.
     pub(crate) is_dropped: bool,
-    /// The blocks that were next at the first and at the last time.
+    /// The height of the next block at the first and at the last refusal.
     pub(crate) block: u64,
     pub(crate) last_block: u64,
     pub(crate) count: u32,
-    /// The count that the log has.
+    /// The count at the time of its last line in the log.
     logged: u32,
 }
 
 /// What a node has refused and dropped.
 pub(crate) struct Refusals {
     is_logged: bool,
-    kept: Mutex<Kept>,
+    kept: Mutex<Entries>,
 }
 
 #[derive(Default)]
-struct Kept {
+struct Entries {
     entries: VecDeque<Refusal>,
     bytes: usize,
-    /// No entry of this block or a later one is missing.
+    /// The list is complete from this block on.
     from: u64,
     /// Whether an entry was repeated since the last block.
     has_repeats: bool,
 }
 
 impl Refusals {
-    /// An empty record that begins at the block `from`.
+    /// An empty list that begins at the block `from`.
     pub(crate) fn new(from: u64, is_logged: bool) -> Refusals {
-        Refusals { is_logged, kept: Mutex::new(Kept { from, ..Kept::default() }) }
+        Refusals { is_logged, kept: Mutex::new(Entries { from, ..Entries::default() }) }
     }
 
-    /// The record of a node that starts with the block `head`. An earlier run may have refused calls after that block.
+    /// The empty list of a node that starts with the block `head`.
     pub(crate) fn at_start(head: u64, genesis: &Genesis) -> Refusals {
-        Refusals::new(head.saturating_add(1 + u64::from(head > genesis.height)), genesis.is_dev())
+        // An earlier run may have refused calls for the next block, so the list is complete only from the one after it.
+        let has_run_before = head > genesis.height;
+        Refusals::new(head.saturating_add(1 + u64::from(has_run_before)), genesis.is_dev())
     }
 
     /// Forgets everything, because the node begins another branch at the block `from`.
     pub(crate) fn restart(&self, from: u64) {
-        *locked(&self.kept) = Kept { from, ..Kept::default() };
+        *locked(&self.kept) = Entries { from, ..Entries::default() };
     }
 
     /// Notes and logs a transaction that was refused before `block`.
@@ -104,11 +107,14 @@ impl Refusals {
     pub(crate) fn note(&self, block: u64, transaction: &Transaction, error: &ApiError) -> bool {
         let kept = &mut *locked(&self.kept);
         let body = &transaction.body;
-        let last = kept.entries.iter_mut().rev().find(|old| old.transaction.body.signer == body.signer);
-        match last.filter(|old| old.is_repeated_by(&body.call, error)) {
-            Some(old) => {
-                old.count = old.count.saturating_add(1);
-                old.last_block = block;
+
+        // Only the signer's latest entry can be repeated.
+        let last =
+            kept.entries.iter_mut().rev().find(|earlier| earlier.transaction.body.signer == body.signer);
+        match last.filter(|earlier| earlier.is_repeated_by(&body.call, error)) {
+            Some(earlier) => {
+                earlier.count = earlier.count.saturating_add(1);
+                earlier.last_block = block;
                 kept.has_repeats = true;
                 false
             }
@@ -122,7 +128,7 @@ impl Refusals {
     /// Notes and logs the transactions that have left the mempool before `block`.
     pub(crate) fn dropped(&self, block: u64, all: Vec<(Transaction, Cause)>) {
         for (index, (transaction, cause)) in all.into_iter().enumerate() {
-            let error = explained(cause);
+            let error = error_of(cause);
             if self.is_logged && index < SHOWN_OF_BLOCK {
                 log(&format!("dropped before block {block}"), &transaction.body, &error);
             }
@@ -130,15 +136,17 @@ impl Refusals {
         }
     }
 
-    /// Logs the failed transactions of a block, and the repetitions before it (rule 3).
+    /// Logs the failed transactions of a block, and the refusals that were repeated before it.
     pub(crate) fn log_block(&self, committed: &Committed) {
         if !self.is_logged {
             return;
         }
+
         let repeated = locked(&self.kept).take_repeated();
         for Refusal { transaction, error, block, count, .. } in repeated {
             log(&format!("{count} times since block {block}"), &transaction.body, &error);
         }
+
         let block = &committed.block.block;
         let all = block.transactions.iter().zip(&committed.receipts);
         let failed = all.filter_map(|(transaction, receipt)| Some((transaction, receipt.result.err()?)));
@@ -147,20 +155,23 @@ impl Refusals {
         }
     }
 
-    /// The block at which the record begins, and the entries whose transactions are wanted, oldest first.
+    /// The block from which the list is complete, and the entries whose transactions are wanted, oldest first.
     pub(crate) fn list(&self, is_wanted: impl Fn(&Body) -> bool) -> (u64, Vec<Refusal>) {
         let kept = locked(&self.kept);
-        (kept.from, kept.entries.iter().filter(|one| is_wanted(&one.transaction.body)).cloned().collect())
+        (kept.from, kept.entries.iter().filter(|entry| is_wanted(&entry.transaction.body)).cloned().collect())
     }
 }
 
-impl Kept {
+impl Entries {
     fn push(&mut self, block: u64, transaction: Transaction, error: ApiError, is_dropped: bool) {
         let size = |transaction: &Transaction| transaction.size() + transaction.body.call.extra_memory();
         self.bytes += size(&transaction);
+
         let transaction = Arc::new(transaction);
         let entry = Refusal { transaction, error, is_dropped, block, last_block: block, count: 1, logged: 1 };
         self.entries.push_back(entry);
+
+        // Evict the oldest entries. The list is then complete only after their blocks.
         while self.entries.len() > MAX_KEPT || self.bytes > MAX_KEPT_BYTES {
             let Some(oldest) = self.entries.pop_front() else { break };
             self.bytes -= size(&oldest.transaction);
@@ -173,17 +184,21 @@ impl Kept {
         if !std::mem::take(&mut self.has_repeats) {
             return Vec::new();
         }
-        let doubled = self.entries.iter_mut().filter(|one| one.count / 2 >= one.logged);
-        let take = |one: &mut Refusal| {
-            one.logged = one.count;
-            one.clone()
-        };
-        doubled.take(SHOWN_OF_BLOCK).map(take).collect()
+
+        let mut repeated = Vec::new();
+        for entry in
+            self.entries.iter_mut().filter(|entry| entry.count / 2 >= entry.logged).take(SHOWN_OF_BLOCK)
+        {
+            entry.logged = entry.count;
+            repeated.push(entry.clone());
+        }
+        repeated
     }
 }
 
 impl Refusal {
-    /// Whether a refusal of `call` repeats this one (rule 2). A client encrypts its weights anew for each attempt.
+    /// Whether a refusal of `call` repeats this one. Timelocked commits are compared without their ciphertext, because
+    /// a client encrypts its weights anew for each attempt.
     fn is_repeated_by(&self, call: &Call, error: &ApiError) -> bool {
         let commit = |call: &Call| match *call {
             Call::CommitTimelockedWeights { netuid, mechanism, version, .. } => {
@@ -191,13 +206,15 @@ impl Refusal {
             }
             _ => None,
         };
+
         let own = &self.transaction.body.call;
         let is_same = own == call || commit(own).is_some_and(|own| Some(own) == commit(call));
         !self.is_dropped && self.error.name == error.name && is_same
     }
 }
 
-fn explained(cause: Cause) -> ApiError {
+/// The error that tells a client why the mempool has dropped its transaction.
+fn error_of(cause: Cause) -> ApiError {
     match cause {
         Cause::Invalid(error) => error.into(),
         Cause::Replaced => {
@@ -222,6 +239,7 @@ fn log(when: &str, body: &Body, error: &ApiError) {
     let subnet = arguments.get("netuid").filter(|netuid| netuid.is_u64());
     let subnet = subnet.map(|netuid| format!(" on subnet {netuid}")).unwrap_or_default();
     let arguments: String = arguments.to_string().chars().take(SHOWN_ARGUMENTS).collect();
+
     let signer = body.signer;
     let call = body.call.name();
     let name = NAMER.get().and_then(|name| name(&signer)).map(|name| format!("{name}, ")).unwrap_or_default();
@@ -229,6 +247,7 @@ fn log(when: &str, body: &Body, error: &ApiError) {
     tracing::info!("{name}{when}: {MARK}{signer}: {call}{subnet}: {error}: {sentence} | {arguments}");
 }
 
+/// Logs the refusal of a transaction that cannot be decoded.
 pub(crate) fn log_undecoded(error: &impl Display) {
     tracing::info!("{MARK}{UNKNOWN}: {error}");
 }
@@ -258,7 +277,7 @@ mod tests {
         for block in 1..=9 {
             assert_eq!(refusals.note(block, &commit("//Alice", block), &error), block == 1);
             refusals.note(block, &signed("//Bob", Call::Remark { bytes: vec![block as u8] }), &error);
-            logged.extend(locked(&refusals.kept).take_repeated().iter().map(|one| one.count));
+            logged.extend(locked(&refusals.kept).take_repeated().iter().map(|entry| entry.count));
         }
         assert_eq!(logged, [2, 4, 8]);
         assert!(refusals.note(9, &commit("//Alice", 9), &CallError::InvalidRevealRound.into()));

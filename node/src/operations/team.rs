@@ -1,13 +1,13 @@
-//! `team.toml`: the place of a node in a network that other computers may join. `taonet up --listen` and
+//! `team.toml`: the role of a node in a shared network, which other computers may join. `taonet up --listen` and
 //! `taonet start` write the file.
 //!
 //! Rules:
-//! 1. A *visitor* is whoever connects to the address `visitors`. That port serves the API without the methods that
-//!    control time and links, and the next port serves peers. The addresses of `node.toml` stay the owner's.
-//! 2. A node that has *joined* serves such an API on its own address too, because it takes its mode from its peers.
-//!    `follower.rs` keeps it with them.
-//! 3. Every node tells where the network's own nodes listen, and where the joined nodes do that are connected to it.
-//!    It notes the latter in [`GUESTS_FILE`], because they may have the chain after it has lost its own.
+//! 1. Remote clients (*visitors*) connect to the address `visitors`. That port serves the API without the methods that
+//!    control time and links, and the next port serves peers. The addresses in `node.toml` are for the owner.
+//! 2. A node that has *joined* somebody else's network is a guest there. It serves the restricted API on its own
+//!    address too, because it takes its mode from its peers. `follower.rs` keeps it connected.
+//! 3. Every node tells others the addresses of the owner's nodes, and of the guests that are connected to it. It saves
+//!    the guests' addresses in [`GUESTS_FILE`], because they may still have the chain after it has lost its own.
 
 use crate::{error::Error, proto, system::files};
 use serde::{Deserialize, Serialize};
@@ -28,18 +28,18 @@ pub const TEAM_FILE: &str = "team.toml";
 #[doc(hidden)]
 pub const GUESTS_FILE: &str = "guests";
 
-/// So many nodes that are away are remembered in [`GUESTS_FILE`].
+/// The number of disconnected guests that are remembered in [`GUESTS_FILE`].
 const ABSENT_GUESTS: usize = 64;
 
-/// The file.
+/// The contents of `team.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Team {
     /// Tells apart networks with one genesis, such as two that were started from one state file.
     pub instance: String,
-    /// The address of the API for visitors (rule 1).
+    /// The address of the restricted API for remote clients.
     pub visitors: Option<SocketAddr>,
-    /// Set if this node has joined the network of others (rule 2).
+    /// Set if this node has joined a network that somebody else runs.
     pub joined: Option<Joined>,
     /// The nodes.
     pub members: Vec<Member>,
@@ -90,7 +90,7 @@ impl Team {
         files::replace(&dir.join(TEAM_FILE), toml::to_string(self).map_err(io::Error::other)?.as_bytes())
     }
 
-    /// The address on which the nodes of visitors connect (rule 1).
+    /// The address on which guest nodes connect as peers: the port after that of the visitors' API.
     pub(crate) fn peers_address(&self) -> Option<SocketAddr> {
         self.visitors.map(|api| SocketAddr::new(api.ip(), api.port().saturating_add(1)))
     }
@@ -98,13 +98,20 @@ impl Team {
     /// Adds the visitors' IP address to the addresses of a server, with the same ports.
     pub(crate) fn opened(&self, own: &[SocketAddr]) -> Vec<SocketAddr> {
         let Some(ip) = self.visitors.map(|api| api.ip()) else { return own.to_vec() };
-        let open = |one: &SocketAddr| match one.ip() {
-            old if old == ip || old.is_unspecified() => vec![*one],
-            // The address 0.0.0.0 includes the others, and cannot be bound beside them.
-            _ if ip.is_unspecified() => vec![SocketAddr::new(ip, one.port())],
-            _ => vec![*one, SocketAddr::new(ip, one.port())],
-        };
-        own.iter().flat_map(open).collect()
+
+        let mut addresses = Vec::new();
+        for address in own {
+            let for_visitors = SocketAddr::new(ip, address.port());
+            if address.ip() == ip || address.ip().is_unspecified() {
+                addresses.push(*address);
+            } else if ip.is_unspecified() {
+                // The address 0.0.0.0 includes the others, and cannot be bound beside them.
+                addresses.push(for_visitors);
+            } else {
+                addresses.extend([*address, for_visitors]);
+            }
+        }
+        addresses
     }
 }
 
@@ -113,12 +120,13 @@ impl Member {
     pub fn all_of(answer: &proto::Team, url: &str) -> Vec<Member> {
         let uri = url.parse::<hyper::Uri>().unwrap_or_default();
         let asked = uri.host().unwrap_or_default();
-        let member = |one: &proto::Member| {
+
+        let member = |entry: &proto::Member| {
             Some(Member {
-                account: one.account.clone(),
-                host: if one.host.is_empty() { asked.to_owned() } else { one.host.clone() },
-                p2p_port: one.p2p_port.try_into().ok()?,
-                api_port: one.api_port.try_into().ok()?,
+                account: entry.account.clone(),
+                host: if entry.host.is_empty() { asked.to_owned() } else { entry.host.clone() },
+                p2p_port: entry.p2p_port.try_into().ok()?,
+                api_port: entry.api_port.try_into().ok()?,
             })
         };
         answer.members.iter().filter_map(member).collect()
@@ -143,13 +151,15 @@ impl Roster {
         Roster { dir: dir.into(), is_joined, has_visitors, guests: Mutex::default() }
     }
 
-    /// Writes [`GUESTS_FILE`].
+    /// Writes [`GUESTS_FILE`]: the connected guests, followed by some earlier ones.
     pub(crate) fn note(&self, guests: &BTreeMap<AccountId, (String, u16)>) {
         let file = self.dir.join(GUESTS_FILE);
         let present = guests.iter().map(|(id, (host, port))| Address::of_host(host, *port).of_node(*id));
+
         let earlier = files::read(&file).unwrap_or_default();
         let earlier = earlier.lines().filter_map(|line| line.parse::<Address>().ok());
-        let absent = earlier.filter(|one| one.node().is_some_and(|id| !guests.contains_key(&id)));
+        let absent = earlier.filter(|entry| entry.node().is_some_and(|id| !guests.contains_key(&id)));
+
         let lines = present.chain(absent.take(ABSENT_GUESTS)).map(|address| format!("{address}\n"));
         if let Err(error) = files::replace(&file, String::from_iter(lines).as_bytes()) {
             tracing::warn!("cannot note the addresses of the joined nodes: {error}");

@@ -7,7 +7,7 @@
 //!    name.
 //! 3. Metrics are served at `/metrics` as OpenMetrics, or in Prometheus' text format if the client asks for it. They
 //!    include the metrics of the peer-to-peer network.
-//! 4. A bug in what only describes the chain never stops a node (`contained`).
+//! 4. A bug in code that only reports on the chain never stops a node (`contained`).
 
 #[doc(hidden)]
 pub mod log_file;
@@ -92,9 +92,12 @@ pub fn init_logging(filter: &str, format: LogFormat) {
         let parsed = text.parse::<Targets>().map(crate::old_names::with_moved_targets);
         parsed.inspect_err(|error| eprintln!("warning: the log filter {text:?} is ignored: {error}")).ok()
     };
+
+    // The environment variable wins over the given filter. An invalid filter is skipped.
     let named = env::var(LOG_VARIABLE).ok().and_then(|named| parse(&named));
     let format = if named.is_some() { LogFormat::Full } else { format };
     let filter = named.or_else(|| parse(filter)).unwrap_or_else(|| Targets::new().with_default(Level::INFO));
+
     let ansi = wants_color() && io::IsTerminal::is_terminal(&io::stderr());
     let lines = tracing_subscriber::fmt::layer().with_writer(io::stderr).with_ansi(ansi);
     let lines = lines.with_timer(format).with_target(format == LogFormat::Full);
@@ -131,10 +134,12 @@ pub fn keep_short() {
 pub fn last_lines(log: &mut File, count: usize) -> io::Result<Vec<String>> {
     let end = log.seek(SeekFrom::End(0))?;
     let mut length = FIRST_READ;
+
     loop {
         log.seek(SeekFrom::Start(end.saturating_sub(length)))?;
         let mut bytes = Vec::new();
         log.by_ref().take(length.min(end)).read_to_end(&mut bytes)?;
+
         let text = String::from_utf8_lossy(&bytes);
         let lines: Vec<&str> = text.lines().collect();
         // The first line may be incomplete.
@@ -212,6 +217,7 @@ impl Metrics {
         let page = self.page();
         let types = page.lines().filter_map(|line| line.strip_prefix("# TYPE "));
         let counters = Vec::from_iter(types.filter_map(|rest| rest.strip_suffix(" counter")));
+
         let plain = |line: &str| match Vec::from_iter(line.splitn(4, ' '))[..] {
             ["#", word, name, rest] if counters.contains(&name) => format!("# {word} {name}_total {rest}\n"),
             _ => format!("{line}\n"),

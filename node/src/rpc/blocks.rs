@@ -39,6 +39,7 @@ to_proto! {
             Value::String(name) => (name, Value::Object(Default::default())),
             _ => Default::default(),
         };
+        // Leave out the fields that hold only the placeholder for an unrecorded value.
         if let (Event::RootClaimed { .. }, Value::Object(fields)) = (event, &mut fields) {
             fields.retain(|_, value| *value != NOT_RECORDED);
         }
@@ -46,7 +47,8 @@ to_proto! {
         proto::Event { name: event.public_name().unwrap_or(name), fields_json: fields.to_string(), netuid }
     };
     StoredBlock => proto::Block: |stored| {
-        let (header, certificate) = (&stored.committed.block.header, &stored.committed.certificate);
+        let header = &stored.committed.block.header;
+        let certificate = &stored.committed.certificate;
         message!(
             Block from header: height, parent, timestamp_ms, proposer, state_root, transactions_root, receipts_root,
                 next_authorities;
@@ -89,6 +91,7 @@ impl StoredBlock {
         let block = &self.committed.block;
         let block_hash = block.header.id().to_string();
         let pairs = block.transactions.iter().zip(&self.results.receipts);
+
         (0u32..).zip(pairs).skip(first).map(move |(position, (transaction, receipt))| {
             let body = &transaction.body;
             proto::ExecutedTransaction {
@@ -115,27 +118,31 @@ impl StoredBlock {
         };
         let events = self.results.events.iter().map(ToProto::to_proto).filter(is_requested);
         let events: Vec<proto::Event> = events.collect();
+
         let header = &self.committed.block.header;
-        (!events.is_empty()).then(|| {
-            message!(BlockEvents from header: height, timestamp_ms; hash = header.id().to_string(), events = events)
-        })
+        if events.is_empty() {
+            return None;
+        }
+        Some(
+            message!(BlockEvents from header: height, timestamp_ms; hash = header.id().to_string(), events = events),
+        )
     }
 }
 
 /// Returns the error that explains why there is no block at `height`.
 fn no_block(view: &View<'_>, height: u64) -> Result<ApiError, ApiError> {
     let last = view.head()?.height;
-    let (sentence, remedy) = if height == 0 {
-        ("height 0 is the genesis, which has no stored block".to_owned(), "Ask for the genesis instead.")
-    } else if height > last {
+    if height == 0 {
+        let sentence = "height 0 is the genesis, which has no stored block";
+        return Ok(ApiError::not_found(sentence, "Ask for the genesis instead."));
+    }
+    if height > last {
         return Ok(future_block(height, last));
-    } else {
-        (
-            format!("block {height} is no longer kept"),
-            "Ask an archive node ([storage] archive = true). A fork lacks the original network's blocks.",
-        )
-    };
-    Ok(ApiError::not_found(sentence, remedy))
+    }
+
+    let remedy =
+        "Ask an archive node ([storage] archive = true). A fork lacks the original network's blocks.";
+    Ok(ApiError::not_found(format!("block {height} is no longer kept"), remedy))
 }
 
 pub(super) fn block(view: &View<'_>, request: &proto::GetBlockRequest) -> Result<proto::Block, ApiError> {
@@ -161,11 +168,13 @@ pub(super) fn raw_events(
     view: &View<'_>,
     request: &proto::ListRawEventsRequest,
 ) -> Result<proto::RawEvents, ApiError> {
+    // The kind of an event is the first byte of its encoding.
     let numbers: BTreeSet<&u8> = request.numbers.iter().collect();
     let is_wanted = |event: &Event| encoded(event).first().is_some_and(|number| numbers.contains(number));
     let mut height = request.last_height;
     let mut searched = 0;
     let mut events = Vec::new();
+
     // Explanations add these events up, and the blocks before a migration lack some of them.
     let migrated = view.migrated_at()?.unwrap_or(0);
     while height > migrated && searched < MAX_SEARCHED {
@@ -174,6 +183,7 @@ pub(super) fn raw_events(
         events.extend(results.events.into_iter().rev().filter(is_wanted).map(|event| (height, event)));
         height -= 1;
     }
+
     Ok(proto::RawEvents { first_height: height.saturating_add(1), events: encoded(&events) })
 }
 
@@ -193,6 +203,7 @@ pub(super) fn head(view: &View<'_>, height: u64) -> Result<proto::Head, ApiError
     if head.height == height {
         return Ok(proto::Head { height, hash: head.id.to_string(), timestamp_ms: head.timestamp_ms });
     }
+
     let Some(committed) = view.block(height)? else { return Err(no_block(view, height)?) };
     let header = &committed.block.header;
     Ok(proto::Head { height, hash: header.id().to_string(), timestamp_ms: header.timestamp_ms })
@@ -207,12 +218,14 @@ pub(super) fn follow<T: Send + 'static>(
     pick: impl Fn(&View<'_>, u64) -> Result<Option<T>, ApiError> + Send + Sync + 'static,
 ) -> Result<Answers<T>, ApiError> {
     let permit = reader.open_stream()?;
-    let progress = Follower::of(context);
+    let progress = BranchWatcher::of(context);
     let height = from_height.unwrap_or_else(|| progress.next_height()).max(1);
     let reader = Arc::clone(reader);
     let pick = Arc::new(pick);
+
     // The stream runs only when its client asks for the next answer.
     let answers = stream::try_unfold((progress, height), move |(mut progress, mut height)| {
+        // Moves the permit into the stream, which holds it until it is dropped.
         let _permit = &permit;
         let reader = Arc::clone(&reader);
         let pick = Arc::clone(&pick);
@@ -241,10 +254,12 @@ pub(super) fn follow_latest(
     from_height: Option<u64>,
 ) -> Result<Answers<proto::Head>, ApiError> {
     let permit = reader.open_stream()?;
-    let progress = Follower::of(context);
+    let progress = BranchWatcher::of(context);
     let reader = Arc::clone(reader);
     let next = from_height.unwrap_or_else(|| progress.next_height());
+
     let heads = stream::try_unfold((progress, next, 0u64), move |(mut progress, next, skipped)| {
+        // Moves the permit into the stream, which holds it until it is dropped.
         let _permit = &permit;
         let reader = Arc::clone(&reader);
         async move {
@@ -252,23 +267,25 @@ pub(super) fn follow_latest(
             progress.reached(next).await?;
             let head =
                 progress.checked(reader.read_for_stream(|view| head(view, view.head()?.height)).await)?;
-            let state = (progress, head.height.saturating_add(1), head.height.saturating_sub(next));
-            Ok(Some((head, state)))
+
+            let skipped = head.height.saturating_sub(next);
+            let next = head.height.saturating_add(1);
+            Ok(Some((head, (progress, next, skipped))))
         }
     });
     Ok(Box::pin(heads))
 }
 
-/// Follows one branch of the chain. A stream cannot take blocks back, so after a revert it fails as if the node had
-/// stopped, and its client asks again.
-pub(super) struct Follower {
+/// Waits for new blocks on one branch of the chain. A stream cannot take blocks back, so after a revert it fails as if
+/// the node had stopped, and its client asks again.
+pub(super) struct BranchWatcher {
     progress: watch::Receiver<Progress>,
     branch: watch::Receiver<Branch>,
 }
 
-impl Follower {
-    pub(super) fn of(context: &Context) -> Follower {
-        Follower { branch: context.branch.subscribe(), progress: context.progress.clone() }
+impl BranchWatcher {
+    pub(super) fn of(context: &Context) -> BranchWatcher {
+        BranchWatcher { branch: context.branch.subscribe(), progress: context.progress.clone() }
     }
 
     fn next_height(&self) -> u64 {

@@ -15,7 +15,7 @@ use crate::{
     api_error::ApiError,
     operations::{
         calls::{
-            index::{Commit, Fate},
+            index::{Commit, CommitStatus},
             inner::{self, Leaf, concerns},
         },
         refusals::Refusal,
@@ -44,18 +44,21 @@ grpc_service! {
     impl Calls for Service;
 
     async fn list_calls(service, request: ListCallsRequest) -> proto::AccountCalls {
-        let (account, limit) = (convert::account(&request.account)?, request.limit as usize);
+        let account = convert::account(&request.account)?;
+        let limit = request.limit as usize;
         if !(1..=MAX_CALLS).contains(&limit) {
             let remedy = "Ask for fewer calls. `until` leads to the older ones.";
             return Err(ApiError::invalid(format!("the limit must be from 1 to {MAX_CALLS}"), remedy));
         }
+
         // The mempool is read first, so that no transaction is missed on its way into a block.
         let waiting = service.context.read_replica(move |replica| {
-            let own = replica.mempool().transactions().filter(|one| concerns(&one.body, &account));
+            let own = replica.mempool().transactions().filter(|waiting| concerns(&waiting.body, &account));
             Vec::from_iter(own.take(MAX_PER_ACCOUNT).cloned())
         });
         let waiting = waiting.await?;
         let (refusals_from, refusals) = service.context.refusals.list(|body| concerns(body, &account));
+
         let query = Query { account, blocks: request.since..=request.until.unwrap_or(u64::MAX), limit };
         let context = Arc::clone(&service.context);
         let read = move |view: &View<'_>| {
@@ -65,13 +68,15 @@ grpc_service! {
             if !request.outside_blocks {
                 query.add_blocks(view, &context, &mut answer)?;
             }
-            query.cut(&mut answer);
+            query.keep_newest(&mut answer);
             Ok(answer)
         };
+
         service.reader.read_slow(read).await
     }
 }
 
+/// Which calls a client asks for. The search collects one call more than `limit`, to find out whether there are more.
 struct Query {
     account: AccountId,
     blocks: RangeInclusive<u64>,
@@ -79,16 +84,19 @@ struct Query {
 }
 
 impl Query {
-    /// The calls of a transaction that concern the account, with the fields that all results have.
+    /// The calls of a transaction that concern the account, oldest first. Each comes with its row for the answer, which
+    /// has no result yet.
     fn rows<'a>(
         &self,
-        (transaction, id): (&Transaction, Hash),
+        transaction: &Transaction,
+        id: Hash,
         block: u64,
         mut leaves: Vec<Leaf<'a>>,
     ) -> Vec<(Leaf<'a>, AccountCall)> {
         let signer = transaction.body.signer;
         leaves.retain(|leaf| [leaf.account, signer].contains(&self.account));
         let leaves = leaves.split_off(leaves.len().saturating_sub(self.limit + 1));
+
         let row = |leaf: Leaf<'a>| {
             let row = AccountCall {
                 block,
@@ -117,29 +125,32 @@ impl Query {
         let next = view.head()?.height.saturating_add(1);
         let waiting = waiting.iter().map(|transaction| (transaction, None));
         let all = refusals.iter().map(|refusal| (&*refusal.transaction, Some(refusal))).chain(waiting);
+
         let mut calls = Vec::new();
         for (transaction, refusal) in all.rev() {
-            let (block, last_block, count) =
-                refusal.map_or((next, next, 1), |one| (one.block, one.last_block, one.count));
+            let block = refusal.map_or(next, |refusal| refusal.block);
+            let last_block = refusal.map_or(next, |refusal| refusal.last_block);
+            let count = refusal.map_or(1, |refusal| refusal.count);
             let result = match refusal {
                 Some(Refusal { is_dropped: false, .. }) => CallOutcome::Refused,
                 Some(_) => CallOutcome::Dropped,
                 None => CallOutcome::Waiting,
             };
+
             let id = transaction.id();
             let is_wanted = last_block >= *self.blocks.start() && block <= *self.blocks.end();
-            if !is_wanted
-                || calls.len() > self.limit
-                || result != CallOutcome::Refused && view.location_of(&id)?.is_some()
-            {
+            if !is_wanted || calls.len() > self.limit {
                 continue;
             }
+
+            // A waiting or dropped transaction that has reached a block is listed only there.
+            if result != CallOutcome::Refused && view.location_of(&id)?.is_some() {
+                continue;
+            }
+
             let error = refusal.map(|refusal| refusal.error.to_detail());
-            for (_, row) in self
-                .rows((transaction, id), block, inner::leaves(&transaction.body, None, &[]))
-                .into_iter()
-                .rev()
-            {
+            let leaves = inner::leaves(&transaction.body, None, &[]);
+            for (_, row) in self.rows(transaction, id, block, leaves).into_iter().rev() {
                 calls.push(AccountCall {
                     last_block,
                     count,
@@ -149,6 +160,7 @@ impl Query {
                 });
             }
         }
+
         calls.reverse();
         Ok(calls)
     }
@@ -163,16 +175,21 @@ impl Query {
         let mut index = locked(&context.calls);
         index.cover(view, &self.account, &self.blocks, self.limit + 1)?;
         answer.first_block = index.first().max(*self.blocks.start());
+
+        let places = Vec::from_iter(index.transactions(&self.account, &self.blocks).take(self.limit + 1));
+        let oldest = places.last().map_or(0, |(block, _)| *block);
+
+        // The calls are collected newest first.
         let mut calls = Vec::new();
         let mut bytes = 0;
         let mut stored = None::<StoredBlock>;
-        let mut fates = BTreeMap::new();
-        let places = Vec::from_iter(index.transactions(&self.account, &self.blocks).take(self.limit + 1));
-        let oldest = places.last().map_or(0, |(block, _)| *block);
+        let mut statuses_by_hotkey = BTreeMap::new();
         for (block, position) in places {
             if calls.len() > self.limit || bytes > MAX_BYTES {
                 break;
             }
+
+            // Read each block once. If it has been pruned, so have all older ones.
             if stored.as_ref().is_none_or(|stored| stored.committed.block.header.height != block) {
                 stored = view
                     .block(block)?
@@ -182,36 +199,47 @@ impl Query {
             let Some(StoredBlock { committed, results }) = &stored else { break };
             let mut pairs = committed.block.transactions.iter().zip(&results.receipts);
             let Some((transaction, receipt)) = pairs.nth(position as usize) else { continue };
+
             let leaves =
                 inner::leaves(&transaction.body, Some(receipt.result), receipt.events(&results.events));
             for (leaf, mut row) in
-                self.rows((transaction, receipt.transaction), block, leaves).into_iter().rev()
+                self.rows(transaction, receipt.transaction, block, leaves).into_iter().rev()
             {
                 add_result(&mut row, &leaf);
+
+                // The real result of a timelocked commit is decided later, when it is revealed.
                 if let (Call::CommitTimelockedWeights { .. }, Some(Ok(()))) = (&*leaf.call, leaf.result) {
-                    let fates =
-                        fates.entry(leaf.account).or_insert_with(|| index.fates(view, &leaf.account, oldest));
-                    add_fate(&mut row, &leaf.call, fates, context.genesis_hash);
+                    let statuses = statuses_by_hotkey
+                        .entry(leaf.account)
+                        .or_insert_with(|| index.statuses(view, &leaf.account, oldest));
+                    add_commit_status(&mut row, &leaf.call, statuses, context.genesis_hash);
                 }
+
                 bytes += row.arguments_json.len();
                 calls.push(row);
             }
         }
+
         answer.first_block = first_kept(view, answer.first_block, answer.height)?;
         answer.calls.extend(calls.into_iter().rev());
         Ok(())
     }
 
-    /// Sorts the calls, and keeps the newest (rule 3). What happened before a block comes before its calls.
-    fn cut(&self, answer: &mut proto::AccountCalls) {
+    /// Sorts the calls by block, and keeps the newest ones that fit the limits.
+    fn keep_newest(&self, answer: &mut proto::AccountCalls) {
+        // The sort is stable, so what was refused before a block stays before the calls in that block.
         answer.calls.sort_by_key(|call| call.block);
+
+        let mut kept = 0;
         let mut bytes = 0;
-        let has_room = |call: &&AccountCall| {
-            let has_room = bytes <= MAX_BYTES;
+        for call in answer.calls.iter().rev().take(self.limit) {
+            if bytes > MAX_BYTES {
+                break;
+            }
+            kept += 1;
             bytes += call.arguments_json.len();
-            has_room
-        };
-        let kept = answer.calls.iter().rev().take(self.limit).take_while(has_room).count();
+        }
+
         answer.is_cut = kept < answer.calls.len() || bytes > MAX_BYTES;
         answer.calls.drain(..answer.calls.len() - kept);
     }
@@ -219,6 +247,7 @@ impl Query {
 
 /// The first block from `first` on that is still stored. Blocks may have been pruned since the index read them.
 fn first_kept(view: &View<'_>, mut first: u64, last: u64) -> Result<u64, ApiError> {
+    // A binary search works, because blocks are pruned from the oldest on.
     let mut kept = last.saturating_add(1);
     while first < kept {
         let middle = first.midpoint(kept);
@@ -230,6 +259,7 @@ fn first_kept(view: &View<'_>, mut first: u64, last: u64) -> Result<u64, ApiErro
     Ok(first)
 }
 
+/// Fills in the result of a call that is in a block.
 fn add_result(row: &mut AccountCall, leaf: &Leaf<'_>) {
     row.set_result(match leaf.result {
         Some(Ok(())) => CallOutcome::Executed,
@@ -237,6 +267,7 @@ fn add_result(row: &mut AccountCall, leaf: &Leaf<'_>) {
         None => CallOutcome::Skipped,
     });
     row.error = leaf.result.and_then(Result::err).map(|error| ApiError::from(error).to_detail());
+
     let sets_weights = matches!(
         *leaf.call,
         Call::SetWeights { .. }
@@ -247,20 +278,29 @@ fn add_result(row: &mut AccountCall, leaf: &Leaf<'_>) {
     row.counted_in = (sets_weights && leaf.result == Some(Ok(()))).then_some(row.block);
 }
 
-/// Says what became of an executed timelocked commit, and takes it from `fates`. Rows must come newest first.
-fn add_fate(row: &mut AccountCall, call: &Call, fates: &mut BTreeMap<Commit, Fate>, genesis: Hash) {
+/// Fills in what became of an executed timelocked commit, and removes it from `statuses`. Rows must come newest first.
+fn add_commit_status(
+    row: &mut AccountCall,
+    call: &Call,
+    statuses: &mut BTreeMap<Commit, CommitStatus>,
+    genesis: Hash,
+) {
     let &Call::CommitTimelockedWeights { netuid, mechanism, ref commit, round, .. } = call else { return };
     let index = Mechanism { netuid, number: mechanism }.index().unwrap_or_default();
-    let key = fates.range((index, round, row.block, 0)..=(index, round, row.block, u32::MAX)).next_back();
-    let (height, result) = match key.map(|(key, _)| *key).and_then(|key| fates.remove(&key)) {
-        Some(Fate::Ended(height, result)) => (height, result),
-        Some(Fate::Waits) => return row.set_result(CallOutcome::Committed),
-        Some(Fate::Unknown) | None => return row.set_result(CallOutcome::Unknown),
+
+    let newest = statuses.range(Commit::made_in(row.block, index, round)).next_back().map(|(key, _)| *key);
+    let (height, result) = match newest.and_then(|key| statuses.remove(&key)) {
+        Some(CommitStatus::Ended(height, result)) => (height, result),
+        Some(CommitStatus::Waits) => return row.set_result(CallOutcome::Committed),
+        Some(CommitStatus::Unknown) | None => return row.set_result(CallOutcome::Unknown),
     };
+
     row.set_result(if result.is_ok() { CallOutcome::Revealed } else { CallOutcome::FailedAtReveal });
     row.reveal_block = Some(height);
     row.counted_in = result.is_ok().then_some(height);
     row.error = result.err().map(|error| ApiError::from(error).to_detail());
+
+    // Once the commit can be decrypted, show its weights instead of the ciphertext.
     if let Opened::Bytes(bytes) = (LocalBeacon { genesis, height }).open(round, commit)
         && let Some(WeightsPayload { uids, values, version_key, .. }) = WeightsPayload::decode(&bytes)
     {

@@ -1,4 +1,6 @@
-//! The service `taonet.v1.Chain`.
+//! The gRPC service `taonet.v1.Chain`: queries about blocks and state, streams, and the submission of transactions.
+//!
+//! The macro `grpc_service!` in `context.rs` explains the forms `read`, `past` and `async fn`.
 
 use super::{
     blocks::{self, Answers, StoredBlock},
@@ -88,7 +90,9 @@ grpc_service! {
         // The branch comes first, so that a client can tell if a revert has outdated the nonce.
         let network = service.context.network();
         let nonce = service.context.next_nonce(account).await?;
-        let (genesis, branch) = (network.genesis.to_string(), network.branch);
+
+        let genesis = network.genesis.to_string();
+        let branch = network.branch;
         let read = move |view: &View<'_>| {
             Ok(proto::Preparation { genesis, height: view.head()?.height, nonce, branch })
         };
@@ -97,10 +101,13 @@ grpc_service! {
 
     async fn submit_transaction(service, request: SubmitTransactionRequest) -> proto::SubmitTransactionReply {
         let transaction = Box::new(convert::transaction(&request.transaction)?);
+        // At a neuron's own port, an injected fault may refuse the call.
         neuron_links::check_call(&transaction).inspect_err(|error| service.context.refuse(&transaction, error))?;
+
         let id = transaction.id().to_string();
         let submitted = service.context.ask(|reply| Request::Submit { transaction, reply }).await?;
         if let Err(error) = submitted.map_err(ApiError::from) {
+            // The driver has taken the transaction, so it is decoded again for the list of refusals.
             service.context.refuse(&convert::transaction(&request.transaction)?, &error);
             return Err(error);
         }
@@ -112,12 +119,15 @@ grpc_service! {
             let sentence = format!("a request may have at most {MAX_PER_ACCOUNT} transactions");
             return Err(ApiError::new(Code::LimitExceeded, "TooLarge", sentence, "Send smaller batches."));
         }
+
         let _permits = service.batch_room.acquire_many(request.transactions.len() as u32).await;
         let decoded = request.transactions.iter().map(|bytes| convert::transaction(bytes).map(Box::new));
         let transactions = decoded.collect::<Result<Vec<_>, _>>()?;
-        for one in &transactions {
-            neuron_links::check_call(one).inspect_err(|error| service.context.refuse(one, error))?;
+        for transaction in &transactions {
+            neuron_links::check_call(transaction).inspect_err(|error| service.context.refuse(transaction, error))?;
         }
+
+        // Reserve room for the whole batch in the driver's queue, and then send it without waiting.
         let room = service.context.requests.reserve_many(transactions.len()).await;
         let mut answers = Vec::new();
         for (permit, transaction) in room.map_err(|_| ApiError::stopping())?.zip(transactions) {
@@ -125,25 +135,29 @@ grpc_service! {
             permit.send(Request::Submit { transaction, reply });
             answers.push(answer);
         }
-        let mut reply = proto::SubmitTransactionsReply::default();
+
         // The driver answers in order. Await the last answer first, so that this task is woken only once.
-        while let Some(answer) = answers.pop() {
-            if let Err(error) = answer.await.map_err(|_| ApiError::stopping())? {
-                let (is_known, error) = (error == taonet_consensus::Error::Known, ApiError::from(error));
-                // These refusals come by the thousand under load, so they are not logged.
-                if let Some(bytes) = request.transactions.get(answers.len()).filter(|_| !is_known) {
-                    let block = service.context.next_height();
-                    service.context.refusals.note(block, &convert::transaction(bytes)?, &error);
-                }
-                reply.refused.insert(answers.len() as u32, error.to_detail());
+        let mut reply = proto::SubmitTransactionsReply::default();
+        for (index, answer) in answers.into_iter().enumerate().rev() {
+            let Err(error) = answer.await.map_err(|_| ApiError::stopping())? else { continue };
+            let is_known = error == taonet_consensus::Error::Known;
+            let error = ApiError::from(error);
+
+            // These refusals come by the thousand under load, so they are not logged.
+            if !is_known && let Some(bytes) = request.transactions.get(index) {
+                let block = service.context.next_height();
+                service.context.refusals.note(block, &convert::transaction(bytes)?, &error);
             }
+            reply.refused.insert(index as u32, error.to_detail());
         }
         Ok(reply)
     }
 
     async fn dry_run(service, request: SubmitTransactionRequest) -> proto::Forecast {
         let transaction = convert::transaction(&request.transaction)?;
-        let (is_slow, slot_ms) = (is_slow(&transaction.body.call), service.context.genesis.timing.slot_ms);
+        let is_slow = is_slow(&transaction.body.call);
+        let slot_ms = service.context.genesis.timing.slot_ms;
+
         let read = move |view: &View<'_>| state::forecast(view, &transaction, slot_ms);
         if is_slow { service.reader.read_slow(read).await } else { service.reader.read(read).await }
     }
@@ -152,6 +166,7 @@ grpc_service! {
         if let Some(until) = request.wait_until_height {
             return service.wait_for_transaction(&request.id, until).await;
         }
+
         let id = convert::hash(&request.id)?;
         let found = service.reader.read(move |view| blocks::transaction(view, &id)).await?;
         found.ok_or_else(|| {
@@ -166,7 +181,9 @@ grpc_service! {
             let remedy = "Ask again when there is a block. The genesis file defines the initial state.";
             ApiError::not_found("no block has been decided yet, so nothing can be proven", remedy)
         })?;
-        let (history, branch) = (Arc::clone(&service.history), service.context.network().branch);
+
+        let history = Arc::clone(&service.history);
+        let branch = service.context.network().branch;
         service.reader.read(move |view| history.prove(view, tree, branch, &request)).await
     }
 
@@ -185,7 +202,8 @@ impl Service {
     ) -> Result<proto::ExecutedTransaction, ApiError> {
         let _permit = self.reader.open_stream()?;
         let id = convert::hash(id)?;
-        let mut progress = blocks::Follower::of(&self.context);
+        let mut progress = blocks::BranchWatcher::of(&self.context);
+
         loop {
             let read = move |view: &View<'_>| Ok((blocks::transaction(view, &id)?, view.head()?.height));
             match progress.checked(self.reader.read_for_stream(read).await)? {
@@ -208,7 +226,8 @@ fn status(view: &View<'_>, context: &Context) -> Result<proto::Status, ApiError>
     let progress = *context.progress.borrow();
     let era = authorities::era(view);
     let authority =
-        |one: &taonet_chain::Authority| proto::Authority { account: one.id.to_string(), power: one.power };
+        |seat: &taonet_chain::Authority| proto::Authority { account: seat.id.to_string(), power: seat.power };
+
     Ok(proto::Status {
         name: context.name.clone(),
         version: env!("CARGO_PKG_VERSION").into(),

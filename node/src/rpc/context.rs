@@ -71,7 +71,7 @@ pub(crate) struct Context {
     /// Requests to the driver.
     pub(crate) requests: mpsc::Sender<driver::Request>,
     pub(crate) refusals: Arc<Refusals>,
-    /// Where the calls of accounts are.
+    /// The index of the stored blocks by account, for the service `Calls`.
     pub(crate) calls: Mutex<Index>,
     pub(crate) checkpoints: Checkpoints,
     pub(crate) team: Roster,
@@ -94,7 +94,7 @@ pub(crate) enum BranchRequest {
     },
 }
 
-/// Tells a node to go on after its last block, which must be `block`.
+/// Tells a node to resume after its last block, which must be `block`.
 pub(crate) struct Resume {
     pub(crate) block: Hash,
     pub(crate) height: u64,
@@ -110,7 +110,7 @@ pub(crate) struct Branch {
 }
 
 impl Context {
-    /// What the signatures of authorities cover at present.
+    /// The genesis hash and the current branch, which every signature of an authority covers.
     pub(crate) fn network(&self) -> Network {
         Network { genesis: self.genesis_hash, branch: self.branch.borrow().number }
     }
@@ -125,7 +125,7 @@ impl Context {
         self.progress.borrow().height.saturating_add(1)
     }
 
-    /// Notes that a client's transaction was refused. A transaction that already waits is not refused.
+    /// Notes that a client's transaction was refused. A duplicate of one in the mempool does not count.
     pub(crate) fn refuse(&self, transaction: &Transaction, error: &ApiError) {
         if *error != taonet_consensus::Error::Known.into() {
             contained("note a refusal", || self.refusals.refuse(self.next_height(), transaction, error));
@@ -197,6 +197,7 @@ pub(super) struct Service {
 ///
 /// An `async fn` gets the service and the request, and returns the reply or an [`ApiError`].
 macro_rules! grpc_service {
+    // This internal rule calls the reader's method `$how`, which is `read` unless the caller named another.
     (@$how:ident $($default:ident)?: $reader:expr, $read:expr) => { $reader.$how($read) };
     (
         impl $trait:ident for $type:ty;
@@ -222,7 +223,8 @@ macro_rules! grpc_service {
                 &self,
                 request: tonic::Request<proto::$PastRequest>,
             ) -> Result<tonic::Response<proto::$PastReply>, tonic::Status> {
-                let (height, history) = (convert::height(request.metadata())?, Arc::clone(&self.history));
+                let height = convert::height(request.metadata())?;
+                let history = Arc::clone(&self.history);
                 let request = request.into_inner();
                 $(let $field = self.context.network().$field;)?
                 let answer = grpc_service!(@$($how)? read: self.reader, move |view| {
@@ -236,7 +238,8 @@ macro_rules! grpc_service {
                 &self,
                 request: tonic::Request<proto::$Request>,
             ) -> Result<tonic::Response<$Reply>, tonic::Status> {
-                let ($service, $request) = (self, request.into_inner());
+                let $service = self;
+                let $request = request.into_inner();
                 let answer: Result<$Reply, ApiError> = async move { $($body)* }.await;
                 Ok(tonic::Response::new(answer?))
             })*
@@ -250,7 +253,9 @@ pub(super) use grpc_service;
 pub(crate) struct StateReader {
     /// Set to `None` when the node stops, so that lingering connections do not keep the database open.
     reader: Mutex<Option<Reader>>,
+    /// Limits the reads that wait or run.
     waiting: Semaphore,
+    /// Limits the reads that run.
     running: Arc<Semaphore>,
     streams: Arc<Semaphore>,
     slow: SlowQueue,
@@ -320,6 +325,7 @@ impl StateReader {
 
     /// The part of a read that is not generic, so that it is compiled only once.
     async fn run(&self, read: Box<dyn FnOnce(&Reader) + Send>) -> Result<(), ApiError> {
+        // Wait for a turn. While too many answers are unread, give it back and wait for room.
         let permit = loop {
             let permit = Arc::clone(&self.running).acquire_owned().await.map_err(|_| ApiError::stopping())?;
             if !self.limiter.is_full() {
@@ -328,6 +334,7 @@ impl StateReader {
             drop(permit);
             self.limiter.wait_for_room().await;
         };
+
         let reader = locked(&self.reader).clone().ok_or_else(ApiError::stopping)?;
         let done = tokio::task::spawn_blocking(move || {
             read(&reader);
@@ -335,13 +342,14 @@ impl StateReader {
             drop(reader);
             drop(permit);
         });
+
         done.await.map_err(|error| {
             let remedy = "This is a bug: report it with the node's log. The request has changed nothing.";
             ApiError::new(Code::Internal, "Broken", format!("the state cannot be read: {error}"), remedy)
         })
     }
 
-    /// Waits for the running reads. Later reads wait while the result is kept.
+    /// Waits for the running reads. Later reads wait until the returned permit is dropped.
     pub(crate) async fn pause(&self) -> Option<SemaphorePermit<'_>> {
         self.running.acquire_many(CONCURRENT_READS as u32).await.ok()
     }
@@ -367,6 +375,7 @@ pub(super) fn is_slow(call: &Call) -> bool {
 
 /// Limits how many operations each IP address runs at a time.
 pub(crate) struct AddressQueues {
+    /// The number of operations that one address may run at a time.
     places: usize,
     queues: Mutex<BTreeMap<IpAddr, Arc<Semaphore>>>,
 }
@@ -381,6 +390,7 @@ impl AddressQueues {
         let address = CLIENT.try_with(|address| *address).ok()??;
         let queue = {
             let mut queues = locked(&self.queues);
+            // Forget the addresses for which nobody waits or holds a permit.
             queues.retain(|_, queue| Arc::strong_count(queue) > 1);
             Arc::clone(queues.entry(address).or_insert_with(|| Arc::new(Semaphore::new(self.places))))
         };
@@ -388,13 +398,16 @@ impl AddressQueues {
     }
 }
 
+/// Lets slow reads run one at a time, and takes turns between addresses.
 struct SlowQueue {
     addresses: AddressQueues,
     waiting: Semaphore,
     running: Arc<Semaphore>,
 }
 
+/// The right to run one slow read.
 struct SlowPermit {
+    /// The turn of the client's address; `None` for loopback.
     place: Option<OwnedSemaphorePermit>,
     _running: OwnedSemaphorePermit,
 }
@@ -416,9 +429,11 @@ impl SlowQueue {
 }
 
 impl SlowPermit {
-    /// Ends a read that took `time`. After a long read, the client's address stays blocked for the same time (rule 3).
+    /// Ends a read that took `time`. After a long read, the client's address stays blocked for the same time.
     fn release(self, time: Duration) {
-        if let Some(place) = self.place.filter(|_| time >= LONG_READ) {
+        if time >= LONG_READ
+            && let Some(place) = self.place
+        {
             tokio::spawn(async move {
                 tokio::time::sleep(time).await;
                 drop(place);

@@ -39,14 +39,14 @@ pub(super) fn height(metadata: &MetadataMap) -> Result<Option<u64>, ApiError> {
 }
 
 pub(super) fn netuid(number: u32) -> Result<u16, ApiError> {
-    small(number, "netuid")
+    to_u16(number, "netuid")
 }
 
 pub(super) fn uid(number: u32) -> Result<u16, ApiError> {
-    small(number, "UID")
+    to_u16(number, "UID")
 }
 
-fn small(number: u32, what: &str) -> Result<u16, ApiError> {
+fn to_u16(number: u32, what: &str) -> Result<u16, ApiError> {
     u16::try_from(number)
         .map_err(|_| ApiError::invalid(format!("invalid {what} {number}"), "Send a number up to 65535."))
 }
@@ -135,7 +135,7 @@ fn to_json(value: &impl serde::Serialize) -> String {
     expect_serialized(serde_json::to_string(value))
 }
 
-/// Generates [`arguments`] for all calls.
+/// Generates [`arguments`] for all calls. `with_all_calls!` passes it every variant of [`Call`] with its fields.
 macro_rules! arguments {
     ($($call:ident { $($field:ident),* })*) => {
         /// The arguments of a call as a JSON object.
@@ -145,7 +145,8 @@ macro_rules! arguments {
     };
 }
 
-/// The arguments of one call. Most calls show their fields one by one.
+/// The JSON object for the arguments of one call. The first rules are special cases. The last rule is for all other
+/// calls, and converts each field with `key!` and `value!`.
 macro_rules! object {
     (SetParam $netuid:ident $param:ident $value:ident) => { parameter(*$netuid, *$param, *$value) };
     (DevSetParam $($field:ident)*) => { object!(SetParam $($field)*) };
@@ -204,7 +205,7 @@ macro_rules! key {
     };
 }
 
-/// The value of a field, given its name and its variable.
+/// The JSON value of a field. The field's name comes twice: once to choose a rule, and once as the variable.
 macro_rules! value {
     (amount $amount:ident) => { json!($amount.units()) };
     (min_received $amount:ident) => { json!($amount.units()) };
@@ -220,7 +221,7 @@ macro_rules! value {
     };
     (calls $calls:ident) => { inner_calls($calls) };
     (authorities $all:ident) => {
-        $all.iter().map(|one: &Authority| json!({ "account": one.id, "power": one.power })).collect()
+        $all.iter().map(|seat: &Authority| json!({ "account": seat.id, "power": seat.power })).collect()
     };
     ($name:ident $field:ident) => { json!($field) };
 }

@@ -61,10 +61,13 @@ grpc_service! {
         let until = service.check_goal(request.until).await?;
         let validators = request.validators.iter().map(|hotkey| convert::account(hotkey));
         let validators = validators.collect::<Result<_, _>>()?;
+
         let (progress, reports) = mpsc::channel(STREAM_BUFFER);
         let mine = |reply| Request::Mine { until, validators, progress, reply };
         service.context.ask(mine).await??;
+
         let answers: Answers<proto::Mined> = Box::pin(ReceiverStream::new(reports).map(move |mined| {
+            // Moves the permit into the stream, which holds it until it is dropped.
             let _permit = &permit;
             Ok(mined)
         }));
@@ -74,10 +77,13 @@ grpc_service! {
     async fn make_checkpoint(service, request: MakeCheckpointRequest) -> proto::Checkpoint {
         let proto::MakeCheckpointRequest { name, replace } = request;
         let status = service.paused_status().await?;
+
+        // A checkpoint that is being replaced counts neither for the name nor for the limit.
         let checkpoints = service.context.checkpoints.clone();
         let mut others = checkpoints.list();
         others.retain(|other| !replace || other.name != name);
         check_new(&others, &name)?;
+
         let transactions = service.context.waiting(usize::MAX).await?;
         let info = CheckpointInfo { name, head: status.head, clock_ms: status.clock_ms, transactions };
         let answer = checkpoint(&info);
@@ -102,6 +108,7 @@ impl Service {
         if self.context.genesis.is_dev() {
             return Ok(());
         }
+
         let network = self.context.genesis.id();
         let sentence = format!("time cannot be controlled on {network}: it is not a development network");
         Err(ApiError::new(
@@ -116,6 +123,7 @@ impl Service {
         if self.context.genesis.is_dev() {
             return Ok(());
         }
+
         let sentence = "link faults exist only on development networks";
         let remedy = "Start a network with: taonet up --preset dev";
         Err(ApiError::new(Code::NotAuthorized, "NotDev", sentence, remedy))
@@ -131,15 +139,19 @@ impl Service {
     async fn paused_status(&self) -> Result<ControlStatus, ApiError> {
         let status = self.status(None).await?;
         let height = status.head.height;
+
+        // Paused means that no further height may start, and that none is in progress.
         let is_held =
             matches!(status.control.production, Production::Manual { horizon } if horizon <= height);
         if is_held && status.started == height { Ok(status) } else { Err(Error::InProgress.into()) }
     }
 
+    /// Checks that the goal of a mining request is given, and can be reached.
     async fn check_goal(&self, until: Option<Until>) -> Result<Until, ApiError> {
         let missing =
             || ApiError::invalid("the mining goal is missing", "Set `blocks`, `epochs` or `halving`.");
         let until = until.ok_or_else(missing)?;
+
         if let Until::Epochs(epochs) = &until {
             let netuid = convert::netuid(epochs.netuid)?;
             if !self.reader.read(move |view| Ok(has_epochs(view, netuid))).await? {
@@ -154,18 +166,23 @@ impl Service {
     async fn revert_to(&self, request: proto::RevertRequest) -> Result<(), ApiError> {
         self.check_development()?;
         let proto::RevertRequest { name, branch, offset_ms, dry_run } = request;
+
         let checkpoints = self.context.checkpoints.clone();
-        let Some(info) = is_valid_name(&name).then(|| checkpoints.read(&name)).flatten() else {
+        let info = if is_valid_name(&name) { checkpoints.read(&name) } else { None };
+        let Some(info) = info else {
             let remedy = "List the checkpoints with `taonet dev checkpoints`.";
             return Err(ApiError::not_found(format!("there is no checkpoint `{}`", quoted(&name)), remedy));
         };
+
         self.context.check_new_branch(branch)?;
         let opened =
             spawn_blocking(move || checkpoints.open(info)).await.map_err(|_| ApiError::stopping())?;
         let checkpoint = opened.map_err(|error| broken_checkpoint(&error))?;
+
         if dry_run {
             return Ok(());
         }
+
         tracing::info!("reverting to the checkpoint {name}, as branch {branch}");
         let (reply, result) = oneshot::channel();
         let revert = Box::new(Revert { checkpoint, branch, offset_ms });
@@ -182,6 +199,7 @@ impl Context {
         if branch > present {
             return Ok(());
         }
+
         let sentence = format!("branch {branch} is not new: this node is on branch {present}");
         Err(ApiError::invalid(sentence, "Choose a number higher than every node's branch."))
     }
@@ -202,6 +220,7 @@ fn control(status: &ControlStatus) -> proto::Control {
         Production::Manual { horizon } => (proto::Production::Manual, horizon),
         Production::Instant => (proto::Production::Instant, 0),
     };
+
     proto::Control {
         production: production.into(),
         horizon,

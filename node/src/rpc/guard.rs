@@ -35,7 +35,7 @@ use tonic::Status;
 /// What precedes the token in the header.
 pub(crate) const SCHEME: &str = "Bearer ";
 
-/// At most one refusal of rule 4 is logged in this time.
+/// The minimum time between two log lines about refused sites.
 const LOG_PAUSE: Duration = Duration::from_secs(60);
 
 /// How a client expects its answer.
@@ -69,21 +69,22 @@ impl Protocol {
 pub(crate) struct Guard {
     /// The hash of the token that clients must send.
     token: Option<Hash>,
-    /// Whether the `Host` header must be an IP address or `localhost` (rule 3).
-    is_open: bool,
-    /// Whether the Substrate endpoint skips the checks of origin and host (rule 4).
+    /// Whether the `Host` header must be an IP address or `localhost`, to prevent DNS rebinding.
+    checks_host: bool,
+    /// Whether the Substrate endpoint skips the checks of origin and host.
     allows_all_origins: bool,
 }
 
 impl Guard {
-    pub(crate) fn new(token: Option<&str>, is_open: bool) -> Guard {
-        Guard { token: token.map(hashed), is_open, allows_all_origins: false }
+    pub(crate) fn new(token: Option<&str>, checks_host: bool) -> Guard {
+        Guard { token: token.map(hashed), checks_host, allows_all_origins: false }
     }
 
     pub(crate) fn allowing_all_origins(self, allows_all_origins: bool) -> Guard {
         Guard { allows_all_origins, ..self }
     }
 
+    /// Checks a request to the gRPC API.
     fn check(self, request: &Request) -> Result<(), (StatusCode, ApiError)> {
         let header = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         if !self.accepts_token(header) {
@@ -93,6 +94,7 @@ impl Guard {
             let error = ApiError::new(Code::NotAuthorized, "TokenNeeded", sentence, remedy);
             return Err((StatusCode::UNAUTHORIZED, error));
         }
+
         let only_reads = [Method::GET, Method::HEAD].contains(request.method());
         let is_grpc = Protocol::of(request.headers()) == Protocol::Grpc;
         // Requests to the path `/` need not be gRPC. That path serves Ethereum's JSON-RPC and a help text.
@@ -102,13 +104,15 @@ impl Guard {
                 ApiError::new(Code::InvalidArgument, "NotGrpc", "this node accepts only gRPC", remedy);
             return Err((StatusCode::UNSUPPORTED_MEDIA_TYPE, error));
         }
-        if self.is_open && !is_addressed_locally(request) {
+
+        if self.has_foreign_host(request) {
             let sentence =
                 "this node has no token, so the host in the URL must be an IP address or localhost";
             let remedy = "Use 127.0.0.1 or localhost in the URL, or give the node a token ([rpc] token).";
             let error = ApiError::new(Code::NotAuthorized, "ForeignName", sentence, remedy);
             return Err((StatusCode::FORBIDDEN, error));
         }
+
         if self.token.is_none() && is_foreign_page(request) {
             return Err((StatusCode::FORBIDDEN, foreign_page()));
         }
@@ -119,7 +123,7 @@ impl Guard {
     /// must either be absent or refer to this computer.
     pub(crate) fn check_upgrade<T>(self, request: &http::Request<T>) -> Result<(), ApiError> {
         self.check_token_or_path(request)?;
-        if foreign_origin(request).is_some() || self.is_open && !is_addressed_locally(request) {
+        if foreign_origin(request).is_some() || self.has_foreign_host(request) {
             return Err(foreign_page());
         }
         Ok(())
@@ -128,7 +132,8 @@ impl Guard {
     /// Checks a request to the Substrate endpoint. Unlike [`Guard::check_upgrade`], it lets wallets through.
     pub(crate) fn check_json_rpc<T>(self, request: &http::Request<T>) -> Result<(), ApiError> {
         self.check_token_or_path(request)?;
-        let is_foreign = is_foreign_page(request) || self.is_open && !is_addressed_locally(request);
+
+        let is_foreign = is_foreign_page(request) || self.has_foreign_host(request);
         if is_foreign && !self.allows_all_origins {
             let mut error = foreign_page();
             error.remedy += " To let all sites in, start again with `--rpc-cors all` after `taonet up`, `start`, \
@@ -155,6 +160,11 @@ impl Guard {
         Ok(())
     }
 
+    /// Whether the request names a host that an attacker could have pointed to this computer.
+    fn has_foreign_host<T>(self, request: &http::Request<T>) -> bool {
+        self.checks_host && !is_addressed_locally(request)
+    }
+
     fn accepts_token(self, header: Option<&str>) -> bool {
         let sent = header.and_then(|header| header.strip_prefix(SCHEME)).map(hashed);
         self.token.is_none() || self.token == sent
@@ -166,7 +176,7 @@ impl Guard {
 fn foreign_origin<T>(request: &http::Request<T>) -> Option<&str> {
     let origin = request.headers().get(ORIGIN)?.to_str().unwrap_or_default();
     let is_local = |origin: http::Uri| matches!(origin.host(), Some("localhost" | "127.0.0.1" | "[::1]"));
-    (!origin.parse().is_ok_and(is_local)).then_some(origin)
+    if origin.parse().is_ok_and(is_local) { None } else { Some(origin) }
 }
 
 /// Whether a request comes from a page of another site. A wallet has an origin such as `chrome-extension://...`.
@@ -193,7 +203,7 @@ fn hashed(token: &str) -> Hash {
     Hash::of(Domain::SEED, token.trim().as_bytes())
 }
 
-/// Whether a request is a `POST` with JSON content. A page of another site cannot send such a request (rule 2).
+/// Whether a request is a `POST` with JSON content. Without CORS, a page of another site cannot send such a request.
 pub(crate) fn is_json(request: &Request) -> bool {
     let kind = request.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     request.method() == Method::POST
@@ -204,6 +214,7 @@ pub(crate) fn is_json(request: &Request) -> bool {
 /// Whether the host in a request is an IP address or `localhost`. A request without a host passes, because it cannot
 /// come from a browser.
 fn is_addressed_locally<T>(request: &http::Request<T>) -> bool {
+    // HTTP/2 has the host in the URI, and HTTP/1 in a header.
     let header = request.headers().get(HOST).map(|host| host.to_str().unwrap_or_default().parse());
     let named = request.uri().authority().cloned().map(Ok).or(header);
     named.is_none_or(|authority| authority.is_ok_and(|authority: Authority| is_local_host(authority.host())))
@@ -229,10 +240,10 @@ mod tests {
     use axum::{Router, body::Body, middleware::from_fn_with_state, routing::any};
     use tonic::codegen::Service;
 
-    async fn status(is_open: bool, method: &str, path: &str, headers: &[(&str, &str)]) -> u16 {
-        // With `is_open = false`, the guard skips the `Host` check, as it does on a node with a token. No token is set
+    async fn status(checks_host: bool, method: &str, path: &str, headers: &[(&str, &str)]) -> u16 {
+        // With `checks_host = false`, the guard skips the `Host` check, as on a node with a token. No token is set
         // here, because other tests below cover the token check.
-        let guard = Guard::new(None, is_open);
+        let guard = Guard::new(None, checks_host);
         let mut router =
             Router::new().fallback(any(async || "served")).layer(from_fn_with_state(guard, check));
         let mut request = Request::builder().method(method).uri(path);

@@ -56,13 +56,15 @@ impl CertifiedTree {
 /// The difference between the state after a block and the current one.
 #[derive(Clone)]
 struct PastState {
+    /// The block after which this is the state.
     height: u64,
     /// The last block whose undo record is merged.
     merged: u64,
+    /// The old value of each key that a later block has changed.
     changes: Arc<Changes>,
 }
 
-/// A cache of the most recently read past states. A cached or extended state equals the state that rule 1 computes.
+/// A cache of the most recently read past states.
 #[derive(Default)]
 pub(crate) struct History {
     /// The most recently read state is at the end.
@@ -96,25 +98,35 @@ impl History {
 
     /// The difference between the state after `height` and the state of `view`, whose last block is `last`.
     fn changes(&self, view: &View<'_>, height: u64, last: u64) -> Result<Arc<Changes>, ApiError> {
-        let new = PastState { height, merged: height, changes: Arc::default() };
-        let mut past = self.nearest(height, last).unwrap_or(new);
+        // Start from a cached state if there is one, and otherwise with no record merged.
+        let empty = PastState { height, merged: height, changes: Arc::default() };
+        let mut past = self.nearest(height, last).unwrap_or(empty);
+
         let records = past.height.saturating_sub(height) + last.saturating_sub(past.merged);
-        let permit = (records > MAX_BACK).then(|| self.long_merge.try_lock()).transpose();
-        let _permit = permit.map_err(|_| ApiError::busy("reads of old states"))?;
+        let _long_merge = if records > MAX_BACK {
+            Some(self.long_merge.try_lock().map_err(|_| ApiError::busy("reads of old states"))?)
+        } else {
+            None
+        };
+
         // Dropping the cached reference lets `make_mut` extend the changes without a copy.
         locked(&self.kept).retain(|other| other.height != height);
         let changes = Arc::make_mut(&mut past.changes);
+
+        // If several blocks changed a key, the undo record of the oldest block has the value at `height`. So the blocks
+        // before the cached range overwrite its values, and the blocks after it only add missing keys.
         for block in (height.saturating_add(1)..=past.height).rev() {
             changes.extend(view.undo(block)?.ok_or_else(|| not_kept(height))?);
         }
         for block in past.merged.saturating_add(1)..=last {
             for (key, value) in view.undo(block)?.ok_or_else(|| not_kept(height))? {
-                // If several blocks changed a key, the undo record of the oldest block has the value at `height`.
                 changes.entry(key).or_insert(value);
             }
         }
         past.height = height;
         past.merged = last;
+
+        // Cache the result, and evict the states that were read longest ago.
         let changes = Arc::clone(&past.changes);
         let mut kept = locked(&self.kept);
         kept.retain(|other| other.height != height);
@@ -138,6 +150,7 @@ impl History {
         if height >= last || !params::settings(view).dev {
             require_kept(height, last)?;
         }
+
         let changes = if height == last { Arc::default() } else { self.changes(view, height, last)? };
         Ok(StateAt { height, current: view, changes })
     }
@@ -150,8 +163,9 @@ impl History {
     ) -> Result<proto::StatePage, ApiError> {
         let height = request.height;
         // Clients read raw states to execute the next block again.
-        require_todays_rules(view, height.saturating_add(1))?;
+        require_current_rules(view, height.saturating_add(1))?;
         let state = self.state(view, height)?;
+
         let limit = usize::try_from(request.limit).unwrap_or(MAX_ENTRIES).clamp(1, MAX_ENTRIES);
         let mut page = proto::StatePage { height, ..proto::StatePage::default() };
         let mut bytes = 0;
@@ -166,6 +180,7 @@ impl History {
             bytes += key.len() + value.len();
             page.entries.push(proto::StateEntry { key, value });
         }
+
         Ok(page)
     }
 
@@ -181,16 +196,20 @@ impl History {
         let certified = header.header.height;
         let height = request.height.unwrap_or(certified);
         require_kept(height, certified)?;
-        require_todays_rules(view, height)?;
+        require_current_rules(view, height)?;
+
         // The view may be a block ahead of the tree.
         let last = view.head()?.height;
         require_kept(height, last)?;
         let changes = self.changes(view, height, last)?;
         let value = changes.get(&request.key).cloned().unwrap_or_else(|| view.get(&request.key));
+
+        // For an earlier block, roll the tree back, and take that block's header.
         if height < certified {
             tree.apply(tree.preview(&changes));
             header = (&view.block(height)?.ok_or_else(|| not_kept(height))?).into();
         }
+
         let proof = encoded(&tree.prove(&request.key));
         Ok(proto::ProvenValue { height, header: encoded(&header), value, proof, branch })
     }
@@ -209,7 +228,7 @@ fn not_kept(height: u64) -> ApiError {
 }
 
 /// Checks that the block at `height` was not made before a migration of the database.
-fn require_todays_rules(view: &View<'_>, height: u64) -> Result<(), ApiError> {
+fn require_current_rules(view: &View<'_>, height: u64) -> Result<(), ApiError> {
     let Some(last) = view.migrated_at()?.filter(|last| height <= *last) else { return Ok(()) };
     let sentence =
         format!("an earlier version of taonet made block {height}, so it cannot be explained or proven");
@@ -233,16 +252,20 @@ pub(super) fn authority_set_changes(
     request: &proto::ListAuthoritySetChangesRequest,
 ) -> Result<proto::AuthoritySetChanges, ApiError> {
     let from = request.from_height;
+    // One entry more than the limit shows where the next page begins.
     let mut changes = view.authority_set_changes(from, MAX_CHANGES + 1)?;
     if changes.first().map(AuthoritySetChange::height) != Some(from)
         && let Some(block) = view.block(from)?
     {
-        let authorities = view.last_authority_set_change(from)?.map(|change| change.authorities);
-        changes.splice(
-            0..0,
-            authorities.map(|authorities| AuthoritySetChange { certified: (&block).into(), authorities }),
-        );
+        // The block made no change, so repeat the set that was in force.
+        if let Some(previous) = view.last_authority_set_change(from)? {
+            changes.insert(
+                0,
+                AuthoritySetChange { certified: (&block).into(), authorities: previous.authorities },
+            );
+        }
     }
+
     let next_height = changes.get(MAX_CHANGES).map_or(0, AuthoritySetChange::height);
     Ok(proto::AuthoritySetChanges {
         changes: changes.iter().take(MAX_CHANGES).map(encoded).collect(),

@@ -61,8 +61,8 @@ pub(crate) const MAX_ANSWER_BYTES: usize = 16 << 20;
 /// The size limit for a request. It is enough for the longest transaction in a gRPC message.
 const MAX_REQUEST_BYTES: usize = 64 * 1024;
 
-/// Serves clients on `listener`, and visitors on theirs, until the driver has ended. `json_rpc` answers the JSON that
-/// is posted to `/`.
+/// Serves the owner's clients on `listener`, and those of a shared network on `for_visitors`, until the driver has
+/// ended. `json_rpc` answers the JSON that is posted to `/`.
 pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     (listener, for_visitors): (TcpListener, Option<TcpListener>),
     Shared { context, reader, history }: Shared,
@@ -74,26 +74,37 @@ pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     let stop_visitors = context.stopped();
     let is_joined = context.team.is_joined;
     let limiter = Arc::clone(&reader.limiter);
+
     let root = any(move |request: Request| async move {
         if is_json(&request) { json_rpc(request.into_body()).await } else { not_substrate().into_response() }
     });
+
+    // Batches may fill only half of the driver's queue, so that other requests still get through.
     let batch_room = Arc::new(Semaphore::new(driver::MAX_WAITING_REQUESTS / 2));
     let service = Service { context: Arc::clone(&context), reader, history, batch_room };
-    let all = router(service, root, monitoring).await;
-    let guarded = |listener: &TcpListener, is_owners: bool| {
+    let routes = router(service, root, monitoring).await;
+
+    // Each port gets its own guard. Without `allows_control`, it also refuses the methods that control time and
+    // links.
+    let guarded = |listener: &TcpListener, allows_control: bool| {
         let guard = Guard::new(token.as_deref(), is_local(listener) && token.is_none() && tls.is_none());
-        let router = if is_owners { all.clone() } else { all.clone().layer(from_fn(visitors::check)) };
+        let router =
+            if allows_control { routes.clone() } else { routes.clone().layer(from_fn(visitors::check)) };
         router.layer(from_fn_with_state(guard, guard::check))
     };
-    let of_visitors = OptionFuture::from(for_visitors.map(|listener| {
+
+    let visitors_port = OptionFuture::from(for_visitors.map(|listener| {
         let router = guarded(&listener, false);
         server::serve(listener, tls.clone(), router, Arc::clone(&limiter), stop_visitors)
     }));
+
+    // A joined node takes its mode from its peers, so even its own port is restricted.
     let router = guarded(&listener, !is_joined);
+
     // The ports of neurons have no TLS, so they must not offer what the common port protects with it.
     let has_tls = tls.is_some();
     let common = router.clone();
-    let of_neuron = move |link: &Arc<_>| {
+    let neuron_router = move |link: &Arc<_>| {
         if has_tls {
             Router::new()
         } else {
@@ -101,8 +112,9 @@ pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
         }
     };
     let links = (&context.neuron_links, Port::Api);
-    let of_neurons = neurons::serve(links, of_neuron, Arc::clone(&limiter), context.stopped());
-    tokio::join!(server::serve(listener, tls, router, limiter, stop), of_neurons, of_visitors);
+    let neuron_ports = neurons::serve(links, neuron_router, Arc::clone(&limiter), context.stopped());
+
+    tokio::join!(server::serve(listener, tls, router, limiter, stop), neuron_ports, visitors_port);
 }
 
 /// Whether only this computer can reach a listener.
@@ -110,11 +122,13 @@ pub(crate) fn is_local(listener: &TcpListener) -> bool {
     listener.local_addr().is_ok_and(|address| address.ip().is_loopback())
 }
 
+/// All routes of the API's port: the gRPC services, monitoring, and `root` for the path `/`.
 async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Router {
     use proto::{
         calls_server::CallsServer, chain_server::ChainServer, development_server::DevelopmentServer,
         links_server::LinksServer, neuron_links_server::NeuronLinksServer,
     };
+
     let (reporter, health) = tonic_health::server::health_reporter();
     reporter.set_serving::<ChainServer<Service>>().await;
     let resume = recovery::route(Arc::clone(&service.context), MAX_REQUEST_BYTES);
@@ -127,6 +141,7 @@ async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Rou
         .add_service(NeuronLinksServer::new(service.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
         .add_service(LinksServer::new(service).max_decoding_message_size(MAX_REQUEST_BYTES))
         .add_service(health);
+
     let reflection = tonic_reflection::server::Builder::configure()
         .register_encoded_file_descriptor_set(proto::DESCRIPTOR)
         .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
@@ -135,6 +150,7 @@ async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Rou
         Ok(reflection) => grpc = grpc.add_service(reflection),
         Err(error) => tracing::warn!("gRPC reflection is not available: {error}"),
     }
+
     let grpc = grpc.into_axum_router().route(recovery::RESUME_PATH, resume);
     grpc.layer(map_response(with_detail)).merge(monitoring).route("/", root)
 }

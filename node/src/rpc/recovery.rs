@@ -42,6 +42,7 @@ pub(crate) struct ResumeReply {
     pub(crate) latest_branch: u32,
 }
 
+/// The route that serves this one gRPC method.
 pub(super) fn route(context: Arc<Context>, max_request_bytes: usize) -> MethodRouter {
     post(move |request: Request| async move {
         let mut grpc = Grpc::new(ProstCodec::default()).max_decoding_message_size(max_request_bytes);

@@ -13,7 +13,9 @@ pub(crate) mod neurons;
 use super::guard::Protocol;
 use crate::{
     api_error::ApiError,
-    system::connections::{CLIENT, Connection, ConnectionLimiter, Limits, RequestPermit, accept, twin},
+    system::connections::{
+        CLIENT, Connection, ConnectionLimiter, Limits, RequestPermit, accept, ipv6_listener,
+    },
 };
 use axum::{
     Router,
@@ -145,11 +147,14 @@ pub(crate) async fn serve(
             }
         })
     };
-    let twin = twin(&listener).await;
+
+    let ipv6 = ipv6_listener(&listener).await;
     tokio::select! {
         () = stop => {}
-        () = accept((&listener, twin), &limiter, &mut open, &serve) => {}
+        () = accept((&listener, ipv6), &limiter, &mut open, &serve) => {}
     }
+
+    // Stop listening, and tell the open connections to shut down.
     drop((stop_all, listener));
     // Dropping the set closes the remaining connections.
     let _ = timeout(SHUTDOWN_GRACE, async { while open.join_next().await.is_some() {} }).await;
@@ -171,6 +176,8 @@ impl Server {
             self.serve_http(self.router.clone(), stream, connection).await;
             return Ok(());
         };
+
+        // The first byte shows whether the client speaks TLS. One that does not gets an error that it can read.
         let late = |_| io::Error::from(io::ErrorKind::TimedOut);
         let mut first = [0];
         timeout(self.timeouts.handshake, stream.peek(&mut first)).await.map_err(late)??;
@@ -200,10 +207,13 @@ impl Server {
             .initial_connection_window_size(WINDOWS.1)
             .keep_alive_interval(PING_INTERVAL)
             .keep_alive_timeout(PING_TIMEOUT);
+
         let service = service_fn(|request| {
             handle_request(router.clone(), Arc::clone(connection), self.timeouts, request)
         });
         let mut served = pin!(http.serve_connection_with_upgrades(TokioIo::new(stream), service));
+
+        // Serve until the connection ends by itself, or there is a reason to close it.
         let mut stopping = self.stopping.clone();
         tokio::select! {
             _ = served.as_mut() => return,
@@ -211,6 +221,7 @@ impl Server {
             () = connection.unused(handshake, idle) => {}
             _ = stopping.changed() => {}
         }
+
         served.as_mut().graceful_shutdown();
         // A request that arrived at the last moment is still answered.
         tokio::select! {
@@ -242,10 +253,12 @@ async fn handle_request(
         let response = protocol.reject(error, StatusCode::TOO_MANY_REQUESTS);
         return Ok(response.map(|body| CountedBody { body, connection, _permit: None }));
     };
+
     request.extensions_mut().insert(Arc::clone(&connection));
     let may_wait = request.uri().path() == WAITING_METHOD;
     let answer = router.call(request.map(|body| with_deadline(Body::new(body), timeouts.request)));
     let answer = CLIENT.scope(connection.address, answer);
+
     let response = if may_wait {
         answer.await?
     } else {
@@ -260,6 +273,7 @@ async fn handle_request(
             }
         }
     };
+
     Ok(response.map(|body| CountedBody { body, connection, _permit: Some(permit) }))
 }
 

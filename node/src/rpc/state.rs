@@ -92,10 +92,13 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction, slot_ms: u64)
     let head = view.head()?;
     let number = head.height.saturating_add(1);
     admit(view, number, transaction)?;
+
     let body = &transaction.body;
     let block = BlockContext { number, author: None, parent_hash: head.id };
     let settings = params::settings(view);
     let mut state = Overlay::new(view);
+
+    // An Ethereum transaction is executed by the EVM, which computes its fee from the gas that it used.
     if let Some(((message, _), hash)) = transaction.ethereum().zip(contracts::hash(transaction)) {
         let environment = Environment { block, timestamp_ms: head.timestamp_ms.saturating_add(slot_ms) };
         let (execution, fee, _) =
@@ -105,27 +108,35 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction, slot_ms: u64)
         let error = execution.result.err().map(|error| ApiError::from(error).to_detail());
         return Ok(proto::Forecast { fee, error, events, preview: None });
     }
+
+    // Any other call runs on an overlay, whose changes are thrown away.
     let entries = fees::cost_of_entries(view, &block, body);
-    let of_entries = settings.limits.fee_per_cost.saturating_mul(entries.units);
-    let fee = fees::due(view, &settings, body).saturating_add(of_entries).units();
+    let entries_fee = settings.limits.fee_per_cost.saturating_mul(entries.units);
+    let fee = fees::due(view, &settings, body).saturating_add(entries_fee).units();
     let result = entries.error.map_or(Ok(()), Err);
     let (error, events) = match result.and_then(|()| dispatch(&mut state, &block, &body.signer, &body.call)) {
         Ok(events) => (None, events),
         Err(error) => (Some(error), Vec::new()),
     };
+
     // In a block, the fee is paid before the call is executed. So the balance must cover both the fee and the call. The
     // coldkey's daily spending limit (its *guard*) must also cover both.
     let left = accounts::balance(&state, taonet_chain::calls::payer(view, body)).units();
-    let error = error.or_else(|| (left < fee).then_some(CallError::InsufficientBalance));
     let allowed = max_fee(&state, number, body).units();
-    let error = error.or_else(|| (allowed < fee).then_some(CallError::GuardLimitExceeded));
+    let error = match error {
+        None if left < fee => Some(CallError::InsufficientBalance),
+        None if allowed < fee => Some(CallError::GuardLimitExceeded),
+        error => error,
+    };
     let error = error.map(|error| ApiError::from(error).to_detail());
+
     let preview = match &body.call {
         Call::Propose { calls } if error.is_none() => {
             Some(query::preview(view, head.height, calls).to_proto())
         }
         _ => None,
     };
+
     Ok(proto::Forecast { fee, error, events: events.to_proto(), preview })
 }
 
@@ -194,13 +205,16 @@ pub(super) fn metagraph(
     let netuid = convert::netuid(request.netuid)?;
     let mut neurons: Vec<proto::Neuron> =
         query::metagraph(state, netuid).ok_or(CallError::SubnetNotExists)?.to_proto();
+
     let subnet = subnet(state, &proto::GetSubnetRequest { netuid: request.netuid })?;
     if subnet.mechanism_split.len() > 1 {
         for index in epochs::indices(state, netuid) {
-            let pairs = neurons.iter_mut().zip(epochs::incentive(state, index));
-            pairs.for_each(|(neuron, incentive)| neuron.mechanism_incentives.push(incentive.into()));
+            for (neuron, incentive) in neurons.iter_mut().zip(epochs::incentive(state, index)) {
+                neuron.mechanism_incentives.push(incentive.into());
+            }
         }
     }
+
     Ok(proto::Metagraph { subnet: Some(subnet), neurons })
 }
 
@@ -209,10 +223,12 @@ pub(super) fn weights(state: &StateAt<'_>, request: &proto::GetWeightsRequest) -
     let mechanism = convert::mechanism(request.netuid, request.mechanism)?;
     let uid = request.uid.map(convert::uid).transpose()?;
     let rows = query::mechanism_weights(state, mechanism).ok_or_else(|| no_mechanism(state, mechanism))?;
+
     let requested = (0u16..).zip(rows).filter(|(number, row)| match uid {
         Some(uid) => *number == uid,
         None => !row.is_empty(),
     });
+
     let rows = requested.map(|(number, row)| {
         let (uids, values) = row.into_iter().map(|(uid, value)| (u32::from(uid), u32::from(value))).unzip();
         proto::WeightsRow { uid: number.into(), uids, values }
@@ -220,6 +236,7 @@ pub(super) fn weights(state: &StateAt<'_>, request: &proto::GetWeightsRequest) -
     Ok(proto::Weights { height: state.height, netuid: request.netuid, rows: rows.collect() })
 }
 
+/// The error for a mechanism that cannot be found, depending on whether its subnet exists.
 fn no_mechanism(state: &StateAt<'_>, mechanism: Mechanism) -> CallError {
     if subnets::exists(state, mechanism.netuid) {
         CallError::MechanismDoesNotExist
@@ -344,9 +361,12 @@ pub(super) fn governance(state: &StateAt<'_>, _: &proto::GetGovernanceRequest) -
     let info = governance::governance(state);
     let agenda = proposals::agenda(state);
     let (guardian, guardian_until) = info.guardian.filter(|(_, until)| now < *until).unzip();
+
+    // The open proposals come first, and then the ended ones in reverse order.
     let numbers = agenda.open.into_keys().chain(agenda.ended.into_iter().rev());
     let listed =
         numbers.filter_map(|number| Some(summary(state, number, &proposals::proposal(state, number)?)));
+
     Ok(message!(
         Governance from info: account, successor;
         height = height,
@@ -383,6 +403,7 @@ pub(super) fn proposal(state: &StateAt<'_>, request: &proto::GetProposalRequest)
         let remedy = "The chain keeps only open and recently ended proposals; see `taonet governance list`.";
         ApiError::not_found(format!("there is no proposal {number}"), remedy)
     })?;
+
     info.delegates.sort_by_key(|delegate| Reverse(delegate.voice));
     let calls = proposals::calls(state, number);
     Ok(proto::Proposal {

@@ -11,7 +11,7 @@ use axum::{extract::Request, http::StatusCode, middleware::Next, response::Respo
 use std::net::Ipv4Addr;
 use taonet_chain::Code;
 
-/// What is served of the package `taonet.v1`. A method that is added to another service is the owner's.
+/// The services and methods of the package `taonet.v1` that every client may use. All others are for the owner only.
 const FOR_ALL: [&str; 5] =
     ["Chain/", "Calls/ListCalls", "Development/GetControl", "Development/ListCheckpoints", "Links/GetLinks"];
 
@@ -21,6 +21,7 @@ pub(super) async fn check(request: Request, next: Next) -> Response {
     if method.is_none_or(|method| FOR_ALL.iter().any(|allowed| method.starts_with(allowed))) {
         return next.run(request).await;
     }
+
     let sentence = "only the owner of a shared network controls its time and its links";
     let remedy = "Ask the owner to run the command, on the computer of `taonet up`.";
     let error = ApiError::new(Code::NotAuthorized, "OwnerOnly", sentence, remedy);
@@ -33,9 +34,13 @@ pub(super) fn team(context: &Context, request: &proto::GetTeamRequest) -> Result
         let remedy = "Its owner can share it: taonet up --listen ADDRESS --insecure";
         ApiError::new(Code::PolicyViolation, "NotShared", "this network is not shared", remedy)
     })?;
+
+    // Forget the guests that have disconnected.
     let mut guests = locked(&context.team.guests);
     let peers = context.peers();
     guests.retain(|account, _| peers.contains(account));
+
+    // A guest that asks also says where it listens. Only a connected peer is recorded.
     if let Ok(port @ 1..) = u16::try_from(request.p2p_port) {
         let host = CLIENT.try_with(|ip| *ip).ok().flatten().unwrap_or(Ipv4Addr::LOCALHOST.into()).to_string();
         let account = convert::account(&request.account)?;
@@ -44,14 +49,24 @@ pub(super) fn team(context: &Context, request: &proto::GetTeamRequest) -> Result
             context.team.note(&guests);
         }
     }
-    let guests = guests.iter().map(|(account, (host, port))| (account.to_string(), host.clone(), *port, 0));
-    let own = team.members.into_iter().map(|one| (one.account, one.host, one.p2p_port, one.api_port));
-    let member = |(account, host, p2p_port, api_port): (_, _, u16, u16)| proto::Member {
-        account,
-        host,
-        p2p_port: p2p_port.into(),
-        api_port: api_port.into(),
-    };
-    let members = own.chain(guests).map(member).collect();
+
+    let mut members = Vec::new();
+    for member in team.members {
+        members.push(proto::Member {
+            account: member.account,
+            host: member.host,
+            p2p_port: member.p2p_port.into(),
+            api_port: member.api_port.into(),
+        });
+    }
+    for (account, (host, port)) in &*guests {
+        members.push(proto::Member {
+            account: account.to_string(),
+            host: host.clone(),
+            p2p_port: (*port).into(),
+            api_port: 0,
+        });
+    }
+
     Ok(proto::Team { genesis: context.genesis_hash.to_string(), instance: team.instance, members })
 }

@@ -49,7 +49,12 @@ impl TableCache {
         let &prefix = key.first()?;
         let table = self.0[usize::from(prefix)].get_or_init(|| {
             let mut table = Table::default();
-            scan(&[prefix]).all(|(key, value)| table.set(&key, Some(&value))).then_some(table)
+            for (key, value) in scan(&[prefix]) {
+                if !table.set(&key, Some(&value)) {
+                    return None;
+                }
+            }
+            Some(table)
         });
         table.as_ref().map(|table| &table.entries)
     }
@@ -57,6 +62,7 @@ impl TableCache {
     /// Sets or removes a key, if its table is loaded.
     pub(super) fn set(&mut self, key: &[u8], value: Option<&Vec<u8>>) {
         if let Some(table) = key.first().and_then(|&prefix| self.0[usize::from(prefix)].get_mut()) {
+            // A table that has grown too large is dropped from the cache.
             table.take_if(|table| !table.set(key, value));
         }
     }

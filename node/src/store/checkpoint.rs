@@ -38,7 +38,7 @@ pub(crate) const MAX_CHECKPOINTS: usize = 64;
 const MAX_NAME: usize = 40;
 /// The folder of checkpoints in a node's directory.
 const FOLDER: &str = "checkpoints";
-/// What the folder of a checkpoint gets while it is replaced (rule 2).
+/// The suffix of a checkpoint's folder while the checkpoint is being replaced.
 const OLD: &str = ".old";
 /// RocksDB's own log is copied into a checkpoint if it has at most this many bytes. A longer log is written to tables
 /// instead, which takes longer once, but saves every revert from replaying it.
@@ -90,7 +90,7 @@ impl Checkpoints {
         names.iter().filter(|name| is_valid_name(name)).filter_map(|name| self.read(name)).collect()
     }
 
-    /// The folder that counts for a name (rule 2).
+    /// The folder of a checkpoint. That is `NAME.old` if a crash has interrupted its replacement.
     fn folder(&self, name: &str) -> PathBuf {
         let dir = self.0.join(name);
         if dir.exists() { dir } else { with_suffix(&dir, OLD) }
@@ -98,7 +98,12 @@ impl Checkpoints {
 
     /// Looks up a checkpoint by name.
     pub(crate) fn read(&self, name: &str) -> Option<CheckpointInfo> {
-        let bytes = fs::read(Some(self.folder(name).join("about")).filter(|file| file.is_file())?).ok()?;
+        let file = self.folder(name).join("about");
+        if !file.is_file() {
+            return None;
+        }
+
+        let bytes = fs::read(file).ok()?;
         CheckpointInfo::try_from_slice(&bytes).or_else(|_| format2::checkpoint_info(&bytes)).ok()
     }
 
@@ -108,6 +113,7 @@ impl Checkpoints {
         let unfinished = self.0.join(format!(".{}", info.name));
         let old = with_suffix(&dir, OLD);
         let io = |error: io::Error| Error::storage(&dir, error);
+
         remove(&unfinished)?;
         fs::create_dir_all(&unfinished).map_err(io)?;
 
@@ -144,9 +150,11 @@ impl Checkpoints {
         let io = |error: io::Error| Error::storage(&dir, error);
         let lock = Lock::for_reader(&dir).map_err(io)?;
         let mut database = open_to_read(&dir, Column::all(), Arc::clone(&lock))?;
+
         match database.get(Column::Meta, meta::FORMAT)? {
             Some(FORMAT) => {}
             Some(format2::FORMAT) => {
+                // A checkpoint of the first release is converted once, into a copy beside it.
                 let converted = with_suffix(&dir, &format!(".format-{FORMAT}"));
                 if !converted.exists() {
                     let unfinished = with_suffix(&dir, ".new");
@@ -158,6 +166,7 @@ impl Checkpoints {
             Some(found) => return Err(Error::OtherFormat { dir, found, expected: FORMAT }),
             None => return Err(database.corrupt(Column::Meta, "the format is missing")),
         }
+
         let head = database.get::<Head>(Column::Meta, meta::HEAD)?.filter(|head| head.id == info.head.id);
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
         Ok(Saved { database, head, transactions: info.transactions })

@@ -150,6 +150,7 @@ pub(super) fn within(prefix: &[u8]) -> ReadOptions {
 pub(super) struct Pruned(Vec<Range<u64>>);
 
 impl Pruned {
+    /// Adds a range, and merges it with the ranges that it touches.
     pub(super) fn add(&mut self, mut new: Range<u64>) {
         let start = new.start;
         let end = new.end;
@@ -170,7 +171,7 @@ impl Pruned {
     }
 }
 
-/// Whether a node waits until the disk has what it wrote. Either way, it loses nothing if it is killed.
+/// Whether a node waits until its writes have reached the disk. Either way, it loses nothing if the process is killed.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Syncs {
@@ -186,7 +187,7 @@ pub(super) struct Database {
     /// The directory of the database, for error messages.
     pub(super) dir: PathBuf,
     /// An in-memory copy of the value that the column `meta` stores under `pruned`. Compactions read it to drop the
-    /// entries of deleted blocks (rule 3).
+    /// entries of deleted blocks from `heights` and `index`.
     pub(super) pruned: Arc<Mutex<Pruned>>,
     pub(super) syncs: Syncs,
     /// The file lock that keeps other processes from opening the database. It is the last field, so that it is dropped
@@ -241,6 +242,7 @@ impl Database {
         let dir = &self.dir;
         let disk = rustix::fs::statvfs(dir).map_err(|error| Error::storage(dir, error))?;
         let free_mib = disk.f_bavail.saturating_mul(disk.f_frsize) >> 20;
+
         if free_mib >= needed_mib {
             return Ok(());
         }
@@ -276,6 +278,7 @@ pub(super) fn classify(dir: &Path, error: &rocksdb::Error) -> Error {
         let remedy = "keep the database, and run taonet with RocksDB 11.8 or newer; see docs/old-releases.md";
         return Error::config(dir, sentence, remedy);
     }
+
     let missing_file = detail.contains("No such file or directory");
     match error.kind() {
         ErrorKind::Corruption | ErrorKind::InvalidArgument | ErrorKind::NotFound => {

@@ -1,8 +1,8 @@
 //! Starts a database as a copy of an empty one that has all columns.
 //!
 //! RocksDB 7.8 adds missing columns one by one. For each it syncs three times, and writes and parses the options of all
-//! columns, which would be half of a node's start. So RocksDB 7.8, the oldest that a node may link, has made the files
-//! in `empty/` once. If the columns change, the test below makes new ones.
+//! columns, which would take half of a node's startup time. So the files in `empty/` were made once with RocksDB 7.8,
+//! the oldest version that a node may link. If the columns change, the test below makes new ones.
 
 use std::{fs, io, path::Path};
 

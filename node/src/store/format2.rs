@@ -3,7 +3,8 @@
 //! Rules:
 //! 1. The old database is only read. The new one is written to `<dir>.new`, and takes the place of the old one in one
 //!    atomic step. The old one stays as `<dir>.format-2`. If the process dies earlier, the next start begins again.
-//!    Where the file system cannot exchange two folders, three renames do it, and the next start mends a break.
+//!    Where the file system cannot exchange two folders, three renames do it, and the next start recovers from a crash
+//!    between them.
 //! 2. The head keeps its height and its id, and gets the root of the converted state. So the headers up to that height
 //!    have roots that no state matches any more, and their blocks followed other rules. These blocks can be read, but
 //!    not executed or proven. Peers get a snapshot instead of them.
@@ -42,10 +43,10 @@ use taonet_consensus::WalEntry;
 
 /// The format that this module reads.
 pub(super) const FORMAT: u32 = 2;
-/// What the name of a database gets after its migration.
-const KEPT: &str = ".format-2";
-/// What the name of the old database gets while renames replace it.
-const REPLACED: &str = ".replaced";
+/// The suffix under which the old database is kept after the migration.
+const BACKUP_SUFFIX: &str = ".format-2";
+/// The suffix of the old database while three renames replace it.
+const REPLACED_SUFFIX: &str = ".replaced";
 /// A batch is written when it has this many bytes.
 const BATCH_BYTES: usize = 1 << 20;
 /// The time between two lines about the progress.
@@ -53,101 +54,115 @@ const PROGRESS: Duration = Duration::from_secs(2);
 
 /// Migrates the database in `dir`, if it has format 2.
 pub(super) fn migrate(dir: &Path, genesis: &Genesis) -> Result<(), Error> {
-    mend_exchange(dir)?;
+    recover_exchange(dir)?;
     let is_old = || stored_format(dir).is_some_and(|(format, _)| format == FORMAT);
     if !is_old() {
         return Ok(());
     }
+
     let io = |error: io::Error| Error::storage(dir, format!("it cannot be migrated: {error}"));
     let dir = &dir.canonicalize().map_err(io)?;
     tracing::info!("migrating {} from format {FORMAT} to format {NEW_FORMAT}", dir.display());
+
     // The nodes of a network take turns, so that none renames a database while another reads it.
     let network = dir.ancestors().nth(2).unwrap_or(dir);
     let _turn = File::open(network).and_then(|folder| folder.lock().map(|()| folder)).map_err(io)?;
     let lock = Lock::take(dir)?;
+    // Another process may have migrated the database while this one waited.
     if !is_old() {
         return Ok(());
     }
+
     open::require_log(dir)?;
-    let own = Old::open(dir, &lock)?;
+    let own = OldDatabase::open(dir, &lock)?;
     open::check_genesis(&own.database, &genesis.hash())?;
     let ahead = own.furthest_neighbour(network, &lock)?;
-    let fresh = with_suffix(dir, ".new");
-    let kept = with_suffix(dir, KEPT);
+
+    let new_dir = with_suffix(dir, ".new");
+    let backup = with_suffix(dir, BACKUP_SUFFIX);
     let height = ahead.as_ref().unwrap_or(&own).head.height;
-    own.convert(ahead.as_ref(), &fresh, &lock)?;
+    own.convert(ahead.as_ref(), &new_dir, &lock)?;
     if height == 0 {
         // A node without blocks must have the very state that a new node builds.
-        open::write_block_zero(&open_files(&fresh, false, Arc::clone(&lock))?, genesis)?;
+        open::write_block_zero(&open_files(&new_dir, false, Arc::clone(&lock))?, genesis)?;
     }
     drop((own, ahead));
-    remove(&kept)?;
-    fs::rename(&fresh, &kept).map_err(io)?;
-    if renameat_with(CWD, &kept, CWD, dir, RenameFlags::EXCHANGE).is_err() {
-        let replaced = with_suffix(dir, REPLACED);
-        for (from, to) in [(dir, &replaced), (&kept, dir), (&replaced, &kept)] {
+
+    // Put the new database under the backup's name, and then swap it with the old one.
+    remove(&backup)?;
+    fs::rename(&new_dir, &backup).map_err(io)?;
+    if renameat_with(CWD, &backup, CWD, dir, RenameFlags::EXCHANGE).is_err() {
+        let replaced = with_suffix(dir, REPLACED_SUFFIX);
+        for (from, to) in [(dir, &replaced), (&backup, dir), (&replaced, &backup)] {
             fs::rename(from, to).map_err(io)?;
         }
     }
     File::open(dir.join("..")).and_then(|parent| parent.sync_all()).map_err(io)?;
-    tracing::info!("migrated at block {height}; the old database is kept as {}", kept.display());
+    tracing::info!("migrated at block {height}; the old database is kept as {}", backup.display());
     Ok(())
 }
 
-/// Undoes or finishes the renames of a migration that died between them (rule 1).
-fn mend_exchange(dir: &Path) -> Result<(), Error> {
+/// Undoes or finishes the renames of a migration that died between them.
+fn recover_exchange(dir: &Path) -> Result<(), Error> {
     // The migration renames the target of a link, which may now be missing.
     let target = fs::read_link(dir).ok().zip(dir.parent()).map(|(target, parent)| parent.join(target));
     let dir = target.as_deref().unwrap_or(dir);
-    let replaced = with_suffix(dir, REPLACED);
+    let replaced = with_suffix(dir, REPLACED_SUFFIX);
     if !replaced.exists() {
         return Ok(());
     }
+
     let _lock = Lock::take(dir)?;
-    let to = if dir.exists() { with_suffix(dir, KEPT) } else { dir.into() };
+    let to = if dir.exists() { with_suffix(dir, BACKUP_SUFFIX) } else { dir.into() };
     fs::rename(&replaced, to).map_err(|error| Error::storage(&replaced, error))
 }
 
-/// Writes the database of a checkpoint to `to`, in today's format (rule 5).
+/// Writes the database of a checkpoint to `to`, in the current format.
 pub(super) fn convert(from: &Path, to: &Path, lock: &Arc<Lock>) -> Result<(), Error> {
-    Old::open(from, lock)?.convert(None, to, lock)
+    OldDatabase::open(from, lock)?.convert(None, to, lock)
 }
 
 /// A database of format 2.
-struct Old {
+struct OldDatabase {
     database: Arc<Database>,
     head: Head,
 }
 
-impl Old {
-    fn open(dir: &Path, lock: &Arc<Lock>) -> Result<Old, Error> {
+impl OldDatabase {
+    fn open(dir: &Path, lock: &Arc<Lock>) -> Result<OldDatabase, Error> {
         let database = open_to_read(dir, Column::all(), Arc::clone(lock))?;
         let head = database.get(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
-        Ok(Old { database: Arc::new(database), head })
+        Ok(OldDatabase { database: Arc::new(database), head })
     }
 
+    /// The genesis hash and the branch.
     fn network(&self) -> Result<(Option<Hash>, u32), Error> {
         let branch = self.database.get(Column::Meta, meta::BRANCH)?.unwrap_or_default();
         Ok((self.database.get(Column::Meta, meta::GENESIS)?, branch))
     }
 
-    /// The old database of another node in `network` that continues this chain furthest (rule 3).
-    fn furthest_neighbour(&self, network: &Path, lock: &Arc<Lock>) -> Result<Option<Old>, Error> {
+    /// The old database of another node in the folder `network` that continues this chain furthest.
+    fn furthest_neighbour(&self, network: &Path, lock: &Arc<Lock>) -> Result<Option<OldDatabase>, Error> {
         let dir = &self.database.dir;
         let folders = fs::read_dir(network).map_err(|error| Error::storage(network, error))?.flatten();
         let folders =
             folders.map(|entry| entry.path()).filter(|folder| files::check_own_folder(folder).is_ok());
         let others = folders.map(|folder| folder.join(dir.file_name().unwrap_or_default()));
-        let mut furthest: Option<Old> = None;
+
+        let mut furthest: Option<OldDatabase> = None;
         for other in others.filter(|other| other != dir) {
+            // A neighbour that is already migrated has its old database under a suffix.
             let is_old = |dir: &PathBuf| stored_format(dir).is_some_and(|(format, _)| format == FORMAT);
-            let Some(found) =
-                ["", KEPT, REPLACED].map(|suffix| with_suffix(&other, suffix)).into_iter().find(is_old)
+            let Some(found) = ["", BACKUP_SUFFIX, REPLACED_SUFFIX]
+                .map(|suffix| with_suffix(&other, suffix))
+                .into_iter()
+                .find(is_old)
             else {
                 continue;
             };
-            let old = match Old::open(&found, lock) {
+
+            let old = match OldDatabase::open(&found, lock) {
                 Ok(old) if old.network()? == self.network()? => old,
                 Ok(_) => continue,
                 Err(error) => {
@@ -155,12 +170,14 @@ impl Old {
                     continue;
                 }
             };
+
             let has_my_head = old.database.get::<u64>(Column::Heights, &self.head.id.0)?.is_some();
             if found == other && Lock::is_taken(&other) {
                 let sentence = "an earlier version of taonet still runs this node of the same network";
                 let remedy = "stop all nodes (taonet down --keep), then start them (taonet restart all)";
                 return Err(Error::config(&other, sentence, remedy));
             }
+
             // A node without blocks may belong to another network with the same genesis.
             let best = furthest.as_ref().unwrap_or(self).head.height;
             if has_my_head && self.head.height > 0 && old.head.height > best {
@@ -171,27 +188,37 @@ impl Old {
     }
 
     /// Writes the new database to `to`. `ahead` has blocks that this database lacks.
-    fn convert(&self, ahead: Option<&Old>, to: &Path, lock: &Arc<Lock>) -> Result<(), Error> {
+    fn convert(&self, ahead: Option<&OldDatabase>, to: &Path, lock: &Arc<Lock>) -> Result<(), Error> {
         remove(to)?;
         fs::create_dir_all(to).map_err(|error| Error::storage(to, error))?;
         let database = Arc::new(open_files(to, true, Arc::clone(lock))?);
+
         let mut new = Writer { database, batch: WriteBatch::default(), entries: 0, reported: Instant::now() };
         let written = self.write(ahead, &mut new);
         drop(new);
-        written.inspect_err(|_| drop(remove(to)))
+        if written.is_err() {
+            let _ = remove(to);
+        }
+        written
     }
 
-    fn write(&self, ahead: Option<&Old>, new: &mut Writer) -> Result<(), Error> {
+    fn write(&self, ahead: Option<&OldDatabase>, new: &mut Writer) -> Result<(), Error> {
         let last = ahead.unwrap_or(self);
         if let Some(ahead) = ahead {
             let from = self.head.height + 1;
             let to = ahead.head.height;
             tracing::info!("taking the blocks {from} to {to} from {}", ahead.database.dir.display());
         }
-        [self].into_iter().chain(ahead).try_for_each(|old| old.write_blocks(new))?;
+
+        self.write_blocks(new)?;
+        if let Some(ahead) = ahead {
+            ahead.write_blocks(new)?;
+        }
         last.write_states(self, new)?;
         new.put(Column::Meta, meta::MIGRATED, &encode(&last.head.height))?;
         new.flush()?;
+
+        // The head keeps its id, but gets the root of the converted state.
         let state_root =
             Reader::new(Arc::clone(&new.database)).read(|view| Ok::<_, Error>(Tree::of(view).root()))?;
         let head = Head { state_root, ..last.head.clone() };
@@ -201,16 +228,18 @@ impl Old {
                 new.put(Column::Meta, &key, &value)?;
             }
         }
-        // These entries are not votes; they say whether the node may vote (rule 4).
-        let kept = [WalEntry::Observing, WalEntry::Joined].map(|entry| encode(&entry));
+
+        // Votes are dropped from the log. Only the entries that say whether the node may vote are kept.
+        let wanted = [WalEntry::Observing, WalEntry::Joined].map(|entry| encode(&entry));
         let mut sequence = 0u64;
         for entry in self.entries(Column::Log)? {
             let (_, value) = entry?;
-            if kept.iter().any(|kept| *kept == *value) {
+            if wanted.iter().any(|wanted| *wanted == *value) {
                 new.put(Column::Log, &sequence.to_be_bytes(), &value)?;
                 sequence += 1;
             }
         }
+
         new.put(Column::Meta, meta::HEAD, &encode(&head))?;
         new.put(Column::Meta, meta::FORMAT, &encode(&NEW_FORMAT))?;
         new.flush()?;
@@ -226,29 +255,29 @@ impl Old {
                     Column::Results => blocks::results(&value),
                     _ => Ok(value.into_vec()),
                 };
-                new.put(
-                    column,
-                    &key,
-                    &value.map_err(|error| self.database.corrupt(column, &error.to_string()))?,
-                )?;
+                let value = value.map_err(|error| self.database.corrupt(column, &error.to_string()))?;
+                new.put(column, &key, &value)?;
             }
         }
         Ok(())
     }
 
     /// Writes the state, and the undo records that lead to earlier states. `behind` may have older undo records.
-    fn write_states(&self, behind: &Old, new: &mut Writer) -> Result<(), Error> {
+    fn write_states(&self, behind: &OldDatabase, new: &mut Writer) -> Result<(), Error> {
         let corrupt = |error: io::Error| self.database.corrupt(Column::State, &error.to_string());
         Reader::new(Arc::clone(&self.database)).read(|view| {
             if Tree::of(view).root() != self.head.state_root {
                 return Err(self.database.corrupt(Column::State, "the state does not match the last block"));
             }
+
             let mut converter = state::Converter::of(view).map_err(corrupt)?;
             for (key, _) in view.scan(&[]) {
                 for (key, value) in converter.entries(view, &key).map_err(corrupt)? {
                     new.put(Column::State, &key, &value)?;
                 }
             }
+
+            // Convert the undo records from the newest block backwards, as far as there are any.
             let mut past = Overlay::new(view);
             for key in (1..=self.head.height).rev().map(u64::to_be_bytes) {
                 let undo = self.database.get::<Changes>(Column::Undo, &key)?;

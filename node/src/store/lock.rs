@@ -21,9 +21,10 @@ impl Lock {
         let mut file = File::options();
         file.write(true).create(true).truncate(false).mode(0o600);
         let file = file.open(with_suffix(dir, ".lock")).map_err(io)?;
+
         match file.try_lock() {
             Ok(()) => {
-                // A database must open on a full disk too. Then no note is better than that of an earlier process.
+                // A database must open on a full disk too. Then an empty file is better than an old process id.
                 pid_note::write(&file, std::process::id()).or_else(|_| file.set_len(0)).map_err(io)?;
                 Ok(Arc::new(Lock(file)))
             }

@@ -99,19 +99,19 @@ pub enum History {
     Archive,
 }
 
-/// Stops the node by unwinding the driver thread, without printing a panic message (rule 4).
+/// Stops the node by unwinding the driver thread, without printing a panic message.
 pub(crate) fn fatal(reason: Error) -> ! {
     panic::resume_unwind(Box::new(reason))
 }
 
-/// The store of a replica. Its [`Store`] methods never return errors; they stop the node instead (rule 4).
+/// The store of a replica. Its [`Store`] methods never return errors; they stop the node instead.
 pub struct RocksStore {
     database: Arc<Database>,
     history: History,
     head: Head,
     /// The sequence number of the next WAL record to be written.
     next: u64,
-    /// The votes at the end of the WAL that are not written yet (rule 7).
+    /// The votes at the end of the WAL that are not written yet.
     votes: Vec<WalEntry>,
     /// The free space that every commit requires, in MiB.
     free_mib: u64,
@@ -123,6 +123,7 @@ pub struct RocksStore {
     cache: TableCache,
     /// How many blocks may share a batch.
     group_size: u64,
+    /// The blocks that wait to be written together.
     group: RefCell<Option<Group>>,
 }
 
@@ -151,9 +152,11 @@ impl RocksStore {
     ) -> Result<RocksStore, Error> {
         format2::migrate(dir, genesis)?;
         let database = open::open(dir, genesis, syncs)?;
+
         let head = database.get(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
         let next = database.entries::<WalEntry>(Column::Log)?.len() as u64;
+
         let database = Arc::new(database);
         let free_mib = DEFAULT_FREE_MIB;
         Ok(RocksStore {
@@ -171,7 +174,7 @@ impl RocksStore {
         })
     }
 
-    /// Lets consecutive blocks or votes share a batch from now on (rules 6 and 7).
+    /// Lets consecutive blocks or votes share a batch from now on.
     pub fn group_commits(&mut self) {
         self.group_size = MAX_GROUP_BLOCKS;
     }
@@ -216,6 +219,7 @@ impl RocksStore {
         Reader::new(Arc::clone(&self.database))
     }
 
+    /// Adds a block to the current group, and writes the group if it is full.
     fn try_commit(
         &mut self,
         committed: &CommittedBlock,
@@ -223,28 +227,40 @@ impl RocksStore {
         log: &[WalEntry],
     ) -> Result<(), Error> {
         let head = next_head(&committed.block, outcome);
+
         // This list is sorted by key, so it has the same encoding as the map `Changes`.
         let undo: Vec<_> = outcome.changes.keys().map(|key| (key, self.get_ref(key))).collect();
+
         let mut group = match self.group.take() {
             Some(group) => group,
-            None => self.require_space().map(|()| Group::default())?,
+            None => {
+                self.require_space()?;
+                Group::default()
+            }
         };
+
         let batch = &mut group.batch;
         self.put_block(batch, committed, outcome)?;
         batch.put_cf(self.database.column(Column::Heights)?, head.id.0, encode(&head.height));
         batch.put_cf(self.database.column(Column::Undo)?, head.height.to_be_bytes(), encode(&undo));
         self.replace_wal(batch, log)?;
+
+        // Later reads must see the new state at once, although it is written only with the group.
         for (key, value) in &outcome.changes {
             self.cache.set(key, value.as_ref());
             match group.state.get_mut(key) {
                 Some(earlier) => earlier.clone_from(value),
-                None => drop(group.state.insert(key.clone(), value.clone())),
+                None => {
+                    group.state.insert(key.clone(), value.clone());
+                }
             }
         }
+
         group.blocks += 1;
         self.head = head;
         self.next = log.len() as u64;
         self.votes.clear();
+
         if group.blocks >= self.group_size || group.batch.size_in_bytes() >= MAX_GROUP_BYTES {
             return self.write(group);
         }
@@ -252,8 +268,10 @@ impl RocksStore {
         Ok(())
     }
 
+    /// Writes a group as one atomic batch, together with the head and the deletion of expired blocks.
     fn write(&self, Group { blocks, mut batch, state, control }: Group) -> Result<(), Error> {
         self.prune(&mut batch, blocks)?;
+
         let column = self.database.column(Column::State)?;
         for (key, value) in state {
             match value {
@@ -261,6 +279,7 @@ impl RocksStore {
                 None => batch.delete_cf(column, key),
             }
         }
+
         let column = self.database.column(Column::Meta)?;
         batch.put_cf(column, meta::HEAD, encode(&self.head));
         if let Some(control) = control {
@@ -293,6 +312,7 @@ impl RocksStore {
         Ok(())
     }
 
+    /// Adds a block, its results, its change of authorities and the index of its transactions to a batch.
     fn put_block(
         &self,
         batch: &mut WriteBatch,
@@ -303,13 +323,17 @@ impl RocksStore {
         let key = height.to_be_bytes();
         // This tuple has the same encoding as `Results`.
         let results = (&outcome.receipts, &outcome.events);
+
         batch.put_cf(self.database.column(Column::Blocks)?, key, encode(committed));
         batch.put_cf(self.database.column(Column::Results)?, key, encode(&results));
+
         if changes_authorities(&committed.block.header) {
             let set_change =
                 AuthoritySetChange { certified: committed.into(), authorities: outcome.authorities.clone() };
             batch.put_cf(self.database.column(Column::SetChanges)?, key, encode(&set_change));
         }
+
+        // An Ethereum transaction is indexed under its Ethereum hash too.
         let index = self.database.column(Column::Index)?;
         for (position, (receipt, transaction)) in
             (0u32..).zip(outcome.receipts.iter().zip(&committed.block.transactions))
@@ -324,10 +348,13 @@ impl RocksStore {
     /// Deletes the blocks and undo records that have expired because `count` new blocks were added.
     fn prune(&self, batch: &mut WriteBatch, count: u64) -> Result<(), Error> {
         let History::Blocks(kept) = self.history else { return Ok(()) };
+
+        // The heights that have just become older than `age` blocks.
         let too_old = |age: u64| {
             let end = self.head.height.saturating_add(1).saturating_sub(age);
             end.saturating_sub(count)..end
         };
+
         let blocks = too_old(kept.saturating_mul(BLOCKS_PER_UNDO));
         if !blocks.is_empty() {
             let mut pruned = self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner);
@@ -339,6 +366,7 @@ impl RocksStore {
             drop(pruned);
             batch.put_cf(self.database.column(Column::Meta)?, meta::PRUNED, encoded);
         }
+
         for (column, old) in
             [(Column::Undo, too_old(kept)), (Column::Blocks, blocks.clone()), (Column::Results, blocks)]
         {
@@ -346,7 +374,9 @@ impl RocksStore {
             if old.end - old.start >= RANGE_BLOCKS {
                 batch.delete_range_cf(column, old.start.to_be_bytes(), old.end.to_be_bytes());
             } else {
-                old.for_each(|height| batch.delete_cf(column, height.to_be_bytes()));
+                for height in old {
+                    batch.delete_cf(column, height.to_be_bytes());
+                }
             }
         }
         Ok(())
@@ -356,6 +386,7 @@ impl RocksStore {
         self.database.require_space(self.free_mib)
     }
 
+    /// The cached table that `key` belongs to; `None` if that table is too large for the cache.
     fn cached(&self, key: &[u8]) -> Option<&MemoryState> {
         self.cache.table(key, |prefix| self.scan_database(prefix, prefix))
     }
@@ -368,6 +399,7 @@ impl RocksStore {
             within(&prefix),
             IteratorMode::From(from, Direction::Forward),
         );
+
         let entries = entries.map(|entry| match entry {
             Ok((key, value)) => (key.into_vec(), value.into_vec()),
             Err(error) => fatal(self.database.failed(&error)),
@@ -382,12 +414,15 @@ impl StateRead for RocksStore {
     }
 
     fn get_ref(&self, key: &[u8]) -> Option<Cow<'_, [u8]>> {
+        // Look in the cache, then in the blocks that are not written yet, and last in the database.
         if let Some(table) = self.cached(key) {
             return table.get_ref(key);
         }
+
         if let Some(value) = self.group.borrow().as_ref().and_then(|group| group.state.get(key)) {
             return value.clone().map(Cow::Owned);
         }
+
         let read = self.database.column(Column::State).and_then(|state| {
             self.database.db.get_cf(state, key).map_err(|error| self.database.failed(&error))
         });
@@ -417,8 +452,10 @@ impl Store for RocksStore {
         let migrated = self.flushed().get(Column::Meta, meta::MIGRATED).unwrap_or_else(|error| fatal(error));
         let is_served = migrated.is_none_or(|last: u64| first > last) && self.block(first).is_some();
         let end = if is_served { u64::MAX } else { first };
+
         let blocks = self.database.blocks(first..end).unwrap_or_else(|error| fatal(error));
         let blocks = blocks.map(|block| block.unwrap_or_else(|error| fatal(error))).zip(first..end);
+        // Stop at the first gap.
         blocks.map_while(|(next, height)| (next.block.header.height == height).then_some(next))
     }
 
@@ -499,6 +536,7 @@ impl Store for RocksStore {
         self.copy = None;
         self.snapshot.take();
         self.flush();
+
         let begun = self.require_space().and_then(|()| {
             self.reset_snapshot(None)?;
             StateCopy::start(&self.database, self.free_mib, manifest.clone(), differences.clone())
@@ -512,6 +550,7 @@ impl Store for RocksStore {
 
     fn accepts_snapshot(&self) -> bool {
         static WARNING: Once = Once::new();
+        // An archive node accepts one only while it has no block, because a snapshot deletes all stored blocks.
         let accepts = self.history != History::Archive || self.block(self.head.height).is_none();
         if !accepts {
             WARNING.call_once(|| {

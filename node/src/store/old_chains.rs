@@ -58,14 +58,14 @@ impl OldChains {
         tracing::warn!("the chain that this node had so far is kept in {}", kept.display());
 
         // The chain is safe by now, so a failure to free space must not stop the node.
-        if let Err(error) = self.limit(&older) {
+        if let Err(error) = self.delete_surplus(&older) {
             tracing::warn!("cannot delete an older chain: {error}");
         }
         Ok(())
     }
 
     /// Deletes the shortest of these chains until [`OLDER_CHAINS`] are left. Among equals, the oldest goes first.
-    fn limit(&self, numbers: &[u32]) -> Result<(), Error> {
+    fn delete_surplus(&self, numbers: &[u32]) -> Result<(), Error> {
         if numbers.len() <= OLDER_CHAINS {
             return Ok(());
         }
@@ -92,7 +92,7 @@ impl OldChains {
         remove(&scratch)
     }
 
-    /// The other name of rule 4. Removes what a crash has left there.
+    /// The temporary name under which a database is written or deleted. Removes what a crash has left there.
     fn empty_scratch(&self) -> Result<PathBuf, Error> {
         let scratch = with_suffix(&self.database, ".unfinished");
         remove(&scratch)?;
@@ -118,6 +118,7 @@ impl OldChains {
         let mut numbers = Vec::new();
         for entry in fs::read_dir(self.folder())? {
             let name = entry?.file_name();
+            // The first chain has no number in its name. The comparison below rejects all unrelated files.
             let written = name.to_str().and_then(|name| name.rsplit_once('-')?.1.parse().ok());
             let number = written.unwrap_or(1);
             if self.path(number).file_name() == Some(&name) {

@@ -66,12 +66,16 @@ const OPEN_FILES: i32 = 256;
 /// Opens the database in `dir`, or creates it from `genesis`.
 pub(super) fn open(dir: &Path, genesis: &Genesis, syncs: Syncs) -> Result<Database, Error> {
     let lock = Lock::take(dir)?;
+
     if !dir.exists() || dir.join(UNFINISHED).exists() {
         return create(dir, genesis, syncs, lock);
     }
+
+    // Check the format without changing any file. It is checked again below, in case it could not be read here.
     if let Some((found, _)) = stored_format(dir).filter(|(found, _)| *found != FORMAT) {
         return Err(Error::OtherFormat { dir: dir.into(), found, expected: FORMAT });
     }
+
     require_log(dir)?;
     let database = Database { syncs, ..open_files(dir, false, lock)? };
     match database.get(Column::Meta, meta::FORMAT)? {
@@ -79,33 +83,42 @@ pub(super) fn open(dir: &Path, genesis: &Genesis, syncs: Syncs) -> Result<Databa
         Some(found) => return Err(Error::OtherFormat { dir: dir.into(), found, expected: FORMAT }),
         None => return Err(database.corrupt(Column::Meta, "the format is missing")),
     }
+
     if database.get::<String>(Column::Meta, meta::WRITER)?.as_deref() != Some(VERSION) {
         database.put(Column::Meta, meta::WRITER, &VERSION)?;
     }
+
     let pruned = database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
     *database.pruned.lock().unwrap_or_else(PoisonError::into_inner) = pruned;
     Ok(database)
 }
 
+/// Creates a database with block 0, in place of an unfinished one if there is one.
 fn create(dir: &Path, genesis: &Genesis, syncs: Syncs, lock: Arc<Lock>) -> Result<Database, Error> {
-    let fresh = with_suffix(dir, ".new");
+    let new_dir = with_suffix(dir, ".new");
     let io = |error: io::Error| Error::storage(dir, error);
     let sync = |folder: &Path| match syncs {
         Syncs::On => File::open(folder).and_then(|folder| folder.sync_all()).map_err(io),
         Syncs::Off => Ok(()),
     };
-    // The folder never has its name without the mark: neither while it is made, nor while it is removed.
-    remove(&fresh)?;
+
+    // A crash must never leave a partial folder under the name `dir` without the file `UNFINISHED`. So folders are
+    // created and removed under another name.
+    remove(&new_dir)?;
     if dir.exists() {
-        fs::rename(dir, &fresh).map_err(io)?;
-        remove(&fresh)?;
+        fs::rename(dir, &new_dir).map_err(io)?;
+        remove(&new_dir)?;
     }
-    fs::create_dir_all(&fresh).and_then(|()| File::create(fresh.join(UNFINISHED))).map_err(io)?;
-    sync(&fresh)?;
-    fs::rename(&fresh, dir).map_err(io)?;
+
+    fs::create_dir_all(&new_dir).and_then(|()| File::create(new_dir.join(UNFINISHED))).map_err(io)?;
+    sync(&new_dir)?;
+    fs::rename(&new_dir, dir).map_err(io)?;
+
     let database = Database { syncs, ..open_files(dir, true, lock)? };
     database.put(Column::Meta, meta::WRITER, &VERSION)?;
     write_block_zero(&database, genesis)?;
+
+    // The database is complete once the removal of the marker is on the disk.
     fs::remove_file(dir.join(UNFINISHED)).map_err(io)?;
     sync(dir)?;
     sync(dir.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new(".")))?;
@@ -137,14 +150,16 @@ pub(super) fn put_block_zero(
     genesis: &Genesis,
     batch: &mut WriteBatch,
 ) -> Result<Head, Error> {
-    let unbuilt = |error| Error::storage(&database.dir, format!("block 0 cannot be built: {error}"));
-    let (head, state) = genesis.build().map_err(unbuilt)?;
+    let cannot_build = |error| Error::storage(&database.dir, format!("block 0 cannot be built: {error}"));
+    let (head, state) = genesis.build().map_err(cannot_build)?;
+
     let column = database.column(Column::State)?;
     for (key, value) in state {
         if let Some(value) = value {
             batch.put_cf(column, key, value);
         }
     }
+
     batch.put_cf(database.column(Column::Heights)?, head.id.0, encode(&head.height));
     let column = database.column(Column::Meta)?;
     batch.put_cf(column, meta::FORMAT, encode(&FORMAT));
@@ -178,10 +193,12 @@ pub(super) fn check_genesis(database: &Database, expected: &Hash) -> Result<(), 
     }
 }
 
+/// Opens the RocksDB files in `dir` for writing, without any checks. With `create`, an empty database is made first.
 pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<Lock>) -> Result<Database, Error> {
     if create {
         empty::copy_to(dir).map_err(|error| Error::storage(dir, error))?;
     }
+
     let cache = Cache::new_lru_cache(CACHE_BYTES);
     let pruned = Arc::default();
     let columns = Column::all()
@@ -230,6 +247,7 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
     table.set_block_cache(cache);
     table.set_cache_index_and_filter_blocks(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);
+
     if column.is_by_height() {
         // These columns are written in order and mostly read in order. They need no bloom filter, because lookups of
         // missing keys are rare.
@@ -243,6 +261,7 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
     // Look up keys within a data block by hash instead of by binary search.
     table.set_data_block_index_type(DataBlockIndexType::BinaryAndHash);
     table.set_data_block_hash_ratio(0.75);
+
     let mut options = Options::default();
     options.set_block_based_table_factory(&table);
     options.set_write_buffer_size(BUFFER_BYTES);
@@ -251,6 +270,7 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
     options.set_compression_type(DBCompressionType::Snappy);
     // The sizes below assume levels of a fixed size, which RocksDB 8.4 and newer do not have by default.
     options.set_level_compaction_dynamic_level_bytes(false);
+
     if column == Column::State {
         options.set_max_bytes_for_level_base(STATE_LEVEL_BYTES);
         // Only the last level drops deleted entries. Make the second level so large that it is usually the last.
@@ -258,9 +278,11 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
         options.set_target_file_size_base(STATE_LEVEL_BYTES / 2);
         options.set_target_file_size_multiplier(4);
     }
+
     if column.is_index() {
         options.set_max_bytes_for_level_base(INDEX_LEVEL_BYTES);
         options.set_target_file_size_base(INDEX_LEVEL_BYTES / 2);
+        // Compactions drop the index entries of pruned blocks.
         let pruned = Arc::clone(pruned);
         options.set_compaction_filter("pruned", move |_, _, value| {
             if pruned.lock().is_ok_and(|pruned| pruned.has_block_of(value)) {
@@ -270,6 +292,7 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
             }
         });
     }
+
     if !matches!(column, Column::State | Column::Snapshot) {
         // Most data in these columns is deleted soon, so compressing it is not worthwhile. Compression starts at the
         // third level, which holds long-lived data such as the old blocks of an archive node.

@@ -38,6 +38,7 @@ impl Reader {
             snapshot: self.database.db.snapshot(),
             failure: RefCell::new(None),
         };
+
         let value = read(&view)?;
         match view.failure.into_inner() {
             Some(error) => Err(error.into()),
@@ -107,6 +108,7 @@ impl View<'_> {
         let set_changes = self.database.column(Column::SetChanges)?;
         let mode = IteratorMode::From(&from.to_be_bytes(), Direction::Forward);
         let entries = self.snapshot.iterator_cf(set_changes, mode).take(limit);
+
         let set_change = |entry: Result<(_, Box<[u8]>), _>| {
             let (_, value): (Box<[u8]>, _) = entry.map_err(|error| self.database.failed(&error))?;
             self.database.decode(Column::SetChanges, &value)
@@ -144,20 +146,25 @@ impl View<'_> {
         self.snapshot.get_cf(handle, key).map_err(|error| self.database.failed(&error))
     }
 
-    fn keep(&self, error: Error) {
+    /// Keeps the first error for [`Reader::read`] to return.
+    fn remember_failure(&self, error: Error) {
         self.failure.borrow_mut().get_or_insert(error);
     }
 }
 
 impl StateRead for View<'_> {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
-        self.bytes(Column::State, key).map_err(|error| self.keep(error)).ok()?
+        self.bytes(Column::State, key).map_err(|error| self.remember_failure(error)).ok()?
     }
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
-        let entries = self.entries_from(prefix, from).map_err(|error| self.keep(error)).into_iter().flatten();
+        let entries = self
+            .entries_from(prefix, from)
+            .map_err(|error| self.remember_failure(error))
+            .into_iter()
+            .flatten();
         let prefix = prefix.to_vec();
-        let readable = entries.map_while(|entry| entry.map_err(|error| self.keep(error)).ok());
+        let readable = entries.map_while(|entry| entry.map_err(|error| self.remember_failure(error)).ok());
         Box::new(readable.take_while(move |(key, _)| key.starts_with(&prefix)))
     }
 }

@@ -33,7 +33,7 @@ pub(crate) struct Revert {
     pub(crate) offset_ms: i64,
 }
 
-/// The writes of a revert. They are valid until the store is next written to.
+/// The writes that move the database to another branch. They are valid until the store is next written to.
 pub(crate) struct Difference {
     batch: WriteBatch,
     head: Head,
@@ -48,10 +48,12 @@ impl RocksStore {
         let database = self.flushed();
         let Saved { database: saved, head, .. } = &revert.checkpoint;
         self.require_space()?;
+
         let mut batch = WriteBatch::default();
         for column in Column::of_blocks() {
             self.compare(column, &revert.checkpoint, &mut batch)?;
         }
+
         let column = database.column(Column::Meta)?;
         let pruned: Pruned = saved.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
         let control = Control { production: Production::Manual { horizon: 0 }, offset_ms: revert.offset_ms };
@@ -63,12 +65,13 @@ impl RocksStore {
             Some(height) => batch.put_cf(column, meta::MIGRATED, encode(&height)),
             None => batch.delete_cf(column, meta::MIGRATED),
         }
+
         // The log must not be empty, or a node at block 0 would assume that it has lost its log.
         self.replace_wal(&mut batch, &[WalEntry::Joined])?;
         Ok(Difference { batch, head: head.clone(), pruned, logged: 1 })
     }
 
-    /// Computes the writes that leave a database like a new one, but on `branch` and with `log` (rule 4).
+    /// Computes the writes that reset the database to block 0, but on `branch` and with `log`.
     pub(crate) fn difference_to_block_zero(
         &self,
         genesis: &Genesis,
@@ -78,20 +81,23 @@ impl RocksStore {
         let database = self.flushed();
         let mut batch = WriteBatch::default();
         self.require_space()?;
+
         for column in Column::of_blocks() {
             batch.delete_range_cf(database.column(column)?, &[][..], &END[..]);
         }
         let head = put_block_zero(database, genesis, &mut batch)?;
+
         let column = database.column(Column::Meta)?;
         for key in [meta::PRUNED, meta::CONTROL, meta::PRODUCTION_CHANGED, meta::MIGRATED] {
             batch.delete_cf(column, key);
         }
         batch.put_cf(column, meta::BRANCH, encode(&branch));
+
         self.replace_wal(&mut batch, log)?;
         Ok(Difference { batch, head, pruned: Pruned::default(), logged: log.len() as u64 })
     }
 
-    /// Computes the writes that let the node vote on a new branch, after its last block (rule 5).
+    /// Computes the writes that let the node vote on a new branch, after its last block.
     pub(crate) fn difference_to_new_branch(&self, branch: u32) -> Result<Difference, Error> {
         let database = self.flushed();
         self.require_space()?;
@@ -110,13 +116,16 @@ impl RocksStore {
     }
 
     fn try_revert(&mut self, Difference { batch, head, pruned, logged }: Difference) -> Result<(), Error> {
+        // The snapshot for joining nodes belongs to the old branch.
         let was_copying = self.copy.take().is_some();
         if was_copying || self.database.get::<SnapshotManifest>(Column::Meta, meta::SNAPSHOT)?.is_some() {
             self.reset_snapshot(None)?;
         }
         self.snapshot.take();
+
         *self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner) = pruned;
         self.database.write(batch)?;
+
         self.head = head;
         self.next = logged;
         self.cache = TableCache::new();
@@ -128,16 +137,24 @@ impl RocksStore {
     fn compare(&self, column: Column, checkpoint: &Saved, batch: &mut WriteBatch) -> Result<(), Error> {
         let database = &self.database;
         let Saved { database: saved, head, .. } = checkpoint;
-        let skips = column.is_by_height() && database.get::<u64>(Column::Heights, &head.id.0)?.is_some();
+
+        // If the checkpoint's last block is in the database, the blocks up to it that both have are the same.
+        let has_common_blocks =
+            column.is_by_height() && database.get::<u64>(Column::Heights, &head.id.0)?.is_some();
         let after_head = head.height.saturating_add(1).to_be_bytes();
+
         let pruned: Pruned = database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
         // A compaction may be dropping the index entries of pruned blocks at this moment, so they count as missing.
         let is_expired = |value: &[u8]| column.is_index() && pruned.has_block_of(value);
+
+        // Walk through both columns in the order of their keys, as in a merge. `Less` means that only this database
+        // has the key, and `Greater` that only the checkpoint has it.
         let handle = database.column(column)?;
         let mut ours = database.db.raw_iterator_cf(handle);
         let mut theirs = saved.db.raw_iterator_cf(saved.column(column)?);
         ours.seek_to_first();
         theirs.seek_to_first();
+
         loop {
             let order = match (ours.key(), theirs.key()) {
                 (None, None) => break,
@@ -145,17 +162,20 @@ impl RocksStore {
                 (None, Some(_)) => Ordering::Greater,
                 (Some(our_key), Some(their_key)) => our_key.cmp(their_key),
             };
+
             match (order, ours.item(), theirs.item()) {
                 (Ordering::Less, Some((key, _)), _) => batch.delete_cf(handle, key),
-                (Ordering::Equal, Some((key, _)), _) if skips && key < after_head.as_slice() => {
+                (Ordering::Equal, Some((key, _)), _) if has_common_blocks && key < after_head.as_slice() => {
                     ours.seek(after_head);
                     theirs.seek(after_head);
                     continue;
                 }
                 (Ordering::Equal, Some((_, old)), Some((_, new))) if old == new && !is_expired(old) => {}
+                // The key is missing here, or has another value.
                 (_, _, Some((key, value))) => batch.put_cf(handle, key, value),
                 _ => {}
             }
+
             if order.is_le() {
                 ours.next();
             }
@@ -163,6 +183,7 @@ impl RocksStore {
                 theirs.next();
             }
         }
+
         ours.status().map_err(|error| database.failed(&error))?;
         theirs.status().map_err(|error| saved.failed(&error))
     }

@@ -56,6 +56,7 @@ pub struct Saved {
     pub head: Head,
     /// How blocks were made, and the offset of the clock.
     pub control: Control,
+    /// The database's entries, encoded as in the file.
     entries: Vec<u8>,
 }
 
@@ -85,6 +86,7 @@ impl Saved {
     /// Fails if the database is damaged, has another format, or is too large for a state file.
     pub fn of_database(dir: &Path) -> Result<Saved, Error> {
         let database = open_source(dir)?;
+
         let mut entries = Vec::new();
         for_each_entry(&database, |place, key, value| {
             entries.push(place);
@@ -102,9 +104,12 @@ impl Saved {
         let source = open_source(from)?;
         let mut new = NewDatabase::create(to)?;
         for_each_entry(&source, |place, key, value| new.put(COLUMNS[usize::from(place)], key, value))?;
+
         let head = source.get::<Head>(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| source.corrupt(Column::Meta, "the last block is missing"))?;
-        new.finish(if may_have_signed { WalEntry::Observing } else { WalEntry::Joined }).map(|()| head.height)
+
+        new.finish(if may_have_signed { WalEntry::Observing } else { WalEntry::Joined })?;
+        Ok(head.height)
     }
 
     fn new(description: String, entries: Vec<u8>) -> Option<Saved> {
@@ -118,6 +123,7 @@ impl Saved {
     /// # Errors
     /// Fails if the file would be too large, cannot be written, or would replace a file of another kind.
     pub fn write(self, file: &Path) -> Result<usize, Error> {
+        // Never overwrite a file of another kind.
         let mut old = Vec::new();
         if file.is_file() {
             // If it cannot be read, writing it reports that.
@@ -130,19 +136,24 @@ impl Saved {
                 "Choose another name.",
             ));
         }
+
         let mut start = [MAGIC, &VERSION.to_le_bytes()].concat();
         put(&mut start, self.description.as_bytes());
         let control = encode(&self.control);
         if meta_value(&self.entries, meta::CONTROL).is_some_and(|stored| stored != control) {
-            // The caller has changed it. A reader takes the first entry with this key.
+            // The caller has changed `control`. A reader takes the first entry with this key, so put one in front. The
+            // column `meta` is at place 0.
             start.push(0);
             put(&mut start, meta::CONTROL);
             put(&mut start, &control);
         }
+
+        // Insert the header before the entries, to avoid a second copy of them in memory.
         let mut bytes = self.entries;
         bytes.reserve_exact(start.len() + 32);
         bytes.splice(..0, start);
         bytes.extend(Sha256::digest(&bytes));
+
         check_size(file, bytes.len())?;
         files::remove_abandoned(file);
         files::write(file, &bytes).and_then(|()| files::sync_name(file)).map_err(|error| {
@@ -164,6 +175,7 @@ impl Saved {
         };
         let newer =
             || Error::config(file, "a newer version of taonet wrote this state file", "Upgrade taonet.");
+
         if !bytes.starts_with(MAGIC.trim_ascii_end()) {
             return Err(Error::config(
                 file,
@@ -171,26 +183,34 @@ impl Saved {
                 "Name a file that `taonet save` wrote.",
             ));
         }
+
         let (body, sum) = bytes.split_last_chunk::<32>().ok_or_else(damaged)?;
         if Sha256::digest(body)[..] != sum[..] {
             return Err(damaged());
         }
+
         let (version, mut rest) =
             body.strip_prefix(MAGIC).and_then(<[u8]>::split_first_chunk::<4>).ok_or_else(damaged)?;
         if u32::from_le_bytes(*version) > VERSION {
             return Err(newer());
         }
+
         let description = take(&mut rest).and_then(|text| String::from_utf8(text.to_vec()).ok());
         let description = description.ok_or_else(damaged)?;
         let start = body.len() - rest.len();
         let end = body.len();
+
         let format = meta_value(rest, meta::FORMAT).and_then(|format| u32::try_from_slice(format).ok());
         if format.ok_or_else(damaged)? > FORMAT {
             return Err(newer());
         }
+
+        // Check every entry now, so that `restore` need not.
         while !rest.is_empty() {
             entry(&mut rest).ok_or_else(damaged)?;
         }
+
+        // Keep only the entries.
         bytes.truncate(end);
         bytes.drain(..start);
         Saved::new(description, bytes).ok_or_else(damaged)
@@ -211,6 +231,7 @@ impl Saved {
     }
 }
 
+/// Opens a database of the current format for reading.
 fn open_source(dir: &Path) -> Result<Database, Error> {
     let lock = Lock::for_reader(dir).map_err(|error| Error::storage(dir, error))?;
     let database = open_to_read(dir, COLUMNS.into_iter(), lock)?;
@@ -276,12 +297,14 @@ fn check_size(path: &Path, bytes: usize) -> Result<(), Error> {
     ))
 }
 
+/// Appends a length and that many bytes.
 fn put(all: &mut Vec<u8>, bytes: &[u8]) {
     // Whatever is longer than 4 GiB fails the check of the size.
     all.extend(u32::try_from(bytes.len()).unwrap_or(u32::MAX).to_le_bytes());
     all.extend_from_slice(bytes);
 }
 
+/// Reads what [`put`] has written, and advances `rest` past it.
 fn take<'b>(rest: &mut &'b [u8]) -> Option<&'b [u8]> {
     let (length, after) = rest.split_first_chunk()?;
     let (bytes, after) = after.split_at_checked(u32::from_le_bytes(*length).try_into().ok()?)?;
@@ -289,12 +312,14 @@ fn take<'b>(rest: &mut &'b [u8]) -> Option<&'b [u8]> {
     Some(bytes)
 }
 
+/// Reads the column, the key and the value of the next entry, and advances `rest` past it.
 fn entry<'b>(rest: &mut &'b [u8]) -> Option<(Column, &'b [u8], &'b [u8])> {
     let (place, after) = rest.split_first()?;
     *rest = after;
     Some((*COLUMNS.get(usize::from(*place))?, take(rest)?, take(rest)?))
 }
 
+/// The value of the first entry in the column `meta` with this key.
 fn meta_value<'b>(mut entries: &'b [u8], wanted: &[u8]) -> Option<&'b [u8]> {
     let mut all = iter::from_fn(|| entry(&mut entries));
     all.find(|(column, key, _)| *column == Column::Meta && *key == wanted).map(|(.., value)| value)

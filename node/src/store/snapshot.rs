@@ -47,6 +47,7 @@ impl RocksStore {
         let Some(manifest) = self.database.get::<SnapshotManifest>(Column::Meta, meta::SNAPSHOT)? else {
             return Ok(None);
         };
+
         let column = self.database.column(Column::Snapshot)?;
         let mut missing = manifest.wanted();
         for index in manifest.wanted() {
@@ -68,6 +69,7 @@ impl RocksStore {
         let column = self.database.column(Column::Snapshot)?;
         let from = key_in(index, from);
         let entries = self.database.db.iterator_cf(column, IteratorMode::From(&from, Direction::Forward));
+
         let entries = entries.map(move |entry| {
             let (key, value) = entry.map_err(|error| self.database.failed(&error))?;
             Ok(key.strip_prefix(&prefix).map(|key| (key.to_vec(), value.into_vec())))
@@ -85,6 +87,7 @@ impl RocksStore {
             Some(manifest) => batch.put_cf(column, meta::SNAPSHOT, encode(manifest)),
             None => batch.delete_cf(column, meta::SNAPSHOT),
         }
+
         batch.delete_range_cf(self.database.column(Column::Snapshot)?, &[][..], &END[..]);
         self.database.write(batch)
     }
@@ -109,26 +112,33 @@ impl RocksStore {
             return Ok(None);
         };
         self.require_space()?;
+
         let head = manifest.head();
         let mut batch = WriteBatch::default();
         for column in Column::of_blocks() {
             batch.delete_range_cf(self.database.column(column)?, &[][..], &END[..]);
         }
+
+        // Copy the entries into the state, without their chunk numbers. Keys that are only a chunk number are
+        // marks.
         let state = self.database.column(Column::State)?;
         let snapshot = self.database.column(Column::Snapshot)?;
         for entry in self.database.db.iterator_cf(snapshot, IteratorMode::Start) {
             let (key, value) = entry.map_err(|error| self.database.failed(&error))?;
-            if let Some((_, key)) = key.split_at_checked(size_of::<u16>()).filter(|(_, key)| !key.is_empty())
+            if let Some((_chunk, key)) = key.split_at_checked(size_of::<u16>())
+                && !key.is_empty()
             {
                 batch.put_cf(state, key, value);
             }
         }
+
         for set_change in set_changes {
             let column = self.database.column(Column::SetChanges)?;
             batch.put_cf(column, set_change.height().to_be_bytes(), encode(set_change));
         }
         batch.put_cf(self.database.column(Column::Heights)?, head.id.0, encode(&head.height));
         batch.put_cf(self.database.column(Column::Meta)?, meta::HEAD, encode(&head));
+
         self.replace_wal(&mut batch, log)?;
         self.database.write(batch)?;
         self.database.fsync_wal()?;
@@ -159,6 +169,7 @@ impl StateCopy {
         let stopped = Arc::new(AtomicBool::new(false));
         let (started, is_started) = mpsc::sync_channel(1);
         let job = CopyJob { database: Arc::clone(database), free_mib, stopped: Arc::clone(&stopped) };
+
         let body = move || {
             let state = job.database.db.snapshot();
             let _ = started.send(());
@@ -167,10 +178,12 @@ impl StateCopy {
                 job.discard();
             }
         };
+
         let thread = thread::Builder::new().name("snapshot".into()).spawn(body);
         let thread = thread
             .map_err(|error| Error::storage(&database.dir, format!("cannot start a thread: {error}")))?;
-        // This fails only if the thread has already ended.
+
+        // Wait until the thread has its fixed view of the state. This fails only if the thread has already ended.
         let _ = is_started.recv();
         Ok(StateCopy { stopped, thread: Some(thread) })
     }
@@ -195,6 +208,7 @@ impl Drop for StateCopy {
     }
 }
 
+/// What the thread of a [`StateCopy`] needs.
 struct CopyJob {
     database: Arc<Database>,
     free_mib: u64,
@@ -206,6 +220,8 @@ impl CopyJob {
         let database = &*self.database;
         let column = database.column(Column::Snapshot)?;
         self.require_room()?;
+
+        // Copy the state, except for the keys whose values come from `differences`.
         let mut batch = WriteBatch::default();
         for entry in state.iterator_cf(database.column(Column::State)?, IteratorMode::Start) {
             let (key, value) = entry.map_err(|error| database.failed(&error))?;
@@ -219,15 +235,20 @@ impl CopyJob {
                 self.write(std::mem::take(&mut batch))?;
             }
         }
+
         for (key, value) in differences {
             if let Some(value) = value {
                 batch.put_cf(column, key_in(chunk_of(key), key), value);
             }
         }
+
+        // Mark all chunks as complete.
         for index in manifest.wanted() {
             batch.put_cf(column, index.to_be_bytes(), []);
         }
         self.write(batch)?;
+
+        // The snapshot counts once its manifest is written, so the data must be on the disk before that.
         database.db.flush_cf(column).map_err(|error| database.failed(&error))?;
         if self.stopped.load(Relaxed) { Ok(()) } else { database.put(Column::Meta, meta::SNAPSHOT, manifest) }
     }
@@ -253,7 +274,7 @@ impl CopyJob {
         }
     }
 
-    /// Writes a batch without RocksDB's own log (rule 3).
+    /// Writes a batch without RocksDB's own log, whose syncs consensus waits for.
     fn write(&self, batch: WriteBatch) -> Result<(), Error> {
         self.database.require_space(self.free_mib)?;
         let mut options = WriteOptions::default();

@@ -51,14 +51,16 @@ pub(crate) async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAd
     Ok((listener, chosen))
 }
 
-/// Listens on `::1` at the port of a listener that 127.0.0.1 reaches, because `localhost` may mean either address.
-/// The listener works without this twin, for example on a computer without IPv6.
-pub(crate) async fn twin(listener: &TcpListener) -> Option<TcpListener> {
-    let own = listener.local_addr().ok();
-    let own =
-        own.filter(|own| [Ipv4Addr::LOCALHOST, Ipv4Addr::UNSPECIFIED].map(IpAddr::V4).contains(&own.ip()))?;
-    match listen((Ipv6Addr::LOCALHOST, own.port()).into()).await {
-        Ok((twin, _)) => return Some(twin),
+/// Opens a second listener on `::1`, at the port of a listener that 127.0.0.1 reaches, because `localhost` may mean
+/// either address. The server also works without it, for example on a computer without IPv6.
+pub(crate) async fn ipv6_listener(listener: &TcpListener) -> Option<TcpListener> {
+    let address = listener.local_addr().ok()?;
+    if !matches!(address.ip(), IpAddr::V4(Ipv4Addr::LOCALHOST | Ipv4Addr::UNSPECIFIED)) {
+        return None;
+    }
+
+    match listen((Ipv6Addr::LOCALHOST, address.port()).into()).await {
+        Ok((ipv6, _)) => return Some(ipv6),
         Err(Error::Listen { address, source }) if source.kind() == io::ErrorKind::AddrInUse => {
             tracing::warn!("{address} is in use, so `localhost` may lead to another server; use 127.0.0.1");
         }
@@ -67,41 +69,50 @@ pub(crate) async fn twin(listener: &TcpListener) -> Option<TcpListener> {
     None
 }
 
-/// Accepts connections forever, and serves each one until it ends or is replaced (rule 4). The task of each connection
-/// is added to `open`. `serve` returns a box, so that this function compiles once for all servers.
+pub(crate) use ipv6_listener as twin;
+
+/// Accepts connections forever, on `listener` and on its [`ipv6_listener`] if it has one. Serves each connection until
+/// it ends, or until a new one replaces it. The task of each connection is added to `open`. `serve` returns a box, so
+/// that this function compiles once for all servers.
 pub(crate) async fn accept(
-    (listener, twin): (&TcpListener, Option<TcpListener>),
+    (listener, ipv6): (&TcpListener, Option<TcpListener>),
     limiter: &Arc<ConnectionLimiter>,
     open: &mut JoinSet<()>,
     serve: &(dyn Fn(TcpStream, Arc<Connection>) -> BoxFuture<'static, ()> + Sync),
 ) {
     loop {
         let accepted = tokio::select! {
+            // Remove the tasks of finished connections from the set.
             Some(_) = open.join_next() => continue,
             accepted = listener.accept() => accepted,
-            Some(accepted) = OptionFuture::from(twin.as_ref().map(TcpListener::accept)) => accepted,
+            Some(accepted) = OptionFuture::from(ipv6.as_ref().map(TcpListener::accept)) => accepted,
         };
-        match accepted.and_then(|(stream, peer)| check_spare_files(&stream).map(|()| (stream, peer))) {
-            Ok((stream, peer)) => match limiter.admit(peer.ip()) {
-                Some(connection) => {
-                    // Send small answers without delay. An error is ignored, because the connection still works.
-                    let _ = stream.set_nodelay(true);
-                    let served = serve(stream, Arc::clone(&connection));
-                    open.spawn(async move {
-                        tokio::select! {
-                            () = served => {}
-                            () = connection.replaced() => {}
-                        }
-                    });
-                }
-                None => tracing::debug!("{} has too many connections", peer.ip()),
-            },
+
+        let checked = accepted.and_then(|(stream, peer)| check_spare_files(&stream).map(|()| (stream, peer)));
+        let (stream, peer) = match checked {
+            Ok(accepted) => accepted,
             Err(error) => {
                 let remedy = crate::error::remedy_for_open_files(&error.to_string()).unwrap_or_default();
                 tracing::warn!("cannot accept a connection: {error}. {remedy}");
                 sleep(ACCEPT_PAUSE).await;
+                continue;
             }
-        }
+        };
+        let Some(connection) = limiter.admit(peer.ip()) else {
+            tracing::debug!("{} has too many connections", peer.ip());
+            continue;
+        };
+
+        // Send small answers without delay. An error is ignored, because the connection still works.
+        let _ = stream.set_nodelay(true);
+
+        let served = serve(stream, Arc::clone(&connection));
+        open.spawn(async move {
+            tokio::select! {
+                () = served => {}
+                () = connection.replaced() => {}
+            }
+        });
     }
 }
 
@@ -125,6 +136,7 @@ pub(crate) async fn connect(url: &Uri, with_tls: bool) -> io::Result<Box<dyn Str
     if !with_tls {
         return Ok(Box::new(plain));
     }
+
     let roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
     let config = ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
     let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
@@ -183,13 +195,18 @@ impl ConnectionLimiter {
         if share.is_some_and(|share| share.connections >= self.limits.connections_per_address) {
             return None;
         }
+
+        // At the limit, close the connection that has been idle longest. If none is idle, refuse the new one.
         if counts.connections >= self.limits.connections {
-            counts.idle.pop_first()?.1.notify_one();
+            let (_, end_oldest) = counts.idle.pop_first()?;
+            end_oldest.notify_one();
         }
+
         counts.connections += 1;
         if let Some(address) = address {
             counts.shares.entry(address).or_default().connections += 1;
         }
+
         let end = Arc::default();
         Some(Arc::new(Connection {
             limiter: Arc::clone(self),
@@ -220,12 +237,12 @@ impl ConnectionLimiter {
 impl Counts {
     /// Marks a connection as idle, and returns its key in `idle`.
     fn add_idle(&mut self, end: &Arc<Notify>) -> u64 {
-        let number = self.number();
-        self.idle.insert(number, Arc::clone(end));
-        number
+        let key = self.next_number();
+        self.idle.insert(key, Arc::clone(end));
+        key
     }
 
-    fn number(&mut self) -> u64 {
+    fn next_number(&mut self) -> u64 {
         self.next += 1;
         self.next
     }
@@ -273,6 +290,8 @@ impl Connection {
             }
             share.requests += 1;
         }
+
+        // A connection with a request in progress is not idle, so it cannot be replaced.
         counts.idle.remove(&*locked(&self.idle));
         self.in_progress.send_modify(|count| *count += 1);
         Some(RequestPermit(Arc::clone(self)))
@@ -316,9 +335,11 @@ impl Connection {
             }
             share.unread += bytes.len();
         }
+
         self.limiter.unread.send_modify(|unread| *unread += bytes.len());
-        let since = (Instant::now(), counts.number());
+        let since = (Instant::now(), counts.next_number());
         locked(&self.unread).insert(since);
+        // The returned bytes undo the counting when they are dropped, which happens once they are sent.
         Some(Bytes::from_owner(UnreadBytes { bytes, since, connection: Arc::clone(self) }))
     }
 
@@ -339,6 +360,7 @@ impl Drop for Connection {
         let mut counts = self.limiter.lock();
         counts.connections = counts.connections.saturating_sub(1);
         counts.idle.remove(&*locked(&self.idle));
+
         let Some(address) = self.address else { return };
         if let Some(share) = counts.shares.get_mut(&address) {
             share.connections = share.connections.saturating_sub(1);
@@ -361,6 +383,7 @@ impl Drop for RequestPermit {
         if *connection.in_progress.borrow() == 0 {
             *locked(&connection.idle) = counts.add_idle(&connection.end);
         }
+
         if let Some(share) = connection.address.and_then(|address| counts.shares.get_mut(&address)) {
             share.requests = share.requests.saturating_sub(1);
         }

@@ -59,6 +59,7 @@ pub fn read(path: &Path) -> io::Result<String> {
     })
 }
 
+/// Opens a file for reading. `NONBLOCK` keeps this from hanging if the path is a pipe.
 fn open(path: &Path, more: OFlags) -> io::Result<File> {
     File::options().read(true).custom_flags(flags(OFlags::NONBLOCK | more)).open(path)
 }
@@ -72,18 +73,22 @@ fn read_regular(file: &File, limit: u64) -> io::Result<Vec<u8>> {
 
 /// Checks that `path` is a folder that the current user owns.
 pub fn check_own_folder(path: &Path) -> io::Result<()> {
-    let about = fs::symlink_metadata(path)?;
-    if !about.is_dir() {
+    let metadata = fs::symlink_metadata(path)?;
+    if !metadata.is_dir() {
         return Err(io::Error::new(io::ErrorKind::NotADirectory, "it is not a folder"));
     }
-    check_owner(&about)
+    check_owner(&metadata)
 }
 
 /// Replaces a file in one step, or creates it. Several processes may do so at once.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let (mut file, beside) = write::temporary(path, 0o600)?;
-    let written = file.write_all(bytes).and_then(|()| fs::rename(&beside, path));
-    written.inspect_err(|_| drop(fs::remove_file(&beside)))
+    let (mut file, temporary) = write::temporary(path, 0o600)?;
+
+    let written = file.write_all(bytes).and_then(|()| fs::rename(&temporary, path));
+    if written.is_err() {
+        let _ = fs::remove_file(&temporary);
+    }
+    written
 }
 
 /// Opens a file to append to it; refuses a symbolic link.
@@ -95,8 +100,8 @@ fn flags(flags: OFlags) -> i32 {
     flags.bits().cast_signed()
 }
 
-fn check_owner(about: &Metadata) -> io::Result<()> {
-    if about.uid() == geteuid().as_raw() {
+fn check_owner(metadata: &Metadata) -> io::Result<()> {
+    if metadata.uid() == geteuid().as_raw() {
         return Ok(());
     }
     Err(io::Error::new(io::ErrorKind::PermissionDenied, "it belongs to another user"))

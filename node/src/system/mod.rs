@@ -1,4 +1,4 @@
-//! Files, ports and connections, with the limits and the care that every part of a node needs.
+//! Safe access to files, ports and connections, with the limits that every part of a node needs.
 
 pub(crate) mod connections;
 pub mod files;

@@ -1,7 +1,7 @@
 //! Reads the arguments of Ethereum's methods. An irregular form that has only one meaning is accepted, with a
 //! [`note`]. Anything else that is not understood is an error.
 //!
-//! Like the public network's nodes, the endpoint also takes a quantity as a JSON number or with leading zeros.
+//! Like subtensor's nodes, the endpoint also takes a quantity as a JSON number or with leading zeros.
 
 use crate::endpoints::json_rpc::{Answer, RpcError, note};
 use serde_json::Value;
@@ -36,38 +36,44 @@ pub(super) fn fields<'a, const N: usize>(
     Ok(names.map(|name| &value[name]))
 }
 
+/// Whether an object has a field other than `names` that is not `null`.
 pub(super) fn has_other_fields(value: &Value, names: &[&str]) -> bool {
     let mut all = value.as_object().into_iter().flatten();
     all.any(|(name, value)| !value.is_null() && !names.contains(&name.as_str()))
 }
 
+/// Fails with the message `otherwise`, unless the condition holds.
 pub(super) fn require(holds: bool, otherwise: &str) -> Answer<()> {
     if holds { Ok(()) } else { Err(RpcError::params(otherwise)) }
 }
 
+/// Reads a value that may be `null`.
 pub(super) fn optional<T>(value: &Value, read: impl Fn(&Value) -> Answer<T>) -> Answer<Option<T>> {
-    (!value.is_null()).then(|| read(value)).transpose()
+    if value.is_null() { Ok(None) } else { read(value).map(Some) }
 }
 
 /// The items of a list. `null` counts as an empty list, and another value as a list of one.
 pub(super) fn list<T>(value: &Value, read: impl Fn(&Value) -> Answer<T>) -> Answer<Vec<T>> {
     match value {
         Value::Array(items) => items.iter().map(read).collect(),
-        one => optional(one, read).map(Vec::from_iter),
+        single => optional(single, read).map(Vec::from_iter),
     }
 }
 
+/// Reads the flag that asks for whole transactions. `null` means `false`.
 pub(super) fn flag(value: &Value) -> Answer<bool> {
     let text = "the second argument must be true for whole transactions, or false for their hashes";
     require(value.is_boolean() || value.is_null(), text)?;
     Ok(*value == true)
 }
 
+/// The hex digits of a string that begins with `0x`; `None` for any other value.
 fn digits(value: &Value) -> Option<&str> {
     let digits = value.as_str()?.strip_prefix("0x")?;
     digits.bytes().all(|digit| digit.is_ascii_hexdigit()).then_some(digits)
 }
 
+/// Decodes hex digits, with or without `0x`. `otherwise` is the error message.
 fn decoded<T: TryFrom<Vec<u8>>>(value: &Value, otherwise: &str) -> Answer<T> {
     let bytes = digits(value).or(value.as_str()).and_then(|digits| hex::decode(digits).ok());
     if bytes.is_some() && digits(value).is_none() {
@@ -100,9 +106,11 @@ pub(super) fn slot(value: &Value) -> Answer<Hash> {
     slot.ok_or_else(|| RpcError::params("a storage key must be 0x and 1 to 64 hex digits"))
 }
 
+/// Reads a JSON number, or `0x` and hex digits.
 pub(super) fn number<T: TryFrom<u128>>(value: &Value) -> Answer<T> {
     let from_text = || u128::from_str_radix(digits(value)?, 16).ok();
     let number = value.as_u64().map(u128::from).or_else(from_text).and_then(|number| number.try_into().ok());
+
     let bits = 8 * size_of::<T>();
     number.ok_or_else(|| RpcError::params(format!("a number must be 0x and hex digits, and fit {bits} bits")))
 }
@@ -125,6 +133,7 @@ impl Block {
         match value.as_str() {
             Some("earliest") => Ok(Block::Earliest),
             Some("latest" | "safe" | "finalized" | "pending") => Ok(Block::Latest),
+            // `0x` and 64 digits are a hash, even if the value would fit a number.
             Some(hash) if hash.len() == 66 => Err(RpcError::params(text)),
             _ => number(value).map(Block::Number).map_err(|_| RpcError::params(text)),
         }

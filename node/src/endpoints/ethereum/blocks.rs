@@ -28,8 +28,8 @@ pub(super) struct Chain<'a> {
 
 /// An Ethereum transaction in its block.
 pub(super) struct Included<'a> {
-    /// The hash and the height of the block.
-    block: (Hash, u64),
+    block_hash: Hash,
+    block_height: u64,
     timestamp_ms: u64,
     index: u64,
     pub(super) hash: Hash,
@@ -86,6 +86,7 @@ impl Chain<'_> {
         })
     }
 
+    /// The hash of the block at `height`, and its timestamp in milliseconds.
     pub(super) fn hash_and_time(&self, height: u64) -> Answer<(Hash, u64)> {
         Ok(if height == self.head.height {
             (self.head.id, self.head.timestamp_ms)
@@ -99,11 +100,13 @@ impl Chain<'_> {
 
     /// The stored block; `None` for the genesis.
     fn stored(&self, height: u64) -> Answer<Option<StoredBlock>> {
-        let has_body = height > self.context.genesis.height;
-        Ok(has_body.then(|| StoredBlock::read(self.view, height)).transpose()?)
+        if height <= self.context.genesis.height {
+            return Ok(None);
+        }
+        Ok(Some(StoredBlock::read(self.view, height)?))
     }
 
-    /// What `show` makes of the transactions of a block; `null` if the chain has no such block.
+    /// Converts the Ethereum transactions of a block to JSON with `show`; `null` if the chain has no such block.
     pub(super) fn with_transactions(
         &self,
         block: Block,
@@ -114,64 +117,76 @@ impl Chain<'_> {
         Ok(show(&stored.as_ref().map(|stored| self.included(stored)).unwrap_or_default()))
     }
 
-    /// What `show` makes of the transaction with a hash; `null` if it is in no block.
+    /// Converts the transaction with this hash to JSON with `show`; `null` if it is in no block.
     pub(super) fn with_transaction(&self, hash: Hash, show: impl FnOnce(&Included<'_>) -> Value) -> Answer {
         let Some(location) = self.view.location_of(&hash)? else { return Ok(Value::Null) };
-        let show = |all: &[Included<'_>]| all.iter().find(|one| one.hash == hash).map_or(Value::Null, show);
+        let show = |all: &[Included<'_>]| {
+            all.iter().find(|included| included.hash == hash).map_or(Value::Null, show)
+        };
         self.with_transactions(Block::Number(location.height), show)
     }
 
-    /// A block with its transactions in full, or with their hashes. Without `is_full`, only the header.
+    /// A block as JSON. `is_full` chooses between whole transactions and their hashes; `None` gives only the header.
     pub(super) fn block(&self, block: Block, is_full: Option<bool>) -> Answer {
         let Some(height) = self.find(block)? else { return Ok(Value::Null) };
         let stored = self.stored(height)?;
         let all = stored.as_ref().map(|stored| self.included(stored)).unwrap_or_default();
+
         let block = stored.as_ref().map(|stored| &stored.committed.block);
         let header = block.map(|block| &block.header);
         let parent = hex_text(&header.map_or(Hash::ZERO, |header| header.parent).0);
-        let [transactions_root, receipts_root] = match header.filter(|_| !all.is_empty()) {
-            Some(header) => [header.transactions_root, header.receipts_root],
-            None => [keccak(&[0x80]); 2],
+        let [transactions_root, receipts_root] = match header {
+            Some(header) if !all.is_empty() => [header.transactions_root, header.receipts_root],
+            // The root of Ethereum's empty trie.
+            _ => [keccak(&[0x80]); 2],
         };
         let (hash, timestamp_ms) = self.hash_and_time(height)?;
+
         let mut fields = json!({
             "number": quantity(height), "hash": hex_text(&hash.0), "parentHash": parent, "mixHash": parent,
             "timestamp": quantity(timestamp_ms / 1_000), "baseFeePerGas": quantity(self.gas_price()),
             "gasLimit": quantity(self.context.genesis.limits.block_gas()),
             "gasUsed": quantity(all.last().map_or(0, |last| last.cumulative_gas)),
             "size": quantity(block.and_then(|block| borsh::object_length(block).ok()).unwrap_or(0) as u64),
-            "logsBloom": bloom(all.iter().flat_map(|one| &one.logs)),
+            "logsBloom": bloom(all.iter().flat_map(|included| &included.logs)),
             "stateRoot": hex_text(&header.map_or(Hash::ZERO, |header| header.state_root).0),
             "transactionsRoot": hex_text(&transactions_root.0), "receiptsRoot": hex_text(&receipts_root.0),
             "miner": Address::default(), "difficulty": "0x0", "nonce": hex_text(&[0; 8]), "extraData": "0x",
             "blobGasUsed": "0x0", "excessBlobGas": "0x0", "sha3Uncles": hex_text(&keccak(&[0xc0]).0),
         });
+
         if let Some(is_full) = is_full {
-            let show =
-                |one: &Included<'_>| if is_full { one.transaction() } else { hex_text(&one.hash.0).into() };
-            (fields["transactions"], fields["uncles"]) = (all.iter().map(show).collect(), json!([]));
+            let show = |included: &Included<'_>| {
+                if is_full { included.transaction() } else { hex_text(&included.hash.0).into() }
+            };
+            fields["transactions"] = all.iter().map(show).collect();
+            fields["uncles"] = json!([]);
         }
         Ok(fields)
     }
 
+    /// The Ethereum transactions of a block, with their results. All other transactions are left out.
     pub(super) fn included<'s>(
         &self,
         StoredBlock { committed, results }: &'s StoredBlock,
     ) -> Vec<Included<'s>> {
         let header = &committed.block.header;
-        let block = (header.id(), header.height);
+        let block_hash = header.id();
         let mut all = Vec::new();
         let mut cumulative_gas = 0u64;
         let mut next_log = 0;
+
         for (transaction, receipt) in committed.block.transactions.iter().zip(&results.receipts) {
             let events = receipt.events(&results.events);
             let Some((message, _)) = transaction.ethereum() else { continue };
             let Some(&Event::EthereumExecuted { hash, to, gas_used, .. }) = events.last() else { continue };
+
             let logs: Vec<_> = (next_log..).zip(events.iter().filter_map(as_log)).collect();
             next_log += logs.len() as u64;
             cumulative_gas = cumulative_gas.saturating_add(gas_used);
             all.push(Included {
-                block,
+                block_hash,
+                block_height: header.height,
                 timestamp_ms: header.timestamp_ms,
                 index: all.len() as u64,
                 hash,
@@ -194,24 +209,30 @@ pub(super) fn waiting(transaction: &Transaction) -> Value {
     let Some(((message, signature), hash)) = transaction.ethereum().zip(contracts::hash(transaction)) else {
         return Value::Null;
     };
+    // `r` and `s` are quantities too, but they do not fit a `u128`.
     let (r, s) = signature.0.split_at(32);
-    let long = |bytes| format!("0x{}", hex::encode(bytes).trim_start_matches('0'));
+    let long_quantity = |bytes| format!("0x{}", hex::encode(bytes).trim_start_matches('0'));
+
     let mut fields = json!({
         "hash": hex_text(&hash.0), "type": quantity(message.kind as u8), "chainId": quantity(message.chain_id),
         "nonce": quantity(transaction.body.nonce), "from": message.from, "to": message.to,
         "value": quantity(message.value), "input": hex_text(&message.input), "gas": quantity(message.gas_limit),
-        "gasPrice": quantity(message.max_fee), "v": quantity(message.v()), "r": long(r), "s": long(s),
+        "gasPrice": quantity(message.max_fee), "v": quantity(message.v()), "r": long_quantity(r), "s": long_quantity(s),
         "blockHash": null, "blockNumber": null, "transactionIndex": null,
     });
+
+    // Each newer type of transaction has more fields.
     if message.kind != TransactionType::Legacy {
         let entry = |(address, keys): &(Address, Vec<Hash>)| json!({ "address": address, "storageKeys": words(keys) });
         fields["accessList"] = message.access_list.iter().map(entry).collect();
         fields["yParity"] = quantity(message.y_parity);
     }
+
     if message.kind == TransactionType::DynamicFee {
         fields["maxFeePerGas"] = quantity(message.max_fee);
         fields["maxPriorityFeePerGas"] = quantity(message.max_priority_fee);
     }
+
     fields
 }
 
@@ -221,7 +242,7 @@ impl Included<'_> {
         if self.message.kind == TransactionType::DynamicFee {
             fields["gasPrice"] = quantity(self.gas_price);
         }
-        self.with_place(fields)
+        self.with_position(fields)
     }
 
     pub(super) fn receipt(&self) -> Value {
@@ -233,25 +254,27 @@ impl Included<'_> {
             "effectiveGasPrice": quantity(self.gas_price), "logsBloom": bloom(&self.logs),
         });
         fields["logs"] = self.logs.iter().map(|log| self.log(log)).collect();
-        self.with_place(fields)
+        self.with_position(fields)
     }
 
     pub(super) fn log(&self, (index, (address, topics, data)): &(u64, Log<'_>)) -> Value {
-        self.with_place(json!({
+        self.with_position(json!({
             "transactionHash": hex_text(&self.hash.0), "logIndex": quantity(*index), "removed": false,
             "address": address, "topics": words(topics), "data": hex_text(data),
             "blockTimestamp": quantity(self.timestamp_ms / 1_000),
         }))
     }
 
-    fn with_place(&self, mut fields: Value) -> Value {
-        fields["blockHash"] = hex_text(&self.block.0.0).into();
-        fields["blockNumber"] = quantity(self.block.1);
+    /// Adds the fields that say where the transaction is in the chain.
+    fn with_position(&self, mut fields: Value) -> Value {
+        fields["blockHash"] = hex_text(&self.block_hash.0).into();
+        fields["blockNumber"] = quantity(self.block_height);
         fields["transactionIndex"] = quantity(self.index);
         fields
     }
 }
 
+/// A number in Ethereum's JSON form: `0x` and hex digits without leading zeros.
 pub(super) fn quantity(number: impl Into<u128>) -> Value {
     format!("{:#x}", number.into()).into()
 }

@@ -23,9 +23,11 @@ pub(super) fn history(chain: &Chain<'_>, params: &Value) -> Answer {
     if count > MAX_FEE_HISTORY {
         note("eth_feeHistory answers for fewer blocks than it is asked for");
     }
+
     let percentiles = read_percentiles(percentiles)?;
     let genesis = &chain.context.genesis;
-    let base = chain.gas_price();
+    let base_fee = chain.gas_price();
+
     let newest = match Block::any(newest)? {
         Block::Number(height) if height > chain.head.height => {
             note("eth_feeHistory ends at the last block, although it is asked for a later one");
@@ -34,11 +36,15 @@ pub(super) fn history(chain: &Chain<'_>, params: &Value) -> Answer {
         newest => newest,
     };
     let end = chain.height(newest)?.saturating_add(1);
+    let start = end.saturating_sub(count.min(MAX_FEE_HISTORY)).max(genesis.height);
+
+    // Go from the newest block backwards, so that the oldest ones are left out if they are pruned or too much work.
     let mut ratios = Vec::new();
     let mut rewards = Vec::new();
     let mut searched = 0;
-    for height in (end.saturating_sub(count.min(MAX_FEE_HISTORY)).max(genesis.height)..end).rev() {
-        let mut paid = Vec::new();
+    for height in (start..end).rev() {
+        // The priority fee and the gas of each transaction. The genesis has none.
+        let mut tips = Vec::new();
         if height > genesis.height {
             let stored = match StoredBlock::read(chain.view, height) {
                 Ok(stored) if searched <= MAX_SEARCHED => stored,
@@ -47,20 +53,25 @@ pub(super) fn history(chain: &Chain<'_>, params: &Value) -> Answer {
             };
             searched +=
                 stored.results.search_cost() + borsh::object_length(&stored.committed).unwrap_or(0) / 64;
-            let all = chain.included(&stored);
-            paid.extend(all.iter().map(|one| (one.gas_price.saturating_sub(base), one.gas_used)));
+            for included in chain.included(&stored) {
+                tips.push((included.gas_price.saturating_sub(base_fee), included.gas_used));
+            }
         }
-        paid.sort_unstable();
-        let used = paid.iter().map(|(_, gas)| gas).sum::<u64>() as f64;
+        tips.sort_unstable();
+
+        let used = tips.iter().map(|(_, gas)| gas).sum::<u64>() as f64;
         ratios.insert(0, used / genesis.limits.block_gas() as f64);
-        rewards
-            .insert(0, Value::from_iter(percentiles.iter().map(|share| reward(&paid, used * share / 100.0))));
+
+        let at_percentiles = percentiles.iter().map(|percentile| reward(&tips, used * percentile / 100.0));
+        rewards.insert(0, Value::from_iter(at_percentiles));
     }
+
     let mut fields = json!({
         "oldestBlock": quantity(end - ratios.len() as u64),
-        "baseFeePerGas": vec![quantity(base); ratios.len() + 1],
+        "baseFeePerGas": vec![quantity(base_fee); ratios.len() + 1],
         "gasUsedRatio": ratios,
     });
+
     if !params[2].is_null() {
         fields["reward"] = rewards.into();
     }
@@ -69,20 +80,25 @@ pub(super) fn history(chain: &Chain<'_>, params: &Value) -> Answer {
 
 fn read_percentiles(value: &Value) -> Answer<Vec<f64>> {
     let wrong = || format!("give at most {MAX_PERCENTILES} percentiles from 0 to 100, in ascending order");
-    let read = |one: &Value| {
-        one.as_f64().filter(|share| (0.0..=100.0).contains(share)).ok_or_else(|| RpcError::params(wrong()))
+    let read = |item: &Value| {
+        item.as_f64()
+            .filter(|percentile| (0.0..=100.0).contains(percentile))
+            .ok_or_else(|| RpcError::params(wrong()))
     };
+
     let all = list(value, read)?;
     require(all.len() <= MAX_PERCENTILES && all.is_sorted(), &wrong())?;
     Ok(all)
 }
 
-/// The priority fee at which the transactions, cheapest first, have used `gas`. `paid` has their fees and their gas.
-fn reward(paid: &[(u128, u64)], gas: f64) -> Value {
+/// The priority fee at which the transactions, cheapest first, have used `gas`. `tips` has their fees and their gas.
+fn reward(tips: &[(u128, u64)], gas: f64) -> Value {
     let mut used = 0;
-    let reached = paid.iter().find(|(_, more)| {
-        used += more;
-        used as f64 >= gas
-    });
-    quantity(reached.or(paid.last()).map_or(0, |(fee, _)| *fee))
+    for (fee, gas_used) in tips {
+        used += gas_used;
+        if used as f64 >= gas {
+            return quantity(*fee);
+        }
+    }
+    quantity(tips.last().map_or(0, |(fee, _)| *fee))
 }

@@ -41,13 +41,15 @@ pub(crate) struct Filters {
     installed: Mutex<BTreeMap<u128, Installed>>,
 }
 
+/// A filter that a client has installed.
 struct Installed {
+    /// The client's address; `None` for loopback.
     owner: Option<IpAddr>,
     polled: Instant,
     filter: Arc<Mutex<Filter>>,
 }
 
-/// A watch that can go back. A connection keeps one for each of its subscriptions.
+/// A [`Watch`] that can also report a revert. A connection keeps one for each of its subscriptions.
 #[derive(Clone)]
 pub(crate) struct Filter {
     watch: Watch,
@@ -65,17 +67,20 @@ impl Filters {
         }
     }
 
+    /// Stores a new filter and returns its id. Removes the expired filters first.
     pub(super) fn install(&self, watch: Watch, owner: Option<IpAddr>) -> Answer {
         let mut all = locked(&self.installed);
-        all.retain(|_, one| one.polled.elapsed() < MAX_FILTER_IDLE);
-        let own = all.values().filter(|one| owner.is_some() && one.owner == owner).count();
-        if all.len() >= MAX_FILTERS || own >= MAX_FILTERS_PER_ADDRESS {
+        all.retain(|_, installed| installed.polled.elapsed() < MAX_FILTER_IDLE);
+
+        let of_owner = all.values().filter(|installed| owner.is_some() && installed.owner == owner).count();
+        if all.len() >= MAX_FILTERS || of_owner >= MAX_FILTERS_PER_ADDRESS {
             let text = format!(
                 "too many filters: a node keeps {MAX_FILTERS}, and {MAX_FILTERS_PER_ADDRESS} for one address; remove \
                  some with eth_uninstallFilter"
             );
             return Err(RpcError::new(-32005, text));
         }
+
         let mut id = [0; 16];
         getrandom::fill(&mut id).map_err(|error| RpcError::new(-32603, error.to_string()))?;
         // The highest bit is set, so that the id is valid both as a quantity and as bytes.
@@ -89,9 +94,11 @@ impl Filters {
         Ok(locked(&self.installed).remove(&number(id)?).is_some().into())
     }
 
+    /// Finds a filter that has not expired, and counts this as a poll.
     fn find(&self, id: &Value) -> Answer<Arc<Mutex<Filter>>> {
         let mut all = locked(&self.installed);
-        let found = all.get_mut(&number(id)?).filter(|one| one.polled.elapsed() < MAX_FILTER_IDLE);
+        let found =
+            all.get_mut(&number(id)?).filter(|installed| installed.polled.elapsed() < MAX_FILTER_IDLE);
         // When viem sees this code, it installs its filter again.
         let found = found.ok_or_else(|| RpcError::new(-32000, "filter not found"))?;
         found.polled = Instant::now();
@@ -134,35 +141,46 @@ impl Filter {
         self.reverted = Some(self.reverted.map_or(height, |earlier| earlier.min(height)));
     }
 
+    /// What is new since the last call: first the logs that a revert has removed, then the new reports.
     pub(super) fn changes(&mut self, chain: &Chain<'_>) -> Answer<Vec<Value>> {
         let mut changes = self.go_back(chain)?;
+
+        // Only a development network can be reverted, so only there are reports remembered.
         let is_remembered =
             chain.context.genesis.is_dev() && matches!(self.watch.topic, Topic::Logs(_) | Topic::BlockHashes);
-        for (height, one) in self.watch.advance(chain)? {
-            self.reported.extend(is_remembered.then(|| (height, one.to_string())));
-            changes.push(one);
+        for (height, report) in self.watch.advance(chain)? {
+            if is_remembered {
+                self.reported.push_back((height, report.to_string()));
+            }
+            changes.push(report);
         }
-        let mut bytes = 0;
-        let fits = |(_, text): &&(u64, String)| {
-            bytes += text.len();
-            bytes <= MAX_REMEMBERED_BYTES
-        };
-        let forgotten = self.reported.len() - self.reported.iter().rev().take_while(fits).count();
-        self.reported.drain(..forgotten);
+
+        // Forget the oldest reports, until the rest fits the limit.
+        let mut bytes: usize = self.reported.iter().map(|(_, text)| text.len()).sum();
+        while bytes > MAX_REMEMBERED_BYTES
+            && let Some((_, oldest)) = self.reported.pop_front()
+        {
+            bytes -= oldest.len();
+        }
         Ok(changes)
     }
 
     /// After a revert, goes back to the last block that both branches have. Returns the removed logs, oldest first.
     fn go_back(&mut self, chain: &Chain<'_>) -> Answer<Vec<Value>> {
         let Some(mut common) = self.reverted.take() else { return Ok(Vec::new()) };
+
         let mut removed = Vec::new();
+
         // The checkpoint may itself be on another branch, so reports from below its height can be discarded too.
         while let Some((height, text)) = self.reported.back() {
+            // A report is either a log with the hash of its block, or that hash itself.
             let mut report: Value = serde_json::from_str(text).unwrap_or_default();
-            if chain.find(Block::Hash(hash(report.get("blockHash").unwrap_or(&report))?))?.is_some() {
+            let block_hash = hash(report.get("blockHash").unwrap_or(&report))?;
+            if chain.find(Block::Hash(block_hash))?.is_some() {
                 common = common.max(*height);
                 break;
             }
+
             common = common.min(height.saturating_sub(1));
             if report.is_object() {
                 report["removed"] = true.into();
@@ -170,9 +188,11 @@ impl Filter {
             }
             self.reported.pop_back();
         }
-        // A subscription to headers learns of the branch from its newest block.
-        let is_repeated = matches!(self.watch.topic, Topic::Headers);
-        self.watch.next = self.watch.next.min(common.saturating_add(u64::from(!is_repeated)));
+
+        // A subscription to headers gets the common block again, which tells it about the new branch.
+        let next = if matches!(self.watch.topic, Topic::Headers) { common } else { common.saturating_add(1) };
+        self.watch.next = self.watch.next.min(next);
+
         Ok(removed)
     }
 }

@@ -38,10 +38,13 @@ impl Query {
         let [from, to, block, addresses, topics] = fields(filter, "a filter", names)?;
         let both = "cannot specify both blockHash and fromBlock/toBlock, choose one or the other";
         require(block.is_null() || from.is_null() && to.is_null(), both)?;
+
+        // An end of the range that is not given is the block with `blockHash`, or else the last block.
         let block = optional(block, Block::hashed)?.unwrap_or(Block::Latest);
         let end = |value| optional(value, Block::any).map(|end| end.unwrap_or(block));
         let from = end(from)?;
         let to = end(to)?;
+
         let choices = |value: &Value| -> Answer<BTreeSet<Hash>> {
             // A `null` among the choices matches every topic.
             let choices = list(value, |topic| optional(topic, hash))?;
@@ -50,6 +53,7 @@ impl Query {
         let addresses = BTreeSet::from_iter(list(addresses, address)?);
         let topics = list(topics, choices)?;
         require(topics.len() <= 4, "a log has at most 4 topics; put alternatives into an inner list")?;
+
         Ok(Query { from, to, addresses, topics })
     }
 
@@ -64,6 +68,7 @@ impl Query {
             }
             _ => {}
         }
+
         let count = self.addresses.len() + self.topics.iter().map(BTreeSet::len).sum::<usize>();
         require(
             count <= MAX_CHOICES,
@@ -74,6 +79,7 @@ impl Query {
     fn matches(&self, (address, topics, _): &Log<'_>) -> bool {
         let fits = |(choices, topic): (&BTreeSet<Hash>, &Hash)| choices.is_empty() || choices.contains(topic);
         (self.addresses.is_empty() || self.addresses.contains(*address))
+            // A log needs a topic at every position that the query has, even where any topic would do.
             && self.topics.len() <= topics.len()
             && self.topics.iter().zip(*topics).all(fits)
     }
@@ -86,13 +92,17 @@ impl Query {
         };
         let first = height(self.from)?;
         let last = height(self.to)?;
+
         if first > last || last > chain.head.height {
             note(
                 "a range of logs that is reversed or ends after the last block has only the blocks that exist",
             );
         }
+
+        // The genesis has no logs.
         let last = last.min(chain.head.height);
         let first = first.max(chain.context.genesis.height.saturating_add(1));
+
         let mut found = Vec::new();
         let mut searched = 0;
         for height in first..=last {
@@ -113,18 +123,22 @@ impl Query {
         height: u64,
         searched: &mut usize,
     ) -> Answer<Vec<Value>> {
-        // If the block is no longer kept, `StoredBlock::read` below returns the error.
+        // The results alone show whether a log matches, so most blocks need not be read. If the block is no longer
+        // kept, `StoredBlock::read` below returns the error.
         if let Some(results) = chain.view.results(height)? {
             *searched += results.search_cost();
             if !results.events.iter().filter_map(as_log).any(|log| self.matches(&log)) {
                 return Ok(Vec::new());
             }
         }
+
         let stored = StoredBlock::read(chain.view, height)?;
         *searched += borsh::object_length(&stored.committed).unwrap_or(0) / 64;
         let mut found = Vec::new();
-        for one in chain.included(&stored) {
-            found.extend(one.logs.iter().filter(|(_, log)| self.matches(log)).map(|log| one.log(log)));
+        for included in chain.included(&stored) {
+            found.extend(
+                included.logs.iter().filter(|(_, log)| self.matches(log)).map(|log| included.log(log)),
+            );
         }
         Ok(found)
     }

@@ -37,56 +37,73 @@ pub(super) const LOW_GAS: &str = "intrinsic gas too low";
 
 /// The answer to `eth_call`, or to `eth_estimateGas`.
 pub(super) fn answer(chain: &Chain<'_>, history: &History, params: &Value, is_estimate: bool) -> Answer {
-    let [call, block, overrides, of_block] = take(params)?;
-    require(of_block.is_null(), "too many arguments, want at most 3: the block cannot be overridden")?;
+    let [call, block, overrides, block_overrides] = take(params)?;
+    require(block_overrides.is_null(), "too many arguments, want at most 3: the block cannot be overridden")?;
     let (mut message, nonce) = message(call, chain_id(chain.view).unwrap_or(0))?;
     let overrides = read_overrides(overrides)?;
+
     let height = chain.height(Block::any(block)?)?;
     let stored = history.state(chain.view, height)?;
     let mut state = Overridden::new(&stored);
-    for (address, change) in
-        overrides.into_iter().chain([(message.from, Override { nonce, ..Override::default() })])
-    {
+
+    // A nonce in the request is applied as one more override, for the sender.
+    let sender_override = (message.from, Override { nonce, ..Override::default() });
+    for (address, change) in overrides.into_iter().chain([sender_override]) {
         require(state.set(address, change), "the code and the storage of a precompile cannot be overridden")?;
     }
-    afford(&state, &mut message, chain.gas_price(), !is_estimate && !call["gas"].is_null())?;
+
+    let keeps_gas_limit = !is_estimate && !call["gas"].is_null();
+    limit_to_affordable_gas(&state, &mut message, chain.gas_price(), keeps_gas_limit)?;
+
     let (parent_hash, timestamp_ms) = chain.hash_and_time(height)?;
     let environment = Environment {
         block: BlockContext { number: height.saturating_add(1), author: None, parent_hash },
         timestamp_ms: timestamp_ms.saturating_add(chain.context.genesis.timing.slot_ms),
     };
     let failed = |execution: &Execution| failure(execution, &message, &settings(&state));
+
     if is_estimate {
         return contracts::estimate_gas(&state, environment, &message)
             .map(quantity)
-            .map_err(|one| failed(&one));
+            .map_err(|execution| failed(&execution));
     }
+
     let execution = contracts::simulate(&state, environment, &message);
     execution.result.map_err(|_| failed(&execution))?;
     Ok(hex_text(&execution.output).into())
 }
 
-/// Checks the price and the sender's balance. Unless `is_fixed`, lowers the gas limit to what the sender can pay.
-fn afford(state: &dyn StateRead, message: &mut Message, base: u128, is_fixed: bool) -> Answer<()> {
+/// Checks the price and the sender's balance. Lowers the gas limit to what the sender can pay, or fails instead if
+/// `keeps_gas_limit` is set.
+fn limit_to_affordable_gas(
+    state: &dyn StateRead,
+    message: &mut Message,
+    base: u128,
+    keeps_gas_limit: bool,
+) -> Answer<()> {
     let refuse = |text: String| Err(RpcError::new(-32000, text));
-    let least = contracts::least_gas(message);
+    let least_gas = contracts::least_gas(message);
     let balance = wei(accounts::balance(state, &message.from.account()));
-    if message.gas_limit < least {
-        return refuse(format!("{LOW_GAS}: have {}, want {least}", message.gas_limit));
+
+    if message.gas_limit < least_gas {
+        return refuse(format!("{LOW_GAS}: have {}, want {least_gas}", message.gas_limit));
     }
+    // A price of 0 means that the call is free.
     if (1..base).contains(&message.max_fee) {
         return refuse(format!("{LOW_PRICE}, which is {base} wei"));
     }
+
+    // The gas that the sender can pay for, after sending the value. At a price of 0 there is no limit.
     let left = balance.checked_sub(whole_rao(message.value));
     let affordable = left.map_or(0, |left| left.checked_div(message.max_fee).unwrap_or(u128::MAX));
-    if affordable < u128::from(if is_fixed { message.gas_limit } else { least }) {
+    if affordable < u128::from(if keeps_gas_limit { message.gas_limit } else { least_gas }) {
         return refuse(format!("{NO_FUNDS}: address {} has {balance} wei", message.from));
     }
     message.gas_limit = message.gas_limit.min(affordable.try_into().unwrap_or(u64::MAX));
     Ok(())
 }
 
-/// The part of a value that moves, in wei.
+/// Rounds an amount of wei down to whole RAO, because only those can be transferred.
 pub(super) fn whole_rao(value: u128) -> u128 {
     value - value % u128::from(WEI_PER_RAO)
 }
@@ -96,6 +113,7 @@ pub(super) fn whole_rao(value: u128) -> u128 {
 fn failure(execution: &Execution, message: &Message, settings: &Settings) -> RpcError {
     let most = settings.execution_gas();
     let block_gas = settings.limits.block_gas();
+
     let text = match execution.result {
         Err(CallError::OutOfGas) if execution.execution_gas == most && most < block_gas => format!(
             "OutOfGas: The transaction needs more than {} gas in total, or more than {most} gas for execution (not \
@@ -118,7 +136,7 @@ fn failure(execution: &Execution, message: &Message, settings: &Settings) -> Rpc
     RpcError::new(-32000, text)
 }
 
-/// The message of a request, and its nonce.
+/// Reads the transaction object of a request. Returns its message, and its nonce if it has one.
 fn message(call: &Value, chain_id: u64) -> Answer<(Message, Option<u64>)> {
     #[rustfmt::skip]
     let [
@@ -128,16 +146,20 @@ fn message(call: &Value, chain_id: u64) -> Answer<(Message, Option<u64>)> {
         "from", "to", "value", "input", "data", "gas", "gasLimit", "gasPrice", "maxFeePerGas", "maxPriorityFeePerGas",
         "accessList", "nonce", "type", "chainId", "blobVersionedHashes", "authorizationList",
     ])?;
+
     let is_empty = |list: &Value| list.is_null() || list.as_array().is_some_and(Vec::is_empty);
     let is_known = optional(kind, number::<u8>)?.is_none_or(|kind| kind <= 2);
     let unknown = "transaction type not supported: use type 0, 1 or 2, without blobs and delegations";
     require(is_known && is_empty(blobs) && is_empty(delegations), unknown)?;
+
     let other = format!("chainId does not match this network's, which is {chain_id}");
     require(optional(id, number)?.is_none_or(|id: u64| id == chain_id), &other)?;
+
     let input = optional(input, bytes)?;
     let data = optional(data, bytes)?;
     let differ = "both \"data\" and \"input\" are set and not equal; use \"input\"";
     require(input.is_none() || data.is_none() || input == data, differ)?;
+
     let is_dynamic = !max_fee.is_null() || !tip.is_null();
     require(
         price.is_null() || !is_dynamic,
@@ -146,10 +168,12 @@ fn message(call: &Value, chain_id: u64) -> Answer<(Message, Option<u64>)> {
     let max_fee = optional(max_fee, number)?;
     let tip = optional(tip, number)?.unwrap_or(0);
     require(max_fee.is_none_or(|most| tip <= most), HIGH_TIP)?;
+
     let entry = |entry: &Value| {
         let [owner, keys] = fields(entry, "an entry of accessList", ["address", "storageKeys"])?;
         Ok((address(owner)?, list(keys, hash)?))
     };
+
     let message = Message {
         kind: if is_dynamic { TransactionType::DynamicFee } else { TransactionType::Legacy },
         from: optional(from, address)?.unwrap_or_default(),
@@ -166,22 +190,28 @@ fn message(call: &Value, chain_id: u64) -> Answer<(Message, Option<u64>)> {
     Ok((message, optional(nonce, number)?))
 }
 
+/// Reads the state overrides, which replace the balance, nonce, code or storage of accounts for one simulation.
 fn read_overrides(overrides: &Value) -> Answer<Vec<(Address, Override)>> {
     let read = |(owner, change): (&String, &Value)| {
         let names = ["balance", "nonce", "code", "state", "stateDiff"];
         let others = format!("a state override can have only the fields {}", names.join(", "));
         require(!has_other_fields(change, &names), &others)?;
-        let [balance, nonce, code, all, some] = fields(change, "a state override", names)?;
-        require(all.is_null() || some.is_null(), "a state override cannot have both state and stateDiff")?;
+        let [balance, nonce, code, state, state_diff] = fields(change, "a state override", names)?;
+        require(
+            state.is_null() || state_diff.is_null(),
+            "a state override cannot have both state and stateDiff",
+        )?;
+
         let change = Override {
             balance: optional(balance, read_balance)?,
             nonce: optional(nonce, number)?,
             code: optional(code, bytes)?,
-            clears_storage: !all.is_null(),
-            storage: read_storage(if all.is_null() { some } else { all })?,
+            clears_storage: !state.is_null(),
+            storage: read_storage(if state.is_null() { state_diff } else { state })?,
         };
         Ok((address(&owner.as_str().into())?, change))
     };
+
     require(overrides.is_null() || overrides.is_object(), "state overrides must be an object, by address")?;
     overrides.as_object().into_iter().flatten().map(read).collect()
 }
@@ -189,6 +219,7 @@ fn read_overrides(overrides: &Value) -> Answer<Vec<(Address, Override)>> {
 fn read_balance(value: &Value) -> Answer<Tao> {
     let amount = number::<u128>(value).ok().filter(|amount| whole_rao(*amount) == *amount);
     let rao = amount.and_then(|amount| u64::try_from(amount / u128::from(WEI_PER_RAO)).ok());
+
     let text = "a balance must be whole RAO (10^9 wei each), and fewer than 2^64 of them; try 10^24 wei";
     rao.map(Tao::new).ok_or_else(|| RpcError::params(text))
 }

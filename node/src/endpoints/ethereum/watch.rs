@@ -63,17 +63,20 @@ impl Watch {
         }
     }
 
-    /// Moves on towards the last block. Returns the news, each with the height of its block.
+    /// Moves on towards the last block. Returns the new reports, each with the height of its block.
     pub(super) fn advance(&mut self, chain: &Chain<'_>) -> Answer<Vec<(u64, Value)>> {
+        // Pending transactions belong to no block, so they are reported with the height 0.
         if let Topic::Accepted { next, is_full } = &mut self.topic {
             let accepted = locked(&self.accepted);
             let new = accepted.since(std::mem::replace(next, accepted.next));
             drop(accepted);
+
             let show = |(hash, whole): (Hash, Arc<_>)| {
                 if *is_full { (0, waiting(&whole)) } else { (0, hex_text(&hash.0).into()) }
             };
             return Ok(new.into_iter().map(show).collect());
         }
+
         let mut news = Vec::new();
         let mut work = 0;
         let mut height = self.next;
@@ -81,25 +84,32 @@ impl Watch {
             && height - self.next < MAX_BLOCKS_REPORTED
             && work < MAX_WORK_REPORTED
         {
-            if let Topic::Logs(query) = &self.topic {
-                let is_early = matches!(query.from, Block::Number(first) if height < first);
-                let is_late =
-                    matches!(query.to, Block::Number(last) if height > last) || query.to == Block::Earliest;
-                if !is_early && !is_late {
-                    news.extend(
-                        query.in_block(chain, height, &mut work)?.into_iter().map(|log| (height, log)),
-                    );
-                }
-            } else {
-                let mut header = chain.block(Block::Number(height), None)?;
-                work += number::<usize>(&header["size"])? / 64;
-                let is_whole = matches!(self.topic, Topic::Headers);
-                news.push((height, if is_whole { header } else { header["hash"].take() }));
-            }
+            let reports = self.reports_of_block(chain, height, &mut work)?;
+            news.extend(reports.into_iter().map(|report| (height, report)));
             height += 1;
         }
+
         self.next = height;
         Ok(news)
+    }
+
+    /// The matching logs, the header or the hash of one block. Adds the cost of reading it to `work`.
+    fn reports_of_block(&self, chain: &Chain<'_>, height: u64, work: &mut usize) -> Answer<Vec<Value>> {
+        if let Topic::Logs(query) = &self.topic {
+            let is_early = matches!(query.from, Block::Number(first) if height < first);
+            let is_late =
+                matches!(query.to, Block::Number(last) if height > last) || query.to == Block::Earliest;
+            if is_early || is_late {
+                return Ok(Vec::new());
+            }
+            return query.in_block(chain, height, work);
+        }
+
+        let mut header = chain.block(Block::Number(height), None)?;
+        *work += number::<usize>(&header["size"])? / 64;
+
+        let wants_header = matches!(self.topic, Topic::Headers);
+        Ok(vec![if wants_header { header } else { header["hash"].take() }])
     }
 }
 
@@ -127,13 +137,15 @@ impl Endpoint {
         let [name, option] = take(&request["params"])?;
         let topic = match name.as_str() {
             Some("newHeads") => {
-                require(option.is_null(), "newHeads has no options").map(|()| Topic::Headers)?
+                require(option.is_null(), "newHeads has no options")?;
+                Topic::Headers
             }
             Some("logs") if option.is_null() => Topic::logs(&Value::Object(Default::default()))?,
             Some("logs") => Topic::logs(option)?,
             Some("newPendingTransactions") => self.accepted(option)?,
             _ => return Err(RpcError::params("subscribe to newHeads, logs or newPendingTransactions")),
         };
+
         let endpoint = Arc::clone(self);
         let read = move |view: &View<'_>| Ok(endpoint.chain(view).map(|chain| endpoint.watch(&chain, topic)));
         self.reader.read(read).await?.map(Filter::new)
@@ -142,13 +154,16 @@ impl Endpoint {
     /// The next notifications of a subscription.
     pub(crate) async fn news(self: &Arc<Self>, watch: &mut Filter) -> Answer<Vec<Value>> {
         let endpoint = Arc::clone(self);
-        let mut moved = watch.clone();
+
+        // The read runs on another thread, so it advances a copy of the filter and hands that back.
+        let mut copy = watch.clone();
         let read = move |view: &View<'_>| {
             let chain = Chain { view, context: &endpoint.context, head: view.head()? };
-            Ok((moved.changes(&chain), moved))
+            Ok((copy.changes(&chain), copy))
         };
-        let news;
-        (news, *watch) = self.reader.read_for_stream(read).await?;
+
+        let (news, advanced) = self.reader.read_for_stream(read).await?;
+        *watch = advanced;
         news
     }
 }

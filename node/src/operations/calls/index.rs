@@ -1,12 +1,13 @@
-//! Finds the calls of an account in the stored blocks, and what became of its timelocked commits.
+//! An index of the stored blocks by account. It finds an account's transactions, and what became of its timelocked
+//! weight commits.
 //!
 //! Rules:
 //! 1. The index is in memory, and only requests build it: from the last block back, as far as they need. So a node that
 //!    nobody asks does no work for it, and the database has nothing that a revert or a snapshot could outdate.
-//! 2. It covers one range of blocks, of at most [`MAX_BLOCKS`] blocks and about [`MAX_MARKS`] marks. If new blocks do
+//! 2. It covers one range of blocks, of at most [`MAX_BLOCKS`] blocks and about [`MAX_MARKS`] entries. If new blocks do
 //!    not fit, or the range is no longer part of the chain, it begins again.
-//! 3. The event of a reveal does not name its commit. A validator's commits are opened in the order of their rounds, so
-//!    the last reveal belongs to the last commit that was due and no longer waits.
+//! 3. The event of a reveal does not name its commit. A validator's commits are revealed in the order of their rounds,
+//!    so the last reveal belongs to the last commit that was due and no longer waits.
 
 use super::inner;
 use crate::{Error, store::View};
@@ -25,38 +26,66 @@ const MAX_BLOCKS: u64 = 1_000_000;
 /// The maximum number of transactions, commits and reveals. The block that reaches it is still added whole.
 const MAX_MARKS: usize = 200_000;
 
-/// Something that concerns an account. `index` is the storage index of a mechanism.
+/// Something in a block that concerns an account. `index` is the storage index of a subnet's mechanism.
 #[derive(Clone, Copy)]
-enum Mark {
+enum Entry {
     Transaction,
     Commit { index: u16, round: u64 },
     Revealed { index: u16 },
     Dropped { index: u16, committed: u64, error: CallError },
 }
 
-/// The account, the block, and the place in it: first the positions of transactions, and then those of events.
+/// The account, the block, and the place in the block. Transactions are numbered first, and events after them.
 type Key = (AccountId, u64, u32);
 
 /// What became of a timelocked commit.
 #[derive(Clone, Copy)]
-pub(crate) enum Fate {
+pub(crate) enum CommitStatus {
+    /// It is still in the state, and waits for its round.
     Waits,
-    /// It was opened or dropped in this block.
+    /// It was revealed or dropped in this block.
     Ended(u64, Result<(), CallError>),
     Unknown,
 }
 
-/// A timelocked commit: its mechanism's storage index, its round, its block, and its place there.
-pub(crate) type Commit = (u16, u64, u64, u32);
+/// Identifies a timelocked commit of one hotkey. Commits sort by their fields in this order, which ranges rely on.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Commit {
+    /// The storage index of its mechanism.
+    index: u16,
+    /// The beacon round at which it can be revealed.
+    round: u64,
+    /// The block in which it was made.
+    block: u64,
+    /// The place of its event in that block.
+    place: u32,
+}
 
-/// The marks of the blocks from `first` to `last`.
+impl Commit {
+    /// The range of all commits that were made in one block, for one mechanism and one round.
+    pub(crate) fn made_in(block: u64, index: u16, round: u64) -> RangeInclusive<Commit> {
+        Commit { index, round, block, place: 0 }..=Commit { index, round, block, place: u32::MAX }
+    }
+
+    /// The range of all commits for one mechanism, up to a round.
+    fn due_by(index: u16, round: u64) -> RangeInclusive<Commit> {
+        Commit { index, round: 0, block: 0, place: 0 }..=Commit {
+            index,
+            round,
+            block: u64::MAX,
+            place: u32::MAX,
+        }
+    }
+}
+
+/// The entries of the blocks from `first` to `last`.
 #[derive(Default)]
 pub(crate) struct Index {
     first: u64,
     last: u64,
     /// The id of the block `last`.
     id: Hash,
-    marks: BTreeMap<Key, Mark>,
+    entries: BTreeMap<Key, Entry>,
 }
 
 impl Index {
@@ -75,20 +104,30 @@ impl Index {
         count: usize,
     ) -> Result<(), Error> {
         let head = view.head()?;
+        // After a revert, the indexed blocks may no longer be part of the chain.
         let is_on_chain = self.last <= head.height && view.height_of(&self.id)? == Some(self.last);
+
+        // Index the blocks since the last request, from the head backwards.
         let first = head.height.saturating_add(1);
-        let mut new = Index { first, last: head.height, id: head.id, marks: BTreeMap::new() };
-        while is_on_chain && new.first > self.last + 1 && new.grow(view)? {}
-        let fits = self.marks.len() + new.marks.len() <= MAX_MARKS || new.marks.is_empty();
+        let mut new = Index { first, last: head.height, id: head.id, entries: BTreeMap::new() };
+        while is_on_chain && new.first > self.last + 1 {
+            if !new.add_earlier_block(view)? {
+                break;
+            }
+        }
+
+        // Join the two ranges if they meet and fit. Otherwise keep only the new one.
+        let fits = self.entries.len() + new.entries.len() <= MAX_MARKS || new.entries.is_empty();
         if is_on_chain && new.first == self.last + 1 && fits {
-            self.marks.extend(new.marks);
+            self.entries.extend(new.entries);
             self.last = new.last;
             self.id = new.id;
         } else {
             *self = new;
         }
+
         let mut found = self.transactions(account, blocks).take(count).count();
-        while found < count && self.first > *blocks.start() && self.grow(view)? {
+        while found < count && self.first > *blocks.start() && self.add_earlier_block(view)? {
             if blocks.contains(&self.first) {
                 found += self.transactions(account, &(self.first..=self.first)).count();
             }
@@ -97,35 +136,41 @@ impl Index {
     }
 
     /// Adds the block before the first one. Returns `false` if there is none, or no room.
-    fn grow(&mut self, view: &View<'_>) -> Result<bool, Error> {
+    fn add_earlier_block(&mut self, view: &View<'_>) -> Result<bool, Error> {
         let height = self.first.saturating_sub(1);
-        if self.marks.len() >= MAX_MARKS || self.last - height >= MAX_BLOCKS {
+        if self.entries.len() >= MAX_MARKS || self.last - height >= MAX_BLOCKS {
             return Ok(false);
         }
+
         let Some(results) = view.results(height)? else { return Ok(false) };
         let block = if results.receipts.is_empty() { None } else { view.block(height)? };
         let transactions = block.map(|committed| committed.block.transactions).unwrap_or_default();
         for (position, transaction) in (0..).zip(&transactions) {
             for account in inner::accounts(&transaction.body) {
-                self.marks.insert((account, height, position), Mark::Transaction);
+                self.entries.insert((account, height, position), Entry::Transaction);
             }
         }
+
         for (event, place) in results.events.iter().zip(transactions.len() as u32..) {
-            self.marks.extend(mark_of(event).map(|(hotkey, mark)| ((hotkey, height, place), mark)));
+            if let Some((hotkey, entry)) = entry_of(event) {
+                self.entries.insert((hotkey, height, place), entry);
+            }
         }
+
         self.first = height;
         Ok(true)
     }
 
-    /// The marks of an account, newest first.
-    fn of(
+    /// The entries of an account in the blocks from `first` to `last`, newest first.
+    fn entries_of(
         &self,
         account: &AccountId,
         first: u64,
         last: u64,
-    ) -> impl Iterator<Item = (&Key, &Mark)> + use<'_> {
+    ) -> impl Iterator<Item = (&Key, &Entry)> + use<'_> {
+        // `BTreeMap::range` panics if the range is reversed.
         let range =
-            (first <= last).then(|| self.marks.range((*account, first, 0)..=(*account, last, u32::MAX)));
+            (first <= last).then(|| self.entries.range((*account, first, 0)..=(*account, last, u32::MAX)));
         range.into_iter().flatten().rev()
     }
 
@@ -135,69 +180,88 @@ impl Index {
         account: &AccountId,
         blocks: &RangeInclusive<u64>,
     ) -> impl Iterator<Item = (u64, u32)> + use<'_> {
-        let marks = self.of(account, *blocks.start(), *blocks.end());
-        marks
-            .filter(|(_, mark)| matches!(mark, Mark::Transaction))
+        let entries = self.entries_of(account, *blocks.start(), *blocks.end());
+        entries
+            .filter(|(_, entry)| matches!(entry, Entry::Transaction))
             .map(|((_, block, place), _)| (*block, *place))
     }
 
-    /// What became of the timelocked commits of a hotkey, from the block `since` on (rule 3).
-    pub(crate) fn fates(&self, view: &View<'_>, hotkey: &AccountId, since: u64) -> BTreeMap<Commit, Fate> {
-        let marks = || self.of(hotkey, since, u64::MAX);
-        let mut open: BTreeSet<Commit> = marks()
-            .filter_map(|(&(_, block, place), mark)| match *mark {
-                Mark::Commit { index, round } => Some((index, round, block, place)),
-                _ => None,
-            })
-            .collect();
-        let mut fates = BTreeMap::new();
-        let indices = BTreeSet::from_iter(open.iter().map(|commit| commit.0));
+    /// The timelocked commits of a hotkey in the blocks from `first` to `last`, newest first.
+    fn commits(&self, hotkey: &AccountId, first: u64, last: u64) -> impl Iterator<Item = Commit> + use<'_> {
+        self.entries_of(hotkey, first, last).filter_map(|(&(_, block, place), entry)| match *entry {
+            Entry::Commit { index, round } => Some(Commit { index, round, block, place }),
+            _ => None,
+        })
+    }
+
+    /// What became of the timelocked commits of a hotkey, from the block `since` on.
+    pub(crate) fn statuses(
+        &self,
+        view: &View<'_>,
+        hotkey: &AccountId,
+        since: u64,
+    ) -> BTreeMap<Commit, CommitStatus> {
+        let mut unresolved: BTreeSet<Commit> = self.commits(hotkey, since, u64::MAX).collect();
+        let mut statuses = BTreeMap::new();
+
+        // The commits that are still in the state are waiting.
+        let indices = BTreeSet::from_iter(unresolved.iter().map(|commit| commit.index));
         for (index, epoch) in commits::waiting(view).into_iter().filter(|(index, _)| indices.contains(index))
         {
-            for one in commits::timelocked(view, index, epoch).iter().filter(|one| one.hotkey == *hotkey) {
-                let same = (index, one.round, one.block, 0)..=(index, one.round, one.block, u32::MAX);
-                let commit = open.range(same).next_back().copied();
-                fates
-                    .extend(commit.and_then(|commit| open.take(&commit)).map(|commit| (commit, Fate::Waits)));
+            for stored in
+                commits::timelocked(view, index, epoch).iter().filter(|stored| stored.hotkey == *hotkey)
+            {
+                let newest =
+                    unresolved.range(Commit::made_in(stored.block, index, stored.round)).next_back().copied();
+                if let Some(commit) = newest {
+                    unresolved.remove(&commit);
+                    statuses.insert(commit, CommitStatus::Waits);
+                }
             }
         }
-        for (&(_, block, _), mark) in marks() {
-            let (commit, result) = match *mark {
-                Mark::Revealed { index } => {
-                    let mut due = open.range((index, 0, 0, 0)..=(index, block, u64::MAX, u32::MAX));
-                    (due.rfind(|commit| commit.2 < block).copied(), Ok(()))
+
+        // Match each reveal and each drop with one of the other commits, from the newest event backwards.
+        for (&(_, block, _), entry) in self.entries_of(hotkey, since, u64::MAX) {
+            let (commit, result) = match *entry {
+                // A reveal belongs to the last commit that was due by then.
+                Entry::Revealed { index } => {
+                    let mut due = unresolved.range(Commit::due_by(index, block));
+                    (due.rfind(|commit| commit.block < block).copied(), Ok(()))
                 }
-                Mark::Dropped { index, committed, error } => {
-                    let of_block = self.of(hotkey, committed, committed);
-                    let mut of_block = of_block.filter_map(|(&(.., place), mark)| match *mark {
-                        Mark::Commit { index: own, round } if own == index => {
-                            Some((index, round, committed, place))
-                        }
-                        _ => None,
-                    });
-                    (of_block.find(|commit| open.contains(commit)), Err(error))
+                // A drop names the block of its commit.
+                Entry::Dropped { index, committed, error } => {
+                    let mut candidates = self.commits(hotkey, committed, committed);
+                    (
+                        candidates.find(|commit| commit.index == index && unresolved.contains(commit)),
+                        Err(error),
+                    )
                 }
                 _ => continue,
             };
-            let ended = commit.and_then(|commit| open.take(&commit));
-            fates.extend(ended.map(|commit| (commit, Fate::Ended(block, result))));
+
+            if let Some(commit) = commit {
+                unresolved.remove(&commit);
+                statuses.insert(commit, CommitStatus::Ended(block, result));
+            }
         }
-        fates.extend(open.into_iter().map(|commit| (commit, Fate::Unknown)));
-        fates
+
+        statuses.extend(unresolved.into_iter().map(|commit| (commit, CommitStatus::Unknown)));
+        statuses
     }
 }
 
-fn mark_of(event: &Event) -> Option<(AccountId, Mark)> {
+/// The entry for an event about a timelocked commit, with its hotkey; `None` for all other events.
+fn entry_of(event: &Event) -> Option<(AccountId, Entry)> {
     let index = |netuid, number| Mechanism { netuid, number }.index();
     Some(match *event {
         Event::TimelockedWeightsCommitted { hotkey, netuid, mechanism, round, .. } => {
-            (hotkey, Mark::Commit { index: index(netuid, mechanism)?, round })
+            (hotkey, Entry::Commit { index: index(netuid, mechanism)?, round })
         }
         Event::TimelockedWeightsRevealed { hotkey, netuid, mechanism } => {
-            (hotkey, Mark::Revealed { index: index(netuid, mechanism)? })
+            (hotkey, Entry::Revealed { index: index(netuid, mechanism)? })
         }
         Event::TimelockedWeightsDropped { hotkey, netuid, mechanism, committed, error } => {
-            (hotkey, Mark::Dropped { index: index(netuid, mechanism)?, committed, error })
+            (hotkey, Entry::Dropped { index: index(netuid, mechanism)?, committed, error })
         }
         _ => return None,
     })

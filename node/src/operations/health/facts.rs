@@ -1,4 +1,4 @@
-//! What a node tells about itself.
+//! The facts that a node reports about itself for a health check.
 
 use crate::{proto, rpc::convert};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -6,9 +6,10 @@ use std::time::UNIX_EPOCH;
 use taonet_chain::{AccountId, Authority, AuthoritySet, Hash, genesis::Timing};
 use taonet_consensus::Production;
 
-/// How long a block may be overdue, beyond the timeouts of [`PATIENT_ROUNDS`] rounds. A computer under a heavy load
-/// needs a part of this time.
+/// How long a block may be overdue before that is a problem, on top of the timeouts of [`PATIENT_ROUNDS`] rounds. A
+/// heavily loaded computer needs a part of this time.
 const PATIENCE_MS: u64 = 30_000;
+/// The number of consensus rounds that may time out before a block is overdue.
 const PATIENT_ROUNDS: u64 = 4;
 
 /// The state of one node at one moment. Durations are in milliseconds, and end at that moment.
@@ -34,7 +35,7 @@ pub struct Facts {
     pub drift_ms: u64,
     /// How long something may be overdue before that is a failure.
     pub patience_ms: u64,
-    /// When it starts a height.
+    /// When it starts a new height: at intervals, on request, or when a transaction arrives.
     pub production: Production,
     /// The authorities of the next height.
     pub authorities: AuthoritySet,
@@ -46,13 +47,13 @@ pub struct Facts {
     pub round: u32,
     /// The authorities whose prevotes of that round it has.
     pub prevotes: Vec<AccountId>,
-    /// For how long the next block has been due.
+    /// How long the next block has been due; `None` if it is not due yet.
     pub due_ms: Option<u64>,
-    /// For how long it has got neither a block nor a part of a snapshot.
+    /// How long it has received neither a block nor a part of a snapshot.
     pub still_ms: u64,
     /// For how much of that time an authority has reported a greater height.
     pub behind_ms: u64,
-    /// For how long its replica has not taken a step.
+    /// How long its consensus replica has not run.
     pub stuck_ms: u64,
     /// The number of transactions in its mempool.
     pub mempool: u64,
@@ -77,6 +78,7 @@ pub struct Waiting {
     pub blocks: u64,
 }
 
+/// The value of [`Facts::patience_ms`] for a network with these timeouts.
 pub(super) fn patience_ms(timing: &Timing) -> u64 {
     let round = timing.propose_ms.saturating_add(timing.vote_ms.saturating_mul(2));
     PATIENCE_MS.saturating_add(round.saturating_mul(PATIENT_ROUNDS))
@@ -107,23 +109,28 @@ impl Facts {
         (self.genesis, self.branch) == (other.genesis, other.branch)
     }
 
-    /// As many facts as a node of another version tells. `None` if an account or a hash is invalid.
+    /// Builds the facts of a node of another version from its status, which lacks some of them. Returns `None` if an
+    /// account or a hash is invalid.
     pub fn of_status(status: proto::Status, control: &proto::Control) -> Option<Facts> {
         let wall = u64::try_from(UNIX_EPOCH.elapsed().ok()?.as_millis()).ok()?;
         let clock_ms = if status.dev { control.clock_ms } else { wall };
-        let is_asked_for = control.horizon.max(control.started) > control.height;
+
+        let is_block_requested = control.horizon.max(control.started) > control.height;
         let (production, due_ms) = match control.production() {
             proto::Production::Interval => (
                 Production::Interval,
                 clock_ms.checked_sub(status.timestamp_ms.saturating_add(status.slot_ms)),
             ),
             proto::Production::Manual => {
-                (Production::Manual { horizon: control.horizon }, is_asked_for.then_some(0))
+                (Production::Manual { horizon: control.horizon }, is_block_requested.then_some(0))
             }
-            proto::Production::Instant => (Production::Instant, is_asked_for.then_some(0)),
+            proto::Production::Instant => (Production::Instant, is_block_requested.then_some(0)),
         };
-        let seat =
-            |one: &proto::Authority| Some(Authority { id: one.account.parse().ok()?, power: one.power });
+
+        let seat = |authority: &proto::Authority| {
+            Some(Authority { id: authority.account.parse().ok()?, power: authority.power })
+        };
+
         Some(Facts {
             account: status.node_id.parse().ok()?,
             genesis: convert::hash(&status.genesis).ok()?,
@@ -140,7 +147,7 @@ impl Facts {
             round: status.round,
             due_ms,
             mempool: status.mempool,
-            connected: status.connected.iter().map(|one| one.parse().ok()).collect::<Option<_>>()?,
+            connected: status.connected.iter().map(|peer| peer.parse().ok()).collect::<Option<_>>()?,
             name: status.name,
             ..Facts::default()
         })

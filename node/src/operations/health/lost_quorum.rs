@@ -9,7 +9,7 @@ use super::{
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::AccountId;
 
-/// What the nodes that answer have of the chain.
+/// Which node has the longest copy of the chain, and which nodes could have a longer one.
 pub struct Copies<'a> {
     /// The node with the most of the chain; `None` if no node has a block.
     pub longest: Option<&'a Facts>,
@@ -18,7 +18,7 @@ pub struct Copies<'a> {
 }
 
 impl HealthSnapshot {
-    /// Whether authorities with a quorum do not know what they have signed.
+    /// Whether authorities that make up a quorum have lost their record of what they signed, and so may not vote.
     pub fn has_lost_quorum(&self) -> bool {
         let Some(best) = self.best() else { return false };
         let is_lost = |account: &AccountId| match self.facts(account) {
@@ -73,6 +73,7 @@ impl HealthSnapshot {
         Copies { longest, missing }
     }
 
+    /// The nodes that have the same genesis as the first one.
     fn of_this_network(&self) -> impl Iterator<Item = &Facts> {
         let genesis = self.nodes.first().map(|node| node.genesis);
 
@@ -81,18 +82,20 @@ impl HealthSnapshot {
 
     /// Says who has how many blocks and who has not answered, such as `n0 n1 at block 29, n2 at block 15`.
     pub fn describe_copies(&self) -> String {
-        let mut places = BTreeMap::<Option<(u32, u64)>, Vec<String>>::new();
+        // A position is a branch and a height, or `None` for a node without blocks.
+        let mut names_by_position = BTreeMap::<Option<(u32, u64)>, Vec<String>>::new();
         for node in self.of_this_network() {
-            let place = node.has_blocks().then_some((node.branch, node.height));
-            places.entry(place).or_default().push(self.name(&node.account));
+            let position = node.has_blocks().then_some((node.branch, node.height));
+            names_by_position.entry(position).or_default().push(self.name(&node.account));
         }
-        let branches: BTreeSet<u32> = places.keys().flatten().map(|(branch, _)| *branch).collect();
+        let branches: BTreeSet<u32> = names_by_position.keys().flatten().map(|(branch, _)| *branch).collect();
 
         let mut parts = Vec::new();
-        for (place, mut names) in places.into_iter().rev() {
+        for (position, mut names) in names_by_position.into_iter().rev() {
+            // Shorter names come first, so that `n2` is before `n10`.
             names.sort_by_key(|name| (name.len(), name.clone()));
             let names = names.join(" ");
-            parts.push(match place {
+            parts.push(match position {
                 Some((branch, height)) if branches.len() > 1 => {
                     format!("{names} at block {height} of branch {branch}")
                 }

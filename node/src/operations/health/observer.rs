@@ -1,5 +1,5 @@
-//! Notes the [`Facts`] of this node. The driver writes them and other threads read them, so a question never waits for
-//! the replica.
+//! Keeps the [`Facts`] of this node. The driver writes them and other threads read them, so a health check never waits
+//! for the consensus replica.
 
 use super::facts::{Facts, Waiting, patience_ms};
 use crate::system::connections::locked;
@@ -22,18 +22,24 @@ const REFUSAL_MEMORY: Duration = Duration::from_secs(90);
 #[derive(Clone, Default)]
 pub(crate) struct Observer(Arc<Mutex<Option<Observed>>>);
 
+/// The facts of the last update, and the instants from which their durations are computed.
 struct Observed {
-    /// Without the durations, which follow from the instants below.
+    /// The facts without their durations.
     facts: Facts,
-    at: Instant,
-    /// The chunks that a snapshot still lacks.
-    missing: usize,
-    moved: Instant,
-    /// The time at which the next block is due, if that is known.
-    due: Option<Instant>,
-    behind: Option<Instant>,
+    /// When the facts were last renewed.
+    renewed_at: Instant,
+    /// The number of chunks that the snapshot being fetched still lacks.
+    missing_chunks: usize,
+    /// When the node last received a block or a chunk of a snapshot.
+    progressed_at: Instant,
+    /// When the next block is due, or became due; `None` if no block is expected.
+    due_at: Option<Instant>,
+    /// Since when an authority has reported a greater height, without progress here.
+    behind_since: Option<Instant>,
     watched: Option<Watched>,
+    /// The authorities that were refused for their genesis, each with the time of the last refusal.
     refused: BTreeMap<AccountId, Instant>,
+    /// The peers that have sent a message since [`Observer::take_heard`] was last called.
     heard: BTreeSet<AccountId>,
 }
 
@@ -46,24 +52,27 @@ struct Watched {
 }
 
 impl Observer {
-    /// Looks at the replica. `wall` is the time that the driver gives it.
+    /// Renews the facts from the replica, if they have changed or are old. `wall` is the driver's wall-clock time.
     pub(crate) fn observe<S: Store>(&self, replica: &Replica<S>, config: &Config, wall: Time) {
         let now = Instant::now();
         let head = replica.head();
         let control = replica.control();
         let mut last = locked(&self.0);
         let observed = last.get_or_insert_with(|| Observed::new(replica.id(), config, now));
+
         let facts = &observed.facts;
-        let has_moved = (facts.hash, facts.branch) != (head.id, config.network.branch);
-        let is_same = (facts.production, facts.may_vote) == (control.production, replica.guard().is_open());
-        if has_moved || !is_same || now >= observed.at + RENEWAL {
+        let has_new_head = (facts.hash, facts.branch) != (head.id, config.network.branch);
+        let has_new_mode =
+            (facts.production, facts.may_vote) != (control.production, replica.guard().is_open());
+        if has_new_head || has_new_mode || now >= observed.renewed_at + RENEWAL {
             observed.renew(replica, config, control.clock(wall), now);
         }
     }
 
-    /// Notes that a peer was refused because of its genesis.
+    /// Notes that a peer was refused because of its genesis. Only authorities are remembered.
     pub(crate) fn refused(&self, peer: AccountId) {
-        if let Some(observed) = locked(&self.0).as_mut().filter(|one| one.facts.authorities.power(&peer) > 0)
+        if let Some(observed) = locked(&self.0).as_mut()
+            && observed.facts.authorities.power(&peer) > 0
         {
             observed.refused.insert(peer, Instant::now());
         }
@@ -85,19 +94,21 @@ impl Observer {
     pub(crate) fn facts(&self) -> Option<Facts> {
         let last = locked(&self.0);
         let observed = last.as_ref()?;
+
         let now = Instant::now();
         let since = |then: Instant| u64::try_from((now - then).as_millis()).unwrap_or(u64::MAX);
-        let waiting = |one: &Watched| Waiting {
-            id: one.id,
-            ms: since(one.since),
-            blocks: observed.facts.height.saturating_sub(one.height),
+        let waiting = |watched: &Watched| Waiting {
+            id: watched.id,
+            ms: since(watched.since),
+            blocks: observed.facts.height.saturating_sub(watched.height),
         };
+
         Some(Facts {
-            clock_ms: observed.facts.clock_ms.saturating_add(since(observed.at)),
-            due_ms: observed.due.filter(|due| *due <= now).map(since),
-            still_ms: since(observed.moved),
-            behind_ms: observed.behind.map_or(0, since),
-            stuck_ms: since(observed.at),
+            clock_ms: observed.facts.clock_ms.saturating_add(since(observed.renewed_at)),
+            due_ms: observed.due_at.filter(|due| *due <= now).map(since),
+            still_ms: since(observed.progressed_at),
+            behind_ms: observed.behind_since.map_or(0, since),
+            stuck_ms: since(observed.renewed_at),
             waiting: observed.watched.as_ref().map(waiting),
             refused: observed.refused.keys().copied().collect(),
             ..observed.facts.clone()
@@ -114,18 +125,17 @@ impl Observed {
             patience_ms: patience_ms(&config.timing),
             ..Facts::default()
         };
-        let refused = BTreeMap::new();
-        let heard = BTreeSet::new();
+
         Observed {
             facts,
-            at: now,
-            missing: 0,
-            moved: now,
-            due: None,
-            behind: None,
+            renewed_at: now,
+            missing_chunks: 0,
+            progressed_at: now,
+            due_at: None,
+            behind_since: None,
             watched: None,
-            refused,
-            heard,
+            refused: BTreeMap::new(),
+            heard: BTreeSet::new(),
         }
     }
 
@@ -136,27 +146,38 @@ impl Observed {
         let is_behind = replica
             .peer_heights()
             .any(|(peer, height)| height > agreement.height() && head.authorities.power(&peer) > 0);
-        let has_block = (self.facts.hash, self.facts.branch) != (head.id, config.network.branch);
-        let snapshot = if is_behind && !has_block { replica.store().snapshot() } else { None };
-        let missing = snapshot.map_or(0, |snapshot| snapshot.missing.len());
-        if has_block || (missing > 0 && missing != self.missing) {
-            self.moved = now;
-            self.due = None;
-            self.behind = None;
-            self.missing = missing;
+
+        // A new block or a new chunk of a snapshot is progress, and restarts the timers.
+        let has_new_head = (self.facts.hash, self.facts.branch) != (head.id, config.network.branch);
+        let snapshot = if is_behind && !has_new_head { replica.store().snapshot() } else { None };
+        let missing_chunks = snapshot.map_or(0, |snapshot| snapshot.missing.len());
+        if has_new_head || (missing_chunks > 0 && missing_chunks != self.missing_chunks) {
+            self.progressed_at = now;
+            self.due_at = None;
+            self.behind_since = None;
+            self.missing_chunks = missing_chunks;
         }
+
         self.watch(replica, now);
-        let slot = head.timestamp_ms.saturating_add(config.timing.slot_ms);
-        let due = match production {
+
+        // A block is due once consensus on it has begun. Before that, it depends on the mode of production.
+        let next_slot_ms = head.timestamp_ms.saturating_add(config.timing.slot_ms);
+        let due_at = match production {
             _ if agreement.step() != Step::Waiting => Some(now),
             Production::Instant => self.watched.as_ref().map(|_| now),
             Production::Manual { horizon } if horizon <= head.height => None,
-            _ => now.checked_add(Duration::from_millis(slot.saturating_sub(clock_ms))),
+            _ => now.checked_add(Duration::from_millis(next_slot_ms.saturating_sub(clock_ms))),
         };
-        self.due = due.map(|due| self.due.filter(|_| due == now).map_or(due, |earlier| earlier.min(due)));
-        self.behind = is_behind.then(|| self.behind.unwrap_or(now));
+        self.due_at = match self.due_at {
+            // A block that is overdue keeps the time at which it first became due.
+            Some(earlier) if due_at == Some(now) => Some(earlier.min(now)),
+            _ => due_at,
+        };
+
+        self.behind_since = if is_behind { self.behind_since.or(Some(now)) } else { None };
         self.refused.retain(|_, at| now < *at + REFUSAL_MEMORY);
-        self.at = now;
+        self.renewed_at = now;
+
         let facts = &mut self.facts;
         facts.branch = config.network.branch;
         facts.height = head.height;
@@ -175,16 +196,21 @@ impl Observed {
     fn watch<S: Store>(&mut self, replica: &Replica<S>, now: Instant) {
         let state = replica.store();
         let height = replica.head().height;
-        let is_ready = |one: &&Transaction| {
-            one.body.nonce == accounts::nonce(state, &one.body.signer)
-                && admit_verified(state, height.saturating_add(1), one).is_ok()
+        let is_ready = |transaction: &Transaction| {
+            transaction.body.nonce == accounts::nonce(state, &transaction.body.signer)
+                && admit_verified(state, height.saturating_add(1), transaction).is_ok()
         };
-        self.watched.take_if(|one| !replica.mempool().contains(&one.id) || !is_ready(&&one.transaction));
-        if self.watched.is_none() {
-            let ready = replica.mempool().transactions().take(MAX_EXAMINED).find(is_ready);
-            self.watched =
-                ready.map(|one| Watched { transaction: one.clone(), id: one.id(), since: now, height });
+
+        if let Some(watched) = &self.watched
+            && replica.mempool().contains(&watched.id)
+            && is_ready(&watched.transaction)
+        {
+            return;
         }
+
+        let ready = replica.mempool().transactions().take(MAX_EXAMINED).find(|candidate| is_ready(candidate));
+        self.watched =
+            ready.map(|ready| Watched { transaction: ready.clone(), id: ready.id(), since: now, height });
     }
 }
 

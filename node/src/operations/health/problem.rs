@@ -1,4 +1,4 @@
-//! A verdict, and the problems of which it consists.
+//! The result of a health check: a verdict with its problems and notes.
 
 use crate::ApiError;
 use serde::Serialize;
@@ -7,33 +7,33 @@ use taonet_chain::{AccountId, Code};
 /// The name of the problem, and of the error, for a missing quorum.
 pub const NO_QUORUM: &str = "NoQuorum";
 
-/// Whether a problem can pass without the operator.
+/// Whether a problem can go away without the operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
     /// It may be over in a moment, as when a node has just started.
     Passing,
-    /// It stays until somebody mends it.
+    /// It stays until somebody fixes it.
     Lasting,
-    /// It stays, and somebody has asked for it with `taonet net partition` or `taonet net link`.
+    /// It is a fault that somebody injected with `taonet net partition` or `taonet net link`.
     Injected,
 }
 
-/// One reason why a network is not well.
+/// One reason why a network is unhealthy.
 #[derive(Clone, Debug, Serialize)]
 pub struct Problem {
     /// A stable name for programs.
     pub name: &'static str,
     /// What is wrong.
     pub sentence: String,
-    /// What to do. Whatever stands in backticks is a whole command, and the commands are in their order.
+    /// What to do. Each text in backticks is a complete command, and the commands are in the order to run them.
     pub remedy: String,
-    /// Whether it can pass.
+    /// Whether it can go away by itself.
     #[serde(skip)]
     pub kind: Kind,
 }
 
 impl Problem {
-    /// A problem that stays until somebody mends it.
+    /// A problem that stays until somebody fixes it.
     pub fn lasting(name: &'static str, sentence: String, remedy: String) -> Problem {
         Problem { name, sentence, remedy, kind: Kind::Lasting }
     }
@@ -56,14 +56,14 @@ impl From<Problem> for ApiError {
     }
 }
 
-/// What one look at a network has shown.
+/// The result of one health check of a network.
 #[derive(Clone, Debug, Default)]
 pub struct Verdict {
-    /// In the order in which to mend them.
+    /// The problems, in the order in which to fix them.
     pub problems: Vec<Problem>,
-    /// What is worth knowing, and no failure.
+    /// Notes that do not make the network unhealthy, such as a node that is still syncing.
     pub notes: Vec<String>,
-    /// The nodes to which a block is due, each with its height. Only a later look shows whether it comes.
+    /// The nodes that expect a block, each with its current height. Only a later check shows whether it comes.
     pub awaited: Vec<(AccountId, u64)>,
     /// Whether the authorities that hear each other and may vote are too few.
     pub(super) lacks_voters: bool,
@@ -75,12 +75,12 @@ impl Verdict {
         self.problems.is_empty()
     }
 
-    /// Whether some nodes can make blocks, although the network may not be well.
+    /// Whether some nodes can make blocks, although the network may be unhealthy.
     pub fn is_moving(&self) -> bool {
         !self.lacks_voters && !self.problems.iter().any(Problem::stops_blocks)
     }
 
-    /// Whether a later look may show other problems, although nobody has done anything.
+    /// Whether a problem may go away by itself, so that a later check has another result.
     pub fn may_pass(&self) -> bool {
         self.problems.iter().any(|problem| problem.kind == Kind::Passing)
     }

@@ -1,6 +1,6 @@
-//! Finds out whether nodes that hear each other get on: votes, blocks and transactions.
+//! Checks that connected nodes make progress: authorities vote, blocks come, and transactions are included.
 //!
-//! A cause that a node can tell counts at once. Otherwise a slow network cannot be told from a stopped one, so
+//! A cause that a node reports is a problem at once. Without one, a slow network looks the same as a stopped one, so
 //! something must be overdue by [`Facts::patience_ms`].
 
 use super::{
@@ -8,12 +8,12 @@ use super::{
     problem::{Kind, Problem, Verdict},
     snapshot::{HealthSnapshot, duration},
 };
-use taonet_chain::AccountId;
 use taonet_consensus::Production;
 
-/// A note says that a block is late, or that a node is catching up, only beyond these.
-pub(super) const NOTED_MS: u64 = 2_000;
-pub(super) const NOTED_BLOCKS: u64 = 2;
+/// A block must be this late to get a note.
+pub(super) const NOTE_AFTER_MS: u64 = 2_000;
+/// A node must be more than this many blocks behind to get a note.
+pub(super) const NOTE_AFTER_BLOCKS: u64 = 2;
 
 /// A transaction reaches every connected node in far less time than this.
 const SPREAD_MS: u64 = 10_000;
@@ -21,29 +21,36 @@ const SPREAD_MS: u64 = 10_000;
 const PASSED_BLOCKS: u64 = 16;
 
 impl HealthSnapshot {
-    /// Judges the nodes in `together`, which hear a quorum. `best` is one of them, and has the highest block.
-    pub(super) fn judge_progress(&self, best: &Facts, together: &[&Facts], verdict: &mut Verdict) {
-        let ahead = together.iter().filter_map(|node| self.block_ahead(node));
-        verdict.problems.extend(ahead.take(1));
-        verdict.problems.extend(together.iter().filter_map(|node| self.observing(node, best)));
-        for node in together.iter().filter(|node| node.height < best.height) {
+    /// Judges the nodes in `group`, which hear a quorum. `best` is one of them, and has the highest block.
+    pub(super) fn judge_progress(&self, best: &Facts, group: &[&Facts], verdict: &mut Verdict) {
+        // One block from the future is reported once, however many nodes have it.
+        verdict.problems.extend(group.iter().find_map(|node| self.block_ahead(node)));
+        verdict.problems.extend(group.iter().filter_map(|node| self.cannot_vote(node, best)));
+
+        for node in group.iter().filter(|node| node.height < best.height) {
             self.judge_behind(node, best, verdict);
         }
+
         // A follower's mode says nothing about whether a block is due, unless no authority can be asked.
-        let sees_authority = together.iter().any(|node| node.has_seat());
-        let level = together.iter().filter(|node| node.height == best.height);
-        let due = level.filter(|node| node.due_ms.is_some() && (node.has_seat() || !sees_authority));
+        let sees_authority = group.iter().any(|node| node.has_seat());
+        let up_to_date = group.iter().filter(|node| node.height == best.height);
+        let due = up_to_date.filter(|node| node.due_ms.is_some() && (node.has_seat() || !sees_authority));
         if let Some(node) = due.max_by_key(|node| node.due_ms) {
             self.judge_due(node, verdict);
         }
-        verdict.problems.extend(together.iter().filter_map(|node| self.stuck_transaction(node, together)));
+
+        verdict.problems.extend(group.iter().filter_map(|node| self.stuck_transaction(node, group)));
     }
 
+    /// The problem that the timestamp of the last block is too far ahead of a node's clock.
     pub(super) fn block_ahead(&self, node: &Facts) -> Option<Problem> {
         let ahead = node.block_ms.checked_sub(node.clock_ms).filter(|ahead| *ahead > node.drift_ms)?;
+
         let name = self.name(&node.account);
         let time = duration(ahead);
         let sentence = format!("the last block is {time} ahead of the clock of {name}");
+
+        // The suggested timeout covers the time until the clock has caught up, with a margin.
         let seconds = ahead.saturating_add(node.patience_ms.saturating_mul(4)) / 1_000;
         let wait = self.command(&format!("wait block {} --timeout {seconds}", node.height.saturating_add(1)));
         let wait = if self.is_local() { format!(": {wait}") } else { String::new() };
@@ -53,7 +60,8 @@ impl HealthSnapshot {
         Some(Problem::lasting("BlockAhead", sentence, remedy))
     }
 
-    fn observing(&self, node: &Facts, best: &Facts) -> Option<Problem> {
+    /// The problem that an authority may not vote, because it has lost its record of what it signed.
+    fn cannot_vote(&self, node: &Facts, best: &Facts) -> Option<Problem> {
         if node.may_vote || best.authorities.power(&node.account) == 0 {
             return None;
         }
@@ -62,13 +70,9 @@ impl HealthSnapshot {
             format!("the authority {name} only observes, because it does not know what it has signed");
 
         // Its questions are not forwarded, so it needs a direct link to every other authority.
-        let is_cut_from =
-            |other: &AccountId| self.is_closed(&node.account, other) || self.is_closed(other, &node.account);
-        let first_step = if best.authorities.iter().any(|seat| is_cut_from(&seat.id)) {
-            self.heal()
-        } else {
-            self.restart(&node.account)
-        };
+        let has_closed_link =
+            best.authorities.iter().any(|seat| self.is_closed_either_way(&node.account, &seat.id));
+        let first_step = if has_closed_link { self.heal() } else { self.restart(&node.account) };
 
         let mut remedy = format!("it votes again when every other authority has answered it; {first_step}");
         if self.waits_for_recovery() {
@@ -77,70 +81,86 @@ impl HealthSnapshot {
         Some(Problem::passing("Observing", sentence, remedy))
     }
 
+    /// Judges a node that has fewer blocks than `best`. That is a problem only if it has lasted too long.
     fn judge_behind(&self, node: &Facts, best: &Facts, verdict: &mut Verdict) {
         let name = self.name(&node.account);
         let height = node.height;
-        let top = best.height;
-        let due_ms = node.due_ms.filter(|_| node.mode() == best.mode()).unwrap_or(0);
+        let best_height = best.height;
+
+        // Three measures show how long the node has lagged: since it heard of a greater height, since its next block
+        // became due, and since either of the two nodes last made progress.
+        let due_ms = if node.mode() == best.mode() { node.due_ms.unwrap_or(0) } else { 0 };
         let overdue = node.behind_ms.max(due_ms).max(node.still_ms.min(best.still_ms));
+
         if overdue > node.patience_ms {
             let time = duration(overdue);
-            let sentence =
-                format!("{name} has stayed at block {height} for {time}, and others have block {top}");
+            let sentence = format!(
+                "{name} has stayed at block {height} for {time}, and others have block {best_height}"
+            );
             let problem = if self.is_cut(node, best) {
                 Problem { name: "LinksCut", sentence, remedy: self.heal(), kind: Kind::Injected }
             } else {
-                Problem::passing("Behind", sentence, self.catch_up(node))
+                Problem::passing("Behind", sentence, self.fix_for_lagging_node(node))
             };
-            return verdict.problems.push(problem);
+            verdict.problems.push(problem);
+            return;
         }
+
         verdict.awaited.push((node.account, height));
-        if top - height > NOTED_BLOCKS {
-            verdict.notes.push(format!("{name} is catching up: it has block {height} of {top}"));
+        if best_height - height > NOTE_AFTER_BLOCKS {
+            verdict.notes.push(format!("{name} is catching up: it has block {height} of {best_height}"));
         }
     }
 
-    /// Whether closed links part `node` from all nodes from which it could fetch the block of `best`.
+    /// Whether injected faults separate `node` from all nodes from which it could fetch the block of `best`.
     fn is_cut(&self, node: &Facts, best: &Facts) -> bool {
-        let mut sources =
-            self.trusted().filter(|one| one.height == best.height && one.has_seat() == best.has_seat());
-        sources.all(|one| {
-            self.is_closed(&one.account, &node.account) || self.is_closed(&node.account, &one.account)
-        })
+        let mut sources = self
+            .trusted()
+            .filter(|source| source.height == best.height && source.has_seat() == best.has_seat());
+        sources.all(|source| self.is_closed_either_way(&source.account, &node.account))
     }
 
-    /// The remedy for a node that stays behind. Only an archive node, which takes no snapshot, can be beyond a restart.
-    fn catch_up(&self, node: &Facts) -> String {
+    /// What to do about a node that stays behind. A restart is enough, except for an archive node: it cannot sync from
+    /// a snapshot, so it is stuck if the others have pruned the blocks that it needs.
+    fn fix_for_lagging_node(&self, node: &Facts) -> String {
         let restart = self.restart(&node.account);
-        let afresh = self.sync_again(&node.account);
+        let sync = self.sync_again(&node.account);
         let Some(member) = self.member(&node.account) else {
             return format!(
-                "{restart}; if it is an archive node, and its peers have pruned what it lacks, {afresh}"
+                "{restart}; if it is an archive node, and its peers have pruned what it lacks, {sync}"
             );
         };
-        let has_pruned = |one: &Facts| {
-            let kept = self.member(&one.account).and_then(|other| other.kept_blocks);
-            kept.is_some_and(|kept| one.height - node.height > kept)
+
+        let has_pruned = |source: &Facts| {
+            let kept = self.member(&source.account).and_then(|other| other.kept_blocks);
+            kept.is_some_and(|kept| source.height - node.height > kept)
         };
-        let sources =
-            self.trusted().filter(|one| one.height > node.height && self.member(&one.account).is_some());
-        let are_gone = sources.map(has_pruned).min() == Some(true);
-        if are_gone && member.kept_blocks.is_none() && node.hash != node.genesis {
-            format!("it is an archive node, and the others have pruned the blocks that it lacks, so {afresh}")
+        let sources: Vec<&Facts> = self
+            .trusted()
+            .filter(|source| source.height > node.height && self.member(&source.account).is_some())
+            .collect();
+        let all_have_pruned = !sources.is_empty() && sources.into_iter().all(has_pruned);
+
+        let is_archive = member.kept_blocks.is_none();
+        if all_have_pruned && is_archive && node.has_blocks() {
+            format!("it is an archive node, and the others have pruned the blocks that it lacks, so {sync}")
         } else {
             format!("its log may say why; {restart}")
         }
     }
 
+    /// Judges an up-to-date node whose next block is due.
     fn judge_due(&self, node: &Facts, verdict: &mut Verdict) {
-        let late = node.due_ms.unwrap_or(0);
-        if late <= node.patience_ms {
+        let late_ms = node.due_ms.unwrap_or(0);
+
+        if late_ms <= node.patience_ms {
             verdict.awaited.push((node.account, node.height));
-            let next = node.height.saturating_add(1);
-            verdict
-                .notes
-                .extend((late > NOTED_MS).then(|| format!("block {next} is {} late", duration(late))));
+            if late_ms > NOTE_AFTER_MS {
+                let next = node.height.saturating_add(1);
+                verdict.notes.push(format!("block {next} is {} late", duration(late_ms)));
+            }
         } else if verdict.is_healthy() {
+            // No other problem explains the delay.
             verdict.problems.push(self.no_blocks(node));
         }
     }
@@ -151,10 +171,12 @@ impl HealthSnapshot {
         let next = node.height.saturating_add(1);
         let round = node.round;
         let voters = if node.prevotes.is_empty() { "nobody".into() } else { self.names_of(&node.prevotes) };
+
         let sentence = format!(
             "block {next} does not come, and the cause is unknown: {name} is in round {round}, \
              with prevotes of {voters}"
         );
+
         let [logs, restart] = ["logs", "net restart all"].map(|words| self.command(words));
         let remedy = match node.production {
             _ if !self.is_local() => {
@@ -169,22 +191,25 @@ impl HealthSnapshot {
         Problem::passing("NoBlocks", sentence, remedy)
     }
 
-    /// An authority with an empty mempool lacks the transaction for certain. On a busy network there is none.
-    fn stuck_transaction(&self, node: &Facts, together: &[&Facts]) -> Option<Problem> {
+    /// The problem that a transaction waits at `node` and does not reach the authorities. Only an empty mempool proves
+    /// that an authority lacks it, so this check finds nothing on a busy network.
+    fn stuck_transaction(&self, node: &Facts, group: &[&Facts]) -> Option<Problem> {
         let waiting = node.waiting.filter(|waiting| waiting.ms > SPREAD_MS)?;
-        let lacks_it = |other: &&&Facts| other.mempool == 0 && other.height == node.height;
-        let authorities = || together.iter().filter(|other| other.has_seat());
-        let lacking = authorities().filter(lacks_it).count();
+
+        let authorities = || group.iter().filter(|other| other.has_seat());
+        let lacking = authorities().filter(|other| other.mempool == 0 && other.height == node.height).count();
         let is_stuck = lacking > 0 && (waiting.blocks > PASSED_BLOCKS || lacking == authorities().count());
-        is_stuck.then(|| {
-            let name = self.name(&node.account);
-            let id = waiting.id;
-            let time = duration(waiting.ms);
-            let sentence =
-                format!("the transaction {id} has waited at {name} for {time}, and authorities lack it");
-            let remedy =
-                format!("{}, which drops it, and then send it to an authority", self.restart(&node.account));
-            Problem::passing("TransactionStuck", sentence, remedy)
-        })
+        if !is_stuck {
+            return None;
+        }
+
+        let name = self.name(&node.account);
+        let id = waiting.id;
+        let time = duration(waiting.ms);
+        let sentence =
+            format!("the transaction {id} has waited at {name} for {time}, and authorities lack it");
+        let remedy =
+            format!("{}, which drops it, and then send it to an authority", self.restart(&node.account));
+        Some(Problem::passing("TransactionStuck", sentence, remedy))
     }
 }

@@ -1,4 +1,7 @@
-//! All that is known about a network at one moment: who the nodes are, who hears whom, and how to mend a node.
+//! Everything that is known about a network at one moment: its nodes, who hears whom, and the commands that fix a node.
+//!
+//! A *member* is a node that runs on this computer, so commands can restart it. A *guest* is any node that is not a
+//! member, not an authority, and was not asked directly. A *seat* is a place in the set of authorities.
 
 use super::facts::Facts;
 use super::problem::Problem;
@@ -7,11 +10,11 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::{cmp::Reverse, collections::BTreeSet, path::PathBuf};
 use taonet_chain::{AccountId, text::quoted};
 
-/// A node that gives itself a longer name, or one with other signs than these, is shown by its account.
+/// A node whose name is longer, or has other characters than letters, digits and these, is shown by its account.
 const NAME_LENGTH: usize = 64;
 const NAME_SIGNS: &str = "-_.";
 
-/// So many characters of its account follow the name of a node that shares it with another.
+/// If two nodes have the same name, this many characters of their accounts are appended.
 const ACCOUNT_LENGTH: usize = 8;
 
 pub(super) const CHECK_ADDRESSES: &str =
@@ -34,7 +37,7 @@ pub struct HealthSnapshot {
     pub recorded: Recorded,
 }
 
-/// What the folder and the processes of a network tell.
+/// What the command line knows about a local network from its folder and its processes.
 #[derive(Clone, Debug, Default)]
 pub struct Recorded {
     /// The nodes that commands of this computer can restart.
@@ -45,9 +48,9 @@ pub struct Recorded {
     pub closed: BTreeSet<(AccountId, AccountId)>,
     /// The checkpoint at which the nodes of the newest branch still are.
     pub checkpoint: Option<String>,
-    /// The colleagues' nodes that have connected, each with its address for `peers`.
+    /// The guest nodes that have connected, each with its address for `peers`.
     pub guests: Vec<(AccountId, String)>,
-    /// The last checkpoint from before colleagues got the power to stop the chain.
+    /// The last checkpoint from before guests got enough power as authorities to stop the chain.
     pub before_seats: Option<String>,
     /// Whether a command is changing the nodes one by one, so that they may differ.
     pub is_changing: bool,
@@ -73,7 +76,7 @@ pub struct Member {
 }
 
 impl Member {
-    /// A file in its folder, as a word of the shell.
+    /// The path of a file in its folder, quoted for a shell.
     fn path(&self, name: &str) -> String {
         quoted(&self.dir.join(name).to_string_lossy())
     }
@@ -88,7 +91,7 @@ pub enum Process {
     Paused,
     /// It has ended.
     Ended,
-    /// It has ended, because it cannot go on with its database.
+    /// It has ended, because its database is unusable.
     NeedsSync,
 }
 
@@ -98,20 +101,23 @@ impl HealthSnapshot {
         self.nodes.iter().find(|node| node.account == *account)
     }
 
-    /// Adds what another node has seen of the nodes that are not known yet.
+    /// Merges another node's snapshot into this one. Facts that are already here are kept.
     pub fn add(&mut self, other: HealthSnapshot) {
         self.asked.extend(other.nodes.first().map(|node| node.account));
+
         for node in other.nodes {
             if self.facts(&node.account).is_none() && self.member(&node.account).is_none() {
                 self.silent.retain(|account| *account != node.account);
                 self.nodes.push(node);
             }
         }
+
         for account in other.silent {
             if !self.was_asked(&account) {
                 self.silent.push(account);
             }
         }
+
         self.names.extend(other.names);
     }
 
@@ -120,11 +126,13 @@ impl HealthSnapshot {
         self.facts(account).is_some() || self.silent.contains(account) || self.member(account).is_some()
     }
 
-    /// The same network when time has mended what it can: every running member answers and is connected.
+    /// The network as it will be once every running member answers and is connected.
     pub fn in_time(mut self) -> HealthSnapshot {
         let members = self.recorded.members.iter().filter(|member| member.process == Process::Running);
         let running = Vec::from_iter(members.map(|member| member.account));
-        self.nodes.iter_mut().for_each(|node| node.connected.extend(&running));
+        for node in &mut self.nodes {
+            node.connected.extend(&running);
+        }
         HealthSnapshot { silent: Vec::new(), ..self }
     }
 
@@ -136,8 +144,8 @@ impl HealthSnapshot {
         self.recorded.vacant.iter().any(|(vacant, _)| vacant == account)
     }
 
-    /// The nodes on which the verdict rests: those that were asked directly, the authorities and the members. Any other
-    /// node is a *guest*. Anybody can connect as one, claim anything, and leave.
+    /// The nodes on which the verdict is based: those that were asked directly, the authorities and the members. Any
+    /// other node is a guest. Anybody can connect as one, claim anything, and leave.
     pub(super) fn trusted(&self) -> impl Iterator<Item = &Facts> {
         self.nodes.iter().filter(|node| self.is_trusted(&node.account))
     }
@@ -151,23 +159,22 @@ impl HealthSnapshot {
 
     /// The name of a node, or else its account.
     pub fn name(&self, account: &AccountId) -> String {
-        let is_plain = |name: &&String| {
-            (1..=NAME_LENGTH).contains(&name.len())
-                && name.chars().all(|sign| sign.is_ascii_alphanumeric() || NAME_SIGNS.contains(sign))
-        };
         if let Some(member) = self.member(account) {
             return member.name.clone();
         }
+
+        let current = self.nodes.iter().map(|node| (&node.account, &node.name));
+        let earlier = self.names.iter().map(|(known, name)| (known, name));
         let members = self.recorded.members.iter().map(|member| (&member.account, &member.name));
-        let all = self.nodes.iter().map(|node| (&node.account, &node.name));
-        let mut all = all.chain(self.names.iter().map(|(known, name)| (known, name))).chain(members);
-        match all.clone().find(|(known, _)| *known == account).map(|(_, name)| name).filter(is_plain) {
-            Some(own) if all.any(|(other, name)| other != account && name == own) => {
-                format!("{own}-{:.ACCOUNT_LENGTH$}", account.to_string())
-            }
-            Some(own) => own.clone(),
-            None => account.to_string(),
-        }
+        let all: Vec<(&AccountId, &String)> = current.chain(earlier).chain(members).collect();
+
+        // Other nodes choose their own names, so a name may be unfit for printing, or already taken.
+        let name = match all.iter().find(|(known, _)| *known == account) {
+            Some(&(_, name)) if is_plain(name) => name,
+            _ => return account.to_string(),
+        };
+        let is_shared = all.iter().any(|&(other, other_name)| other != account && other_name == name);
+        if is_shared { format!("{name}-{:.ACCOUNT_LENGTH$}", account.to_string()) } else { name.clone() }
     }
 
     pub(super) fn names_of(&self, accounts: &[AccountId]) -> String {
@@ -180,7 +187,12 @@ impl HealthSnapshot {
             || self.facts(from).is_some_and(|node| node.closed.contains(to))
     }
 
-    /// Whether a node may be taking part in the chain of `node`.
+    /// Whether the link between two nodes is cut or muted in at least one direction.
+    pub(super) fn is_closed_either_way(&self, first: &AccountId, second: &AccountId) -> bool {
+        self.is_closed(first, second) || self.is_closed(second, first)
+    }
+
+    /// Whether a node may be taking part in the chain of `node`. It may, unless something known rules that out.
     fn may_take_part(&self, account: &AccountId, node: &Facts) -> bool {
         self.member(account).is_none_or(|member| member.process == Process::Running)
             && !self.silent.contains(account)
@@ -188,20 +200,21 @@ impl HealthSnapshot {
             && self.facts(account).is_none_or(|other| other.shares_chain(node))
     }
 
+    /// Whether messages pass directly between two nodes. One end must report the connection, and neither may deny it.
     fn sends_to(&self, from: &AccountId, to: &AccountId) -> bool {
-        let ends =
+        let reports =
             [(from, to), (to, from)].map(|(own, peer)| Some(self.facts(own)?.connected.contains(peer)));
-        ends.contains(&Some(true)) && !ends.contains(&Some(false)) && !self.is_closed(from, to)
+        reports.contains(&Some(true)) && !reports.contains(&Some(false)) && !self.is_closed(from, to)
     }
 
     /// The nodes whose messages reach `node`, also by way of others.
     pub fn heard_by(&self, node: &Facts) -> Vec<AccountId> {
-        self.spread(node, |known, other| self.sends_to(other, known))
+        self.search_from(node, |known, other| self.sends_to(other, known))
     }
 
     /// The nodes that the messages of `node` reach, also by way of others.
     pub(super) fn reached_by(&self, node: &Facts) -> Vec<AccountId> {
-        self.spread(node, |known, other| self.sends_to(known, other))
+        self.search_from(node, |known, other| self.sends_to(known, other))
     }
 
     /// The nodes that `node` hears, and that hear it. Blocks are decided only in such a group.
@@ -212,58 +225,73 @@ impl HealthSnapshot {
         group
     }
 
-    fn spread(&self, node: &Facts, is_linked: impl Fn(&AccountId, &AccountId) -> bool) -> Vec<AccountId> {
-        let all = self.nodes.iter().flat_map(|one| one.connected.iter().chain([&one.account]));
-        let mut rest = Vec::from_iter(BTreeSet::from_iter(all.copied()));
-        rest.retain(|account| *account != node.account && self.may_take_part(account, node));
-        // A guest of a shared network passes votes on, but no blocks. So it is no way between the owner's nodes.
-        if self.is_local() || self.trusted().any(|one| !one.closed.is_empty()) {
-            rest.retain(|account| self.is_trusted(account));
+    /// A breadth-first search from `node`. `is_linked` says whether a node that was found leads to another.
+    fn search_from(
+        &self,
+        node: &Facts,
+        is_linked: impl Fn(&AccountId, &AccountId) -> bool,
+    ) -> Vec<AccountId> {
+        let all = self.nodes.iter().flat_map(|other| other.connected.iter().chain([&other.account]));
+        let mut unvisited = Vec::from_iter(BTreeSet::from_iter(all.copied()));
+        unvisited.retain(|account| *account != node.account && self.may_take_part(account, node));
+
+        // A guest of a shared network forwards votes, but no blocks. So it does not connect the owner's nodes.
+        if self.is_local() || self.trusted().any(|other| !other.closed.is_empty()) {
+            unvisited.retain(|account| self.is_trusted(account));
         }
+
         let mut found = vec![node.account];
-        let mut done = 0;
-        while let Some(known) = found.get(done).copied() {
-            found.extend(rest.extract_if(.., |other| is_linked(&known, other)));
-            done += 1;
+        let mut next = 0;
+        while let Some(known) = found.get(next).copied() {
+            found.extend(unvisited.extract_if(.., |other| is_linked(&known, other)));
+            next += 1;
         }
         found
     }
 
-    /// The node that speaks for the network. It has the first node's genesis and the newest branch, is in the group
+    /// The node that represents the network. It has the first node's genesis and the newest branch, is in the group
     /// with the most power, and has the highest block there.
     pub fn best(&self) -> Option<&Facts> {
         let genesis = self.nodes.first()?.genesis;
         let mut all = Vec::from_iter(self.trusted().filter(|node| node.genesis == genesis));
         all.sort_by_key(|node| Reverse((node.branch, node.height)));
+
         let mut best = *all.first()?;
-        let mut most = 0;
+        let mut best_power = 0;
         let mut counted = Vec::new();
+
+        // The nodes are sorted by height, so the first node of each group is its highest.
         for node in all {
-            if node.branch == best.branch && !counted.contains(&node.account) {
-                let group = self.group_of(node);
-                let power = power_of(best, &group);
-                if node.authorities.is_quorum(power_of(node, &group)) {
-                    return Some(node);
-                } else if power > most {
-                    best = node;
-                    most = power;
-                }
-                counted.extend(group);
+            if node.branch != best.branch || counted.contains(&node.account) {
+                continue;
             }
+
+            let group = self.group_of(node);
+            if node.authorities.is_quorum(power_of(node, &group)) {
+                return Some(node);
+            }
+
+            let power = power_of(best, &group);
+            if power > best_power {
+                best = node;
+                best_power = power;
+            }
+            counted.extend(group);
         }
         Some(best)
     }
 
-    /// A command for this network, as a remedy prints it.
+    /// A `taonet` command for this network, in backticks.
     pub fn command(&self, words: &str) -> String {
         format!("`taonet {words}{}`", self.recorded.flag)
     }
 
+    /// Whether the network was started on this computer.
     pub(super) fn is_local(&self) -> bool {
         !self.recorded.members.is_empty()
     }
 
-    /// The remedy that restarts a node.
+    /// Advice on how to restart a node.
     pub(super) fn restart(&self, account: &AccountId) -> String {
         match self.member(account) {
             Some(member) => self.command(&format!("net restart {}", member.name)),
@@ -271,7 +299,7 @@ impl HealthSnapshot {
         }
     }
 
-    /// The remedy that lets a node fetch the chain from the others. Its own blocks are kept beside the database.
+    /// Advice on how to let a node fetch the chain from the others again. Its old database is moved, not deleted.
     pub(super) fn sync_again(&self, account: &AccountId) -> String {
         let name = self.name(account);
         match self.member(account) {
@@ -291,7 +319,7 @@ impl HealthSnapshot {
         Problem::lasting("ChainIsGone", sentence, remedy)
     }
 
-    /// The remedy that opens all links.
+    /// Advice on how to open all links.
     pub(super) fn heal(&self) -> String {
         if self.is_local() {
             self.command("net heal")
@@ -300,18 +328,28 @@ impl HealthSnapshot {
         }
     }
 
-    /// The commands that start a member without its database, and with the file `marker`.
+    /// The commands that start a member without its database, after creating the file `marker` in its folder.
     fn start_empty(&self, member: &Member, marker: Option<&str>) -> String {
-        let path = |name: &str| member.path(name);
-        let has_process = matches!(member.process, Process::Running | Process::Paused);
-        let commands = [
-            has_process.then(|| self.command(&format!("net kill {}", member.name))),
-            member.aside.as_ref().map(|aside| format!("`mv {} {}`", path(DATABASE_NAME), path(aside))),
-            marker.map(|marker| format!("`touch {}`", path(marker))),
-            Some(self.restart(&member.account)),
-        ];
-        Vec::from_iter(commands.into_iter().flatten()).join("; ")
+        let mut commands = Vec::new();
+        if matches!(member.process, Process::Running | Process::Paused) {
+            commands.push(self.command(&format!("net kill {}", member.name)));
+        }
+        if let Some(aside) = &member.aside {
+            commands.push(format!("`mv {} {}`", member.path(DATABASE_NAME), member.path(aside)));
+        }
+        if let Some(marker) = marker {
+            commands.push(format!("`touch {}`", member.path(marker)));
+        }
+        commands.push(self.restart(&member.account));
+
+        commands.join("; ")
     }
+}
+
+/// Whether a name that a node gave itself is short and simple enough to show.
+fn is_plain(name: &str) -> bool {
+    (1..=NAME_LENGTH).contains(&name.len())
+        && name.chars().all(|sign| sign.is_ascii_alphanumeric() || NAME_SIGNS.contains(sign))
 }
 
 /// The power that these accounts have among the authorities of `node`.

@@ -1,16 +1,16 @@
-//! The verdict on a network.
+//! Computes the verdict on a network from a [`HealthSnapshot`].
 //!
-//! Rules:
+//! A network is healthy if rules 1 to 3 hold:
 //! 1. All nodes answer, and all nodes and authorities hear each other, also by way of others (`absences.rs`).
 //! 2. All nodes are on one branch, have the same block if they have the same height, and make blocks in the same way.
 //! 3. Every authority votes, and the blocks and transactions that are due come (`progress.rs`).
 //! 4. What follows from another problem is left out. For example, a node that is cut off is not also behind.
-//! 5. These rules do not apply to guests (`snapshot.rs`). What is wrong with one is a note.
+//! 5. These rules do not apply to guests (`snapshot.rs`). A guest's trouble only gets a note.
 
 use super::{
     facts::Facts,
     problem::{Kind, Problem, Verdict},
-    progress::{NOTED_BLOCKS, NOTED_MS},
+    progress::{NOTE_AFTER_BLOCKS, NOTE_AFTER_MS},
     snapshot::{HealthSnapshot, power_of},
 };
 use std::collections::BTreeMap;
@@ -22,63 +22,86 @@ impl HealthSnapshot {
     pub fn verdict(&self) -> Verdict {
         let mut verdict = Verdict::default();
         let Some(best) = self.best() else {
-            return Verdict { problems: self.not_answering(), lacks_voters: true, ..verdict };
+            return Verdict { problems: self.process_problems(), lacks_voters: true, ..verdict };
         };
+
         if self.has_lost_quorum() {
             // The nodes may be on any branch and at any height until the chain is resumed, so little else matters.
             let cut_links =
-                self.apart_from(best).into_iter().filter(|problem| problem.kind == Kind::Injected);
-            let mut problems = self.not_answering();
+                self.connection_problems(best).into_iter().filter(|problem| problem.kind == Kind::Injected);
+            let mut problems = self.process_problems();
             problems.extend(cut_links.chain([self.lost_quorum_problem()]));
             return Verdict { problems, lacks_voters: true, ..verdict };
         }
 
-        let silent = self.silent.iter().filter(|account| !self.is_trusted(account));
-        verdict
-            .notes
-            .extend(silent.map(|account| format!("the peer {} does not answer", self.name(account))));
-        let guests = self.nodes.iter().filter(|node| !self.is_trusted(&node.account));
-        verdict.notes.extend(guests.filter_map(|guest| self.about_guest(guest, best)));
+        for account in self.silent.iter().filter(|account| !self.is_trusted(account)) {
+            verdict.notes.push(format!("the peer {} does not answer", self.name(account)));
+        }
+        for guest in self.nodes.iter().filter(|node| !self.is_trusted(&node.account)) {
+            verdict.notes.extend(self.note_about_guest(guest, best));
+        }
+
+        // Who is reachable? After a missed revert, a missing quorum is only a consequence.
         let missed_revert = self.missed_revert();
-        let no_quorum = self.no_quorum(best).filter(|_| missed_revert.is_none());
-        let is_halted = missed_revert.is_some() || (no_quorum.is_some() && !self.is_far_away(best));
+        let no_quorum = if missed_revert.is_none() { self.no_quorum(best) } else { None };
         let group = self.group_of(best);
-        if self.is_far_away(best) {
+        let mut is_halted = missed_revert.is_some();
+        if self.has_no_authority_in_reach(best) {
             verdict.notes.push("no authority is a peer of this node, so their state is unknown".into());
         } else {
-            verdict.problems = no_quorum.map_or_else(|| self.absences(best), |problem| vec![problem]);
-            let mut voters = group.clone();
-            voters.retain(|account| self.facts(account).is_none_or(|node| node.may_vote));
-            verdict.lacks_voters = !best.authorities.is_quorum(power_of(best, &voters));
-            voters.retain(|account| self.facts(account).is_none() && best.authorities.power(account) > 0);
-            let unknown = |account| {
-                format!("{} is connected but could not be asked, so its state is unknown", self.name(account))
+            is_halted |= no_quorum.is_some();
+            verdict.problems = match no_quorum {
+                Some(problem) => vec![problem],
+                None => self.absences(best),
             };
-            verdict.notes.extend(voters.iter().map(unknown));
+            self.judge_voters(best, &group, &mut verdict);
+        }
+
+        // Do the nodes agree? They may differ while a command is changing them.
+        if let Some(disagreement) = missed_revert.or_else(|| self.differing_modes(best)) {
+            if self.recorded.is_changing {
+                verdict.notes.push("a command is changing the nodes one by one".into());
+            } else {
+                verdict.problems.push(disagreement);
+            }
         }
         let forks = self.forks(best);
-        let goes_on = !is_halted && forks.is_empty();
-        if self.recorded.is_changing && (missed_revert.is_some() || self.other_modes(best).is_some()) {
-            verdict.notes.push("a command is changing the nodes one by one".into());
-        } else {
-            verdict.problems.extend(missed_revert.or_else(|| self.other_modes(best)));
-        }
+        let has_forks = !forks.is_empty();
         verdict.problems.extend(forks);
-        if goes_on {
-            let together = Vec::from_iter(self.trusted().filter(|node| group.contains(&node.account)));
-            self.judge_progress(best, &together, &mut verdict);
+
+        // Do they make progress? A halted or forked network would only show consequences here.
+        if !is_halted && !has_forks {
+            let connected = Vec::from_iter(self.trusted().filter(|node| group.contains(&node.account)));
+            self.judge_progress(best, &connected, &mut verdict);
         }
         verdict
     }
 
-    /// Rule 5.
-    fn about_guest(&self, guest: &Facts, best: &Facts) -> Option<String> {
+    /// Checks whether the nodes in `group` that may vote are a quorum. One whose facts are unknown is assumed to vote.
+    fn judge_voters(&self, best: &Facts, group: &[AccountId], verdict: &mut Verdict) {
+        let mut voters = group.to_vec();
+        voters.retain(|account| self.facts(account).is_none_or(|node| node.may_vote));
+        verdict.lacks_voters = !best.authorities.is_quorum(power_of(best, &voters));
+
+        for account in &voters {
+            if self.facts(account).is_none() && best.authorities.power(account) > 0 {
+                let name = self.name(account);
+                verdict
+                    .notes
+                    .push(format!("{name} is connected but could not be asked, so its state is unknown"));
+            }
+        }
+    }
+
+    /// A note if a guest does not follow the chain of `best`. A guest never makes the network unhealthy.
+    fn note_about_guest(&self, guest: &Facts, best: &Facts) -> Option<String> {
         let name = self.name(&guest.account);
         let height = guest.height;
         let top = best.height;
+
         if !guest.shares_chain(best) {
             Some(format!("the peer {name} is on another branch"))
-        } else if height > top && guest.still_ms > NOTED_MS {
+        } else if height > top && guest.still_ms > NOTE_AFTER_MS {
             // The network does not fetch blocks from a guest, so the guest would wait until it is overtaken.
             Some(format!(
                 "the peer {name} is on another history, at block {height}, and this network is at block {top}. That \
@@ -88,30 +111,33 @@ impl HealthSnapshot {
             ))
         } else if height == top && guest.hash != best.hash {
             Some(format!("the peer {name} is on a fork, at block {height}"))
-        } else if top.saturating_sub(height) > NOTED_BLOCKS {
+        } else if top.saturating_sub(height) > NOTE_AFTER_BLOCKS {
             Some(format!("the peer {name} has block {height} of {top}"))
         } else {
             self.block_ahead(guest).map(|problem| problem.sentence)
         }
     }
 
-    /// Whether a follower has long had a block that no authority has, although they hear it. Authorities that are held
-    /// may still be fetching it from the node that has mined it.
+    /// Whether a follower has long had a block that no authority has, although they are connected to it.
     fn stays_ahead(&self, node: &Facts) -> bool {
-        let is_elsewhere = |one: &Facts| {
-            let is_fetching =
-                matches!(one.production, Production::Manual { .. }) && one.still_ms <= one.patience_ms;
-            one.may_vote
-                && one.height < node.height
-                && !is_fetching
-                && self.group_of(one).contains(&node.account)
+        let goes_on_without_it = |authority: &Facts| {
+            // In manual mode, an authority may still be fetching the block from the node that has mined it.
+            let may_be_fetching = matches!(authority.production, Production::Manual { .. })
+                && authority.still_ms <= authority.patience_ms;
+
+            authority.may_vote
+                && authority.height < node.height
+                && !may_be_fetching
+                && self.group_of(authority).contains(&node.account)
         };
+
         node.still_ms > node.patience_ms
-            && node.authorities.iter().all(|seat| self.facts(&seat.id).is_some_and(is_elsewhere))
+            && node.authorities.iter().all(|seat| self.facts(&seat.id).is_some_and(goes_on_without_it))
     }
 
-    /// Whether the authorities may lie beyond the nodes that were asked. Then only their blocks show that they work.
-    fn is_far_away(&self, best: &Facts) -> bool {
+    /// Whether no authority has answered, but some may be behind peers that could not be asked. Then only new blocks
+    /// show that the authorities work.
+    fn has_no_authority_in_reach(&self, best: &Facts) -> bool {
         let heard = self.heard_by(best);
         best.production == Production::Interval
             && !self.is_local()
@@ -119,12 +145,16 @@ impl HealthSnapshot {
             && heard.iter().any(|account| self.facts(account).is_none())
     }
 
-    /// The problem if nodes are on different branches.
+    /// The problem that some nodes are still on an older branch.
     pub fn missed_revert(&self) -> Option<Problem> {
         let best = self.best()?;
         let others = self.trusted().filter(|node| node.genesis == best.genesis && node.branch < best.branch);
         let others = Vec::from_iter(others.map(|node| node.account));
-        // A revert loses nothing while no block has followed the checkpoint.
+        if others.is_empty() {
+            return None;
+        }
+
+        // Repeating the revert loses nothing while no block has followed the checkpoint.
         let remedy = match &self.recorded.checkpoint {
             Some(name) if others.iter().all(|account| self.member(account).is_some()) => {
                 format!("run {}", self.command(&format!("dev revert {name}")))
@@ -132,49 +162,65 @@ impl HealthSnapshot {
             _ => self.sync_all_again(&others),
         };
         let sentence = format!("{} missed a revert", self.names_of(&others));
-        (!others.is_empty()).then(|| Problem::passing("Disagreement", sentence, remedy))
+        Some(Problem::passing("Disagreement", sentence, remedy))
     }
 
     fn sync_all_again(&self, accounts: &[AccountId]) -> String {
         Vec::from_iter(accounts.iter().map(|account| self.sync_again(account))).join("; ")
     }
 
-    /// A problem for each height at which nodes have different blocks, and for each follower that stays ahead. The
-    /// block with the most power stays.
+    /// A problem for each height at which nodes have different blocks, and for each follower that stays ahead.
     fn forks(&self, best: &Facts) -> Vec<Problem> {
-        let mut heights = BTreeMap::<u64, BTreeMap<Hash, Vec<AccountId>>>::new();
+        let mut heads = BTreeMap::<u64, BTreeMap<Hash, Vec<AccountId>>>::new();
         for node in self.trusted().filter(|node| node.shares_chain(best)) {
-            heights.entry(node.height).or_default().entry(node.hash).or_default().push(node.account);
+            heads.entry(node.height).or_default().entry(node.hash).or_default().push(node.account);
         }
-        let fork = |(height, sides): (u64, BTreeMap<Hash, Vec<AccountId>>)| {
-            let mut sides = Vec::from_iter(sides);
-            sides.sort_by_key(|(_, side)| power_of(best, side));
-            let each =
-                sides.iter().rev().map(|(hash, side)| format!("{} at {}", hash.short(), self.names_of(side)));
-            let sentence = format!("block {height} differs: it is {}", Vec::from_iter(each).join(", and "));
-            sides.pop();
-            let others = Vec::from_iter(sides.into_iter().flat_map(|(_, side)| side));
-            (!others.is_empty()).then(|| Problem::lasting("Fork", sentence, self.sync_all_again(&others)))
-        };
-        let ahead = self.trusted().filter(|node| self.stays_ahead(node)).map(|node| {
+
+        let mut problems = Vec::new();
+        for (height, sides) in heads {
+            if sides.len() > 1 {
+                problems.push(self.fork_at(height, sides, best));
+            }
+        }
+
+        for node in self.trusted().filter(|node| self.stays_ahead(node)) {
             let name = self.name(&node.account);
             let height = node.height;
             let sentence = format!("{name} has block {height}, and the authorities go on without it");
-            Problem::passing("Fork", sentence, self.sync_again(&node.account))
-        });
-        heights.into_iter().filter_map(fork).chain(ahead).collect()
+            problems.push(Problem::passing("Fork", sentence, self.sync_again(&node.account)));
+        }
+        problems
     }
 
-    /// The problem if authorities or members make blocks in different ways. The mode with the most power stays.
-    fn other_modes(&self, best: &Facts) -> Option<Problem> {
+    /// The problem that nodes have different blocks at `height`. `sides` lists the nodes that have each block.
+    fn fork_at(&self, height: u64, sides: BTreeMap<Hash, Vec<AccountId>>, best: &Facts) -> Problem {
+        let mut sides = Vec::from_iter(sides);
+        sides.sort_by_key(|(_, side)| power_of(best, side));
+
+        let each =
+            sides.iter().rev().map(|(hash, side)| format!("{} at {}", hash.short(), self.names_of(side)));
+        let sentence = format!("block {height} differs: it is {}", Vec::from_iter(each).join(", and "));
+
+        // The side with the most power keeps its block. All others must sync again.
+        sides.pop();
+        let others = Vec::from_iter(sides.into_iter().flat_map(|(_, side)| side));
+        Problem::lasting("Fork", sentence, self.sync_all_again(&others))
+    }
+
+    /// The problem that authorities or members use different modes of block production.
+    fn differing_modes(&self, best: &Facts) -> Option<Problem> {
         let mut modes = BTreeMap::<&str, Vec<AccountId>>::new();
         for node in self.nodes.iter().filter(|node| node.shares_chain(best)) {
             if best.authorities.power(&node.account) > 0 || self.member(&node.account).is_some() {
                 modes.entry(node.mode()).or_default().push(node.account);
             }
         }
-        let (usual, _) =
-            modes.iter().max_by_key(|(_, nodes)| power_of(best, nodes)).filter(|_| modes.len() > 1)?;
+        if modes.len() <= 1 {
+            return None;
+        }
+
+        // The fix switches all nodes to the mode that has the most power.
+        let (usual, _) = modes.iter().max_by_key(|(_, nodes)| power_of(best, nodes))?;
         let each =
             Vec::from_iter(modes.iter().map(|(mode, nodes)| format!("{mode} at {}", self.names_of(nodes))));
         let remedy = if self.is_local() {

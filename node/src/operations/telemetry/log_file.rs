@@ -1,11 +1,12 @@
-//! The files that hold the log of a process.
+//! The files that hold the log of a process, and their rotation.
 //!
 //! Rules:
-//! 1. All that a process has written is one stream of bytes. The log has its end, and `<log>.old` the part before that.
-//!    `<log>.start` says how many bytes come before the log, so a reader knows how many are deleted.
+//! 1. Everything that a process has written forms one stream of bytes. The log file holds the end of that stream, and
+//!    `<log>.old` the part before it. `<log>.start` says how many bytes come before the log file, so a reader knows how
+//!    many were deleted.
 //! 2. A log is copied and emptied, not renamed, because programs keep it open. What they write between the copy and
 //!    the emptying is lost.
-//! 3. Meanwhile the log is locked. A reader that holds a shared lock sees files that fit together.
+//! 3. The log is locked during a rotation. A reader that holds a shared lock sees files that fit together.
 
 use crate::system::files;
 use std::{
@@ -41,30 +42,37 @@ pub fn rotate(log: &Path, longest: u64) -> io::Result<()> {
     if fs::symlink_metadata(log)?.len() <= longest {
         return Ok(());
     }
+
+    // Skip this rotation if a reader or another rotation holds the lock.
     let file = files::append(log)?;
     if matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
         return Ok(());
     }
+
     let length = file.metadata()?.len();
     let before = start(log);
     // Another process may have moved the log meanwhile.
     if length <= longest {
         return Ok(());
     }
+
     let mut rest = File::open(log)?;
     rest.seek(SeekFrom::Start(length.saturating_sub(2 * longest)))?;
     files::replace(&old(log), &[])?;
     // The copy includes what the program writes meanwhile, up to a limit.
     io::copy(&mut io::Read::take(&rest, 3 * longest), &mut files::append(&old(log))?)?;
     file.set_len(0)?;
+
     let moved = before.saturating_add(rest.stream_position()?);
     files::replace(&start_file(log), moved.to_string().as_bytes())
 }
 
-/// Ends the last line of a log if its writer has not, so that the next writer's words get a line of their own.
+/// Appends a newline if the log does not end with one, so that the next writer starts on a new line.
 pub fn end_line(log: &Path) -> io::Result<()> {
     let mut file = files::append(log)?;
-    let (Some(at), mut last) = (file.metadata()?.len().checked_sub(1), [0]) else { return Ok(()) };
+    let Some(at) = file.metadata()?.len().checked_sub(1) else { return Ok(()) };
+
+    let mut last = [0];
     if File::open(log)?.read_at(&mut last, at)? == 1 && last != *b"\n" {
         file.write_all(b"\n")?;
     }

@@ -1,4 +1,4 @@
-//! Serves the ports that single neurons have ([`crate::neuron_links`]). They share the limits of the common port.
+//! Serves the ports that belong to single neurons ([`crate::neuron_links`]). They share the limits of the common port.
 
 use super::{Server, TIMEOUTS};
 use crate::{
@@ -25,12 +25,14 @@ pub(crate) async fn serve(
     stop: impl Future<Output = ()>,
 ) {
     let (_stop_all, stopping) = watch::channel(());
-    let mut all = links.watch();
+    let mut links_watch = links.watch();
     let mut served = FuturesUnordered::new();
     let mut stop = pin!(stop);
+
     loop {
-        let now: Vec<Arc<NeuronLink>> = all.borrow_and_update().values().cloned().collect();
-        for link in now {
+        // Start a server for each listener that has none yet.
+        let current: Vec<Arc<NeuronLink>> = links_watch.borrow_and_update().values().cloned().collect();
+        for link in current {
             if let Some((listener, closed)) = link.take_listener(port) {
                 let server = Server {
                     tls: None,
@@ -41,14 +43,17 @@ pub(crate) async fn serve(
                 served.push(serve_one(link, listener, server, Arc::clone(&limiter), closed));
             }
         }
+
+        // Drive the running servers until the links change.
         tokio::select! {
             () = &mut stop => return,
-            _ = all.changed() => {}
+            _ = links_watch.changed() => {}
             Some(()) = served.next() => {}
         }
     }
 }
 
+/// Serves the port of one neuron until `closed` resolves. Each connection passes through the faults of its link.
 async fn serve_one(
     link: Arc<NeuronLink>,
     listener: std::net::TcpListener,
@@ -60,6 +65,7 @@ async fn serve_one(
         Ok(listener) => listener,
         Err(error) => return tracing::warn!("cannot serve the port of a neuron: {error}"),
     };
+
     let serve = |socket, connection: Arc<Connection>| -> BoxFuture<'static, ()> {
         let server = server.clone();
         let stream = shaped::accept(&link, socket);
@@ -69,6 +75,7 @@ async fn serve_one(
             }
         })
     };
+
     let mut open = JoinSet::new();
     tokio::select! {
         () = closed => {}

@@ -23,7 +23,7 @@ pub const MAX_DATA_BYTES: u64 = 32 << 20;
 
 const SAVE_AS: &str = "Save the file as plain text in UTF-8.";
 
-/// Files that are no text, by their first bytes.
+/// Formats that are not plain text, each with the bytes that it begins with.
 const FORMATS: [(&[u8], &str); 9] = [
     (b"\xff\xfe\0\0", "text in UTF-32"),
     (b"\0\0\xfe\xff", "text in UTF-32"),
@@ -44,11 +44,12 @@ pub fn read_text(path: &Path, limit: u64) -> Result<String, Error> {
     decode(path, &read_bytes(path, limit)?)
 }
 
-/// The first half of [`read_text`].
+/// Reads a file of at most `limit` bytes, without decoding it. The file may be a pipe.
 pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Error> {
     // The standard input cannot be opened again if it is a socket, or a pipe of another user.
     let stdin = || io::stdin().as_fd().try_clone_to_owned().map(File::from);
     let file = if path == Path::new("/dev/stdin") { stdin() } else { File::open(path) };
+
     file.and_then(|file| at_most(&file, limit)).map_err(|error| {
         let (sentence, remedy) = match error.kind() {
             io::ErrorKind::NotFound => ("there is no such file".to_owned(), "Check the path."),
@@ -66,35 +67,41 @@ pub(super) fn at_most(file: &File, limit: u64) -> io::Result<Vec<u8>> {
         let sentence = format!("it is too long: {size}the limit is {} MiB", limit.div_ceil(1 << 20));
         io::Error::new(io::ErrorKind::InvalidData, sentence)
     };
+
     let size = file.metadata()?.len();
     if size > limit {
         return Err(too_long(format!("it has {} MiB, and ", size.div_ceil(1 << 20))));
     }
+
+    // A pipe has no size. Reading one byte more than the limit shows whether it is too long.
     let mut bytes = Vec::new();
     let read = file.take(limit.saturating_add(1)).read_to_end(&mut bytes)?;
     if read as u64 > limit { Err(too_long(String::new())) } else { Ok(bytes) }
 }
 
-/// The second half of [`read_text`]. `path` is only for errors.
+/// Decodes the bytes of a text file, as [`read_text`] does. `path` is only for errors.
 pub fn decode(path: &Path, bytes: &[u8]) -> Result<String, Error> {
     text_of(bytes).map_err(|(line, sentence)| Error::config_at(path, line, sentence, SAVE_AS))
 }
 
-/// The text that the bytes stand for; or the line, if there is one, and what is wrong.
+/// Decodes bytes as text. The error has the number of the line, if the problem is in one, and what is wrong.
 pub(super) fn text_of(bytes: &[u8]) -> Result<String, (Option<usize>, String)> {
     if let Some((_, format)) = FORMATS.iter().find(|(start, _)| bytes.starts_with(start)) {
         return Err((None, format!("the file is {format}")));
     }
+
     // Without a byte order mark, UTF-16 shows in the zero byte of each ASCII character.
     let (text, fault) = match bytes {
         [0xff, 0xfe, ..] | [1..=127, 0, ..] => utf16(bytes, u16::from_le_bytes),
         [0xfe, 0xff, ..] | [0, 1..=127, ..] => utf16(bytes, u16::from_be_bytes),
         _ => utf8(bytes),
     };
+
     // Files that were joined with `cat` have a byte order mark at the start of each part.
     let text =
         text.replace("\r\r\n", "\n").replace("\r\n", "\n").replace('\r', "\n").replace("\n\u{feff}", "\n");
     let text = text.trim_start_matches('\u{feff}');
+
     let line_at = |byte: usize| Some(text[..byte].matches('\n').count() + 1);
     match (text.find('\0'), fault) {
         (Some(byte), _) => Err((line_at(byte), "the file has a zero byte, so it is not text".to_owned())),
@@ -103,7 +110,7 @@ pub(super) fn text_of(bytes: &[u8]) -> Result<String, (Option<usize>, String)> {
     }
 }
 
-/// The text up to the first fault, and that fault.
+/// Decodes UTF-8. Returns the text up to the first invalid byte, and an error message if there is such a byte.
 fn utf8(bytes: &[u8]) -> (String, Option<String>) {
     let Some(chunk) = bytes.utf8_chunks().next() else { return (String::new(), None) };
     let fault = chunk.invalid().first().map(|byte| {
@@ -112,7 +119,7 @@ fn utf8(bytes: &[u8]) -> (String, Option<String>) {
     (chunk.valid().to_owned(), fault)
 }
 
-/// Like [`utf8`].
+/// Like [`utf8`], for UTF-16. `unit` reads two bytes in the file's byte order.
 fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> (String, Option<String>) {
     let (pairs, rest) = bytes.as_chunks::<2>();
     let text: String = char::decode_utf16(pairs.iter().copied().map(unit)).map_while(Result::ok).collect();

@@ -1,7 +1,7 @@
-//! Writes a file in one step: it has all of its new contents, or it is as it was before.
+//! Writes a file atomically: it has all of its new contents, or it is as it was before.
 //!
-//! The contents go into a temporary file in the same folder, which then takes the file's name. Any failure is an error,
-//! and removes the temporary file. Its writer locks it, so one without a lock was left by a process that was killed.
+//! The contents go into a temporary file in the same folder, which is then renamed. After a failure, the temporary file
+//! is removed. Its writer locks it, so one without a lock was left by a process that was killed.
 
 use std::{
     fs::{self, File},
@@ -15,15 +15,22 @@ use std::{
 /// A device or a pipe, such as `/dev/stdout`, is written directly.
 pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let old = fs::metadata(path).ok();
-    let is_special = old.as_ref().map_or(path.is_symlink(), |old| !old.is_file());
+    // A path without metadata does not exist, or is a link to nothing.
+    let is_special = match &old {
+        Some(old) => !old.is_file(),
+        None => path.is_symlink(),
+    };
     if is_special || path.starts_with("/dev/fd") || path.parent() == Some(Path::new("/dev")) {
         return fs::write(path, bytes);
     }
-    let Some(old) = old else { return staged(path, bytes, 0o666, |new| fs::rename(new, path)) };
-    // Renaming would replace a file that this user may not write.
+
+    let Some(old) = old else { return write_via_temporary(path, bytes, 0o666, |new| fs::rename(new, path)) };
+
+    // A rename could replace a file that this user may not write, so check that permission first.
     File::options().write(true).open(path)?;
+
     let target = fs::canonicalize(path)?;
-    let replaced = staged(&target, bytes, old.mode() & 0o777, |new| {
+    let replaced = write_via_temporary(&target, bytes, old.mode() & 0o777, |new| {
         fs::set_permissions(new, old.permissions())?;
         fs::rename(new, &target)
     });
@@ -44,7 +51,9 @@ pub fn create(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     if is_taken() {
         return Err(taken());
     }
-    staged(path, bytes, mode, |new| match fs::hard_link(new, path) {
+
+    // Unlike a rename, a hard link fails if another process has taken the name meanwhile.
+    write_via_temporary(path, bytes, mode, |new| match fs::hard_link(new, path) {
         Ok(()) => fs::remove_file(new),
         Err(_) if is_taken() => Err(taken()),
         // Some file systems have no hard links.
@@ -58,6 +67,7 @@ pub(crate) fn sync_name(path: &Path) -> io::Result<()> {
     if !path.is_file() {
         return Ok(());
     }
+
     match fs::canonicalize(path).and_then(|file| File::open(file.with_file_name("."))?.sync_all()) {
         // The file of `/dev/stdout` may have no name, and not every folder can be opened and synced.
         Err(error) if matches!(error.kind(), NotFound | PermissionDenied | InvalidInput | Unsupported) => {
@@ -68,21 +78,26 @@ pub(crate) fn sync_name(path: &Path) -> io::Result<()> {
 }
 
 /// Writes a temporary file beside `path` to the disk, and calls `publish` with its path.
-fn staged(
+fn write_via_temporary(
     path: &Path,
     bytes: &[u8],
     mode: u32,
     publish: impl FnOnce(&Path) -> io::Result<()>,
 ) -> io::Result<()> {
     let (mut file, new) = temporary(path, mode)?;
+
     // Network file systems report a full disk only when the file is synced.
     let written = file.write_all(bytes).and_then(|()| file.sync_all()).and_then(|()| publish(&new));
-    written.inspect_err(|_| drop(fs::remove_file(&new)))
+    if written.is_err() {
+        let _ = fs::remove_file(&new);
+    }
+    written
 }
 
 /// Creates a file that no other writer uses. It neither opens an existing file nor follows a link.
 pub(super) fn temporary(beside: &Path, mode: u32) -> io::Result<(File, PathBuf)> {
     static COUNT: AtomicU64 = AtomicU64::new(0);
+
     loop {
         let name = format!(".taonet-{}-{}.new", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
         let path = beside.with_file_name(name);
@@ -102,6 +117,7 @@ pub(super) fn temporary(beside: &Path, mode: u32) -> io::Result<(File, PathBuf)>
 /// Removes the temporary files that killed processes have left beside a file. One that cannot be removed does no harm.
 pub(crate) fn remove_abandoned(beside: &Path) {
     let folder = fs::canonicalize(beside).unwrap_or_else(|_| beside.into()).with_file_name(".");
+
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         let name = entry.file_name();
         let numbers = name.to_str().and_then(|name| name.strip_prefix(".taonet-")?.strip_suffix(".new"));
@@ -141,7 +157,7 @@ mod tests {
     fn a_failure_is_an_error_and_leaves_nothing() {
         let folder = tempfile::tempdir().expect("a folder");
         let full = |_: &Path| Err(io::ErrorKind::StorageFull.into());
-        staged(&folder.path().join("file"), b"text", 0o600, full).expect_err("the disk is full");
+        write_via_temporary(&folder.path().join("file"), b"text", 0o600, full).expect_err("the disk is full");
         write(folder.path(), b"text").expect_err("a folder");
         assert_eq!(fs::read_dir(folder.path()).expect("a folder").count(), 0);
     }
