@@ -16,7 +16,9 @@
 use super::chain::Neuron;
 use crate::{
     btauth::ErrorReply,
-    system::connections::{Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect, twin},
+    system::connections::{
+        Connection, ConnectionLimiter, Limits, RequestPermit, accept, connect, ipv6_listener,
+    },
 };
 use axum::{
     Json,
@@ -244,7 +246,8 @@ async fn receive(listener: &TcpListener, time: Duration, jobs: mpsc::Sender<Job>
     });
 
     // Serve one request on each connection.
-    accept((listener, twin(listener).await), &limiter, &mut JoinSet::new(), &|stream, connection| {
+    let ipv6 = ipv6_listener(listener).await;
+    accept((listener, ipv6), &limiter, &mut JoinSet::new(), &|stream, connection| {
         let jobs = jobs.clone();
         let service = service_fn(move |request| submit(request, Arc::clone(&connection), jobs.clone()));
         Box::pin(async move {

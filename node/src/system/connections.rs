@@ -69,8 +69,6 @@ pub(crate) async fn ipv6_listener(listener: &TcpListener) -> Option<TcpListener>
     None
 }
 
-pub(crate) use ipv6_listener as twin;
-
 /// Accepts connections forever, on `listener` and on its [`ipv6_listener`] if it has one. Serves each connection until
 /// it ends, or until a new one replaces it. The task of each connection is added to `open`. `serve` returns a box, so
 /// that this function compiles once for all servers.
