@@ -233,11 +233,13 @@ pub fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiEr
         let remedy = "name a writable folder on a disk with free space";
         move |error: io::Error| ApiError::invalid(format!("cannot write {}: {error}", path.display()), remedy)
     };
+
     fs::create_dir_all(folder).map_err(failed(folder))?;
     if fs::read_dir(folder).map_err(failed(folder))?.next().is_some() {
         let sentence = format!("{} is not empty", folder.display());
         return Err(ApiError::invalid(sentence, "name a new folder; nothing was written"));
     }
+
     for (path, text) in &files {
         let path = folder.join(path);
         let written =

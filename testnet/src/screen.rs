@@ -35,20 +35,26 @@ pub fn program() -> String {
     if found.and_then(|file| file.canonicalize().ok()) == here.canonicalize().ok() {
         return "taonet".to_owned();
     }
+
     let below = env::current_dir().ok().and_then(|dir| here.strip_prefix(dir).ok().map(PathBuf::from));
     quoted(&below.unwrap_or(here).to_string_lossy())
 }
 
 /// Writes the control characters of a text as escapes, apart from line ends, tabs and, if `has_colors`, color codes.
 pub(crate) fn for_terminal(text: &str, has_colors: bool) -> String {
+    // Each part after the first follows an escape character. Keep that only if it begins a color code, `ESC [ 1;32 m`.
     let mut parts = text.split('\x1b');
-    let first = printable_lines(parts.next().unwrap_or_default()).into_owned();
-    parts.fold(first, |shown, part| {
+    let mut shown = printable_lines(parts.next().unwrap_or_default()).into_owned();
+
+    for part in parts {
         let after_code =
-            part.strip_prefix('[').map(|code| code.trim_start_matches(|one| matches!(one, '0'..='9' | ';')));
+            part.strip_prefix('[').map(|code| code.trim_start_matches(|c| matches!(c, '0'..='9' | ';')));
         let is_color = has_colors && after_code.is_some_and(|rest| rest.starts_with('m'));
-        shown + if is_color { "\x1b" } else { "\\u{1b}" } + &printable_lines(part)
-    })
+
+        shown += if is_color { "\x1b" } else { "\\u{1b}" };
+        shown += &printable_lines(part);
+    }
+    shown
 }
 
 /// Adds color to the state of each process in a table, if stdout is a terminal.
@@ -56,6 +62,7 @@ pub fn with_colored_states(table: &str) -> String {
     if !stdout().is_terminal() || !wants_color() {
         return table.to_owned();
     }
+
     let colors = [("running", 32), ("paused", 33), ("silent", 33), ("stopped", 31), ("killed", 31)];
     colors.into_iter().fold(table.to_owned(), |table, (state, code)| {
         table.replace(&format!(" {state} "), &format!(" \x1b[{code}m{state}\x1b[0m "))
@@ -93,6 +100,7 @@ impl Screen {
         let seconds = self.seconds();
         let lines = wrapped(&format!("{what:<9} {detail}"), STEP + 1, 10);
         let more: String = lines[1..].iter().map(|line| format!("\n   {line}")).collect();
+
         self.line(format!(" {tick} {:<STEP$} {seconds:>6.2}s{more}", lines[0]));
     }
 

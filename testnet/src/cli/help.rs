@@ -1,4 +1,4 @@
-//! What the command line says about itself: the overview, examples, tips for unknown commands, and completions.
+//! Generates the command line's help: the overview, examples, tips for unknown commands, and shell completions.
 //!
 //! Rules:
 //! 1. `taonet --help` shows the first commands to type, and describes the commands of the guide.
@@ -151,11 +151,14 @@ const EXAMPLES: [(&str, &str); 11] = [
     ),
 ];
 
-/// Adds the overview and the examples to the command line. `words` are the arguments of this process.
+/// Adds the overview and the examples to `line`, which is clap's description of the whole command line. `words` are the
+/// arguments of this process.
 pub(super) fn add_to(line: Command, commands: &[ChainCommand], words: &[OsString]) -> Command {
     let is_full = words.get(1).is_some_and(|word| word == "help");
     let overview = if is_full { all_commands(&line) } else { main_commands(&line) };
     let line = line.help_template(format!("{{about}}\n\n{{usage-heading}} {{usage}}\n\n{overview}"));
+
+    // Only `taonet help` shows the commands that repeat another one.
     let repeats: Vec<&str> = if is_full { Vec::new() } else { repeats(commands).collect() };
     line.mut_subcommands(|group| {
         let name = group.get_name().to_owned();
@@ -174,18 +177,20 @@ fn hide(group: Command, names: &[&str]) -> Command {
     })
 }
 
-/// The spellings that `--help` leaves out (rule 2).
+/// The command spellings that `--help` leaves out, because they repeat a command of another group.
 fn repeats(commands: &[ChainCommand]) -> impl Iterator<Item = &str> {
-    let general = commands.iter().filter(|command| command.names().nth(1).is_some());
-    let general = general.filter_map(|command| command.names().next());
-    general.filter(|name| name.starts_with("query ") || name.starts_with("tx ")).chain(REPEATS)
+    // A command in `query` or `tx` is a repeat if it also has another name.
+    let with_several_names = commands.iter().filter(|command| command.names().nth(1).is_some());
+    let first_names = with_several_names.filter_map(|command| command.names().next());
+    first_names.filter(|name| name.starts_with("query ") || name.starts_with("tx ")).chain(REPEATS)
 }
 
-/// Each group with its commands.
+/// Each group's title with its commands. The last group also gets the visible commands that [`GROUPS`] does not name.
 fn groups(line: &Command) -> impl Iterator<Item = (&'static str, Vec<&Command>)> {
     let is_grouped = |name: &str| {
-        name == "help" || GROUPS.iter().any(|(_, names)| names.split(' ').any(|one| one == name))
+        name == "help" || GROUPS.iter().any(|(_, names)| names.split(' ').any(|other| other == name))
     };
+
     GROUPS.iter().enumerate().map(move |(at, (title, names))| {
         let is_rest = |command: &&Command| {
             at + 1 == GROUPS.len() && !command.is_hide_set() && !is_grouped(command.get_name())
@@ -211,6 +216,7 @@ fn all_commands(line: &Command) -> String {
         let about = format!("{} {aliases}", command.get_about().unwrap_or_default());
         wrap(&format!("  {:<13}", command.get_name()), 15, &about)
     };
+
     let groups = groups(line).map(|(title, commands)| {
         format!("{title} commands:\n{}\n", commands.into_iter().map(row).collect::<String>())
     });
@@ -229,10 +235,13 @@ fn examples_text(name: &str) -> String {
     format!("Examples:{}", rows.collect::<String>())
 }
 
-/// The error for an unknown command (rule 3). `None` for any other error.
+/// The error for an unknown command, with a suggestion if one is close. `None` for any other error.
 pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error) -> Option<CliError> {
-    (error.kind() == ErrorKind::InvalidSubcommand).then_some(())?;
+    if error.kind() != ErrorKind::InvalidSubcommand {
+        return None;
+    }
     let word = error.get(ContextKind::InvalidSubcommand)?.to_string();
+
     // The usage names the group in which the word stands: `Usage: taonet stake child [OPTIONS] <COMMAND>`.
     let usage = error.get(ContextKind::Usage)?.to_string();
     let mut group = line;
@@ -242,23 +251,31 @@ pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error
         group = inner;
         path = format!("{path}{name} ");
     }
+
+    // The candidates are the group's commands. At the top, so are the words of other tools, and all commands one level
+    // down.
     let is_top = path.is_empty();
-    let own = group.get_subcommands().filter(|one| !(is_top && one.is_hide_set()));
-    let (tips, below) = if is_top {
-        (&TIPS[..], Vec::from_iter(line.get_subcommands().flat_map(Command::get_subcommands)))
+    let tips = if is_top { &TIPS[..] } else { &[] };
+    let own = group.get_subcommands().filter(|command| !(is_top && command.is_hide_set()));
+    let mut candidates = Vec::from_iter(own.flat_map(spellings));
+    candidates.extend(tips.iter().map(|(word, _)| *word));
+    if is_top {
+        candidates.extend(line.get_subcommands().flat_map(Command::get_subcommands).flat_map(spellings));
+    }
+
+    let hint = if let Some(meant) = nearest(&word, candidates) {
+        if let Some(command) = group.find_subcommand(meant) {
+            format!("Did you mean `taonet {path}{}`?", command.get_name())
+        } else if let Some((_, tip)) = tips.iter().find(|(word, _)| *word == meant) {
+            (*tip).to_owned()
+        } else {
+            in_groups(line, commands, meant)
+        }
     } else {
-        (&[][..], Vec::new())
+        format!("`{}` lists the commands.", format!("taonet help {path}").trim_end())
     };
-    let known = own.flat_map(spellings).chain(tips.iter().map(|(word, _)| *word));
-    let meant = nearest(&word, known.chain(below.into_iter().flat_map(spellings)));
-    let tip =
-        meant.map(|meant| match (group.find_subcommand(meant), tips.iter().find(|tip| tip.0 == meant)) {
-            (Some(one), _) => format!("Did you mean `taonet {path}{}`?", one.get_name()),
-            (None, Some((_, tip))) => (*tip).to_owned(),
-            (None, None) => in_groups(line, commands, meant),
-        });
-    let all = || format!("`{}` lists the commands.", format!("taonet help {path}").trim_end());
-    Some(CliError::usage(format!("there is no command `{path}{word}`"), &tip.unwrap_or_else(all)))
+
+    Some(CliError::usage(format!("there is no command `{path}{word}`"), &hint))
 }
 
 fn spellings(command: &Command) -> impl Iterator<Item = &str> {
@@ -271,12 +288,13 @@ fn in_groups(line: &Command, commands: &[ChainCommand], name: &str) -> String {
     let below = line.get_subcommands().filter_map(|group| {
         Some(format!("{} {}", group.get_name(), group.find_subcommand(name)?.get_name()))
     });
+
     let (others, main): (Vec<_>, Vec<_>) = below.partition(|name| repeats.contains(&name.as_str()));
     let found = if main.is_empty() { others } else { main };
     Vec::from_iter(found.iter().map(|name| format!("`taonet {name}`"))).join(" or ")
 }
 
-/// Takes back the parser's suggestion of an option or a value, unless it is near (rule 3).
+/// Removes clap's suggestion of an option or a value, unless it is close to what was typed.
 pub(super) fn without_far_suggestion(mut error: clap::Error) -> clap::Error {
     for (typed, suggested) in [
         (ContextKind::InvalidArg, ContextKind::SuggestedArg),
@@ -326,7 +344,7 @@ mod tests {
     fn every_command_has_one_group() {
         let (line, _) = typed("taonet --help");
         let grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.split(' ')).collect();
-        let shown = line.get_subcommands().filter(|one| !one.is_hide_set() && one.get_name() != "help");
+        let shown = line.get_subcommands().filter(|other| !other.is_hide_set() && other.get_name() != "help");
         let mut shown = Vec::from_iter(shown.map(Command::get_name));
         let mut grouped = grouped;
         shown.sort_unstable();

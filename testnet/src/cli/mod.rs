@@ -152,13 +152,17 @@ pub fn run() -> ExitCode {
     if let Some(code) = explain::terms::instead_of_topic(&words) {
         return stdout::finish(code);
     }
+
     let names = &Names::new(&words);
+
+    // Try the short grammar first. Only help and errors need the full one.
     let parse = || {
         match short_grammar(&words, names).try_get_matches_from(&words) {
             Ok(matches) => return matches,
             Err(version) if version.kind() == ErrorKind::DisplayVersion => stdout::exit_with(&version),
             Err(_) => {}
         }
+
         let mut line = grammar(&commands, &words, names);
         line.try_get_matches_from_mut(&words).unwrap_or_else(|error| {
             let Some(tip) = help::tip(&line, &commands, &error) else {
@@ -168,27 +172,32 @@ pub fn run() -> ExitCode {
             std::process::exit(tip.exit_code.into())
         })
     };
+
     let matches = parse();
     old_forms::note_flags(&matches);
     let global = Global::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     // The Python package passes `--quiet`, and yet shows the remarks on input.
     output::IS_QUIET.store(global.quiet && matches.subcommand_name() != Some("pipe"), Ordering::Relaxed);
+
     let for_logs = names.clone();
     use_names_from(move |account| for_logs.of_account(account));
+
+    // The name of a subnet can be resolved only once the network is known, which needs a second parse.
     let matches = if names.use_network(&global) { parse() } else { matches };
+
     let outcome = execute(&commands, &matches, names);
     stdout::finish(outcome.unwrap_or_else(|error| Output::from(&global).error(&error)))
 }
 
 /// Runs a command that has been parsed.
 fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Names) -> CommandResult {
-    let is_query = |(one, _): (&commands::ChainCommand, _)| matches!(one.action, commands::Action::Query(_));
-    if commands::typed(commands, matches).is_some_and(is_query)
-        || matches.subcommand_name() == Some("explain")
-    {
+    let typed = commands::typed(commands, matches);
+    let is_query = typed.is_some_and(|(command, _)| matches!(command.action, commands::Action::Query(_)));
+    if is_query || matches.subcommand_name() == Some("explain") {
         names.only_reads();
     }
-    match commands::typed(commands, matches) {
+
+    match typed {
         Some((command, arguments)) => {
             let makes_blocks = matches.subcommand_name() == Some("dev");
             command.run(arguments, names, makes_blocks)
@@ -210,16 +219,19 @@ fn short_grammar(words: &[OsString], names: &Names) -> clap::Command {
         let node = NodeCommand::augment_args(clap::Command::new("node"));
         return Global::augment_args(clap::Command::new("taonet")).subcommand(node);
     }
+
     let words = Vec::from_iter(words.iter().map(|word| word.to_string_lossy().replace('_', "-")));
     let mut commands = chain_commands();
     commands.retain(|command| command.is_named_in(&words));
     old_forms::add_to(commands::add_to(Taonet::command(), &commands, names))
 }
 
+/// Runs one of the commands in [`Command`], as opposed to a query, a transaction or a wallet command.
 fn run_network_command(matches: &ArgMatches, names: &Names) -> CommandResult {
     let command = Command::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
     let global = &globals::of_command(matches, names.global())?;
     let output = Output::from(global);
+
     match command {
         Command::Up(up) => up.typed(matches, global)?.run(output),
         Command::Save(save) => save.run(global),

@@ -75,19 +75,19 @@ const LOG_BYTES: usize = 1 << 20;
 /// # Errors
 /// Returns an error for the first part of the scenario that the backend cannot run.
 pub fn check(checked: &Checked) -> Result<(), HarnessError> {
-    if checked.scenario.on == BackendKind::Processes {
-        check_links(checked, |link| {
-            check_link(link).map_err(|error| format!("{error} (a limit of the `processes` backend)"))
-        })?;
-        check_backend(checked)?;
-        scenario::read::lints::check_folders(&checked.text)?;
-        let options = Options { held: true, ..Options::of(checked.scenario.setup()) };
-        return options
-            .check_processes()
-            .and_then(|()| options.check_count(&checked.text))
-            .map_err(HarnessError::backend);
+    if checked.scenario.on != BackendKind::Processes {
+        return check_backend(checked);
     }
-    check_backend(checked)
+
+    check_links(checked, |link| {
+        check_link(link).map_err(|error| format!("{error} (a limit of the `processes` backend)"))
+    })?;
+    check_backend(checked)?;
+    scenario::read::lints::check_folders(&checked.text)?;
+
+    let options = Options { held: true, ..Options::of(checked.scenario.setup()) };
+    options.check_processes().map_err(HarnessError::backend)?;
+    options.check_count(&checked.text).map_err(HarnessError::backend)
 }
 
 /// Starts a scenario's network on the scenario's chosen backend. Custom programs start in `folder`.
@@ -116,9 +116,9 @@ pub struct ProcessBackend {
     /// The height of each node.
     heights: Vec<u64>,
     trace: VecDeque<String>,
-    /// See rule 6.
+    /// Decides when a block may be mined before its slot. `None` if every block waits for its slot.
     pace: Option<Pace>,
-    /// See rule 7.
+    /// Whether each block waits until the built-in validators have finished their scoring rounds.
     waits_for_rounds: bool,
 }
 
@@ -144,17 +144,21 @@ impl ProcessBackend {
         let runtime = Builder::new_current_thread().enable_all().build().map_err(HarnessError::backend)?;
         let setup = sdk::declared(scenario.setup(), folder);
         let chain = RemoteChain::new(setup.clone())?;
+
+        // The network starts held, so that it makes no block until the scenario asks for one.
         let options = Options { held: true, folder: folder.into(), sdk_port: 0, ..Options::of(setup) };
         let network = runtime
             .block_on(Running::start_temporary(&Home::find(), &options))
             .map_err(HarnessError::backend)?;
+
         let nodes = network.nodes.len();
         let links = Faults::uniform(scenario.seed, nodes, &change(&scenario.network.link));
-        let hurries = options.allows_early_blocks()
+        let mines_early = options.allows_early_blocks()
             && !scenario.needs_network()
             && pace::has_sdk_programs(&network.record);
+
         let mut backend = ProcessBackend {
-            pace: hurries.then(Pace::before_waiting_epochs),
+            pace: mines_early.then(Pace::before_waiting_epochs),
             waits_for_rounds: !scenario.needs_network(),
             chain,
             network,
@@ -166,8 +170,10 @@ impl ProcessBackend {
             heights: vec![0; nodes],
             trace: VecDeque::new(),
         };
+
         backend.set_links()?;
         backend.wait_for_miners()?;
+
         let genesis = backend.runtime.block_on(state_after(backend.client(), 0));
         backend.head.state = genesis.map_err(HarnessError::backend)?;
         backend.send_for_participants();
@@ -178,7 +184,11 @@ impl ProcessBackend {
     /// node.
     fn client(&self) -> &Client {
         let nodes = &self.network.nodes;
-        let index = if self.is_up(self.head.node) { self.head.node } else { self.up().next().unwrap_or(0) };
+        let index = if self.is_up(self.head.node) {
+            self.head.node
+        } else {
+            self.running_nodes().next().unwrap_or(0)
+        };
         &nodes[index].client
     }
 
@@ -186,7 +196,7 @@ impl ProcessBackend {
         self.network.record.nodes.get(node).is_some_and(NodeRecord::is_running)
     }
 
-    fn up(&self) -> impl Iterator<Item = usize> {
+    fn running_nodes(&self) -> impl Iterator<Item = usize> {
         (0..self.network.nodes.len()).filter(|node| self.is_up(*node))
     }
 
@@ -194,14 +204,16 @@ impl ProcessBackend {
         self.runtime.block_on(self.network.set_links(&self.links)).map_err(HarnessError::backend)
     }
 
-    /// Waits until the built-in miners have submitted their axons (rule 4).
+    /// Waits until the built-in miners have submitted their axons, so that those get into block 1 as on other backends.
     fn wait_for_miners(&self) -> Result<(), HarnessError> {
         let record = &self.network.record;
         let expected = first_miners(self.chain.setup());
-        let miners =
-            record.neurons.iter().filter(|one| one.account().is_ok_and(|one| expected.contains(&one)));
+        let is_expected = |account| expected.contains(&account);
+        let miners = record.neurons.iter().filter(|neuron| neuron.account().is_ok_and(is_expected));
+
         // No block exists yet, so any transaction of a miner is its first.
-        let miners = miners.map(|one| Pending::new(one, Some(0))).collect();
+        let miners = miners.map(|neuron| Pending::new(neuron, Some(0))).collect();
+
         let mut own = record.clone();
         let all = waits::until(self.client(), &mut own, Goal::Start, miners, |_, _| {});
         let published = self.runtime.block_on(wallet::unless_opened(record, all));
@@ -213,13 +225,14 @@ impl ProcessBackend {
         let slot = Duration::from_millis(self.network.record.slot_ms);
         let made = async {
             let mut waiting = JoinSet::new();
-            for node in self.up() {
+            for node in self.running_nodes() {
                 let client = self.network.nodes[node].client.clone();
                 // Skip a node that has just gone down. If the remaining nodes have no quorum, the wait below times out.
                 if client.produce(Production::Manual, height).await.is_ok() {
                     waiting.spawn(async move { client.wait_for_height(height).await.map(|_| node) });
                 }
             }
+
             while let Some(ended) = waiting.join_next().await {
                 if let Ok(Ok(node)) = ended {
                     return Some(node);
@@ -227,19 +240,23 @@ impl ProcessBackend {
             }
             None
         };
+
         let first = self.runtime.block_on(async { timeout(BLOCK_TIMEOUT + slot, made).await });
         first.ok().flatten().ok_or_else(|| self.no_block(height))
     }
 
-    /// Mines the next block if no neuron needs the time of its slot (rule 6), and returns the index of the mining node.
+    /// Mines the next block at once if no neuron needs the time of its slot. Returns the index of the mining node, or
+    /// `None` if nothing was mined.
     fn mine_early(&mut self) -> Result<Option<usize>, ApiError> {
         let Some(pace) = &mut self.pace else { return Ok(None) };
-        // This node has the scenario's own transactions.
+
+        // The first node of a `TimeControl` mines. It must be the one that has the scenario's own transactions.
         let node = self.head.node;
         let mut nodes = self.network.nodes.clone();
         nodes.swap(0, node);
         let control =
             TimeControl { nodes, absent: Vec::new(), validators: Vec::new(), turn: Default::default() };
+
         self.runtime.block_on(async {
             if pace.wait(control.client(), &self.network.record).await? == 0 {
                 return Ok(None);
@@ -254,7 +271,7 @@ impl ProcessBackend {
         HarnessError::Backend(format!("block {height} was not made in {BLOCK_TIMEOUT:?}: {quorum}"))
     }
 
-    /// Reads a block and the state after it, and checks the state root (rule 2).
+    /// Downloads a block and the state after it, checks the state root, and makes the block the new head.
     fn read_block(&mut self, node: usize, height: u64) -> Result<(), HarnessError> {
         let client = &self.network.nodes[node].client;
         let read = async {
@@ -262,6 +279,7 @@ impl ProcessBackend {
         };
         let (block, state) = self.runtime.block_on(read).map_err(HarnessError::backend)?;
         let block = Record { block: block.committed.block, receipts: block.receipts, events: block.events };
+
         let header = &block.block.header;
         let root = Tree::of(&state).root();
         if header.state_root != root {
@@ -270,16 +288,20 @@ impl ProcessBackend {
             let message = format!("{name} has state root {root} after block {height}, expected {expected}");
             return Err(HarnessError::Backend(message));
         }
+
         if height == 1 {
             self.started_ms = header.timestamp_ms;
         }
+
         self.trace.extend(block.events.iter().map(|event| format!("{height} {event:?}")));
         let surplus = self.trace.len().saturating_sub(TRACE_LINES);
         self.trace.drain(..surplus);
+
         let timestamp_ms = header.timestamp_ms;
         let before = std::mem::take(&mut self.head.state);
         self.head = Head { height, root, timestamp_ms, state, block: Some((block, before)), node };
-        for node in self.up().collect::<Vec<_>>() {
+
+        for node in self.running_nodes().collect::<Vec<_>>() {
             if let Ok(status) = self.runtime.block_on(self.network.nodes[node].client.status()) {
                 self.heights[node] = status.height;
             }
@@ -312,6 +334,7 @@ impl ProcessBackend {
         if self.is_up(node) {
             return Err(HarnessError::Backend(format!("{name} is already running")));
         }
+
         let restarted = self.runtime.block_on(node::restart(&mut self.network.record, node));
         self.network.nodes[node] = restarted.map_err(HarnessError::backend)?;
         Ok(())
@@ -326,6 +349,7 @@ async fn state_after(client: &Client, height: u64) -> Result<MemoryState, ApiErr
         let page = client.state_page(ReadStateRequest { height, from, to: Vec::new(), limit: PAGE }).await?;
         let entries = page.entries.into_iter().map(|entry| (entry.key, Some(entry.value)));
         state.apply(&entries.collect::<Changes>());
+
         if page.next.is_empty() {
             return Ok(state);
         }
@@ -341,6 +365,7 @@ fn first_miners(setup: &NetworkSpec) -> Vec<AccountId> {
     miners.filter(is_first).filter_map(|miner| keys::account(&miner.name, KeyName::Hot)).collect()
 }
 
+/// Converts a scenario's link settings into a change for the links between real nodes.
 fn change(link: &Link) -> Change {
     let Link { latency_ms, jitter_ms, loss_ppm, .. } = *link;
     Change {
@@ -372,12 +397,18 @@ impl Backend for ProcessBackend {
         let ready =
             self.runtime.block_on(waiting::before_block(&client, &mut self.network.record, None, |_| {}));
         ready.map_err(HarnessError::backend)?;
+
         if self.waits_for_rounds {
             let ready = rounds::wait(&client, &self.network.record, self.head.height);
             self.runtime.block_on(ready).map_err(HarnessError::backend)?;
         }
+
         let mined = self.mine_early().map_err(HarnessError::backend)?;
-        let node = mined.map_or_else(|| self.produce(next), Ok)?;
+        let node = match mined {
+            Some(node) => node,
+            None => self.produce(next)?,
+        };
+
         self.read_block(node, next)?;
         self.send_for_participants();
         Ok(())
@@ -393,6 +424,7 @@ impl Backend for ProcessBackend {
             Action::Partition(groups) => {
                 let group = |names: &Vec<String>| names.iter().map(|name| self.node(name)).collect();
                 let groups: Vec<Vec<usize>> = groups.iter().map(group).collect::<Result<_, _>>()?;
+                // A node that no group names is cut off from all others.
                 let alone = (0..nodes).filter(|node| !groups.iter().any(|group| group.contains(node)));
                 let alone: Vec<Vec<usize>> = alone.map(|node| vec![node]).collect();
                 self.links.partition(&[groups, alone].concat(), nodes);
@@ -411,6 +443,7 @@ impl Backend for ProcessBackend {
             Action::Start(name) => return self.restart(name),
             _ => {}
         }
+
         self.set_links()
     }
 

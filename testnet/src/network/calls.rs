@@ -1,10 +1,10 @@
-//! The calls of some accounts, from all nodes of a network.
+//! Lists the calls (transactions) of some accounts, and what became of each, by asking all nodes of a network.
 //!
 //! Rules:
-//! 1. The calls in blocks come from the node with the longest chain. Only the node that was asked knows a refusal, so
-//!    all nodes are asked for the rest.
-//! 2. Every node drops a transaction by itself, or still has it. The transaction is listed once: in its block, or else
-//!    with the first cause for which it was dropped, or else as waiting.
+//! 1. The calls in blocks come from the node with the longest chain. A refused call is known only to the node that
+//!    refused it, so all nodes are asked for the calls outside blocks.
+//! 2. Each node has its own mempool, so one may have dropped a transaction that another still has. The transaction is
+//!    listed once: in its block, or else with the first cause for which it was dropped, or else as waiting.
 
 use super::{record::NetworkRecord, stored::accounts::stored_name};
 use serde::{Serialize, Serializer};
@@ -74,11 +74,12 @@ pub(crate) fn name_signers(dir: &Path) {
 }
 
 impl Wanted {
-    /// Asks all nodes of a network (rule 1).
+    /// Asks all nodes of a network, and merges their answers.
     pub(crate) async fn in_network(&self, record: &NetworkRecord) -> Result<Calls, ApiError> {
         let wanted = self.clone();
         let outside_blocks = |client| async move { wanted.ask(&client, true).await.map(|all| (client, all)) };
         let answers = record.ask_all(outside_blocks).await;
+
         let mut nodes = Vec::new();
         let mut unreachable = Vec::new();
         let mut error = ApiError::stopping();
@@ -91,9 +92,13 @@ impl Wanted {
                 }
             }
         }
-        let height = |(_, answers): &&mut (Client, Vec<AccountCalls>)| answers.first().map(|one| one.height);
+
+        // Ask the node with the longest chain again, now including its blocks. `rev` makes the first node win a tie.
+        let height =
+            |(_, answers): &&mut (Client, Vec<AccountCalls>)| answers.first().map(|answer| answer.height);
         let (client, answers) = nodes.iter_mut().rev().max_by_key(height).ok_or(error)?;
         *answers = self.ask(client, false).await?;
+
         let merged = self.merge(nodes.into_iter().flat_map(|(_, answers)| answers));
         Ok(Calls { unreachable, ..merged })
     }
@@ -103,11 +108,13 @@ impl Wanted {
         Ok(self.merge(self.ask(client, false).await?))
     }
 
+    /// Returns one answer for each account, in order. With `outside_blocks`, leaves out the calls in blocks.
     async fn ask(&self, client: &Client, outside_blocks: bool) -> Result<Vec<AccountCalls>, ApiError> {
         let since = self.since;
         let until = self.until;
         let mut answers = Vec::new();
         let limit = self.last.clamp(1, MAX_CALLS) as u32;
+
         for account in self.accounts.iter().map(AccountId::to_string) {
             answers
                 .push(client.calls(ListCallsRequest { account, since, until, limit, outside_blocks }).await?);
@@ -115,7 +122,8 @@ impl Wanted {
         Ok(answers)
     }
 
-    /// Joins the answers about several accounts from several nodes (rule 2).
+    /// Merges the answers about several accounts from several nodes, so that each transaction is listed once.
+    /// `answers` has one answer for each account from the first node, then the same from the second node, and so on.
     fn merge(&self, answers: impl IntoIterator<Item = AccountCalls>) -> Calls {
         let mut all = Calls::default();
         let mut lists = Vec::new();
@@ -126,31 +134,47 @@ impl Wanted {
             all.is_cut |= is_cut;
             lists.push(Vec::from_iter(calls.into_iter().map(Row::from)));
         }
+
         let rows =
             || lists.iter().enumerate().flat_map(|(list, rows)| rows.iter().map(move |row| (list, row)));
+
+        // Several nodes may report the same transaction. The report with the lowest rank wins: in a block before
+        // dropped, dropped before waiting, and then the earliest.
         let key = |row: &Row| (row.transaction.clone(), row.account.clone());
         let rank =
             |list, row: &Row| (!row.is_in_block(), row.result == CallOutcome::Waiting, row.block, list);
-        let mut best = BTreeMap::new();
+        let mut best_ranks = BTreeMap::new();
         for (list, row) in rows().filter(|(_, row)| row.result != CallOutcome::Refused) {
-            let known = best.entry(key(row)).or_insert_with(|| rank(list, row));
-            *known = rank(list, row).min(*known);
+            let best = best_ranks.entry(key(row)).or_insert_with(|| rank(list, row));
+            *best = rank(list, row).min(*best);
         }
-        let is_listed = |(list, row): &(usize, &Row)| match row.result {
-            // A proxy's call is in the lists of its signer and of the account for which it is made.
-            CallOutcome::Refused => {
-                let is_asked =
-                    |address: &str| self.accounts.iter().position(|one| one.to_string() == address);
-                row.account == row.signer
-                    || is_asked(&row.signer).is_none_or(|at| at == list % self.accounts.len())
+
+        for (list, row) in rows() {
+            let is_listed = match row.result {
+                CallOutcome::Refused => !self.is_duplicate_refusal(list, row),
+                _ => best_ranks.get(&key(row)) == Some(&rank(list, row)),
+            };
+            if is_listed {
+                all.calls.push(row.clone());
             }
-            _ => best.get(&key(row)) == Some(&rank(*list, row)),
-        };
-        all.calls = rows().filter(is_listed).map(|(_, row)| row.clone()).collect();
+        }
+
+        // Keep only the newest calls.
         all.calls.sort_by_key(|row| (row.block, row.is_in_block()));
         all.is_cut |= all.calls.len() > self.last;
         all.calls.drain(..all.calls.len().saturating_sub(self.last));
         all
+    }
+
+    /// A proxy's call is in the answers about both its signer and the account for which it is made. If both accounts
+    /// are wanted, only the signer's copy counts. `list` is the index of the answer that contains `row`.
+    fn is_duplicate_refusal(&self, list: usize, row: &Row) -> bool {
+        if row.account == row.signer {
+            return false;
+        }
+
+        let signer_index = self.accounts.iter().position(|account| account.to_string() == row.signer);
+        signer_index.is_some_and(|index| index != list % self.accounts.len())
     }
 }
 
@@ -163,12 +187,14 @@ impl Calls {
     /// The sentences that say which refused and dropped calls the list may lack.
     pub(crate) fn gaps(&self) -> String {
         let mut text = String::new();
+
         if self.refusals_from > self.first_block {
             text += &format!(" Refused and dropped calls are known from block {} on.", self.refusals_from);
         }
         if !self.unreachable.is_empty() {
             text += &format!("\nWhat {} refused is unknown: no answer came.", self.unreachable.join(", "));
         }
+
         text
     }
 }
@@ -200,21 +226,21 @@ impl Row {
 }
 
 impl From<AccountCall> for Row {
-    fn from(one: AccountCall) -> Row {
+    fn from(call: AccountCall) -> Row {
         Row {
-            result: one.result(),
-            arguments: serde_json::from_str(&one.arguments_json).unwrap_or_default(),
-            block: one.block,
-            last_block: one.last_block,
-            count: one.count,
-            account: one.account,
-            signer: one.signer,
-            transaction: one.transaction,
-            call: one.call,
-            within: one.within,
-            error: one.error,
-            reveal_block: one.reveal_block,
-            counted_in: one.counted_in,
+            result: call.result(),
+            arguments: serde_json::from_str(&call.arguments_json).unwrap_or_default(),
+            block: call.block,
+            last_block: call.last_block,
+            count: call.count,
+            account: call.account,
+            signer: call.signer,
+            transaction: call.transaction,
+            call: call.call,
+            within: call.within,
+            error: call.error,
+            reveal_block: call.reveal_block,
+            counted_in: call.counted_in,
         }
     }
 }
@@ -225,15 +251,18 @@ impl fmt::Display for Row {
         if let Some(netuid) = self.arguments["netuid"].as_u64() {
             write!(f, " on subnet {netuid}")?;
         }
+
         let verb = match self.result {
             CallOutcome::Failed | CallOutcome::FailedAtReveal => "",
             CallOutcome::Waiting | CallOutcome::Committed => " is",
             _ => " was",
         };
         write!(f, "{verb} {}", self.fate())?;
-        self.error
-            .iter()
-            .try_for_each(|error| write!(f, ": {}: {}", error.name, error.sentence.trim_end_matches('.')))
+
+        if let Some(error) = &self.error {
+            write!(f, ": {}: {}", error.name, error.sentence.trim_end_matches('.'))?;
+        }
+        Ok(())
     }
 }
 

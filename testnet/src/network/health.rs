@@ -1,11 +1,16 @@
-//! Looks at all nodes of a network: for its verdict, and so that no command waits for a block without end.
+//! Checks the health of a network by asking all its nodes.
+//!
+//! This gives the verdict that `taonet status` shows. It also lets a command that waits for a block fail with a reason
+//! instead of waiting forever.
 //!
 //! Rules:
-//! 1. For a wait, only what time cannot mend counts: a node that is stopped, paused, removed or on another branch, a
-//!    link that is cut or muted, and a command that was killed or suspended while it held the network. So a slow
-//!    computer raises no alarm, and a running node that does not answer is taken to work.
-//! 2. A wait fails if such a cause is found [`LOOKS`] times in a row, and no block comes meanwhile.
-//! 3. The judging is done by [`taonet_node::health`]. This module adds what the record knows (`recorded.rs`).
+//! 1. A wait fails only for a cause that will not go away by itself: a node that is stopped, paused, removed or on
+//!    another branch, a link that is cut or muted, or a command that was killed or suspended while it held the network
+//!    (had switched it to manual blocks). So a slow computer raises no alarm, and a running node that does not answer
+//!    is assumed to work.
+//! 2. A wait fails if such a cause is found [`CHECKS_BEFORE_FAILING`] times in a row, and no block comes meanwhile.
+//! 3. The diagnosis is made by [`taonet_node::health`]. This module adds what the network's folder and processes show
+//!    (`recorded.rs`).
 
 pub(crate) mod asking;
 pub mod epochs;
@@ -21,7 +26,7 @@ use super::{
     node::NodeState,
     programs::crashes,
     stored::{
-        record::{NetworkRecord, NeuronRecord, NodeRecord},
+        record::{NetworkRecord, NodeRecord},
         seats::Vacancy,
     },
 };
@@ -35,29 +40,49 @@ use taonet_node::{
 };
 use tokio::time::sleep;
 
-/// See rule 2. A node restarts in less time.
-const LOOKS: usize = 5;
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// How many checks in a row must find a problem before a wait fails. A node restarts in less time than they take.
+const CHECKS_BEFORE_FAILING: usize = 5;
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// One look at all nodes of a network.
+/// The result of asking all nodes of a network once.
 pub(crate) struct Health {
     pub(crate) record: NetworkRecord,
     pub(crate) snapshot: HealthSnapshot,
     /// The status of each node of the record; `None` if it has not answered.
     pub(crate) statuses: Vec<Option<Status>>,
-    /// The connection to each of `snapshot.nodes`.
+    /// A connection to each of the network's own nodes that has answered, in the order of `snapshot.nodes`.
     pub(crate) clients: Vec<Client>,
-    /// The mode that a killed command would have set.
+    /// The block production mode that a killed command did not get to restore.
     abandoned: Option<Production>,
-    /// The problem if a command is suspended.
+    /// The problem to report if a command is suspended, as by Ctrl-Z.
     suspended: Option<Problem>,
-    /// The error for nodes on different branches.
+    /// The error to report if some nodes have missed a revert, and so are on an older branch.
     pub(crate) missed_revert: Option<ApiError>,
 }
 
-async fn ask(client: Client) -> Result<(Client, Vec<Facts>, Status), ApiError> {
+/// One node's answer to a health check.
+struct NodeAnswer {
+    client: Client,
+    facts: Vec<Facts>,
+    status: Status,
+}
+
+async fn ask(client: Client) -> Result<NodeAnswer, ApiError> {
     let (snapshot, status) = tokio::try_join!(client.facts(false), client.status())?;
-    Ok((client, snapshot.nodes, status))
+    Ok(NodeAnswer { client, facts: snapshot.nodes, status })
+}
+
+/// The error for nodes on different branches. There is none while another command holds the network, because that
+/// command may be in the middle of a revert.
+fn missed_revert_error(snapshot: &HealthSnapshot) -> Option<ApiError> {
+    let problem = snapshot.missed_revert()?;
+    if snapshot.recorded.is_changing {
+        return None;
+    }
+
+    let remedy = "That reunites the nodes, and keeps the newest branch.";
+    let sentence = format!("{}; {}", problem.sentence, problem.remedy);
+    Some(ApiError::new(Code::Internal, problem.name, sentence, remedy))
 }
 
 impl Quorum {
@@ -70,46 +95,49 @@ impl Quorum {
             ..HealthSnapshot::default()
         };
         snapshot.recorded = recorded::of(record, &snapshot, None);
+
         Quorum::in_view(&snapshot)
     }
 
-    /// The authorities in the group that speaks for the network, as the verdict counts them.
+    /// Counts the authorities that can exchange messages with the node that represents the network.
     pub(crate) fn in_view(snapshot: &HealthSnapshot) -> Quorum {
         let Some(best) = snapshot.best() else {
             return Quorum { all_authorities: snapshot.recorded.members.len(), ..Quorum::default() };
         };
+
         let group = snapshot.group_of(best);
         Quorum::count(best.authorities.iter().map(|seat| (seat.power, group.contains(&seat.id))))
     }
 }
 
 impl Health {
+    /// Asks the network's own nodes, and reads its folder.
     pub(crate) async fn of(record: &NetworkRecord) -> Health {
         let mut snapshot = HealthSnapshot::default();
         let mut clients = Vec::new();
         let mut statuses = Vec::new();
+
         for (node, answer) in record.nodes.iter().zip(record.ask_all(ask).await) {
-            // Another network may have the port of a stopped node.
-            let runs = NodeState::of(node.process) == NodeState::Running;
-            if runs && answer.is_err() {
+            if NodeState::of(node.process) != NodeState::Running {
+                // Ignore any answer, because another network may have taken the port of a stopped node.
+                statuses.push(None);
+            } else if let Ok(answer) = answer {
+                clients.push(answer.client);
+                snapshot.nodes.extend(answer.facts);
+                statuses.push(Some(answer.status));
+            } else {
                 snapshot.silent.extend(node.authority.parse::<AccountId>());
+                statuses.push(None);
             }
-            statuses.push(answer.ok().filter(|_| runs).map(|(client, facts, status)| {
-                clients.push(client);
-                snapshot.nodes.extend(facts);
-                status
-            }));
         }
+
+        // Add what the nodes cannot know.
         let abandoned = Held::read(&record.dir).filter(Held::is_abandoned).map(|held| held.mode);
         let checkpoint = recorded::checkpoint(&snapshot, &clients).await;
         snapshot.recorded = recorded::of(record, &snapshot, checkpoint);
-        let missed_revert =
-            snapshot.missed_revert().filter(|_| !snapshot.recorded.is_changing).map(|problem| {
-                let remedy = "That reunites the nodes, and keeps the newest branch.";
-                let sentence = format!("{}; {}", problem.sentence, problem.remedy);
-                ApiError::new(Code::Internal, problem.name, sentence, remedy)
-            });
+        let missed_revert = missed_revert_error(&snapshot);
         let suspended = recorded::suspended_command(record);
+
         Health { record: record.clone(), snapshot, statuses, clients, abandoned, suspended, missed_revert }
     }
 
@@ -117,7 +145,7 @@ impl Health {
         Quorum::in_view(&self.snapshot)
     }
 
-    /// The state of each node's process, or `silent`.
+    /// The state of each node's process. A node that runs but has not answered is `silent`.
     pub(crate) fn states(&self) -> Vec<&'static str> {
         let state = |(node, status): (&NodeRecord, &Option<Status>)| match NodeState::of(node.process) {
             _ if status.is_some() => NodeState::Running.name(),
@@ -127,42 +155,46 @@ impl Health {
         self.record.nodes.iter().zip(&self.statuses).map(state).collect()
     }
 
-    /// The mode of each node that has answered. Only the nodes of a development network have one.
+    /// The block production mode of each node that has answered. Only the nodes of a development network have one.
     pub(crate) fn modes(&self) -> Vec<(String, Production)> {
-        let answered = self
-            .record
-            .nodes
-            .iter()
-            .zip(&self.statuses)
-            .filter_map(|(node, one)| Some((node, one.as_ref()?)));
-        let all = [Production::Interval, Production::Manual, Production::Instant];
-        let mode = |((node, status), facts): ((&NodeRecord, &Status), &Facts)| {
-            let mode = all.into_iter().find(|mode| status.dev && mode_name(*mode) == facts.mode())?;
-            Some((node.name.clone(), mode))
-        };
-        answered.zip(&self.snapshot.nodes).filter_map(mode).collect()
+        let nodes = self.record.nodes.iter().zip(&self.statuses);
+        let answered = nodes.filter_map(|(node, status)| Some((node, status.as_ref()?)));
+        let all_modes = [Production::Interval, Production::Manual, Production::Instant];
+
+        let mut modes = Vec::new();
+        for ((node, status), facts) in answered.zip(&self.snapshot.nodes) {
+            if status.dev
+                && let Some(mode) = all_modes.into_iter().find(|mode| mode_name(*mode) == facts.mode())
+            {
+                modes.push((node.name.clone(), mode));
+            }
+        }
+        modes
     }
 
-    /// Adds the nodes of other computers. Each is asked through a node that it is connected to.
+    /// Adds the nodes of other computers to the snapshot. Each is asked through a local node that it is connected to.
     pub(crate) async fn ask_other_computers(&mut self) {
-        // That node would also wait for a member that does not answer, which a guest is not worth.
-        let mut tried = Vec::new();
+        // A node that surveys its peers also waits for those that are paused or silent. That delay is acceptable in
+        // order to reach an authority, but not a mere guest.
         let is_quick = self.states().iter().all(|state| ["running", "stopped"].contains(state));
+        let mut tried = Vec::new();
+
         for (index, client) in self.clients.iter().enumerate() {
             let Facts { connected, authorities, .. } = &self.snapshot.nodes[index];
             let is_wanted = |peer: &&AccountId| is_quick || authorities.power(peer) > 0;
-            let mut others = Vec::from_iter(connected.iter().filter(is_wanted).copied());
-            others.retain(|peer| !self.snapshot.was_asked(peer) && !tried.contains(peer));
-            if !others.is_empty()
+            let mut new_peers = Vec::from_iter(connected.iter().filter(is_wanted).copied());
+            new_peers.retain(|peer| !self.snapshot.was_asked(peer) && !tried.contains(peer));
+
+            if !new_peers.is_empty()
                 && let Ok(snapshot) = in_time(client.address(), client.facts(true)).await
             {
                 self.snapshot.add(snapshot);
             }
-            tried.extend(others);
+            tried.extend(new_peers);
         }
     }
 
-    /// The verdict, for which the nodes of other computers are asked too.
+    /// Diagnoses the whole network, including its neurons and the nodes of other computers.
     pub(crate) async fn judge(&mut self) -> Verdict {
         self.ask_other_computers().await;
 
@@ -175,23 +207,31 @@ impl Health {
             verdict.problems = vec![Problem::lasting("NetworkDown", sentence, remedy)];
             return verdict;
         }
-        if let Some(left_held) = self.left_held().filter(|_| self.missed_revert.is_none()) {
+
+        // A killed or suspended command explains why the modes differ, so report that instead.
+        if self.missed_revert.is_none()
+            && let Some(left_held) = self.left_held()
+        {
             verdict.problems.retain(|problem| problem.name != "ModesDiffer");
             verdict.problems.push(left_held);
         }
-        // If it stops the blocks, `left_held` has reported it.
+
+        // A suspended command that stops the blocks has been reported above.
         verdict.problems.extend(self.suspended.clone().filter(|problem| !problem.stops_blocks()));
+
         if let Some(lost_address) = self.record.lost_address() {
             // No node can restart until the network has an address again.
             verdict.problems.retain(|problem| !problem.remedy.contains("net restart"));
             verdict.problems.insert(0, lost_address);
         }
-        let neurons = self.record.neurons.iter();
-        verdict
-            .problems
-            .extend(neurons.filter_map(|neuron| recorded::neuron_problem(neuron, &self.snapshot)));
-        let is_healthy = |neuron: &&NeuronRecord| recorded::neuron_problem(neuron, &self.snapshot).is_none();
-        verdict.notes.extend(self.record.neurons.iter().filter(is_healthy).filter_map(crashes::warning));
+
+        for neuron in &self.record.neurons {
+            match recorded::neuron_problem(neuron, &self.snapshot) {
+                Some(problem) => verdict.problems.push(problem),
+                None => verdict.notes.extend(crashes::warning(neuron)),
+            }
+        }
+
         verdict.notes.extend(neuron_links::notes(&self.record));
         verdict
     }
@@ -199,11 +239,13 @@ impl Health {
     /// The same network after `taonet net heal`.
     pub(crate) fn healed(mut self) -> Health {
         self.snapshot.recorded.closed.clear();
-        self.snapshot.nodes.iter_mut().for_each(|node| node.closed.clear());
+        for node in &mut self.snapshot.nodes {
+            node.closed.clear();
+        }
         self
     }
 
-    /// What keeps the network as a whole from making blocks (rule 1).
+    /// What keeps the whole network from making blocks. Problems that go away by themselves do not count.
     pub(crate) fn problem(&self) -> Option<ApiError> {
         let snapshot = self.snapshot.clone().in_time();
         let other = snapshot.no_quorum(snapshot.best()?).or_else(|| self.left_held());
@@ -216,17 +258,20 @@ impl Health {
         let remedy =
             format!("{} shows who has how many blocks, and what to do.", self.snapshot.command("status"));
 
-        self.snapshot
-            .has_lost_quorum()
-            .then(|| ApiError::new(Code::PolicyViolation, "QuorumLost", sentence, &remedy))
+        if !self.snapshot.has_lost_quorum() {
+            return None;
+        }
+        Some(ApiError::new(Code::PolicyViolation, "QuorumLost", sentence, &remedy))
     }
 
     /// Why the node at this address will get no block, although one is due.
     pub(crate) fn why_no_block(&self, address: &str) -> Option<ApiError> {
         let node = &self.snapshot.nodes[self.index_of(address)?];
+
         // Mining needs no quorum, unless the next height has begun.
         let awaits_mining = node.mode() == mode_name(Production::Manual) && node.due_ms.is_none();
         let cause = if awaits_mining { self.missed_revert.clone() } else { self.why_cut_off(address) };
+
         cause.or_else(|| self.left_held().map(ApiError::from))
     }
 
@@ -234,44 +279,46 @@ impl Health {
     fn why_cut_off(&self, address: &str) -> Option<ApiError> {
         let snapshot = self.snapshot.clone().in_time();
         let node = &snapshot.nodes[self.index_of(address)?];
-        let is_level = |account: &AccountId| match snapshot.facts(account) {
+
+        // If the node hears a peer with a different height, one of the two can still sync blocks from the other.
+        let has_same_height = |account: &AccountId| match snapshot.facts(account) {
             Some(other) => other.height == node.height,
             None => !snapshot.was_asked(account),
         };
-        if !snapshot.heard_by(node).iter().all(is_level) {
+        if !snapshot.heard_by(node).iter().all(has_same_height) {
             return None;
         }
+
         if let Some(error) = self.lost_quorum() {
             return Some(error);
         }
-        snapshot
-            .no_voting_quorum(node)
-            .map(|problem| self.missed_revert.clone().unwrap_or_else(|| problem.into()))
+
+        // A missed revert is the more specific explanation of a missing quorum.
+        let no_quorum = snapshot.no_voting_quorum(node)?;
+        Some(self.missed_revert.clone().unwrap_or_else(|| no_quorum.into()))
     }
 
+    /// Finds a node in `clients` and `snapshot.nodes` by its port.
     fn index_of(&self, address: &str) -> Option<usize> {
         let port = |url: &str| url.trim_end_matches('/').rsplit(':').next().map(str::to_owned);
         self.clients.iter().position(|client| port(client.address()) == port(address))
     }
 
-    /// The seats that have no node.
+    /// The seats in the authority set that have no node.
     pub(crate) fn vacancies(&self) -> Vec<Vacancy> {
         recorded::vacancies(&self.record, &self.snapshot).into_iter().map(|(_, vacancy)| vacancy).collect()
     }
 
-    /// The problem if a command has stopped the blocks, and does not go on.
+    /// The problem if a command has switched to manual blocks, and was suspended or killed before it switched back.
     fn left_held(&self) -> Option<Problem> {
         if let Some(suspended) = self.suspended.clone().filter(Problem::stops_blocks) {
             return Some(suspended);
         }
+
         let wanted = mode_name(self.abandoned?);
-        let now = self
-            .snapshot
-            .nodes
-            .iter()
-            .take(self.clients.len())
-            .map(Facts::mode)
-            .find(|mode| *mode != wanted)?;
+        let own_nodes = self.snapshot.nodes.iter().take(self.clients.len());
+        let now = own_nodes.map(Facts::mode).find(|mode| *mode != wanted)?;
+
         let sentence = format!("a command was killed, and has left the blocks {now} instead of {wanted}");
         let remedy =
             format!("Run that command again, or {}.", self.snapshot.command(&format!("dev blocks {wanted}")));
@@ -291,25 +338,29 @@ pub(crate) fn no_quorum(quorum: Quorum, remedies: &[String]) -> ApiError {
     ApiError::new(Code::PolicyViolation, NO_QUORUM, format!("no quorum: {quorum}"), &remedies.join("; "))
 }
 
-/// Waits until `cause` has a lasting answer (rule 2). `find` reads the record, which other commands may change.
+/// Checks the network repeatedly, and returns once `cause` has found a problem [`CHECKS_BEFORE_FAILING`] times in a row
+/// without a new block. `find` reads the record again for each check, because other commands may change it.
 pub(crate) async fn lasting(
     find: impl Fn() -> Option<NetworkRecord>,
     cause: impl Fn(Health) -> Option<ApiError>,
 ) -> ApiError {
-    let mut looks = 0;
-    let mut before = None;
+    let mut failed_checks = 0;
+    let mut previous_height = None;
+
     loop {
-        sleep(LOOK_INTERVAL).await;
+        sleep(CHECK_INTERVAL).await;
         let Some(record) = find() else { continue };
         let health = Box::pin(Health::of(&record)).await;
+
         // The other side of a partition may go on, so only the lowest height counts.
         let lowest = health.snapshot.nodes.iter().map(|node| node.height).min();
-        looks = if lowest == before { looks + 1 } else { 1 };
-        before = lowest;
+        failed_checks = if lowest == previous_height { failed_checks + 1 } else { 1 };
+        previous_height = lowest;
+
         match cause(health) {
-            Some(error) if looks >= LOOKS => return error,
+            Some(error) if failed_checks >= CHECKS_BEFORE_FAILING => return error,
             Some(_) => {}
-            None => looks = 0,
+            None => failed_checks = 0,
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The two keys of a URI: the ed25519 key that taonet derives, and the sr25519 key that the official SDK derives.
+//! Derives keys from secret URIs such as `//Alice`. Each URI has two: taonet's ed25519 key, and the official SDK's
+//! sr25519 key.
 
 use std::{cell::RefCell, collections::BTreeMap};
 use taonet_chain::{AccountId, Keypair, Sr25519Keypair};
@@ -19,12 +20,13 @@ thread_local! {
     static DERIVED: RefCell<BTreeMap<(String, bool), Key>> = const { RefCell::new(BTreeMap::new()) };
 }
 
-/// The sr25519 or ed25519 key of a URI.
+/// The key of a URI: the SDK's sr25519 key if `of_sdk` is set, and otherwise the ed25519 key.
 pub(super) fn of_uri(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error> {
     let entry = (uri.to_owned(), of_sdk);
     if let Some(key) = DERIVED.with_borrow(|keys| keys.get(&entry).cloned()) {
         return Ok(key);
     }
+
     let key = derive(uri, of_sdk)?;
     DERIVED.with_borrow_mut(|keys| {
         if keys.len() >= CACHED_KEYS {
@@ -40,6 +42,7 @@ fn derive(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error> {
         let key = Sr25519Keypair::from_uri(uri)?;
         return Ok(Key { account: key.account(), secret: key.secret().to_vec(), seed: key.seed() });
     }
+
     let key = Keypair::from_uri(uri)?;
     Ok(Key { account: key.account(), secret: key.seed().to_vec(), seed: key.seed() })
 }

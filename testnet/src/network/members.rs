@@ -3,7 +3,8 @@
 //! Rules:
 //! 1. The chain learns of a change through ordinary transactions. If blocks are made by hand, their blocks are mined.
 //! 2. A development network mints the TAO that a newcomer needs. On another network, Alice pays.
-//! 3. One change happens at a time: each waits for its turn, and then reads the record again.
+//! 3. Only one change happens at a time: each waits for its *turn* (the network's lock), and then reads the record
+//!    again.
 //! 4. No node is removed before another one has all its blocks.
 
 mod loopback;
@@ -54,18 +55,23 @@ impl NetworkRecord {
     /// anything is deleted if an authority cannot leave its seat.
     pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
         let turn = self.take_turn("removing nodes or neurons").await?;
+
         if let Some(name) = names.iter().find(|name| self.member_names().all(|known| known != **name)) {
             let known: Vec<&str> = self.member_names().collect();
             let sentence = format!("{} has no node or neuron {name}", self.id);
             return Err(ApiError::not_found(sentence, &format!("Name one of: {}", known.join(" "))));
         }
+
         if self.nodes.iter().all(|node| names.contains(&node.name.as_str())) {
             let remedy =
                 "Add another first with `taonet net add --authority`, or delete all with `taonet down`.";
             return Err(ApiError::invalid("a network needs a node", remedy));
         }
+
+        // Save the blocks and give up the seats first, so that nothing is deleted if that fails.
         self.keep_chain_without(names).await?;
         self.dismiss_nodes(names, &turn).await?;
+
         for name in names {
             if let Some(index) = self.neurons.iter().position(|neuron| neuron.name == *name) {
                 self.remove_neuron(index)?;
@@ -73,30 +79,39 @@ impl NetworkRecord {
                 self.remove_node(index, &turn).await?;
             }
         }
+
         ports::refresh(self).await
     }
 
     /// Reads the record again if another command has added or removed a node or a neuron. Returns whether one has.
     pub fn find_members(&mut self) -> bool {
-        let read = NetworkRecord::read(&self.dir).ok();
-        let changed = read.filter(|read| !read.member_names().eq(self.member_names()));
-        changed.map(|read| self.adopt(read)).is_some()
+        let Ok(stored) = NetworkRecord::read(&self.dir) else { return false };
+        if stored.member_names().eq(self.member_names()) {
+            return false;
+        }
+
+        self.adopt(stored);
+        true
     }
 
+    /// Replaces this record with one that was read from disk, but keeps what only this process knows.
     fn adopt(&mut self, read: NetworkRecord) {
         let old = std::mem::replace(self, read);
         self.binary = old.binary;
         self.find_processes(&self.writers());
+
         // A process that will detach the network holds the lock too, but nothing ends with it.
         if self.supervisor == Some(Process::this()) {
             self.supervisor = old.supervisor;
         }
     }
 
-    /// Rule 3. `work` completes the sentence "another command is …".
+    /// Waits for the network's lock, and then reads the record again, because the previous holder may have changed it.
+    /// `work` completes the sentence "another command is …".
     pub(crate) async fn take_turn(&mut self, work: &str) -> Result<Arc<Turn>, ApiError> {
         let turn = Turn::take(&self.dir, work).await?;
-        self.read_again().map(|()| Arc::new(turn))
+        self.read_again()?;
+        Ok(Arc::new(turn))
     }
 
     pub(super) fn read_again(&mut self) -> Result<(), ApiError> {
@@ -118,6 +133,7 @@ impl NetworkRecord {
                 "Choose another name.",
             ));
         }
+
         // The folders of macOS ignore case.
         if let Some(name) = self.member_names().find(|known| known.eq_ignore_ascii_case(name)) {
             let remedy = format!("Choose another name, or remove it first: taonet net remove {name}");
@@ -144,13 +160,17 @@ impl Running {
     /// As [`NetworkRecord::remove`].
     pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
         let removed = self.record.remove(names).await;
-        let left = &self.record.nodes;
+
+        // Drop the connections to removed nodes, even if the removal has failed halfway.
+        let remaining = &self.record.nodes;
         self.nodes.retain_mut(|node| {
-            left.iter()
-                .find(|one| one.name == node.record.name)
-                .map(|one| node.record = one.clone())
-                .is_some()
+            let Some(record) = remaining.iter().find(|record| record.name == node.record.name) else {
+                return false;
+            };
+            node.record = record.clone();
+            true
         });
+
         removed
     }
 }
@@ -181,7 +201,11 @@ impl Chain {
             let sentence = format!("no node of {} runs", record.id);
             return Err(ApiError::new(Code::NotFound, "NetworkDown", sentence, &record.how_to_resume()));
         };
-        Health::of(record).await.missed_revert.map_or(Ok(()), Err)?;
+
+        if let Some(error) = Health::of(record).await.missed_revert {
+            return Err(error);
+        }
+
         let client = node.connect().await?;
         Ok(Chain { record: record.clone(), is_dev: client.status().await?.dev, client, turn: Weak::new() })
     }
@@ -194,7 +218,8 @@ impl Chain {
         signing_key(DEV_ACCOUNTS[0], self.record.preset == Preset::Localnet.name())
     }
 
-    /// Makes sure that each account can pay its amount (rule 2). Returns what the first account was given.
+    /// Makes sure that each account can pay its amount. A development network mints the TAO; elsewhere Alice sends it.
+    /// Returns what the first account was given.
     async fn fund(&self, needs: &[(AccountId, Tao)]) -> Result<Tao, ApiError> {
         let mut calls = Vec::new();
         let mut given = None;
@@ -206,33 +231,41 @@ impl Chain {
                 Tao::ZERO
             };
             given.get_or_insert(amount);
-            calls.extend((!amount.is_zero()).then_some(if self.is_dev {
+
+            if amount.is_zero() {
+                continue;
+            }
+            calls.push(if self.is_dev {
                 Call::DevFund { account, amount }
             } else {
                 Call::Transfer { to: account, amount }
-            }));
+            });
         }
+
         self.send(self.alice()?, calls).await?;
         Ok(given.unwrap_or_default())
     }
 
-    /// Signs calls, and waits until they have succeeded (rule 1).
+    /// Signs and submits calls, mines a block if blocks are manual, and waits until the calls have succeeded.
     async fn send(&self, key: SigningKey, calls: Vec<Call>) -> Result<(), ApiError> {
         if calls.is_empty() {
             return Ok(());
         }
+
         let is_manual = self.production().await? == Production::Manual;
         let signer = self.client.signer(key);
         let mut submitted = Vec::new();
         for call in calls {
             submitted.push(signer.submit(call).await?);
         }
+
         if is_manual {
             self.mine(1).await?;
         }
+
         let limit = node::TIMEOUT + Duration::from_millis(SLOTS * self.record.slot_ms);
-        for one in submitted {
-            self.wait(limit, self.client.wait_for_transaction(&one.id, one.wait_until))
+        for transaction in submitted {
+            self.wait(limit, self.client.wait_for_transaction(&transaction.id, transaction.wait_until))
                 .await?
                 .into_result()?;
         }
@@ -243,11 +276,14 @@ impl Chain {
     async fn mine(&self, blocks: u64) -> Result<(), ApiError> {
         let control = TimeControl { turn: self.turn.clone(), ..TimeControl::of(&self.record).await? };
         let holding = control.will_restore().await?;
+
         let mined = async {
             control.hold().await?;
             let mined = control.mine(Until::Blocks(blocks), |_| {}).await?;
             control.wait_for_all(mined.height, TimeControl::time_limit(blocks), |_| {}).await
         };
+
+        // Restore the mode even if mining has failed.
         let mined = mined.await;
         control.release(holding.mode).await.and(mined)
     }
@@ -261,6 +297,7 @@ impl Chain {
         if let Ok(done) = timeout(limit, with_quorum(&self.record.dir, &[&self.client], work)).await {
             return done;
         }
+
         let quorum = Health::of(&self.record).await.quorum();
         Err(failure("the network", format!("no block came in {limit:?}: {quorum}")))
     }

@@ -105,7 +105,7 @@ use waits::{awaited, forbidden, serving, start_order};
 
 /// The maximum number of attempts to start a network. The start is tried again only if another program has taken one of
 /// the planned ports.
-const PLANS: usize = 3;
+const START_ATTEMPTS: usize = 3;
 
 /// A running network. Dropping this value stops the network and removes its folder.
 pub struct Running {
@@ -160,9 +160,12 @@ impl Drop for Running {
         if self.lock.is_none() {
             return;
         }
+
+        // Keep the folder if a process could not be stopped.
         if !self.record.stop().is_empty() {
             return;
         }
+
         if !self.keep_folder && !self.record.is_kept() {
             // Ignore an error. If the folder cannot be removed, `taonet ls` shows the network as stopped.
             let _ = remove_folder(&self.record.dir);
@@ -216,10 +219,13 @@ impl Running {
         until_ready: impl AsyncFn(&Running, Vec<start_order::HeldBack>, &mut Screen) -> Result<(), ApiError>,
     ) -> Result<Running, ApiError> {
         let options = new.options;
+
+        // Start again from scratch if a program turns out to need sr25519 keys.
         loop {
             let attempt = wallet::Attempt::begin();
             let (mut network, _claims) = Running::start_nodes(new, screen).await?;
             nodes_agree(screen);
+
             if new.copies_home {
                 home_copy::request(&network.record.dir).map_err(unwritable)?;
             }
@@ -228,30 +234,37 @@ impl Running {
                 blocks::sales::start(&network.record, options.setup.as_ref())?;
             }
             neuron_links::ports::open_all(&network.record).await?;
+
             if !network.runs_neurons() {
                 return Ok(network);
             }
+
             // A scenario makes the blocks of a held network, and each block waits for the programs.
             let held_back = if options.held {
                 Vec::new()
             } else {
                 start_order::hold_back(network.record.neurons.iter())?
             };
+
             network.start_neurons_at_once(options).await?;
             for node in &network.nodes {
                 // While hundreds of programs start, this thread answers no ping, and a connection may close. One
                 // request fails because of that, and the next one connects again.
                 let _ = node.client.status().await;
             }
+
             if options.held {
                 return Ok(network);
             }
+
             screen.status(" waiting until all miners and validators work");
             match until_ready(&network, held_back, screen).await {
                 Ok(()) => {
                     let warnings = forbidden::warnings(&network.nodes[0].client, &network.record).await?;
                     screen.end_status();
-                    warnings.iter().for_each(|one| Screen::new(false).line(format!("warning: {one}")));
+                    for warning in &warnings {
+                        Screen::new(false).line(format!("warning: {warning}"));
+                    }
                     return Ok(network);
                 }
                 Err(error) if error.name == wallet::OPENED_WALLET && attempt.has_learned() => {
@@ -285,40 +298,50 @@ impl Running {
             let mut ports = Ports::default();
             let mut network = Running::plan(new, &mut ports, screen)?;
             let Err(error) = network.try_nodes(new, screen).await else { return Ok((network, ports)) };
+
             let first_unconnected = network.record.nodes.get(network.nodes.len());
-            if attempt == PLANS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {
+            if attempt == START_ATTEMPTS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {
                 return Err(failure::with_kept_logs(&network.record, error));
             }
+
             screen.line("another program has taken a port; trying again with new ports");
             attempt += 1;
         }
     }
 
+    /// Makes one attempt to start the nodes, and waits until they agree on their first blocks.
     async fn try_nodes(&mut self, new: NewNetwork<'_>, screen: &mut Screen) -> Result<(), ApiError> {
         let options = new.options;
         remote::visitors::share(&self.record.dir, new.opening)?;
+
         let system = |error| system_failure("a process could not be started", &error);
         for index in 0..self.record.nodes.len() {
             let process = node::start(&self.record, &self.record.nodes[index]).map_err(system)?;
             self.record.nodes[index].process = Some(process);
         }
         self.record.write().map_err(system)?;
+
         for record in &self.record.nodes {
             let what = format!("{} to start", record.name);
             self.nodes.push(screen.waiting_for(&what, node::connect(record)).await?);
         }
+
         let names: Vec<&str> = self.nodes.iter().map(|node| node.record.name.as_str()).collect();
         screen.done("nodes", format!("{} started", names.join(" ")));
+
         if options.held {
             screen.waiting_for("the nodes to connect", node::connected(&self.nodes)).await?;
             return Ok(());
         }
+
         let time_limit = node::TIMEOUT + Duration::from_millis(2 * self.record.slot_ms);
         let genesis = options.fork.as_ref().map_or(0, |fork| fork.genesis.height);
         let mut first = genesis + 1;
         screen.status(&format!(" waiting for block {first} on every node"));
         let agreement = node::agree(&self.nodes, first, time_limit);
         self.agreement = screen.waiting_for("the first block", agreement).await?;
+
+        // On a fast development network, mine the next blocks instead of waiting for their slots.
         if self.skips_slots(options).await? {
             first = genesis + node::HEIGHT;
             let mode = if self.runs_neurons() { Production::Interval } else { new.production };
@@ -332,6 +355,7 @@ impl Running {
             }
             self.agreement = node::agree(&self.nodes, first, time_limit).await?;
         }
+
         let all = self.nodes.len();
         let root = self.agreement.state_root.get(..4).unwrap_or_default();
         screen.done("consensus", format!("{all}/{all} nodes at block {first}, same state root {root}…"));
@@ -345,12 +369,14 @@ impl Running {
         let (mut record, _unfinished) = plan::make(home, &id, options, runtime, is_dtao, syncs, ports)
             .map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);
+
         // Write the record before any process starts, so that `taonet down` can find the processes even if this process
         // is killed.
         let lock = Named::write_origin(name, &record.dir)
             .and_then(|()| OwnerLock::take(&record.dir))
             .and_then(|lock| record.write().map(|()| lock));
         let lock = lock.map_err(unwritable).inspect_err(|_| drop(fs::remove_dir_all(&record.dir)))?;
+
         announce(&record, options, screen);
         let nodes = Vec::new();
         let agreement = Block::default();
@@ -409,6 +435,7 @@ fn planning_error(home: &Home, error: &io::Error) -> ApiError {
         let remedy = "`taonet up --help` lists all options".into();
         return ApiError { remedy, ..failure("invalid options for a network", error) };
     }
+
     let what = format!("cannot create the network's folder in {}", home.path().display());
     let remedy =
         "choose another place with TAONET_HOME, or check permissions and free some space there".into();
@@ -420,6 +447,7 @@ fn new_id(home: &Home, name: Option<Named<'_>>) -> Result<(String, String), ApiE
     let mut entropy = [0; 4];
     getrandom::fill(&mut entropy)
         .map_err(|error| system_failure("cannot generate a random name", &io::Error::other(error)))?;
+
     match name {
         Some(Named { name, .. }) => {
             home.check_free(name).map(|()| (name.to_owned(), format!("{name}.{}", hex::encode(entropy))))
@@ -428,29 +456,34 @@ fn new_id(home: &Home, name: Option<Named<'_>>) -> Result<(String, String), ApiE
     }
 }
 
+/// Prints the line with the network's name and preset.
 pub(crate) fn title(record: &NetworkRecord, screen: &mut Screen) {
     let title =
         format!(" taonet {}  network {}  preset {}", env!("CARGO_PKG_VERSION"), record.id, record.preset);
     screen.line(format!("{}\n", screen.bold(&title)));
 }
 
+/// Prints the title, and a summary of the genesis and the runtime.
 fn announce(record: &NetworkRecord, options: &Options, screen: &mut Screen) {
     title(record, screen);
     let accounts = record.accounts.len();
     let subnets = options.subnet_names().len();
     let started = record.neurons.len();
+
     let neurons = match &options.fork {
         Some(fork) => fork.genesis.subnets.iter().map(|subnet| subnet.neurons.len()).sum(),
         None if options.bare => Options { bare: false, ..options.clone() }.neuron_names().len(),
         None => started,
     };
     let of_them = if neurons == started { String::new() } else { format!(" ({started} started)") };
+
     let subnet = match record.preset.as_str() {
         plan::FORK => "a forked subnet",
         preset if preset == Preset::Mainnet.name() => "no subnet",
         _ if subnets == 1 => "1 subnet",
         _ => &format!("{subnets} subnets"),
     };
+
     screen.done("genesis", format!("{accounts} accounts, {subnet}, {neurons} neurons{of_them}"));
     if let Some(Runtime { number, month, .. }) = record.runtime() {
         let newer = match Runtime::LATEST.number {

@@ -79,17 +79,19 @@ pub(super) fn neuron(
     Ok(NeuronRecord { name, role, netuid, hotkey, uri, coldkey_uri, ..NeuronRecord::default() })
 }
 
-/// Lists the neurons of a description. Unless `in_scenario` is set, refuses trading accounts and miners that join later
-/// (rule 2).
+/// Lists the neurons of a description. Unless `in_scenario` is set, refuses trading accounts and miners that join
+/// later, because only a scenario can send their transactions.
 pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<NeuronRecord>, String> {
     let trader = setup.accounts.iter().find(|account| !account.trades.is_empty());
     if !in_scenario && let Some(account) = trader {
         return Err(format!("the account {} trades, which needs a scenario", account.name));
     }
+
     let mut miners = setup.subnets.iter().flat_map(|subnet| &subnet.miners);
     if !in_scenario && let Some(miner) = miners.find(|miner| miner.joins.is_some()) {
         return Err(format!("{} joins later, which needs a scenario", miner.name));
     }
+
     let uri = |name: &str, which| keys::uri(name, which).ok_or_else(|| format!("invalid name `{name}`"));
     let uris = |name: &str, coldkey: &Option<String>| {
         let coldkey = uri(coldkey.as_deref().unwrap_or(name), KeyName::Cold)?;
@@ -99,6 +101,7 @@ pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
         let account = keys::account(&name, KeyName::Hot);
         account.map(|account| account.to_string()).ok_or_else(|| format!("invalid name `{name}`"))
     };
+
     let mut all = Vec::new();
     for (netuid, subnet) in setup.numbered() {
         for validator in &subnet.validators {
@@ -111,8 +114,9 @@ pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
                 ..neuron(&validator.name, uris(&validator.name, &validator.coldkey)?, netuid, VALIDATOR)?
             });
         }
+
         for miner in &subnet.miners {
-            let (method, policy) = work_of(miner, &subnet.name)?;
+            let (method, policy) = method_and_policy(miner, &subnet.name)?;
             let method = Some(method);
             let program = miner.command.clone();
             let plain = neuron(&miner.name, uris(&miner.name, &miner.coldkey)?, netuid, MINER)?;
@@ -120,33 +124,43 @@ pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
             all.push(NeuronRecord { method, policy, program, sdk, ..plain });
         }
     }
+
+    // The name is also that of the neuron's folder, so a name that is used on several subnets gets the netuid appended.
     let mut uses = BTreeMap::<String, usize>::new();
-    all.iter().for_each(|one| *uses.entry(one.name.clone()).or_default() += 1);
-    for one in all.iter_mut().filter(|one| uses[&one.name] > 1) {
-        one.name = format!("{}-{}", one.name, one.netuid);
+    for neuron in &all {
+        *uses.entry(neuron.name.clone()).or_default() += 1;
     }
+    for neuron in &mut all {
+        if uses[&neuron.name] > 1 {
+            neuron.name = format!("{}-{}", neuron.name, neuron.netuid);
+        }
+    }
+
     Ok(all)
 }
 
 /// Returns a miner's method and policy. The returned policy is `None` if the miner's policy specifies nothing but the
 /// method.
-fn work_of(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<String>), String> {
+fn method_and_policy(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<String>), String> {
     let mut policy = miner.policy.clone();
     let (default, methods) = AnyTask::methods_of(subnet);
     if policy.method.is_empty() {
         default.clone_into(&mut policy.method);
     }
+
     let unknown = policy.methods().find(|method| !methods.contains(method));
     if let (Some(method), None) = (unknown, &miner.command) {
         let name = &miner.name;
         return Err(format!("the built-in miner has no method {method}; run your own program as {name}"));
     }
+
     let method = policy.method.clone();
     let is_plain = policy == MinerPolicy::by(method.as_str());
     Ok((method, (!is_plain).then(|| policy.to_string())))
 }
 
-/// Writes a neuron's keys into its folder, which is new or has been cleared.
+/// Writes a neuron's keys into its folder, which is new or has been cleared, and reserves its ports. Returns the
+/// completed record.
 pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> io::Result<NeuronRecord> {
     let dir = network.join(&neuron.name);
     fs::create_dir_all(&dir)?;
@@ -155,16 +169,23 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
         let key = key.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
         syncs::save_key(network, &neuron.name, &key)?;
     }
-    neuron.questions.iter().try_for_each(|questions| fs::write(dir.join("questions"), questions))?;
+
+    if let Some(questions) = &neuron.questions {
+        fs::write(dir.join("questions"), questions)?;
+    }
+
     let has_axon = neuron.program.is_some() || neuron.role == MINER;
-    let axon_port = has_axon.then(|| ports.reserve(neuron.axon_port.unwrap_or(0))).transpose()?;
+    let axon_port = if has_axon { Some(ports.reserve(neuron.axon_port.unwrap_or(0))?) } else { None };
     let neuron = NeuronRecord { log: dir.join("log"), axon_port, ..neuron };
+
+    // A custom program gets a wallet, and none of the settings of built-in neurons.
     if neuron.program.is_some() {
         wallet::write(&dir, &neuron)?;
         fs::write(&neuron.log, "")?;
         if neuron.sdk.is_none() {
             fs::write(dir.join(UNDECIDED), "")?;
         }
+
         let origin = origin(&neuron)?;
         return Ok(NeuronRecord {
             method: None,
@@ -175,6 +196,8 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
             ..neuron
         });
     }
+
+    // A built-in validator serves its scores over HTTP.
     let port = if neuron.role == VALIDATOR { Some(ports.reserve(0)?) } else { None };
     Ok(NeuronRecord { scores: port.map(|port| format!("http://127.0.0.1:{port}/scores")), ..neuron })
 }
@@ -186,7 +209,8 @@ fn origin(neuron: &NeuronRecord) -> io::Result<String> {
     Ok(format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec()))
 }
 
-/// Whether the neuron is built in, or its command was stored in this very folder.
+/// Whether the neuron is built in, or its command was stored in this very folder. A command in a copied folder may come
+/// from somebody else, and must not be run.
 pub(super) fn is_trusted(neuron: &NeuronRecord) -> bool {
     neuron.program.is_none() || origin(neuron).is_ok_and(|origin| origin == neuron.origin)
 }
@@ -196,10 +220,13 @@ pub(super) fn start(network: &NetworkRecord, index: usize) -> io::Result<Option<
     if network.neurons[index].is_idle() {
         return Ok(None);
     }
+
+    // Remove the marker files of the previous run.
     for name in [FINISHED, OPENED] {
         // The file may be missing.
         let _ = fs::remove_file(network.neurons[index].log.with_file_name(name));
     }
+
     let mut command = command(network, index)?;
     command.env("TAONET_NETWORK", &network.id).envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
     Process::start(&mut command, &network.neurons[index].log).map(Some)
@@ -219,6 +246,7 @@ pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
     // One token and one certificate are enough, because all nodes of a network share them.
     let access = access.into_iter().next().unwrap_or_default();
     let dir = neuron.log.parent().ok_or(io::ErrorKind::NotFound)?;
+
     let mut command = taonet(network)?;
     match &neuron.program {
         Some(program) => {
@@ -242,10 +270,13 @@ pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
         }
         None => command.arg(if neuron.role == VALIDATOR { VALIDATOR } else { MINER }),
     };
+
     let scores =
         neuron.scores.as_ref().map(|url| url.trim_start_matches("http://").trim_end_matches("/scores"));
     let key = if neuron.sdk == Some(true) { wallet::HOTKEY_FILE } else { "key" };
-    let listen = neuron.axon_port.filter(|_| neuron.role == MINER).map(|port| format!("127.0.0.1:{port}"));
+    let listen_port = if neuron.role == MINER { neuron.axon_port } else { None };
+    let listen = listen_port.map(|port| format!("127.0.0.1:{port}"));
+
     let settings: [(&str, Option<OsString>); 12] = [
         ("TAONET_RPC", Some(rpc.join(",").into())),
         ("TAONET_KEY_FILE", Some(dir.join(key).into())),
@@ -260,6 +291,7 @@ pub(super) fn command(network: &NetworkRecord, index: usize) -> io::Result<std::
         ("TAONET_QUESTIONS", Some(dir.join("questions")).filter(|file| file.exists()).map(Into::into)),
         ("TAONET_SCORES", scores.map(Into::into)),
     ];
+
     command.envs(settings.into_iter().filter_map(|(name, value)| Some((name, value?))));
     Ok(command)
 }
@@ -305,6 +337,7 @@ fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
 pub fn kill(neuron: &NeuronRecord) -> Result<(), ApiError> {
     mark(neuron, KILLED)?;
     let process = send(neuron, Signal::KILL, Signal::USR2)?;
+    // A paused wrapper handles the signal only once it is resumed.
     process.signal(Signal::CONT);
     if wait_until(|| !process.is_running()) { Ok(()) } else { Err(stuck(&neuron.name, &neuron.log)) }
 }
@@ -331,6 +364,8 @@ pub fn pause(neuron: &NeuronRecord) -> Result<(), ApiError> {
 /// folder was copied from elsewhere.
 pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Client, u64), ApiError> {
     let neuron = &network.neurons[index];
+
+    // Run a stored command only if it is known to come from this computer.
     if let Some(program) = &neuron.program
         && neuron.origin.is_empty()
     {
@@ -342,6 +377,7 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
         let remedy = format!("run it yourself: {variables} {}", taonet_chain::text::printable(program));
         return Err(ApiError { remedy, ..failure(&neuron.name, check) });
     }
+
     if !is_trusted(neuron) {
         let check = "the network's folder is a copy, so the neuron's stored command is not trusted";
         let remedy = format!(
@@ -350,12 +386,16 @@ pub async fn restart(network: &mut NetworkRecord, index: usize) -> Result<(Clien
         );
         return Err(ApiError { remedy, ..failure(&neuron.name, check) });
     }
+
     let node = network.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running);
     let none = || request_failure(ApiError::not_found("no node runs", &network.how_to_resume()));
     let client = node.ok_or_else(none)?.connect().await.map_err(request_failure)?;
-    if neuron.program.is_some() && !neuron.is_idle() || OwnLink::of(neuron).is_some() {
+
+    // A custom program always has ports of its own. A built-in neuron has them only after a fault.
+    if (neuron.program.is_some() && !neuron.is_idle()) || OwnLink::of(neuron).is_some() {
         ports::open(network, &[neuron]).await?;
     }
+
     let _lock = lock_for_restart(neuron)?;
     let nonce = replace_process(network, index, &client).await;
     for name in [KILLED, RESTARTING] {
@@ -375,12 +415,16 @@ async fn replace_process(
     if !stop_all(neuron.process.as_slice()).is_empty() {
         return Err(stuck(&neuron.name, &neuron.log));
     }
+
     let nonce = neuron.next_nonce(client).await.map_err(request_failure)?;
     let system = |error| system_failure("a neuron could not be started", &error);
+
     if neuron.role == VALIDATOR && neuron.program.is_some() {
         let height = client.status().await.map_err(request_failure)?.height;
         version_key::note_start(neuron, height).await?;
     }
+
+    // A miner must keep the port that it has published, because the chain limits how often it may publish another.
     if neuron.role == MINER && neuron.program.is_none() {
         // A state file has no ports, and neither has the record of version 0.4.0.
         let published = on_chain::published_port(client, neuron.netuid, &neuron.hotkey).await;
@@ -389,6 +433,7 @@ async fn replace_process(
             network.neurons[index].axon_port = Some(Ports::default().reserve(port).map_err(system)?);
         }
     }
+
     network.neurons[index].process = start(network, index).map_err(system)?;
     network.write().map_err(system)?;
     Ok(nonce)
@@ -401,26 +446,30 @@ pub const TOUR: &str = "tour";
 /// are slow.
 const TIMEOUT_MS: u64 = 4_000;
 
-/// The neurons of these subnets, in the order of their netuids and UIDs.
+/// The neurons that the development preset gives these subnets, in the order of their netuids and UIDs.
 pub(super) fn neurons(subnets: &[String]) -> Result<Vec<NeuronRecord>, String> {
+    // Validators are named by letter, and `tour` has the first three.
     let mut letters = if subnets.iter().any(|name| name == TOUR) { 'd'..='z' } else { 'a'..='z' };
     let mut all = Vec::new();
     for (netuid, subnet) in (1..).zip(subnets) {
         let named = |name: &str, coldkey: &str, role| {
             neuron(name, (format!("//{name}"), coldkey.to_owned()), netuid, role)
         };
+
         let is_tour = subnet == TOUR;
         let validators: Vec<char> =
             if is_tour { vec!['a', 'b', 'c'] } else { letters.by_ref().take(2).collect() };
         for letter in validators {
             let (_, coldkey, ..) = DEV_VALIDATORS[(letter as usize - 'a' as usize) % DEV_VALIDATORS.len()];
-            let (policy, timeout_ms) = (!is_tour).then(|| ("pays:8".to_owned(), TIMEOUT_MS)).unzip();
+            let policy = if is_tour { None } else { Some("pays:8".to_owned()) };
+            let timeout_ms = if is_tour { None } else { Some(TIMEOUT_MS) };
             all.push(NeuronRecord {
                 policy,
                 timeout_ms,
                 ..named(&format!("val-{letter}"), coldkey, VALIDATOR)?
             });
         }
+
         let methods = AnyTask::methods_of(subnet).1.into_iter().take(if is_tour { 5 } else { 3 });
         for ((number, method), (_, coldkey)) in (1..).zip(methods).zip(DEV_MINERS) {
             let name = if is_tour { format!("m{number}") } else { format!("{subnet}-{number}") };
@@ -443,28 +492,35 @@ pub(super) fn with_subnets(mut genesis: Genesis, subnets: &[String]) -> Result<G
     let tour = genesis.subnets.remove(0);
     let neurons = neurons(subnets)?;
     let key = |uri: &str| Keypair::from_uri(uri).map_err(|error| error.to_string());
+
     if subnets.iter().all(|name| name != TOUR) {
         genesis.root.stakes.retain(|stake| tour.neurons.iter().all(|neuron| neuron.hotkey != stake.hotkey));
     }
+
     for (netuid, name) in (1..).zip(subnets) {
         let mut subnet = GenesisSubnet { netuid, name: name.clone(), ..tour.clone() };
         if name != TOUR {
             subnet.neurons = Vec::new();
             subnet.stakes = Vec::new();
             for (uid, neuron) in neurons.iter().filter(|neuron| neuron.netuid == netuid).enumerate() {
-                let (key, coldkey) = (key(&neuron.uri)?, key(&neuron.coldkey_uri)?.account());
-                let hotkey = key.account();
+                let hot_keypair = key(&neuron.uri)?;
+                let coldkey = key(&neuron.coldkey_uri)?.account();
+                let hotkey = hot_keypair.account();
                 let permit = neuron.role == VALIDATOR;
                 subnet.neurons.push(GenesisNeuron { hotkey, coldkey, permit, history: None });
+
                 if permit {
                     let (.., alpha, tao) = DEV_VALIDATORS[uid];
                     subnet.stakes.push(GenesisStake { hotkey, coldkey, alpha: Alpha::whole(alpha) });
                     genesis.root.stakes.push(GenesisRootStake { hotkey, coldkey, tao: Tao::whole(tao) });
                 }
-                let account = customer_key(&key).account();
+
+                // The account from which the neuron pays when it buys answers.
+                let account = customer_key(&hot_keypair).account();
                 genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(1_000) });
             }
         }
+
         genesis.subnets.push(subnet);
     }
     Ok(genesis)

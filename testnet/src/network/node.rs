@@ -61,19 +61,23 @@ pub(crate) fn failure(name: &str, check: impl fmt::Display) -> ApiError {
     let remedy =
         "Run the command again. While a network exists, `taonet status` and `taonet logs` show more.";
     let sentence = format!("{name}: {check}");
-    // Of a log, only the last lines belong to this failure.
-    let remedy = sentence
-        .lines()
-        .rev()
-        .take(5)
-        .find_map(|line| remedy_for_full_disk(line).or(remedy_for_open_files(line)))
-        .unwrap_or(remedy);
+
+    // The message may end with a log. If its last lines show a full disk or too many open files, say what to do.
+    let mut last_lines = sentence.lines().rev().take(5);
+    let specific = last_lines.find_map(|line| remedy_for_full_disk(line).or(remedy_for_open_files(line)));
+    let remedy = specific.unwrap_or(remedy);
+
     ApiError::new(Code::Unknown, "CommandFailed", sentence, remedy)
 }
 
 /// Like [`failure`], but appends the last lines of a process's log to the message.
 pub(super) fn failure_with_log(name: &str, check: impl fmt::Display, log: &Path) -> ApiError {
-    failure(name, tail(log, LOG_LINES).iter().fold(check.to_string(), |text, line| text + "\n    " + line))
+    let mut text = check.to_string();
+    for line in tail(log, LOG_LINES) {
+        text += "\n    ";
+        text += &line;
+    }
+    failure(name, text)
 }
 
 /// A [`failure`] of the operating system.
@@ -110,8 +114,10 @@ impl NodeRecord {
                 failure
             };
         };
+
         let name = super::process::signal_name(number);
         let failure = self.failure(format!("{check}, by {name}"));
+
         let remedy = match name.as_str() {
             "SIGKILL" => "The system may have run out of memory: free some, and run the command again.",
             "SIGSEGV" | "SIGBUS" => {
@@ -181,11 +187,13 @@ pub(super) fn set_arguments(dir: &Path, arguments: &[String]) -> io::Result<()> 
 pub(super) fn start(network: &NetworkRecord, node: &NodeRecord) -> io::Result<Process> {
     network.renew_instance(node)?;
     network.write_team()?;
+
     let mut command = taonet(network)?;
     command.arg("node").arg("--dir").arg(&node.dir);
     if syncs::of(&network.dir) == Syncs::Off {
         command.arg("--no-sync");
     }
+
     let arguments = match fs::read_to_string(node.dir.join(ARGUMENTS)) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
         text => text.unwrap_or_default(),
@@ -194,6 +202,7 @@ pub(super) fn start(network: &NetworkRecord, node: &NodeRecord) -> io::Result<Pr
     if network.allows_all_origins() && !arguments.contains(ALL_ORIGINS) {
         command.arg(ALL_ORIGINS);
     }
+
     Process::start(&mut command, &node.log)
 }
 
@@ -212,6 +221,7 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
                 client.status().await.map(|_| client)
             };
             let client = timeout(ATTEMPT_TIME, asked).await;
+
             if !record.is_running() {
                 return None;
             }
@@ -221,6 +231,7 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
             sleep(POLL_INTERVAL).await;
         }
     });
+
     match answer.await {
         Ok(Some(client)) => Ok(Node { record: record.clone(), client }),
         Ok(None) => Err(record.ended_early()),
@@ -241,17 +252,20 @@ pub async fn connected(nodes: &[Node]) -> Result<(), ApiError> {
 }
 
 impl Node {
-    /// Waits until this node is connected to these. A shared network has further peers, so their number says nothing.
+    /// Waits until this node is connected to the given nodes. It checks them by account, because a node of a shared
+    /// network may have other peers too.
     pub(super) async fn connected_to(&self, all: &[&NodeRecord]) -> Result<(), ApiError> {
         let failed = |error: ApiError| self.record.failure(format!("cannot read its peers: {error}"));
         let others = Vec::from_iter(all.iter().filter(|other| other.name != self.record.name));
         let has_all = |peers: Vec<String>| others.iter().all(|other| peers.contains(&other.authority));
+
         let waiting = async {
             while !has_all(self.client.status().await.map_err(failed)?.connected) {
                 sleep(POLL_INTERVAL).await;
             }
             Ok(())
         };
+
         let alone = || self.record.failure(format!("not connected to all other nodes in {TIMEOUT:?}"));
         timeout(TIMEOUT, waiting).await.unwrap_or_else(|_| Err(alone()))
     }
@@ -290,17 +304,24 @@ pub(super) async fn reach(
         for node in nodes {
             heights.push((node.client.status().await.map_err(|error| (node, error))?.height, node));
         }
+
         let slowest = heights.into_iter().filter(|(at, _)| *at < height).min_by_key(|(at, _)| *at);
         let Some((at, node)) = slowest else { break };
         progress(at);
+
         if begun.elapsed() > time_limit {
             return Err((node, late(&node.record.name, height, at, time_limit)));
         }
         pause_since(begun).await;
     }
-    let mut first = None;
+
     // Block 0 needs no check, because the nodes compared their genesis when they connected.
-    for node in nodes.iter().filter(|_| height > 0) {
+    if height == 0 {
+        return Ok(());
+    }
+
+    let mut first = None;
+    for node in nodes {
         let hash = node.hash_at(height).await.map_err(|error| (node, error))?;
         let name = &node.record.name;
         let expected = first.get_or_insert_with(|| hash.clone());
@@ -317,12 +338,14 @@ pub(super) async fn pause_since(begun: Instant) {
     sleep(LONGEST_PAUSE.min(begun.elapsed() / 8)).await;
 }
 
+/// The error for nodes that have different blocks.
 pub(super) fn disagreement(sentence: impl fmt::Display) -> ApiError {
     let remedy = "`taonet status` says what the nodes need. Unless a node failed earlier, this is a bug: keep the \
                   network's folder for a bug report.";
     ApiError::new(Code::Internal, "Disagreement", sentence, remedy)
 }
 
+/// The error for a node that is still at block `at` when it should have reached `height`.
 pub(super) fn late(name: &str, height: u64, at: u64, time_limit: Duration) -> ApiError {
     let sentence = format!("{name} did not reach block {height} within {time_limit:?}; it is at block {at}");
     ApiError::new(Code::Internal, "NodeLate", sentence, "See `taonet status` and `taonet logs`.")
@@ -334,6 +357,7 @@ pub fn not_running(name: &str, log: &Path) -> ApiError {
     ApiError { remedy, ..failure_with_log(name, "it does not run", log) }
 }
 
+/// The error for a process that does not end even after SIGKILL.
 pub(super) fn stuck(name: &str, log: &Path) -> ApiError {
     let remedy = "check whether an unresponsive disk or a debugger is blocking the process";
     ApiError { remedy: remedy.into(), ..failure_with_log(name, "its process does not end", log) }
@@ -348,7 +372,12 @@ fn process(node: &NodeRecord) -> Result<Process, ApiError> {
 /// # Errors
 /// Fails if the node is not running, or does not end.
 pub fn kill(node: &NodeRecord) -> Result<(), ApiError> {
-    process(node)?.kill().then(|| note_kill(&node.log)).ok_or_else(|| stuck(&node.name, &node.log))
+    if !process(node)?.kill() {
+        return Err(stuck(&node.name, &node.log));
+    }
+
+    note_kill(&node.log);
+    Ok(())
 }
 
 /// Pauses a node (SIGSTOP); its connections stay open.
@@ -372,20 +401,24 @@ pub async fn resume(node: &NodeRecord) -> Result<Node, ApiError> {
 /// Stops a node if it runs, starts it from its folder, and waits until it answers.
 ///
 /// # Errors
-/// Fails if another process answers at the node's address (rule 5), or if the node does not start or answer.
+/// Fails if another process answers at the node's address, or if the node does not start or answer.
 pub async fn restart(record: &mut NetworkRecord, index: usize) -> Result<Node, ApiError> {
     let system = |error| system_failure("a node could not be started", &error);
     let node = record.nodes.get(index).ok_or_else(|| system(ErrorKind::NotFound.into()))?;
     record.check_address()?;
+
     if !stop_all(node.process.as_slice()).is_empty() {
         return Err(stuck(&node.name, &node.log));
     }
+
+    // The node has stopped, so whatever answers now is another process, which clients would mistake for the node.
     if node.connect().await.is_ok() {
         let address = node.api_access().0;
         let remedy = format!("end the process that listens at {address}, then restart the node");
         let check = format!("another process answers at {address}");
         return Err(ApiError { remedy, ..node.failure(check) });
     }
+
     node.note_lost_database().map_err(system)?;
     let process = start(record, node).map_err(system)?;
     record.nodes[index].process = Some(process);

@@ -166,7 +166,7 @@ impl Options {
     /// block time. The tempo is set together with the block time of `--blocks sdk`.
     pub(super) fn allows_early_blocks(&self) -> bool {
         let is_in_file = self.setup.as_ref().is_some_and(|setup| setup.network.slot_ms.is_some());
-        self.tempo == Some(SDK_TEMPO) || self.slot_ms.is_none() && !is_in_file
+        self.tempo == Some(SDK_TEMPO) || (self.slot_ms.is_none() && !is_in_file)
     }
 
     /// Whether the description lets the start wait for this neuron.
@@ -174,17 +174,21 @@ impl Options {
         self.awaited()(neuron)
     }
 
-    /// Like [`Options::waits_for`], for many neurons.
+    /// Returns a test like [`Options::waits_for`], which is cheaper to apply to many neurons.
     fn awaited(&self) -> impl Fn(&NeuronRecord) -> bool {
-        // On a fork, the first subnet describes the fork's, whatever its netuid.
-        let netuid = |own: u16| self.fork.is_none().then_some(own);
+        // On a fork, the first subnet of the description stands for the forked one, so netuids are not compared.
+        let is_fork = self.fork.is_some();
+        let netuid_key = move |netuid: u16| if is_fork { None } else { Some(netuid) };
         let subnets = self.setup.iter().flat_map(NetworkSpec::numbered);
-        let mut others = BTreeSet::new();
-        for (own, subnet) in subnets.take(if self.fork.is_some() { 1 } else { usize::MAX }) {
-            let miners = subnet.miners.iter().filter(|one| !subnet.waits_for(&one.name));
-            others.extend(miners.map(|one| (netuid(own), keys::uri(&one.name, KeyName::Hot))));
+
+        let mut not_awaited = BTreeSet::new();
+        for (netuid, subnet) in subnets.take(if is_fork { 1 } else { usize::MAX }) {
+            for miner in subnet.miners.iter().filter(|miner| !subnet.waits_for(&miner.name)) {
+                not_awaited.insert((netuid_key(netuid), keys::uri(&miner.name, KeyName::Hot)));
+            }
         }
-        move |neuron| !others.contains(&(netuid(neuron.netuid), Some(neuron.uri.clone())))
+
+        move |neuron| !not_awaited.contains(&(netuid_key(neuron.netuid), Some(neuron.uri.clone())))
     }
 
     /// Whether the genesis comes from the development preset, rather than from a fork or a description.
@@ -194,9 +198,10 @@ impl Options {
 
     /// The names of the subnets in the description or in the development preset, in their order.
     pub fn subnet_names(&self) -> Vec<String> {
-        let described =
-            self.setup.as_ref().map(|setup| setup.subnets.iter().map(|one| one.name.clone()).collect());
-        described.unwrap_or_else(|| self.subnets.clone())
+        match &self.setup {
+            Some(setup) => setup.subnets.iter().map(|subnet| subnet.name.clone()).collect(),
+            None => self.subnets.clone(),
+        }
     }
 
     /// The names of the neurons that a custom program can replace.
@@ -213,6 +218,8 @@ impl Options {
             _ if self.preset == Preset::Dev => neurons::neurons(&self.subnets)?,
             _ => Vec::new(),
         };
+
+        // A command from `programs` overrides that of the description.
         for neuron in &mut all {
             neuron.program = self.programs.get(&neuron.name).or(neuron.program.as_ref()).cloned();
             if neuron.program.is_some() {
@@ -222,6 +229,7 @@ impl Options {
                     folder.canonicalize().map_err(|error| format!("{}: {error}", folder.display()))?;
             }
         }
+
         sdk::choose_keys(&mut all, self.held)?;
         Ok(all)
     }
@@ -288,6 +296,7 @@ pub(super) fn make(
 ) -> io::Result<(NetworkRecord, fs::File)> {
     let neurons = options.neurons().map_err(invalid)?;
     options.check_programs(&neurons).and_then(|()| limits::check_folders(&neurons)).map_err(invalid)?;
+
     let mut genesis = genesis(id, options, &neurons)?;
     // A fork and a description bring their own revision.
     if options.fork.is_none() && options.setup.is_none() {
@@ -302,6 +311,7 @@ pub(super) fn make(
     if is_dtao {
         dtao::apply(&mut genesis);
     }
+
     make_with(home, genesis, neurons, options, syncs, ports)
 }
 
@@ -316,20 +326,31 @@ pub(super) fn make_with(
 ) -> io::Result<(NetworkRecord, fs::File)> {
     // The genesis of a network with a name has random digits after a dot.
     let id = &genesis.id.split('.').next().unwrap_or_default().to_owned();
+
     // These are not part of `genesis`, because a network on several computers finds its chain by the genesis hash.
     for setting in [taonet_chain::extrinsic::header::SETTING, "all_precompiles"] {
         genesis.params.entry(setting.to_owned()).or_insert(true.into());
     }
+
     let (dir, lock) = home.create_locked(id)?;
-    let record = syncs::set(&dir, syncs).and_then(|()| write(&dir, id, &genesis, neurons, options, ports));
-    record
-        .and_then(|record| record.add_names(names_in_genesis(options)).map(|()| (record, lock)))
-        .inspect_err(|_| {
+    let fill_folder = || {
+        syncs::set(&dir, syncs)?;
+        let record = write(&dir, id, &genesis, neurons, options, ports)?;
+        record.add_names(names_in_genesis(options))?;
+        Ok(record)
+    };
+
+    match fill_folder() {
+        Ok(record) => Ok((record, lock)),
+        Err(error) => {
             // An incomplete folder is of no use.
             let _ = fs::remove_dir_all(&dir);
-        })
+            Err(error)
+        }
+    }
 }
 
+/// Reserves the ports, and writes the genesis and the folders of all nodes and neurons into `dir`.
 fn write(
     dir: &Path,
     id: &str,
@@ -348,40 +369,48 @@ fn write(
     }
 
     fs::write(dir.join("genesis.toml"), genesis.to_toml())?;
+
     let mut nodes = Vec::new();
     for index in 0..options.node_count() {
         let local = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let uri = DevOptions::authority_uri(index);
         let p2p = local(ports.reserve(0)?);
         let rpc = local(ports.reserve(0)?);
+
         // The first node has an endpoint for the SDK. In a localnet, the second node also has an endpoint, because
         // btcli's tests connect to that node.
-        let has_endpoint = index == 0 || index == 1 && options.is_localnet();
+        let has_endpoint = index == 0 || (index == 1 && options.is_localnet());
         let wanted = if options.sdk_port == 0 { 0 } else { options.sdk_port.saturating_add(index) };
-        let substrate = has_endpoint.then(|| ports.reserve(wanted).map(local)).transpose()?;
+        let substrate = if has_endpoint { Some(local(ports.reserve(wanted)?)) } else { None };
+
         nodes.push(PlannedNode { name: format!("n{index}"), key: key(&uri)?, uri, p2p, rpc, substrate });
     }
+
     // The only node of a localnet has the second endpoint too, but only if its usual port is free.
     let is_alone = nodes.len() == 1 && options.is_localnet() && options.sdk_port != 0;
-    let second = is_alone.then(|| ports.reserve(options.sdk_port.saturating_add(1))).transpose()?;
-    let second = second.filter(|port| *port == options.sdk_port.saturating_add(1));
+    let second_port = options.sdk_port.saturating_add(1);
+    let has_second_endpoint = is_alone && ports.reserve(second_port)? == second_port;
+
     let neurons = neurons.into_iter().map(|neuron| neurons::write(neuron, dir, ports));
     let neurons = neurons.collect::<io::Result<Vec<_>>>()?;
     let is_awaited = options.awaited();
     for neuron in neurons.iter().filter(|neuron| !is_awaited(neuron)) {
         fs::write(neuron.log.with_file_name(NOT_AWAITED), "")?;
     }
+
     let preset = match (&options.fork, &options.setup) {
         (Some(_), _) => FORK,
         _ if options.is_localnet() => Preset::Localnet.name(),
         (_, Some(_)) => FILE,
         _ => options.preset.name(),
     };
+
     let nodes: Vec<_> =
         nodes.iter().map(|node| node.write(dir, options, &nodes)).collect::<io::Result<_>>()?;
-    if let Some((port, only)) = second.zip(nodes.first()) {
-        node::set_arguments(&only.dir, &[format!("--substrate={}:{port}", Ipv4Addr::LOCALHOST)])?;
+    if has_second_endpoint && let Some(only) = nodes.first() {
+        node::set_arguments(&only.dir, &[format!("--substrate={}:{second_port}", Ipv4Addr::LOCALHOST)])?;
     }
+
     Ok(NetworkRecord {
         schema: SCHEMA,
         id: id.to_owned(),
@@ -402,12 +431,14 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
     let authorities = options.node_count();
     let consensus = options.consensus;
     let preset = options.preset;
+
     if preset != Preset::Dev && consensus == ConsensusMode::Stake {
         let name = preset.name();
         let sentence =
             format!("the {name} preset has no root stake for an election; start in authority mode");
         return Err(invalid(sentence));
     }
+
     let mut genesis = match (&options.fork, &options.setup, preset) {
         (Some(fork), ..) => fork.genesis(authorities, neurons, options.setup.as_ref()).map_err(invalid)?,
         (_, Some(setup), _) => setup.genesis().map_err(invalid)?,
@@ -420,22 +451,27 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
             neurons::with_subnets(genesis, &options.subnets).map_err(invalid)?
         }
     };
+
     if preset == Preset::Localnet && options.setup.is_none() {
-        // Unlike the image, the preset funds all development accounts.
+        // Unlike subtensor's localnet image, the preset funds all development accounts.
         let account = Sr25519Keypair::from_uri("//Four").map_err(invalid)?.account();
         if genesis.accounts.iter().all(|other| other.account != account) {
             genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(2_000) });
         }
     }
+
+    // Fund the development accounts for Ethereum tools.
     if options.has_dev_genesis() {
-        let addresses = DEV_KEYS.iter().filter_map(|(address, _)| ethereum::Address::from_hex(address));
-        genesis.accounts.extend(
-            addresses.map(|one| GenesisAccount { account: one.account(), balance: Tao::whole(10_000) }),
-        );
+        for address in DEV_KEYS.iter().filter_map(|(address, _)| ethereum::Address::from_hex(address)) {
+            genesis.accounts.push(GenesisAccount { account: address.account(), balance: Tao::whole(10_000) });
+        }
     }
+
     // Give the genesis a unique id. Otherwise two networks with the same description would have the same genesis, and
     // their nodes could connect to each other.
     id.clone_into(&mut genesis.id);
+
+    // The mainnet preset takes only the accounts and the authorities from the genesis above.
     if preset == Preset::Mainnet {
         return Ok(Genesis::mainnet(MainnetOptions {
             id: genesis.id,
@@ -444,17 +480,21 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
             accounts: genesis.accounts.iter().map(|account| (account.account, account.balance)).collect(),
         }));
     }
+
     if preset == Preset::Dev {
         sdk::add_to(&mut genesis, neurons, options.held).map_err(invalid)?;
     }
+
     // The SDK's tests expect a `start_call_delay` only with fast blocks. With slower blocks, they expect to start a new
     // subnet in the next block, so remove the delay.
     if preset == Preset::Localnet && options.slot_ms > Some(genesis.timing.slot_ms) {
         genesis.params.remove("start_call_delay");
     }
+
     if authorities > MANY_NODES && options.setup.is_none() && genesis.timing == Timing::DEV {
         genesis.timing = TIMING_OF_MANY;
     }
+
     genesis.timing.slot_ms = options.slot_ms.unwrap_or(genesis.timing.slot_ms);
     genesis.new_subnet.extend(options.tempo.map(|tempo| ("tempo".to_owned(), tempo.into())));
     Ok(genesis)
@@ -468,6 +508,7 @@ pub(super) fn invalid(what: impl ToString) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidInput, what.to_string())
 }
 
+/// A node whose key and ports are chosen, but whose folder is not written yet.
 struct PlannedNode {
     name: String,
     uri: String,
@@ -520,6 +561,7 @@ impl PlannedNode {
     }
 }
 
+/// Lists the development accounts with their balances at genesis, for the record.
 fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecord>> {
     let is_localnet = options.is_localnet();
     let purpose = |uri: &str| {
@@ -534,54 +576,70 @@ fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecor
             _ => String::new(),
         }
     };
-    let one = |uri: &&str| {
+
+    let mut accounts = Vec::new();
+    for uri in DEV_ACCOUNTS {
         let Key { account, seed, .. } = of_uri(uri, is_localnet).map_err(invalid)?;
         let entry = genesis.accounts.iter().find(|entry| entry.account == account);
-        Ok(AccountRecord {
-            uri: (*uri).to_owned(),
+        let balance_rao = entry.map_or(0, |entry| entry.balance.units());
+
+        // A localnet does not fund all development accounts.
+        if is_localnet && balance_rao == 0 {
+            continue;
+        }
+
+        accounts.push(AccountRecord {
+            uri: uri.to_owned(),
             address: account.to_string(),
             seed: hex::encode(seed),
-            balance_rao: entry.map_or(0, |account| account.balance.units()),
+            balance_rao,
             purpose: purpose(uri),
-        })
-    };
-    // A localnet does not fund all development accounts.
-    let is_listed =
-        |one: &io::Result<AccountRecord>| !is_localnet || !one.as_ref().is_ok_and(|one| one.balance_rao == 0);
-    DEV_ACCOUNTS.iter().map(one).filter(is_listed).collect()
+        });
+    }
+    Ok(accounts)
 }
 
 const WALLET: &str = "BT_DEFAULT_TOKEN_WALLET";
 
-/// As the image does, gives 1,000,000 TAO to the address in the variable `BT_DEFAULT_TOKEN_WALLET`.
+/// Gives 1,000,000 TAO to the address in the variable `BT_DEFAULT_TOKEN_WALLET`, as subtensor's localnet image does.
 pub(super) fn fund_wallet(mut genesis: Genesis) -> io::Result<Genesis> {
     let Some(text) = env::var_os(WALLET).filter(|text| !text.is_empty()) else { return Ok(genesis) };
     let account: Option<AccountId> = text.to_str().and_then(|text| text.parse().ok());
     let account = account.ok_or_else(|| invalid(format!("{WALLET} is not an SS58 address")))?;
+
     genesis.accounts.retain(|other| other.account != account);
     genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(1_000_000) });
     Ok(genesis)
 }
 
-/// The names in the genesis, including those of neurons that are not started.
+/// The names by which commands can refer to the accounts of the genesis, each with the URI of its key. Includes the
+/// neurons that are not started.
 pub(crate) fn names_in_genesis(options: &Options) -> Names {
     let mut names = Names::new();
     let all = Options { bare: false, ..options.clone() }.neurons().unwrap_or_default();
+
     for neuron in &all {
         if neuron.coldkey_uri.strip_prefix("//") == Some(&neuron.name) {
             names.push((format!("{}.cold", neuron.name), neuron.coldkey_uri.clone()));
         }
         names.push((neuron.name.clone(), neuron.uri.clone()));
     }
+
     let Some(setup) = &options.setup else { return names };
     let neurons = if options.bare { Vec::new() } else { all };
-    let coldkeys = BTreeSet::from_iter(neurons.iter().map(|one| (&one.coldkey_uri, one.sdk_coldkey)));
+    let coldkeys =
+        BTreeSet::from_iter(neurons.iter().map(|neuron| (&neuron.coldkey_uri, neuron.sdk_coldkey)));
     let owners = BTreeSet::from_iter(setup.subnets.iter().map(|subnet| subnet.owner.as_str()));
+
     for name in setup.participants() {
         let uri = format!("//{name}");
+
+        // The name means the sr25519 key only if that key alone is used, as the coldkey of programs of the SDK.
         let owns = |of_sdk| coldkeys.contains(&(&uri, of_sdk));
         let has_other_role = DEV_ACCOUNTS.contains(&uri.as_str()) || owners.contains(name);
-        names.push((name.to_owned(), spelled(&uri, owns(true) && !owns(false) && !has_other_role)));
+        let is_sdk_key = owns(true) && !owns(false) && !has_other_role;
+
+        names.push((name.to_owned(), spelled(&uri, is_sdk_key)));
         names.push((format!("{name}.hot"), format!("{uri}//hot")));
     }
     names

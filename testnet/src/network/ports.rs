@@ -20,10 +20,10 @@ use std::{
 };
 use taonet_node::ports::check_unanswered;
 
-/// The ports of rule 3.
+/// The range of new ports. It lies below the ports that the kernel assigns to outgoing connections.
 const NEW_PORTS: Range<u16> = 11_000..30_000;
 
-/// The claims of rule 2. They end when this value is dropped, so keep it until the processes have started.
+/// Claimed ports. The claims end when this value is dropped, so keep it until the processes have started.
 #[derive(Debug, Default)]
 pub(crate) struct Ports(Vec<UdpSocket>);
 
@@ -33,6 +33,7 @@ impl Ports {
         if wanted != 0 && self.claim(wanted).is_ok() {
             return Ok(wanted);
         }
+
         for _ in NEW_PORTS {
             let port = next_in_turn()?;
             match self.claim(port) {
@@ -40,22 +41,26 @@ impl Ports {
                 claimed => return claimed.map(|()| port),
             }
         }
+
         let Range { start, end } = NEW_PORTS;
         Err(io::Error::new(io::ErrorKind::AddrInUse, format!("all ports from {start} to {end} are taken")))
     }
 
-    /// Rules 1 and 2.
+    /// Claims a port by binding the UDP port with the same number. Fails if the TCP port is not free.
     fn claim(&mut self, port: u16) -> io::Result<()> {
         let address = (Ipv4Addr::LOCALHOST, port);
         let claim = UdpSocket::bind(address)?;
+
         check_unanswered(address.into())?;
         TcpListener::bind(address)?;
+
         self.0.push(claim);
         Ok(())
     }
 }
 
-/// Rule 3. Each user begins at another port. Where `/tmp` cannot be written, the port is drawn at random.
+/// The next port of the user's counter. Each user begins at another port. Where `/tmp` cannot be written, the port is
+/// drawn at random.
 fn next_in_turn() -> io::Result<u16> {
     let user = rustix::process::getuid().as_raw();
     let ports = NEW_PORTS.len() as u64;

@@ -126,6 +126,7 @@ impl Process {
         self.ending()?.terminating_signal()
     }
 
+    /// How the process has ended, if it is a child of the current process. Does not reap it.
     fn ending(&self) -> Option<WaitIdStatus> {
         let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
         waitid(WaitId::Pid(self.number()?), options).ok()?
@@ -163,14 +164,24 @@ impl Process {
         if !cfg!(target_os = "linux") {
             return None;
         }
-        let all = tree::of(self.pid).unwrap_or_else(all_stats);
-        let group = all.values().find(|one| one.parent == u64::from(self.pid))?.group;
-        all.values().filter(|one| one.group == group).map(|one| (one.state != 'R').then_some(one.ticks)).sum()
+
+        let processes = tree::of(self.pid).unwrap_or_else(all_stats);
+        let group = processes.values().find(|stat| stat.parent == u64::from(self.pid))?.group;
+
+        let mut ticks = 0;
+        for stat in processes.values().filter(|stat| stat.group == group) {
+            if stat.state == 'R' {
+                return None;
+            }
+            ticks += stat.ticks;
+        }
+        Some(ticks)
     }
 
     /// Sends a signal, unless the PID now belongs to another process.
     pub fn signal(&self, signal: Signal) {
         let Some(pid) = self.number() else { return };
+
         #[cfg(target_os = "linux")]
         {
             use rustix::process::{PidfdFlags, pidfd_open, pidfd_send_signal};
@@ -182,6 +193,7 @@ impl Process {
                 return;
             }
         }
+
         if self.is_running() {
             // Ignore an error, because the process may have just ended.
             let _ = kill_process(pid, signal);
@@ -205,6 +217,7 @@ pub fn signal_name(number: i32) -> String {
         (Signal::SEGV, "SIGSEGV"),
         (Signal::TERM, "SIGTERM"),
     ];
+
     let known = names.iter().find(|(signal, _)| signal.as_raw() == number);
     known.map_or_else(|| format!("signal {number}"), |(_, name)| (*name).to_owned())
 }
@@ -225,6 +238,7 @@ impl OwnerLock {
         // and the processes would keep running.
         let file = File::options().write(true).create_new(true).mode(0o600).open(OwnerLock::file(dir))?;
         file.lock()?;
+
         // Without the note, other commands search for the holder of the lock.
         let _ = pid_note::write(&file, std::process::id());
         Ok(OwnerLock { _locked: file })
@@ -250,6 +264,8 @@ pub fn follow_supervisor() {
         // The supervisor has ended and removed its folder.
         std::process::exit(1);
     };
+
+    // The supervisor holds the lock exclusively, so this blocks until it has ended.
     let wait = move || {
         loop {
             match lock.lock_shared() {
@@ -275,25 +291,31 @@ pub fn wait_until(reached: impl Fn() -> bool) -> bool {
     true
 }
 
-/// Stops all processes (rule 5), and returns those that still run.
+/// Stops all processes with SIGTERM, and with SIGKILL after [`STOP_TIMEOUT`]. Returns those that still run.
 pub fn stop_all(processes: &[Process]) -> Vec<Process> {
     for process in processes {
         process.signal(Signal::TERM);
         // A paused process gets the signal when it is resumed.
         process.signal(Signal::CONT);
     }
+
     let started = Instant::now();
     loop {
         let stats = stats(processes.iter().map(|process| process.pid));
         let runs = |process: &Process| stats.get(&process.pid).is_some_and(|stat| process.runs_as(stat));
         let left: Vec<Process> = processes.iter().copied().filter(runs).collect();
+
         if left.is_empty() || started.elapsed() > 2 * STOP_TIMEOUT {
             recent::forget();
             return left;
         }
+
         if started.elapsed() > STOP_TIMEOUT {
-            left.iter().for_each(|process| process.signal(Signal::KILL));
+            for process in &left {
+                process.signal(Signal::KILL);
+            }
         }
+
         // Most processes end within a few milliseconds, so the first pauses are short.
         thread::sleep((started.elapsed() / 8).clamp(Duration::from_millis(1), POLL_INTERVAL));
     }
@@ -302,6 +324,7 @@ pub fn stop_all(processes: &[Process]) -> Vec<Process> {
 /// What the system tells about a process.
 #[derive(Clone, Default)]
 pub(crate) struct Stat {
+    /// The state letter of `ps`: `R` for running, `T` for paused, `Z` for a zombie.
     state: char,
     parent: u64,
     group: u64,
@@ -339,13 +362,16 @@ fn stat(pid: u32) -> Option<Stat> {
     if !cfg!(target_os = "linux") {
         return recent::stat(pid);
     }
+
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
     let number = |index: usize| fields.get(index)?.parse::<u64>().ok();
+
     // The processor time of the process and of its ended children, each in user mode and in the kernel.
     let ticks = (11..15).filter_map(number).sum();
     let parent = number(1)?;
     let group = number(2).unwrap_or(0);
+
     Some(Stat {
         state: fields.first()?.chars().next()?,
         parent,

@@ -1,10 +1,14 @@
-//! The one loop that waits for neurons. It looks at each (`look.rs`), and acts on its state (`state.rs`).
+//! The loop that waits for neurons (miners and validators), at a network's start or before a block.
+//!
+//! Each round collects the facts about every neuron (`look.rs`), derives its state (`state.rs`), and decides whether to
+//! keep waiting for it.
 //!
 //! Rules:
-//! 1. A wait fails when one of its neurons has ended or is dead. Other commands may pause, kill and restart neurons
-//!    meanwhile; nothing waits for one that is paused or killed.
-//! 2. It fails at once if a neuron that it needs is silent, or will sleep beyond the time limit.
-//! 3. It goes on without a neuron that is hindered. A start first gives a permit or a rate limit one epoch to pass.
+//! 1. A wait fails when one of its neurons has crashed. Other commands may pause, kill and restart neurons meanwhile;
+//!    nothing waits for one that is paused or killed.
+//! 2. It fails at once if a neuron that it needs is silent after a traceback, or will sleep beyond the time limit.
+//! 3. It goes on without a neuron that is *hindered*: a link fault or a rule of the chain keeps it from sending. At a
+//!    start, a missing permit or a rate limit first gets one epoch to go away.
 //! 4. The time in which a starting program had to wait for a processor does not count, up to [`MAX_STRETCH`].
 
 pub(crate) mod awaited;
@@ -54,7 +58,7 @@ pub(crate) const EPOCHS_TO_WEIGHTS: u64 = 3;
 /// The last transaction of a program that has exited gets this number of blocks.
 const BLOCKS_AFTER_EXIT: u64 = 2;
 
-/// The pauses between two looks. Most waits are short, so the first pauses are too.
+/// The pauses between two rounds. Most waits are short, so the first pauses are too.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(5);
 const LONGEST_PAUSE: Duration = Duration::from_millis(50);
 
@@ -77,16 +81,16 @@ pub(crate) enum Goal {
     Block { slot: Option<Duration> },
 }
 
-/// A neuron that a wait is about.
+/// A neuron that is still being waited for.
 #[derive(Clone)]
 pub(crate) struct Pending {
     name: String,
     pub(crate) netuid: u16,
     /// After a restart, the nonce of its next transaction at that time.
     nonce: Option<u64>,
-    /// When it was last asked what hinders it.
+    /// When the wait last checked whether it is hindered.
     asked_at: Option<Instant>,
-    /// The number of epochs at the first look.
+    /// The number of epochs of its subnet at the first such check.
     epochs: Option<u64>,
     /// The height at which it was first seen to have finished.
     finished_at: Option<u64>,
@@ -105,12 +109,14 @@ pub(crate) fn time_limit(record: &NetworkRecord, goal: Goal) -> Result<Duration,
     let invalid = |error| ApiError::invalid(format!("{TIMEOUT_VARIABLE}: {error}"), "Example: 5min");
     let chosen = env::var(TIMEOUT_VARIABLE).ok().map(|text| values::millis(&text, None)).transpose();
     let limit = chosen.map_err(invalid)?.map_or(TIMEOUT, Duration::from_millis);
-    let programs = record.neurons.iter().filter(|one| one.program.is_some() && !one.is_idle()).count();
+
+    let programs =
+        record.neurons.iter().filter(|neuron| neuron.program.is_some() && !neuron.is_idle()).count();
     let groups = if matches!(goal, Goal::Block { .. }) { 1 } else { programs.div_ceil(PROGRAMS_PER_TIMEOUT) };
     Ok(limit.saturating_mul(u32::try_from(groups).unwrap_or(u32::MAX).max(1)))
 }
 
-/// One wait.
+/// The settings and the progress of one wait.
 struct Wait<'c> {
     client: &'c Client,
     goal: Goal,
@@ -119,62 +125,74 @@ struct Wait<'c> {
     slot_ms: u64,
     /// A sentence for each neuron that the wait has gone on without.
     left_out: Vec<String>,
-    /// Whom the last look has found lacking, and what.
+    /// A status line on the first neuron that the current round is waiting for, and what it has yet to send.
     lacking: Option<String>,
 }
 
-/// Waits until these neurons have reached the goal. After each look, `look_done` gets those that have not, and a
-/// sentence on the first that lacks something. Returns a sentence for each neuron that it had to leave out.
+/// Waits until these neurons have reached the goal. After each round, `round_done` gets those that have not, and a
+/// status line on the first of them. Returns a sentence for each neuron that the wait had to go on without.
 pub(crate) async fn until(
     client: &Client,
     record: &mut NetworkRecord,
     goal: Goal,
     mut pending: Vec<Pending>,
-    mut look_done: impl FnMut(&[Pending], Option<&str>),
+    mut round_done: impl FnMut(&[Pending], Option<&str>),
 ) -> Result<Vec<String>, Diagnosis> {
     let began = Instant::now();
     let limit = time_limit(record, goal)?;
     let slot_ms = record.slot_ms;
     let mut wait = Wait { client, goal, began, limit, slot_ms, left_out: Vec::new(), lacking: None };
-    let names = Vec::from_iter(pending.iter().map(|one| one.name.clone()));
-    let counts = |one: &NeuronRecord| names.contains(&one.name) && !one.is_killed();
+    let names = Vec::from_iter(pending.iter().map(|entry| entry.name.clone()));
+    let counts = |neuron: &NeuronRecord| names.contains(&neuron.name) && !neuron.is_killed();
+
     loop {
-        let looking = Instant::now();
+        let round_began = Instant::now();
         let mut look = Look::new(client);
         let mut late = Vec::new();
-        for mut one in pending {
-            if let Some(neuron) = record.neurons.iter().find(|neuron| neuron.name == one.name)
-                && wait.goes_on(&mut look, neuron, &mut one).await?
+        for mut entry in pending {
+            if let Some(neuron) = record.neurons.iter().find(|neuron| neuron.name == entry.name)
+                && wait.must_keep_waiting(&mut look, neuron, &mut entry).await?
             {
-                late.push(one);
+                late.push(entry);
             }
         }
-        first_crash(record, counts).map_or(Ok(()), Err)?;
-        look_done(&late, wait.lacking.take().as_deref());
+
+        if let Some(crash) = first_crash(record, counts) {
+            return Err(crash);
+        }
+
+        round_done(&late, wait.lacking.take().as_deref());
         if late.is_empty() {
             return Ok(wait.left_out);
         }
         pending = late;
-        // A look at hundreds of neurons must leave them time to work.
-        sleep((began.elapsed() / 8).clamp(SHORTEST_PAUSE, LONGEST_PAUSE).max(looking.elapsed())).await;
+
+        // Pause at least as long as the round took, so that checking hundreds of neurons leaves them time to work.
+        sleep((began.elapsed() / 8).clamp(SHORTEST_PAUSE, LONGEST_PAUSE).max(round_began.elapsed())).await;
     }
 }
 
 impl Wait<'_> {
-    /// Whether the wait goes on for this neuron.
-    async fn goes_on(
+    /// Whether to keep waiting for this neuron. Fails if it cannot reach the goal any more.
+    async fn must_keep_waiting(
         &mut self,
         look: &mut Look<'_>,
         neuron: &NeuronRecord,
-        one: &mut Pending,
+        entry: &mut Pending,
     ) -> Result<bool, Diagnosis> {
         let is_block = matches!(self.goal, Goal::Block { .. });
-        if neuron.is_killed() || is_block && neuron.role != VALIDATOR && neuron.program.is_none() {
+
+        // No block waits for a built-in miner.
+        if neuron.is_killed() || (is_block && neuron.role != VALIDATOR && neuron.program.is_none()) {
             return Ok(false);
         }
-        let mut facts = look.at(neuron, one.nonce).await.map_err(request_failure)?;
+
+        let mut facts = look.at(neuron, entry.nonce).await.map_err(request_failure)?;
         let is_starting = facts.lack() == Some(Lack::FirstWork);
         let is_finished = facts.life == Life::Finished;
+
+        // `is_needed`: the goal requires something that the neuron has yet to send. `has_slot`: it is a validator
+        // that may use the rest of the slot to send something, although nothing requires that.
         let (is_needed, has_slot) = match self.goal {
             Goal::Start => (is_starting, false),
             Goal::Miners => (is_starting && !facts.is_validator && !facts.may_rest(), false),
@@ -183,56 +201,71 @@ impl Wait<'_> {
                 (facts.holds_block(slot.is_none()), may_send && Some(self.began.elapsed()) < slot)
             }
         };
+
+        // These two facts cost further requests, so they are collected only when they matter.
         if (is_needed || has_slot) && (is_block || is_finished) {
             facts.has_pending = has_submitted(self.client, neuron).await.map_err(request_failure)?;
         }
         if is_needed && !facts.has_pending {
-            facts.is_hindered = self.is_hindered(look, neuron, one, &facts).await.map_err(request_failure)?;
+            facts.is_hindered =
+                self.is_hindered(look, neuron, entry, &facts).await.map_err(request_failure)?;
         }
+
         let height = facts.chain.map_or(0, |chain| chain.height);
         match facts.state() {
             State::Excused | State::Hindered => Ok(false),
+            // Its transaction is in the mempool, and only needs the block.
             State::Sending if is_block => Ok(false),
-            State::Finished if !is_needed || one.nonce.is_some() => Ok(false),
+            State::Finished if !is_needed || entry.nonce.is_some() => Ok(false),
             _ if !is_needed => Ok(has_slot),
+            // A finished program will send nothing more, but its last transaction gets a few blocks.
             State::Finished
-                if is_block || height > *one.finished_at.get_or_insert(height) + BLOCKS_AFTER_EXIT =>
+                if is_block || height > *entry.finished_at.get_or_insert(height) + BLOCKS_AFTER_EXIT =>
             {
                 Err(of_lack(neuron, format!("its program has ended with code 0, but has {}", lack(neuron))))
             }
-            // The next look finds the crash, or the new process of a restart.
+            // The check for crashes reports it, or the next round finds the new process of a restart.
             State::Ended | State::Dead => Ok(true),
             _ => self.has_time(neuron, &facts),
         }
     }
 
-    /// Rule 3.
+    /// Whether a link fault or a rule of the chain keeps the neuron from sending. If so, notes a warning.
     async fn is_hindered(
         &mut self,
         look: &Look<'_>,
         neuron: &NeuronRecord,
-        one: &mut Pending,
+        entry: &mut Pending,
         facts: &Facts,
     ) -> Result<bool, ApiError> {
         let is_block = matches!(self.goal, Goal::Block { .. });
-        let has_had_epoch = look.epochs(neuron) > *one.epochs.get_or_insert(look.epochs(neuron));
+        let has_had_epoch = look.epochs(neuron) > *entry.epochs.get_or_insert(look.epochs(neuron));
+
         // A program that is about to exit, or to open its wallet, gets a moment for that.
-        let asked_at = one.asked_at.or((!is_block).then_some(self.began));
+        let asked_at = entry.asked_at.or((!is_block).then_some(self.began));
         if asked_at.is_some_and(|at| at.elapsed() < HINDRANCE_INTERVAL) {
             return Ok(false);
         }
-        one.asked_at = Some(Instant::now());
-        let hindrance =
-            Hindrance::of(self.client, neuron, facts).await?.filter(|hindrance| match hindrance {
-                Hindrance::Refusal(refusal) => is_block || has_had_epoch || !forbidden::may_pass(refusal),
-                Hindrance::Fault => true,
-            });
-        self.left_out.extend(hindrance.as_ref().map(|hindrance| hindrance.warning(neuron)));
-        Ok(hindrance.is_some())
+
+        entry.asked_at = Some(Instant::now());
+        let Some(hindrance) = Hindrance::of(self.client, neuron, facts).await? else { return Ok(false) };
+
+        // At a start, a missing permit or a rate limit first gets one epoch to go away.
+        if let Hindrance::Refusal(refusal) = &hindrance
+            && !is_block
+            && !has_had_epoch
+            && forbidden::may_pass(refusal)
+        {
+            return Ok(false);
+        }
+
+        self.left_out.push(hindrance.warning(neuron));
+        Ok(true)
     }
 
-    /// Rules 2 and 4. Returns `false` if the time has run out for a neuron that need not send.
+    /// Whether the neuron still has time to send what it lacks. If not, this fails, unless the neuron need not send.
     fn has_time(&mut self, neuron: &NeuronRecord, facts: &Facts) -> Result<bool, Diagnosis> {
+        // A start also allows for the blocks that the neuron needs.
         let tempo = facts.chain.map_or(0, |chain| chain.tempo);
         let (blocks, lack) = match (self.goal, facts.is_validator) {
             (Goal::Block { .. }, true) => (0, "set no weights for the next epoch"),
@@ -241,15 +274,20 @@ impl Wait<'_> {
             (_, false) => (BLOCKS_TO_SERVE, lack(neuron)),
         };
         self.lacking.get_or_insert_with(|| format!(" waiting for {}, which has {lack}", neuron.name));
+
         let limit = self.limit.saturating_add(Duration::from_millis(blocks.saturating_mul(self.slot_ms)));
-        let stretched = || {
-            let process = neuron.process.filter(|_| facts.state() == State::Starting)?;
-            Some(
-                limit.saturating_add(process.time_without_processor()).min(limit.saturating_mul(MAX_STRETCH)),
-            )
-        };
         let used = self.began.elapsed();
-        let left = limit.checked_sub(used).or_else(|| stretched()?.checked_sub(used));
+        let mut left = limit.checked_sub(used);
+
+        // On a busy computer, the time in which a starting program had to wait for a processor does not count.
+        if left.is_none()
+            && facts.state() == State::Starting
+            && let Some(process) = neuron.process
+        {
+            let stretched = limit.saturating_add(process.time_without_processor());
+            left = stretched.min(limit.saturating_mul(MAX_STRETCH)).checked_sub(used);
+        }
+
         match left {
             Some(left) if !is_lost(neuron, facts, left) => Ok(true),
             None if facts.may_rest() => Ok(false),
@@ -258,7 +296,7 @@ impl Wait<'_> {
     }
 }
 
-/// Rule 2, for a wait with this much time left.
+/// Whether waiting is pointless: the neuron is silent after a traceback, or will sleep longer than the time `left`.
 pub(crate) fn is_lost(neuron: &NeuronRecord, facts: &Facts, left: Duration) -> bool {
     match facts.trouble {
         Some(Kind::Waits) => trouble::of(neuron).is_some_and(|trouble| trouble.sleeps_beyond(left)),
@@ -291,7 +329,9 @@ fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> Diagno
         format!(" after {limit:?} ({TIMEOUT_VARIABLE}=5min raises this limit, or timeout= in Python)")
     };
     let mut diagnosis = of_lack(neuron, format!("it has {lack}{}", limit.map(after).unwrap_or_default()));
-    let first = match trouble::of(neuron).map(|one| one.kind) {
+
+    // Put the likeliest explanation in front of the general advice.
+    let first = match trouble::of(neuron).map(|trouble| trouble.kind) {
         _ if !diagnosis.blames_program => return diagnosis,
         Some(Kind::Ended | Kind::Unsure) => return diagnosis,
         Some(Kind::Silent) => "if it only waits to try again, let it print a line after the traceback",

@@ -20,6 +20,7 @@ pub(crate) fn wrapped(line: &str, width: usize, indent: usize) -> Vec<String> {
     for word in line.split(' ') {
         match parts.last_mut() {
             Some(part) if part.chars().chain(word.chars()).count() + 1 < width => part.extend([" ", word]),
+            // Drop spaces at a line break.
             Some(_) if word.is_empty() => {}
             Some(_) => parts.push(format!("{:indent$}{word}", "")),
             None => parts.push(word.to_owned()),
@@ -43,18 +44,23 @@ pub(crate) fn rewrapped(text: &str, width: usize, indent: usize) -> Vec<String> 
     let indent_of = |line: &str| line.len() - line.trim_start_matches(' ').len();
     let mut paragraphs = Vec::<String>::new();
     let mut last = "";
+
     for line in text.lines() {
         // A number and its unit stay together, so two words count.
         let start: usize = line.split_whitespace().take(2).map(|word| word.chars().count() + 1).sum();
         let is_aligned = indent_of(line) == if indent_of(last) == 0 { 0 } else { indent };
-        let goes_on = width <= WIDTH && is_aligned && start > 0 && last.chars().count() + start > WIDTH;
+        let continues_last =
+            width <= WIDTH && is_aligned && start > 0 && last.chars().count() + start > WIDTH;
+
         match paragraphs.last_mut() {
-            Some(paragraph) if goes_on => paragraph.extend([" ", line.trim_start()]),
+            Some(paragraph) if continues_last => paragraph.extend([" ", line.trim_start()]),
             _ => paragraphs.push(line.to_owned()),
         }
         last = line;
     }
-    let wrap = |one: &String| wrapped(one, width, if indent_of(one) == 0 { 0 } else { indent });
+
+    let wrap =
+        |paragraph: &String| wrapped(paragraph, width, if indent_of(paragraph) == 0 { 0 } else { indent });
     paragraphs.iter().flat_map(wrap).collect()
 }
 

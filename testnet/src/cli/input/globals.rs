@@ -17,7 +17,7 @@ use crate::{
 use clap::{ArgMatches, parser::ValueSource};
 use taonet_node::cli::Global;
 
-/// The commands of rule 1. They take the credentials of the nodes from the network's folder.
+/// The commands that work on a whole network of this computer. They take the nodes' credentials from its folder.
 const OF_A_NETWORK: &str = "down status page top net kill pause resume restart logs accounts save dev";
 
 /// Those of them that say when a node is slow to answer. The others keep a screen up to date, or ask no node.
@@ -27,48 +27,91 @@ const WITH_ONE_RESULT: &str = "status net kill pause resume restart save dev";
 const OF_NONE: &str =
     "fork compare ls init playground lab sim scenario conformance export localnet shim join node";
 
-/// Applies the rules to the command that was typed.
+/// Returns the global options as the typed command should see them. Warns of options that have no effect on it.
 pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global, CliError> {
-    let mut global = global.clone();
     let name = matches.subcommand_name().unwrap_or_default();
-    let is_typed = |option: &str| matches.value_source(option) == Some(ValueSource::CommandLine);
-    let is_in = |list: &str| list.split(' ').any(|one| one == name);
+
+    for option in unused_options(matches, name) {
+        if is_typed(matches, option) {
+            Output::from(global).warn(format!("--{option} has no effect on `taonet {name}`"));
+        }
+    }
+    asking::announce_waits(is_in(WITH_ONE_RESULT, name) && !global.quiet);
+
+    match node_address(matches, global, name) {
+        Some(address) if is_in(OF_A_NETWORK, name) => {
+            select_by_address(matches, global.clone(), name, address)
+        }
+        _ => Ok(global.clone()),
+    }
+}
+
+/// Whether an option was given on the command line, rather than by an environment variable.
+fn is_typed(matches: &ArgMatches, option: &str) -> bool {
+    matches.value_source(option) == Some(ValueSource::CommandLine)
+}
+
+fn is_in(commands: &str, name: &str) -> bool {
+    commands.split(' ').any(|command| command == name)
+}
+
+/// The global options that have no effect on the command `name`.
+fn unused_options(matches: &ArgMatches, name: &str) -> &'static [&'static str] {
     let has = |option| matches.subcommand().is_some_and(|(_, own)| own.contains_id(option));
-    let unused: &[&str] = match name {
+
+    match name {
         "status" => &[],
         "up" if has("listen") => &["rpc", "token", "ca"],
         "start" => &["network", "rpc"],
         "up" => &["rpc", "token", "ca", "insecure"],
         "node" | "localnet" => &["network", "rpc", "token", "ca"],
-        _ if is_in(OF_NONE) => &["network", "rpc", "token", "ca", "insecure"],
-        _ if is_in(OF_A_NETWORK) => &["token", "ca", "insecure"],
+        _ if is_in(OF_NONE, name) => &["network", "rpc", "token", "ca", "insecure"],
+        _ if is_in(OF_A_NETWORK, name) => &["token", "ca", "insecure"],
         _ => &[],
-    };
-    for option in unused.iter().filter(|option| is_typed(option)) {
-        Output::from(&global).warn(format!("--{option} has no effect on `taonet {name}`"));
     }
-    asking::announce_waits(is_in(WITH_ONE_RESULT) && !global.quiet);
+}
 
-    let action = matches.subcommand().and_then(|(_, own)| own.subcommand_name());
-    let by_network = global.network.clone().filter(|network| network.contains(':'));
+/// The address of a node, if the user has given one with `--rpc` or in place of a network's name.
+fn node_address(matches: &ArgMatches, global: &Global, name: &str) -> Option<String> {
+    // An address from the environment is only a default. It counts if there is no other network to work on.
     let has_no_other = || name != "down" && global.network.is_none() && Home::find().records().is_empty();
-    let by_rpc = global.rpc.first().filter(|_| is_typed("rpc") || has_no_other()).cloned();
-    let (Some(address), true) = (by_rpc.or(by_network), is_in(OF_A_NETWORK)) else { return Ok(global) };
+    if let Some(address) = global.rpc.first()
+        && (is_typed(matches, "rpc") || has_no_other())
+    {
+        return Some(address.clone());
+    }
+
+    global.network.clone().filter(|network| network.contains(':'))
+}
+
+/// Selects the network of this computer that has a node at `address`.
+fn select_by_address(
+    matches: &ArgMatches,
+    mut global: Global,
+    name: &str,
+    address: String,
+) -> Result<Global, CliError> {
     let Some(record) = lookup::record(&Global { rpc: vec![address.clone()], ..Global::default() }) else {
+        // Only these two commands can work with a node of another computer.
+        let action = matches.subcommand().and_then(|(_, own)| own.subcommand_name());
         if name == "status" || action == Some("recover") {
             let rpc = if global.rpc.contains(&address) { global.rpc } else { vec![address] };
             return Ok(Global { rpc, network: None, ..global });
         }
+
         let message =
             format!("`taonet {name}` works on a network of this computer, and none has the node {address}");
         let remedy = "Name one from `taonet ls` with --network. `taonet status` and `taonet query status` work with \
                       any node.";
         return Err(CliError::usage(message, remedy));
     };
-    let named = global.network.as_ref().filter(|network| is_typed("network") && !network.contains(':'));
+
+    let named =
+        global.network.as_ref().filter(|network| is_typed(matches, "network") && !network.contains(':'));
     if named.is_some_and(|named| !record.id.starts_with(named.as_str())) {
         return Err(CliError::usage("--network and --rpc name two networks", "Leave out one of them."));
     }
+
     global.network = Some(record.id);
     Ok(global)
 }

@@ -56,6 +56,7 @@ pub(crate) fn list() -> Result<(Vec<NamedKey>, Vec<ApiError>), ApiError> {
         Err(error) => return Err(system(folder().display(), &error)),
     };
     files.sort();
+
     let mut keys = Vec::new();
     let mut unreadable = Vec::new();
     for file in &files {
@@ -66,6 +67,7 @@ pub(crate) fn list() -> Result<(Vec<NamedKey>, Vec<ApiError>), ApiError> {
             }
         }
     }
+
     let development = |uri| Some(NamedKey::new(uri, Keypair::from_uri(uri).ok()?.account(), None));
     keys.extend(DEV_ACCOUNTS.into_iter().filter_map(development));
     Ok((keys, unreadable))
@@ -75,6 +77,7 @@ pub(crate) fn bad_file(error: taonet_node::Error) -> ApiError {
     ApiError::new(Code::InvalidArgument, "BadKeyFile", &error, &error.remedy())
 }
 
+/// Whether a text can be the name of a key: up to 64 letters, digits, dashes and underscores.
 pub(crate) fn is_name(text: &str) -> bool {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-' || byte == b'_';
     !text.is_empty() && text.len() <= 64 && text.bytes().all(plain)

@@ -1,4 +1,4 @@
-//! Which of several networks a command means, if it names none.
+//! Chooses among several networks for a command that names none.
 //!
 //! Rules:
 //! 1. It means the network that `taonet up` has started last in the same working folder. So a network that the user has
@@ -10,7 +10,7 @@ use crate::{cli::output::remark, network::record::NetworkRecord};
 use std::{env, fs, io};
 use taonet_node::files;
 
-/// This file of a network has the folder in which it was the last to start.
+/// A file in a network's folder. It holds the working folder in which this network was the last to be started.
 const FILE: &str = "started-last-in";
 
 fn working_folder() -> Option<String> {
@@ -29,7 +29,11 @@ pub(crate) fn remember(started: &NetworkRecord, all: &[NetworkRecord]) -> io::Re
             _ => {}
         }
     }
-    let Some(folder) = working_folder().filter(|_| !started.is_kept()) else { return Ok(false) };
+
+    if started.is_kept() {
+        return Ok(false);
+    }
+    let Some(folder) = working_folder() else { return Ok(false) };
     files::replace(&started.dir.join(FILE), folder.as_bytes()).map(|()| true)
 }
 
@@ -37,6 +41,7 @@ pub(crate) fn remember(started: &NetworkRecord, all: &[NetworkRecord]) -> io::Re
 pub(super) fn among(mut all: Vec<NetworkRecord>) -> Option<NetworkRecord> {
     all.retain(|record| is_last_here(record) && !record.is_kept());
     let [last] = <[NetworkRecord; 1]>::try_from(all).ok()?;
+
     remark(&format!("using {}, the last network that was started in this folder", last.id));
     Some(last)
 }

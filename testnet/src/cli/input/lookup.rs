@@ -51,17 +51,26 @@ fn find_by(
     choose: fn(Vec<NetworkRecord>, &str) -> Result<NetworkRecord, Vec<String>>,
 ) -> Result<NetworkRecord, ApiError> {
     let home = Home::find();
-    let last = |fitting| name.is_none().then(|| last_started::among(home.records())).flatten().ok_or(fitting);
-    choose(home.records(), name.unwrap_or_default()).or_else(last).map_err(|fitting: Vec<String>| {
-        if fitting.is_empty() {
-            let what = name.map_or("no network".to_owned(), |name| format!("no network `{name}`"));
-            let sentence = format!("{what} in {}", home.path().display());
-            return ApiError::new(Code::NotFound, "NetworkDown", sentence, START);
-        }
-        let sentence = format!("several networks match: {}", fitting.join(", "));
-        let remedy = "Name one with --network NAME. `taonet down NAME` removes one that you do not need.";
-        ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, remedy)
-    })
+    let matching = match choose(home.records(), name.unwrap_or_default()) {
+        Ok(record) => return Ok(record),
+        Err(matching) => matching,
+    };
+
+    if name.is_none()
+        && let Some(record) = last_started::among(home.records())
+    {
+        return Ok(record);
+    }
+
+    if matching.is_empty() {
+        let what = name.map_or("no network".to_owned(), |name| format!("no network `{name}`"));
+        let sentence = format!("{what} in {}", home.path().display());
+        return Err(ApiError::new(Code::NotFound, "NetworkDown", sentence, START));
+    }
+
+    let sentence = format!("several networks match: {}", matching.join(", "));
+    let remedy = "Name one with --network NAME. `taonet down NAME` removes one that you do not need.";
+    Err(ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, remedy))
 }
 
 /// Like [`only`], but prefers running networks to stopped networks. An id that equals `name` always wins.
@@ -78,6 +87,7 @@ fn only(mut records: Vec<NetworkRecord>, name: &str) -> Result<NetworkRecord, Ve
     if let Some(exact) = records.iter().position(|record| record.id == name) {
         return Ok(records.swap_remove(exact));
     }
+
     records.retain(|record| record.id.starts_with(name));
     match records.len() {
         1 => Ok(records.remove(0)),
@@ -91,6 +101,7 @@ pub(crate) fn address(global: &Global) -> Result<String, ApiError> {
     if let Some(first) = global.rpc.first() {
         return Ok(global.rpc.iter().find(|rpc| accepts_connections(rpc)).unwrap_or(first).clone());
     }
+
     match &global.network {
         Some(address) if address.contains(':') => Ok(address.clone()),
         name => address_in(&find(name.as_deref())?),
@@ -104,6 +115,7 @@ fn address_in(record: &NetworkRecord) -> Result<String, ApiError> {
     if let Some(node) = others.find(|node| accepts_connections(&node.rpc)) {
         return Ok(node.rpc.clone());
     }
+
     let (name, state, hint) = if record.nodes.iter().any(|node| is_paused(&node)) {
         ("NetworkPaused", "paused", "Resume it with `taonet net resume all`.".to_owned())
     } else {
@@ -122,9 +134,11 @@ fn accepts_connections(address: &str) -> bool {
 pub(crate) fn record(global: &Global) -> Option<NetworkRecord> {
     let address = global.rpc.first().or(global.network.as_ref().filter(|name| name.contains(':')));
     let Some(address) = address else { return find(global.network.as_deref()).ok() };
+
     let socket = |url: &str| url.trim_end_matches('/').rsplit('/').next().map(str::to_owned);
     let has_node =
         |record: &NetworkRecord| record.nodes.iter().any(|node| socket(&node.rpc) == socket(address));
+
     // A neuron's program has addresses of its own.
     let has_link = |record: &NetworkRecord| {
         let mut links = record.neurons.iter().filter_map(OwnLink::of);
@@ -132,10 +146,12 @@ pub(crate) fn record(global: &Global) -> Option<NetworkRecord> {
             record.nodes.iter().filter_map(|node| own.rpc(node)).any(|rpc| socket(&rpc) == socket(address))
         })
     };
+
+    // A stopped network may have had the same port, so prefer a running one.
     Home::find()
         .records()
         .into_iter()
-        .filter(|one| has_node(one) || has_link(one))
+        .filter(|record| has_node(record) || has_link(record))
         .max_by_key(NetworkRecord::is_running)
 }
 
@@ -162,22 +178,31 @@ impl Source {
     fn of_file(file: &Path) -> Result<Source, CliError> {
         let name = file.display().to_string();
         let text = read_text(file, files::MAX_FILE_BYTES)?;
+
         // Notes on a genesis would mislead, and hide the error that says what kind of file it is.
         if text.lines().take_while(|line| !line.contains('[')).any(|line| line.starts_with("sudo =")) {
             return Ok(Source::new(&name, &text));
         }
+
         let text = super::old_forms::file(&name, &text);
+
         // A pipe has no folder of its own.
         let is_in_folder = |folder: &&Path| *folder != Path::new("") && file.is_file();
         let folder = file.parent().filter(is_in_folder).unwrap_or(Path::new("."));
+
         super::spellings::remark_on_file(&name, &text, false);
-        lints::remarks(&text).iter().for_each(|slip| remark(&format!("{name}: {slip}")));
+        for slip in lints::remarks(&text) {
+            remark(&format!("{name}: {slip}"));
+        }
+
         Ok(Source { text: questions::included(&name, &text, folder)?, name, folder: folder.into() })
     }
 
+    /// Reads a scenario or a network file. If a scenario names a network file, merges that file into its text.
     pub(crate) fn read(file: &Path) -> Result<Source, CliError> {
         let source = Source::of_file(file)?;
         let Some(named) = named_setup(&source.text) else { return Ok(source) };
+
         let network = Source::of_file(&source.folder.join(named))?;
         let tables = network_tables(&network.text).map_err(|error| network.invalid(&error))?;
         let text = with_network(&source.text, &tables).map_err(|error| source.invalid(&error))?;
@@ -188,7 +213,9 @@ impl Source {
     pub(crate) fn setup(&self) -> Result<NetworkSpec, CliError> {
         let setup = read_setup(&self.text).map_err(|error| self.invalid(&error))?;
         lints::check_folders(&self.text).map_err(|clash| self.invalid(&clash))?;
-        lints::clashes(&self.text).iter().for_each(|clash| remark(&format!("{}: {clash}", self.name)));
+        for clash in lints::clashes(&self.text) {
+            remark(&format!("{}: {clash}", self.name));
+        }
         Ok(setup)
     }
 }

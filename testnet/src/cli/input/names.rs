@@ -70,8 +70,10 @@ struct Shared {
     known: Mutex<Known>,
     /// Whether the name of a subnet was parsed before the network was known.
     unresolved: AtomicBool,
-    /// The error for the first untrusted name that the command has used (rule 5).
+    /// The error for the first untrusted name that the command has used. It is raised only if the command signs on a
+    /// network that is not a development network.
     untrusted: OnceLock<ApiError>,
+    /// Whether the command changes nothing.
     only_reads: AtomicBool,
     /// The account whose seed was last used as a key.
     signer: Mutex<Option<AccountId>>,
@@ -109,19 +111,26 @@ impl Names {
         self.0.untrusted.get_or_init(|| ApiError::invalid(sentence, remedy));
     }
 
-    /// Fails if the command has used an untrusted name (rule 5), unless `status` comes from a development network.
+    /// Fails if the command has used an untrusted name, unless `status` comes from a development network.
     pub(crate) fn require_trusted(&self, status: &Status) -> Result<(), ApiError> {
-        if status.dev { Ok(()) } else { self.0.untrusted.get().cloned().map_or(Ok(()), Err) }
+        match self.0.untrusted.get() {
+            Some(error) if !status.dev => Err(error.clone()),
+            _ => Ok(()),
+        }
     }
 
     /// Adds the plain URIs of this command line to the network's names, so that later commands can show them as names.
     pub(crate) fn remember(&self) {
         let mut typed = known::typed_uris(&self.0.words);
+        // Store a URI only if it is the name under which its account is shown, and the network does not have it
+        // yet.
         typed.retain(|(name, _)| {
-            let is_shown =
-                |one: Name| one.uri.is_some() && self.search(|first| first.key == one.key) == Some(one);
+            let is_shown = |entry: Name| {
+                entry.uri.is_some() && self.search(|first| first.key == entry.key) == Some(entry)
+            };
             self.find(name).is_some_and(is_shown) && !self.known().in_use.contains(name)
         });
+
         if !typed.is_empty()
             && let Some(record) = record(self.global())
         {
@@ -135,14 +144,16 @@ impl Names {
         known::table(self.global(), &self.0.words)
     }
 
-    /// Finds the first account that `is_wanted` accepts. If there is none, reads the names again (rule 4).
+    /// Finds the first account that `is_wanted` accepts. If there is none, reloads the names, at most once a second.
     fn search(&self, is_wanted: impl Fn(&Name) -> bool) -> Option<Name> {
         let global = self.0.global.get()?;
         let mut known = self.known();
+
         let found = known.find(&is_wanted);
         if found.is_some() || known.read_at.is_some_and(|at| at.elapsed().as_secs() == 0) {
             return found;
         }
+
         known.read(global, &self.0.words);
         known.find(is_wanted)
     }
@@ -161,7 +172,7 @@ impl Names {
     /// Finds an account by its name. A known URI may be written without its slashes.
     fn find(&self, name: &str) -> Option<Name> {
         let uri = development_uri(name).map_or_else(|| format!("//{name}"), str::to_owned);
-        self.search(|one| one.name == name).or_else(|| self.search(|one| one.name == uri))
+        self.search(|entry| entry.name == name).or_else(|| self.search(|entry| entry.name == uri))
     }
 
     /// The account that has this name, if any.
@@ -175,14 +186,21 @@ impl Names {
             uri.strip_prefix(config::OF_SDK).unwrap_or(uri).strip_prefix("//")?.split('/').next()
         }
         let Some(own) = root(uri) else { return };
-        // The first of the spellings is the one that the network had before this command.
+
+        // If the user has typed this URI, find the first known one that differs at most in case. The network's own
+        // names come first, so that is the spelling from before this command.
         let of_network = || {
-            self.0.words.iter().find(|word| word.contains(uri.trim_start_matches(config::OF_SDK)))?;
+            let path = uri.trim_start_matches(config::OF_SDK);
+            if !self.0.words.iter().any(|word| word.contains(path)) {
+                return None;
+            }
+
             let is_alike = |root: &str| root.eq_ignore_ascii_case(own);
             let first =
-                self.search(|one| root(one.uri.as_ref().unwrap_or(&one.name)).is_some_and(is_alike))?;
+                self.search(|entry| root(entry.uri.as_ref().unwrap_or(&entry.name)).is_some_and(is_alike))?;
             first.uri.or(Some(first.name))
         };
+
         let known = development_uri(own).map(str::to_owned).or_else(of_network);
         if let Some(known) = known.as_deref().and_then(root).filter(|known| *known != own) {
             remark(&format!("//{own} is not //{known}: in a URI, another case gives another key"));
@@ -191,7 +209,7 @@ impl Names {
 
     pub(crate) fn of_account(&self, account: &AccountId) -> Option<String> {
         let key = hex::encode(account.0);
-        self.search(|one| one.key == key).map(|one| one.name)
+        self.search(|entry| entry.key == key).map(|entry| entry.name)
     }
 
     /// The name of an address, if it has one.
@@ -234,17 +252,21 @@ impl Names {
     }
 
     fn read_key(&self, text: &str) -> Result<SigningKey, ApiError> {
+        // A name leads to a URI or to a key file.
         if !is_secret(text) {
             let place = self.locate(text)?;
             let of_file = || config::load_signing_key(Path::new(&place)).map_err(keys::bad_file);
             return if is_secret(&place) { self.read_key(&place) } else { of_file() };
         }
+
         let key = config::parse_secret(text).map_err(|error| {
             let sentence = format!("invalid key {}: {error}", quoted(text));
             ApiError::invalid(sentence, "Use a URI such as //Alice, 64 hex digits, or a mnemonic.")
         })?;
         self.check_case(text.trim());
-        config::hex_bytes(text.trim()).map_or(Ok(()), |seed| self.check_seed(seed))?;
+        if let Some(seed) = config::hex_bytes(text.trim()) {
+            self.check_seed(seed)?;
+        }
         Ok(key)
     }
 
@@ -254,6 +276,8 @@ impl Names {
             let hint = "Look for a comma too many in a list, or for a variable that is not set.";
             return Err(ApiError::new(Code::NotFound, "UnknownKey", "a key or an account is empty", hint));
         }
+
+        // The user's own keys come first, then files, and then the development keys that have names.
         let own = keys::folder().join(text);
         if keys::is_name(text) && own.exists() {
             return Ok(own.display().to_string());
@@ -261,9 +285,11 @@ impl Names {
         if Path::new(text).exists() && !Path::new(text).is_dir() {
             return Ok(text.to_owned());
         }
+
         let named = self.find(text).and_then(|named| named.uri).filter(|uri| names::is_development(uri));
         let place = named.or_else(|| development_uri(text).map(str::to_owned));
         let place = place.ok_or_else(|| self.unknown_key(text))?;
+
         let reason = format!("`{text}` is a development key, whose secret is public");
         self.distrust(&reason, "Use an address, or one of your own keys in `taonet wallet list`.");
         Ok(place)
@@ -278,6 +304,7 @@ impl Names {
             }
             None => String::new(),
         };
+
         let hint =
             "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
         ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {shown}"), &(tip + hint))
@@ -287,16 +314,19 @@ impl Names {
     pub(crate) fn account(&self, text: &str) -> Result<AccountId, ApiError> {
         let text = text.trim();
         self.check_both(text);
+
         // This is how `with_address` prints an account.
         let printed = text.strip_suffix(')').and_then(|text| text.rsplit_once(" (")?.1.parse().ok());
         if let Some(account) = printed.map(Ok).or_else(|| self.of_digits(text)) {
             return account;
         }
+
         if text.len() == 42 && text.starts_with("0x") {
             let invalid =
                 || ApiError::invalid(format!("invalid Ethereum address {}", quoted(text)), "Copy it again.");
             return Address::from_hex(text).map(|address| address.account()).ok_or_else(invalid);
         }
+
         match text.parse() {
             Ok(account) => Ok(account),
             // A text of this length is a misspelled address, not a name.
@@ -343,9 +373,10 @@ impl Names {
         if let Ok(uid) = text.parse() {
             return Ok(uid);
         }
+
         let hotkey = self.account(text)?;
         let subnets = client.hotkey(&hotkey, Some(netuid)).await?.subnets;
-        let uid = subnets.first().and_then(|one| u16::try_from(one.uid?).ok());
+        let uid = subnets.first().and_then(|entry| u16::try_from(entry.uid?).ok());
         uid.ok_or_else(|| self.no_uid(&self.show(&hotkey), netuid))
     }
 
@@ -375,6 +406,7 @@ impl Names {
                 slots.iter().filter_map(|slot| u16::try_from(slot.netuid).ok()).find(|netuid| *netuid > 0);
             return Ok((netuid.or(first), hotkey));
         };
+
         let netuid = self.netuid(netuid);
         let neurons = client.metagraph(netuid).await?.neurons;
         let neuron = neurons.get(usize::from(uid)).ok_or_else(|| {
@@ -391,19 +423,26 @@ impl Names {
         if role.rpc.is_empty() {
             role.rpc = vec![lookup::address(global)?];
         }
+
         if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/') && !is_secret(text)) {
             let key = self.as_ed25519(name);
             role.key_file = if is_secret(&key) { key } else { self.locate(name)? }.into();
         }
-        // Contact a node only if rule 5 requires it, so that a miner or a validator can normally start before the
-        // nodes.
+
+        // Contact a node only if the key's name is untrusted, so that a miner or a validator can normally start before
+        // the nodes.
         if self.0.untrusted.get().is_some() {
-            let status =
+            let status_of =
                 |address: &String| BlockingClient::connect(address, &global.access)?.ask(Client::status);
-            let first = status(&role.rpc[0]);
-            self.require_trusted(
-                &role.rpc[1..].iter().fold(first, |found, next| found.or_else(|_| status(next)))?,
-            )?;
+
+            // Use the first node that answers.
+            let mut status = status_of(&role.rpc[0]);
+            for address in &role.rpc[1..] {
+                if status.is_err() {
+                    status = status_of(address);
+                }
+            }
+            self.require_trusted(&status?)?;
         }
         Ok(())
     }
@@ -419,6 +458,7 @@ impl Names {
             let is_named = arg.get_long().is_some_and(|long| long.contains("netuid"));
             (is_positional || is_named) && arg.get_value_parser().type_id() == TypeId::of::<u16>()
         };
+
         let names = self.clone();
         let parser = move |text: &str| names.subnet(text);
         let command = command.mut_args(|arg| match arg.get_long() {
@@ -448,15 +488,19 @@ impl Names {
         if text.bytes().all(|byte| byte.is_ascii_digit()) {
             return text.parse().map_err(|_| "expected a number up to 65535, or a name".into());
         }
+
+        // In the first parse, the network is not known yet. Return a placeholder; the command line is parsed again.
         let Some(global) = self.0.global.get() else {
             self.0.unresolved.store(true, Ordering::Relaxed);
             return Ok(0);
         };
+
         self.distrust(&format!("any owner can name a subnet `{text}`"), "Use the netuid.");
         let all = ask(global, Client::subnets).map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
         let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();
+
         match found.as_slice() {
-            [one] => u16::try_from(one.netuid).map_err(|error| error.to_string()),
+            [entry] => u16::try_from(entry.netuid).map_err(|error| error.to_string()),
             [] => {
                 let right = nearest(text, all.iter().map(|subnet| subnet.name.as_str()));
                 let tip = right.map(|right| format!("did you mean `{}`? ", without_control_codes(right)));

@@ -1,4 +1,5 @@
-//! The key `questions` of a network file or a scenario. Its value is the path of a file, or the questions themselves.
+//! Resolves the key `questions` of a network file or a scenario. Its value is the path of a file, or the questions
+//! themselves.
 //!
 //! Both can have any form that [`Questions`] reads. The value is replaced by what was read, so that simulations,
 //! validators, exported manifests and the copy of a failed scenario all have the same questions.
@@ -17,6 +18,8 @@ pub(crate) fn included(name: &str, text: &str, folder: &Path) -> Result<String, 
     if !text.contains("questions") {
         return Ok(text.to_owned());
     }
+
+    // Questions stand at `subnet.N.questions`, or at `fails_if.to` if the scenario's `fails_if` changes that key.
     let file: Table = text.parse().unwrap_or_default();
     let changed = file.get("fails_if").and_then(|change| change.get("path")?.as_str());
     let subnet_of = |path: &str| {
@@ -24,33 +27,39 @@ pub(crate) fn included(name: &str, text: &str, folder: &Path) -> Result<String, 
         let index: usize = path.strip_prefix("subnet.")?.strip_suffix(".questions")?.parse().ok()?;
         file.get("subnet")?.get(index)?.get("name")?.as_str()
     };
+
     toml_strings::replace(text, |found: &Found<'_>| {
         let Some(subnet) = subnet_of(&found.path) else { return Ok(None) };
         let place = || format!("{name}: line {}", line_at(text, found.span.start));
         let questions = read(found.value, folder, subnet).map_err(|(sentence, remedy)| {
             CliError::usage(format!("{}: {}", place(), shortened(sentence)), &remedy)
         })?;
+
         if let Some(text) = &questions.remark {
             remark(&format!("{}: in the questions, {text}", place()));
         }
+
         // The line end tells a single question from a path.
         Ok((questions.text != found.value).then(|| questions.text + "\n"))
     })
 }
 
-/// An error is a sentence and a remedy.
+/// Reads the questions for a subnet from `value`, or from the file that it names. An error is a sentence and a hint.
 fn read(value: &str, folder: &Path, subnet: &str) -> Result<Questions, (String, String)> {
     let file = folder.join(value);
     let correct = "Correct the questions; see `taonet validator --help`.";
+
     if !is_like_path(value) && !file.is_file() {
         let read = Questions::read(value, Path::new(""), subnet);
         return read.map_err(|error| (format!("invalid questions: {error}"), correct.to_owned()));
     }
+
     // The questions become a part of the network file, so they have its limit.
     let text = files::read_text(&file, files::MAX_FILE_BYTES).map_err(|error| {
         let missing = "Name a file, relative to this one. If this is a question, end it with \\n.";
         (error.to_string(), if file.exists() { error.remedy() } else { missing.to_owned() })
     })?;
+
     let checked = Questions::read(&text, &file, subnet).and_then(|questions| {
         AnyTask::of_subnet(subnet, Some(&questions.text)).map_err(|error| error.to_string())?;
         Ok(questions)

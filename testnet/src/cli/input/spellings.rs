@@ -1,4 +1,6 @@
-//! Lets every argument of the command line take all spellings of its kind of value ([`values`]).
+//! Makes every argument of the command line accept all spellings of its kind of value ([`values`]).
+//!
+//! [`add_to`] walks through clap's commands, and wraps the parser of each argument in a [`Lenient`] one.
 //!
 //! Rules:
 //! 1. An argument's own parser reads the text first. If it refuses a number, it gets the number again in plain digits.
@@ -35,7 +37,7 @@ use taonet_subnets::{
     values,
 };
 
-/// An empty key of the gateway must not mean that it needs none.
+/// The one variable that does not count as unset when it is empty: an empty key must not turn off the gateway's check.
 const NEVER_UNSET: &str = "TAONET_API_KEY";
 
 /// An empty item is not dropped, because `$A,$B` has one if a variable is not set.
@@ -49,17 +51,24 @@ pub(crate) fn add_to(command: Command) -> Command {
     command.mut_args(lenient).mut_subcommands(add_to)
 }
 
+/// Gives one argument the lenient parser for the type of its value.
 fn lenient(arg: Arg) -> Arg {
+    // An empty environment variable is the same as none.
     let is_empty =
         |name: &OsStr| name != NEVER_UNSET && env::var_os(name).is_some_and(|value| value.is_empty());
     let arg = if arg.get_env().is_some_and(is_empty) { arg.env(None) } else { arg };
+
     let kind = arg.get_value_parser().type_id();
     let is_list = arg.get_value_delimiter().is_some();
+    let has_choices = arg.get_value_parser().possible_values().is_some();
+
+    // Let a negative number reach the argument's parser, which can say what is wrong with it.
     let is_free_text =
         arg.is_positional() && (kind == TypeId::of::<String>() || kind == TypeId::of::<PathBuf>());
     let arg =
         if arg.get_action().takes_values() && !is_free_text { arg.allow_negative_numbers(true) } else { arg };
-    let has_choices = arg.get_value_parser().possible_values().is_some();
+
+    // The name of an integer's value tells which unit may follow it.
     let name = arg.get_value_names().and_then(<[_]>::first).map(ToString::to_string).unwrap_or_default();
     let integer: Respell = match name.as_str() {
         "MS" => |text| Ok(values::millis(text, Some(1))?.to_string()),
@@ -67,6 +76,7 @@ fn lenient(arg: Arg) -> Arg {
         "BLOCKS" => |text| count(text.trim_end_matches("blocks")),
         _ => count,
     };
+
     match kind {
         _ if kind == TypeId::of::<u8>() => wrap::<u8>(arg, integer),
         _ if kind == TypeId::of::<u16>() => wrap::<u16>(arg, integer),
@@ -109,7 +119,8 @@ fn wrap<T: Clone + Send + Sync + 'static>(arg: Arg, respell: Respell) -> Arg {
     arg.value_parser(Lenient::<T> { own, respell, value: PhantomData })
 }
 
-/// The parser of an argument, with rules 1 to 3 in front of it.
+/// Wraps the parser of an argument. It trims the text, ignores the case of a choice, and tries a refused number again
+/// in plain digits.
 #[derive(Clone)]
 struct Lenient<T> {
     own: ValueParser,
@@ -130,6 +141,7 @@ impl<T: Clone + Send + Sync + 'static> Lenient<T> {
             }
             None => (alone, vec!["--".into(), text.to_owned()]),
         };
+
         let mut matches = Command::new("").no_binary_name(true).arg(alone).try_get_matches_from(words)?;
         matches.remove_one("value").ok_or_else(|| clap::Error::new(clap::error::ErrorKind::InvalidValue))
     }
@@ -140,25 +152,37 @@ impl<T: Clone + Send + Sync + 'static> TypedValueParser for Lenient<T> {
 
     fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<T, clap::Error> {
         let Some(text) = value.to_str().map(str::trim) else { return self.run_own(arg, value) };
-        // An IPv6 address has brackets of its own.
+
+        // Remove the brackets of a list such as `[1, 2]`. An IPv6 address has brackets of its own.
         let is_item = arg.is_some_and(|arg| arg.get_value_delimiter().is_some()) && !text.contains(':');
         let text = if is_item { text.trim_matches(['[', ']', ' ']) } else { text };
+
+        // Use the spelling of a choice that matches in any case.
         let choice = self.possible_values().and_then(|mut all| all.find(|choice| choice.matches(text, true)));
         let text = choice.as_ref().map_or(text, PossibleValue::get_name);
-        self.run_own(arg, text.as_ref()).or_else(|refused| {
-            // The standard library's "invalid digit found in string" says nothing about what is wanted.
-            let is_vague = refused.source().is_some_and(<dyn std::error::Error>::is::<ParseIntError>);
-            let refuse =
-                |error: Error| (move |_: &str| Err::<T, _>(error.clone())).parse_ref(command, arg, value);
-            match (self.respell)(text) {
-                _ if is_item && text.is_empty() => refuse(Error::Parse(EMPTY_ITEM.into())),
-                Ok(plain) => {
-                    self.run_own(arg, plain.as_ref()).map_err(|again| if is_vague { again } else { refused })
-                }
-                Err(error) if is_vague => refuse(error),
-                Err(_) => Err(refused),
+
+        let refused = match self.run_own(arg, text.as_ref()) {
+            Ok(parsed) => return Ok(parsed),
+            Err(refused) => refused,
+        };
+
+        // To get an error in clap's usual form, run a parser that always fails with it.
+        let refuse =
+            |error: Error| (move |_: &str| Err::<T, _>(error.clone())).parse_ref(command, arg, value);
+        if is_item && text.is_empty() {
+            return refuse(Error::Parse(EMPTY_ITEM.into()));
+        }
+
+        // Try again in the plain spelling. If that fails too, report the first error, unless it is the standard
+        // library's "invalid digit found in string", which says nothing about what is wanted.
+        let is_vague = refused.source().is_some_and(<dyn std::error::Error>::is::<ParseIntError>);
+        match (self.respell)(text) {
+            Ok(plain) => {
+                self.run_own(arg, plain.as_ref()).map_err(|again| if is_vague { again } else { refused })
             }
-        })
+            Err(error) if is_vague => refuse(error),
+            Err(_) => Err(refused),
+        }
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
@@ -177,13 +201,19 @@ pub(crate) fn parameter(param: &Param, text: &str) -> Result<i128, ApiError> {
         let sentence = format!("invalid value `{text}` for `{param}`: {error}");
         ApiError::invalid(sentence, "See its range with `taonet hparams list`.")
     })?;
-    param.remark(text, value).iter().for_each(|text| output::remark(text));
+
+    if let Some(remark) = param.remark(text, value) {
+        output::remark(&remark);
+    }
     Ok(value)
 }
 
 /// Remarks on the integers of a genesis, a network file or a scenario.
 pub(crate) fn remark_on_file(name: &str, text: &str, is_genesis: bool) {
-    spellings::remarks(text, is_genesis).iter().for_each(|one| output::remark(&format!("{name}, {one}")));
+    for remark in spellings::remarks(text, is_genesis) {
+        output::remark(&format!("{name}, {remark}"));
+    }
+
     if !is_genesis && text.contains("set-param") {
         remark_on_actions(name, &text.parse::<toml::Table>().unwrap_or_default().into());
     }
@@ -200,6 +230,9 @@ fn remark_on_actions(file: &str, value: &toml::Value) {
     if let Some(text) = value.get("set-param").and_then(of_action) {
         output::remark(&format!("{file}: {text}"));
     }
+
     let fields = value.as_table().into_iter().flat_map(toml::Table::values);
-    fields.chain(value.as_array().into_iter().flatten()).for_each(|inner| remark_on_actions(file, inner));
+    for inner in fields.chain(value.as_array().into_iter().flatten()) {
+        remark_on_actions(file, inner);
+    }
 }

@@ -17,6 +17,7 @@ pub(crate) struct Found<'t> {
     pub(crate) span: Range<usize>,
 }
 
+/// Appends all strings in `value` to `all`. `path` leads to `value`.
 fn collect<'t>(value: &'t Spanned<DeValue<'_>>, path: &str, all: &mut Vec<Found<'t>>) {
     match value.get_ref() {
         DeValue::String(text) => {
@@ -27,10 +28,14 @@ fn collect<'t>(value: &'t Spanned<DeValue<'_>>, path: &str, all: &mut Vec<Found<
             });
         }
         DeValue::Array(items) => {
-            items.iter().enumerate().for_each(|(index, item)| collect(item, &format!("{path}.{index}"), all));
+            for (index, item) in items.iter().enumerate() {
+                collect(item, &format!("{path}.{index}"), all);
+            }
         }
         DeValue::Table(table) => {
-            table.iter().for_each(|(key, item)| collect(item, &format!("{path}.{}", key.get_ref()), all));
+            for (key, item) in table {
+                collect(item, &format!("{path}.{}", key.get_ref()), all);
+            }
         }
         _ => {}
     }
@@ -43,16 +48,22 @@ pub(crate) fn replace<E>(
 ) -> Result<String, E> {
     let Ok(root) = DeTable::parse(text) else { return Ok(text.to_owned()) };
     let root = Spanned::new(root.span(), DeValue::Table(root.into_inner()));
+
     let mut all = Vec::new();
     collect(&root, "", &mut all);
     all.sort_by_key(|found| found.span.start);
+
     let mut changed = String::new();
     let mut copied = 0;
     for found in &all {
         let Some(value) = change(found)? else { continue };
+
         // A string of JSON is one of TOML too.
         let string = printable_json(&json!(value).to_string()).into_owned();
         changed += &text[copied..found.span.start];
+
+        // If the old string spanned several lines, write a multi-line string that ends with as many escaped line
+        // breaks. They add nothing to the value, and keep the numbers of the following lines.
         changed += &match text[found.span.clone()].matches('\n').count() {
             0 => string,
             lines => format!("\"\"{}{}\"\"\"", &string[..string.len() - 1], "\\\n".repeat(lines)),
@@ -64,10 +75,12 @@ pub(crate) fn replace<E>(
 
 /// The same TOML, with an escape for each control character in its strings.
 pub(crate) fn escaped(text: String) -> String {
-    let has_controls = |text: &str| text.contains(|one: char| is_control(one) && one != '\n');
+    let has_controls =
+        |text: &str| text.contains(|character: char| is_control(character) && character != '\n');
     if !has_controls(&text) {
         return text;
     }
+
     let Ok(text) =
         replace::<Infallible>(&text, |found| Ok(has_controls(found.value).then(|| found.value.to_owned())));
     text

@@ -53,11 +53,13 @@ impl Display for CliError {
         let ApiError { number, name, code, sentence, remedy, paid } = &self.error;
         let (first, rest) = sentence.split_once('\n').unwrap_or((sentence, ""));
         let kind = if *number == 0 { String::new() } else { format!("{name} ({number}, {code}): ") };
+
         f.write_str(&for_stderr("error: ", &format!("{kind}{first}")))?;
         if !rest.is_empty() {
             writeln!(f, "{}", printable_lines(rest))?;
         }
         f.write_str(&for_stderr("try:   ", remedy))?;
+
         match paid {
             Some(paid) => {
                 let fee = exact(paid.fee);
@@ -74,6 +76,7 @@ fn for_stderr(label: &str, text: &str) -> String {
     let Some(columns) = wrapping::columns().filter(|&columns| columns < WIDTH) else {
         return wrap(label, label.len(), text);
     };
+
     let words = Vec::from_iter(text.split_whitespace().map(printable));
     wrapping::wrapped(&format!("{label}{}", words.join(" ")), columns + 1, label.len()).join("\n") + "\n"
 }
@@ -182,8 +185,12 @@ pub(crate) fn forget_remarks() {
 /// Prints a remark on the user's input to stderr, even with `--json`, but not with `--quiet`. A command makes each
 /// remark only once.
 pub(crate) fn remark(text: &str) {
-    if !IS_QUIET.load(Ordering::Relaxed) && REMARKS.lock().is_ok_and(|mut made| made.insert(text.to_owned()))
-    {
+    if IS_QUIET.load(Ordering::Relaxed) {
+        return;
+    }
+
+    let is_new = REMARKS.lock().is_ok_and(|mut made| made.insert(text.to_owned()));
+    if is_new {
         let _ = write!(io::stderr(), "{}", for_stderr("note: ", text));
     }
 }
@@ -199,12 +206,15 @@ fn print_json(value: &impl Serialize, text: fn(&Value) -> String) {
 /// from the field names.
 fn unfold(value: Value) -> Value {
     let field = |(name, value): (String, Value)| {
-        let inner = name.strip_suffix("_json").zip(value.as_str());
-        match inner.and_then(|(short, text)| Some((short.to_owned(), serde_json::from_str(text).ok()?))) {
-            Some(unfolded) => unfolded,
-            None => (name, unfold(value)),
+        if let Some(short_name) = name.strip_suffix("_json")
+            && let Some(text) = value.as_str()
+            && let Ok(inner) = serde_json::from_str(text)
+        {
+            return (short_name.to_owned(), inner);
         }
+        (name, unfold(value))
     };
+
     match value {
         Value::Array(items) => Value::Array(items.into_iter().map(unfold).collect()),
         Value::Object(fields) => Value::Object(fields.into_iter().map(field).collect::<Map<_, _>>()),
@@ -227,6 +237,7 @@ pub(crate) fn shorten(text: &str, width: usize, both_ends: bool) -> String {
     if all <= width {
         return text.to_owned();
     }
+
     let kept = width.saturating_sub(1);
     let tail = if both_ends { kept / 2 } else { 0 };
     let head: String = text.chars().take(kept - tail).collect();
@@ -313,12 +324,14 @@ pub(crate) fn without_control_codes(text: &str) -> String {
 
 /// Asks a yes-or-no question. Returns `None` if there is no terminal.
 pub(crate) fn ask(question: &str) -> Option<bool> {
-    (io::stdin().is_terminal() && io::stderr().is_terminal()).then(|| {
-        let _ = write!(io::stderr(), "{} [y/N] ", printable_lines(question));
-        let mut answer = String::new();
-        let _ = io::stdin().read_line(&mut answer);
-        matches!(answer.trim(), "y" | "Y" | "yes")
-    })
+    if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
+        return None;
+    }
+
+    let _ = write!(io::stderr(), "{} [y/N] ", printable_lines(question));
+    let mut answer = String::new();
+    let _ = io::stdin().read_line(&mut answer);
+    Some(matches!(answer.trim(), "y" | "Y" | "yes"))
 }
 
 #[cfg(test)]

@@ -19,10 +19,12 @@ static HAS_FAILED: AtomicBool = AtomicBool::new(false);
 pub(crate) fn print(text: &str) -> bool {
     let mut out = io::stdout().lock();
     let end = if text.ends_with('\n') { "" } else { "\n" };
+
     // After a failure, later results would leave a gap in the output.
     !has_failed() && is_written(write!(out, "{text}{end}").and_then(|()| out.flush()))
 }
 
+/// Whether a write has succeeded. Reports its error, unless the reader has only closed the pipe.
 fn is_written(result: io::Result<()>) -> bool {
     let Err(error) = result else { return true };
     if error.kind() != io::ErrorKind::BrokenPipe {
@@ -31,7 +33,7 @@ fn is_written(result: io::Result<()>) -> bool {
     false
 }
 
-/// Reports that a result is lost (rule 1).
+/// Reports that a result could not be written, and makes [`finish`] return a failure.
 pub(super) fn fail(cause: impl Display, remedy: &str) {
     HAS_FAILED.store(true, Relaxed);
     let remedy = format!("{remedy} What the command has changed stays changed.");
@@ -53,6 +55,7 @@ pub(crate) fn exit_with(error: &clap::Error) -> ! {
     if error.use_stderr() {
         error.exit();
     }
+
     is_written(error.print().and_then(|()| io::stdout().flush()));
     std::process::exit(i32::from(has_failed()))
 }

@@ -25,7 +25,7 @@ struct Column {
 impl Column {
     /// The minimum width of an address column. An address keeps at least eight characters. A cell with fewer than 40
     /// characters is an account's name, and is never cut.
-    fn least(&self) -> usize {
+    fn min_address_width(&self) -> usize {
         self.cells.iter().map(|cell| length(cell)).filter(|length| *length < 40).fold(8, usize::max)
     }
 }
@@ -86,19 +86,24 @@ impl<'r, T> Table<'r, T> {
         self
     }
 
+    /// The width of each column, shortened until the table fits or nothing more may be cut.
     fn widths(&self) -> Vec<usize> {
         let width = |column: &Column| column.cells.iter().map(|cell| length(cell)).max().unwrap_or(0);
         let mut widths: Vec<usize> = self.columns.iter().map(width).collect();
         let gaps = widths.len().saturating_sub(1);
+
+        // Take one character at a time from the widest column that may be cut, addresses before texts.
         while widths.iter().sum::<usize>() + gaps > self.max_width {
             let is_address = |index: &usize| self.columns[*index].kind == ColumnKind::Address;
-            let addresses = (0..widths.len())
-                .filter(|index| is_address(index) && widths[*index] > self.columns[*index].least());
-            let all = (0..widths.len()).filter(|index| {
+            let addresses = (0..widths.len()).filter(|index| {
+                is_address(index) && widths[*index] > self.columns[*index].min_address_width()
+            });
+            let texts = (0..widths.len()).filter(|index| {
                 self.columns[*index].kind == ColumnKind::Text && widths[*index] > Self::MIN_COLUMN
             });
+
             let widest = addresses.max_by_key(|index| widths[*index]);
-            match widest.or_else(|| all.max_by_key(|index| widths[*index])) {
+            match widest.or_else(|| texts.max_by_key(|index| widths[*index])) {
                 Some(index) => widths[index] -= 1,
                 None => break,
             }
@@ -110,6 +115,8 @@ impl<'r, T> Table<'r, T> {
 impl<T> Display for Table<'_, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let widths = self.widths();
+
+        // Row 0 has the titles.
         for row in 0..=self.rows.len() {
             let cell = |(column, &width): (&Column, &usize)| {
                 let cell = shorten(&column.cells[row], width, column.kind == ColumnKind::Address);
@@ -119,6 +126,7 @@ impl<T> Display for Table<'_, T> {
                     format!("{cell:<width$}")
                 }
             };
+
             let cells: Vec<String> = self.columns.iter().zip(&widths).map(cell).collect();
             writeln!(f, "{}", cells.join(" ").trim_end())?;
         }
@@ -145,12 +153,17 @@ impl Fields {
     }
 
     /// Adds a line for each non-empty string in a JSON object.
-    pub(crate) fn add_texts(self, json: &str) -> Fields {
+    pub(crate) fn add_texts(mut self, json: &str) -> Fields {
         let fields: Map<String, Value> = serde_json::from_str(json).unwrap_or_default();
-        let texts = fields.iter().filter_map(|(name, text)| Some((name, text.as_str()?)));
-        texts.filter(|(_, text)| !text.is_empty()).fold(self, |lines, (name, text)| {
-            lines.add(&name.trim_start_matches("subnet_").replace('_', " "), printable(text))
-        })
+
+        for (name, value) in &fields {
+            if let Some(text) = value.as_str()
+                && !text.is_empty()
+            {
+                self = self.add(&name.trim_start_matches("subnet_").replace('_', " "), printable(text));
+            }
+        }
+        self
     }
 }
 

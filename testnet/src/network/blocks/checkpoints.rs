@@ -20,8 +20,8 @@ use taonet_node::{
 };
 use tokio::time::{Instant, timeout};
 
-/// The file in a network's folder with the number of its last branch. Nodes forget that with their databases, and a
-/// colleague's node would take a number that is used again for its own branch.
+/// The file in a network's folder that holds the number of its last branch. Nodes forget the number if they lose their
+/// databases. It must never be used again, because a guest node would mistake the new branch for its own.
 const LAST_BRANCH: &str = "last-branch";
 
 /// The last branch that a command has begun on the network in this folder.
@@ -39,7 +39,8 @@ impl TimeControl {
     /// this name, replaces those incomplete checkpoints.
     pub async fn checkpoint(&self, name: &str) -> Result<Checkpoint, ApiError> {
         self.need_all()?;
-        let replace = self.checkpoints().await?.iter().all(|one| one.name != name);
+        let replace = self.checkpoints().await?.iter().all(|checkpoint| checkpoint.name != name);
+
         let make = |node: Node| {
             let name = name.to_owned();
             async move { node.client.checkpoint(&name, replace).await.map_err(|error| of_node(&node, error)) }
@@ -52,7 +53,9 @@ impl TimeControl {
         let mut all = self.ask_all(|node| async move { node.client.checkpoints().await }).await?.into_iter();
         let mut common = all.next().unwrap_or_default();
         for own in all {
-            common.retain(|one| own.iter().any(|other| (&other.name, &other.hash) == (&one.name, &one.hash)));
+            common.retain(|checkpoint| {
+                own.iter().any(|other| (&other.name, &other.hash) == (&checkpoint.name, &checkpoint.hash))
+            });
         }
         Ok(common)
     }
@@ -61,29 +64,40 @@ impl TimeControl {
     /// on different branches. If a node cannot open the checkpoint, no node is reverted.
     pub async fn revert(&self, name: &str) -> Result<Checkpoint, ApiError> {
         self.need_all()?;
+
         let known = self.checkpoints().await?;
-        let target = known.into_iter().find(|one| one.name == name).ok_or_else(|| {
+        let target = known.into_iter().find(|checkpoint| checkpoint.name == name).ok_or_else(|| {
             let sentence = format!("not every node has a checkpoint `{name}`");
             ApiError::not_found(sentence, "List the usable checkpoints with `taonet dev checkpoints`.")
         })?;
+
+        // The new branch needs a number that no node has seen.
         let branches = self.controls().await?.into_iter().map(|(_, control)| control.branch);
         let branch = branches.chain(last_branch(self.dir())).max().unwrap_or(0).saturating_add(1);
         let offset_ms = clock_offset(target.clock_ms);
+
         let revert = |node: Node, dry_run: bool| {
             let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
             async move {
                 let Err(error) = node.client.revert(request).await else { return Ok(()) };
-                // A node without blocks follows another one as soon as that has reverted, and fetches its chain.
-                let has_followed =
-                    !dry_run && node.client.control().await.is_ok_and(|now| now.branch == branch);
-                has_followed.then_some(()).ok_or_else(|| of_node(&node, error))
+
+                // A node without blocks follows the first node that reverts, so it may already be on the new branch.
+                if !dry_run && node.client.control().await.is_ok_and(|now| now.branch == branch) {
+                    return Ok(());
+                }
+                Err(of_node(&node, error))
             }
         };
+
+        // Do a dry run first, so that no node is reverted unless all can be.
         if self.nodes.len() > 1 {
             self.ask_all(|node| revert(node, true)).await?;
         }
         self.ask_all(|node| revert(node, false)).await?;
+
         store_last_branch(self.dir(), branch)?;
+
+        // Check that every node has arrived at the checkpoint's block.
         for node in &self.nodes {
             let name = &node.record.name;
             let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch, target.height)).await;
@@ -97,7 +111,7 @@ impl TimeControl {
 }
 
 impl NetworkRecord {
-    /// Makes the checkpoint to which the owner can go back if colleagues stop the chain. Returns a line for the user.
+    /// Makes a checkpoint to which the owner can revert if guest nodes stop the chain. Returns a line for the user.
     pub(crate) async fn keep_way_out(&mut self) -> String {
         match Box::pin(self.checkpoint_before_seats()).await {
             Ok(name) => format!("if they leave for good, `taonet dev revert {name}` goes back to this block"),
@@ -109,13 +123,16 @@ impl NetworkRecord {
         let turn = self.take_turn("making a checkpoint").await?;
         let control = TimeControl::in_turn(self, &turn).await?;
         let holding = control.will_restore().await?;
+
         let made = async {
             let name = format!("{BEFORE_SEATS}{}", control.hold().await?);
-            if control.checkpoints().await?.iter().all(|one| one.name != name) {
+            if control.checkpoints().await?.iter().all(|checkpoint| checkpoint.name != name) {
                 control.checkpoint(&name).await?;
             }
             Ok(name)
         };
+
+        // Restore the block production mode even if the checkpoint has failed.
         let made = made.await;
         control.release(holding.mode).await.and(made)
     }

@@ -1,4 +1,4 @@
-//! Mines the first blocks of a new development network, so that its start waits for no slot.
+//! Mines the first blocks of a new development network, so that it starts without waiting for their slots.
 
 use super::time::{TimeControl, stays_online};
 use crate::network::{
@@ -15,7 +15,7 @@ const FAST_SLOT_MS: u64 = 1_000;
 /// How long a block is held back for the miners. The addresses of slower miners get into later blocks.
 const MINERS_TIME: Duration = Duration::from_secs(1);
 
-/// The pause between two looks at the mempool.
+/// The pause between two checks of the mempool.
 const POLL_INTERVAL: Duration = Duration::from_millis(4);
 
 impl Running {
@@ -28,25 +28,31 @@ impl Running {
 
     /// Starts all neurons. If they are built in, mines a block as soon as all miners have sent their addresses.
     pub(crate) async fn start_neurons_at_once(&mut self, options: &Options) -> Result<(), ApiError> {
-        let publishes = |one: &&NeuronRecord| {
-            one.role != VALIDATOR && one.is_awaited() && stays_online(one.policy.as_deref(), 0)
+        let publishes_axon = |neuron: &&NeuronRecord| {
+            neuron.role != VALIDATOR && neuron.is_awaited() && stays_online(neuron.policy.as_deref(), 0)
         };
-        let miners = self.record.neurons.iter().filter(publishes).count() as u64;
-        let has_own_program = self.record.neurons.iter().any(|one| one.program.is_some());
+        let miners = self.record.neurons.iter().filter(publishes_axon).count() as u64;
+        let has_own_program = self.record.neurons.iter().any(|neuron| neuron.program.is_some());
+
         if miners == 0 || has_own_program || !self.skips_slots(options).await? {
             return self.start_neurons();
         }
+
+        // Hold the next block back, so that the axons of all miners get into it.
         let control = TimeControl::of(&self.record).await.map_err(request_failure)?;
         let _holding = control.will_release(Production::Interval)?;
         let height = control.hold().await.map_err(request_failure)?;
         self.start_neurons()?;
+
         let all_sent = async {
             while control.client().status().await.is_ok_and(|status| status.mempool < miners) {
                 sleep(POLL_INTERVAL).await;
             }
         };
-        // The caller goes on waiting for the miners, and reports those that fail.
+
+        // A timeout is no error here. The caller goes on waiting for the miners, and reports those that fail.
         let _ = timeout(MINERS_TIME, all_sent).await;
+
         // With many neurons, starting them can take so long that the first connections have closed.
         let control = TimeControl::of(&self.record).await.map_err(request_failure)?;
         control.skip_to(height + 1, Production::Interval).await.map(drop).map_err(request_failure)

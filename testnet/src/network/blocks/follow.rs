@@ -12,7 +12,7 @@ use tokio::time::timeout;
 /// How long a call waits for a block that the network makes by itself.
 const INTERVAL_WAIT: Duration = Duration::from_secs(1);
 
-/// Makes one block after another. It remembers which programs compute.
+/// Makes blocks one at a time. It keeps a [`Pace`], which tracks between blocks which programs are busy.
 pub(crate) struct Follower(Pace);
 
 impl Default for Follower {
@@ -26,12 +26,16 @@ impl Follower {
     pub(crate) async fn next_block(&mut self, record: &NetworkRecord) -> Result<u64, ApiError> {
         let control = TimeControl::of(record).await?;
         let client = control.client();
+
         if control.production().await? == Production::Interval {
             let height = client.status().await?.height;
             let next = timeout(INTERVAL_WAIT, client.wait_for_height(height.saturating_add(1))).await;
             return next.map_or(Ok(height), |block| Ok(block?.height));
         }
+
         self.0.wait(client, record).await?;
+
+        // Switch to manual blocks for this one block, and switch back even if mining fails.
         let holding = control.will_restore().await?;
         let mined = async {
             control.hold().await?;

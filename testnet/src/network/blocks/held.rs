@@ -1,5 +1,7 @@
-//! The note of a command that holds a network: the mode that it will set at its end. The note outlives a command that
-//! fails or is killed, so that the next one can set that mode.
+//! Records that a command *holds* a network, which means that it has switched the nodes to manual blocks.
+//!
+//! The command writes a note (`held.json`) with its process and the mode that it will set at its end. If the command
+//! fails or is killed, the note remains, so that the next command can set that mode.
 
 use crate::network::{process::Process, stored::folders::unwritable};
 use std::{
@@ -20,14 +22,17 @@ pub fn mode_name(production: Production) -> &'static str {
     }
 }
 
+/// The content of the note.
 #[derive(Clone, Copy)]
 pub(crate) struct Held {
+    /// The mode to set when the command ends.
     pub(crate) mode: Production,
-    /// `None` if the command has given up. Its process may go on, and run other commands.
+    /// The command's process. `None` if the command has given up, since its process may go on to run other commands.
     by: Option<Process>,
 }
 
-/// A command's claim to the note. If the note is still there when this is dropped, it is abandoned.
+/// A guard for the command that has written the note. If the note is still there when the guard is dropped, it is
+/// marked as abandoned.
 #[must_use]
 pub(crate) struct Holding {
     pub(crate) mode: Production,
@@ -39,8 +44,9 @@ impl Drop for Holding {
         let Some(held) = Held::read(&self.dir).filter(|held| held.by == Some(Process::this())) else {
             return;
         };
-        if let Err(error) = files::replace(&self.dir.join(FILE), Held { by: None, ..held }.line().as_bytes())
-        {
+
+        let abandoned = Held { by: None, ..held };
+        if let Err(error) = files::replace(&self.dir.join(FILE), abandoned.line().as_bytes()) {
             let _ = writeln!(io::stderr(), "warning: {}; the network stays held", unwritable(error));
         }
     }
@@ -54,6 +60,7 @@ impl Held {
         Some(Held { mode: mode.try_into().ok()?, by })
     }
 
+    /// Whether the command has ended without setting the mode.
     pub(crate) fn is_abandoned(&self) -> bool {
         self.by.is_none_or(|by| !by.is_running())
     }
@@ -76,7 +83,8 @@ impl Held {
     pub(super) fn write(dir: &Path, mode: Production) -> Result<Holding, ApiError> {
         if !Held::by_another(dir) {
             Held::remove(dir)?;
-            // Of two commands that begin together, the one with the first line counts.
+
+            // Two commands that begin together both append a line, and only the first line counts.
             let line = Held { mode, by: Some(Process::this()) }.line();
             files::append(&dir.join(FILE))
                 .and_then(|mut file| file.write_all(line.as_bytes()))

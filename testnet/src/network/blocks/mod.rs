@@ -1,4 +1,4 @@
-//! When a development network makes its blocks.
+//! Controls when a development network makes its blocks: mining, pacing, checkpoints and reverts.
 
 pub(crate) mod checkpoints;
 pub(crate) mod first_blocks;

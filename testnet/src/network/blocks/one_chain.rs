@@ -1,12 +1,16 @@
-//! Keeps mining from forking the chain.
+//! Prevents `taonet dev mine` and similar commands from forking the chain.
 //!
-//! The mining node signs with everybody's keys, so the consensus cannot keep other nodes from deciding other blocks at
-//! the same heights. These rules do:
+//! To *mine* a block, one node of a development network signs it with the keys of all authorities, without a vote. So
+//! consensus cannot stop the other nodes from finalizing different blocks at the same heights. These checks do:
 //! 1. Nothing is mined while a running node does not answer, or is cut off from the mining node.
-//! 2. Nothing is mined while a stopped or paused node has a block that the others lack, or after a lost quorum.
+//! 2. Nothing is mined while a stopped or paused node has a block that the others lack, or after a quorum of
+//!    authorities has lost its databases.
 //! 3. Nothing is mined while the stopped and paused nodes are a quorum, unless they make blocks only on request.
-//! 4. After mining, blocks come by themselves again only when all running nodes have the mined blocks. A file in the
-//!    network's folder remembers that, also if the mining command or the mining node is killed.
+//! 4. After mining, automatic blocks resume only when all running nodes have the mined blocks. A marker file in the
+//!    network's folder remembers this, even if the mining command or the mining node is killed.
+//!
+//! In [`TimeControl`], `nodes` are the nodes that have answered, and the first of them mines. `absent` are the others.
+//! A network is *held* while a command has switched it to manual blocks.
 
 use super::{
     held::{Held, mode_name},
@@ -26,57 +30,67 @@ use std::{fs, io::ErrorKind};
 use taonet_chain::{AccountId, Code};
 use taonet_node::{ApiError, links::LINKS_FILE, proto::Production};
 
-/// The file of rule 4.
-const MINED: &str = ".mined";
+/// The marker file that exists from the start of mining until all running nodes are known to have the mined blocks.
+const MINED_MARKER: &str = ".mined";
 
 impl TimeControl {
-    /// Checks rules 1 to 3 on a held network, and notes that blocks will be mined.
+    /// Checks that mining on this held network cannot fork it, and writes the marker file.
     pub(super) async fn prepare_mining(&self) -> Result<(), ApiError> {
+        // A single node cannot disagree with anybody.
         if self.nodes.len() + self.absent.len() == 1 {
             return Ok(());
         }
+
+        // What matters is the mode that the nodes had before they were held.
         let mode = Held::read(self.dir()).map_or(Production::Manual, |held| held.mode);
         let checked = self.check_one_chain(mode).await;
         checked.map_err(|error| ApiError {
             sentence: format!("nothing was mined: {}", error.sentence),
             ..error
         })?;
-        fs::write(self.dir().join(MINED), "").map_err(unwritable)
+
+        fs::write(self.dir().join(MINED_MARKER), "").map_err(unwritable)
     }
 
     /// Whether some nodes may lack mined blocks. They must not vote on those heights.
     pub(super) fn has_mined(&self) -> bool {
-        self.dir().join(MINED).exists()
+        self.dir().join(MINED_MARKER).exists()
     }
 
-    /// Rule 4: returns when the nodes may be given this mode.
+    /// Call this before switching to `mode`. If that resumes automatic blocks after mining, waits until all running
+    /// nodes have the mined blocks, and removes the marker file.
     pub(super) async fn prepare_mode(&self, mode: Production) -> Result<(), ApiError> {
         if mode == Production::Manual || !self.has_mined() {
             return Ok(());
         }
+
         self.spread_mined_blocks(mode).await.map_err(|error| {
             let sentence =
                 format!("blocks stay manual until the nodes have the mined ones: {}", error.sentence);
             let remedy = format!("{} Then run `taonet dev blocks {}`.", error.remedy, mode_name(mode));
             ApiError::new(Code::PolicyViolation, "StillHeld", sentence, &remedy)
         })?;
-        match fs::remove_file(self.dir().join(MINED)) {
+
+        match fs::remove_file(self.dir().join(MINED_MARKER)) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(unwritable(error)),
             _ => Ok(()),
         }
     }
 
+    /// Waits until all running nodes have the same last block.
     async fn spread_mined_blocks(&self, mode: Production) -> Result<(), ApiError> {
-        if self.absent.is_empty() && self.is_level().await {
+        if self.absent.is_empty() && self.all_have_same_head().await {
             return Ok(());
         }
-        // Nodes may have ended or come back since this command began.
-        let now = TimeControl::of(&self.record()?).await?;
-        now.check_one_chain(mode).await?;
-        // A node whose client has gone may still mine another block.
+
+        // Connect again, because nodes may have ended or come back since this command began.
+        let control = TimeControl::of(&self.record()?).await?;
+        control.check_one_chain(mode).await?;
+
+        // Repeat, because a node may still be mining for a client that has gone.
         loop {
-            now.fetch_highest().await?;
-            if now.is_level().await {
+            control.fetch_highest().await?;
+            if control.all_have_same_head().await {
                 return Ok(());
             }
         }
@@ -84,79 +98,106 @@ impl TimeControl {
 
     /// Waits until all connected nodes have the highest block that one of them has.
     pub(super) async fn fetch_highest(&self) -> Result<(), ApiError> {
-        let all = self.produce(Production::Manual, 0).await?;
-        self.need_one_branch(&all).await?;
-        let heights = || all.iter().map(|control| control.height);
+        // Asking for no blocks returns the current position of each node.
+        let positions = self.produce(Production::Manual, 0).await?;
+        self.need_one_branch(&positions).await?;
+
+        let heights = || positions.iter().map(|control| control.height);
         let lowest = heights().min().unwrap_or(0);
         let highest = heights().max().unwrap_or(0);
         if lowest < highest {
+            // A node that is cut off would never catch up.
             self.check_links().await?;
         }
+
         self.wait_for_all(highest, TimeControl::time_limit(highest - lowest), |_| {}).await
     }
 
-    async fn is_level(&self) -> bool {
-        let all_run = self.nodes.iter().all(|node| NodeState::of(node.record.process) == NodeState::Running);
-        all_run && self.controls().await.is_ok_and(|all| all.iter().all(|(_, one)| one.hash == all[0].1.hash))
+    /// Whether all connected nodes still run, and have the same last block.
+    async fn all_have_same_head(&self) -> bool {
+        if self.nodes.iter().any(|node| NodeState::of(node.record.process) != NodeState::Running) {
+            return false;
+        }
+
+        let Ok(controls) = self.controls().await else { return false };
+        let mut hashes = controls.iter().map(|(_, control)| &control.hash);
+        let first = hashes.next();
+        hashes.all(|hash| Some(hash) == first)
     }
 
+    /// Reads the network's record again.
     fn record(&self) -> Result<NetworkRecord, ApiError> {
         let gone = || ApiError::not_found("the network has been removed", "Start one with `taonet up`.");
         NetworkRecord::with_processes(self.dir()).ok_or_else(gone)
     }
 
-    /// Rules 1 to 3, for a network whose nodes make blocks in this mode when they are not held.
+    /// Fails if an absent or cut-off node has made, or could make, blocks that conflict with mined ones. `mode` is how
+    /// the nodes make blocks when they are not held.
     async fn check_one_chain(&self, mode: Production) -> Result<(), ApiError> {
         self.check_links().await?;
         if self.absent.is_empty() {
             return Ok(());
         }
-        let refuse = |absent: &[Absent], why: &str| {
-            let remedy = format!("Run `{}` first.", remedies(absent).replace("; ", "` and `"));
-            Err(ApiError::new(
-                Code::PolicyViolation,
-                "MightFork",
-                format!("{}, {why}", list(absent)),
-                &remedy,
-            ))
-        };
-        if let Some(silent) = self.absent.iter().find(|one| one.state == NodeState::Running) {
-            return refuse(std::slice::from_ref(silent), "and may be making blocks");
+
+        // A node that runs but does not answer could not be held.
+        if let Some(silent) = self.absent.iter().find(|absent| absent.state == NodeState::Running) {
+            return Err(might_fork(std::slice::from_ref(silent), "and may be making blocks"));
         }
-        let record = self.record()?;
+
         // The running nodes cannot tell that a stopped one has lost its database.
+        let record = self.record()?;
         if record.nodes.iter().any(NodeRecord::has_lost_database)
             && let Some(error) = Box::pin(Health::of(&record)).await.lost_quorum()
         {
             return Err(error);
         }
-        let here = self.controls().await?.iter().map(|(_, control)| (control.branch, control.height)).max();
-        let away = Vec::from_iter(
-            record.nodes.iter().filter(|node| self.absent.iter().any(|one| one.name == node.name)),
-        );
-        if let Some((place, node)) = furthest(away).await.filter(|(place, _)| Some(*place) > here) {
-            let ahead = Vec::from_iter(self.absent.iter().filter(|one| one.name == node.name).cloned());
-            return refuse(&ahead, &format!("and only it has block {}", place.1));
+
+        self.check_no_absent_node_is_ahead(&record).await?;
+
+        // Absent nodes miss the switch to manual blocks. If they are a quorum, they could continue their own chain.
+        if mode != Production::Manual
+            && let Some(forecast) = QuorumForecast::of(&record).await
+            && self.absent_quorum(&forecast).suffices()
+        {
+            return Err(might_fork(&self.absent, "and could make other blocks without the running nodes"));
         }
-        let forecast = if mode == Production::Manual { None } else { QuorumForecast::of(&record).await };
-        let is_away = |id: AccountId| self.nodes.iter().all(|node| node.record.authority != id.to_string());
-        let away = |forecast: QuorumForecast<'_>| {
-            let authorities = &forecast.authorities;
-            let snapshot = &forecast.snapshot;
-            let exists = |id: &AccountId| {
-                snapshot.was_asked(id) || snapshot.nodes.iter().any(|node| node.connected.contains(id))
-            };
-            Quorum::count(authorities.iter().map(|seat| (seat.power, exists(&seat.id) && is_away(seat.id))))
-        };
-        if forecast.map(away).is_some_and(|away| away.suffices()) {
-            refuse(&self.absent, "and could make other blocks without the running nodes")
-        } else {
-            Ok(())
-        }
+        Ok(())
     }
 
-    /// Fails if a connected node and the first one cannot hear each other.
+    /// Fails if a stopped or paused node has a block that no connected node has.
+    async fn check_no_absent_node_is_ahead(&self, record: &NetworkRecord) -> Result<(), ApiError> {
+        // Positions are compared by branch first, because a revert starts a new branch at a lower height.
+        let controls = self.controls().await?;
+        let connected_position = controls.iter().map(|(_, control)| (control.branch, control.height)).max();
+
+        let is_absent = |node: &&NodeRecord| self.absent.iter().any(|absent| absent.name == node.name);
+        let absent_nodes = Vec::from_iter(record.nodes.iter().filter(is_absent));
+        let Some(((branch, height), node)) = furthest(absent_nodes).await else { return Ok(()) };
+
+        if Some((branch, height)) > connected_position {
+            let ahead = Vec::from_iter(self.absent.iter().filter(|absent| absent.name == node.name).cloned());
+            return Err(might_fork(&ahead, &format!("and only it has block {height}")));
+        }
+        Ok(())
+    }
+
+    /// Counts the authorities that this command does not control. A seat that has no known node cannot vote, and so
+    /// does not count.
+    fn absent_quorum(&self, forecast: &QuorumForecast<'_>) -> Quorum {
+        let snapshot = &forecast.snapshot;
+        let has_node = |id: &AccountId| {
+            snapshot.was_asked(id) || snapshot.nodes.iter().any(|node| node.connected.contains(id))
+        };
+        let is_absent =
+            |id: &AccountId| self.nodes.iter().all(|node| node.record.authority != id.to_string());
+
+        let seats = forecast.authorities.iter();
+        Quorum::count(seats.map(|seat| (seat.power, has_node(&seat.id) && is_absent(&seat.id))))
+    }
+
+    /// Fails if cut or muted links separate a connected node from the mining node.
     async fn check_links(&self) -> Result<(), ApiError> {
+        // Most networks have no closed links. The files show that without asking any node.
         if !self.nodes.iter().any(|node| node.record.dir.join(LINKS_FILE).exists()) {
             return Ok(());
         }
@@ -164,18 +205,30 @@ impl TimeControl {
         if closed_links(&record, &Faults::read(&record).unwrap_or_default()).is_empty() {
             return Ok(());
         }
+
+        // Find the nodes that can exchange messages with the mining node, directly or through others.
         let Some(QuorumForecast { snapshot, .. }) = QuorumForecast::of(&record).await else { return Ok(()) };
         let first = &self.nodes[0].record.name;
-        let Some(own) = snapshot.nodes.iter().find(|node| snapshot.name(&node.account) == *first) else {
+        let Some(mining_node) = snapshot.nodes.iter().find(|node| snapshot.name(&node.account) == *first)
+        else {
             return Ok(());
         };
-        let group = Vec::from_iter(snapshot.group_of(own).iter().map(|account| snapshot.name(account)));
+        let reachable =
+            Vec::from_iter(snapshot.group_of(mining_node).iter().map(|account| snapshot.name(account)));
+
         let names = self.nodes.iter().map(|node| node.record.name.clone());
-        let cut_off = Vec::from_iter(names.filter(|name| !group.contains(name)));
+        let cut_off = Vec::from_iter(names.filter(|name| !reachable.contains(name)));
         if cut_off.is_empty() {
             return Ok(());
         }
+
         let sentence = format!("cut or muted links keep {} from {first}", cut_off.join(" "));
         Err(ApiError::new(Code::PolicyViolation, "MightFork", sentence, "Run `taonet net heal` first."))
     }
+}
+
+/// The error for absent nodes that make mining unsafe. `why` continues the sentence that lists them.
+fn might_fork(absent: &[Absent], why: &str) -> ApiError {
+    let remedy = format!("Run `{}` first.", remedies(absent).replace("; ", "` and `"));
+    ApiError::new(Code::PolicyViolation, "MightFork", format!("{}, {why}", list(absent)), &remedy)
 }

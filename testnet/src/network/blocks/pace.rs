@@ -46,12 +46,14 @@ use taonet_node::{
 };
 use tokio::time::{Instant, sleep, sleep_until};
 
-/// See rule 5. The slow blocks are a tempo, and at least this many.
+/// A validator that is due, and makes requests during this many blocks without sending weights, is only polling.
 const LOOKS: u32 = 3;
+/// How many blocks come early for a validator that only polls, before a stretch of slow ones.
 pub(crate) const HURRIED: u64 = 720;
+/// The stretch of slow blocks is a tempo, but at least this many.
 const LEAST_SLOW: u64 = 100;
 
-/// See rule 6.
+/// If an epoch waits for weights, they are due in this many blocks before it.
 pub(crate) const LAST_BLOCKS: u64 = 20;
 
 /// A program does not compute if it has used at most one tick of processor time, 10 ms, for this long.
@@ -61,7 +63,7 @@ const QUIET: Duration = Duration::from_millis(250);
 /// eight blocks.
 pub(crate) const BATCH: u64 = 4;
 
-/// See rule 7.
+/// The longest wait for a block if the caller waits for no weights.
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
 /// The shortest time for a block, and how often the neurons are checked.
@@ -75,16 +77,17 @@ pub(crate) fn has_sdk_programs(record: &NetworkRecord) -> bool {
 /// Decides when the next block comes.
 #[derive(Default)]
 pub(crate) struct Pace {
-    /// Whether rule 6 applies.
+    /// Whether the caller makes each epoch wait for weights (rule 6).
     epochs_wait: bool,
-    /// Whether rule 7 applies.
+    /// Whether the caller waits for no weights, and only makes blocks that programs can follow (rule 7).
     follows: bool,
-    /// Whether rule 5 needs no requests. Then it also serves a validator that subscribes to blocks.
+    /// Whether a validator that is due counts as polling even without requests, as when it subscribes to blocks.
     is_eager: bool,
     /// The rate limit for weights, by netuid.
     rate_limits: BTreeMap<u16, u64>,
-    /// By the name of each validator: its processor time at recent moments, and what it has done while it was due.
+    /// Recent samples of each validator's processor time, by its name.
     ticks: BTreeMap<String, VecDeque<(Instant, u64)>>,
+    /// What each validator has done since its weights became due, by its name.
     overdue: BTreeMap<String, Overdue>,
     /// When the last wait began.
     began: Option<Instant>,
@@ -93,8 +96,11 @@ pub(crate) struct Pace {
 /// What a validator has done since its weights are due.
 #[derive(Default)]
 struct Overdue {
+    /// The block of its last weights.
     last_update: u64,
+    /// How many requests it had made at the previous block.
     requests: Option<u64>,
+    /// During how many blocks it has made requests.
     looks: u32,
 }
 
@@ -103,6 +109,7 @@ struct Need<'r> {
     neuron: &'r NeuronRecord,
     /// How many blocks may pass while it sleeps.
     spare: u64,
+    /// Whether its weights are due.
     is_due: bool,
 }
 
@@ -117,6 +124,7 @@ impl Pace {
         Pace { follows: true, ..Pace::default() }
     }
 
+    /// The pace for `taonet drill`.
     pub(crate) fn drilling() -> Pace {
         Pace { is_eager: true, ..Pace::following() }
     }
@@ -124,30 +132,40 @@ impl Pace {
     /// Waits until the next block may come. Returns how many blocks may come early; 0 after a slot.
     pub(crate) async fn wait(&mut self, client: &Client, record: &NetworkRecord) -> Result<u64, ApiError> {
         let started = *self.began.insert(Instant::now());
+
+        // Find the neurons that may need time before the next block.
         let mut needs = Vec::new();
         let mut look = Look::new(client);
-        for neuron in record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running) {
+        for neuron in
+            record.neurons.iter().filter(|neuron| NodeState::of(neuron.process) == NodeState::Running)
+        {
             let facts = look.at(neuron, None).await?;
             let may_sleep =
                 facts.is_validator && (neuron.sdk == Some(true) || self.follows && facts.is_custom);
             let has_sent = facts.chain.is_some_and(|chain| chain.has_sent);
+
             match facts.chain {
                 Some(chain) if may_sleep => needs.push(self.need(client, record, neuron, chain).await?),
                 None if may_sleep => needs.push(Need { neuron, spare: BATCH, is_due: false }),
-                _ if neuron.role == VALIDATOR || facts.lack() == Some(Lack::FirstWork) && !has_sent => {
+                // Other validators need every slot, and so does a miner until its first transaction is in a block.
+                _ if neuron.role == VALIDATOR || (facts.lack() == Some(Lack::FirstWork) && !has_sent) => {
                     needs.push(Need { neuron, spare: 0, is_due: false });
                 }
                 _ => {}
             }
         }
+
         let slot = Duration::from_millis(record.slot_ms);
         let slot = if self.follows { slot.min(LONGEST_PAUSE) } else { slot };
+
+        // Poll until the slot is over, or until each of those neurons either sleeps or has submitted a transaction.
         'poll: loop {
             let is_signing =
                 self.follows && self.due_one_computes(&needs) && started.elapsed() < LONGEST_PAUSE;
             if started.elapsed() >= slot && !is_signing {
                 return Ok(0);
             }
+
             sleep(POLL_INTERVAL).await;
             let mut blocks = BATCH;
             for Need { neuron, spare, .. } in &needs {
@@ -172,12 +190,20 @@ impl Pace {
     }
 
     fn due_one_computes(&mut self, needs: &[Need]) -> bool {
-        // Other systems do not tell who computes. Each validator must be looked at, to keep its history.
-        cfg!(target_os = "linux")
-            && needs.iter().filter(|one| one.is_due && self.computes(one.neuron)).count() > 0
+        // Only Linux tells which process is busy.
+        if !cfg!(target_os = "linux") {
+            return false;
+        }
+
+        // Do not stop at the first busy validator: `computes` also records a sample for each.
+        let mut any_computes = false;
+        for need in needs.iter().filter(|need| need.is_due) {
+            any_computes |= self.computes(need.neuron);
+        }
+        any_computes
     }
 
-    /// Rules 4 to 7, for a validator that may sleep.
+    /// Works out how many blocks may pass while this validator sleeps.
     async fn need<'r>(
         &mut self,
         client: &Client,
@@ -186,16 +212,22 @@ impl Pace {
         chain: OnChain,
     ) -> Result<Need<'r>, ApiError> {
         let netuid = neuron.netuid;
+
+        // A commit that the validator has yet to reveal is due at once.
         if self.follows && !client.commits(netuid, 0, Some(&neuron.account()?)).await?.by_hash.is_empty() {
             return Ok(Need { neuron, spare: 0, is_due: true });
         }
-        // The caller of rule 7 may change a parameter between two blocks.
-        let rate_limit = match self.rate_limits.get(&netuid).filter(|_| !self.follows) {
-            Some(known) => *known,
-            None => parameter(client, netuid, RATE_LIMIT).await?,
+
+        // A caller that only follows may change a parameter between two blocks, so it cannot use the cache.
+        let rate_limit = match self.rate_limits.get(&netuid) {
+            Some(cached) if !self.follows => *cached,
+            _ => parameter(client, netuid, RATE_LIMIT).await?,
         };
         self.rate_limits.insert(netuid, rate_limit);
+
         let is_due = spare(&chain, rate_limit, false, false) == 0;
+
+        // Count the blocks during which a validator that is due makes requests, but sends no weights.
         let overdue = self.overdue.entry(neuron.name.clone()).or_default();
         if !is_due || overdue.last_update != chain.last_update {
             *overdue = Overdue { last_update: chain.last_update, ..Overdue::default() };
@@ -204,6 +236,7 @@ impl Pace {
             let has_looked = overdue.requests.replace(requests).is_some_and(|before| requests > before);
             overdue.looks += u32::from(has_looked || self.is_eager);
         }
+
         Ok(Need {
             neuron,
             spare: spare(&chain, rate_limit, overdue.looks == LOOKS, self.epochs_wait),
@@ -211,6 +244,7 @@ impl Pace {
         })
     }
 
+    /// Whether the neuron has used the processor within [`QUIET`]. Returns `true` if that is unknown. Records a sample.
     fn computes(&mut self, neuron: &NeuronRecord) -> bool {
         let now = Instant::now();
         let earlier = self.ticks.entry(neuron.name.clone()).or_default();
@@ -218,24 +252,34 @@ impl Pace {
             earlier.clear();
             return true;
         };
+
+        // Compare with the newest sample that is old enough, and forget those before it.
         while earlier.get(1).is_some_and(|(at, _)| now - *at >= QUIET) {
             earlier.pop_front();
         }
+
         earlier.push_back((now, ticks));
         earlier.front().is_none_or(|(at, then)| now - *at < QUIET || ticks.abs_diff(*then) > 1)
     }
 }
 
-/// How many blocks may come early while a validator sleeps (rules 4 to 6).
+/// How many blocks may come early while a validator sleeps: those until its weights are due.
 fn spare(chain: &OnChain, rate_limit: u64, only_polls: bool, epochs_wait: bool) -> u64 {
     let due = chain.last_update.saturating_add(rate_limit.max(chain.tempo)).saturating_add(1);
     let usual = match chain.height.checked_sub(due) {
         None => due - chain.height,
+        // Alternate between many early blocks and a stretch of slow ones, in case it waits for one certain block.
         Some(late) if only_polls => HURRIED.saturating_sub(late % (HURRIED + chain.tempo.max(LEAST_SLOW))),
         Some(_) => 0,
     };
-    let epoch = chain.next_epoch.filter(|_| epochs_wait && !chain.has_weights_for_next_epoch());
-    epoch.map_or(usual, |epoch| usual.min(epoch.saturating_sub(LAST_BLOCKS + chain.height)))
+
+    // If the next epoch will wait for this validator's weights, slow down shortly before it.
+    match chain.next_epoch {
+        Some(epoch) if epochs_wait && !chain.has_weights_for_next_epoch() => {
+            usual.min(epoch.saturating_sub(LAST_BLOCKS + chain.height))
+        }
+        _ => usual,
+    }
 }
 
 /// Runs `work` while blocks come at this pace. Afterwards, and if blocks cannot be mined, they come once in a slot.
@@ -247,6 +291,7 @@ pub(crate) async fn during<T>(
     // Repeated weights would look like the validators' own.
     control.validators.clear();
     let holding = control.will_release(Production::Interval);
+
     let is_done = tokio::sync::Notify::new();
     let mine = async || {
         let mut pace = Pace::default();
@@ -262,6 +307,7 @@ pub(crate) async fn during<T>(
             pace.mine(&control, blocks).await?;
         }
     };
+
     let blocks = async {
         // A program may have mined a block itself, or stopped a node. If that matters, `work` fails.
         if let Err::<(), ApiError>(error) = mine().await {
@@ -269,11 +315,13 @@ pub(crate) async fn during<T>(
         }
         control.release(Production::Interval).await
     };
+
     let work = async {
         let done = work.await;
         is_done.notify_one();
         done
     };
+
     let (done, released) = tokio::join!(work, blocks);
     done.and_then(|done| released.map(|()| done))
 }
@@ -292,20 +340,23 @@ impl TimeControl {
         let mut record = record.clone();
         let mut pace = (blocks > LAST_BLOCKS && has_sdk_programs(&record)).then(Pace::before_waiting_epochs);
         let slot = Duration::from_millis(if pace.is_some() { 0 } else { record.slot_ms });
-        let mut said = BTreeSet::new();
+        let mut shown_warnings = BTreeSet::new();
+
         for blocks in 1..=blocks {
             if let Some(pace) = &mut pace {
                 record.find_restarted();
                 pace.wait(self.client(), &record).await.map_err(request_failure)?;
             }
+
             let waited =
                 before_block(self.client(), &mut record, Some(slot), |text| progress(&mined, Some(text)));
             for text in waited.await?.into_iter().chain(record.neurons.iter().filter_map(warning)) {
                 // The numbers in a warning may change from block to block.
-                if said.insert(text.replace(|one: char| one.is_ascii_digit(), "")) {
+                if shown_warnings.insert(text.replace(|character: char| character.is_ascii_digit(), "")) {
                     Screen::new(false).line(format!("warning: {text}"));
                 }
             }
+
             super::sales::before_block(&record).await?;
             mined = Mined {
                 blocks,

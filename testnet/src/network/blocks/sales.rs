@@ -4,7 +4,7 @@
 //! 1. A file in the network's folder holds what is still to be sold, and the last block that was counted.
 //! 2. A command that makes blocks with the neurons sells before each block, so a test finds no sale under way. While
 //!    blocks come by themselves, the process `taonet sell` does it. A scenario sends the sales itself.
-//! 3. After a revert, what was unsold stays unsold. So does the pay of epochs whose state the node no longer has.
+//! 3. After a revert, what was unsold stays unsold. So do the rewards of epochs whose state the node no longer has.
 //! 4. Alpha counts as sold only when a node has taken its sale. A sale that fails does not stop the others, and is
 //!    tried again after the next epoch.
 //! 5. The file names each sale before it is sent. If the answer is lost, or the process ends, the coldkey's nonce shows
@@ -30,12 +30,13 @@ const FILE: &str = "sellers.json";
 /// How often the process looks for a new epoch.
 const INTERVAL: Duration = Duration::from_secs(1);
 
+/// The content of the sellers' file.
 #[derive(Serialize, Deserialize)]
 struct Saved {
     sellers: Sellers,
-    /// The branch of the chain and its last counted block; `None` before the first look.
+    /// The branch of the chain and its last counted block; `None` before the first count.
     counted: Option<(u32, u64)>,
-    /// The sale that was sent last, while its outcome is unknown (rule 5).
+    /// The sale that was sent last, until it is known whether a node has accepted it.
     under_way: Option<Sale>,
 }
 
@@ -74,22 +75,26 @@ impl Saved {
         files::replace(&folder.join(FILE), &serde_json::to_vec(self)?)
     }
 
-    /// Sends the sales that [`Sellers::sell`] has returned, and saves the outcome (rule 4). Returns the first error.
+    /// Sends the sales that [`Sellers::sell`] has returned, and saves the result. A failed sale does not stop the
+    /// others. Returns the first error.
     fn send(
         &mut self,
         folder: &Path,
         node: &impl Node,
         sales: Vec<(SigningKey, Call)>,
     ) -> Result<(), ApiError> {
-        // `sell` has already subtracted them.
+        // `sell` has already subtracted these amounts. Add them back, because only an accepted sale counts.
         for (hotkey, alpha) in sales.iter().filter_map(|(_, call)| sold_by(call)) {
             *self.sellers.unsold.entry(hotkey).or_default() += alpha;
         }
+
         let mut outcome = Ok(());
         for (key, call) in sales {
             let Some((hotkey, alpha)) = sold_by(&call) else { continue };
             let coldkey = key.account();
             let sale = Sale { hotkey, coldkey, alpha, nonce: node.next_nonce(&coldkey)? };
+
+            // Save the sale before sending it, so that it is not sent twice if this process ends.
             self.under_way = Some(sale);
             self.write(folder).map_err(failed)?;
             match node.submit(key, call) {
@@ -100,11 +105,12 @@ impl Saved {
                 }
             }
         }
+
         self.write(folder).map_err(failed)?;
         outcome
     }
 
-    /// Finds out whether a node has taken the sale under way (rule 5).
+    /// Finds out whether a node has accepted the sale under way: if so, the coldkey's nonce has increased.
     fn settle(&mut self, node: &impl Node) -> Result<(), ApiError> {
         match self.under_way {
             Some(sale) if node.next_nonce(&sale.coldkey)? > sale.nonce => self.mark_sold(sale),
@@ -139,6 +145,7 @@ pub(crate) fn start(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Resu
             .and_then(|()| Saved { sellers, counted: None, under_way: None }.write(&folder))
             .map_err(failed)?;
     }
+
     if !Writers::any_in(&folder) {
         let mut command = taonet(record).map_err(failed)?;
         Process::start(command.arg("sell").arg(&record.dir), &folder.join("log")).map_err(failed)?;
@@ -155,6 +162,7 @@ pub(crate) fn run(dir: &Path) -> ExitCode {
             eprintln!("{sentence}");
         }
         reported = error;
+
         thread::sleep(INTERVAL);
     }
     ExitCode::SUCCESS
@@ -176,42 +184,52 @@ fn connect(record: &NetworkRecord) -> Result<BlockingClient, ApiError> {
     let mut client = Err(ApiError::stopping());
     for node in record.nodes.iter().filter(|node| !node.process.is_some_and(|process| process.is_paused())) {
         let (address, access) = node.api_access();
-        client = client.or_else(|_| BlockingClient::connect(&address, &access));
+        if client.is_err() {
+            client = BlockingClient::connect(&address, &access);
+        }
     }
     client
 }
 
-/// Counts the new epochs and sells, if blocks are made in this way.
+/// Counts the rewards of new epochs and sends the sales. Does nothing if the network's mode is not `production`,
+/// because another process sells then.
 fn sell(record: &NetworkRecord, production: Production) -> Result<(), ApiError> {
     let client = connect(record)?;
     let folder = record.dir.join(FOLDER);
     let _lock = fs::File::open(&folder).and_then(|lock| lock.lock().map(|()| lock)).map_err(failed)?;
     let mut saved = Saved::read(&folder).map_err(failed)?;
+
     let now = client.ask(Client::control)?;
     let since = match saved.counted {
         Some((branch, _)) if branch == now.branch && now.production() != production => return Ok(()),
         Some((branch, height)) if branch == now.branch => height,
+        // This is the first count, or the chain has been reverted.
         _ => {
             saved.sellers.unsold.clear();
             now.height
         }
     };
+
     saved.settle(&client)?;
+
     let state = client.state_after(now.height);
-    let sales = if count(&client, &mut saved.sellers, since, now.height)? {
+    let sales = if count_rewards(&client, &mut saved.sellers, since, now.height)? {
         saved.sellers.sell(&state, now.height)
     } else {
         Vec::new()
     };
     state.finish()?;
+
     saved.counted = Some((now.branch, now.height));
+
     let key_of = |coldkey| record.neurons.iter().filter_map(coldkey_of).find(|key| key.account() == coldkey);
     let sales = sales.into_iter().filter_map(|(coldkey, call)| Some((key_of(coldkey)?, call)));
     saved.send(&folder, &client, sales.collect())
 }
 
-/// Counts the pay of the epochs after the block `since`, up to `height`. Returns whether there were any.
-fn count(
+/// Credits the sellers with the rewards of the epochs after the block `since`, up to `height`. Returns whether there
+/// were any epochs.
+fn count_rewards(
     client: &BlockingClient,
     sellers: &mut Sellers,
     since: u64,
@@ -219,6 +237,8 @@ fn count(
 ) -> Result<bool, ApiError> {
     let netuid = sellers.netuid;
     let last = height;
+
+    // Go from the newest epoch to the oldest, and compute each payout from the state before its block.
     let mut walk_back = || loop {
         let at = height;
         let block = client.ask(|client| async move { client.at(at).subnet(netuid).await })?.last_epoch_block;
@@ -231,6 +251,8 @@ fn count(
         before.finish()?;
         sellers.earn(&before, &payout.unwrap_or_default());
     };
+
+    // It is no error if the node has pruned an old state, or the subnet did not exist yet.
     match walk_back() {
         Err(error) if !matches!(error.code, Code::NotFound | Code::SubnetNotExists) => Err(error),
         _ => Ok(height < last),

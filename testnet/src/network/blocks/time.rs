@@ -6,7 +6,8 @@
 //!    transit.
 //! 2. *Mining* makes blocks on request. The first node builds the blocks, and the other nodes fetch them. A node that
 //!    is down catches up later, unless that could fork the chain (`one_chain.rs`).
-//! 3. Mining and the end of a hold wait for their turn (`turn.rs`), unless the command has it already.
+//! 3. Mining and the end of a hold wait for their *turn*, which is the network's lock (`turn.rs`), unless the command
+//!    has it already.
 //! 4. A command restores the previous production mode when it ends, even after an error or a signal. The command
 //!    refuses to start if the nodes have different modes, because there would be no single mode to restore. If it is
 //!    killed, the next command restores the mode (`held.rs`).
@@ -84,8 +85,9 @@ impl Productions {
 
     /// Lists the mode of each node: `n0 interval, n1 manual`.
     pub fn each(&self) -> String {
-        let one = |(name, production): &(String, Production)| format!("{name} {}", mode_name(*production));
-        self.0.iter().map(one).collect::<Vec<_>>().join(", ")
+        let describe =
+            |(name, production): &(String, Production)| format!("{name} {}", mode_name(*production));
+        self.0.iter().map(describe).collect::<Vec<_>>().join(", ")
     }
 }
 
@@ -100,8 +102,8 @@ pub struct Absent {
 impl Absent {
     /// The command that resumes or restarts the node.
     pub fn remedy(&self) -> String {
-        let back = if self.state == NodeState::Paused { "resume" } else { "restart" };
-        format!("taonet net {back} {}", self.name)
+        let verb = if self.state == NodeState::Paused { "resume" } else { "restart" };
+        format!("taonet net {verb} {}", self.name)
     }
 }
 
@@ -121,12 +123,13 @@ impl fmt::Display for Absent {
 /// Every method fails if a node cannot be reached.
 #[allow(clippy::missing_errors_doc)]
 pub struct TimeControl {
+    /// The nodes that have answered. The first one mines.
     pub(crate) nodes: Vec<Node>,
     pub(crate) absent: Vec<Absent>,
     /// The hotkeys of the working validators. Mining leaves validators no time to set weights, so the mining node keeps
     /// these validators from becoming inactive.
     pub(crate) validators: Vec<String>,
-    /// The command's turn, for as long as it has one (rule 3).
+    /// The network's lock, for as long as the command has it.
     pub(crate) turn: Weak<Turn>,
 }
 
@@ -135,6 +138,7 @@ impl TimeControl {
     pub async fn of(record: &NetworkRecord) -> Result<TimeControl, ApiError> {
         let mut nodes = Vec::new();
         let mut absent = Vec::new();
+
         let answers = record.ask_all(|client| async move { client.control().await.map(|_| client) }).await;
         for (node, answer) in record.nodes.iter().zip(answers) {
             match answer {
@@ -145,10 +149,12 @@ impl TimeControl {
                 Err(error) => return Err(error),
             }
         }
+
         if let Some(first) = nodes.first() {
             let validators = working_validators(record, first.client.control().await?.height);
             return Ok(TimeControl { nodes, absent, validators, turn: Weak::new() });
         }
+
         let sentence = format!("no node of {} answers: {}", record.id, list(&absent));
         let remedy = if absent.iter().any(|absent| absent.state != NodeState::Ended) {
             remedies(&absent)
@@ -163,7 +169,7 @@ impl TimeControl {
         Ok(TimeControl { turn: Arc::downgrade(turn), ..TimeControl::of(record).await? })
     }
 
-    /// Rule 3.
+    /// Returns the network's lock. Waits for it, unless the command has it already.
     async fn turn(&self, work: &str) -> Result<Arc<Turn>, ApiError> {
         match self.turn.upgrade() {
             Some(turn) => Ok(turn),
@@ -208,20 +214,24 @@ impl TimeControl {
         self.ask_all(|node| async move { node.client.produce(production, horizon).await }).await
     }
 
-    /// Sets the production mode of all nodes. If a node is absent, nothing changes (rule 5).
+    /// Sets the production mode of all nodes. Fails without a change if a node is absent, since it would miss it.
     pub async fn produce_everywhere(&self, production: Production) -> Result<(), ApiError> {
         self.need_all()?;
+
         let _turn = self.turn("changing how blocks are made").await?;
         self.prepare_mode(production).await?;
+
         // This mode replaces the one that another command would restore.
         Held::remove(self.dir())?;
         let _holding = self.will_release(production)?;
+
         let all = self.produce(production, 0).await?;
         let started = all.iter().map(|control| control.started).max().unwrap_or(0);
         if production == Production::Manual && all.iter().all(|control| control.height < started) {
             // A height that only some nodes have started could neither be decided nor be mined.
             self.produce(production, started).await?;
         }
+
         Held::remove(self.dir())
     }
 
@@ -230,12 +240,12 @@ impl TimeControl {
         self.nodes[0].record.dir.parent().unwrap_or(Path::new(""))
     }
 
-    /// Notes the mode that this command will pass to [`TimeControl::release`].
+    /// Records the mode that this command will pass to [`TimeControl::release`], in case the command is killed first.
     pub(crate) fn will_release(&self, mode: Production) -> Result<Holding, ApiError> {
         Held::write(self.dir(), mode)
     }
 
-    /// Notes the mode that the network has when no command holds it (rule 4).
+    /// Like [`TimeControl::will_release`], with the mode that the network has when no command holds it.
     pub(crate) async fn will_restore(&self) -> Result<Holding, ApiError> {
         let mode = match Held::read(self.dir()) {
             Some(held) => held.mode,
@@ -257,6 +267,7 @@ impl TimeControl {
         // A revert leaves a node in manual mode, so the nodes that have missed it have the network's mode.
         let oldest = all.iter().map(|(_, control)| control.branch).min();
         all.retain(|(_, control)| Some(control.branch) == oldest);
+
         let all = Productions(all.into_iter().map(|(name, control)| (name, control.production())).collect());
         all.common().ok_or_else(|| {
             let sentence = format!("blocks are not made the same way on all nodes: {}", all.each());
@@ -265,20 +276,27 @@ impl TimeControl {
         })
     }
 
-    /// Holds the network (rule 1), and returns the height at which all nodes have stopped. The caller must call
+    /// Holds the network: stops all nodes at the same block, and returns its height. The caller must call
     /// [`TimeControl::release`] afterwards, even after an error.
     pub async fn hold(&self) -> Result<u64, ApiError> {
+        // Tell every node to start no new height.
         let mut held = self.produce(Production::Manual, 0).await?;
         self.need_one_branch(&held).await?;
+
+        // A node that lacks mined blocks must fetch them, and must not vote on their heights.
         if held.iter().any(|control| control.height != held[0].height) && self.has_mined() {
             self.fetch_highest().await?;
             held = self.produce(Production::Manual, 0).await?;
         }
+
+        // Let all nodes finish the highest height that any of them has started.
         let height = held.iter().map(|control| control.started.max(control.height)).max().unwrap_or(0);
         if held.iter().all(|control| control.height == height && control.hash == held[0].hash) {
             return Ok(height);
         }
+
         self.produce(Production::Manual, height).await?;
+
         // A node that has been away may be thousands of blocks behind.
         let lowest = held.iter().map(|control| control.height).min().unwrap_or(height);
         self.wait_for_all(height, TimeControl::time_limit(height - lowest), |_| {}).await?;
@@ -286,33 +304,43 @@ impl TimeControl {
         Ok(height)
     }
 
+    /// Fails if the nodes are on different branches, as when one has missed a revert.
     pub(super) async fn need_one_branch(&self, all: &[Control]) -> Result<(), ApiError> {
         if all.windows(2).all(|pair| pair[0].branch == pair[1].branch) {
             return Ok(());
         }
-        if let Some(record) = NetworkRecord::with_processes(self.dir()) {
-            Health::of(&record).await.missed_revert.map_or(Ok(()), Err)?;
+
+        if let Some(record) = NetworkRecord::with_processes(self.dir())
+            && let Some(error) = Health::of(&record).await.missed_revert
+        {
+            return Err(error);
         }
+
         Err(disagreement("the nodes are on different branches"))
     }
 
-    /// Restores a production mode on all nodes that can be reached (rule 4). If another command holds the network, that
-    /// command does it at its end.
+    /// Ends a hold: restores a production mode on all nodes that can be reached. If another command holds the network,
+    /// that command does it at its end.
     pub async fn release(&self, before: Production) -> Result<(), ApiError> {
         if Held::by_another(self.dir()) {
             return Ok(());
         }
+
         let _turn = self.turn("changing how blocks are made").await?;
         self.prepare_mode(before).await?;
-        let unless_released = |node: Node| async move {
+
+        // Try every node, and collect the names of those that fail.
+        let name_if_failed = |node: Node| async move {
             let answer = in_time(&node.record.name, node.client.produce(before, 0)).await;
             Ok(answer.is_err().then_some(node.record.name))
         };
-        let left = Vec::from_iter(self.ask_all(unless_released).await?.into_iter().flatten());
-        if left.is_empty() {
+        let still_held = Vec::from_iter(self.ask_all(name_if_failed).await?.into_iter().flatten());
+
+        if still_held.is_empty() {
             return Held::remove(self.dir());
         }
-        let sentence = format!("cannot restore the block production mode of {}", left.join(", "));
+
+        let sentence = format!("cannot restore the block production mode of {}", still_held.join(", "));
         let remedy = format!("When all nodes run again, use `taonet dev blocks {}`.", mode_name(before));
         Err(ApiError::new(Code::Internal, "StillHeld", sentence, &remedy))
     }
@@ -355,6 +383,7 @@ impl TimeControl {
     pub(crate) async fn skip_to(&self, height: u64, mode: Production) -> Result<Option<u64>, ApiError> {
         let _holding = self.will_release(mode)?;
         let held = self.hold().await?;
+
         let missing = height.saturating_sub(held);
         if missing > 0 {
             // Authorities without development keys cannot mine.
@@ -363,6 +392,7 @@ impl TimeControl {
             }
             self.wait_for_all(height, TimeControl::time_limit(missing), |_| {}).await?;
         }
+
         self.release(mode).await.map(|()| Some(held.max(height)))
     }
 
@@ -378,11 +408,11 @@ impl TimeControl {
 
     /// The working validators, without those that have crashed since this command began. They must become inactive.
     pub(crate) fn without_crashed(&self, record: &NetworkRecord) -> Vec<String> {
-        let crashed = record.neurons.iter().filter(|one| {
-            let facts = Facts::of(one);
+        let crashed = record.neurons.iter().filter(|neuron| {
+            let facts = Facts::of(neuron);
             facts.may_crash && facts.state() == State::Excused
         });
-        let crashed: Vec<&String> = crashed.map(|one| &one.hotkey).collect();
+        let crashed: Vec<&String> = crashed.map(|neuron| &neuron.hotkey).collect();
         self.validators.iter().filter(|hotkey| !crashed.contains(hotkey)).cloned().collect()
     }
 
@@ -405,6 +435,7 @@ impl TimeControl {
         SYNC_TIMEOUT + Duration::from_secs(blocks / SLOWEST_SYNC)
     }
 
+    /// Fails if a node is absent.
     pub(crate) fn need_all(&self) -> Result<(), ApiError> {
         if self.absent.is_empty() {
             return Ok(());
@@ -425,20 +456,24 @@ pub(crate) fn next_epoch(subnet: &Subnet) -> Result<u64, ApiError> {
 
 /// The hotkeys of the running validators. Excludes a validator if its policy takes it offline after `height`.
 fn working_validators(record: &NetworkRecord, height: u64) -> Vec<String> {
-    let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
-    let working = running.filter(|one| one.role == VALIDATOR && stays_online(one.policy.as_deref(), height));
-    working.map(|one| one.hotkey.clone()).collect()
+    let running = record.neurons.iter().filter(|neuron| NodeState::of(neuron.process) == NodeState::Running);
+    let working =
+        running.filter(|neuron| neuron.role == VALIDATOR && stays_online(neuron.policy.as_deref(), height));
+    working.map(|neuron| neuron.hotkey.clone()).collect()
 }
 
+/// Whether a neuron with this policy has no offline period that ends after `height`.
 pub(crate) fn stays_online(policy: Option<&str>, height: u64) -> bool {
     let offline = policy.and_then(|text| text.parse::<Policy<String>>().ok()?.offline);
     offline.is_none_or(|blocks| blocks.end <= height)
 }
 
+/// Describes the nodes: `n1 is paused, n2 does not run`.
 pub(crate) fn list(absent: &[Absent]) -> String {
     absent.iter().map(Absent::to_string).collect::<Vec<_>>().join(", ")
 }
 
+/// The commands that bring the nodes back, separated by semicolons.
 pub(crate) fn remedies(absent: &[Absent]) -> String {
     absent.iter().map(Absent::remedy).collect::<Vec<_>>().join("; ")
 }

@@ -58,6 +58,7 @@ impl Faults {
         let genesis = taonet_node::config::load_genesis(&record.dir.join("genesis.toml"));
         let genesis = genesis.map_err(io::Error::other)?;
         let accounts = accounts(record)?;
+
         let mut faults = Faults::default();
         for (from, node) in record.nodes.iter().enumerate() {
             let link_faults = links::load(&node.dir, &genesis).map_err(io::Error::other)?;
@@ -88,13 +89,16 @@ impl Faults {
     pub async fn send(&self, record: &NetworkRecord) -> Result<Vec<String>, ApiError> {
         let accounts = accounts(record).map_err(|error| system_failure("network.json", &error))?;
         let mut absent = Vec::new();
+
         for (index, node) in record.nodes.iter().enumerate() {
             if NodeState::of(node.process) != NodeState::Running {
                 absent.push(node.name.clone());
                 continue;
             }
+
             let own = self.of(index, &accounts);
             let done = node.ask(|client| async move { client.set_links(&own).await }).await;
+
             // Only a development network has link faults, so any other has none to remove.
             if done.as_ref().is_err_and(|error| error.name == "NotDev")
                 && self.faulty_links().next().is_none()
@@ -139,7 +143,9 @@ impl Faults {
     }
 
     fn change_all(&mut self, nodes: usize, change: &Change) {
-        pairs(nodes).for_each(|(from, to)| self.change(from, to, change));
+        for (from, to) in pairs(nodes) {
+            self.change(from, to, change);
+        }
     }
 
     /// Changes the faults of the link from node `from` to node `to`. The opposite direction does not change.
@@ -173,14 +179,19 @@ impl Faults {
 
 /// Describes the faults of a link: `latency 40 ms ± 10 ms, loss 1 %`.
 pub(crate) fn describe(link: &Link) -> String {
-    let latency = link.latency_ms;
-    let jitter = link.jitter_ms;
-    let parts = [
-        (link.status != LinkStatus::Open).then(|| status_name(link.status).to_owned()),
-        (latency + jitter > 0).then(|| format!("latency {latency} ms ± {jitter} ms")),
-        (link.loss_ppm > 0).then(|| format!("loss {} %", f64::from(link.loss_ppm) / 10_000.0)),
-    ];
-    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+    let mut parts = Vec::new();
+
+    if link.status != LinkStatus::Open {
+        parts.push(status_name(link.status).to_owned());
+    }
+    if link.latency_ms + link.jitter_ms > 0 {
+        parts.push(format!("latency {} ms ± {} ms", link.latency_ms, link.jitter_ms));
+    }
+    if link.loss_ppm > 0 {
+        parts.push(format!("loss {} %", f64::from(link.loss_ppm) / 10_000.0));
+    }
+
+    parts.join(", ")
 }
 
 pub(crate) fn status_name(status: LinkStatus) -> &'static str {
@@ -229,7 +240,7 @@ impl Quorum {
         })
     }
 
-    /// Whether the reached authorities have enough power to make blocks.
+    /// Whether the reached authorities have enough power to make blocks: more than two thirds.
     pub fn suffices(&self) -> bool {
         u128::from(self.power) * 3 > u128::from(self.all_power) * 2
     }

@@ -1,5 +1,7 @@
-//! Restarts of a node that has lost its database. The node finds its way back by itself; the command only waits, so
-//! that the next command does not meet a node at block 0. After a lost quorum, `recovery.rs` takes over.
+//! Handles the restart of a node that has lost its database.
+//!
+//! The node syncs the chain from its peers by itself. The command only waits for that, so that the next command does
+//! not find a node at block 0. If a whole quorum has lost its databases, `recovery.rs` takes over.
 
 use super::recovery::resume_if_safe;
 use crate::{
@@ -28,7 +30,7 @@ impl NodeRecord {
         !self.dir.join(DATABASE_NAME).exists() && !self.dir.join(NEVER_SIGNED).exists()
     }
 
-    /// Tells a node that has lost its database that it has run before, in case it has lost its own note too.
+    /// Writes the marker file that tells a node without a database that it has run before, in case that is lost too.
     pub(crate) fn note_lost_database(&self) -> io::Result<()> {
         let note = self.dir.join(HAS_BLOCKS);
         if self.has_lost_database() && !note.exists() { fs::write(note, "") } else { Ok(()) }
@@ -40,7 +42,7 @@ impl NodeRecord {
     }
 }
 
-/// Sees restarted nodes back into their network. `lost` has the indices of those that had no database.
+/// Waits until restarted nodes have rejoined their network. `lost` has the indices of those that had no database.
 ///
 /// # Errors
 /// Fails if no node has a block any more.
@@ -64,8 +66,8 @@ pub(crate) async fn after_restart(
 
     let turn = record.take_turn("resuming the chain").await?;
     match resume_if_safe(record, &turn, screen).await? {
-        Some(left) if left.is_chain_gone => return Err(left.problem.into()),
-        Some(left) => left.warn(screen),
+        Some(not_resumed) if not_resumed.is_chain_gone => return Err(not_resumed.problem.into()),
+        Some(not_resumed) => not_resumed.warn(screen),
         None => {}
     }
     Ok(())
@@ -84,10 +86,12 @@ async fn wait_for_chain(record: &NetworkRecord, node: &NodeRecord, screen: &mut 
     }
 
     let mut before = None;
-    let mut moved = Instant::now();
-    while goal.is_some() && moved.elapsed() < PATIENCE {
+    let mut last_progress = Instant::now();
+    while goal.is_some() && last_progress.elapsed() < PATIENCE {
         let now = node.position().await;
-        if let Some((_, height)) = now.filter(|_| now >= goal) {
+        if now >= goal
+            && let Some((_, height)) = now
+        {
             screen.end_status();
             screen.line(format!("{name} had no database, and has fetched the chain up to block {height}"));
             return;
@@ -95,7 +99,7 @@ async fn wait_for_chain(record: &NetworkRecord, node: &NodeRecord, screen: &mut 
 
         if now != before {
             before = now;
-            moved = Instant::now();
+            last_progress = Instant::now();
         }
         screen.long_progress(&format!(" {name} has no database, and fetches the chain"));
         sleep(POLL_INTERVAL).await;

@@ -1,12 +1,12 @@
-//! Faults on the link between one neuron and the nodes, while blocks go on.
+//! Injects faults into the link between one neuron (a miner or validator) and the nodes, while blocks go on.
 //!
 //! Rules:
 //! 1. The nodes tell neurons apart by the port at which a connection arrives ([`ports`]). They apply the faults.
 //! 2. A neuron's faults last until they are healed. They outlast restarts, also of the whole network.
-//! 3. The calls that are to fail are counted by one node: the one that the neuron uses most.
-//! 4. A fault is refused if the counts show that it cannot reach the neuron.
-//! 5. No block waits for a neuron that is cut off or has run into its limit, or that another fault has refused
-//!    something in the current epoch.
+//! 3. With `--fail-next`, only the node that the neuron uses most fails its calls, so that the count is exact.
+//! 4. A fault is refused if the neuron's traffic so far shows that the fault would not affect it.
+//! 5. No block waits for a neuron that is cut off or has hit its rate limit, or that has had a request refused by
+//!    another fault in the current epoch.
 
 pub(crate) mod ports;
 mod traffic;
@@ -34,9 +34,11 @@ pub(crate) struct NeuronChange {
     pub(crate) link: Change,
     /// Mutes the connections that are open now.
     pub(crate) stall: bool,
-    /// So many requests in so many milliseconds.
+    /// A rate limit: the number of requests, and the period in milliseconds.
     pub(crate) limit: Option<(u32, u64)>,
+    /// How many recent states the neuron can read, as on a node that prunes.
     pub(crate) kept_states: Option<u32>,
+    /// How many of the neuron's next calls fail.
     pub(crate) fail_next: Option<u32>,
     /// Announces a new runtime version with the next block.
     pub(crate) upgrade: bool,
@@ -44,25 +46,33 @@ pub(crate) struct NeuronChange {
 
 impl NeuronChange {
     fn apply(&self, faults: &mut NeuronFaults, height: u64) {
-        // The check of the faults refuses the largest value.
-        let short = |ms: u64| u32::try_from(ms).unwrap_or(u32::MAX);
+        // A value that is too large becomes `u32::MAX`, which `neuron_links::check` refuses.
+        let to_u32 = |ms: u64| u32::try_from(ms).unwrap_or(u32::MAX);
         let Change { status, latency_ms, jitter_ms, loss_ppm } = self.link;
+
         match status {
-            Some(LinkStatus::Open) => (faults.status, faults.stalls) = (proto::LinkStatus::Open.into(), 0),
+            Some(LinkStatus::Open) => {
+                faults.set_status(proto::LinkStatus::Open);
+                faults.stalls = 0;
+            }
             Some(LinkStatus::Mute) => faults.set_status(proto::LinkStatus::Mute),
             Some(LinkStatus::Cut) => faults.set_status(proto::LinkStatus::Cut),
             None => {}
         }
         faults.stalls = faults.stalls.saturating_add(self.stall.into());
-        faults.latency_ms = latency_ms.map_or(faults.latency_ms, short);
-        faults.jitter_ms = jitter_ms.map_or(faults.jitter_ms, short);
+
+        faults.latency_ms = latency_ms.map_or(faults.latency_ms, to_u32);
+        faults.jitter_ms = jitter_ms.map_or(faults.jitter_ms, to_u32);
         faults.loss_ppm = loss_ppm.unwrap_or(faults.loss_ppm);
+
         if let Some((limit, period_ms)) = self.limit {
             faults.limit = Some(limit);
-            faults.period_ms = short(period_ms);
+            faults.period_ms = to_u32(period_ms);
         }
         faults.kept_states = self.kept_states.or(faults.kept_states);
-        faults.upgrades.extend(self.upgrade.then_some(height + 1));
+        if self.upgrade {
+            faults.upgrades.push(height + 1);
+        }
     }
 
     /// Fails if a value is out of its range, or if the kind of neuron rules out the fault.
@@ -92,7 +102,7 @@ fn cannot_apply(neuron: &NeuronRecord, why: &str, remedy: &str) -> ApiError {
     ApiError::new(Code::PolicyViolation, "FaultCannotApply", sentence, remedy)
 }
 
-/// The place of a neuron in the record.
+/// The index of a neuron in the record.
 pub(crate) fn position(record: &NetworkRecord, name: &str) -> Result<usize, ApiError> {
     record.neurons.iter().position(|neuron| neuron.name == name).ok_or_else(|| {
         let known: Vec<&str> = record.neurons.iter().map(|neuron| neuron.name.as_str()).collect();
@@ -114,18 +124,28 @@ pub(crate) async fn change(
     let index = position(record, name)?;
     let neuron = &record.neurons[index];
     change.check(neuron)?;
+
     let _lock = ports::lock(record).await?;
     let Some(mut own) = OwnLink::of(neuron) else { return Err(without_ports(record, neuron).await) };
     let client = first_running(record).await?;
     let reports = Reports::ask(record).await;
     check_reach(&client, neuron, &reports, change).await?;
+
     change.apply(&mut own.faults, client.status().await.map_err(request_failure)?.height);
     neuron_links::check(&own.faults)?;
     own.may_fail |= change.fail_next.is_some();
     own.write(neuron)?;
-    let node = reports.most_used(record, index);
-    let failures = |at: &str| change.fail_next.map(|count| if Some(at) == node { count } else { 0 });
-    ports::send(record, |at, one| failures(at).filter(|_| one == name)).await.map(drop)
+
+    // Only one node may fail calls. The counts of the others are reset.
+    let failing_node = reports.most_used(record, index);
+    let calls_to_fail = |node_name: &str, neuron_name: &str| {
+        if neuron_name != name {
+            return None;
+        }
+        let count = change.fail_next?;
+        Some(if Some(node_name) == failing_node { count } else { 0 })
+    };
+    ports::send(record, calls_to_fail).await.map(drop)
 }
 
 /// Takes back all faults of a neuron's link.
@@ -133,8 +153,9 @@ pub(crate) async fn heal(record: &NetworkRecord, name: &str) -> Result<(), ApiEr
     let neuron = &record.neurons[position(record, name)?];
     let _lock = ports::lock(record).await?;
     let Some(own) = OwnLink::of(neuron).filter(OwnLink::has_faults) else { return Ok(()) };
+
     OwnLink { faults: NeuronFaults::default(), may_fail: false, ..own }.write(neuron)?;
-    ports::send(record, |_, one| (one == name).then_some(0)).await.map(drop)
+    ports::send(record, |_, neuron_name| (neuron_name == name).then_some(0)).await.map(drop)
 }
 
 async fn first_running(record: &NetworkRecord) -> Result<Client, ApiError> {
@@ -164,25 +185,30 @@ async fn without_ports(record: &NetworkRecord, neuron: &NeuronRecord) -> ApiErro
     }
 }
 
-/// Rule 4.
+/// Fails if the neuron's traffic so far shows that the fault would not affect it.
 async fn check_reach(
     client: &Client,
     neuron: &NeuronRecord,
     reports: &Reports,
     change: &NeuronChange,
 ) -> Result<(), ApiError> {
-    let Some(seen) = reports.of(neuron) else { return Ok(()) };
-    if change.stall && seen.open_connections == 0 {
+    let Some(traffic) = reports.of(neuron) else { return Ok(()) };
+    if change.stall && traffic.open_connections == 0 {
         let remedy = "Wait until it has one. --mute also holds back the connections that it opens later.";
         return Err(cannot_apply(neuron, "it has no open connection that could stall", remedy));
     }
-    if seen.is_partial {
+
+    // Incomplete counts prove nothing.
+    if traffic.is_partial {
         return Ok(());
     }
-    if seen.requests > 0 && seen.json_rpc_requests == 0 {
+
+    if traffic.requests > 0 && traffic.json_rpc_requests == 0 {
         change.check_grpc(neuron)?;
     }
-    let may_bypass = seen.connections == 0 && neuron.program.is_some() && neuron.is_running();
+
+    // A program that has sent transactions, but not through its own port, uses a node's common address.
+    let may_bypass = traffic.connections == 0 && neuron.program.is_some() && neuron.is_running();
     if may_bypass && neuron.next_nonce(client).await.map_err(request_failure)? > 0 {
         let why = "it has sent transactions, but has never connected to its own address";
         let remedy = "Let the program take its address from BT_CHAIN_ENDPOINT or TAONET_RPC. Its command can pass it \
@@ -207,12 +233,14 @@ pub(crate) fn is_cut_off(neuron: &NeuronRecord) -> bool {
         .is_some_and(|own| own.faults.status() != proto::LinkStatus::Open || own.faults.stalls > 0)
 }
 
-/// Rule 5. `since` is the height at which the current epoch began. Asks the nodes only if the neuron has a fault.
+/// Whether a fault keeps the neuron from working, so that no block should wait for it. `since` is the height at which
+/// the current epoch began. Asks the nodes only if the neuron has a fault.
 pub(crate) async fn is_excused(neuron: &NeuronRecord, since: u64) -> bool {
     let Some(own) = OwnLink::of(neuron).filter(OwnLink::has_faults) else { return false };
+
     // A neuron that obeys `Retry-After` may be silent for many epochs.
     let since = if own.faults.limit.is_some() { 0 } else { since };
     let Ok(record) = neuron.network() else { return false };
     is_cut_off(neuron)
-        || Reports::ask(&record).await.of(neuron).is_some_and(|seen| seen.refused_at >= Some(since))
+        || Reports::ask(&record).await.of(neuron).is_some_and(|traffic| traffic.refused_at >= Some(since))
 }

@@ -1,11 +1,11 @@
-//! The operator's step that resumes a chain after a lost quorum.
+//! Resumes a chain after a quorum of its authorities has lost its databases.
 //!
-//! Authorities that have all lost their databases cannot know how long the chain was, so they only fetch the longest
-//! copy that a peer has. The step tells them to go on from there, on a new branch. Signatures name their branch, so no
-//! key can sign twice, whatever it has signed before.
+//! Such authorities cannot know how long the chain was, so they fetch the longest copy that a peer has, and then wait.
+//! Recovery tells them to go on from there, on a new branch. Signatures name their branch, so no key can sign twice,
+//! whatever it has signed before.
 //!
-//! `taonet net recover` takes the step, and asks first if it might give up blocks. `net restart` and `up` take it only
-//! if every known node has answered, and the network's own nodes have the longest copy.
+//! `taonet net recover` resumes the chain, and asks first if that might give up blocks. `net restart` and `up` resume
+//! it only if every known node has answered, and the network's own nodes have the longest copy.
 
 use crate::{
     network::{
@@ -29,18 +29,19 @@ const PATIENCE: Duration = Duration::from_secs(15);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// One look at a network, and the connections to the nodes that the operator controls.
+/// A health snapshot of a network, with connections to the nodes that the operator controls.
 pub(crate) struct Survey {
     pub(crate) snapshot: HealthSnapshot,
     pub(crate) own: Vec<OwnNode>,
 }
 
+/// A node that the operator controls, and so can tell to resume.
 pub(crate) struct OwnNode {
     pub(crate) facts: Facts,
     pub(crate) client: Client,
 }
 
-/// Where the chain goes on.
+/// The block and the new branch from which the chain continues.
 #[derive(Serialize)]
 pub(crate) struct Resumed {
     height: u64,
@@ -70,7 +71,7 @@ impl Survey {
         }
     }
 
-    /// Looks again and again, until the network needs no recovery, or waiting can bring nothing more.
+    /// Repeats the survey until the network needs no recovery, or more waiting would not find more blocks.
     pub(crate) async fn when_settled(
         look: impl AsyncFn() -> Result<Survey, ApiError>,
         screen: &mut Screen,
@@ -80,6 +81,7 @@ impl Survey {
 
         loop {
             let survey = look().await?;
+            // Any change in what the nodes have restarts the timeout.
             let now = survey.snapshot.describe_copies();
             if now != copies {
                 copies = now;
@@ -95,6 +97,7 @@ impl Survey {
         }
     }
 
+    /// Whether the lost quorum is certain, and the operator's nodes have all the blocks that they can get.
     fn is_settled(&self) -> bool {
         // A node that is stopped or paused will not answer, however long the command waits.
         let has_all_answers = self.snapshot.copies().missing.is_empty() || !self.all_members_run();
@@ -119,7 +122,7 @@ impl Survey {
         own.max_by_key(|node| (node.has_blocks(), node.branch, node.height))
     }
 
-    /// Whether the step is sure to keep every block that any known node has, and there is such a block.
+    /// Whether a known node has blocks, and resuming is sure to keep them all.
     pub(crate) fn keeps_all_blocks(&self) -> bool {
         let copies = self.snapshot.copies();
         let has_longest = copies.longest.zip(self.furthest()).is_some_and(|(all, own)| all.hash == own.hash);
@@ -127,21 +130,24 @@ impl Survey {
         has_longest && copies.missing.is_empty()
     }
 
-    /// Takes the step. `dir` is the network's folder, if it is on this computer.
+    /// Resumes the chain from the operator's longest copy. `dir` is the network's folder, if it is on this computer.
     pub(crate) async fn resume(&self, dir: Option<&Path>) -> Result<Resumed, ApiError> {
         let no_node = || ApiError::not_found("no node answers", "Start the nodes: `taonet net restart all`.");
         let copy = self.furthest().ok_or_else(no_node)?;
         let nodes: Vec<&OwnNode> = self.own.iter().filter(|node| node.facts.hash == copy.hash).collect();
 
         // The branch must be new to every node. All are asked first, so that a refusal changes nothing.
-        let snapshot = self.snapshot.nodes.iter().map(|node| node.branch);
-        let mut latest = snapshot.chain(dir.and_then(last_branch)).max().unwrap_or(0);
+        let branches = self.snapshot.nodes.iter().map(|node| node.branch);
+        let mut latest = branches.chain(dir.and_then(last_branch)).max().unwrap_or(0);
         for node in &nodes {
             let known = in_time(&node.facts.name, node.client.check_resume(copy)).await;
             latest = latest.max(known.map_err(|error| node.failure(error))?);
         }
+
         let branch = latest.saturating_add(1);
-        dir.map_or(Ok(()), |dir| store_last_branch(dir, branch))?;
+        if let Some(dir) = dir {
+            store_last_branch(dir, branch)?;
+        }
 
         for node in &nodes {
             node.resume(copy, branch).await?;
@@ -169,7 +175,7 @@ impl OwnNode {
     }
 }
 
-/// Why a command that has started nodes has left the chain as it is.
+/// Why the chain was not resumed automatically after its nodes were started.
 pub(crate) struct NotResumed {
     pub(crate) problem: Problem,
     /// Whether all nodes run, and none that answers has a block.

@@ -1,5 +1,7 @@
-//! Asks the nodes of a network. Every command that must go on without a node's answer asks in this way, so all agree on
-//! which node is silent.
+//! Sends requests to the nodes of a network, with a timeout.
+//!
+//! Every command that must go on without a node's answer uses these functions, so all commands agree on which nodes
+//! are *silent*: running, but not answering.
 
 use crate::{
     network::{
@@ -16,8 +18,8 @@ use taonet_chain::Code;
 use taonet_node::{ApiError, Client, health::Facts};
 use tokio::{task::JoinSet, time::timeout};
 
-/// A node that runs, and does not answer in this time, is silent. Two surveys of its peers fit into it, so a
-/// node that is asked for them may first finish one for somebody else.
+/// A running node that does not answer in this time is silent. The time allows for two surveys of the node's peers,
+/// because the node may first have to finish one for another client.
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The name of the error for a node that gives no answer.
@@ -54,17 +56,21 @@ impl NodeRecord {
         question: impl FnOnce(Client) -> F,
     ) -> Result<T, ApiError> {
         let silent = |why: &str| silent(&self.name, why);
+
         // A paused node accepts connections, and never answers.
         if NodeState::of(self.process) == NodeState::Paused {
             return Err(silent("it is paused"));
         }
+
         let asked = async { question(self.connect().await.map_err(|error| silent(&error.sentence))?).await };
         in_time(&self.name, asked).await
     }
 
-    /// What the node tells about itself, if it runs and answers.
+    /// The node's report on its own health. `None` if it does not run or does not answer.
     pub(crate) async fn facts(&self) -> Option<Facts> {
-        self.is_running().then_some(())?;
+        if !self.is_running() {
+            return None;
+        }
         self.ask(|client| async move { client.facts(false).await }).await.ok()?.nodes.pop()
     }
 }
@@ -84,7 +90,7 @@ impl NetworkRecord {
     }
 }
 
-/// Runs requests at once, and returns their results in their order.
+/// Runs the requests concurrently, and returns their results in the order of the requests.
 pub(crate) async fn in_order<T: Send + 'static>(
     requests: Vec<impl Future<Output = T> + Send + 'static>,
 ) -> Vec<T> {
@@ -92,6 +98,7 @@ pub(crate) async fn in_order<T: Send + 'static>(
     for (index, request) in requests.into_iter().enumerate() {
         running.spawn(async move { (index, request.await) });
     }
+
     let mut results = running.join_all().await;
     results.sort_by_key(|(index, _)| *index);
     results.into_iter().map(|(_, result)| result).collect()

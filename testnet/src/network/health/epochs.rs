@@ -131,26 +131,39 @@ pub async fn until(
 ) -> Result<Report, ApiError> {
     let first = &nodes[0];
     let failed = |error: ApiError| first.record.failure(format!("cannot read the subnet: {error}"));
+
+    // Remember each subnet's pool, so that the report can show how it has changed.
     let mut before = Vec::new();
-    let mut height = 0;
-    let mut last = epoch;
-    let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some());
     for netuid in record.netuids() {
         before.push((netuid, first.client.subnet(netuid).await.map_err(failed)?));
     }
+
+    // Wait for the epoch on each subnet.
+    let mut height = 0;
+    let mut last = epoch;
+    let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some());
     for (netuid, subnet) in &before {
         let limit = EPOCH_TIMEOUT + Duration::from_millis(u64::from(subnet.tempo) * record.slot_ms);
         let read = async |name: &str| parameter(&first.client, *netuid, name).await.map_err(failed);
-        let delay = read("commit_reveal_enabled").await? * read("reveal_period").await?;
-        last = epoch.saturating_add(if has_programs { subnet.epochs.saturating_add(delay) } else { 0 });
-        let latest =
-            if has_programs || record.preset == plan::FILE { last } else { last.max(EPOCHS_TO_WEIGHTS) };
-        let ran;
-        (last, ran) = follow(first, subnet, last..=latest, limit, screen).await?;
-        height = height.max(ran);
+        let reveal_delay = read("commit_reveal_enabled").await? * read("reveal_period").await?;
+
+        // Custom programs may have started slowly, so count their epochs from now, plus the epochs for which
+        // commit-reveal hides their weights.
+        let skipped = if has_programs { subnet.epochs.saturating_add(reveal_delay) } else { 0 };
+        let earliest = epoch.saturating_add(skipped);
+
+        // The first weights of the built-in subnets may miss their epoch, so a later one is accepted too.
+        let is_exact = has_programs || record.preset == plan::FILE;
+        let latest = if is_exact { earliest } else { earliest.max(EPOCHS_TO_WEIGHTS) };
+
+        let (reached, epoch_height) = follow(first, subnet, earliest..=latest, limit, screen).await?;
+        last = reached;
+        height = height.max(epoch_height);
     }
+
     let agreement = node::agree(nodes, height, EPOCH_TIMEOUT).await?;
     screen.done("finality", format!("epoch {last} is final on {0}/{0} nodes, block {height}", nodes.len()));
+
     let mut subnets = Vec::new();
     for (netuid, before) in before {
         let metagraph = first.client.metagraph(netuid).await.map_err(failed)?;
@@ -165,6 +178,7 @@ pub async fn until(
             metagraph: metagraph.neurons,
         });
     }
+
     let mut reports = Vec::new();
     for node in nodes {
         let status = node.client.status().await.map_err(failed)?;
@@ -177,16 +191,18 @@ pub async fn until(
             rss_bytes: status.rss_bytes,
         });
     }
+
     let problems = subnets.iter().flat_map(|subnet| problems(subnet, record)).collect();
     let mut subnets = subnets.into_iter();
     let subnet = subnets.next().ok_or_else(|| first.record.failure("the network has no neurons"))?;
     let accounts = record.accounts.clone();
+
     Ok(Report {
         id: record.id.clone(),
         ready_s,
         nodes: reports,
         accounts,
-        names: record.neurons.iter().map(|one| (one.hotkey.clone(), one.name.clone())).collect(),
+        names: record.neurons.iter().map(|neuron| (neuron.hotkey.clone(), neuron.name.clone())).collect(),
         subnet,
         more_subnets: subnets.collect(),
         problems,
@@ -206,27 +222,30 @@ async fn follow(
     let names = vec!["EpochRan".to_owned()];
     let request = WatchEventsRequest { from_height: Some(1), names, netuid: Some(subnet.netuid) };
     let mut stream = node.client.events(request).await.map_err(failed)?;
-    let mut seen = 0;
-    while seen < *epochs.end() {
+
+    let mut epochs_run = 0;
+    while epochs_run < *epochs.end() {
         match timeout(limit, stream.message()).await {
             Ok(Ok(Some(block))) if !block.events.is_empty() => {
-                seen += block.events.len() as u64;
+                epochs_run += block.events.len() as u64;
                 screen.done(
-                    &format!("epoch {seen}"),
+                    &format!("epoch {epochs_run}"),
                     format!("of {} ran in block {}", subnet.name, block.height),
                 );
+
                 let pays_differently = async || {
                     let neurons = node.client.metagraph(subnet.netuid as u16).await?.neurons;
                     let paid = neurons.iter().map(|neuron| neuron.incentive).filter(|share| *share > 0);
                     Ok(paid.collect::<BTreeSet<_>>().len() > 1)
                 };
-                if seen >= *epochs.end()
-                    || epochs.contains(&seen) && pays_differently().await.map_err(failed)?
+                if epochs_run >= *epochs.end()
+                    || (epochs.contains(&epochs_run) && pays_differently().await.map_err(failed)?)
                 {
-                    return Ok((seen, block.height));
+                    return Ok((epochs_run, block.height));
                 }
             }
             Ok(Ok(Some(_))) => {}
+            // The stream has ended or failed.
             Ok(_) => return Err(node.record.failure("the node stopped before the epoch ran")),
             Err(_) => return Err(node.record.failure(format!("no epoch ran in {limit:?}"))),
         }
@@ -234,6 +253,7 @@ async fn follow(
     Err(node.record.failure("epoch numbers start at 1"))
 }
 
+/// Lists the conditions of a healthy economy that the subnet fails. The module comment describes them.
 fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
     let miners: BTreeMap<&str, &NeuronRecord> = record
         .neurons
@@ -243,29 +263,38 @@ fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
         .collect();
     let is_miner = |neuron: &&Neuron| miners.contains_key(neuron.hotkey.as_str());
     let paid = subnet.metagraph.iter().filter(is_miner).map(|neuron| neuron.incentive);
-    let different: BTreeSet<u32> = paid.filter(|&incentive| incentive > 0).collect();
+    let distinct_incentives: BTreeSet<u32> = paid.filter(|&incentive| incentive > 0).collect();
+
     let mut problems = Vec::new();
     if subnet.tao_injected + subnet.tao_bought == 0 {
         problems.push("the emission neither added TAO to the pool nor bought alpha".to_owned());
     }
-    let found = different.len();
+
+    let found = distinct_incentives.len();
     let expected = if record.preset == plan::FILE { 1 } else { 2 };
     if found < expected {
         problems.push(format!(
             "the miners have {found} distinct non-zero incentives; expected at least {expected}"
         ));
     }
+
+    // Every custom miner that is meant to work must have earned something.
     for neuron in subnet.metagraph.iter().filter(|neuron| neuron.incentive == 0) {
-        let own =
-            miners.get(neuron.hotkey.as_str()).filter(|known| known.program.is_some() && !known.is_idle());
-        problems.extend(own.map(|known| format!("{} earned nothing in the last epoch", known.name)));
+        if let Some(miner) = miners.get(neuron.hotkey.as_str())
+            && miner.program.is_some()
+            && !miner.is_idle()
+        {
+            problems.push(format!("{} earned nothing in the last epoch", miner.name));
+        }
     }
+
     // The emission adds TAO and alpha to the pool at the current price, which leaves the price unchanged. So expect a
     // new price only if the chain has bought alpha.
     if subnet.tao_bought > 0 && subnet.pool_before.price == subnet.pool_after.price {
         problems
             .push(format!("the price has not moved: {:.9} τ per α", subnet.pool_after.price as f64 / 1e9));
     }
+
     problems.iter().map(|problem| format!("subnet {}: {problem}", subnet.netuid)).collect()
 }
 
@@ -273,6 +302,7 @@ fn problems(subnet: &SubnetReport, record: &NetworkRecord) -> Vec<String> {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{} was up in {:.2} s", self.id, self.ready_s)?;
+
         for node in &self.nodes {
             let start = |hash: &str| hash.get(..8).unwrap_or_default().to_owned();
             let hash = start(&node.hash);
@@ -284,13 +314,17 @@ impl fmt::Display for Report {
                 node.name, node.height, node.peers
             )?;
         }
+
         for subnet in [&self.subnet].into_iter().chain(&self.more_subnets) {
             let [before, after] =
                 [&subnet.pool_before, &subnet.pool_after].map(|pool| pool.price as f64 / 1e9);
             writeln!(f, "subnet {}: price {before:.4} → {after:.4} τ per α", subnet.netuid)?;
-            let matters =
-                |one: &&Neuron| self.names.contains_key(&one.hotkey) || one.incentive + one.dividends > 0;
+
+            let matters = |neuron: &&Neuron| {
+                self.names.contains_key(&neuron.hotkey) || neuron.incentive + neuron.dividends > 0
+            };
             for neuron in subnet.metagraph.iter().filter(matters) {
+                // The chain stores these shares as fractions of `u16::MAX`.
                 let incentive = f64::from(neuron.incentive) / 65_535.0;
                 let dividends = f64::from(neuron.dividends) / 65_535.0;
                 let uid = neuron.uid;

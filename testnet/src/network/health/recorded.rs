@@ -1,4 +1,4 @@
-//! What only the folder and the processes of a network tell about its health.
+//! Gathers the health information that the nodes cannot report themselves, from the network's folder and processes.
 
 use super::asking::in_time;
 use crate::network::{
@@ -34,15 +34,20 @@ pub(crate) fn closed_links(record: &NetworkRecord, faults: &Faults) -> BTreeSet<
         LinkStatus::Mute => vec![(from, to)],
         LinkStatus::Cut => vec![(from, to), (to, from)],
     });
+
     closed.filter_map(|(from, to)| account(from).zip(account(to))).collect()
 }
 
+/// Reads what the network's folder adds to the nodes' reports in `snapshot`.
 pub(super) fn of(record: &NetworkRecord, snapshot: &HealthSnapshot, checkpoint: Option<String>) -> Recorded {
     // The running nodes tell their own links, and `taonet net show` reports unreadable settings.
     let faults = Faults::read(record).unwrap_or_default();
+
+    // If the home folder has several networks, suggested commands must say which one they mean.
     let folders =
         record.dir.parent().and_then(|home| fs::read_dir(home).ok()).into_iter().flatten().flatten();
     let has_neighbours = folders.filter(|folder| folder.path().join("network.json").exists()).count() > 1;
+
     Recorded {
         members: record.nodes.iter().filter_map(|node| member(node, record.nodes.len() == 1)).collect(),
         vacant: vacancies(record, snapshot)
@@ -58,38 +63,51 @@ pub(super) fn of(record: &NetworkRecord, snapshot: &HealthSnapshot, checkpoint: 
     }
 }
 
-/// The joined nodes that the nodes of a shared network have noted.
+/// The guest nodes that have joined a shared network, with their addresses, as the network's own nodes have saved them.
 fn guests(record: &NetworkRecord) -> Vec<(AccountId, String)> {
-    let shared = record.listen().into_iter().flat_map(|_| &record.nodes);
-    let all = String::from_iter(shared.filter_map(|node| files::read_own(&node.dir.join(GUESTS_FILE)).ok()));
-    let entry = |line: &str| {
+    if record.listen().is_none() {
+        return Vec::new();
+    }
+
+    let lists = record.nodes.iter().filter_map(|node| files::read_own(&node.dir.join(GUESTS_FILE)).ok());
+    let text = String::from_iter(lists);
+    let parse_line = |line: &str| {
         let address: Address = line.parse().ok()?;
         Some((address.node()?, address.to_string()))
     };
-    BTreeSet::from_iter(all.lines().filter_map(entry)).into_iter().collect()
+
+    // Several nodes may list the same guest.
+    BTreeSet::from_iter(text.lines().filter_map(parse_line)).into_iter().collect()
 }
 
-/// The last checkpoint that was made because of the colleagues' seats.
+/// The name of the newest checkpoint that was made automatically before guests got the power to stop the chain.
 fn before_seats(record: &NetworkRecord) -> Option<String> {
-    let all = fs::read_dir(record.nodes.first()?.dir.join("checkpoints")).ok()?.flatten();
-    let made = |folder: fs::DirEntry| {
+    let folders = fs::read_dir(record.nodes.first()?.dir.join("checkpoints")).ok()?.flatten();
+    let time_and_height = |folder: fs::DirEntry| {
         let height: u64 = folder.file_name().to_str()?.strip_prefix(BEFORE_SEATS)?.parse().ok()?;
         Some((folder.metadata().ok()?.modified().ok()?, height))
     };
-    all.filter_map(made).max().map(|(_, height)| format!("{BEFORE_SEATS}{height}"))
+
+    let (_, height) = folders.filter_map(time_and_height).max()?;
+    Some(format!("{BEFORE_SEATS}{height}"))
 }
 
+/// Describes one of the network's own nodes. `is_alone` says whether it is the only one.
 fn member(node: &NodeRecord, is_alone: bool) -> Option<Member> {
     let has = |name: &str| node.dir.join(name).exists();
     let process = match NodeState::of(node.process) {
         NodeState::Running => Process::Running,
         NodeState::Paused => Process::Paused,
         NodeState::Ended if health::needs_sync(&node.dir) && has(DATABASE_NAME) => Process::NeedsSync,
+        // The only node has had blocks and has lost its database.
         NodeState::Ended if is_alone && has(HAS_BLOCKS) && !has(DATABASE_NAME) => Process::NeedsSync,
         NodeState::Ended => Process::Ended,
     };
+
+    // An unused name to which the user could move the database.
     let mut names = (1..=u16::MAX).map(|number| format!("{DATABASE_NAME}-old-{number}"));
-    let aside = names.find(|name| !has(name)).filter(|_| has(DATABASE_NAME));
+    let aside = if has(DATABASE_NAME) { names.find(|name| !has(name)) } else { None };
+
     let storage = node.settings().unwrap_or_default().storage;
     Some(Member {
         name: node.name.clone(),
@@ -101,36 +119,52 @@ fn member(node: &NodeRecord, is_alone: bool) -> Option<Member> {
     })
 }
 
-/// If some nodes have missed a revert: the checkpoint of all nodes at which the others still are. `clients` has the
-/// connection to each node of `snapshot`.
+/// If some nodes have missed a revert, finds a checkpoint to which all can be reverted without losing blocks: one that
+/// every node has, and that is at the head of the newest branch. `clients` has a connection to each node of `snapshot`.
 pub(super) async fn checkpoint(snapshot: &HealthSnapshot, clients: &[Client]) -> Option<String> {
     let newest = snapshot.nodes.iter().max_by_key(|node| (node.branch, node.height))?;
-    snapshot.nodes.iter().find(|node| node.branch != newest.branch)?;
+    if snapshot.nodes.iter().all(|node| node.branch == newest.branch) {
+        return None;
+    }
+
+    let head = newest.hash.to_string();
     let mut common: Option<Vec<String>> = None;
     for client in clients {
-        let own = in_time(client.address(), client.checkpoints()).await.ok()?;
-        let own = own.into_iter().filter(|one| one.hash == newest.hash.to_string());
-        let names =
-            own.map(|one| one.name).filter(|name| common.as_ref().is_none_or(|all| all.contains(name)));
-        common = Some(names.collect());
+        let checkpoints = in_time(client.address(), client.checkpoints()).await.ok()?;
+        let at_head = checkpoints.into_iter().filter(|checkpoint| checkpoint.hash == head);
+        let mut names: Vec<String> = at_head.map(|checkpoint| checkpoint.name).collect();
+
+        if let Some(common) = &common {
+            names.retain(|name| common.contains(name));
+        }
+        common = Some(names);
     }
     common?.pop()
 }
 
-/// The seats that have no node.
+/// The seats in the newest authority set that have no node.
 pub(super) fn vacancies(record: &NetworkRecord, snapshot: &HealthSnapshot) -> Vec<(AccountId, Vacancy)> {
-    let newest = snapshot.nodes.iter().max_by_key(|node| (node.branch, node.height));
-    let seats = newest.into_iter().flat_map(|node| node.authorities.iter());
-    let vacancy = |account: AccountId| {
-        let is_connected = snapshot.nodes.iter().any(|node| node.connected.contains(&account));
-        let text = account.to_string();
-        Some((account, record.vacancy(&text, is_connected.then(|| text.clone()).as_slice())?))
+    let Some(newest) = snapshot.nodes.iter().max_by_key(|node| (node.branch, node.height)) else {
+        return Vec::new();
     };
-    seats.filter_map(|seat| vacancy(seat.id)).collect()
+
+    let mut vacancies = Vec::new();
+    for seat in newest.authorities.iter() {
+        // A node that is connected but not in the record may have been started by hand.
+        let account = seat.id.to_string();
+        let is_connected = snapshot.nodes.iter().any(|node| node.connected.contains(&seat.id));
+        let connected = if is_connected { vec![account.clone()] } else { Vec::new() };
+
+        if let Some(vacancy) = record.vacancy(&account, &connected) {
+            vacancies.push((seat.id, vacancy));
+        }
+    }
+    vacancies
 }
 
 /// The problem if a command is suspended while other commands, or the blocks, wait for it.
 pub(super) fn suspended_command(record: &NetworkRecord) -> Option<Problem> {
+    // A command blocks others in two ways: by holding the blocks back, or by having the turn (the network's lock).
     let holding = Held::read(&record.dir).and_then(|held| held.suspended());
     let without_turn =
         || holding.map(|process| (format!("making blocks (process {})", process.pid), process));
@@ -146,21 +180,26 @@ pub(super) fn suspended_command(record: &NetworkRecord) -> Option<Problem> {
     Some(Problem::lasting(name, sentence, remedy))
 }
 
-/// Why a neuron does not work.
+/// The problem if a neuron is stopped, paused or stuck.
 pub(super) fn neuron_problem(neuron: &NeuronRecord, snapshot: &HealthSnapshot) -> Option<Problem> {
+    // A process may still run although its program has stopped working.
     let state = state::Facts { may_crash: false, ..state::Facts::of(neuron) }.state();
-    if let Some(trouble) = trouble::of(neuron).filter(|_| [State::Dead, State::Silent].contains(&state)) {
+    if let Some(trouble) = trouble::of(neuron)
+        && [State::Dead, State::Silent].contains(&state)
+    {
         let name = &neuron.name;
         let role = &neuron.role;
         let sentence = format!("the {role} {name} runs, but {}", trouble.sentence());
         return Some(Problem::lasting("NeuronDead", sentence, snapshot.command(&format!("restart {name}"))));
     }
+
     let (what, verb) = match NodeState::of(neuron.process) {
         _ if neuron.is_finished() => return None,
         NodeState::Running if !neuron.is_killed() => return None,
         NodeState::Paused => ("is paused", "resume"),
         NodeState::Running | NodeState::Ended => ("does not run", "restart"),
     };
+
     let name = &neuron.name;
     let role = &neuron.role;
     let remedy = snapshot.command(&format!("{verb} {name}"));

@@ -1,4 +1,7 @@
-//! `taonet localnet` refuses an axon at 127.0.0.1, as the public network does, until taonet starts a program on it.
+//! Allows axons at 127.0.0.1 on `taonet localnet`.
+//!
+//! Like subtensor, that network refuses a loopback address for an axon (a miner's endpoint). The programs that taonet
+//! starts need one, so the rule is switched off when the first of them starts.
 
 use super::{Chain, signing_key};
 use crate::network::{plan::Preset, stored::record::NetworkRecord};
@@ -22,10 +25,12 @@ impl NetworkRecord {
 impl Chain {
     pub(super) async fn accept_loopback(&self) -> Result<bool, ApiError> {
         let param = ParamId::loopback_axons;
-        let all = self.client.parameters(None).await?.parameters;
-        let refuses = all.iter().any(|one| one.number == u32::from(param.0) && one.value == "false");
+        let parameters = self.client.parameters(None).await?.parameters;
+        let refuses =
+            parameters.iter().any(|entry| entry.number == u32::from(param.0) && entry.value == "false");
+
         if refuses {
-            // The image lacks this account, so the fee changes no balance that a test expects.
+            // Subtensor's localnet image lacks this account, so the fee changes no balance that a test expects.
             let key = signing_key(DEV_ACCOUNTS[0], false)?;
             self.send(key, vec![Call::DevSetParam { netuid: None, param, value: 1 }]).await?;
         }

@@ -76,23 +76,26 @@ impl NewNeuron {
         NewNeuron { program: Some((command.into(), ".".into())), ..self }
     }
 
-    /// The record that a network file with only this neuron gives.
+    /// Builds the neuron's record by way of a network description that has only this neuron, so that it gets the same
+    /// keys and settings as from a network file.
     fn described(&self, subnet: &str) -> Result<NeuronRecord, String> {
         let command = self.program.as_ref().map(|(command, _)| command.clone());
         let coldkey = self.coldkey.clone();
         let sdk = self.sdk.then_some(true);
-        let wrong = |error: taonet_subnets::Error| error.to_string();
+        let to_text = |error: taonet_subnets::Error| error.to_string();
+
         let subnet = if self.is_validator {
             let plain = ValidatorSpec::new(&self.name, 0);
             let policy =
-                self.policy.as_deref().map(str::parse).transpose().map_err(wrong)?.unwrap_or_default();
+                self.policy.as_deref().map(str::parse).transpose().map_err(to_text)?.unwrap_or_default();
             SubnetSpec::named(subnet).validator(ValidatorSpec { command, coldkey, sdk, policy, ..plain })
         } else {
             let plain = MinerSpec::new(&self.name, "");
             let miner =
-                self.policy.iter().try_fold(plain, |miner, text| miner.policy(text)).map_err(wrong)?;
+                self.policy.iter().try_fold(plain, |miner, text| miner.policy(text)).map_err(to_text)?;
             SubnetSpec::named(subnet).miner(MinerSpec { command, coldkey, sdk, ..miner })
         };
+
         let mut all =
             neurons::of_setup(&NetworkSpec { subnets: vec![subnet], ..NetworkSpec::default() }, false)?;
         if let Some((_, folder)) = &self.program {
@@ -141,15 +144,17 @@ impl NetworkRecord {
         let turn = self.take_turn("adding a neuron").await?;
         self.check_new_name(&new.name)?;
         let chain = Chain::in_turn(self, &turn).await?;
-        let old = self.neurons.iter().find(|one| Some(&one.name) == new.replaces.as_ref());
+
+        let old = self.neurons.iter().find(|other| Some(&other.name) == new.replaces.as_ref());
         let netuid = chain.only_subnet(new.netuid.or(old.map(|old| old.netuid))).await?;
         let before = chain.client.metagraph(netuid).await?;
         let neuron = self.plan_neuron(new, netuid, &before)?;
+
         if self.is_stand_in() && !neuron.is_idle() {
             chain.accept_loopback().await?;
         }
         if !neuron.is_idle()
-            && self.neurons.iter().filter(|one| !one.is_idle()).count() >= MAX_NEURON_PROCESSES
+            && self.neurons.iter().filter(|other| !other.is_idle()).count() >= MAX_NEURON_PROCESSES
         {
             let sentence = format!("at most {MAX_NEURON_PROCESSES} miners and validators run as processes");
             return Err(ApiError::invalid(
@@ -157,6 +162,7 @@ impl NetworkRecord {
                 "Remove one, or add this one without a program: --run \"\"",
             ));
         }
+
         let added = chain.register(&neuron, new, &before).await?;
 
         set_aside(&self.dir.join(&new.name)).map_err(unwritable)?;
@@ -164,25 +170,35 @@ impl NetworkRecord {
         if new.no_wait {
             fs::write(neuron.log.with_file_name(NOT_AWAITED), "").map_err(unwritable)?;
         }
+
         let owner = new.coldkey.clone().unwrap_or_else(|| format!("{}.cold", new.name));
         let names = [(new.name.clone(), names::hotkey_uri(&neuron)), names::of_owner(&owner, &neuron, self)];
         self.add_names(names.into()).map_err(unwritable)?;
+
         self.neurons.push(neuron);
         let index = self.neurons.len() - 1;
         let started = neurons::restart(self, index).await;
-        // Several programs may take their time together.
+
+        // Release the lock before the wait, so that several programs can be starting at the same time.
         drop(turn);
         let neuron = &self.neurons[index];
-        let mut works =
-            async { serving::again(&chain.client, self, &[(index, started?.1)], Vec::new()).await }.await;
+        let wait_until_serving = async {
+            let started = started?;
+            serving::again(&chain.client, self, &[(index, started.1)], Vec::new()).await
+        };
+        let mut readiness = wait_until_serving.await;
+
+        // A program that opens an SDK wallet needs sr25519 keys, but this neuron is already registered with others.
         crate::network::programs::wallet::settle(std::slice::from_ref(neuron)).await;
         if neuron.is_marked(OPENED) {
             let remedy = "add it under another name with --sdk, which gives it sr25519 keys".into();
-            works =
+            readiness =
                 Err(ApiError { remedy, ..failure(&new.name, "its program has opened a wallet of the SDK") }
                     .into());
         }
-        let Err(Diagnosis { mut error, blames_program }) = works else { return Ok(added) };
+
+        // If the program has failed, remove the neuron again. It keeps its UID for another attempt.
+        let Err(Diagnosis { mut error, blames_program }) = readiness else { return Ok(added) };
         if blames_program {
             error.remedy = "correct the program and add it again; if it sends nothing, use --no-wait".into();
         }
@@ -190,6 +206,7 @@ impl NetworkRecord {
         Err(error)
     }
 
+    /// Builds the record of a new neuron, and fits it to the neurons that the network already has.
     fn plan_neuron(
         &self,
         new: &NewNeuron,
@@ -199,18 +216,21 @@ impl NetworkRecord {
         let described = new.described(subnet.subnet.as_ref().map_or("", |subnet| &subnet.name));
         let mut neuron = described.map_err(|why| ApiError::invalid(why, "See `taonet net add --help`."))?;
         neuron.netuid = netuid;
+
+        // If the subnet has a neuron of the development preset with this name, such as `//m1`, reuse its keys.
         let account = |uri: &str| key::account(uri).map(|account| account.to_string()).unwrap_or_default();
         let uri = format!("//{}", new.name);
         let of_preset =
-            subnet.neurons.iter().find(|one| neuron.sdk != Some(true) && one.hotkey == account(&uri));
+            subnet.neurons.iter().find(|other| neuron.sdk != Some(true) && other.hotkey == account(&uri));
         let owner =
-            of_preset.and_then(|one| DEV_ACCOUNTS.into_iter().find(|uri| account(uri) == one.coldkey));
+            of_preset.and_then(|other| DEV_ACCOUNTS.into_iter().find(|uri| account(uri) == other.coldkey));
         if let Some(owner) = owner {
             neuron.hotkey = account(&uri);
             neuron.uri = uri;
             neuron.coldkey_uri = owner.to_owned();
         }
-        // A policy names other neurons by the hotkeys that a network file would give them.
+
+        // A policy names other neurons by the hotkeys that a network file would give them. Put in the real ones.
         for other in &self.neurons {
             if let (Some(policy), Some(usual)) =
                 (&mut neuron.policy, keys::account(&other.name, KeyName::Hot))
@@ -218,22 +238,27 @@ impl NetworkRecord {
                 *policy = policy.replace(&usual.to_string(), &other.hotkey);
             }
         }
-        let is_colleague = |one: &&NeuronRecord| one.netuid == netuid && one.role == VALIDATOR;
+
+        // A new validator gets the timeout and the questions of the subnet's other validators.
+        let is_fellow_validator = |other: &&NeuronRecord| other.netuid == netuid && other.role == VALIDATOR;
         if new.is_validator {
-            for other in self.neurons.iter().filter(is_colleague) {
+            for other in self.neurons.iter().filter(is_fellow_validator) {
                 neuron.timeout_ms = other.timeout_ms.or(neuron.timeout_ms);
                 neuron.questions = assignment::questions(other)?.or(neuron.questions);
             }
         }
+
         Ok(neuron)
     }
 
     pub(super) fn remove_neuron(&mut self, index: usize) -> Result<(), ApiError> {
         let names = names::with_neurons(self.read_names().map_err(unwritable)?, &self.neurons[index..=index]);
         self.write_names(&names).map_err(unwritable)?;
+
         // The record changes first, so that no other command takes the end of the process for a crash.
         let neuron = self.neurons.remove(index);
         self.write().map_err(unwritable)?;
+
         if !stop_all(neuron.process.as_slice()).is_empty() {
             return Err(stuck(&neuron.name, &neuron.log));
         }
@@ -242,10 +267,12 @@ impl NetworkRecord {
 }
 
 impl Chain {
+    /// The subnet that the user has named, or else the forked or the only one. The root subnet does not count.
     async fn only_subnet(&self, named: Option<u16>) -> Result<u16, ApiError> {
         let mut subnets = self.client.subnets().await?.subnets;
         subnets.retain(|subnet| subnet.netuid != 0);
         let all: Vec<u16> = subnets.iter().filter_map(|subnet| subnet.netuid.try_into().ok()).collect();
+
         let sentence = match (named.or_else(|| self.record.forked_netuid()), &all[..]) {
             (Some(netuid), _) if all.contains(&netuid) => return Ok(netuid),
             (None, &[only]) => return Ok(only),
@@ -255,11 +282,13 @@ impl Chain {
             (Some(netuid), _) => format!("the network has no subnet {netuid} for miners and validators"),
             (None, _) => "the network has several subnets".to_owned(),
         };
-        let names: Vec<String> = subnets.iter().map(|one| format!("{} ({})", one.netuid, one.name)).collect();
+
+        let names: Vec<String> =
+            subnets.iter().map(|other| format!("{} ({})", other.netuid, other.name)).collect();
         Err(ApiError::invalid(sentence, &format!("Name one with -u: {}", names.join(", "))))
     }
 
-    /// Funds and registers the neuron (rule 2).
+    /// Funds the neuron's coldkey, registers the hotkey unless it has a UID already, and adds its stake.
     async fn register(
         &self,
         neuron: &NeuronRecord,
@@ -270,35 +299,50 @@ impl Chain {
         let hotkey = neuron.account()?;
         let coldkey = signing_key(&neuron.coldkey_uri, neuron.sdk_coldkey)?;
         let subnet = before.subnet.clone().unwrap_or_default();
-        let registers = before.neurons.iter().all(|one| one.hotkey != neuron.hotkey);
+        let registers = before.neurons.iter().all(|other| other.hotkey != neuron.hotkey);
         let stake =
             new.stake.unwrap_or(if registers && neuron.role == VALIDATOR { STAKE } else { Tao::ZERO });
+
         let chosen =
             new.replaces.as_ref().map(|old| Replaced::plan(self, old, neuron, before)).transpose()?;
-        let mut calls = Vec::from_iter(registers.then_some(match chosen {
-            Some(Replaced { uid, .. }) => Call::DevRegisterAt { netuid, uid, hotkey },
-            None => Call::BurnedRegister { netuid, hotkey },
-        }));
-        calls.extend((!stake.is_zero()).then_some(Call::AddStake { hotkey, netuid, amount: stake }));
+        let mut calls = Vec::new();
+        if registers {
+            calls.push(match chosen {
+                Some(Replaced { uid, .. }) => Call::DevRegisterAt { netuid, uid, hotkey },
+                None => Call::BurnedRegister { netuid, hotkey },
+            });
+        }
+        if !stake.is_zero() {
+            calls.push(Call::AddStake { hotkey, netuid, amount: stake });
+        }
+
         let price = Tao::new(if registers { subnet.burn } else { 0 });
         let mut needs = vec![(coldkey.account(), price.saturating_add(stake))];
+
         // A built-in neuron may buy answers, from an account of its own.
         let pays = neuron.policy.as_ref().is_some_and(|policy| policy.contains("pays"));
         let buys = neuron.program.is_none() && (pays || BuiltIn::named(&subnet.name).is_some());
-        let key = if buys { Keypair::from_uri(&neuron.uri).ok() } else { None };
-        needs.extend(key.map(|key| (customer_key(&key).account(), Tao::ZERO)));
+        if buys && let Ok(key) = Keypair::from_uri(&neuron.uri) {
+            needs.push((customer_key(&key).account(), Tao::ZERO));
+        }
+
         let funded = self.fund(&needs).await?;
         self.send(coldkey, calls).await?;
-        chosen.iter().try_for_each(|chosen| chosen.write(&self.record))?;
+        if let Some(chosen) = &chosen {
+            chosen.write(&self.record)?;
+        }
 
         let after = self.client.metagraph(netuid).await?;
-        let own = after.neurons.iter().find(|one| one.hotkey == neuron.hotkey);
+        let own = after.neurons.iter().find(|other| other.hotkey == neuron.hotkey);
         let own = own.ok_or_else(|| failure(&neuron.name, "another neuron took its UID at once"))?;
+
+        // On a full subnet, the registration has deregistered the previous owner of the UID.
         let replaced = before.neurons.iter().find(|old| registers && old.uid == own.uid).map(|old| {
             let known =
-                self.record.neurons.iter().find(|one| one.hotkey == old.hotkey && one.netuid == netuid);
+                self.record.neurons.iter().find(|other| other.hotkey == old.hotkey && other.netuid == netuid);
             known.map_or(&old.hotkey, |known| &known.name).clone()
         });
+
         Ok(AddedNeuron {
             name: neuron.name.clone(),
             role: neuron.role.clone(),

@@ -51,10 +51,12 @@ impl NetworkRecord {
         let turn = self.take_turn("adding a node").await?;
         let chain = Chain::in_turn(self, &turn).await?;
         self.check_address()?;
+
         if self.nodes.len() >= MAX_NODES {
             let sentence = format!("at most {MAX_NODES} nodes run as processes");
             return Err(ApiError::invalid(sentence, "Remove a node, or simulate more with `taonet sim`."));
         }
+
         let vacancies = Health::of(self).await.vacancies();
         let number = match vacancies.iter().find(|seat| Some(seat.name.as_str()) == name) {
             Some(seat) => seat.number,
@@ -62,8 +64,12 @@ impl NetworkRecord {
         };
         let name = name.map_or_else(|| format!("n{number}"), str::to_owned);
         self.check_new_name(&name)?;
+
         set_aside(&self.dir.join(&name)).map_err(unwritable)?;
+
+        // If the node does not start, leave nothing of it behind.
         let started = self.start_node(&name, &DevOptions::authority_uri(number)).await;
+
         if started.is_err() {
             match self.nodes.iter().position(|node| node.name == name) {
                 Some(index) => self.forget_node(index).map(drop)?,
@@ -80,14 +86,19 @@ impl NetworkRecord {
             |number: &u16| self.nodes.iter().any(|node| node.uri == DevOptions::authority_uri(*number));
         let is_free = |number: &u16| {
             let account = signing_key(&DevOptions::authority_uri(*number), false).map(|key| key.account());
-            let is_chosen =
-                |one: &Standing| one.power > 0 && one.account.parse().ok() == account.clone().ok();
-            let is_named = name.is_none() && self.member_names().any(|one| one == format!("n{number}"));
+            let has_seat = |standing: &Standing| {
+                standing.power > 0 && standing.account.parse().ok() == account.clone().ok()
+            };
+            let is_name_taken =
+                name.is_none() && self.member_names().any(|taken| taken == format!("n{number}"));
+
             !has_node(number)
-                && !is_named
-                && !chain.accounts.iter().any(is_chosen)
+                && !is_name_taken
+                && !chain.accounts.iter().any(has_seat)
                 && self.has_ports_for(*number)
         };
+
+        // Try the number in the name, then those above the highest in use, and then the gaps below it.
         let named =
             name.and_then(|name| name.strip_prefix('n')?.parse::<u16>().ok()).filter(|number| *number < KEYS);
         let next = (0..KEYS).rev().find(has_node).map_or(0, |last| last + 1);
@@ -97,38 +108,45 @@ impl NetworkRecord {
         })
     }
 
+    /// Creates a node's folder with a copy of a running node's chain, starts the node, and waits until it has synced.
     async fn start_node(&mut self, name: &str, uri: &str) -> Result<NodeRecord, ApiError> {
         let source = self.source(|node| NodeState::of(node.process) == NodeState::Running).await?;
         let archive = source.settings().map_err(unwritable)?.storage.archive;
         let new = folders::write(&self.dir, name, uri, None, archive, &mut Ports::default());
         let new = new.map_err(unwritable)?;
         new.inherit_credentials(&self.nodes).map_err(unwritable)?;
+
         // The node that had this seat may have voted at the height in progress.
         let seats = node::connect(&source).await?.client.status().await?.authorities;
         let has_seat = seats.iter().any(|seat| seat.account == new.authority);
         let copied = self
             .read_chain(&source, |copy| Saved::copy_database(copy, &new.dir.join(DATABASE_NAME), has_seat))?;
+
         let checkpoints = source.dir.join("checkpoints");
         if checkpoints.is_dir() {
             copy_folder(&checkpoints, &new.dir.join("checkpoints")).map_err(unwritable)?;
             syncs::sync_folder(&self.dir, &new.dir).map_err(unwritable)?;
         }
+
         fs::write(new.dir.join(ADDED), "").map_err(unwritable)?;
         self.nodes.push(new);
         folders::introduce(&self.nodes, &[]).map_err(unwritable)?;
         let started = node::restart(self, self.nodes.len() - 1).await?;
         let source = node::connect(&source).await?;
+
         let height = source.client.status().await?.height;
+
         // The new node hears of transactions and mined blocks only through a connection.
         let running = self.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running);
         started.connected_to(&Vec::from_iter(running)).await?;
+
         if height > copied {
             node::agree(&[source, started.clone()], height, node::TIMEOUT).await?;
         }
         Ok(started.record)
     }
 
-    /// Makes a node an authority, or ends that (rule 3). Returns when the change has happened.
+    /// Gives a node a seat in the authority set, or takes it away. Returns when the change has happened.
     ///
     /// # Errors
     /// Fails if the chain refuses the change, or makes no blocks.
@@ -164,44 +182,51 @@ impl NetworkRecord {
     pub(super) async fn remove_node(&mut self, index: usize, turn: &Arc<Turn>) -> Result<(), ApiError> {
         let chain = Chain::in_turn(self, turn).await?;
         let height = chain.client.status().await?.height;
-        // A node behind a cut link stays behind.
+
+        // Give the other nodes time to get its blocks. Errors are ignored, because a node behind a cut link cannot.
         self.ask_all(move |client| async move { client.wait_for_height(height).await }).await;
+
         self.keep_chain_without(&[&self.nodes[index].name]).await?;
         self.note_removal(&self.nodes[index]).map_err(unwritable)?;
         let gone = self.forget_node(index)?;
+
+        // Write and send the link faults again, without those of the removed node.
         let faults = Faults::read(self).and_then(|faults| faults.write(self).map(|()| faults));
         faults.map_err(unwritable)?.send(self).await?;
         if let Some(url) = gone.substrate {
             self.hand_over_endpoint(url).await?;
         }
+
+        // If only added nodes remain, the older neurons have no working address. A restart gives them the new ones.
         if self.nodes.iter().all(|node| node.dir.join(ADDED).exists()) {
-            // Some neurons have the address of no remaining node.
             for index in 0..self.neurons.len() {
                 if self.neurons[index].is_running() {
                     neurons::restart(self, index).await?;
                 }
             }
-            self.nodes
-                .iter()
-                .try_for_each(|node| fs::remove_file(node.dir.join(ADDED)))
-                .map_err(unwritable)?;
+            for node in &self.nodes {
+                fs::remove_file(node.dir.join(ADDED)).map_err(unwritable)?;
+            }
         }
         Ok(())
     }
 
+    /// Removes a node from the record, stops it, and deletes its folder.
     fn forget_node(&mut self, index: usize) -> Result<NodeRecord, ApiError> {
         let gone = self.nodes.remove(index);
         self.write().map_err(unwritable)?;
+
         if !stop_all(gone.process.as_slice()).is_empty() {
             return Err(stuck(&gone.name, &gone.log));
         }
+
         folders::introduce(&self.nodes, &gone.p2p)
             .and_then(|()| remove_folder(&gone.dir))
             .map_err(unwritable)?;
         Ok(gone)
     }
 
-    /// Gives the SDK endpoint of a removed node to another one (rule 5).
+    /// Gives the SDK endpoint of a removed node to a node that has none, preferably a running one.
     async fn hand_over_endpoint(&mut self, url: String) -> Result<(), ApiError> {
         let free = (0..self.nodes.len()).filter(|index| self.nodes[*index].substrate.is_none());
         let Some(index) =
@@ -209,9 +234,11 @@ impl NetworkRecord {
         else {
             return Ok(());
         };
+
         let address = url.trim_start_matches("ws://").parse().ok();
         self.nodes[index].change_settings(|file| file.rpc.substrate = address).map_err(unwritable)?;
         self.nodes[index].substrate = Some(url);
+
         if NodeState::of(self.nodes[index].process) == NodeState::Running {
             return node::restart(self, index).await.map(drop);
         }
@@ -220,44 +247,50 @@ impl NetworkRecord {
 }
 
 impl Chain {
+    /// Gives a node a seat or takes it away, by election or by appointment, and waits until that has happened.
     async fn set_authority(&self, node: &NodeRecord, wanted: bool) -> Result<(), ApiError> {
         let now = self.client.authorities().await?;
-        let own = now.accounts.iter().find(|one| one.account == node.authority).cloned().unwrap_or_default();
+        let own = now
+            .accounts
+            .iter()
+            .find(|standing| standing.account == node.authority)
+            .cloned()
+            .unwrap_or_default();
         if !wanted {
             self.check_leaving(&[node], &now).await?;
         }
-        let is_appointed = now.mode != STAKE || now.next_mode != STAKE;
-        if own.candidate_since.is_some() != wanted && (is_elected(&now) || !wanted) {
+
+        // Where stake elects the authorities, the node must be a candidate. A leaving node withdraws in any mode.
+        let is_candidate = own.candidate_since.is_some();
+        if is_candidate != wanted && (is_elected(&now) || !wanted) {
             if wanted {
-                let others = now.accounts.iter().filter(|one| one.power > 0 && one.account != node.authority);
+                let others = now
+                    .accounts
+                    .iter()
+                    .filter(|standing| standing.power > 0 && standing.account != node.authority);
                 self.check_seats(true, others.count()).await?;
             }
             self.set_candidate(node, wanted, &now, &own).await?;
         }
-        // The appointed list matters in stake mode too, because governance may change the mode.
+
+        // Where governance appoints them, the node must be on its list. A leaving node is taken off the list in stake
+        // mode too, because governance may change the mode.
+        let uses_appointments = now.mode != STAKE || now.next_mode != STAKE;
         let is_dismissed = !wanted && own.appointed && !self.client.governance().await?.holders_govern;
-        let must_change = is_appointed && own.appointed != wanted;
+        let must_change = uses_appointments && own.appointed != wanted;
         if must_change || is_dismissed {
-            let rest = || now.accounts.iter().filter(|one| one.account != node.authority);
-            let is_alone = !rest().any(|one| one.appointed);
-            let appointed = || rest().filter(|one| one.appointed || is_alone && one.power > 0);
-            // In stake mode, the power of an authority is its stake, not what it was appointed with.
-            let power = |one: &Standing| if now.mode == STAKE { 1 } else { one.power.max(1) };
-            let mut list: Vec<(&str, u64)> =
-                appointed().map(|one| (one.account.as_str(), power(one))).collect();
-            let least = list.iter().map(|(_, power)| *power).min().unwrap_or(1);
-            list.extend(wanted.then_some((node.authority.as_str(), least)));
-            let list = list.into_iter().map(|(account, power)| Ok(Authority { id: parse(account)?, power }));
-            self.govern(Call::SetAuthorities { authorities: list.collect::<Result<_, ApiError>>()? }).await?;
+            let authorities = new_appointments(&now, node, wanted)?;
+            self.govern(Call::SetAuthorities { authorities }).await?;
         }
+
         self.wait_for_seat(node, wanted).await
     }
 
     /// Checks that enough authorities remain without these nodes.
     async fn check_leaving(&self, nodes: &[&NodeRecord], now: &Authorities) -> Result<(), ApiError> {
-        let node_of = |one: &Standing| nodes.iter().find(|node| node.authority == one.account);
-        let seats = || now.accounts.iter().filter(|one| one.power > 0);
-        let remaining = seats().filter(|one| node_of(one).is_none()).count();
+        let node_of = |standing: &Standing| nodes.iter().find(|node| node.authority == standing.account);
+        let seats = || now.accounts.iter().filter(|standing| standing.power > 0);
+        let remaining = seats().filter(|standing| node_of(standing).is_none()).count();
         if remaining == 0 {
             let mut names = Vec::from_iter(seats().filter_map(node_of).map(|node| node.name.as_str()));
             names.sort_unstable();
@@ -266,15 +299,17 @@ impl Chain {
             return Err(ApiError::invalid(sentence, "Add another first: taonet net add --authority"));
         }
 
-        let withdraws =
-            now.accounts.iter().any(|one| one.candidate_since.is_some() && node_of(one).is_some());
+        let withdraws = now
+            .accounts
+            .iter()
+            .any(|standing| standing.candidate_since.is_some() && node_of(standing).is_some());
         if withdraws && is_elected(now) {
             self.check_seats(false, remaining).await?;
         }
         Ok(())
     }
 
-    /// Checks that an election can have one authority more than `others`, or only those.
+    /// Checks that an election may have `others` authorities, plus one if `wanted` is set.
     async fn check_seats(&self, wanted: bool, others: usize) -> Result<(), ApiError> {
         let name = if wanted { "max_authorities" } else { "min_authorities" };
         let limit = self.parameter(name).await?;
@@ -283,17 +318,19 @@ impl Chain {
         if fits {
             return Ok(());
         }
+
         let sentence = format!("the network would have {seats} authorities, but {name} is {limit}");
         Err(ApiError::invalid(sentence, &format!("Change it first: taonet hparams set {name} {seats}")))
     }
 
     async fn parameter(&self, name: &str) -> Result<u64, ApiError> {
-        let found = self.client.parameters(None).await?.parameters.into_iter().find(|one| one.name == name);
-        found
-            .and_then(|one| one.value.parse().ok())
-            .ok_or_else(|| failure("the network", format!("no {name}")))
+        let parameters = self.client.parameters(None).await?.parameters;
+        let found = parameters.into_iter().find(|parameter| parameter.name == name);
+        let value = found.and_then(|parameter| parameter.value.parse().ok());
+        value.ok_or_else(|| failure("the network", format!("no {name}")))
     }
 
+    /// Makes a node a candidate with as much stake as the weakest authority, or withdraws it.
     async fn set_candidate(
         &self,
         node: &NodeRecord,
@@ -303,17 +340,25 @@ impl Chain {
     ) -> Result<(), ApiError> {
         let key = signing_key(&node.uri, false)?;
         let hotkey = key.account();
+
         let mut calls = Vec::new();
         let mut amount = Tao::ZERO;
         if wanted {
-            let weakest =
-                now.accounts.iter().filter(|one| one.power > 0).map(|one| one.stake).min().unwrap_or(0);
+            let weakest = now
+                .accounts
+                .iter()
+                .filter(|standing| standing.power > 0)
+                .map(|standing| standing.stake)
+                .min()
+                .unwrap_or(0);
             let needed = weakest.max(self.parameter("authority_min_stake").await?);
             // One more TAO covers fees, and the least amount that can be staked.
             amount = Tao::new(needed.saturating_sub(own.stake)).saturating_add(super::FEES);
             calls.extend([Call::TryAssociateHotkey { hotkey }, Call::AddStake { hotkey, netuid: 0, amount }]);
         }
+
         calls.push(if wanted { Call::JoinAuthorities { hotkey } } else { Call::LeaveAuthorities { hotkey } });
+
         self.fund(&[(hotkey, amount)]).await?;
         self.send(key, calls).await
     }
@@ -338,9 +383,12 @@ impl Chain {
     async fn wait_for_seat(&self, node: &NodeRecord, wanted: bool) -> Result<(), ApiError> {
         for eras in 0.. {
             let now = self.client.authorities().await?;
-            if now.accounts.iter().any(|one| one.account == node.authority && one.power > 0) == wanted {
+            if now.accounts.iter().any(|standing| standing.account == node.authority && standing.power > 0)
+                == wanted
+            {
                 break;
             }
+
             if eras == 2 {
                 let remedy = "`taonet authorities list` shows the candidates, and who is jailed.".into();
                 return Err(ApiError {
@@ -348,6 +396,8 @@ impl Chain {
                     ..failure(&node.name, "two elections have not changed its seat")
                 });
             }
+
+            // The authorities change at the end of the era.
             let last = now.last_block.max(now.height + 1);
             if self.production().await? == Production::Interval {
                 let limit =
@@ -359,6 +409,28 @@ impl Chain {
         }
         Ok(())
     }
+}
+
+/// The list of appointed authorities, with `node` if `wanted` is set and otherwise without it.
+fn new_appointments(now: &Authorities, node: &NodeRecord, wanted: bool) -> Result<Vec<Authority>, ApiError> {
+    let others = || now.accounts.iter().filter(|other| other.account != node.authority);
+
+    // If nobody else is appointed, appoint the others that have seats now.
+    let has_other_appointed = others().any(|other| other.appointed);
+    let kept = others().filter(|other| other.appointed || (!has_other_appointed && other.power > 0));
+
+    let mut list = Vec::new();
+    for other in kept {
+        // In stake mode, the power of an authority is its stake, not what it was appointed with.
+        let power = if now.mode == STAKE { 1 } else { other.power.max(1) };
+        list.push(Authority { id: parse(&other.account)?, power });
+    }
+
+    if wanted {
+        let least_power = list.iter().map(|authority| authority.power).min().unwrap_or(1);
+        list.push(Authority { id: parse(&node.authority)?, power: least_power });
+    }
+    Ok(list)
 }
 
 /// Whether stake elects the authorities, now or from the next era on.

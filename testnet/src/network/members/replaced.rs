@@ -1,4 +1,4 @@
-//! Gives the UID of a chosen neuron to a newcomer, and back.
+//! Simulates a deregistration: gives the UID of a chosen neuron to a newcomer, and later gives it back.
 //!
 //! Rules:
 //! 1. The newcomer registers and pays as usual, and the chain clears the UID as it does on a full subnet. Only the
@@ -41,27 +41,24 @@ impl Replaced {
         subnet: &Metagraph,
     ) -> Result<Replaced, ApiError> {
         let old = &chain.record.neurons[position(&chain.record, name)?];
-        let uid =
-            |hotkey: &str| subnet.neurons.iter().find(|one| one.hotkey == hotkey).map(|one| one.uid as u16);
-        let (sentence, remedy) = match uid(&old.hotkey) {
-            _ if !chain.is_dev => (
-                "only on a development network can a newcomer choose its UID".to_owned(),
-                "Leave out --replace.",
-            ),
-            _ if uid(&new.hotkey).is_some() => {
-                (format!("{} has a UID already", new.name), "Choose another name for the newcomer.")
-            }
-            None => (format!("{name} has no UID on subnet {}", new.netuid), "See `taonet query metagraph`."),
-            Some(uid) => {
-                return Ok(Replaced {
-                    name: name.into(),
-                    uid,
-                    by: new.name.clone(),
-                    by_hotkey: new.hotkey.clone(),
-                });
-            }
+        let uid_of = |hotkey: &str| {
+            subnet.neurons.iter().find(|neuron| neuron.hotkey == hotkey).map(|neuron| neuron.uid as u16)
         };
-        Err(ApiError::invalid(sentence, remedy))
+
+        if !chain.is_dev {
+            let sentence = "only on a development network can a newcomer choose its UID";
+            return Err(ApiError::invalid(sentence, "Leave out --replace."));
+        }
+        if uid_of(&new.hotkey).is_some() {
+            let sentence = format!("{} has a UID already", new.name);
+            return Err(ApiError::invalid(sentence, "Choose another name for the newcomer."));
+        }
+        let Some(uid) = uid_of(&old.hotkey) else {
+            let sentence = format!("{name} has no UID on subnet {}", new.netuid);
+            return Err(ApiError::invalid(sentence, "See `taonet query metagraph`."));
+        };
+
+        Ok(Replaced { name: name.into(), uid, by: new.name.clone(), by_hotkey: new.hotkey.clone() })
     }
 
     pub(super) fn write(&self, record: &NetworkRecord) -> Result<(), ApiError> {
@@ -70,14 +67,18 @@ impl Replaced {
             .map_err(unwritable)
     }
 
-    /// Rule 2.
+    /// Reads who has replaced this neuron. Returns `None` if nobody has, or if the chain no longer agrees.
     async fn of(record: &NetworkRecord, neuron: &NeuronRecord) -> Result<Option<Replaced>, ApiError> {
         let text = files::read_own(&neuron.log.with_file_name(FILE)).unwrap_or_default();
         let Ok(replaced) = serde_json::from_str::<Replaced>(&text) else { return Ok(None) };
-        let all = Chain::of(record).await?.client.metagraph(neuron.netuid).await?.neurons;
-        let is_held =
-            all.iter().any(|one| one.uid == u32::from(replaced.uid) && one.hotkey == replaced.by_hotkey);
-        Ok((is_held && all.iter().all(|one| one.hotkey != neuron.hotkey)).then_some(replaced))
+
+        let registered = Chain::of(record).await?.client.metagraph(neuron.netuid).await?.neurons;
+        let newcomer_has_uid = registered
+            .iter()
+            .any(|other| other.uid == u32::from(replaced.uid) && other.hotkey == replaced.by_hotkey);
+        let is_deregistered = registered.iter().all(|other| other.hotkey != neuron.hotkey);
+
+        Ok((newcomer_has_uid && is_deregistered).then_some(replaced))
     }
 }
 
@@ -91,14 +92,16 @@ impl NetworkRecord {
         all
     }
 
-    /// Rule 3. Returns `None` if no newcomer has the neuron's UID.
+    /// Registers a replaced neuron again, in the newcomer's place. Returns `None` if no newcomer has its UID.
     pub(crate) async fn give_uid_back(&self, name: &str) -> Result<Option<Replaced>, ApiError> {
         let neuron = &self.neurons[position(self, name)?];
         let Some(replaced) = Replaced::of(self, neuron).await? else { return Ok(None) };
+
         let chain = Chain::of(self).await?;
         let netuid = neuron.netuid;
         let coldkey = signing_key(&neuron.coldkey_uri, neuron.sdk_coldkey)?;
         chain.fund(&[(coldkey.account(), Tao::new(chain.client.subnet(netuid).await?.burn))]).await?;
+
         let call = Call::DevRegisterAt { netuid, uid: replaced.uid, hotkey: neuron.account()? };
         chain.send(coldkey, vec![call]).await.map(|()| Some(replaced))
     }

@@ -25,10 +25,12 @@ pub(super) fn apply(genesis: &mut Genesis) {
     genesis.params.insert("subnet_moving_alpha".to_owned(), MOVING_ALPHA.into());
     // Otherwise the moving price of a young subnet is slower still.
     genesis.new_subnet.insert("ema_price_halving".to_owned(), 0.into());
+
     for (tenths, subnet) in (FIRST_PRICE..).zip(&mut genesis.subnets) {
         subnet.tao = POOL;
         subnet.alpha = Alpha::new(POOL.units() * 10 / tenths);
     }
+
     for stake in &mut genesis.root.stakes {
         stake.tao = stake.tao.saturating_mul(ROOT_FACTOR);
     }

@@ -43,10 +43,12 @@ impl Fork {
     /// Forks subnet `netuid`, or by default the first subnet that has neurons. `None` if no such subnet exists.
     pub fn new(genesis: Genesis, netuid: Option<u16>) -> Option<Fork> {
         let netuid = netuid.or(genesis.forked_netuid());
-        let mut subnets = genesis.subnets.iter();
-        let subnet =
-            subnets.find(|one| netuid.map_or(!one.neurons.is_empty(), |netuid| netuid == one.netuid));
-        let netuid = subnet?.netuid;
+        let subnet = genesis.subnets.iter().find(|subnet| match netuid {
+            Some(netuid) => subnet.netuid == netuid,
+            None => !subnet.neurons.is_empty(),
+        })?;
+
+        let netuid = subnet.netuid;
         Some(Fork { genesis, netuid })
     }
 
@@ -54,28 +56,35 @@ impl Fork {
         self.genesis.subnets.iter().find(|subnet| subnet.netuid == self.netuid)
     }
 
+    /// The neurons of the forked subnet, by UID.
     fn copied(&self) -> &[GenesisNeuron] {
         self.subnet().map_or(&[], |subnet| &subnet.neurons)
     }
 
-    /// The UID of each neuron of a network file, in the order of the file (rule 3).
+    /// Chooses the UID that each neuron of a network file takes over. Returns names and UIDs, validators first.
     pub(crate) fn places(&self, setup: &NetworkSpec) -> Result<Vec<(String, usize)>, String> {
         let Some(subnet) = only_subnet(setup)? else { return Ok(Vec::new()) };
         let copied = self.copied();
         let history = |uid: &usize| copied[*uid].history.clone().unwrap_or_default();
         let validates = |uid: &usize| copied[*uid].permit && !history(uid).weights.is_empty();
-        // The owner's miners earn nothing.
-        let is_owners =
-            |uid: &usize| self.subnet().is_some_and(|subnet| subnet.owner == copied[*uid].coldkey);
+
+        // Rank the candidates, best first. Validators: those that set weights, and then by stake.
         let mut validators: Vec<usize> = (0..copied.len()).filter(|uid| copied[*uid].permit).collect();
         validators.sort_by_cached_key(|uid| Reverse((validates(uid), history(uid).stake_weight)));
+
+        // Miners: by incentive. Those of the subnet's owner come last, because they earn nothing.
+        let is_owners =
+            |uid: &usize| self.subnet().is_some_and(|subnet| subnet.owner == copied[*uid].coldkey);
         let mut miners: Vec<usize> = (0..copied.len()).filter(|uid| !validates(uid)).collect();
         miners
             .sort_by_cached_key(|uid| (is_owners(uid), Reverse(history(uid).incentive), copied[*uid].permit));
 
-        let wanted = subnet.validators.iter().map(|one| (&one.name, VALIDATOR, &validators));
-        let wanted: Vec<_> =
-            wanted.chain(subnet.miners.iter().map(|one| (&one.name, MINER, &miners))).collect();
+        let wanted = subnet.validators.iter().map(|neuron_spec| (&neuron_spec.name, VALIDATOR, &validators));
+        let wanted: Vec<_> = wanted
+            .chain(subnet.miners.iter().map(|neuron_spec| (&neuron_spec.name, MINER, &miners)))
+            .collect();
+
+        // Reserve the UIDs that the file names, and give each other neuron the best one that is left.
         let chosen = |name: &str| subnet.chosen_uid(name).map(usize::from);
         let mut taken: Vec<usize> = wanted.iter().filter_map(|(name, ..)| chosen(name)).collect();
         let mut places = Vec::new();
@@ -83,11 +92,12 @@ impl Fork {
             let free = ranked.iter().copied().find(|uid| !taken.contains(uid));
             let uid =
                 chosen(name).or(free).ok_or_else(|| format!("the fork has no {role} left for {name}"))?;
+
             match copied.get(uid) {
                 None => {
                     return Err(format!("{name} has UID {uid}, but the fork has {} neurons", copied.len()));
                 }
-                Some(one) if role == VALIDATOR && !one.permit => {
+                Some(original) if role == VALIDATOR && !original.permit => {
                     return Err(format!("{name} is a validator, but UID {uid} has no permit in the fork"));
                 }
                 Some(_) => places.push((name.clone(), uid)),
@@ -106,20 +116,23 @@ impl Fork {
         let mut all = Vec::new();
         let mut places = Vec::new();
         if let Some(setup) = setup {
-            (all, places) = (neurons::of_setup(setup, false)?, self.places(setup)?);
-            all.iter_mut().for_each(|neuron| neuron.netuid = self.netuid);
+            all = neurons::of_setup(setup, false)?;
+            places = self.places(setup)?;
+            for neuron in &mut all {
+                neuron.netuid = self.netuid;
+            }
         }
+
         for name in programs.keys().filter(|name| places.iter().all(|(own, _)| own != *name)) {
-            let Some((uid, one)) =
-                name.parse().ok().and_then(|uid: usize| Some((uid, self.copied().get(uid)?)))
-            else {
-                continue;
-            };
+            // The caller reports a name that is no UID of the fork.
+            let Ok(uid) = name.parse::<usize>() else { continue };
+            let Some(original) = self.copied().get(uid) else { continue };
             if let Some((other, _)) = places.iter().find(|(_, place)| *place == uid) {
                 return Err(format!("{other} already takes the place of UID {uid}"));
             }
+
             let uri = |which| keys::uri(name, which).ok_or_else(|| format!("invalid name `{name}`"));
-            let role = if one.permit { VALIDATOR } else { MINER };
+            let role = if original.permit { VALIDATOR } else { MINER };
             all.push(neuron(name, (uri(KeyName::Hot)?, uri(KeyName::Cold)?), self.netuid, role)?);
         }
         Ok(all)
@@ -138,11 +151,13 @@ impl Fork {
         if genesis.forked_netuid().unwrap_or(DEV_NETUID) != self.netuid {
             FORKED_NETUID.write(&mut genesis.params, self.netuid);
         }
+
         genesis.authorities.clear();
         for index in 0..authorities {
             let account = account(&DevOptions::authority_uri(index))?;
             genesis.authorities.push(GenesisAuthority { account, power: 1 });
         }
+
         let places = setup.map_or(Ok(Vec::new()), |setup| self.places(setup))?;
         let mut accounts = Vec::new();
         if let Some(setup) = setup {
@@ -152,18 +167,24 @@ impl Fork {
             // The development accounts keep the fork's balances, which leave room below the maximum supply.
             accounts = described.accounts;
         }
+
+        // Give each replaced neuron the keys of its program, and fund the new coldkey.
         for neuron in neurons {
             let place = places.iter().find(|(name, _)| *name == neuron.name).map(|(_, uid)| *uid);
             let Some(real) = place.or(neuron.name.parse().ok()).and_then(|uid| self.copied().get(uid)) else {
                 continue;
             };
+
             let hotkey = account(&neuron.uri)?;
             let coldkey = account(&neuron.coldkey_uri)?;
             let old = sdk::Keys { hot: real.hotkey, cold: real.coldkey };
             sdk::change_keys(&mut genesis, &[(old, sdk::Keys { hot: hotkey, cold: coldkey })]);
             accounts.push(GenesisAccount { account: coldkey, balance: Tao::whole(1_000) });
         }
-        accounts.into_iter().for_each(|account| genesis.fund_in_fork(account));
+
+        for account in accounts {
+            genesis.fund_in_fork(account);
+        }
         Ok(genesis)
     }
 
@@ -176,6 +197,7 @@ impl Fork {
     ) -> Result<Genesis, String> {
         let names_runtime = setup.network.params.contains_key("runtime");
         let mut genesis = if names_runtime { genesis.with_runtime(described.runtime()) } else { genesis };
+
         // The description may say `latest`. Its genesis has the numbers.
         let mut of_network = setup.network.params.clone();
         for key in ["runtime", REVISION.key] {
@@ -183,12 +205,15 @@ impl Fork {
                 *text = described.params.get(key).unwrap_or(text).clone();
             }
         }
+
+        // Replace the old value even if the file uses another name for the parameter.
         let set = |params: &mut ParamTexts, new: &ParamTexts| {
             params.retain(|own, _| new.keys().all(|name| names::own(name) != own));
             let mut new = new.clone();
             taonet_chain::genesis::spellings::as_typed(&mut new);
             params.append(&mut new);
         };
+
         set(&mut genesis.params, &of_network);
         set(&mut genesis.new_subnet, &setup.network.new_subnet);
         let subnet = genesis.subnets.iter_mut().find(|subnet| subnet.netuid == self.netuid);
@@ -199,6 +224,7 @@ impl Fork {
     }
 }
 
+/// The subnet of a network file, if it has one. Fails if it has several, or a simulated market.
 fn only_subnet(setup: &NetworkSpec) -> Result<Option<&SubnetSpec>, String> {
     match setup.subnets.len() {
         1 if setup.subnets[0].has_market() => Err("a fork has its real market; remove `market`".to_owned()),

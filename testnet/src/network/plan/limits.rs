@@ -1,4 +1,4 @@
-//! What one computer is asked to run. A network that is spread over several computers has no such limit.
+//! Limits the number of processes on one computer. A network that is spread over several computers has no such limit.
 
 use super::{NeuronRecord, Options};
 use std::{
@@ -12,18 +12,20 @@ use taonet_simulator::scenario::read::lints::uses_count;
 pub(crate) const MAX_NEURON_PROCESSES: usize = 512;
 
 impl Options {
-    /// Checks that the neurons of this network file are few enough. One digit too many in a `count` could exhaust the
-    /// memory. A file that lists each neuron means it, and gets only a note.
+    /// Checks that the network file, whose text is `file`, does not start too many neurons. A typo in a `count` could
+    /// exhaust the memory, so that is an error. A file that lists each neuron does so on purpose, and gets only a note.
     pub(crate) fn check_count(&self, file: &str) -> Result<(), String> {
         let count = self.neurons()?.iter().filter(|neuron| !neuron.is_idle()).count();
         if count <= MAX_NEURON_PROCESSES {
             return Ok(());
         }
+
         let many = format!("{count} miners and validators would each be a process");
         let remedy = "give some of them `command = false`, or simulate them in a scenario with `--on sim`";
         if uses_count(file) {
             return Err(format!("{many}, and the limit is {MAX_NEURON_PROCESSES}; {remedy}"));
         }
+
         let _ = writeln!(io::stderr(), "note: {many}; if the memory runs out, {remedy}");
         Ok(())
     }

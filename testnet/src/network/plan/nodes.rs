@@ -1,4 +1,4 @@
-//! The folders and addresses of nodes that come after the plan: added, restored or resumed ones.
+//! Writes and updates the folders and addresses of nodes that are added, restored or resumed after a network's start.
 
 use super::{Options, PlannedNode, key};
 use crate::network::{ports::Ports, stored::record::NodeRecord};
@@ -26,10 +26,14 @@ pub(crate) fn write(
     let p2p = reserve(0)?;
     let rpc = reserve(0)?;
     let substrate = sdk_port.map(reserve).transpose()?;
+
     let planned =
         PlannedNode { name: name.to_owned(), uri: uri.to_owned(), key: key(uri)?, p2p, rpc, substrate };
     let node = planned.write(network, &Options { archive, ..Options::default() }, &[])?;
-    fs::remove_file(node.dir.join(NEVER_SIGNED)).map(|()| node)
+
+    // The key may have signed blocks before, so the node must not claim otherwise.
+    fs::remove_file(node.dir.join(NEVER_SIGNED))?;
+    Ok(node)
 }
 
 /// Copies the token and the certificate of the node in the folder `from` for that in `to`. Files outside of the folder
@@ -39,10 +43,13 @@ pub(crate) fn copy_credentials(rpc: &mut RpcSettings, from: &Path, to: &Path) ->
     for path in rpc.token.iter_mut().chain(tls) {
         let old = from.join(&path);
         let new = to.join(&path);
-        if path.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
-            && old.is_file()
-        {
-            new.parent().map_or(Ok(()), fs::create_dir_all)?;
+
+        let is_inside =
+            path.components().all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
+        if is_inside && old.is_file() {
+            if let Some(folder) = new.parent() {
+                fs::create_dir_all(folder)?;
+            }
             fs::copy(old, new)?;
         } else {
             *path = old.canonicalize().unwrap_or(old);
@@ -57,12 +64,20 @@ impl NodeRecord {
         for other in others {
             let own = self.settings()?.rpc;
             let mut theirs = other.settings()?.rpc;
-            theirs.token.take_if(|_| own.token.is_some());
-            theirs.tls.take_if(|_| own.tls.is_some());
+
+            // Copy only what this node still lacks.
+            if own.token.is_some() {
+                theirs.token = None;
+            }
+            if own.tls.is_some() {
+                theirs.tls = None;
+            }
             copy_credentials(&mut theirs, &other.dir, &self.dir)?;
-            let token = own.token.or(theirs.token);
-            let tls = own.tls.or(theirs.tls);
-            self.change_settings(|file| (file.rpc.token, file.rpc.tls) = (token, tls))?;
+
+            self.change_settings(|file| {
+                file.rpc.token = own.token.or(theirs.token);
+                file.rpc.tls = own.tls.or(theirs.tls);
+            })?;
         }
         Ok(())
     }
@@ -85,14 +100,16 @@ impl NodeRecord {
 
 /// Lets every node dial all others from its next start on, and none of the addresses in `gone`.
 pub(crate) fn introduce(nodes: &[NodeRecord], gone: &[String]) -> io::Result<()> {
-    nodes.iter().try_for_each(|node| {
+    for node in nodes {
         node.change_settings(|file| {
             file.p2p.peers.retain(|peer| !gone.contains(peer));
+
             let others = nodes.iter().filter(|other| other.name != node.name).flat_map(|other| &other.p2p);
             let new: Vec<String> = others.filter(|peer| !file.p2p.peers.contains(peer)).cloned().collect();
             file.p2p.peers.extend(new);
-        })
-    })
+        })?;
+    }
+    Ok(())
 }
 
 /// Gives stopped nodes new ports where other programs have taken theirs. `sdk_port` is the one that the user prefers.
@@ -105,31 +122,38 @@ pub(crate) fn move_to_free_ports(
     let mut endpoints = 0;
     for node in nodes.iter_mut() {
         let mut file = node.settings()?;
-        let mut free = |old: SocketAddr, wanted: u16| {
+        let mut reserve_if_local = |old: SocketAddr, wanted: u16| {
             if old.ip() == Ipv4Addr::LOCALHOST {
                 ports.reserve(wanted).map(|port| SocketAddr::new(old.ip(), port))
             } else {
                 Ok(old)
             }
         };
-        let rpc = free(file.rpc.address, file.rpc.address.port())?;
+
+        // The port for the API.
+        let rpc = reserve_if_local(file.rpc.address, file.rpc.address.port())?;
         if rpc != file.rpc.address {
             file.rpc.address = rpc;
             node.rpc = format!("http://{rpc}");
             node.metrics = format!("http://{rpc}/metrics");
         }
+
+        // The port for the SDK. Several endpoints get consecutive ports.
         if let Some(old) = file.rpc.substrate {
             let wanted = sdk_port.map(|port| if port == 0 { 0 } else { port.saturating_add(endpoints) });
-            let new = free(old, wanted.unwrap_or(old.port()))?;
+            let new = reserve_if_local(old, wanted.unwrap_or(old.port()))?;
             file.rpc.substrate = Some(new);
             node.substrate = Some(format!("ws://{new}"));
             endpoints += 1;
         }
+
+        // The peer-to-peer ports. If one changes, the other nodes must learn the new address.
         for listen in &mut file.p2p.listen {
             let Some(port) = listen.strip_prefix("/ip4/127.0.0.1/tcp/").and_then(|port| port.parse().ok())
             else {
                 continue;
             };
+
             let new = format!("/ip4/127.0.0.1/tcp/{}", ports.reserve(port)?);
             let old = std::mem::replace(listen, new.clone());
             if new != old {
@@ -139,7 +163,9 @@ pub(crate) fn move_to_free_ports(
                 }
             }
         }
+
         node.change_settings(|old| *old = file)?;
     }
+
     if gone.is_empty() { Ok(()) } else { introduce(nodes, &gone) }
 }

@@ -22,7 +22,7 @@ use taonet_node::pid_note;
 pub(super) struct Notes {
     /// The processes that may write to the files.
     pub(super) pids: Vec<u32>,
-    /// The files that other processes may write to (rules 2 and 3).
+    /// The files that may have writers besides those in `pids`.
     pub(super) uncertain: Vec<PathBuf>,
 }
 
@@ -63,13 +63,13 @@ pub(crate) fn start_noted(log: &Path, start: impl FnOnce() -> io::Result<u32>) -
 
     let note = pid_file(log);
     if log.exists() && pid_note::read(&note).is_none() {
-        // The new note must not hide the unknown writers of rule 3.
+        // A log without a note may have unknown writers. The new note must not hide them.
         OrphanMark::set(log)?;
     }
     remove_if_present(&note)?;
 
     let pid = start()?;
-    // The process runs, so this is no reason to fail. Without its note, it is found by a search (rule 3).
+    // The process runs, so this is no reason to fail. Without its note, it is found by a search.
     let _ = File::create_new(note).and_then(|file| pid_note::write(&file, pid));
     Ok(pid)
 }
@@ -81,7 +81,8 @@ pub(crate) fn note_unused(log: &Path) -> io::Result<()> {
     pid_note::write(&File::create_new(note)?, 0)
 }
 
-/// The file of rule 2. It stays unless [`OrphanMark::remove`] is called.
+/// The file `log.orphans`, which says that further processes may write to a log. It stays unless
+/// [`OrphanMark::remove`] is called.
 pub(crate) struct OrphanMark(PathBuf);
 
 impl OrphanMark {

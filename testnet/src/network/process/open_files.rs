@@ -13,12 +13,14 @@ pub(crate) const VARIABLE: &str = "TAONET_USER_OPEN_FILES";
 /// The highest soft limit that every version of macOS accepts, although its hard limit is infinite.
 const HIGHEST_ON_MACOS: u64 = 10_240;
 
-static OF_USER: OnceLock<u64> = OnceLock::new();
+/// The soft limit that the user's shell had, before any `taonet` raised it.
+static USER_LIMIT: OnceLock<u64> = OnceLock::new();
 
 /// Raises the limit of this process. If the system refuses, the limit stays, and an error says so when it is reached.
 pub(crate) fn raise() {
     let Rlimit { current: Some(current), maximum } = getrlimit(Resource::Nofile) else { return };
-    OF_USER.get_or_init(|| env::var(VARIABLE).ok().and_then(|text| text.parse().ok()).unwrap_or(current));
+    USER_LIMIT.get_or_init(|| env::var(VARIABLE).ok().and_then(|text| text.parse().ok()).unwrap_or(current));
+
     let wanted = if cfg!(target_os = "macos") { HIGHEST_ON_MACOS } else { u64::MAX };
     let raised = wanted.min(maximum.unwrap_or(HIGHEST_ON_MACOS)).max(current);
     let _ = setrlimit(Resource::Nofile, Rlimit { current: Some(raised), maximum });
@@ -26,14 +28,14 @@ pub(crate) fn raise() {
 
 /// The variable for a `taonet` that this process starts.
 pub(crate) fn for_child() -> Option<(&'static str, String)> {
-    OF_USER.get().map(|limit| (VARIABLE, limit.to_string()))
+    USER_LIMIT.get().map(|limit| (VARIABLE, limit.to_string()))
 }
 
 /// Gives this process the user's limit again, before it starts a user's program.
 pub(crate) fn restore() -> io::Result<()> {
-    let (Some(&of_user), maximum) = (OF_USER.get(), getrlimit(Resource::Nofile).maximum) else {
-        return Ok(());
-    };
-    let current = Some(of_user.min(maximum.unwrap_or(u64::MAX)));
+    let Some(&user_limit) = USER_LIMIT.get() else { return Ok(()) };
+
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    let current = Some(user_limit.min(maximum.unwrap_or(u64::MAX)));
     Ok(setrlimit(Resource::Nofile, Rlimit { current, maximum })?)
 }

@@ -1,4 +1,4 @@
-//! The processes and the memory of a neuron's program.
+//! Finds the processes of a neuron's program, and measures their memory and their time spent waiting for a processor.
 //!
 //! Rules:
 //! 1. A built-in neuron is one process, without children. A custom program is all that its wrapper has started: the
@@ -19,6 +19,7 @@ impl Process {
         let mut all = tree::of(self.pid).unwrap_or_else(all_stats);
         let own = all.get(&self.pid).map(|stat| stat.group);
         all.retain(|_, stat| Some(stat.group) != own);
+
         let groups = BTreeSet::from_iter(started_by(self.pid, &all).into_iter().map(|(_, stat)| stat.group));
         groups.into_iter().filter_map(|group| Pid::from_raw(group.try_into().ok()?)).collect()
     }
@@ -26,9 +27,11 @@ impl Process {
     /// For how long the living threads of a neuron's program have waited for a processor, in all. Only Linux tells.
     pub(crate) fn time_without_processor(&self) -> Duration {
         let threads = |(pid, _)| fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
+        // The second field of `schedstat` is the time that a thread has spent on the run queue, in nanoseconds.
         let waited = |thread: fs::DirEntry| {
             fs::read_to_string(thread.path().join("schedstat")).ok()?.split(' ').nth(1)?.parse::<u64>().ok()
         };
+
         let all = tree::of(self.pid).unwrap_or_else(all_stats);
         Duration::from_nanos(
             started_by(self.pid, &all).into_iter().flat_map(threads).filter_map(waited).sum(),
@@ -40,21 +43,28 @@ impl Process {
         if !self.is_running() {
             return 0;
         }
+
         let started = match tree::of(self.pid) {
             Some(tree) => started_by(self.pid, &tree),
             None => recent::all(|all| started_by(self.pid, all)),
         };
+
+        // Sum the proportional sizes (PSS), so that memory which these processes share counts once.
         let sizes = || started.iter().map(|(pid, stat)| (*pid, resident_bytes(*pid, stat)));
-        // A proportional size also divides the pages that other programs share, so the sum may be too small.
         let sum = sizes().map(|(pid, whole)| bytes_in(pid, "smaps_rollup", "Pss:").unwrap_or(whole)).sum();
+
+        // PSS also divides the pages that are shared with other programs, so the sum may be too small. Report at least
+        // the size of the largest process. A built-in neuron has no children, and reports its own size.
         sizes().map(|(_, whole)| whole.max(sum)).max().unwrap_or_else(|| self.resident_bytes())
     }
 }
 
-/// The processes of rule 1.
+/// The descendants of `wrapper`, and the orphans in their process groups.
 fn started_by(wrapper: u32, all: &BTreeMap<u32, Stat>) -> Vec<(u32, Stat)> {
     let mut family = BTreeSet::from([u64::from(wrapper)]);
     let mut found = Vec::new();
+
+    // Repeat until a pass adds nothing, because a child may be listed before its parent.
     loop {
         let known = found.len();
         for (&pid, stat) in all {

@@ -51,6 +51,7 @@ fn stat_of_line(line: &str) -> Option<(u32, Stat)> {
     let [pid, parent, group, state, kibibytes, used, _, month, day, time, year] = words[..] else {
         return None;
     };
+
     let month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month)? / 3 + 1;
     let stat = Stat {
         state: state.chars().next()?,
@@ -58,6 +59,7 @@ fn stat_of_line(line: &str) -> Option<(u32, Stat)> {
         group: group.parse().ok()?,
         ticks: ticks(used).unwrap_or(0),
         threads: 1,
+        // The start time only has to identify the process, so it is kept as the number YYYYMMDDhhmmss.
         started: format!("{year}{month:02}{day:0>2}{}", time.replace(':', "")).parse().ok()?,
         resident_bytes: kibibytes.parse::<u64>().unwrap_or(0) * 1_024,
         ..Stat::default()
@@ -68,6 +70,7 @@ fn stat_of_line(line: &str) -> Option<(u32, Stat)> {
 /// Reads a processor time, `[days-][hours:]minutes:seconds[.hundredths]`, as hundredths of a second.
 fn ticks(time: &str) -> Option<u64> {
     let (time, hundredths) = time.split_once('.').unwrap_or((time, "0"));
+
     let parts = time.rsplit([':', '-']).zip([100, 6_000, 360_000, 8_640_000]).chain([(hundredths, 1)]);
     parts.map(|(number, unit)| Some(number.parse::<u64>().ok()? * unit)).sum()
 }
@@ -78,11 +81,15 @@ fn files_of_lsof(output: &str) -> Vec<(PathBuf, u32)> {
     let mut all = Vec::new();
     let mut pid = None;
     let mut writes = false;
+
     for field in output.lines().filter_map(|line| line.split_at_checked(1)) {
         match field {
             ("p", number) => pid = number.parse().ok(),
             ("a", mode) => writes = matches!(mode, "w" | "u"),
-            ("n", name) if std::mem::take(&mut writes) => all.extend(pid.map(|pid| (name.into(), pid))),
+            ("n", name) if writes => {
+                all.extend(pid.map(|pid| (name.into(), pid)));
+                writes = false;
+            }
             _ => {}
         }
     }

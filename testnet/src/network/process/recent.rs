@@ -1,4 +1,4 @@
-//! A recent list of all processes. Without `/proc`, each list costs a start of `ps`, and a network's processes are
+//! Caches the list of all processes. Without `/proc`, each list costs a run of `ps`, and a network's processes are
 //! checked hundreds of times a second.
 //!
 //! Rules:
@@ -16,31 +16,36 @@ use std::{
 
 const LIFETIME: Duration = Duration::from_secs(1);
 
-static RECENT: Mutex<Option<List>> = Mutex::new(None);
+static RECENT: Mutex<Option<CachedList>> = Mutex::new(None);
 
-struct List {
+struct CachedList {
     made: Instant,
     stats: BTreeMap<u32, Stat>,
 }
 
-impl List {
+impl CachedList {
     fn stat(&mut self, pid: u32) -> Option<Stat> {
+        // Ask the kernel first whether the process exists, which is cheap and never out of date.
         let process = Process { pid, started: 0 };
         if test_kill_process(process.number()?) == Err(Errno::SRCH) {
             return None;
         }
+
         if !self.stats.contains_key(&pid) {
             self.stats.extend(ps::stats(&[pid]));
         }
+
+        // A child of this process that has ended since the list was made is a zombie now.
         let stat = self.stats.get(&pid)?.clone();
         Some(if process.ending().is_some() { Stat { state: 'Z', ..stat } } else { stat })
     }
 }
 
-fn with_list<T>(read: impl FnOnce(&mut List) -> T) -> T {
+/// Calls `read` with the cached list, after making a new one if it is missing or too old.
+fn with_list<T>(read: impl FnOnce(&mut CachedList) -> T) -> T {
     let mut recent = RECENT.lock().unwrap_or_else(PoisonError::into_inner);
     recent.take_if(|list| list.made.elapsed() > LIFETIME);
-    read(recent.get_or_insert_with(|| List { stats: all_stats(), made: Instant::now() }))
+    read(recent.get_or_insert_with(|| CachedList { stats: all_stats(), made: Instant::now() }))
 }
 
 /// The state of a process.
@@ -66,7 +71,7 @@ mod tests {
 
     #[test]
     fn one_list_answers_all_checks_and_yet_an_end_shows_at_once() {
-        let mut list = List { made: Instant::now(), stats: ps::all() };
+        let mut list = CachedList { made: Instant::now(), stats: ps::all() };
         let log = tempfile::NamedTempFile::new().expect("a file");
         let child =
             Process::start(Command::new("tail").args(["-f", "/dev/null"]), log.path()).expect("it runs");

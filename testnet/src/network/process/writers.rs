@@ -1,4 +1,4 @@
-//! Finds out which processes belong to a network ([`super`], rule 2).
+//! Finds out which processes belong to a network: those that have one of its files open for writing.
 
 use super::{DATABASE_LOCK, LOG, OWNER_LOCK, Process, notes::Notes, ps, stat, stats};
 use rustix::fs::OFlags;
@@ -66,34 +66,41 @@ impl Writers {
         !Writers::noted(folder, &[folder], &[]).others().is_empty()
     }
 
+    /// Asks the system about `pids`, or about all processes if that is `None`.
     fn find(folder: &Path, pids: Option<&[u32]>, files: Files) -> Writers {
         let is_own = |file: &Path| {
             let known = file.file_name().is_some_and(|name| OWN_FILES.iter().any(|known| name == *known));
             known && folder.is_absolute() && file.starts_with(folder)
         };
+
+        // Without `/proc`, ask `lsof`.
         if !cfg!(target_os = "linux") {
             let own: Vec<_> = ps::written_files(pids).into_iter().filter(|(file, _)| is_own(file)).collect();
             let stats = stats(own.iter().map(|(_, pid)| *pid));
             let writer = |(file, pid)| Some((file, Process { pid, started: stats.get(&pid)?.started }));
             return Writers(own.into_iter().filter_map(writer).collect());
         }
+
         let every_pid = || {
             let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
             entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect()
         };
+
         let mut all = Vec::new();
         for process in pids.map_or_else(every_pid, <[u32]>::to_vec).into_iter().filter_map(Process::of) {
             // Only the files of this user's processes are visible.
             for open in fs::read_dir(format!("/proc/{}/fd", process.pid)).into_iter().flatten().flatten() {
                 let Ok(file) = fs::read_link(open.path()) else { continue };
+
                 // The symlink in `/proc/PID/fd` has write permission only if the file was opened for writing.
                 let writes = || open.metadata().is_ok_and(|link| link.permissions().mode() & 0o200 != 0);
                 // Look again at the end, because a program that was starting may have closed the file meanwhile.
-                let keeps = || {
-                    !is_passing_copy(process.pid, &open.file_name())
+                let is_still_open = || {
+                    !is_inherited_until_exec(process.pid, &open.file_name())
                         && fs::read_link(open.path()).is_ok_and(|again| again == file)
                 };
-                if is_own(&file) && writes() && keeps() && process.is_running() {
+
+                if is_own(&file) && writes() && is_still_open() && process.is_running() {
                     all.push((file, process));
                     if files == Files::First {
                         break;
@@ -122,11 +129,12 @@ impl Writers {
 
 /// Whether a process has this descriptor only until its program is loaded. A new process has copies of all files of its
 /// parent until then, even if it has nothing to do with the parent's network.
-fn is_passing_copy(pid: u32, descriptor: &OsStr) -> bool {
+fn is_inherited_until_exec(pid: u32, descriptor: &OsStr) -> bool {
     let folder = PathBuf::from(format!("/proc/{pid}"));
     let about = fs::read_to_string(folder.join("fdinfo").join(descriptor)).unwrap_or_default();
     let flags =
         about.lines().find_map(|line| u32::from_str_radix(line.strip_prefix("flags:")?.trim(), 8).ok());
+
     // During `exec`, the process is no longer marked as a fork, and has no command line yet.
     let is_loading = || fs::read(folder.join("cmdline")).is_ok_and(|line| line.is_empty());
     flags.is_some_and(|flags| flags & OFlags::CLOEXEC.bits() != 0)

@@ -18,26 +18,31 @@ use taonet_node::ApiError;
 
 /// What the options say about the neurons of a network.
 pub(crate) struct Programs {
-    /// The neurons that they describe, by their places in the network.
+    /// The neurons that the options describe, by their index in the network's record.
     pub(crate) described: BTreeMap<usize, NeuronRecord>,
     /// The names of the file's neurons that the network does not have.
     pub(crate) missing: Vec<String>,
 }
 
 impl Programs {
+    /// Matches the neurons in `options` with `known`, the neurons that the network has.
     pub(crate) fn of(options: &Options, known: &[NeuronRecord]) -> Result<Programs, String> {
-        let of_file = options
-            .setup
-            .clone()
-            .map(|setup| Options { folder: options.folder.clone(), ..Options::of(setup) });
-        let mut all = of_file.map(|options| options.neurons()).transpose()?.unwrap_or_default();
-        let place =
+        let mut all = match &options.setup {
+            Some(setup) => {
+                Options { folder: options.folder.clone(), ..Options::of(setup.clone()) }.neurons()?
+            }
+            None => Vec::new(),
+        };
+
+        let index_of =
             |new: &NeuronRecord| known.iter().position(|old| old.name == new.name && old.role == new.role);
         let missing: Vec<String> =
-            all.iter().filter(|new| place(new).is_none()).map(|new| new.name.clone()).collect();
+            all.iter().filter(|new| index_of(new).is_none()).map(|new| new.name.clone()).collect();
         if !all.is_empty() && missing.len() == all.len() {
             return Err(format!("the network has none of the file's neurons: {}", missing.join(" ")));
         }
+
+        // A command from `--run` overrides the file.
         for (name, command) in &options.programs {
             let old = known.iter().find(|old| old.name == *name);
             let old =
@@ -51,38 +56,48 @@ impl Programs {
                 ..old.clone()
             }];
             sdk::choose_keys(&mut new, false)?;
+
             all.retain(|other| other.name != *name);
             all.extend(new);
         }
+
         let pairs: Vec<(usize, &NeuronRecord)> =
-            all.iter().filter_map(|new| Some((place(new)?, new))).collect();
+            all.iter().filter_map(|new| Some((index_of(new)?, new))).collect();
         let mut described = BTreeMap::new();
         for &(index, new) in &pairs {
             let mut neuron = with_work_of(&known[index], new)?;
-            // A policy names other neurons by their hotkeys.
+            // A policy names other neurons by their hotkeys. Replace those of the file by the registered ones.
             for (index, other) in &pairs {
                 neuron.policy =
                     neuron.policy.map(|policy| policy.replace(&other.hotkey, &known[*index].hotkey));
             }
             described.insert(index, neuron);
         }
+
         Ok(Programs { described, missing })
     }
 
     /// What the user should know about the neurons that were left out.
     pub(crate) fn note(&self) -> Option<String> {
-        let names = Some(self.missing.join(" ")).filter(|names| !names.is_empty())?;
+        if self.missing.is_empty() {
+            return None;
+        }
+
+        let names = self.missing.join(" ");
         Some(format!(" in the file, but not in the network: {names}; `taonet net add` registers a neuron"))
     }
 }
 
+/// Returns the neuron `old` with the program or the built-in policy of `new`. Fails if that cannot use `old`'s keys.
 fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, String> {
     let name = &old.name;
     let is_built_in = new.program.is_none();
     if is_built_in && old.sdk == Some(true) {
         return Err(format!("{name} is registered with keys of the SDK, which a built-in neuron cannot use"));
     }
-    // A program with the SDK in another file may never open its wallet, and a stored network may have run it so.
+
+    // A program that uses the SDK needs sr25519 keys. One that imports it indirectly may never open its wallet, and
+    // a stored network may have run it with ed25519 keys, so it is allowed.
     let may_do_without = |command: &String| {
         !imports::directly(command, &new.workdir) && imports::indirectly(command, &new.workdir)
     };
@@ -95,6 +110,7 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
             "the program of {name} uses the SDK, but {name} is registered with ed25519 keys"
         ));
     }
+
     Ok(NeuronRecord {
         program: new.program.clone(),
         workdir: new.workdir.clone(),
@@ -108,7 +124,7 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
     })
 }
 
-/// The questions of a validator. Once it has a folder, they are there.
+/// The questions of a validator: from its folder once it has one, and until then from its record.
 pub(crate) fn questions(neuron: &NeuronRecord) -> Result<Option<String>, ApiError> {
     let Some(file) = neuron.log.parent().map(|dir| dir.join("questions")) else {
         return Ok(neuron.questions.clone());
@@ -164,5 +180,8 @@ pub(crate) fn replace(
     }
 
     let neuron = write(new, is_awaited, network, ports)?;
-    logs.into_iter().flatten().try_for_each(|(bytes, file)| fs::write(file, bytes)).map(|()| neuron)
+    for (bytes, file) in logs.into_iter().flatten() {
+        fs::write(file, bytes)?;
+    }
+    Ok(neuron)
 }

@@ -1,4 +1,5 @@
-//! Notices the neurons whose programs have ended, or are dead.
+//! Detects neurons whose programs have crashed: the process has ended, or it is *dead*, which means that it still runs
+//! although its main loop has ended after a traceback.
 
 use super::{
     failure::{Diagnosis, of_program},
@@ -19,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The neurons whose processes have ended, except those that have [finished](NeuronRecord::is_finished) or that
 /// `TAONET_MAY_CRASH` names.
 pub fn ended(record: &NetworkRecord) -> impl Iterator<Item = &NeuronRecord> {
-    record.neurons.iter().filter(|one| Facts::of(one).state() == State::Ended)
+    record.neurons.iter().filter(|neuron| Facts::of(neuron).state() == State::Ended)
 }
 
 /// Checks that no neuron has ended. Ignores neurons for which `counts` returns `false`. If another command has
@@ -42,14 +43,20 @@ pub(crate) fn first_crash(
     // Check the process first, and `is_restarting` second. A restart sets that flag before the old process ends, and
     // clears the flag once the new process runs. If the two checks were swapped, a restart that begins between them
     // would look like a crash.
-    let has_crashed = |one: &&NeuronRecord| {
-        matches!(Facts::of(one).state(), State::Ended | State::Dead) && counts(one) && !one.is_restarting()
+    let has_crashed = |neuron: &&NeuronRecord| {
+        matches!(Facts::of(neuron).state(), State::Ended | State::Dead)
+            && counts(neuron)
+            && !neuron.is_restarting()
     };
     let mut crashed = Vec::from_iter(record.neurons.iter().filter(has_crashed).cloned());
+
+    // If another command has restarted a neuron, the record has a new process, and the old one's end is no crash.
     if !crashed.is_empty() {
         record.find_restarted();
     }
-    crashed.retain(|old| record.neurons.iter().any(|one| one.name == old.name && one.process == old.process));
+    crashed.retain(|old| {
+        record.neurons.iter().any(|neuron| neuron.name == old.name && neuron.process == old.process)
+    });
     crashed.first().map(of_crash)
 }
 
@@ -67,9 +74,8 @@ pub(crate) fn death(neuron: &NeuronRecord) -> Option<ApiError> {
 
 /// What a user should know about a program, although nothing fails because of it.
 pub(crate) fn warning(neuron: &NeuronRecord) -> Option<String> {
-    let trouble = trouble::of(neuron).filter(|one| [Kind::Silent, Kind::Waits].contains(&one.kind));
-    let about =
-        neuron.is_marked(OPENED).then(|| wallet::DECLARE.to_owned()).or(trouble.map(|one| one.sentence()))?;
+    let trouble = trouble::of(neuron).filter(|trouble| [Kind::Silent, Kind::Waits].contains(&trouble.kind));
+    let about = if neuron.is_marked(OPENED) { wallet::DECLARE.to_owned() } else { trouble?.sentence() };
     Some(format!("{}: {about}", neuron.name))
 }
 

@@ -18,14 +18,20 @@ const LINES: usize = 200;
 impl NodeRecord {
     /// Why the node has ended; `None` if it runs.
     pub fn why_ended(&self) -> Option<String> {
-        let by_signal = || match self.process.as_ref().and_then(Process::signal_that_ended) {
+        if self.is_running() {
+            return None;
+        }
+        if let Some(reason) = of_log(&tail(&self.log, LINES)) {
+            return Some(reason);
+        }
+
+        Some(match self.process.as_ref().and_then(Process::signal_that_ended) {
             Some(number) => format!("ended by {}", signal_name(number)),
             None => {
                 "ended by a signal and logged no error: SIGKILL (kill -9, no memory, no power) or a crash"
                     .into()
             }
-        };
-        (!self.is_running()).then(|| of_log(&tail(&self.log, LINES)).unwrap_or_else(by_signal))
+        })
     }
 }
 
@@ -38,6 +44,8 @@ impl NeuronRecord {
         if self.is_killed() {
             return Some(KILLED.to_owned());
         }
+
+        // The wrapper of a custom program writes a last line that says how the program has ended.
         let log = tail(&self.log, LINES);
         match &log[..] {
             [.., before, last] if last.starts_with(ENDED) => {
@@ -53,10 +61,12 @@ impl NeuronRecord {
 
 /// The last reason that a log gives, unless the process has started again after it.
 fn of_log(log: &[String]) -> Option<String> {
-    for (index, line) in
-        log.iter().enumerate().rev().take_while(|(_, line)| !line.contains("serves clients on"))
-    {
+    // A node logs this line at each start, so anything before it belongs to an earlier run.
+    let last_run = log.iter().enumerate().rev().take_while(|(_, line)| !line.contains("serves clients on"));
+
+    for (index, line) in last_run {
         if line.starts_with("error: ") || line.contains("panicked at") {
+            // The message may go on for a few lines. Leave out the hint that follows it.
             let more = log[index + 1..].iter().take(4).take_while(|line| !line.starts_with("try: "));
             return Some(more.fold(line.clone(), |text, line| text + " " + line.trim()));
         } else if line == KILLED {

@@ -54,16 +54,24 @@ pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Dia
     let refused = refused(neuron);
     let log = output(neuron, SEARCHED_LINES);
     let trouble = trouble::of(neuron);
-    let mut text = trouble.iter().fold(check.to_string(), |text, trouble| format!("{text}; {trouble}"));
+
+    let mut text = match &trouble {
+        Some(trouble) => format!("{check}; {trouble}"),
+        None => check.to_string(),
+    };
     let mut section = |title: &str, lines: &[String]| {
         if !lines.is_empty() {
-            text = lines.iter().fold(format!("{text}\n  {title}:"), |text, line| text + "\n    " + line);
+            text += &format!("\n  {title}:\n    {}", lines.join("\n    "));
         }
     };
     section("its refused transactions", last(&refused, SHOWN_REFUSALS));
+
+    // Prefer the saved traceback. A program that goes on printing may have pushed it out of the searched lines.
     let run = latest_run(&log);
-    // A program that goes on printing may have pushed the traceback out of reach.
-    let known = trouble.as_ref().filter(|one| one.worker.is_some()).map(|one| (&one.traceback[..], run));
+    let known = match &trouble {
+        Some(trouble) if trouble.worker.is_some() => Some((&trouble.traceback[..], run)),
+        _ => None,
+    };
     match known.or_else(|| traceback::last(run)) {
         Some((traceback, after)) => {
             section("its last traceback", last(traceback, SHOWN_TRACEBACK));
@@ -71,6 +79,7 @@ pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Dia
         }
         None => section("its last lines", last(run, if refused.is_empty() { SHOWN_LINES } else { 5 })),
     }
+
     with_remedy(neuron, failure(&neuron.name, text), &refused)
 }
 
@@ -79,7 +88,7 @@ pub(crate) fn output(neuron: &NeuronRecord, lines: usize) -> Vec<String> {
     tail(&neuron.log, lines).iter().map(|line| without_colors(line)).collect()
 }
 
-/// The SDK colors its log even in a file.
+/// Removes ANSI color codes (`ESC [ numbers m`). The SDK colors its log even in a file.
 pub(crate) fn without_colors(line: &str) -> String {
     let mut parts = line.split("\x1b[");
     let first = parts.next().unwrap_or_default();
@@ -87,10 +96,14 @@ pub(crate) fn without_colors(line: &str) -> String {
     [first].into_iter().chain(rest.map(|part| part.strip_prefix('m').unwrap_or(part))).collect()
 }
 
+/// Adds the most specific advice that the error, the neuron and its refused transactions allow.
 fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Diagnosis {
     let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
+
+    // Look for a transaction that was sent to the wrong subnet.
     let netuid = |line: &String| line.split_once(": ")?.0.split_once(" on subnet ")?.1.parse::<u16>().ok();
     let other = refused.iter().rev().filter_map(netuid).find(|netuid| ![0, neuron.netuid].contains(netuid));
+
     let remedy = match (sdk::remedy(&error.sentence), &neuron.program, other) {
         (Some(remedy), ..) => remedy.to_owned(),
         (_, _, Some(other)) => format!(
@@ -117,6 +130,7 @@ fn refused(neuron: &NeuronRecord) -> Vec<String> {
     let network = neuron.network().ok();
     let coldkey = neuron.coldkey().unwrap_or_default();
     let mut all = Vec::<String>::new();
+
     for line in
         network.iter().flat_map(|network| &network.nodes).flat_map(|node| tail(&node.log, SEARCHED_LINES))
     {
@@ -128,6 +142,8 @@ fn refused(neuron: &NeuronRecord) -> Vec<String> {
             }
             _ => continue,
         };
+
+        // The text before the bar is the kind of refusal. Keep only the newest of each kind.
         all.retain(|old| old.split(" | ").next() != text.split(" | ").next());
         all.push(text);
     }
@@ -143,11 +159,12 @@ fn latest_run(log: &[String]) -> &[String] {
 
 /// The last traceback of a program's latest run; empty if there is none.
 pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
-    let of_log = || Some(traceback::last(latest_run(&output(neuron, SEARCHED_LINES)))?.0.to_vec());
-    trouble::of(neuron)
-        .map(|one| one.traceback.iter().map(|line| without_colors(line)).collect())
-        .or_else(of_log)
-        .unwrap_or_default()
+    if let Some(trouble) = trouble::of(neuron) {
+        return trouble.traceback.iter().map(|line| without_colors(line)).collect();
+    }
+
+    let log = output(neuron, SEARCHED_LINES);
+    traceback::last(latest_run(&log)).map(|(traceback, _)| traceback.to_vec()).unwrap_or_default()
 }
 
 /// Keeps the logs of a network that is about to be removed, and says in `error` where they are.
@@ -158,7 +175,7 @@ pub(crate) fn with_kept_logs(record: &NetworkRecord, mut error: ApiError) -> Api
     error
 }
 
-/// Keeps the logs of a network (rule 3), and returns a sentence that says where.
+/// Copies the logs of a network to `logs/ID`, and returns a sentence that says where they are.
 pub(crate) fn keep_logs(record: &NetworkRecord) -> String {
     match copy_logs(record) {
         Ok(folder) => format!("{KEPT_IN} {}", folder.display()),
@@ -170,10 +187,12 @@ pub(crate) fn copy_logs(record: &NetworkRecord) -> io::Result<PathBuf> {
     let all = env::var_os(KEPT_VARIABLE).map_or_else(|| record.dir.with_file_name("logs"), PathBuf::from);
     let folder = all.join(&record.id);
     DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
+
     for (name, _, log) in record.members().filter(|(.., log)| log.is_file()) {
         fs::copy(log, folder.join(format!("{name}.log")))?;
     }
-    // Only a folder with the log of a first node was made here.
+
+    // Remove the logs of old failures. Touch only folders with the log of a first node, since others are not ours.
     let made = |folder: PathBuf| Some((fs::metadata(folder.join("n0.log")).ok()?.modified().ok()?, folder));
     let mut kept: Vec<_> = fs::read_dir(all)?.flatten().filter_map(|entry| made(entry.path())).collect();
     kept.sort();

@@ -24,14 +24,17 @@ use tokio::{
 /// How often a program without a shell is looked at. No signal announces the end of a process that was not adopted.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
+/// The shell of a custom program, and all processes that it has started.
 pub(super) struct Family {
     /// Also the number of the shell's process group.
     shell: Pid,
-    /// `None` while the shell runs.
+    /// The exit status of the program so far. `None` while the shell runs.
     status: Option<ExitStatus>,
+    /// Whether the shell has exited with an error.
     has_failed: bool,
+    /// Whether the shell's process group has become empty.
     has_lost_group: bool,
-    /// Whether this process adopts orphans (rule 1).
+    /// Whether this process adopts orphans, as a Linux subreaper.
     adopts: bool,
     child_ended: unix::Signal,
 }
@@ -39,11 +42,12 @@ pub(super) struct Family {
 impl Family {
     /// Starts the shell. From now on, this value collects all children of this process.
     pub(super) fn start(shell: &mut Command) -> io::Result<Family> {
-        // If the system refuses, it is like the others of rule 1.
+        // If the system refuses, detached processes get out of view, as on systems other than Linux.
         #[cfg(target_os = "linux")]
         let adopts = rustix::process::set_child_subreaper(Some(rustix::process::getpid())).is_ok();
         #[cfg(not(target_os = "linux"))]
         let adopts = false;
+
         let child_ended = unix::signal(SignalKind::child())?;
         let shell = Pid::from_child(&shell.process_group(0).spawn()?);
         Ok(Family { shell, status: None, has_failed: false, has_lost_group: false, adopts, child_ended })
@@ -56,31 +60,36 @@ impl Family {
         if !self.has_lost_group && !groups.contains(&self.shell) {
             groups.push(self.shell);
         }
+
         for group in groups {
             // The group may have ended already.
             let _ = kill_process_group(group, signal);
         }
     }
 
-    /// Collects the processes that have ended. Returns whether any is left.
+    /// Reaps the processes that have ended, and updates the exit status. Returns whether any process is left.
     fn collect(&mut self) -> bool {
         let has_children = loop {
             let (pid, status) = match wait(WaitOptions::NOHANG) {
                 Ok(Some((pid, status))) => (pid, ExitStatus::from_raw(status.as_raw())),
-                none => break none.is_ok(),
+                // `Ok(None)`: children are still running. An error: there are no children.
+                other => break other.is_ok(),
             };
+
             if pid == self.shell {
                 self.status = Some(status);
                 self.has_failed = !status.success();
             } else if !self.has_failed && status.signal() != Some(Signal::TERM.as_raw()) {
+                // This counts only after the shell has ended.
                 self.status = self.status.and(Some(status));
             }
         };
+
         self.has_lost_group |= test_kill_process_group(self.shell).is_err();
         has_children || !self.has_lost_group
     }
 
-    /// Waits until the program has ended by itself (rules 2 and 3).
+    /// Waits until the shell has failed, or the program's last process has ended.
     pub(super) async fn ended(&mut self) -> ExitStatus {
         loop {
             let runs = self.collect();
@@ -92,7 +101,7 @@ impl Family {
         }
     }
 
-    /// Sends SIGTERM to what is left, and SIGKILL after `grace`. Names what outlasts that by another `grace`.
+    /// Sends SIGTERM to all processes, and SIGKILL after `grace`. Warns and gives up after `2 * grace`.
     /// Returns whether it is certain that no process of the program is left.
     pub(super) async fn stop(mut self, grace: Duration) -> bool {
         let started = Instant::now();
@@ -100,6 +109,7 @@ impl Family {
             self.signal(Signal::TERM);
             self.signal(Signal::CONT);
         }
+
         while self.collect() {
             if started.elapsed() > 2 * grace {
                 let groups = Process::this().groups_of_descendants();

@@ -1,4 +1,4 @@
-//! SIGHUP, which a terminal sends when it closes.
+//! Listens for SIGHUP, which a terminal sends when it closes.
 
 use std::{
     fs, io,
@@ -9,7 +9,10 @@ use tokio::signal::unix::{self, SignalKind};
 /// Catches the signal, unless the caller of this process has it ignored, as `nohup` does.
 pub(crate) fn listen() -> io::Result<Option<unix::Signal>> {
     let is_ignored = is_ignored_by_status().unwrap_or_else(is_ignored_by_child);
-    (!is_ignored).then(|| unix::signal(SignalKind::hangup())).transpose()
+    if is_ignored {
+        return Ok(None);
+    }
+    unix::signal(SignalKind::hangup()).map(Some)
 }
 
 /// Linux shows the ignored signals as a mask, whose lowest bit is SIGHUP.
@@ -19,7 +22,7 @@ fn is_ignored_by_status() -> Option<bool> {
     Some(u64::from_str_radix(mask.trim(), 16).ok()? & 1 != 0)
 }
 
-/// Safe Rust cannot ask what a signal does. But a child inherits that it is ignored, and can try it on itself.
+/// Safe Rust cannot ask whether a signal is ignored. But a child inherits that, and can try SIGHUP on itself.
 fn is_ignored_by_child() -> bool {
     let mut probe = Command::new("/bin/sh");
     probe.args(["-c", "kill -HUP $$"]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());

@@ -1,5 +1,5 @@
-//! A copy of the user's home for the programs of a test or of the drill. They find the user's files in it, and what
-//! they write reaches neither the real home nor another network.
+//! Makes a copy of the user's home for the programs of a test or of `taonet drill`. They find the user's files in it,
+//! and what they write reaches neither the real home nor another network.
 //!
 //! Rules:
 //! 1. The copy is made when the network's first program starts, and is deleted with the network.
@@ -24,8 +24,8 @@ use taonet_node::files;
 /// The copy, in the network's folder. No node or neuron can have this name.
 pub(crate) const FOLDER: &str = ".home";
 
-/// A file in the folder of a network whose programs get a copy. It has its own inode number once the copy is complete.
-/// So a copy that has come with somebody else's network is never used.
+/// A marker file in the folder of a network whose programs get a copy. Once the copy is complete, the file contains its
+/// own inode number. That number is wrong in a network that was copied from elsewhere, so its home is never used.
 pub(crate) const MARKER: &str = ".private-home";
 
 /// The Python package sets this variable to ask for a copy.
@@ -37,7 +37,7 @@ const MAX_BYTES: u64 = 64 << 20;
 
 const CACHE: &str = ".cache";
 
-/// Entries of the home that the copy lacks (rule 4).
+/// Entries of the home that are not copied: the user's wallets and networks.
 const LEFT_OUT: [&str; 2] = [".bittensor", ".taonet"];
 
 /// Folders of the home that are always links: caches, tools, and secret keys, which should not lie around twice.
@@ -104,7 +104,7 @@ pub(crate) fn environment(copy: &Path) -> Vec<(&'static str, PathBuf)> {
     XDG_VARIABLES.into_iter().filter_map(redirected).chain([("HOME", copy.into())]).collect()
 }
 
-/// The cache that the programs of a network have filled, if it is not the user's own (rule 2).
+/// The `.cache` that the programs of a network have filled, if it is not a link to the user's own.
 pub(super) fn new_cache(network: &Path) -> Option<PathBuf> {
     let cache = network.join(FOLDER).join(CACHE);
     let is_filled = fs::read_dir(&cache).is_ok_and(|mut entries| entries.next().is_some());
@@ -117,10 +117,11 @@ pub(crate) fn is_installed(folder: &Path) -> bool {
         || ["pyvenv.cfg", "conda-meta", "CACHEDIR.TAG"].iter().any(|mark| folder.join(mark).exists())
 }
 
+/// Whether a folder is always linked instead of copied.
 fn is_shared(home: &Path, folder: &Path) -> bool {
     let is_one_of = |names: &[&str]| names.iter().any(|name| home.join(name) == folder);
     is_one_of(&SHARED)
-        || cfg!(target_os = "macos") && is_one_of(&SHARED_ON_MACOS)
+        || (cfg!(target_os = "macos") && is_one_of(&SHARED_ON_MACOS))
         || folder.ends_with("site-packages")
         || is_installed(folder)
 }
@@ -216,6 +217,7 @@ impl Copier {
         Ok(())
     }
 
+    /// Copies the queued files, smallest first. Once [`MAX_BYTES`] is used up, links the rest.
     fn copy_files(mut self) -> io::Result<()> {
         self.files.sort();
         let mut bytes: u64 = 0;

@@ -9,7 +9,8 @@ use taonet_node::files;
 /// The most files of one program that are read.
 const MAX_FILES: usize = 256;
 
-fn names_sdk(text: &str) -> bool {
+/// Whether Python source code imports `bittensor`.
+fn imports_sdk(text: &str) -> bool {
     let mut lines = text.lines().map(str::trim_start);
     lines.any(|line| line.starts_with("import bittensor") || line.starts_with("from bittensor"))
 }
@@ -19,54 +20,84 @@ pub(super) fn directly(command: &str, folder: &Path) -> bool {
     let files = command.split_whitespace().flat_map(|word| [word.to_owned(), word.replace('.', "/") + ".py"]);
     let mut texts =
         files.filter(|file| file.ends_with(".py")).filter_map(|file| files::read(&folder.join(file)).ok());
-    texts.any(|text| names_sdk(&text))
+    texts.any(|text| imports_sdk(&text))
 }
 
 /// Whether a command reaches the SDK through shell scripts, or through the program's other Python files. A program that
 /// reads `TAONET_KEY_FILE` itself does not count, because that file has another form with the SDK's keys.
 pub(super) fn indirectly(command: &str, folder: &Path) -> bool {
-    let mut next = named_by(command, folder);
-    let mut seen = BTreeSet::new();
+    let mut to_visit = named_by(command, folder);
+    let mut visited = BTreeSet::new();
     let mut is_found = false;
-    let scripts = next.iter().filter_map(|file| file.parent().map(Path::to_owned));
-    let roots: BTreeSet<PathBuf> = scripts.chain([folder.into(), folder.join("src")]).collect();
-    while let Some(file) = next.pop().filter(|_| seen.len() < MAX_FILES) {
-        let Some(file) = file.canonicalize().ok().filter(|file| seen.insert(file.clone())) else { continue };
-        let (Ok(text), Some(beside)) = (files::read(&file), file.parent()) else { continue };
+
+    // The folders in which an absolute import may be found.
+    let script_folders = to_visit.iter().filter_map(|file| file.parent().map(Path::to_owned));
+    let roots: BTreeSet<PathBuf> = script_folders.chain([folder.into(), folder.join("src")]).collect();
+
+    // Go on after a find, because a later file may still mention `TAONET_KEY_FILE`.
+    while visited.len() < MAX_FILES
+        && let Some(file) = to_visit.pop()
+    {
+        let Ok(file) = file.canonicalize() else { continue };
+        if !visited.insert(file.clone()) {
+            continue;
+        }
+
+        let Ok(text) = files::read(&file) else { continue };
+        let Some(file_folder) = file.parent() else { continue };
         if text.contains("TAONET_KEY_FILE") {
             return false;
         }
-        is_found |= names_sdk(&text);
+        is_found |= imports_sdk(&text);
+
         if file.extension().is_some_and(|ending| ending == "sh") {
-            next.extend(named_by(&text, folder));
-            continue;
-        }
-        for module in text.lines().flat_map(imported) {
-            let name = module.trim_start_matches('.');
-            let package =
-                (module.len() - name.len()).checked_sub(1).and_then(|up| beside.ancestors().nth(up));
-            let places = roots.iter().map(PathBuf::as_path).filter(|_| package.is_none());
-            next.extend(places.chain([package.unwrap_or(beside)]).flat_map(|root| of_module(name, root)));
+            to_visit.extend(named_by(&text, folder));
+        } else {
+            for module in text.lines().flat_map(imported) {
+                to_visit.extend(resolve(&module, file_folder, &roots));
+            }
         }
     }
     is_found
 }
 
+/// The files that an import of `module` may run, if it stands in a file in `file_folder`.
+fn resolve(module: &str, file_folder: &Path, roots: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
+    // In a relative import, one leading dot is the file's own package, and each further dot goes up one level.
+    let name = module.trim_start_matches('.');
+    let dots = module.len() - name.len();
+    if dots > 0
+        && let Some(package) = file_folder.ancestors().nth(dots - 1)
+    {
+        return of_module(name, package);
+    }
+
+    let folders = roots.iter().map(PathBuf::as_path).chain([file_folder]);
+    folders.flat_map(|root| of_module(name, root)).collect()
+}
+
 /// The Python files and shell scripts that some lines of a shell name.
 fn named_by(lines: &str, folder: &Path) -> Vec<PathBuf> {
-    let words = Vec::from_iter(lines.split(|one: char| one.is_whitespace() || ";&|()'\"".contains(one)));
+    let words = Vec::from_iter(
+        lines.split(|character: char| character.is_whitespace() || ";&|()'\"".contains(character)),
+    );
     let scripts = words.iter().filter(|word| word.ends_with(".py") || word.ends_with(".sh"));
+
+    // `python -m package` runs `package.py` or `package/__main__.py`.
     let modules = words.windows(2).filter(|pair| pair[0] == "-m");
     let modules = modules.flat_map(|pair| of_module(&format!("{}.__main__", pair[1]), folder));
+
     scripts.map(|word| folder.join(word)).chain(modules).collect()
 }
 
 /// The modules that a line of Python may import.
 fn imported(line: &str) -> Vec<String> {
     let code = line.split('#').next().unwrap_or_default();
-    let words = code.split(|one: char| one.is_whitespace() || ",();".contains(one));
+    let words = code.split(|character: char| character.is_whitespace() || ",();".contains(character));
+
     match &Vec::from_iter(words.filter(|word| !word.is_empty()))[..] {
         ["import", names @ ..] => names.iter().map(|name| (*name).to_owned()).collect(),
+        // In `from a import b`, `b` may be a module too.
         ["from", module, "import", names @ ..] => {
             let dot = if module.ends_with('.') { "" } else { "." };
             names.iter().map(|name| format!("{module}{dot}{name}")).chain([(*module).to_owned()]).collect()
@@ -83,6 +114,7 @@ fn of_module(name: &str, root: &Path) -> Vec<PathBuf> {
         path.push(part);
         all.extend([path.with_extension("py"), path.join("__init__.py")]);
     }
+
     all.retain(|file| file.is_file());
     all
 }

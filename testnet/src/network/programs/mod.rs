@@ -1,4 +1,5 @@
-//! The programs of neurons: what they are given, and why they end.
+//! Runs the user's own miners and validators (*custom programs*): gives them keys, a home and an environment, and finds
+//! out why they have ended.
 
 pub(crate) mod assignment;
 pub(crate) mod crashes;

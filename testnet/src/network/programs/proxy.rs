@@ -13,14 +13,18 @@ const LOCAL: [&str; 3] = ["localhost", "127.0.0.1", "127.0.0.2"];
 /// because on macOS they would make Python ignore the proxy of the system.
 pub(crate) fn environment(network: &NetworkRecord) -> Vec<(&'static str, OsString)> {
     let given = |name: &str| env::var(name).ok().filter(|value| !value.is_empty());
+
     let proxies =
         ["http", "https", "ws", "wss", "socks", "grpc", "all"].map(|scheme| format!("{scheme}_proxy"));
     if proxies.iter().all(|name| given(name).or_else(|| given(&name.to_uppercase())).is_none()) {
         return Vec::new();
     }
+
     let hosts =
         network.nodes.iter().filter_map(|node| Some(node.rpc.split_once("://")?.1.rsplit_once(':')?.0));
     let own = Vec::from_iter(LOCAL.into_iter().chain(hosts.map(|host| host.trim_matches(['[', ']']))));
+
+    // Each spelling keeps its own value, or else takes that of the other.
     let extended = |name| {
         let old = given(name).or_else(|| EXCEPTIONS.into_iter().find_map(given)).unwrap_or_default();
         let mut all = Vec::from_iter(old.split(',').filter(|host| !host.is_empty()));
@@ -30,7 +34,9 @@ pub(crate) fn environment(network: &NetworkRecord) -> Vec<(&'static str, OsStrin
                 all.push(host);
             }
         }
+
         all.join(",").into()
     };
+
     EXCEPTIONS.map(|name| (name, extended(name))).into()
 }

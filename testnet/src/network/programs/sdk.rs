@@ -32,33 +32,46 @@ pub(crate) const PORT: u16 = 9944;
 /// The address on which the programs listen.
 const LOCALHOST: &str = "127.0.0.1";
 
-/// `Some(true)` if a command is known to use the SDK.
-fn found(command: &str, folder: &Path) -> Option<bool> {
-    let ways = [wallet::is_opened_by, imports::directly, imports::indirectly];
-    ways.iter().any(|is_found| is_found(command, folder)).then_some(true)
+/// Returns `Some(true)` if a command is known to use the SDK, and `None` if that is undecided.
+fn detect_sdk(command: &str, folder: &Path) -> Option<bool> {
+    let uses_sdk = wallet::is_opened_by(command, folder)
+        || imports::directly(command, folder)
+        || imports::indirectly(command, folder);
+    uses_sdk.then_some(true)
 }
 
-/// What a description says about the keys of a neuron (rule 3).
+/// Whether a description gives a neuron the SDK's keys. `None` if the description alone does not decide that.
 pub(crate) fn stated(sdk: Option<bool>, command: Option<&str>, is_awaited: bool) -> Option<bool> {
-    sdk.or(command.filter(|command| command.is_empty() || !is_awaited).map(|_| true))
+    if sdk.is_some() {
+        return sdk;
+    }
+
+    // The start cannot watch a program that it does not run or does not wait for, so such a neuron gets the SDK's keys.
+    let command = command?;
+    (command.is_empty() || !is_awaited).then_some(true)
 }
 
-/// Sets `sdk` for every custom program in a description that is not undecided (rule 3). The programs start in `folder`.
+/// Sets `sdk` for every custom program in a description, where that can be decided. The programs start in `folder`.
 pub(crate) fn declared(mut setup: NetworkSpec, folder: &Path) -> NetworkSpec {
     let declare = |sdk: &mut Option<bool>, command: Option<&str>, is_awaited| {
-        *sdk = stated(*sdk, command, is_awaited).or_else(|| found(command?, folder));
+        *sdk = stated(*sdk, command, is_awaited).or_else(|| detect_sdk(command?, folder));
     };
+
     for subnet in &mut setup.subnets {
-        let awaited: Vec<bool> = subnet.miners.iter().map(|one| subnet.waits_for(&one.name)).collect();
-        subnet.validators.iter_mut().for_each(|one| declare(&mut one.sdk, one.command.as_deref(), true));
-        for (one, is_awaited) in subnet.miners.iter_mut().zip(awaited) {
-            declare(&mut one.sdk, one.command.as_deref(), is_awaited);
+        for validator in &mut subnet.validators {
+            declare(&mut validator.sdk, validator.command.as_deref(), true);
+        }
+
+        let awaited: Vec<bool> = subnet.miners.iter().map(|miner| subnet.waits_for(&miner.name)).collect();
+        for (miner, is_awaited) in subnet.miners.iter_mut().zip(awaited) {
+            declare(&mut miner.sdk, miner.command.as_deref(), is_awaited);
         }
     }
     setup
 }
 
-/// Chooses ed25519 or sr25519 keys for each neuron (rules 2, 3 and 5).
+/// Gives sr25519 keys to the neurons whose programs use the SDK. In a scenario their coldkeys stay ed25519, because the
+/// scenario runner signs with them.
 pub(crate) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result<(), String> {
     let mut replaced = BTreeMap::new();
     for neuron in all.iter_mut() {
@@ -68,34 +81,43 @@ pub(crate) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result
             }
             continue;
         };
-        neuron.sdk = neuron.sdk.or_else(|| found(program, &neuron.workdir));
+
+        neuron.sdk = neuron.sdk.or_else(|| detect_sdk(program, &neuron.workdir));
         let of_sdk = neuron.sdk == Some(true);
         neuron.sdk_coldkey = of_sdk && !in_scenario;
+
         let new = key::of_uri(&neuron.uri, of_sdk).map_err(|error| error.to_string())?.account.to_string();
         let old = std::mem::replace(&mut neuron.hotkey, new.clone());
-        replaced.extend((old != new).then_some((old, new)));
+        if old != new {
+            replaced.insert(old, new);
+        }
     }
+
     // A validator's policy can name other neurons by their hotkeys, so replace the old hotkeys in all policies.
     for policy in all.iter_mut().filter_map(|neuron| neuron.policy.as_mut()) {
-        let words = policy.split(|one: char| !one.is_ascii_alphanumeric());
+        let words = policy.split(|character: char| !character.is_ascii_alphanumeric());
         let named: Vec<_> = words.filter_map(|word| replaced.get_key_value(word)).collect();
-        named.into_iter().for_each(|(old, new)| *policy = policy.replace(old, new));
+        for (old, new) in named {
+            *policy = policy.replace(old, new);
+        }
     }
-    let plain = all.iter().rev().filter(|one| one.sdk != Some(true)).map(|one| (&one.uri, one));
-    let plain = BTreeMap::from_iter(plain);
-    for one in all.iter().filter(|one| one.sdk == Some(true)) {
-        if let Some(other) = plain.get(&one.uri) {
-            let one = &one.name;
-            let other = &other.name;
+
+    // Neurons with the same URI are meant to share a hotkey, so they need the same type of key.
+    let without_sdk = all.iter().rev().filter(|neuron| neuron.sdk != Some(true));
+    let without_sdk = BTreeMap::from_iter(without_sdk.map(|neuron| (&neuron.uri, neuron)));
+    for neuron in all.iter().filter(|neuron| neuron.sdk == Some(true)) {
+        if let Some(other) = without_sdk.get(&neuron.uri) {
             return Err(format!(
-                "{one} uses the official SDK and {other} does not, so they cannot share a hotkey"
+                "{} uses the official SDK and {} does not, so they cannot share a hotkey",
+                neuron.name, other.name
             ));
         }
     }
     Ok(())
 }
 
-/// Adds the sr25519 accounts of rule 4 to the genesis, and registers the sr25519 keys of the neurons that use the SDK.
+/// Funds the sr25519 versions of the development accounts, and registers the sr25519 keys of the neurons that use the
+/// SDK in place of their ed25519 keys.
 pub(crate) fn add_to(
     genesis: &mut Genesis,
     neurons: &[NeuronRecord],
@@ -108,17 +130,20 @@ pub(crate) fn add_to(
             copies.push((account(uri)?, key::of_uri(uri, true)?.account));
         }
     }
+
     for neuron in neurons.iter().filter(|neuron| neuron.sdk == Some(true)) {
         let old = Keys { hot: account(&neuron.uri)?, cold: account(&neuron.coldkey_uri)? };
         let cold = key::of_uri(&neuron.coldkey_uri, neuron.sdk_coldkey)?.account;
         copies.push((old.cold, cold));
         changes.push((old, Keys { hot: key::of_uri(&neuron.uri, true)?.account, cold }));
     }
+
     change_keys(genesis, &changes);
     copy_balances(genesis, &copies);
     Ok(())
 }
 
+/// The hotkey and the coldkey of a neuron.
 pub(crate) struct Keys {
     pub(crate) hot: AccountId,
     pub(crate) cold: AccountId,
@@ -135,15 +160,28 @@ pub(crate) fn change_keys(genesis: &mut Genesis, changes: &[(Keys, Keys)]) {
             *coldkey = if *coldkey == old.cold { new.cold } else { *coldkey };
         }
     };
-    if let Some(mut record) = genesis.fork().filter(|_| !changes.is_empty()) {
-        changes.iter().for_each(|(old, new)| record.change_hotkey(&old.hot, &new.hot));
+
+    if let Some(mut record) = genesis.fork()
+        && !changes.is_empty()
+    {
+        for (old, new) in changes {
+            record.change_hotkey(&old.hot, &new.hot);
+        }
         genesis.set_fork(&record);
     }
-    genesis.root.stakes.iter_mut().for_each(|stake| change(&mut stake.hotkey, &mut stake.coldkey));
+
+    for stake in &mut genesis.root.stakes {
+        change(&mut stake.hotkey, &mut stake.coldkey);
+    }
+
     for subnet in &mut genesis.subnets {
         change(&mut subnet.owner_hotkey, &mut subnet.owner);
-        subnet.neurons.iter_mut().for_each(|neuron| change(&mut neuron.hotkey, &mut neuron.coldkey));
-        subnet.stakes.iter_mut().for_each(|stake| change(&mut stake.hotkey, &mut stake.coldkey));
+        for neuron in &mut subnet.neurons {
+            change(&mut neuron.hotkey, &mut neuron.coldkey);
+        }
+        for stake in &mut subnet.stakes {
+            change(&mut stake.hotkey, &mut stake.coldkey);
+        }
         for link in subnet.history.iter_mut().flat_map(|history| &mut history.children) {
             change(&mut link.parent, &mut link.coldkey);
             link.child = by_hotkey.get(&link.child).map_or(link.child, |(_, new)| new.hot);
@@ -153,7 +191,8 @@ pub(crate) fn change_keys(genesis: &mut Genesis, changes: &[(Keys, Keys)]) {
 
 /// For each pair, gives the second account the same balance as the first, unless it has one.
 fn copy_balances(genesis: &mut Genesis, copies: &[(AccountId, AccountId)]) {
-    let mut balances = BTreeMap::from_iter(genesis.accounts.iter().map(|one| (one.account, one.balance)));
+    let mut balances =
+        BTreeMap::from_iter(genesis.accounts.iter().map(|entry| (entry.account, entry.balance)));
     for &(from, account) in copies {
         if let (Some(&balance), None) = (balances.get(&from), balances.get(&account)) {
             balances.insert(account, balance);
@@ -181,6 +220,7 @@ pub(crate) fn environment(network: &NetworkRecord, neuron: &NeuronRecord) -> Vec
     let own = OwnLink::of(neuron).unwrap_or_default();
     let common = || network.nodes.iter().find_map(|node| node.substrate.clone());
     let endpoint = own.sdk_url().or_else(common).unwrap_or_default();
+
     let mut all: Vec<(&str, OsString)> =
         ENDPOINTS.into_iter().map(|name| (name, endpoint.clone().into())).collect();
     all.extend([
@@ -196,6 +236,7 @@ pub(crate) fn environment(network: &NetworkRecord, neuron: &NeuronRecord) -> Vec
         ("BT_NETUID", neuron.netuid.to_string().into()),
         ("NETUID", neuron.netuid.to_string().into()),
     ]);
+
     all.extend(own.sdk_ports(network).map(|ports| ("TAONET_SDK_PORTS", ports.into())));
     all.extend(neuron.axon_port.map(|port| ("BT_AXON_PORT", port.to_string().into())));
     all

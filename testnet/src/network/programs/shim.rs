@@ -27,6 +27,7 @@ pub(crate) const URL: &str = "TAONET_SDK_URL";
 pub(crate) fn write(parent: &Path) -> io::Result<PathBuf> {
     let folder = path::absolute(parent.join(".shim"))?;
     fs::create_dir_all(&folder)?;
+
     for (name, source) in FILES {
         let file = folder.join(name);
         if files::read(&file).ok().as_deref() != Some(source) {
@@ -39,14 +40,20 @@ pub(crate) fn write(parent: &Path) -> io::Result<PathBuf> {
 /// Writes the shim, and returns the variables that make Python load it. The user's own `PYTHONPATH` follows the shim.
 pub(crate) fn environment(network: &NetworkRecord) -> io::Result<Vec<(&'static str, OsString)>> {
     let folder = write(&network.dir)?;
-    let own = env::var_os("PYTHONPATH").filter(|own| !own.is_empty());
-    let own = own.iter().flat_map(env::split_paths).filter(|one| *one != folder);
-    let all = env::join_paths([folder.clone()].into_iter().chain(own)).map_err(|_| {
+
+    // The shim is on the path already if taonet runs inside one of its own programs.
+    let users_path = env::var_os("PYTHONPATH").filter(|path| !path.is_empty());
+    let users_folders = users_path.iter().flat_map(env::split_paths).filter(|entry| *entry != folder);
+    let python_path = env::join_paths([folder.clone()].into_iter().chain(users_folders)).map_err(|_| {
         io::Error::other(format!(
             "PYTHONPATH cannot name {}; choose a TAONET_HOME without a colon",
             folder.display()
         ))
     })?;
-    let url = network.nodes.iter().find_map(|node| node.substrate.clone());
-    Ok([("PYTHONPATH", all)].into_iter().chain(url.map(|url| (URL, url.into()))).collect())
+
+    let mut variables = vec![("PYTHONPATH", python_path)];
+    if let Some(url) = network.nodes.iter().find_map(|node| node.substrate.clone()) {
+        variables.push((URL, url.into()));
+    }
+    Ok(variables)
 }

@@ -1,4 +1,5 @@
-//! The limit for the sleeps of programs, which the shim applies (`shim/taonet_sleeps.py`).
+//! Limits how long the programs of neurons sleep, so that they keep up with fast blocks. The Python shim applies the
+//! limit (`shim/taonet_sleeps.py`).
 //!
 //! A network stores the limit of each subnet when it starts, so a restarted program keeps it. The variable
 //! [`VARIABLE`] replaces the `max_sleep` of a network file.
@@ -44,6 +45,7 @@ pub(crate) fn store(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Resu
     if given.is_none() && setup.is_none() {
         return Ok(());
     }
+
     let subnets = Vec::from_iter(setup.into_iter().flat_map(NetworkSpec::numbered));
     for netuid in record.netuids() {
         // The only subnet of a file may stand for a fork's, which has another netuid.
@@ -56,10 +58,15 @@ pub(crate) fn store(record: &NetworkRecord, setup: Option<&NetworkSpec>) -> Resu
 /// The variables that tell the limit to the program that this wrapper starts, for the neuron in `dir`.
 pub(super) fn environment(dir: &Path) -> io::Result<Vec<(&'static str, OsString)>> {
     let millis = |limit: Duration| ("TAONET_MAX_SLEEP_MS", limit.as_millis().to_string().into());
+    if let Some(limit) = of_variable()? {
+        return Ok(vec![millis(limit)]);
+    }
+
+    // With a stored limit, the program also learns the file, because `set` may lift the limit while it runs.
     let stored = || {
         let file = file(dir.parent()?, env::var("TAONET_NETUID").ok()?.parse().ok()?);
         let limit = SubnetSpec::read_max_sleep(&files::read_own(&file).ok()?).ok()?;
         Some(vec![millis(limit), ("TAONET_MAX_SLEEP_FILE", file.into())])
     };
-    Ok(of_variable()?.map(|limit| vec![millis(limit)]).or_else(stored).unwrap_or_default())
+    Ok(stored().unwrap_or_default())
 }

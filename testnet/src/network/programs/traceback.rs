@@ -1,6 +1,7 @@
 //! Finds the last traceback in a program's log: one of Python, Node.js or Java, or a panic of Rust or Go.
 
-/// The beginnings of the lines that these languages print inside a traceback, or after it.
+/// How the lines inside a traceback begin, and those that a runtime prints after it. `│` and `╰` belong to the frame
+/// that the Python library `rich` draws.
 const INSIDE: [&str; 11] = [
     " ",
     "\t",
@@ -15,28 +16,44 @@ const INSIDE: [&str; 11] = [
     "exit status ",
 ];
 
-/// The last traceback with its exception, and the lines after it. The library `rich` draws a frame around a traceback.
+/// Returns the lines of the last traceback, including its exception, and the lines after it.
 pub(super) fn last(log: &[String]) -> Option<(&[String], &[String])> {
-    let is_call = |index: usize| {
-        log.get(index)
-            .is_some_and(|line| line.starts_with([' ', '\t']) && line.trim_start().starts_with("at "))
-    };
+    let first = (0..log.len()).rev().find(|index| begins_traceback(log, *index))?;
+    let mut end = end_of_frames(log, first + 1);
+
     // Python and Rust have one more line that is not indented: the exception, or the message.
-    let (first, has_message) = (0..log.len()).rev().find_map(|index| match &log[index] {
-        line if line.contains("Traceback (most recent call last)") || line.contains(" panicked at ") => {
-            Some((index, true))
-        }
-        line if line.starts_with("panic: ") => Some((index, false)),
-        line => (!line.starts_with([' ', '\t']) && is_call(index + 1)).then_some((index, false)),
-    })?;
-    // Go names a function in one line, and its file in the next.
-    let is_inside = |index: &usize| {
-        let is_function = log.get(index + 1).is_some_and(|next| next.starts_with("\t/"));
-        log[*index].is_empty() || is_function || INSIDE.iter().any(|start| log[*index].starts_with(start))
-    };
-    let end_from = |from: usize| (from..log.len()).find(|index| !is_inside(index)).unwrap_or(log.len());
-    let end = if has_message { end_from(end_from(first + 1) + 1) } else { end_from(first + 1) };
+    if is_python_or_rust_header(&log[first]) {
+        end = end_of_frames(log, end + 1);
+    }
+
     Some(log[first..].split_at(end - first))
+}
+
+fn is_python_or_rust_header(line: &str) -> bool {
+    line.contains("Traceback (most recent call last)") || line.contains(" panicked at ")
+}
+
+fn begins_traceback(log: &[String], index: usize) -> bool {
+    let line = &log[index];
+    let is_go_header = line.starts_with("panic: ");
+
+    // Node.js and Java have no fixed header. Their exception is followed by indented lines that begin with "at".
+    let is_indented = |line: &str| line.starts_with([' ', '\t']);
+    let is_followed_by_call =
+        log.get(index + 1).is_some_and(|next| is_indented(next) && next.trim_start().starts_with("at "));
+
+    is_python_or_rust_header(line) || is_go_header || (!is_indented(line) && is_followed_by_call)
+}
+
+/// The index of the first line from `from` on that does not look like a part of a traceback.
+fn end_of_frames(log: &[String], from: usize) -> usize {
+    let is_inside = |index: usize| {
+        // Go names a function in one line, and its file in the next.
+        let is_go_function = log.get(index + 1).is_some_and(|next| next.starts_with("\t/"));
+        log[index].is_empty() || is_go_function || INSIDE.iter().any(|start| log[index].starts_with(start))
+    };
+
+    (from..log.len()).find(|index| !is_inside(*index)).unwrap_or(log.len())
 }
 
 #[cfg(test)]

@@ -1,6 +1,8 @@
-//! Notices a program that prints a traceback and then stays silent, although its process goes on.
+//! Detects a program that prints a traceback and then stops working, although its process goes on.
 //!
-//! The program's wrapper watches for this, and keeps a file in the neuron's folder while it is so.
+//! The program's wrapper ([`watch`]) forms a suspicion from the log and from a note that taonet's Python shim writes.
+//! It then watches for signs of life. While there are none, it keeps a report in the neuron's folder, which other
+//! commands read with [`of`].
 //!
 //! Rules:
 //! 1. The shim may say that a thread or task which talked to the chain has ended after a traceback
@@ -8,7 +10,7 @@
 //!    [`Kind::Unsure`].
 //! 2. Otherwise the log must end with a traceback, and the program must print nothing and use no processor time. It
 //!    [`Kind::Waits`] if the shim says that it is alive, and is [`Kind::Silent`] if not.
-//! 3. What the program does afterwards overrules all that ([`Kind::holds`]).
+//! 3. Any later sign of life clears the suspicion ([`Kind::holds`]).
 
 use super::traceback;
 use crate::network::{
@@ -37,8 +39,9 @@ pub(super) const NOTE_VARIABLE: &str = "TAONET_FAILURE_FILE";
 pub(super) const NOTE: &str = "failure.json";
 const REPORT: &str = "trouble.json";
 
-/// How often the wrapper looks at the log and the note. It counts its looks, so a pause does not count as silence.
-const LOOKS_PER_SECOND: u32 = 5;
+/// How often the wrapper checks the log and the note. It counts checks instead of measuring time, so that the time in
+/// which it is paused does not count as silence.
+const CHECKS_PER_SECOND: u32 = 5;
 
 /// A program works if it uses more ticks of processor time, of 10 ms each, than this in a second.
 const IDLE_TICKS: u64 = 2;
@@ -64,25 +67,27 @@ pub(crate) enum Kind {
 struct Since {
     /// For how many seconds it has shown no work.
     quiet: u32,
+    /// Whether it has sent a transaction.
     has_sent: bool,
+    /// Whether it has made any request to a node.
     has_asked: bool,
     /// Whether it is a miner whose axon accepts connections.
     serves: bool,
 }
 
 impl Kind {
-    /// Rule 3. Another thread may go on with its requests after the loop has ended.
+    /// Whether the suspicion stands: the program has been quiet for long enough, and has shown no sign of life.
     fn holds(self, since: Since) -> bool {
         let seconds = match self {
             Kind::Ended => 3,
             Kind::Silent | Kind::Waits => 8,
-            // More than two blocks of the public network.
+            // More than two blocks of mainnet.
             Kind::Unsure => 30,
         };
-        since.quiet >= seconds
-            && !since.has_sent
-            && !since.serves
-            && (self == Kind::Ended || !since.has_asked)
+
+        // After the loop has ended, another thread may go on making requests, so those prove nothing.
+        let has_proving_request = self != Kind::Ended && since.has_asked;
+        since.quiet >= seconds && !since.has_sent && !since.serves && !has_proving_request
     }
 }
 
@@ -100,7 +105,8 @@ pub(crate) struct Trouble {
 /// The trouble of a running program.
 pub(crate) fn of(neuron: &NeuronRecord) -> Option<Trouble> {
     let text = files::read_own(&neuron.log.with_file_name(REPORT)).ok()?;
-    serde_json::from_str(&text).ok().filter(|_| neuron.is_running())
+    let trouble = serde_json::from_str(&text).ok()?;
+    neuron.is_running().then_some(trouble)
 }
 
 impl Trouble {
@@ -116,6 +122,7 @@ impl Trouble {
     /// What has happened, in one line that ends with the exception.
     pub(crate) fn sentence(&self) -> String {
         let is_python = self.traceback.iter().any(|line| line.contains("Traceback (most recent call last)"));
+        // Python prints the exception last, and the other languages first.
         let mut plain = self.traceback.iter().filter(|line| line.starts_with(char::is_alphanumeric));
         let exception = if is_python { plain.next_back() } else { plain.next() };
         exception.map_or_else(|| self.to_string(), |line| format!("{self}: {line:.200}"))
@@ -137,7 +144,7 @@ impl fmt::Display for Trouble {
     }
 }
 
-/// What the shim says.
+/// The note that the shim writes about a traceback in its program.
 #[derive(Deserialize)]
 struct Note {
     pid: i32,
@@ -149,13 +156,14 @@ struct Note {
     wakes_at: Option<f64>,
 }
 
-/// Rules 1 and 2, without their times.
+/// What the shim's note or the end of the log suggest. The caller still has to confirm it over time.
 fn suspicion(dir: &Path, note: Option<&str>) -> Option<Trouble> {
     let note = note.and_then(|text| serde_json::from_str::<Note>(text).ok());
     if let Some(Note { ended: worker @ Some(_), traceback, is_unsure, .. }) = note {
         let kind = if is_unsure { Kind::Unsure } else { Kind::Ended };
         return Some(Trouble { kind, traceback, worker, wakes_at: None });
     }
+
     let log = tail(&dir.join("log"), SEARCHED_LINES);
     let (traceback, _) = traceback::last(&log).filter(|(_, after)| after.is_empty())?;
     let kind = if note.is_some() { Kind::Waits } else { Kind::Silent };
@@ -163,7 +171,7 @@ fn suspicion(dir: &Path, note: Option<&str>) -> Option<Trouble> {
         kind,
         traceback: traceback.to_vec(),
         worker: None,
-        wakes_at: note.and_then(|one| one.wakes_at),
+        wakes_at: note.and_then(|note| note.wakes_at),
     })
 }
 
@@ -174,66 +182,81 @@ fn read_note(dir: &Path) -> Option<String> {
     test_kill_process(pid).ok().map(|()| text)
 }
 
-/// Follows a program from one traceback on.
+/// Collects the signs of life of a program, from one traceback on.
 #[derive(Default)]
-struct Signs {
+struct SignsOfLife {
     since: Since,
-    looks: u32,
-    /// Its next nonce and its requests at the first look, and its processor time at the last.
+    checks: u32,
+    /// The program's next nonce and its number of requests at the first check.
     first: Option<(u64, u64)>,
+    /// Its processor time at the last check.
     ticks: Option<u64>,
 }
 
-impl Signs {
-    /// Looks once more, and returns whether the trouble holds.
+impl SignsOfLife {
+    /// Checks once more, and returns whether the suspicion stands.
     async fn confirm(&mut self, kind: Kind, dir: &Path) -> bool {
+        // Once the program has shown a sign of life, no amount of silence matters, so stop asking.
         let is_overruled = !kind.holds(Since { quiet: u32::MAX, ..self.since });
-        if !is_overruled && self.looks.is_multiple_of(LOOKS_PER_SECOND) {
+
+        // Sample the processor time and the chain once a second.
+        if !is_overruled && self.checks.is_multiple_of(CHECKS_PER_SECOND) {
             let has_computed = kind != Kind::Ended && self.has_computed();
             self.since.quiet =
-                if has_computed || self.looks == 0 { 0 } else { self.since.quiet.saturating_add(1) };
+                if has_computed || self.checks == 0 { 0 } else { self.since.quiet.saturating_add(1) };
             self.ask_chain(kind, dir).await;
         }
-        self.looks = self.looks.wrapping_add(1);
+
+        self.checks = self.checks.wrapping_add(1);
         kind.holds(self.since)
     }
 
-    /// Only Linux tells the processor time. It gives none at a moment in which the program computes.
+    /// Whether the program has used the processor since the last call. Only Linux tells.
     fn has_computed(&mut self) -> bool {
         let now = Process::this().ticks_of_sleeping_program();
-        match (std::mem::replace(&mut self.ticks, now), now) {
+        let before = std::mem::replace(&mut self.ticks, now);
+
+        match (before, now) {
             (Some(before), Some(now)) => now.saturating_sub(before) > IDLE_TICKS,
-            (before, now) => before == now && cfg!(target_os = "linux"),
+            // On Linux, there is no sample while the program is running on a processor. Twice in a row counts as work.
+            (None, None) => cfg!(target_os = "linux"),
+            _ => false,
         }
     }
 
+    /// Asks the nodes whether the neuron has sent a transaction, has made a request, or serves its axon.
     async fn ask_chain(&mut self, kind: Kind, dir: &Path) -> Option<()> {
         let record = NetworkRecord::read(dir.parent()?).ok()?;
-        let neuron = record.neurons.iter().find(|one| dir.ends_with(&one.name))?.clone();
+        let neuron = record.neurons.iter().find(|neuron| dir.ends_with(&neuron.name))?.clone();
         let requests = neuron_links::requests(&record, &neuron).await;
-        // Each connection to an axon may leave a line in its log, so there is only one.
+
+        // Connecting to an axon may leave a line in its log, so do it only when all other signs of life are missing.
         let may_serve = neuron.role != "validator" && kind.holds(self.since);
         let ask = async move |client| {
             let all = if may_serve { metagraph(&client, neuron.netuid).await? } else { None };
-            let own = all.unwrap_or_default().neurons.into_iter().find(|one| one.hotkey == neuron.hotkey);
+            let own = all.unwrap_or_default().neurons.into_iter().find(|other| other.hotkey == neuron.hotkey);
             Ok((neuron.next_nonce(&client).await?, own.unwrap_or_default()))
         };
         let answer = record.ask_all(ask).await.into_iter().flatten().max_by_key(|(nonce, _)| *nonce);
-        // Without a node, it is unknown whether a miner serves.
-        self.since.quiet *= u32::from(answer.is_some() || !may_serve);
+
+        // Without a node, it is unknown whether a miner serves, so its quiet time starts again.
+        if answer.is_none() && may_serve {
+            self.since.quiet = 0;
+        }
+
         let (nonce, own) = answer?;
-        let first = *self.first.get_or_insert((nonce, requests));
-        self.since.has_sent |= nonce > first.0;
-        self.since.has_asked |= requests > first.1;
+        let (first_nonce, first_requests) = *self.first.get_or_insert((nonce, requests));
+        self.since.has_sent |= nonce > first_nonce;
+        self.since.has_asked |= requests > first_requests;
         self.since.serves |= open_axon(&own).await.is_some();
         Some(())
     }
 }
 
-/// The files of a watch, which exist only as long as it does.
-struct Files(PathBuf);
+/// Removes the note and the report from a neuron's folder when the watch ends.
+struct WatchFiles(PathBuf);
 
-impl Files {
+impl WatchFiles {
     fn remove(&self) {
         for name in [NOTE, REPORT] {
             // They are usually missing.
@@ -242,7 +265,7 @@ impl Files {
     }
 }
 
-impl Drop for Files {
+impl Drop for WatchFiles {
     fn drop(&mut self) {
         self.remove();
     }
@@ -254,7 +277,12 @@ fn length_of_log(dir: &Path) -> u64 {
 
 /// Watches the program that this process is about to start, if it belongs to a neuron with this folder.
 pub(super) fn watch(dir: Option<&Path>) -> impl Future<Output = Infallible> {
-    let own = dir.map(|dir| (Files(dir.into()), length_of_log(dir))).inspect(|(files, _)| files.remove());
+    // Do this at once and not in the future below, so that it happens before the program starts.
+    let own = dir.map(|dir| (WatchFiles(dir.into()), length_of_log(dir)));
+    if let Some((files, _)) = &own {
+        files.remove();
+    }
+
     async move {
         match own {
             Some((files, earlier)) => keep_report(&files.0, earlier).await,
@@ -263,30 +291,40 @@ pub(super) fn watch(dir: Option<&Path>) -> impl Future<Output = Infallible> {
     }
 }
 
-/// The first `earlier` bytes of the log belong to earlier runs.
+/// Keeps the report in `dir` up to date, for ever. The first `earlier` bytes of the log belong to earlier runs.
 async fn keep_report(dir: &Path, earlier: u64) -> Infallible {
-    let mut seen = (earlier, None);
+    let mut last_length = earlier;
+    let mut last_note = None;
     let mut suspected = None::<Trouble>;
     let mut reported = None;
-    let mut signs = Signs::default();
+    let mut signs = SignsOfLife::default();
     let report = &dir.join(REPORT);
+
     loop {
-        sleep(Duration::from_secs(1) / LOOKS_PER_SECOND).await;
-        let now = (length_of_log(dir), read_note(dir));
-        if now != seen {
-            let new = suspicion(dir, now.1.as_deref());
-            let has_ended = |one: &Option<Trouble>| one.as_ref().is_some_and(|one| one.worker.is_some());
-            let is_another = if has_ended(&new) { new != suspected } else { now.0 != seen.0 };
-            if is_another {
-                signs = Signs::default();
+        sleep(Duration::from_secs(1) / CHECKS_PER_SECOND).await;
+
+        let length = length_of_log(dir);
+        let note = read_note(dir);
+        if length != last_length || note != last_note {
+            let new = suspicion(dir, note.as_deref());
+
+            // Start counting again for a new incident. If the shim names an ended worker, further output is none.
+            let worker_has_ended = new.as_ref().is_some_and(|trouble| trouble.worker.is_some());
+            let is_new_incident = if worker_has_ended { new != suspected } else { length != last_length };
+            if is_new_incident {
+                signs = SignsOfLife::default();
             }
-            seen = now;
+
+            last_length = length;
+            last_note = note;
             suspected = new;
         }
+
         let found = match &suspected {
             Some(trouble) if signs.confirm(trouble.kind, dir).await => Some(trouble.clone()),
             _ => None,
         };
+
         if found != reported {
             let written = match &found {
                 Some(trouble) => files::replace(report, serde_json::json!(trouble).to_string().as_bytes()),

@@ -33,9 +33,12 @@ pub(crate) fn of(dir: &Path) -> PathBuf {
     dir.join(FOLDER)
 }
 
+/// Creates a symbolic link, unless something is at that place already.
 fn link(target: &Path, at: &Path) -> io::Result<()> {
-    symlink(target, at)
-        .or_else(|error| (error.kind() == io::ErrorKind::AlreadyExists).then_some(()).ok_or(error))
+    match symlink(target, at) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
+        result => result,
+    }
 }
 
 /// Creates the home of a neuron, or adds the links that it lacks. Returns the home.
@@ -47,18 +50,25 @@ pub(crate) fn prepare<'n>(
     let home = of(&network.join(neuron));
     let wallets = home.join(OF_SDK).join("wallets");
     fs::create_dir_all(&wallets)?;
+
     // The first link stays, so a neuron called `default` does not replace the own wallet.
     for (name, folder) in [("default", neuron)].into_iter().chain(with_wallet.map(|name| (name, name))) {
         if network.join(folder).exists() {
+            // From `NEURON/home/.bittensor/wallets`, four levels up is the network's folder.
             link(&Path::new("../../../..").join(folder), &wallets.join(name))?;
         }
     }
-    let users = home_copy::prepare(network)?.or_else(|| env::home_dir()?.canonicalize().ok());
-    let Some(users) = users else { return Ok(home) };
+
+    let users_home = home_copy::prepare(network)?.or_else(|| env::home_dir()?.canonicalize().ok());
+    let Some(users_home) = users_home else { return Ok(home) };
+
     // Models are downloaded there, and must not be lost with the network. The user's home may be read-only.
-    let _ = fs::create_dir(users.join(".cache"));
-    let mut entries = fs::read_dir(&users).into_iter().flatten().flatten();
-    entries.try_for_each(|entry| link(&entry.path(), &home.join(entry.file_name()))).map(|()| home)
+    let _ = fs::create_dir(users_home.join(".cache"));
+
+    for entry in fs::read_dir(&users_home).into_iter().flatten().flatten() {
+        link(&entry.path(), &home.join(entry.file_name()))?;
+    }
+    Ok(home)
 }
 
 /// The entries of a folder. A link has none, because a copied network could lead anywhere with it.
@@ -67,6 +77,7 @@ fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     entries.into_iter().flatten().flatten().map(|entry| entry.path())
 }
 
+/// Whether an entry is a link that [`prepare`] has made to the entry of the same name in the user's home.
 fn is_our_link(entry: &Path) -> bool {
     fs::read_link(entry).is_ok_and(|target| target.is_absolute() && target.file_name() == entry.file_name())
 }
@@ -82,6 +93,7 @@ pub(crate) fn unlink(home: &Path) {
         entries(home).filter(|entry| entry.ends_with(OF_SDK)).flat_map(|sdk| entries(&sdk.join("wallets")));
     let wallets =
         wallets.filter(|entry| fs::read_link(entry).is_ok_and(|target| target.starts_with("../../../..")));
+
     for link in wallets.chain(entries(home).filter(|entry| is_our_link(entry))) {
         if let Err(error) = fs::remove_file(&link)
             && error.kind() != io::ErrorKind::NotFound
@@ -96,32 +108,36 @@ fn own_files(home: &Path) -> Vec<PathBuf> {
     entries(home).filter(|entry| !entry.ends_with(OF_SDK) && !is_our_link(entry)).collect()
 }
 
-/// `mv` also moves between file systems, and prints its errors.
-fn moved(from: &Path, to: &Path) -> bool {
+/// Moves a file or a folder, and returns whether that has worked. Unlike `fs::rename`, `mv` also moves between file
+/// systems. It prints its own errors.
+fn try_move(from: &Path, to: &Path) -> bool {
     Command::new("mv").arg("-n").args([from, to]).status().is_ok() && fs::symlink_metadata(from).is_err()
 }
 
-/// Whether this home belongs to a network of rule 6.
+/// Whether this home links to a copy of the user's home, as in a test or a drill.
 fn is_private(home: &Path) -> bool {
     home.ancestors().nth(2).is_some_and(home_copy::exists)
 }
 
 /// Moves an entry to the user's home, unless its name is taken there.
 fn move_to_users_home(entry: &Path) {
-    let Some(users) = env::home_dir().filter(|users| users.is_dir()) else { return };
-    let to = users.join(entry.file_name().unwrap_or_default());
+    let Some(users_home) = env::home_dir().filter(|users_home| users_home.is_dir()) else { return };
+    let to = users_home.join(entry.file_name().unwrap_or_default());
     if !entry.is_symlink() && fs::symlink_metadata(&to).is_err() {
-        moved(entry, &to);
+        try_move(entry, &to);
     }
 }
 
-/// Hands new entries over to the user's home, and removes the links (rules 3 and 4).
+/// Removes the links, and moves what the program has created to the user's home. Call this when the program has ended.
 pub(super) fn hand_over(home: &Path) {
     if is_private(home) {
         return;
     }
+
     unlink(home);
-    own_files(home).iter().for_each(|file| move_to_users_home(file));
+    for file in own_files(home) {
+        move_to_users_home(&file);
+    }
     warn_of_files(home);
 }
 
@@ -135,7 +151,7 @@ pub(crate) fn warn_of_files(home: &Path) {
     }
 }
 
-/// Saves the files of programs from the folder of a neuron or a network (rule 5).
+/// Moves what programs have saved in their homes to a safe place, before a neuron or a network is removed.
 pub(crate) fn rescue_below(dir: &Path) -> io::Result<()> {
     if home_copy::exists(dir)
         && let Some(cache) = home_copy::new_cache(dir)
@@ -143,13 +159,14 @@ pub(crate) fn rescue_below(dir: &Path) -> io::Result<()> {
         move_to_users_home(&cache);
     }
 
-    let neurons =
-        entries(dir).chain([dir.into()]).filter(|one| !one.is_symlink() && of(one).join(OF_SDK).is_dir());
+    let neurons = entries(dir)
+        .chain([dir.into()])
+        .filter(|folder| !folder.is_symlink() && of(folder).join(OF_SDK).is_dir());
     for neuron in neurons.filter(|neuron| !is_private(&of(neuron)) && !own_files(&of(neuron)).is_empty()) {
         let folder = new_folder_for(&neuron)?;
         for file in own_files(&of(&neuron)) {
             let to = folder.join(file.file_name().unwrap_or_default());
-            if !moved(&file, &to) {
+            if !try_move(&file, &to) {
                 return Err(io::Error::other(format!(
                     "a program has saved {}, which cannot be moved",
                     file.display()
@@ -165,13 +182,16 @@ pub(crate) fn rescue_below(dir: &Path) -> io::Result<()> {
 fn new_folder_for(neuron: &Path) -> io::Result<PathBuf> {
     let network = neuron.parent().unwrap_or(neuron);
     let [id, name] = [network, neuron].map(|dir| dir.file_name().unwrap_or_default().display());
+
     let create = |all: PathBuf| {
-        let folder =
-            (1..u32::MAX).map(|number| all.join(format!("{id}-{name}-{number}"))).find(|one| !one.exists());
+        let folder = (1..u32::MAX)
+            .map(|number| all.join(format!("{id}-{name}-{number}")))
+            .find(|folder| !folder.exists());
         let folder = folder.ok_or(io::ErrorKind::AlreadyExists)?;
         fs::DirBuilder::new().recursive(true).mode(0o700).create(&folder).map(|()| folder)
     };
+
     // The folder of the networks may be a temporary one, and the user's home may be read-only.
-    let in_home = env::home_dir().and_then(|users| create(users.join(".taonet").join(SAVED)).ok());
+    let in_home = env::home_dir().and_then(|users_home| create(users_home.join(".taonet").join(SAVED)).ok());
     in_home.map_or_else(|| create(network.with_file_name(SAVED)), Ok)
 }

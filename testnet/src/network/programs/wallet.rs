@@ -38,7 +38,7 @@ pub(crate) const HOTKEY_FILE: &str = "hotkeys/default";
 /// The file with the secret of each key, and the file without it: first the coldkey's, then the hotkey's.
 const FILES: [[&str; 2]; 2] = [["coldkey", "coldkeypub.txt"], [HOTKEY_FILE, "hotkeys/defaultpub.txt"]];
 
-/// The name of the error of rule 3.
+/// The name of the error for a program that has opened a wallet with ed25519 keys.
 pub(crate) const OPENED_WALLET: &str = "OpenedWallet";
 
 /// What to do if the network cannot start again by itself.
@@ -48,9 +48,10 @@ pub(crate) const DECLARE: &str =
 /// How long the other programs may take to open their wallets too, so that one new start serves them all.
 const GRACE: Duration = Duration::from_secs(3);
 
-/// A program is at rest once it has been found asleep at so many looks. One that keeps computing gets [`SETTLE_TIME`].
-const LOOKS_AT_REST: u32 = 6;
-const LOOK_INTERVAL: Duration = Duration::from_millis(50);
+/// A program is at rest once it has been found asleep at this many checks. For one that keeps computing, the wait ends
+/// after [`SETTLE_TIME`].
+const CHECKS_AT_REST: u32 = 6;
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 const SETTLE_TIME: Duration = Duration::from_secs(5);
 
 /// The folders and commands of the programs that have opened their wallets.
@@ -67,13 +68,16 @@ pub(crate) fn write(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> {
         file.write_all(value.to_string().as_bytes())
     };
     let hex = |bytes: &[u8]| json!(format!("0x{}", hex::encode(bytes)));
+
     // A neuron with a wallet gets its log before its first start, which may never come.
     notes::note_unused(&neuron.log)?;
     fs::create_dir(dir.join("hotkeys"))?;
+
     let keys = [(&neuron.coldkey_uri, neuron.sdk_coldkey), (&neuron.uri, neuron.sdk == Some(true))];
     for ([secret_file, public_file], (uri, of_sdk)) in FILES.into_iter().zip(keys) {
         let key =
             key::of_uri(uri, of_sdk).map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
+
         let public = hex(&key.account.0);
         let mut value =
             json!({ "accountId": public, "publicKey": public, "ss58Address": key.account.to_string() });
@@ -82,8 +86,11 @@ pub(crate) fn write(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> {
             // this field.
             value["cryptoType"] = json!(0);
         }
+
         write(public_file, &value)?;
-        (value["privateKey"], value["secretSeed"]) = (hex(&key.secret), hex(&key.seed));
+
+        value["privateKey"] = hex(&key.secret);
+        value["secretSeed"] = hex(&key.seed);
         write(secret_file, &value)?;
     }
     Ok(())
@@ -94,17 +101,28 @@ pub(crate) fn is_opened_by(command: &str, folder: &Path) -> bool {
     folder.canonicalize().is_ok_and(|folder| openers().contains(&(folder, command.to_owned())))
 }
 
-/// Waits until the undecided programs among these have come to rest, or have opened their wallets (rule 4).
+/// Waits until the undecided programs among these have come to rest, or have opened their wallets. A program may open
+/// its wallet only after its first transaction, and the start must not miss that.
 pub(crate) async fn settle(neurons: &[NeuronRecord]) {
-    let undecided = neurons.iter().filter(|one| cfg!(target_os = "linux") && one.is_marked(UNDECIDED));
-    let mut busy = Vec::from_iter(undecided.map(|one| (one, 0)));
+    // Only Linux can watch a wallet.
+    if !cfg!(target_os = "linux") {
+        return;
+    }
+
+    let undecided = neurons.iter().filter(|neuron| neuron.is_marked(UNDECIDED));
+    let mut busy = Vec::from_iter(undecided.map(|neuron| (neuron, 0)));
     let started = Instant::now();
+
     while !busy.is_empty() && started.elapsed() < SETTLE_TIME {
-        sleep(LOOK_INTERVAL).await;
-        busy.retain_mut(|(one, looks)| {
-            *looks +=
-                u32::from(one.process.and_then(|wrapper| wrapper.ticks_of_sleeping_program()).is_some());
-            *looks < LOOKS_AT_REST && one.is_running() && !one.is_marked(OPENED)
+        sleep(CHECK_INTERVAL).await;
+
+        for (neuron, checks_asleep) in &mut busy {
+            if neuron.process.and_then(|wrapper| wrapper.ticks_of_sleeping_program()).is_some() {
+                *checks_asleep += 1;
+            }
+        }
+        busy.retain(|(neuron, checks_asleep)| {
+            *checks_asleep < CHECKS_AT_REST && neuron.is_running() && !neuron.is_marked(OPENED)
         });
     }
 }
@@ -117,29 +135,37 @@ pub(crate) async fn unless_opened<T, E: From<ApiError>>(
 ) -> Result<T, E> {
     let opened = async {
         while !record.neurons.iter().any(|neuron| neuron.is_marked(OPENED)) {
-            sleep(LOOK_INTERVAL).await;
+            sleep(CHECK_INTERVAL).await;
         }
     };
+
+    // If a wallet was opened, `check` replaces the placeholder error.
     let done = tokio::select! { done = work => done, () = opened => Err(ApiError::stopping().into()) };
     check(record).await?;
     done
 }
 
-/// Rule 3.
+/// Fails if a program has opened its wallet, and remembers its command so that the next start gives it sr25519 keys.
 async fn check(record: &NetworkRecord) -> Result<(), ApiError> {
     let opened = || record.neurons.iter().filter(|neuron| neuron.is_marked(OPENED));
     if opened().next().is_none() {
         return Ok(());
     }
-    let may_follow =
-        |one: &NeuronRecord| one.is_marked(UNDECIDED) && !one.is_marked(OPENED) && one.is_running();
+
+    // Give the other undecided programs time to open theirs, so that one new start serves them all.
+    let may_follow = |neuron: &NeuronRecord| {
+        neuron.is_marked(UNDECIDED) && !neuron.is_marked(OPENED) && neuron.is_running()
+    };
     let started = Instant::now();
     while started.elapsed() < GRACE && record.neurons.iter().any(may_follow) {
         sleep(GRACE / 100).await;
     }
+
     let opened: Vec<&NeuronRecord> = opened().collect();
-    openers().extend(opened.iter().filter_map(|one| Some((one.workdir.clone(), one.program.clone()?))));
-    let names: Vec<&str> = opened.iter().map(|one| one.name.as_str()).collect();
+    openers()
+        .extend(opened.iter().filter_map(|neuron| Some((neuron.workdir.clone(), neuron.program.clone()?))));
+
+    let names: Vec<&str> = opened.iter().map(|neuron| neuron.name.as_str()).collect();
     let error = failure(&names.join(" "), "opened a wallet of the SDK");
     Err(ApiError {
         name: OPENED_WALLET.into(),
@@ -148,7 +174,7 @@ async fn check(record: &NetworkRecord) -> Result<(), ApiError> {
     })
 }
 
-/// One attempt to run a network.
+/// One attempt to run a network. It holds the number of programs that were known to open their wallets at its start.
 pub(crate) struct Attempt(usize);
 
 impl Attempt {
@@ -162,7 +188,7 @@ impl Attempt {
     }
 }
 
-/// The wrapper's watch over a wallet (rule 2).
+/// Lets the wrapper notice when its program opens the wallet.
 pub(crate) struct Watch {
     dir: PathBuf,
     events: File,
@@ -171,8 +197,11 @@ pub(crate) struct Watch {
 impl Watch {
     /// Starts watching the wallet in `dir`, if its program is undecided.
     pub(crate) fn start(dir: &Path) -> Option<Watch> {
-        let events = dir.join(UNDECIDED).exists().then(|| opens(dir))?;
-        let events = events.inspect_err(|error| {
+        if !dir.join(UNDECIDED).exists() {
+            return None;
+        }
+
+        let events = opens(dir).inspect_err(|error| {
             eprintln!(
                 "cannot watch the wallet ({error}); if the program uses the SDK, it needs `sdk = true`"
             );

@@ -59,11 +59,14 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
     let ended = open_files::restore()
         .and(runtime)
         .and_then(|runtime| runtime.block_on(run(folder, command, dir.as_deref())));
+
+    // End the program's last line, so that the wrapper's own message starts a new one.
     if let Some(Err(error)) =
         env::var_os(telemetry::LOG_FILE_VARIABLE).map(|log| log_file::end_line(log.as_ref()))
     {
         eprintln!("\ncannot read the log: {error}");
     }
+
     match ended {
         Ok(None) => ExitCode::FAILURE,
         Ok(Some(status)) => {
@@ -72,6 +75,7 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
             {
                 eprintln!("cannot mark the neuron as finished: {error}");
             }
+
             eprintln!("{ENDED}, {status}");
             let code = status.code().and_then(|code| u8::try_from(code).ok());
             ExitCode::from(code.unwrap_or(u8::MAX))
@@ -91,8 +95,10 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
     let all = [Signal::TERM, Signal::INT, Signal::USR1, Signal::CONT, Signal::USR2];
     // Without a handler, a signal ends the wrapper immediately.
     let [terminate, interrupt, pause, resume, kill] =
-        &mut all.map(|one| signal(SignalKind::from_raw(one.as_raw())).ok());
+        &mut all.map(|number| signal(SignalKind::from_raw(number.as_raw())).ok());
     let hangup = &mut hangup::listen()?;
+
+    // A validator may be held back until the miners are ready. A signal must be able to end that wait.
     tokio::select! {
         biased;
         () = until_released(dir) => {}
@@ -101,9 +107,11 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         () = received(hangup) => return Ok(None),
         () = received(kill) => return Ok(None),
     }
+
     let mut watch = dir.and_then(Watch::start);
     let home = dir.map(user_home::of).filter(|home| home.is_dir());
     let mut troubles = Box::pin(trouble::watch(dir));
+
     let mut shell = Command::new("sh");
     shell
         .envs(dir.map(|dir| (trouble::NOTE_VARIABLE, dir.join(trouble::NOTE))))
@@ -114,11 +122,14 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         .args(["-c", command])
         .current_dir(folder)
         .stdin(Stdio::null());
+
     let orphan_mark = match env::var_os(telemetry::LOG_FILE_VARIABLE) {
         Some(log) => OrphanMark::set(log.as_ref())?,
         None => None,
     };
     let mut program = Family::start(&mut shell)?;
+
+    // Forward signals until the program ends or the wrapper is stopped.
     let ended = loop {
         tokio::select! {
             biased;
@@ -128,7 +139,11 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
                 program.signal(Signal::STOP);
                 Process::this().signal(Signal::STOP);
             }
-            () = opened(watch.as_ref()) => watch.take().into_iter().for_each(Watch::end),
+            () = opened(watch.as_ref()) => {
+                if let Some(watch) = watch.take() {
+                    watch.end();
+                }
+            }
             status = program.ended() => break Some(status),
             () = received(terminate) => break None,
             () = received(interrupt) => break None,
@@ -136,13 +151,19 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
             never = &mut troubles => match never {},
         }
     };
+
     drop(troubles);
     let all_have_ended = program.stop(STOP_TIMEOUT).await;
     if all_have_ended && let Some(mark) = orphan_mark {
         mark.remove();
     }
-    watch.into_iter().for_each(Watch::end);
-    home.iter().for_each(|home| user_home::hand_over(home));
+
+    if let Some(watch) = watch {
+        watch.end();
+    }
+    if let Some(home) = &home {
+        user_home::hand_over(home);
+    }
     Ok(ended)
 }
 
@@ -154,6 +175,7 @@ async fn until_released(dir: Option<&Path>) {
     }
 }
 
+/// Waits until the wallet is opened, or for ever if it is not watched.
 async fn opened(watch: Option<&Watch>) {
     match watch {
         Some(watch) => watch.until_opened().await,

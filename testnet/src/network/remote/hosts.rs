@@ -60,10 +60,11 @@ use tokio::{
 /// The environment variable that holds the path of the network file.
 pub const SETUP: &str = "TAONET_SETUP";
 
-/// What a node sends on its peer-to-peer port while it waits for the others (rule 4).
+/// What a node without a data folder sends on its peer-to-peer port while it waits for the other nodes.
 const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
 
-/// The file with a node's key. It is written when it is known whether the node may vote at once (rule 4).
+/// The file with a node's key. It is written only once it is known whether the node may vote at once, so its absence
+/// marks a first start.
 const KEY: &str = "key";
 
 /// How long a host may take to answer. This is also the pause before all hosts are asked again.
@@ -71,17 +72,18 @@ const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
 /// Converts a network file to options. If a program uses the official SDK, the file must mark the program with
 /// `sdk = true`. The mark is needed because such a program gets sr25519 keys instead of ed25519 keys. Every computer
-/// must be able to derive all keys from the file alone (rule 1).
+/// must be able to derive all keys from the file alone.
 ///
 /// # Errors
 /// Fails if real processes cannot run the network, or if a program imports the official SDK without `sdk = true`.
 pub fn options(setup: NetworkSpec, folder: PathBuf) -> Result<Options, String> {
     let declared = neurons::of_setup(&setup, false)?;
     let options = Options { folder, ..Options::of(setup) };
+
     let mut both = options.neurons()?.into_iter().zip(declared);
     match both.find(|(found, declared)| found.sdk == Some(true) && declared.sdk.is_none()) {
-        Some((one, _)) => {
-            Err(format!("{} imports bittensor; write `sdk = true` beside its command", one.name))
+        Some((neuron, _)) => {
+            Err(format!("{} imports bittensor; write `sdk = true` beside its command", neuron.name))
         }
         None => Ok(options),
     }
@@ -116,15 +118,21 @@ pub(crate) async fn command_with(
     if let Some(node) = record.nodes.iter().position(|node| node.name == name) {
         return node_command(home, &record, node, hosts, access, screen).await;
     }
+
     let Some(index) = record.neurons.iter().position(|neuron| neuron.name == name) else {
         let known = record.member_names().collect::<Vec<_>>().join(" ");
         return Err(invalid(format!("the network has no node or neuron {name}; it has only {known}")));
     };
+
     let dir = record.dir.join(name);
     clear_neuron_folder(&dir)?;
     let neuron = &mut record.neurons[index];
     *neuron = neurons::write(neuron.clone(), &record.dir, &mut Ports::default())?;
-    neuron.axon_port = Some(port).filter(|port| *port != 0).or(neuron.axon_port);
+    if port != 0 {
+        neuron.axon_port = Some(port);
+    }
+
+    // Others can reach the axon at the address from which this computer reaches the nodes.
     screen.line(format!("{name} waits for a node at {}", hosts.join(", ")));
     let ip = own_address(hosts).await;
     let mut command = neurons::command(&record, index)?;
@@ -161,6 +169,7 @@ fn last_folder(home: &Home, name: &str) -> Option<PathBuf> {
     };
     let started =
         |dir: PathBuf| Some((fs::metadata(dir.join(KEY)).ok()?.modified().ok()?, dir.canonicalize().ok()?));
+
     home.folders().filter(is_of_hosts).filter_map(|dir| started(dir.join(name))).max().map(|(_, dir)| dir)
 }
 
@@ -174,11 +183,13 @@ async fn existing<'a>(
     if let Some(stored) = all.iter().find(|genesis| home.path().join(folder_of(genesis)).exists()) {
         return Some(stored);
     }
+
     let ask = |host: String, access: Access| async move {
         timeout(ATTEMPT_TIME, status_of(&host, &access)).await.ok()?.ok()
     };
     let running =
         JoinSet::from_iter(hosts.iter().map(|host| ask(host.clone(), access.clone()))).join_all().await;
+
     all.iter()
         .find(|genesis| running.iter().flatten().any(|status| status.genesis == genesis.hash().to_string()))
 }
@@ -197,18 +208,24 @@ async fn record(
             "the file has `authorities = {nodes}`, but --hosts lists {hosts} hosts"
         )));
     }
+
     let neurons = options.neurons().map_err(invalid)?;
     let seed = options.setup.as_ref().map_or(0, |setup| setup.seed);
-    let of = |setup| plan::genesis(&format!("lab-{seed}"), &Options { setup, ..options.clone() }, &neurons);
-    let newest = of(options.setup.clone())?;
-    // Under a revision that refuses the file, no chain of it can exist.
+    let genesis_of =
+        |setup| plan::genesis(&format!("lab-{seed}"), &Options { setup, ..options.clone() }, &neurons);
+    let newest = genesis_of(options.setup.clone())?;
+
+    // If the file names no revision, a chain may already exist under an older one. Continue that chain. (Under a
+    // revision that refuses the file, none can exist.)
     let all = options.setup.as_ref().map(NetworkSpec::under_each_revision).unwrap_or_default();
-    let all = Vec::from_iter(all.into_iter().filter_map(|setup| of(Some(setup)).ok()));
+    let all = Vec::from_iter(all.into_iter().filter_map(|setup| genesis_of(Some(setup)).ok()));
     let genesis = existing(home, hosts, access, &all).await.unwrap_or(&newest);
+
     let id = folder_of(genesis);
     let dir = folder(home, &id)?;
     // Several nodes and neurons may start on this computer at the same time.
     files::write(&dir.join("genesis.toml"), genesis.to_toml().as_bytes())?;
+
     let node = |(index, host): (u16, &String)| {
         let name = format!("n{index}");
         let uri = DevOptions::authority_uri(index);
@@ -226,6 +243,7 @@ async fn record(
             uri,
         })
     };
+
     Ok(NetworkRecord {
         schema: SCHEMA,
         id,
@@ -260,11 +278,15 @@ async fn node_command(
             "the network file now describes {which} chain, in {new}; the last one stays in {old}"
         ));
     }
+
     fs::create_dir_all(&node.dir)?;
     let file = settings::write(record, index, hosts, last.as_deref())?;
+
+    // Without data, the node may have voted before and forgotten it. It may vote at once only if the chain is new.
     if !node.dir.join(KEY).exists() {
         let listener = TcpListener::bind((settings::own_ip(&hosts[index]), P2P_PORT)).await?;
         screen.line(format!("{} has no data yet, and waits for the other nodes", node.name));
+        // Meanwhile, tell other new nodes that this one has no blocks either.
         let tell = async {
             let words = [&NO_BLOCKS[..], record.genesis.as_bytes()].concat();
             while let Ok((mut peer, _)) = listener.accept().await {
@@ -273,28 +295,34 @@ async fn node_command(
             }
             pending().await
         };
+
         // The hosts of one network usually have the same credentials.
         let own =
             file.api_access(&node.dir).map_err(|error| invalid(format!("{error}; {}", error.remedy())))?.1;
         let Access { token, ca, .. } = access.clone();
         let access = Access { token: token.or(own.token), ca: ca.or(own.ca), insecure: true };
+
         let asking = is_new(hosts, index, &record.genesis, &access, screen);
         if tokio::select! { is_new = asking => is_new, never = tell => never } {
             create_never_signed(&node.dir)?;
         }
     }
+
     // Rewrite the key file at every start to reset its permissions. Kubernetes makes the files of a volume
     // group-readable, and a node refuses a key file that others can read.
     files::replace(&node.dir.join(KEY), hex::encode(plan::key(&node.uri)?.seed()).as_bytes())?;
+
     let mut command = taonet(record)?;
     command.arg("node").arg("--dir").arg(&node.dir);
     Ok(command)
 }
 
-/// Asks the other nodes until it is clear whether the chain of `genesis` is new (rule 4).
+/// Asks the other nodes until it is clear whether the chain of `genesis` is new. It is not if any node has a block, and
+/// it is if more than two thirds of the nodes have none.
 async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, screen: &mut Screen) -> bool {
-    let mut said = BTreeSet::new();
+    let mut shown = BTreeSet::new();
     loop {
+        // This node counts too.
         let mut without_blocks = 1;
         for host in hosts.iter().filter(|host| **host != hosts[own]) {
             let obstacle = match timeout(ATTEMPT_TIME, chain_of(host, access)).await {
@@ -313,10 +341,12 @@ async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, sc
                 }
                 Ok(Err(_)) | Err(_) => continue,
             };
-            if said.insert(obstacle.clone()) {
+
+            if shown.insert(obstacle.clone()) {
                 screen.line(obstacle);
             }
         }
+
         if Quorum::count((0..hosts.len()).map(|host| (1, host < without_blocks))).suffices() {
             return true;
         }
@@ -324,6 +354,7 @@ async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, sc
     }
 }
 
+/// Asks a host for its status, with TLS if it insists and a certificate is known.
 async fn status_of(host: &str, access: &Access) -> Result<Status, ApiError> {
     let ask = async |scheme| access.connect(&format!("{scheme}://{host}:{RPC_PORT}")).await?.status().await;
     match ask("http").await {
@@ -341,6 +372,8 @@ async fn chain_of(host: &str, access: &Access) -> Result<(String, u64), ApiError
         Err(error) if error.code == Code::NotAuthorized => return Err(error),
         Err(error) => error,
     };
+
+    // A node that is still waiting has no API yet, but answers on its peer-to-peer port.
     let waiting = async {
         // The hash has 64 hex digits.
         let mut sent = [0; NO_BLOCKS.len() + 64];
@@ -377,9 +410,10 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let home = Home::at(folder.path());
         home.create(STORED).expect("a folder");
-        let record = record(&home, &Options::of(setup), &[String::new(), String::new()], &Access::default())
-            .await
-            .expect("a record");
+        let record =
+            record(&home, &Options::of(setup), &[String::new(), String::new()], &Access::default())
+                .await
+                .expect("a record");
         assert_eq!(record.id, STORED);
     }
 }

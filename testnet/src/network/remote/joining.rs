@@ -50,13 +50,15 @@ pub(crate) async fn prepare(
     screen: &mut Screen,
 ) -> Result<PathBuf, ApiError> {
     let url = url_of(address);
-    // A wrong address or certificate is no reason for rule 3.
+    // Fail at once if the address or the certificate is invalid. The fallback below is only for a node that is away.
     access.lazy(&url)?;
+
     let late = |_| ApiError::not_found(format!("{url} has not answered in {ANSWER_TIME:?}"), "Try again.");
     let dir = match timeout(ANSWER_TIME, fetch(&url, access)).await.map_err(late).flatten() {
         Ok((genesis, team)) => write(home, name, &genesis, team)?,
         Err(error) if matches!(error.code, Code::NotAuthorized | Code::PolicyViolation) => return Err(error),
         Err(error) => {
+            // If this node has joined before, it can go on with the peers that it knows.
             let remedy = "Use the address that `taonet up --listen` printed. Check that the network runs, and that \
                           no firewall closes its ports.";
             let dir = earlier(home, name, &url);
@@ -66,6 +68,7 @@ pub(crate) async fn prepare(
             dir
         }
     };
+
     move_to_free_ports(&dir, screen)?;
     let Config { settings, genesis, key, .. } = Config::load(&dir)?;
     screen.done("network", format!("{}, genesis {}", genesis.id().escape_debug(), genesis.hash().short()));
@@ -85,7 +88,7 @@ fn url_of(address: &str) -> String {
     }
 }
 
-/// Asks for the genesis and the nodes (rule 1).
+/// Downloads the genesis and the list of nodes, and checks the version and the genesis hash.
 async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> {
     let client = access.connect(url).await?;
     let theirs = client.status().await?.version;
@@ -95,9 +98,11 @@ async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> 
             format!("Use the network's version of taonet, {}; this is {ours}.", theirs.escape_debug());
         ApiError::new(Code::PolicyViolation, "OtherVersion", what, &remedy)
     };
+
     if theirs != env!("CARGO_PKG_VERSION") {
         return Err(differs(format!("{url} runs another version")));
     }
+
     let answer = client.team(GetTeamRequest::default()).await?;
     let genesis = Genesis::from_toml(&client.genesis().await?.toml);
     let genesis =
@@ -105,6 +110,7 @@ async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> 
     if genesis.hash().to_string() != answer.genesis {
         return Err(differs(format!("the genesis of {url} does not have the hash that its node names")));
     }
+
     let Access { token, ca, insecure } = access.clone();
     let ca = ca.map(|file| file.canonicalize().unwrap_or(file));
     let joined = Some(Joined { address: url.to_owned(), token, ca, insecure });
@@ -117,21 +123,26 @@ fn check_stopped(dir: &Path) -> Result<(), ApiError> {
     super::hosts::check_stopped(dir).map_err(|error| ApiError::invalid(error, remedy))
 }
 
-/// Rule 2.
+/// Writes the node's folder, which is named after the genesis. An existing key and `node.toml` stay.
 fn write(home: &Home, name: &str, genesis: &Genesis, mut team: Team) -> Result<PathBuf, ApiError> {
     let network = super::hosts::folder(home, &format!("{PREFIX}{}", genesis.hash().short()));
     let dir = network.map_err(unwritable)?.join(name);
     check_stopped(&dir)?;
+
     // The node itself finds out whether its database is outdated.
     team.instance = Team::load(&dir)?.map_or(team.instance, |old| old.instance);
-    let is_local =
-        |one: &Member| one.host == "localhost" || one.host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+
+    // Listen for other computers only if the network has nodes on one.
+    let is_local = |member: &Member| {
+        member.host == "localhost" || member.host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+    };
     let ip = if team.members.iter().all(is_local) { Ipv4Addr::LOCALHOST } else { Ipv4Addr::UNSPECIFIED };
-    let written = fs::create_dir_all(&dir)
-        .and_then(|()| files::write(&dir.join("genesis.toml"), genesis.to_toml().as_bytes()))
-        .and_then(|()| team.save(&dir))
-        .and_then(|()| write_once(&dir, name, ip));
-    written.map(|()| dir).map_err(unwritable)
+
+    fs::create_dir_all(&dir).map_err(unwritable)?;
+    files::write(&dir.join("genesis.toml"), genesis.to_toml().as_bytes()).map_err(unwritable)?;
+    team.save(&dir).map_err(unwritable)?;
+    write_once(&dir, name, ip).map_err(unwritable)?;
+    Ok(dir)
 }
 
 /// Writes the key and the settings, unless they exist. The node listens for peers on `ip`.
@@ -142,9 +153,11 @@ fn write_once(dir: &Path, name: &str, ip: Ipv4Addr) -> io::Result<()> {
         save_key(&dir.join("key"), &Keypair::from_seed(seed))?;
         create_never_signed(dir)?;
     }
+
     if dir.join(FILE_NAME).exists() {
         return Ok(());
     }
+
     // The usual ports are left to a network on this same computer.
     let mut ports = Ports::default();
     let mut free = |at: Ipv4Addr, usual: u16| {
@@ -153,6 +166,7 @@ fn write_once(dir: &Path, name: &str, ip: Ipv4Addr) -> io::Result<()> {
     };
     let address = free(Ipv4Addr::LOCALHOST, RPC_PORT)?;
     let substrate = free(Ipv4Addr::LOCALHOST, sdk::PORT)?;
+
     let file = NodeFile {
         name: name.to_owned(),
         p2p: P2pSettings { listen: vec![Address::tcp(free(ip, P2P_PORT)?).to_string()], peers: Vec::new() },
@@ -162,7 +176,7 @@ fn write_once(dir: &Path, name: &str, ip: Ipv4Addr) -> io::Result<()> {
     files::write(&dir.join(FILE_NAME), file.try_to_toml()?.as_bytes())
 }
 
-/// Gives a stopped node new ports where other programs have taken its own (rule 2).
+/// Gives a stopped node new ports where other programs have taken its own.
 fn move_to_free_ports(dir: &Path, screen: &mut Screen) -> Result<(), ApiError> {
     let path = dir.join(FILE_NAME);
     let NodeFile { rpc, p2p, .. } = NodeFile::load(&path)?;
@@ -194,12 +208,13 @@ fn is_taken(address: SocketAddr) -> bool {
     bound.is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse)
 }
 
-/// The folder of the node `name` that has last joined through `url` (rule 3).
+/// The folder of the node `name` that has last joined through `url`.
 fn earlier(home: &Home, name: &str, url: &str) -> Option<PathBuf> {
     let has_joined = |dir: &PathBuf| {
         let joined = Team::load(dir).ok().flatten().and_then(|team| team.joined);
         joined.is_some_and(|joined| joined.address == url)
     };
+
     let own = home.folders().filter(|network| files::check_own_folder(network).is_ok());
     let all = own.map(|network| network.join(name)).filter(has_joined);
     all.max_by_key(|dir| fs::metadata(dir.join(TEAM_FILE)).and_then(|about| about.modified()).ok())

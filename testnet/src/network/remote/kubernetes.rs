@@ -45,6 +45,7 @@ impl Manifests {
             self.service(&self.name, self.all_nodes()),
             self.budget(options.node_count()),
         ];
+
         all.extend(nodes.iter().flat_map(|node| self.node(node, &hosts)));
         for neuron in options.neurons()?.into_iter().filter(|neuron| !neuron.is_idle()) {
             all.push(self.neuron(&neuron, &hosts)?);
@@ -59,9 +60,11 @@ impl Manifests {
     pub fn job(&self, words: &[String], shards: u16) -> Result<Vec<Value>, String> {
         let shard = format!("--shard=$(JOB_COMPLETION_INDEX)/{shards}");
         let words: Vec<&str> = words.iter().map(String::as_str).chain(["--quiet", &shard]).collect();
+
         let mut pod = pod(container("shard", &self.image, &words, ("1", "1Gi")));
         pod["containers"][0]["resources"]["requests"]["cpu"] = json!("1");
         pod["restartPolicy"] = json!("Never");
+
         let spec = json!({
             "completionMode": "Indexed", "completions": shards, "parallelism": shards, "backoffLimitPerIndex": 1,
             "template": { "spec": pod },
@@ -74,6 +77,7 @@ impl Manifests {
         json!({ "taonet/network": self.name, "taonet/role": "node" })
     }
 
+    /// A disruption budget that refuses to evict a node which the quorum needs.
     fn budget(&self, nodes: u16) -> Value {
         let spec = json!({
             "minAvailable": quorum(nodes), "selector": { "matchLabels": self.all_nodes() },
@@ -94,36 +98,43 @@ impl Manifests {
         })
     }
 
+    /// The volume claim, the Service and the Deployment of a node.
     fn node(&self, node: &str, hosts: &str) -> [Value; 3] {
         let name = self.name_of(node);
         // A node refuses unknown peers once its memory use reaches `memory_bytes`. Peers that are already connected can
         // push the memory use higher, so give the pod twice that amount.
         let memory = format!("{}Mi", 2 * (Limits::default().memory_bytes >> 20));
         let mut container = container(&name, &self.image, &start(node, hosts), ("1", &memory));
+
         let probe = |period: u32, failures: u32| {
             json!({
                 "grpc": { "port": RPC_PORT },
                 "periodSeconds": period, "timeoutSeconds": 5, "failureThreshold": failures,
             })
         };
+
         // A new node does not serve its API until enough other nodes have started, so the startup probe allows an hour.
         container["startupProbe"] = probe(2, 1_800);
         container["readinessProbe"] = probe(2, 3);
         container["livenessProbe"] = probe(10, 3);
+
         let claim =
             json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": "2Gi" } } });
         let mut service = self.service(&name, json!({ "taonet/member": name }));
         // New nodes must reach each other before any of them is ready.
         service["spec"]["publishNotReadyAddresses"] = json!(true);
+
         let volume = json!({ "name": "data", "persistentVolumeClaim": { "claimName": name } });
         let mut deployment = self.deployment(&name, "node", container, volume);
         deployment["spec"]["template"]["spec"]["topologySpreadConstraints"] = json!([{
             "topologyKey": "kubernetes.io/hostname", "maxSkew": 1, "whenUnsatisfiable": "ScheduleAnyway",
             "labelSelector": { "matchLabels": self.all_nodes() },
         }]);
+
         [self.object("v1", "PersistentVolumeClaim", &name, json!({ "spec": claim })), service, deployment]
     }
 
+    /// The Deployment of a miner or a validator.
     fn neuron(&self, neuron: &NeuronRecord, hosts: &str) -> Result<Value, String> {
         let name = self.name_of(&neuron.name);
         let port = format!("--port={AXON_PORT}");
@@ -134,15 +145,18 @@ impl Manifests {
                 return Err(format!("{} runs your own program, so it needs --programs-image", neuron.name));
             }
         };
+
         let words = [&start(&neuron.name, hosts)[..], &["--workdir=.", &port]].concat();
         let mut container = container(&name, image, &words, limits);
         container["securityContext"]["readOnlyRootFilesystem"] = json!(neuron.program.is_none());
         if neuron.role == MINER {
             container["readinessProbe"] = json!({ "tcpSocket": { "port": AXON_PORT } });
         }
+
         Ok(self.deployment(&name, &neuron.role, container, json!({ "name": name, "emptyDir": {} })))
     }
 
+    /// A Deployment with one pod, which has the volume `data` and the network file mounted.
     fn deployment(&self, name: &str, role: &str, mut container: Value, data: Value) -> Value {
         container["env"] = json!([
             // The image does not know this user, so the home would be `/`. The official SDK writes there when imported.
@@ -150,12 +164,15 @@ impl Manifests {
             { "name": "TAONET_HOME", "value": "/data" },
             { "name": SETUP, "value": "/etc/taonet/network.toml" },
         ]);
+
         container["volumeMounts"] = json!([
             { "name": data["name"], "mountPath": "/data" },
             { "name": "network", "mountPath": "/etc/taonet", "readOnly": true },
         ]);
+
         let mut pod = pod(container);
         pod["volumes"] = json!([data, { "name": "network", "configMap": { "name": self.name } }]);
+
         let labels = json!({ "taonet/network": self.name, "taonet/role": role, "taonet/member": name });
         let spec = json!({
             "replicas": 1, "strategy": { "type": "Recreate" }, "selector": { "matchLabels": { "taonet/member": name } },
@@ -170,8 +187,10 @@ impl Manifests {
         self.object("v1", "Service", name, json!({ "spec": { "selector": selector, "ports": ports } }))
     }
 
+    /// Adds the fields that every Kubernetes object has.
     fn object(&self, version: &str, kind: &str, name: &str, mut object: Value) -> Value {
-        (object["apiVersion"], object["kind"]) = (json!(version), json!(kind));
+        object["apiVersion"] = json!(version);
+        object["kind"] = json!(kind);
         object["metadata"] = json!({ "name": name, "labels": { "taonet/network": self.name } });
         object
     }
@@ -190,6 +209,7 @@ fn start<'a>(member: &'a str, hosts: &'a str) -> [&'a str; 5] {
     ["start", member, "--hosts", hosts, "--insecure"]
 }
 
+/// A container that runs `taonet` with the arguments `words`, and with these limits for processor and memory.
 fn container(name: &str, image: &str, words: &[&str], (cpu, memory): (&str, &str)) -> Value {
     json!({
         "name": name, "image": image, "command": ["taonet"], "args": words,
@@ -220,6 +240,7 @@ fn checked(objects: Vec<Value>) -> Result<Vec<Value>, String> {
                  begin with a letter, and do not end with a dash"
             ));
         }
+
         if !seen.insert((object["kind"].as_str(), name)) {
             return Err(format!("two nodes or neurons would have the name `{name}` in Kubernetes"));
         }

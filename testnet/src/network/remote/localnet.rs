@@ -1,4 +1,5 @@
-//! A stand-in for the container image `subtensor-localnet`: one node with the genesis of that image.
+//! `taonet localnet`, a drop-in replacement for the container image `subtensor-localnet`: one node with the genesis of
+//! that image.
 //!
 //! Rules:
 //! 1. The network has a fixed name. So every start has the same genesis hash, and finds the blocks of the last start.
@@ -15,23 +16,23 @@ use crate::network::{
     stored::{
         folders::{remove_folder, unwritable},
         kept::CREATED,
-        record::Home,
+        record::{Home, NetworkRecord},
     },
 };
 use std::{
-    fs,
+    fs, io,
     net::{Ipv4Addr, SocketAddr, TcpListener},
 };
 use taonet_chain::{
     Code, Genesis, Timing,
     params::{revisions::Revision, runtimes::Runtime},
 };
-use taonet_node::{ApiError, proto::Block};
+use taonet_node::{ApiError, proto::Block, store::Syncs};
 
 /// The name of the network.
 const ID: &str = "localnet";
 
-/// The choices of a start.
+/// The options of `taonet localnet`.
 #[derive(Clone, Copy)]
 pub(crate) struct Choices {
     pub(crate) has_fast_blocks: bool,
@@ -60,6 +61,8 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
     let refuse =
         |sentence, remedy| Err(ApiError::new(Code::InvalidArgument, "CommandFailed", sentence, remedy));
     let slot_ms = if choices.has_fast_blocks { Timing::DEV.slot_ms } else { Timing::MAINNET.slot_ms };
+
+    // Continue the kept chain or create a new one. `unfinished` is the lock of a folder that was just created.
     let (mut record, unfinished) = match home.records().into_iter().find(|record| record.id == ID) {
         Some(last) if last.is_running() => {
             return refuse("the localnet is running already", "Stop it with: taonet down --keep localnet");
@@ -83,29 +86,16 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         }
         Some(last) if choices.continues => (last, None),
         last => {
-            last.map(|last| remove_folder(&last.dir)).transpose().map_err(unwritable)?;
-            let preset = Preset::Localnet;
-            let slot_ms = Some(slot_ms);
-            let options = Options { preset, slot_ms, nodes: 1, sdk_port: 0, ..Options::default() };
-            let genesis = Genesis::localnet_image(ID.to_owned(), 1, options.slot_ms.unwrap_or_default());
-            let mut genesis = genesis
-                .with_runtime(choices.runtime.unwrap_or(Runtime::FIRST))
-                .with_revision(Revision::LATEST);
-            genesis.params.insert("loopback_axons".to_owned(), false.into());
-            genesis.params.insert("public_timelocks".to_owned(), true.into());
-            let made = fund_wallet(genesis).and_then(|genesis| {
-                plan::make_with(
-                    home,
-                    genesis,
-                    Vec::new(),
-                    &options,
-                    taonet_node::store::Syncs::On,
-                    &mut Default::default(),
-                )
-            });
-            made.map(|(record, lock)| (record, Some(lock))).map_err(|error| planning_error(home, &error))?
+            if let Some(last) = last {
+                remove_folder(&last.dir).map_err(unwritable)?;
+            }
+
+            let (record, lock) =
+                create(home, slot_ms, choices.runtime).map_err(|error| planning_error(home, &error))?;
+            (record, Some(lock))
         }
     };
+
     // The lock of the last start is still there, if there was one.
     let _ = fs::remove_file(OwnerLock::file(&record.dir));
     let lock = Some(OwnerLock::take(&record.dir).map_err(unwritable)?);
@@ -118,28 +108,54 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         keep_folder: true,
         mode_set_at: None,
     };
+
     let record = &mut network.record;
     let is_new = unfinished.is_some();
     let addresses = addresses(choices);
     node::set_arguments(&record.nodes[0].dir, &arguments(&addresses, choices)).map_err(unwritable)?;
     record.nodes[0].substrate = Some(format!("ws://{}:{}", Ipv4Addr::LOCALHOST, choices.port));
+
     let started = node::start(record, &record.nodes[0]);
     record.nodes[0].process = Some(started.map_err(|error| system_failure("the node cannot start", &error))?);
     record.write().map_err(unwritable)?;
     drop(unfinished);
+
     network.nodes.push(node::connect(&network.record.nodes[0]).await?);
     Ok(Started { network, is_new, ports: addresses.iter().map(SocketAddr::port).collect() })
 }
 
+/// Writes the folder of a new localnet. Also returns the lock that marks the folder as unfinished.
+fn create(home: &Home, slot_ms: u64, runtime: Option<&Runtime>) -> io::Result<(NetworkRecord, fs::File)> {
+    let options = Options {
+        preset: Preset::Localnet,
+        slot_ms: Some(slot_ms),
+        nodes: 1,
+        sdk_port: 0,
+        ..Options::default()
+    };
+
+    let mut genesis = Genesis::localnet_image(ID.to_owned(), 1, slot_ms)
+        .with_runtime(runtime.unwrap_or(Runtime::FIRST))
+        .with_revision(Revision::LATEST);
+    genesis.params.insert("loopback_axons".to_owned(), false.into());
+    genesis.params.insert("public_timelocks".to_owned(), true.into());
+    let genesis = fund_wallet(genesis)?;
+
+    plan::make_with(home, genesis, Vec::new(), &options, Syncs::On, &mut Default::default())
+}
+
+/// The addresses to serve: the first two ports always, and the third if it is free.
 fn addresses(Choices { is_open, port, .. }: Choices) -> Vec<SocketAddr> {
     let host = if is_open { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
     let is_free = |address| {
         taonet_node::ports::check_unanswered(address).and_then(|()| TcpListener::bind(address)).is_ok()
     };
+
     let third = port.checked_add(2).filter(|third| is_free(SocketAddr::from((host, *third))));
     [port, port + 1].into_iter().chain(third).map(|port| SocketAddr::from((host, port))).collect()
 }
 
+/// The further arguments for `taonet node`.
 fn arguments(addresses: &[SocketAddr], choices: Choices) -> Vec<String> {
     let mut arguments = Vec::from_iter(addresses.iter().map(|address| format!("--substrate={address}")));
     if choices.is_open {

@@ -24,19 +24,22 @@ use taonet_node::{
 };
 use taonet_p2p::Address;
 
+/// Whether this computer has the IP address.
 fn is_here(ip: IpAddr) -> bool {
     UdpSocket::bind((ip, 0)).is_ok()
 }
 
-/// The address on which the node of this host listens.
+/// The address on which the node of this host listens: the host's own if it is an IP address here, and otherwise all.
 pub(super) fn own_ip(host: &str) -> IpAddr {
     host.parse().ok().filter(|ip| is_here(*ip)).unwrap_or(Ipv4Addr::UNSPECIFIED.into())
 }
 
 fn load(dir: &Path) -> io::Result<Option<NodeFile>> {
     let file = dir.join(FILE_NAME);
-    let loaded = file.exists().then(|| NodeFile::load(&file)).transpose();
-    loaded.map_err(|error| invalid(format!("{error}; {}", error.remedy())))
+    if !file.exists() {
+        return Ok(None);
+    }
+    NodeFile::load(&file).map(Some).map_err(|error| invalid(format!("{error}; {}", error.remedy())))
 }
 
 /// Writes the files of the node `index`, and returns its settings. `last` is its folder for the last chain.
@@ -48,44 +51,62 @@ pub(super) fn write(
 ) -> io::Result<NodeFile> {
     let node = &record.nodes[index];
     let ip = own_ip(&hosts[index]);
+
+    // Start from the stored settings, or else from those of the last chain, or else from the defaults.
     let stored = load(&node.dir)?;
     let (mut file, source) = match (&stored, last) {
         (Some(file), _) => (file.clone(), node.dir.as_path()),
         (None, Some(last)) => (carried_over(last, &node.dir)?.unwrap_or_else(|| new(&node.name, ip)), last),
         (None, None) => (new(&node.name, ip), node.dir.as_path()),
     };
+
+    // `Team` is the list of the network's nodes and their hosts, as of the last start.
     let old_members = Team::load(source).ok().flatten().unwrap_or_default().members;
     let old_ip = old_members.get(index).and_then(|member| member.host.parse().ok());
-    let moved = |old: SocketAddr| {
-        if Some(old.ip()) == old_ip || !is_here(old.ip()) { SocketAddr::new(ip, old.port()) } else { old }
-    };
-    (file.rpc.address, file.rpc.substrate) = (moved(file.rpc.address), file.rpc.substrate.map(moved));
-    for text in &mut file.p2p.listen {
-        if let Some(old) =
-            text.parse().ok().map(|old: Address| old.socket()).filter(|old| moved(*old) != *old)
-        {
-            *text = Address::tcp(moved(old)).to_string();
-        }
-    }
+    move_listeners(&mut file, old_ip, ip);
+
+    // Replace the addresses of the network's other nodes, but keep any peers that the user has added.
     let others = record.nodes.iter().filter(|other| other.name != node.name);
     let others = Vec::from_iter(others.flat_map(|other| other.p2p.clone()));
     let is_ours = |peer: &String| {
         let account = peer.parse().ok().and_then(|address: Address| address.node());
-        account.is_some_and(|account| record.nodes.iter().any(|one| one.authority == account.to_string()))
+        account.is_some_and(|account| record.nodes.iter().any(|node| node.authority == account.to_string()))
     };
     file.p2p.peers.retain(|peer| others.contains(peer) || !is_ours(peer));
     let missing = Vec::from_iter(others.into_iter().filter(|peer| !file.p2p.peers.contains(peer)));
     file.p2p.peers.extend(missing);
+
     if stored.as_ref() != Some(&file) {
         files::write(&node.dir.join(FILE_NAME), file.try_to_toml()?.as_bytes())?;
     }
-    let members = record.nodes.iter().zip(hosts).map(|(one, host)| Member {
-        account: one.authority.clone(),
+
+    let members = record.nodes.iter().zip(hosts).map(|(node, host)| Member {
+        account: node.authority.clone(),
         host: host.clone(),
         p2p_port: P2P_PORT,
         api_port: RPC_PORT,
     });
-    Team { members: members.collect(), ..Team::default() }.save(&node.dir).map(|()| file)
+    Team { members: members.collect(), ..Team::default() }.save(&node.dir)?;
+    Ok(file)
+}
+
+/// Moves a listening address to `ip` if it was on the host's previous IP address, or on one that this computer lacks.
+fn move_listeners(file: &mut NodeFile, old_ip: Option<IpAddr>, ip: IpAddr) {
+    let moved = |old: SocketAddr| {
+        if Some(old.ip()) == old_ip || !is_here(old.ip()) { SocketAddr::new(ip, old.port()) } else { old }
+    };
+
+    file.rpc.address = moved(file.rpc.address);
+    file.rpc.substrate = file.rpc.substrate.map(moved);
+
+    for text in &mut file.p2p.listen {
+        let Ok(address) = text.parse::<Address>() else { continue };
+        let old = address.socket();
+        let new = moved(old);
+        if new != old {
+            *text = Address::tcp(new).to_string();
+        }
+    }
 }
 
 fn new(name: &str, ip: IpAddr) -> NodeFile {
@@ -101,7 +122,7 @@ fn new(name: &str, ip: IpAddr) -> NodeFile {
     }
 }
 
-/// Rule 2.
+/// The settings of the node's last chain, adapted to the new folder `dir`. Copies the token and the certificate there.
 fn carried_over(last: &Path, dir: &Path) -> io::Result<Option<NodeFile>> {
     let Some(mut file) = load(last)? else { return Ok(None) };
     copy_credentials(&mut file.rpc, last, dir)?;

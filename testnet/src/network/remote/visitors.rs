@@ -2,10 +2,11 @@
 //!
 //! Rules:
 //! 1. The nodes keep their loopback addresses, which the owner's commands and neurons use. Each also gets two ports for
-//!    visitors ([`taonet_node::team`]). They follow from the number of its key, so they never change.
-//! 2. The network's folder stores the address, so it also applies to nodes that start later. The consent was for this
-//!    folder, so a copy is not shared.
-//! 3. A node that begins a new chain gives the network a new [`Team::instance`], so that the colleagues follow.
+//!    *visitors*, which are remote clients and guest nodes ([`taonet_node::team`]). The ports follow from the number of
+//!    the node's key, so they never change.
+//! 2. The network's folder stores the address, so it also applies to nodes that start later. The user has agreed to
+//!    share only this folder, so a copy of it is not shared.
+//! 3. A node that begins a new chain gives the network a new [`Team::instance`], so that the guest nodes follow.
 
 use crate::network::stored::{
     folders::unwritable,
@@ -28,7 +29,7 @@ use taonet_node::{
     team::{Member, TEAM_FILE, Team},
 };
 
-/// The file of rule 2.
+/// The file that stores the shared address.
 const LISTEN: &str = "listen.json";
 
 /// The file in the folder of a network that was started with `--rpc-cors all`.
@@ -76,11 +77,12 @@ impl Listen {
 /// Opens the network in `dir` from the next start of its nodes on.
 pub(crate) fn share(dir: &Path, opening: Opening) -> Result<(), ApiError> {
     let marker = dir.join(ALL_ORIGINS);
-    match opening.allows_all_origins {
-        true => fs::write(marker, "").map_err(unwritable)?,
-        false if marker.exists() => fs::remove_file(marker).map_err(unwritable)?,
-        false => {}
+    if opening.allows_all_origins {
+        fs::write(marker, "").map_err(unwritable)?;
+    } else if marker.exists() {
+        fs::remove_file(marker).map_err(unwritable)?;
     }
+
     let Some(address) = opening.listen else { return Ok(()) };
     Listen::write(dir, address, Listen::read(dir).map(|old| old.instance)).map_err(unwritable)
 }
@@ -95,9 +97,12 @@ pub(crate) fn check_free(
     first: SocketAddrV4,
     numbers: impl IntoIterator<Item = u16>,
 ) -> Result<(), ApiError> {
-    let apis = numbers.into_iter().map(|number| address_of(first, number).port());
-    for port in apis.flat_map(|api| [api, api + 1]) {
-        let (ip, Err(error)) = (first.ip(), TcpListener::bind((*first.ip(), port))) else { continue };
+    let ip = first.ip();
+    let api_ports = numbers.into_iter().map(|number| address_of(first, number).port());
+
+    for port in api_ports.flat_map(|api| [api, api + 1]) {
+        let Err(error) = TcpListener::bind((*ip, port)) else { continue };
+
         let remedy = match error.kind() {
             io::ErrorKind::AddrNotAvailable => {
                 "Name an address of this computer with --listen; 0.0.0.0 stands for all of them.".to_owned()
@@ -155,17 +160,21 @@ impl NetworkRecord {
         self.dir.join(ALL_ORIGINS).exists()
     }
 
-    /// Rule 3, for a node that is about to start.
+    /// Gives a shared network a new instance id if this node, which is about to start, will begin a new chain. That
+    /// happens if it had blocks before, no node has any now, and it may vote at once.
     pub(crate) fn renew_instance(&self, node: &NodeRecord) -> io::Result<()> {
-        let Some(address) = self.listen().filter(|_| node.dir.join(HAS_BLOCKS).exists()) else {
+        let Some(address) = self.listen() else { return Ok(()) };
+        if !node.dir.join(HAS_BLOCKS).exists() {
             return Ok(());
-        };
+        }
+
         let votes =
             node.dir.join(NEVER_SIGNED).exists() || node.settings().is_ok_and(|file| file.trust_empty);
-        let has_blocks = |one: &NodeRecord| {
-            let stored = Saved::branch_and_head_of(&one.dir.join(DATABASE_NAME));
+        let has_blocks = |other: &NodeRecord| {
+            let stored = Saved::branch_and_head_of(&other.dir.join(DATABASE_NAME));
             stored.is_some_and(|(_, head)| head.id.to_string() != self.genesis)
         };
+
         if votes && !self.nodes.iter().any(has_blocks) {
             Listen::write(&self.dir, address, None)
         } else {
@@ -189,10 +198,11 @@ impl NetworkRecord {
     /// Tells every node where it listens for visitors, and where the others do. A running node reads the list anew.
     pub(crate) fn write_team(&self) -> io::Result<()> {
         let Some(Listen { instance, .. }) = Listen::read(&self.dir) else {
-            // A copy of a shared network still has the files (rule 2).
+            // A copy of a shared network still has the files, but must not be shared.
             let files = self.nodes.iter().map(|node| node.dir.join(TEAM_FILE));
             return files.filter(|file| file.exists()).try_for_each(fs::remove_file);
         };
+
         let addresses = self.visitors_addresses();
         let member = |(node, api): (&NodeRecord, &SocketAddrV4)| Member {
             account: node.authority.clone(),
@@ -202,6 +212,7 @@ impl NetworkRecord {
         };
         let members = self.nodes.iter().zip(&addresses).map(member).collect();
         let mut team = Team { instance, members, ..Team::default() };
+
         for (node, address) in self.nodes.iter().zip(addresses) {
             team.visitors = Some(address.into());
             if Team::load(&node.dir).ok().flatten().as_ref() != Some(&team) {

@@ -1,7 +1,7 @@
-//! The account behind each name of a network. Deriving thousands of keys takes seconds, so a file keeps the results.
+//! Caches the account behind each name of a network, because deriving thousands of keys takes seconds.
 //!
-//! The file has a line for each [`Named`]. It ends with a hash of what it was made from, and is made again if that has
-//! changed.
+//! The cache file has a line for each [`Named`]: 64 hex digits of the public key, the name, a tab, and the URI. Its
+//! last line is a hash of the names from which it was made. If those have changed, the file is made again.
 
 use super::{
     names,
@@ -45,21 +45,34 @@ impl Named<'_> {
     }
 }
 
-/// The lines of names and their URIs. No key of the lines `earlier` is derived again.
+/// Formats the cache lines for pairs of a name and a URI. Keys in the old lines `earlier` are reused.
 pub(crate) fn lines(names: &[(String, String)], earlier: &str) -> String {
-    let earlier: HashMap<_, _> = earlier.lines().filter_map(Named::parse).map(|one| (one.uri, one)).collect();
-    let line = |(name, uri): &(String, String)| match earlier.get(&Some(uri.as_str())) {
-        Some(one) => Some(format!("{}{name}\t{uri}\n", one.key)),
-        None => Some(Named::line(account(uri)?, name, uri)),
-    };
+    let cached: HashMap<_, _> =
+        earlier.lines().filter_map(Named::parse).map(|named| (named.uri, named)).collect();
     let mut taken = HashSet::new();
-    names.iter().filter(|(name, _)| taken.insert(name)).filter_map(line).collect()
+    let mut text = String::new();
+
+    for (name, uri) in names {
+        // If a name occurs twice, the first one counts.
+        if !taken.insert(name) {
+            continue;
+        }
+
+        if let Some(named) = cached.get(&Some(uri.as_str())) {
+            text += &format!("{}{name}\t{uri}\n", named.key);
+        } else if let Some(account) = account(uri) {
+            text += &Named::line(account, name, uri);
+        }
+    }
+    text
 }
 
 fn account(uri: &str) -> Option<AccountId> {
     if !names::is_development(uri) {
         return Some(config::parse_secret(uri).ok()?.account());
     }
+
+    // A prefix on the URI selects the SDK's sr25519 key.
     let path = uri.trim_start_matches(config::OF_SDK);
     Some(key::of_uri(path.trim_end(), path != uri).ok()?.account)
 }
@@ -68,19 +81,21 @@ fn account(uri: &str) -> Option<AccountId> {
 pub(crate) fn stored_name(dir: &Path, account: &AccountId) -> Option<String> {
     let text = files::read_own(&dir.join(FILE)).ok()?;
     let key = hex::encode(account.0);
-    text.lines().filter_map(Named::parse).find(|one| one.key == key).map(|one| one.name.to_owned())
+    text.lines().filter_map(Named::parse).find(|named| named.key == key).map(|named| named.name.to_owned())
 }
 
 impl NetworkRecord {
-    /// The lines of the network's names.
+    /// The cache lines for the network's names. Updates the cache file if it is out of date.
     pub(crate) fn named_accounts(&self) -> String {
         let read = |file| files::read_own(&self.dir.join(file)).unwrap_or_default();
         let source = (read(NAMES), names::with_neurons(Vec::new(), &self.neurons));
         let hash = format!("{:016x}\n", BuildHasherDefault::<DefaultHasher>::new().hash_one(source));
+
         let earlier = read(FILE);
         if earlier.ends_with(&hash) {
             return earlier;
         }
+
         let text = lines(&names::with_neurons(self.exact_names(), &self.neurons), &earlier) + &hash;
         // Without the file, the next command only takes longer.
         let _ = files::replace(&self.dir.join(FILE), text.as_bytes());

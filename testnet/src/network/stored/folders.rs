@@ -10,7 +10,7 @@ use std::{
 use taonet_node::{ApiError, files};
 use taonet_simulator::harness::keys::{self, KeyName};
 
-/// The name of a file in the network's folder.
+/// No node or neuron may have this name, because a file in the network's folder has it.
 const RESERVED: &str = "names";
 
 /// How often the copy of a database that keeps changing is tried.
@@ -21,6 +21,7 @@ pub(crate) fn check_name(name: &str) -> Result<(), String> {
     if RESERVED.eq_ignore_ascii_case(name) {
         return Err(format!("the name `{name}` has another meaning"));
     }
+
     let rule = || format!("invalid name `{}`: use up to 64 letters, digits, - and _", name.escape_debug());
     keys::uri(name, KeyName::Hot).map(drop).ok_or_else(rule)
 }
@@ -87,16 +88,22 @@ pub(crate) fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
         let entry = entry?;
         let from = entry.path();
         let to = to.join(entry.file_name());
+
         if entry.file_type()?.is_dir() {
             copy_folder(&from, &to)?;
-        } else if from.extension().is_none_or(|extension| extension != "sst")
-            || fs::hard_link(&from, &to).is_err()
+            continue;
+        }
+
+        let is_immutable = from.extension().is_some_and(|extension| extension == "sst");
+        if is_immutable && fs::hard_link(&from, &to).is_ok() {
+            continue;
+        }
+
+        // A missing file is an obsolete one that the node has just deleted.
+        if let Err(error) = fs::copy(&from, &to)
+            && error.kind() != io::ErrorKind::NotFound
         {
-            match fs::copy(&from, &to) {
-                // The node has deleted an obsolete file.
-                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                copied => drop(copied?),
-            }
+            return Err(error);
         }
     }
     Ok(())
@@ -119,6 +126,7 @@ pub(crate) fn copy_database(from: &Path, to: &Path) -> io::Result<()> {
         }
         io::Result::Ok(files)
     };
+
     for _ in 0..COPY_ATTEMPTS {
         remove_folder(to)?;
         let before = version()?;

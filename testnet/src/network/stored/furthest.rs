@@ -30,11 +30,14 @@ impl NodeRecord {
 pub(crate) async fn furthest<'a>(
     nodes: impl IntoIterator<Item = &'a NodeRecord>,
 ) -> Option<(Place, &'a NodeRecord)> {
-    let mut best = None;
+    let mut best: Option<((Place, bool), &NodeRecord)> = None;
     for node in nodes {
         let Some(place) = node.place().await else { continue };
+
         let rank = (place, NodeState::of(node.process) == NodeState::Running);
-        best = best.filter(|(furthest, _)| *furthest >= rank).or(Some((rank, node)));
+        if best.is_none_or(|(best_rank, _)| rank > best_rank) {
+            best = Some((rank, node));
+        }
     }
     best.map(|((place, _), node)| (place, node))
 }
@@ -54,9 +57,11 @@ impl NetworkRecord {
         node: &NodeRecord,
         read: impl FnOnce(&Path) -> Result<T, taonet_node::Error>,
     ) -> Result<T, ApiError> {
+        // All commands use the same folder for the copy, so only one may do this at a time.
         let copy = self.dir.join(".copy");
         let lock = files::append(&copy.with_extension("lock")).and_then(|file| file.lock().map(|()| file));
         let _lock = lock.map_err(unwritable)?;
+
         let copied = copy_database(&node.dir.join(DATABASE_NAME), &copy);
         let result = copied.map_err(unwritable).and_then(|()| Ok(read(&copy)?));
         remove_folder(&copy).map_err(unwritable).and(result)
@@ -67,18 +72,23 @@ impl NetworkRecord {
         let (leave, stay): (Vec<_>, Vec<_>) =
             self.nodes.iter().partition(|node| leaving.contains(&node.name.as_str()));
         let Some((last, owner)) = furthest(leave).await else { return Ok(()) };
+
         let can_get_it = owner.is_running() && stay.iter().any(|node| node.is_running());
         let mut reached = None;
         let mut since = Instant::now();
+
         loop {
             let now = furthest(stay.clone()).await.map(|(place, _)| place);
             if now >= Some(last) {
                 return Ok(());
             }
+
+            // Progress restarts the timeout.
             if now > reached {
                 reached = now;
                 since = Instant::now();
             }
+
             if !can_get_it || since.elapsed() > CATCH_UP_TIME {
                 return Err(only_copy(owner, last, &stay));
             }
@@ -87,16 +97,18 @@ impl NetworkRecord {
     }
 }
 
+/// The error for removing `owner`, the only node that has a block.
 fn only_copy(owner: &NodeRecord, (_, height): Place, others: &[&NodeRecord]) -> ApiError {
-    let back = |node: &NodeRecord| match NodeState::of(node.process) {
+    let command_to_revive = |node: &NodeRecord| match NodeState::of(node.process) {
         NodeState::Running => None,
         NodeState::Paused => Some(format!("`taonet net resume {}`", node.name)),
         NodeState::Ended => Some(format!("`taonet net restart {}`", node.name)),
     };
-    let mut steps = Vec::from_iter([owner].iter().chain(others).filter_map(|node| back(node)));
+    let mut steps = Vec::from_iter([owner].iter().chain(others).filter_map(|node| command_to_revive(node)));
     if steps.is_empty() {
         steps.push("`taonet net heal`".to_owned());
     }
+
     let sentence = format!("{} was not removed, because no other node has its block {height}", owner.name);
     let remedy = format!("Let another node fetch the block with {}, and try again.", steps.join(" and "));
     ApiError::new(Code::PolicyViolation, "OnlyCopy", sentence, &remedy)

@@ -47,7 +47,8 @@ pub(crate) struct Named<'a> {
 }
 
 impl Named<'_> {
-    /// This comes before the record, so that the same command resumes a start that was killed.
+    /// Writes [`CREATED`] if the network has a name. Do this before writing the record, so that the same command can
+    /// resume a start that was killed.
     pub(crate) fn write_origin(named: Option<Named<'_>>, dir: &Path) -> io::Result<()> {
         named.map_or(Ok(()), |named| files::replace(&dir.join(CREATED), named.origin.as_bytes()))
     }
@@ -76,30 +77,44 @@ impl Home {
         if let Some(exact) = all.iter().position(|record| record.id == name) {
             return Ok(Some(all.swap_remove(exact)));
         }
+
         all.retain(|record| short_name(&record.id) == name);
         if all.len() > 1 {
             let ids: Vec<String> = all.into_iter().map(|record| record.id).collect();
             let sentence = format!("several networks are named {name}: {}", ids.join(", "));
             return Err(ApiError::invalid(sentence, "Use the whole id."));
         }
+
         if all.is_empty() { self.check_free(name).map(|()| None) } else { Ok(all.pop()) }
     }
 
+    /// Checks that a new network can have this name.
     pub(crate) fn check_free(&self, name: &str) -> Result<(), ApiError> {
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
-        let sentence =
-            if !(1..=40).contains(&name.len()) || !name.bytes().all(is_plain) || name.starts_with('-') {
-                format!("invalid name `{}`: use up to 40 letters, digits, - and _", name.escape_debug())
-            } else if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(name)) {
-                format!("the name `{name}` is that of another folder in {}", self.path().display())
-            } else if fs::symlink_metadata(self.path().join(name)).is_ok()
-                && !self.unfinished().iter().any(|one| one == name)
-            {
-                format!("{} exists already", self.path().join(name).display())
-            } else {
-                return Ok(());
-            };
-        Err(ApiError::invalid(sentence, "Choose another name; `taonet ls` lists the networks."))
+
+        let refuse = |sentence: String| {
+            Err(ApiError::invalid(sentence, "Choose another name; `taonet ls` lists the networks."))
+        };
+
+        if !(1..=40).contains(&name.len()) || !name.bytes().all(is_plain) || name.starts_with('-') {
+            return refuse(format!(
+                "invalid name `{}`: use up to 40 letters, digits, - and _",
+                name.escape_debug()
+            ));
+        }
+        if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(name)) {
+            return refuse(format!(
+                "the name `{name}` is that of another folder in {}",
+                self.path().display()
+            ));
+        }
+
+        // A folder that a killed command has left unfinished may be replaced.
+        let dir = self.path().join(name);
+        if fs::symlink_metadata(&dir).is_ok() && !self.unfinished().iter().any(|other| other == name) {
+            return refuse(format!("{} exists already", dir.display()));
+        }
+        Ok(())
     }
 }
 
@@ -113,7 +128,7 @@ impl NetworkRecord {
         self.dir.join(KEPT).exists()
     }
 
-    /// Rules 2 and 3.
+    /// Prepares a kept network for its start: applies the programs in `options`, and replaces ports that are taken.
     fn prepare(
         &mut self,
         options: &Options,
@@ -124,29 +139,41 @@ impl NetworkRecord {
         let programs = Programs::of(options, &self.neurons);
         let programs =
             programs.map_err(|why| ApiError::invalid(why, "Name the programs of this network."))?;
-        programs.note().into_iter().for_each(|note| screen.line(note));
+        if let Some(note) = programs.note() {
+            screen.line(note);
+        }
+
+        // Rewrite the folder of each neuron that gets another program, or whose folder is a copy.
         let mut changed = programs.described;
         changed.retain(|index, new| {
             !assignment::is_same(&self.neurons[*index], new) || !neurons::is_trusted(&self.neurons[*index])
         });
-        let unknown = self.neurons.iter().enumerate().filter(|(index, _)| !changed.contains_key(index));
-        let unknown = unknown.filter(|(_, one)| !one.is_idle() && !neurons::is_trusted(one));
-        let unknown: Vec<&str> = unknown.map(|(_, one)| one.name.as_str()).collect();
-        if let Some(first) = unknown.first() {
-            let names = unknown.join(" ");
+
+        // A copied folder may come from somebody else, so its commands run only if the user has named them again.
+        let mut untrusted = Vec::new();
+        for (index, neuron) in self.neurons.iter().enumerate() {
+            if !changed.contains_key(&index) && !neuron.is_idle() && !neurons::is_trusted(neuron) {
+                untrusted.push(neuron.name.as_str());
+            }
+        }
+        if let Some(first) = untrusted.first() {
+            let names = untrusted.join(" ");
             let sentence =
                 format!("the network's folder is a copy, so the stored commands are not trusted: {names}");
             let remedy = format!("Name them again, with --setup FILE or --run {first}=COMMAND.");
             return Err(ApiError::invalid(sentence, &remedy));
         }
+
+        // The programs and ports of a running network cannot change.
         if self.is_running() {
-            let Some(one) = changed.values().next() else { return Ok(()) };
-            let sentence = format!("{} is running, with another program as {}", self.id, one.name);
+            let Some(neuron) = changed.values().next() else { return Ok(()) };
+            let sentence = format!("{} is running, with another program as {}", self.id, neuron.name);
             return Err(ApiError::invalid(
                 sentence,
                 &format!("Stop it first: taonet down --keep {}", self.id),
             ));
         }
+
         plan::nodes::move_to_free_ports(&mut self.nodes, sdk_port, ports).map_err(unwritable)?;
         for (index, neuron) in self.neurons.iter_mut().enumerate() {
             if let Some(new) = changed.remove(&index) {
@@ -155,8 +182,10 @@ impl NetworkRecord {
                     assignment::replace(neuron, new, is_awaited, &self.dir, ports).map_err(unwritable)?;
                 continue;
             }
+
             neuron.axon_port =
                 neuron.axon_port.map(|port| ports.reserve(port)).transpose().map_err(unwritable)?;
+
             let port = |url: &String| url.strip_suffix("/scores")?.rsplit(':').next()?.parse().ok();
             if let Some(port) = neuron.scores.as_ref().and_then(port) {
                 neuron.scores =
@@ -198,14 +227,14 @@ impl Running {
     ) -> Result<Running, ApiError> {
         record.binary.clone_from(&options.binary);
         let turn = record.take_turn("starting the network").await?;
+
         let mut ports = Ports::default();
         record.prepare(options, sdk_port, &mut ports, screen)?;
         if !record.is_running() && !record.is_kept() {
             // It may have crashed without ever having a name.
             record.keep().map_err(unwritable)?;
         }
-        let nodes = Vec::new();
-        let agreement = Block::default();
+
         let was_running = record.is_running();
         if !was_running {
             syncs::set(&record.dir, syncs).map_err(unwritable)?;
@@ -216,16 +245,29 @@ impl Running {
                 record.id
             ));
         }
+
         let mut network = if was_running {
-            Running { record, nodes, agreement, lock: None, keep_folder: true, mode_set_at: None }
+            // Another process owns the network, so this value takes no lock.
+            Running {
+                record,
+                nodes: Vec::new(),
+                agreement: Block::default(),
+                lock: None,
+                keep_folder: true,
+                mode_set_at: None,
+            }
         } else {
             Running::own(record, options, true)?
         };
+
         network.start_ended_nodes(&turn, screen).await?;
         crate::network::programs::sleeps::store(&network.record, options.setup.as_ref())?;
         crate::network::blocks::sales::start(&network.record, options.setup.as_ref())?;
+
+        // Release the lock before waiting for the user's programs, which may run commands that need it.
         drop(turn);
-        network.start_ended_neurons(!was_running, screen).await.map(|()| network)
+        network.start_ended_neurons(!was_running, screen).await?;
+        Ok(network)
     }
 
     /// Whether the network ends with this value.
@@ -243,6 +285,7 @@ impl Running {
         let _ = fs::remove_file(OwnerLock::file(&record.dir));
         let lock = Some(OwnerLock::take(&record.dir).map_err(unwritable)?);
         record.supervisor = (!options.detached).then(Process::this);
+
         let network = Running {
             record,
             nodes: Vec::new(),
@@ -274,15 +317,19 @@ impl Running {
                 }
             }
         }
+
         if !started.is_empty() {
             screen.done("nodes", format!("{} started", started.join(" ")));
         }
+
         if has_lost_quorum(&self.record).await
-            && let Some(left) = Box::pin(resume_if_safe(&self.record, turn, screen)).await?
+            && let Some(not_resumed) = Box::pin(resume_if_safe(&self.record, turn, screen)).await?
         {
-            left.warn(screen);
+            not_resumed.warn(screen);
             return Ok(());
         }
+
+        // All nodes must reach the highest block that one of them has.
         for Node { client, .. } in &self.nodes {
             let status = client.status().await?;
             if status.height >= self.agreement.height {
@@ -292,18 +339,25 @@ impl Running {
                 self.agreement = Block { height, hash, state_root, ..Block::default() };
             }
         }
+
         let has_faults =
             Faults::read(&self.record).is_ok_and(|faults| faults.faulty_links().next().is_some());
         let all = self.record.nodes.len();
         let height = self.agreement.height;
         let is_split = Health::of(&self.record).await.missed_revert.is_some();
+
+        // If a killed command has left the blocks manual, restore the mode that it would have set.
         if let Some(held) = Held::read(&self.record.dir).filter(Held::is_abandoned)
             && !is_split
             && self.nodes.len() == all
         {
             TimeControl::in_turn(&self.record, turn).await?.release(held.mode).await?;
         }
-        Health::of(&self.record).await.warnings().iter().for_each(|line| screen.line(format!(" {line}")));
+
+        for line in Health::of(&self.record).await.warnings() {
+            screen.line(format!(" {line}"));
+        }
+
         if has_faults || self.nodes.len() < all {
             screen.line(" the network still has faults: see `taonet net show`");
         } else if height > 0 && !is_split {
@@ -323,7 +377,9 @@ impl Running {
         finished_too: bool,
         screen: &mut Screen,
     ) -> Result<(), ApiError> {
-        let held_back = start_order::hold_back(self.record.neurons.iter().filter(|one| !one.is_running()))?;
+        let held_back =
+            start_order::hold_back(self.record.neurons.iter().filter(|neuron| !neuron.is_running()))?;
+
         let mut started = Vec::new();
         for index in 0..self.record.neurons.len() {
             let neuron = &self.record.neurons[index];
@@ -331,14 +387,17 @@ impl Running {
                 started.push((index, neurons::restart(&mut self.record, index).await?.1));
             }
         }
+
         for note in neuron_links::notes(&self.record) {
             screen.line(format!(" {note}"));
         }
+
         let Some(first) = self.nodes.first() else { return Ok(()) };
         // Without blocks a neuron may never work, and a network that fails to start could not be repaired.
         if started.is_empty() || Health::of(&self.record).await.problem().is_some() {
             return Ok(());
         }
+
         screen.status(" waiting until all miners and validators work");
         // While hundreds of programs start, this thread answers no ping, so the old connection may have closed.
         let client = first.record.connect().await?;

@@ -14,6 +14,7 @@ use taonet_node::config::OF_SDK;
 /// Names with their URIs. Output shows the first name of an account.
 pub(crate) type Names = Vec<(String, String)>;
 
+/// The URI as it is stored: with the prefix `sdk:` if it means the SDK's sr25519 key.
 pub(crate) fn spelled(uri: &str, of_sdk: bool) -> String {
     if of_sdk { format!("{OF_SDK}{uri}") } else { uri.to_owned() }
 }
@@ -31,7 +32,7 @@ fn coldkey_uri(neuron: &NeuronRecord) -> String {
     spelled(&neuron.coldkey_uri, neuron.sdk_coldkey)
 }
 
-/// What a neuron is called (rule 2).
+/// The names of a neuron. One that works on several subnets has a common `NAME` besides its own `NAME-NETUID`.
 pub(crate) fn of_neuron<'a>(neuron: &'a NeuronRecord, all: &[NeuronRecord]) -> Vec<&'a str> {
     let is_shared = |name: &&str| {
         neuron.uri == format!("//{name}//hot")
@@ -41,22 +42,31 @@ pub(crate) fn of_neuron<'a>(neuron: &'a NeuronRecord, all: &[NeuronRecord]) -> V
     common.into_iter().chain([neuron.name.as_str()]).collect()
 }
 
-/// Applies rule 1: corrects the names that `names` has, and appends the others.
+/// Makes `NAME`, `NAME.hot` and `NAME.cold` refer to the keys that each neuron really has. Corrects the entries that
+/// `names` has, and appends the others.
 pub(crate) fn with_neurons(mut names: Names, neurons: &[NeuronRecord]) -> Names {
-    let mut own = Names::new();
+    let mut of_neurons = Names::new();
     for neuron in neurons {
         for name in of_neuron(neuron, neurons) {
-            own.extend([(name.to_owned(), hotkey_uri(neuron)), (format!("{name}.hot"), hotkey_uri(neuron))]);
-            own.push((format!("{name}.cold"), coldkey_uri(neuron)));
+            of_neurons.push((name.to_owned(), hotkey_uri(neuron)));
+            of_neurons.push((format!("{name}.hot"), hotkey_uri(neuron)));
+            of_neurons.push((format!("{name}.cold"), coldkey_uri(neuron)));
         }
     }
-    let mut new: BTreeMap<String, String> = own.iter().cloned().collect();
+
+    let mut not_yet_listed: BTreeMap<String, String> = of_neurons.iter().cloned().collect();
     for (name, uri) in &mut names {
-        if let Some(right) = new.remove(name) {
-            *uri = right;
+        if let Some(correct) = not_yet_listed.remove(name) {
+            *uri = correct;
         }
     }
-    names.extend(own.into_iter().filter(|(name, _)| new.remove(name).is_some()));
+
+    // Append the rest in their original order, each name once.
+    for (name, uri) in of_neurons {
+        if not_yet_listed.remove(&name).is_some() {
+            names.push((name, uri));
+        }
+    }
     names
 }
 

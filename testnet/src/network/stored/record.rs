@@ -193,7 +193,7 @@ pub struct NeuronRecord {
     #[serde(default)]
     pub workdir: PathBuf,
     /// A fingerprint of the neuron's original folder. A copy of the folder has a different fingerprint, and the custom
-    /// program is not started there (rule 3).
+    /// program is not started there.
     #[serde(default)]
     pub origin: String,
     /// The `http://` URL at which a validator serves its scores and the reasons for them.
@@ -324,8 +324,11 @@ impl NetworkRecord {
 
     /// The name, process and log of each node, and then of each neuron.
     pub fn members(&self) -> impl Iterator<Item = (&str, Option<Process>, &Path)> {
-        let nodes = self.nodes.iter().map(|one| (one.name.as_str(), one.process, one.log.as_path()));
-        nodes.chain(self.neurons.iter().map(|one| (one.name.as_str(), one.process, one.log.as_path())))
+        let nodes =
+            self.nodes.iter().map(|member| (member.name.as_str(), member.process, member.log.as_path()));
+        nodes.chain(
+            self.neurons.iter().map(|member| (member.name.as_str(), member.process, member.log.as_path())),
+        )
     }
 
     /// The names of the network's [members](Record::members).
@@ -341,8 +344,8 @@ impl NetworkRecord {
         netuids
     }
 
-    /// Reads the record of the network in `dir`. Call [`NetworkRecord::find_processes`] afterwards to fill in the running
-    /// processes.
+    /// Reads the record of the network in `dir`. Call [`NetworkRecord::find_processes`] afterwards to fill in the
+    /// running processes.
     ///
     /// # Errors
     /// Returns `NotFound` if the folder has no record, `PermissionDenied` if the folder belongs to another user, and
@@ -363,12 +366,14 @@ impl NetworkRecord {
         files::check_own_folder(dir)?;
         let text = files::read_own(&dir.join(FILE))?;
         let mut record: NetworkRecord = serde_json::from_str(&text).map_err(invalid)?;
+
         let mut pids: Vec<u32> =
             record.processes().iter().chain(&record.supervisor).map(|process| process.pid).collect();
         // The record does not name a command that holds the lock only until it detaches the network.
         pids.extend(pid_note::read(&OwnerLock::file(dir)));
+
         // Keep only the PIDs of ended processes. If a PID in the file is still in use, its process could be unrelated
-        // to the network (rule 2). `find_processes` gets the network's running processes from the operating system
+        // to the network. `find_processes` gets the network's running processes from the operating system
         // instead.
         let ended = |process: &Process| !process.is_running();
         record.dir = dir.canonicalize()?;
@@ -377,15 +382,18 @@ impl NetworkRecord {
             record.id = name.to_string_lossy().into_owned();
         }
         record.supervisor = None;
+
+        // Rebuild all paths from the folder, because those in the file are not trusted.
         for node in &mut record.nodes {
-            node.dir = part(&record.dir, &node.name)?;
+            node.dir = member_folder(&record.dir, &node.name)?;
             node.log = node.dir.join("log");
             node.process = node.process.filter(ended);
         }
         for neuron in &mut record.neurons {
-            neuron.log = part(&record.dir, &neuron.name)?.join("log");
+            neuron.log = member_folder(&record.dir, &neuron.name)?.join("log");
             neuron.process = neuron.process.filter(ended);
         }
+
         Ok((record, pids))
     }
 
@@ -416,6 +424,7 @@ impl NetworkRecord {
                 io::Error::new(error.kind(), format!("its file `{NAMES}` cannot be read: {error}"))
             })?,
         };
+
         let pairs = text
             .lines()
             .filter(|line| !line.contains(char::is_control))
@@ -469,7 +478,7 @@ impl NetworkRecord {
     }
 
     fn lacks_a_process(&self) -> bool {
-        let neurons_run = self.neurons.iter().all(|one| one.is_running() || one.is_finished());
+        let neurons_run = self.neurons.iter().all(|member| member.is_running() || member.is_finished());
         !neurons_run || !self.nodes.iter().all(NodeRecord::is_running)
     }
 
@@ -486,7 +495,9 @@ impl NetworkRecord {
             OrphanMark::remove_all(&self.dir);
         }
 
-        self.homes().for_each(|home| user_home::unlink(&home));
+        for home in self.homes() {
+            user_home::unlink(&home);
+        }
         left
     }
 
@@ -497,8 +508,8 @@ impl NetworkRecord {
 
     /// Creates the home of a neuron, or adds the links that it lacks. Returns the home.
     pub(crate) fn prepare_home(&self, neuron: &NeuronRecord) -> io::Result<PathBuf> {
-        let with_wallet = self.neurons.iter().filter(|one| one.program.is_some());
-        user_home::prepare(&self.dir, &neuron.name, with_wallet.map(|one| one.name.as_str()))
+        let with_wallet = self.neurons.iter().filter(|member| member.program.is_some());
+        user_home::prepare(&self.dir, &neuron.name, with_wallet.map(|member| member.name.as_str()))
     }
 
     /// Lists all processes. The neurons come first, because they must stop before the nodes.
@@ -514,14 +525,15 @@ impl NetworkRecord {
 }
 
 /// The folder of a node or a neuron. Fails if the name or a symbolic link leads out of the network's folder.
-fn part(dir: &Path, name: &str) -> io::Result<PathBuf> {
-    let part = dir.join(name);
+fn member_folder(dir: &Path, name: &str) -> io::Result<PathBuf> {
+    let folder = dir.join(name);
     if !Path::new(name).components().eq([Component::Normal(name.as_ref())]) {
         return Err(invalid(format!("invalid name `{}`", name.escape_debug())));
     }
-    match files::check_own_folder(&part) {
+
+    match files::check_own_folder(&folder) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(invalid(format!("{name}: {error}"))),
-        _ => Ok(part),
+        _ => Ok(folder),
     }
 }
 
@@ -569,7 +581,7 @@ impl Home {
         let mut incomplete = Vec::new();
         for record in &mut records {
             record.find_processes(&recorded);
-            if record.lacks_a_process() || record.supervisor.is_none() && OwnerLock::is_taken(&record.dir) {
+            if record.lacks_a_process() || (record.supervisor.is_none() && OwnerLock::is_taken(&record.dir)) {
                 incomplete.push(record);
             }
         }
@@ -585,7 +597,9 @@ impl Home {
         for record in &records {
             // Killed processes leave their links, and so did version 0.2.0.
             if !record.is_running() && !OwnerLock::is_taken(&record.dir) {
-                record.homes().for_each(|home| user_home::unlink(&home));
+                for home in record.homes() {
+                    user_home::unlink(&home);
+                }
             }
         }
         records.sort_by(|a, b| a.id.cmp(&b.id));
@@ -614,6 +628,7 @@ pub(crate) fn taonet(network: &NetworkRecord) -> io::Result<Command> {
     let own = network.binary == PathBuf::new();
     let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });
     command.envs(open_files::for_child());
+
     if network.supervisor.is_some_and(|supervisor| supervisor.is_running()) {
         command.env(SUPERVISOR_VARIABLE, OwnerLock::file(&network.dir));
     } else {

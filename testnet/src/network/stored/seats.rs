@@ -1,5 +1,7 @@
-//! Seats of authorities that have no node on this computer: those of colleagues, and vacant ones, as after a revert to
-//! a time before `taonet net remove`.
+//! Seats in the authority set that have no node on this computer.
+//!
+//! Such a seat belongs to a guest node on somebody else's computer, or it is *vacant*: it has one of the development
+//! keys, but no node. That happens after a revert to a time before `taonet net remove`, for example.
 
 use super::record::{NetworkRecord, NodeRecord};
 use crate::network::faults::links::Quorum;
@@ -13,16 +15,18 @@ pub(crate) const KEYS: u16 = 128;
 /// The file with the account and the name of each node that was removed.
 const REMOVED: &str = "removed.txt";
 
-/// What precedes the height in the name of the checkpoint from before colleagues could stop the chain.
+/// The name of the checkpoint from before guests got the power to stop the chain is this, followed by its height.
 pub(crate) const BEFORE_SEATS: &str = "before-seats-";
 
-/// Says so if the authorities that are not the network's own can stop the chain.
+/// Returns a sentence for the user if the network's own authorities are no quorum without those of guests.
 pub(crate) fn dependence(set: &AuthoritySet, is_own: impl Fn(&str) -> bool) -> Option<String> {
     let own = Quorum::count(set.iter().map(|seat| (seat.power, is_own(&seat.id.to_string()))));
-    (own.power < own.all_power && !own.suffices()).then(|| {
-        let percent = u128::from(own.all_power - own.power) * 100 / u128::from(own.all_power);
-        format!("colleagues have {percent} % of the voting power, so no block comes without their nodes")
-    })
+    if own.power >= own.all_power || own.suffices() {
+        return None;
+    }
+
+    let percent = u128::from(own.all_power - own.power) * 100 / u128::from(own.all_power);
+    Some(format!("colleagues have {percent} % of the voting power, so no block comes without their nodes"))
 }
 
 /// A seat with a development key and without a node.
@@ -40,11 +44,13 @@ impl Vacancy {
 }
 
 impl NetworkRecord {
+    /// Remembers the name of a removed node, so that its seat can be offered under that name if it becomes vacant.
     pub(crate) fn note_removal(&self, node: &NodeRecord) -> io::Result<()> {
         writeln!(files::append(&self.dir.join(REMOVED))?, "{} {}", node.authority, node.name)
     }
 
-    /// Says so if colleagues can stop the chain under these authorities.
+    /// Returns a sentence for the user if guests can stop the chain under these authorities. Vacant seats count as the
+    /// network's own.
     pub(crate) fn dependence(&self, set: &AuthoritySet) -> Option<String> {
         let has_node = |account: &str| self.nodes.iter().any(|node| node.authority == account);
         dependence(set, |account| has_node(account) || self.vacancy(account, &[]).is_some())
@@ -59,16 +65,21 @@ impl NetworkRecord {
         if self.nodes.iter().any(|node| node.authority == account) {
             return None;
         }
+
         let removed = files::read_own(&self.dir.join(REMOVED)).unwrap_or_default();
-        let old = removed.lines().rev().find_map(|line| line.strip_prefix(account)?.strip_prefix(' '));
-        if old.is_none() && connected.iter().any(|one| one == account) {
+        let old_name = removed.lines().rev().find_map(|line| line.strip_prefix(account)?.strip_prefix(' '));
+        if old_name.is_none() && connected.iter().any(|peer| peer == account) {
             return None;
         }
+
+        // Only a seat with a development key can be filled.
         let key = |number: u16| Keypair::from_uri(&DevOptions::authority_uri(number));
         let number =
             (0..KEYS).find(|number| key(*number).is_ok_and(|key| key.account().to_string() == account))?;
+
+        // Offer the name of the removed node, or else the first default name that is free.
         let mut names =
-            old.map(str::to_owned).into_iter().chain([format!("n{number}"), format!("seat-{number}")]);
+            old_name.map(str::to_owned).into_iter().chain([format!("n{number}"), format!("seat-{number}")]);
         Some(Vacancy { number, name: names.find(|name| self.member_names().all(|taken| taken != name))? })
     }
 }

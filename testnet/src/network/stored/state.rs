@@ -107,6 +107,7 @@ impl SavedNeuron {
             timeout_ms,
             ..
         } = neuron.clone();
+
         let is_built_in = neuron.program.is_none();
         let is_awaited = !neuron.is_marked(NOT_AWAITED);
         let questions = assignment::questions(neuron)?;
@@ -127,11 +128,12 @@ impl SavedNeuron {
         })
     }
 
-    /// The neuron without a command, a path or an address (rule 2).
+    /// The neuron's record. It has no command, path or address, because a state file stores none.
     fn record(&self) -> Result<NeuronRecord, String> {
         if ![MINER, VALIDATOR].contains(&self.role.as_str()) {
             return Err(format!("{} is neither a miner nor a validator", self.name));
         }
+
         let key = key::of_uri(&self.uri, self.sdk == Some(true)).map_err(|error| error.to_string())?;
         Ok(NeuronRecord {
             hotkey: key.account.to_string(),
@@ -174,7 +176,11 @@ impl NetworkRecord {
     /// Fails if the chain cannot be read, is too large, or the file cannot be written.
     pub async fn save(&mut self, file: &Path) -> Result<Written, ApiError> {
         self.read_again()?;
-        Health::of(self).await.missed_revert.map_or(Ok(()), Err)?;
+        if let Some(error) = Health::of(self).await.missed_revert {
+            return Err(error);
+        }
+
+        // If a command holds the network during the copy, save the mode that it will restore instead of manual blocks.
         let source = self.source(|_| true).await?;
         let held = Held::read(&self.dir);
         let mut saved = self.read_chain(&source, Saved::of_database)?;
@@ -184,6 +190,7 @@ impl NetworkRecord {
             Some(proto::Production::Manual) | None => {}
         }
         self.check_seats(&saved)?;
+
         let mut nodes = Vec::new();
         for node in &self.nodes {
             let key = load_key(&node.dir.join(node.settings().map_err(unwritable)?.key))?;
@@ -195,12 +202,14 @@ impl NetworkRecord {
                     "Use `taonet down --keep`, and then copy the network's folder with `cp -R`.",
                 ));
             }
+
             nodes.push(SavedNode {
                 name: node.name.clone(),
                 uri: node.uri.clone(),
                 has_endpoint: node.substrate.is_some(),
             });
         }
+
         let description = Description {
             writer: env!("CARGO_PKG_VERSION").to_owned(),
             preset: self.preset.clone(),
@@ -212,6 +221,7 @@ impl NetworkRecord {
             names: self.read_names().map_err(unwritable)?,
         };
         saved.description = serde_json::to_string(&description).map_err(unwritable)?;
+
         let height = saved.head.height;
         let state_root = saved.head.state_root.to_string();
         let dependence = self.dependence(&saved.head.authorities);
@@ -220,8 +230,11 @@ impl NetworkRecord {
 
     /// Fails if too many seats of a chain are vacant for a quorum.
     fn check_seats(&self, saved: &Saved) -> Result<(), ApiError> {
-        let seats =
-            saved.head.authorities.iter().map(|one| (one.power, self.vacancy(&one.id.to_string(), &[])));
+        let seats = saved
+            .head
+            .authorities
+            .iter()
+            .map(|entry| (entry.power, self.vacancy(&entry.id.to_string(), &[])));
         let seats: Vec<_> = seats.collect();
         let quorum = Quorum::count(seats.iter().map(|(power, vacancy)| (*power, vacancy.is_none())));
         let remedies = Vec::from_iter(seats.iter().flat_map(|(_, vacancy)| vacancy).map(Vacancy::remedy));
@@ -250,16 +263,20 @@ impl StateFile {
         let description: Description =
             serde_json::from_str(&saved.description).map_err(|error| error.to_string())?;
         let Description { nodes, neurons, names, .. } = &description;
+
         if !(1..=MAX_NODES).contains(&nodes.len()) || neurons.len() > MAX_SAVED_NEURONS {
             return Err(format!("it may have 1 to {MAX_NODES} nodes, and {MAX_SAVED_NEURONS} neurons"));
         }
+
+        // The names become folders, and macOS ignores their case.
         let mut seen = BTreeSet::new();
-        for name in nodes.iter().map(|one| &one.name).chain(neurons.iter().map(|one| &one.name)) {
+        for name in nodes.iter().map(|node| &node.name).chain(neurons.iter().map(|neuron| &neuron.name)) {
             check_name(name)?;
-            seen.insert(name.to_lowercase())
-                .then_some(())
-                .ok_or_else(|| format!("it has the name {name} twice"))?;
+            if !seen.insert(name.to_lowercase()) {
+                return Err(format!("it has the name {name} twice"));
+            }
         }
+
         let is_plain = |(name, uri): &(String, String)| {
             super::names::is_development(uri)
                 && !name.contains(char::is_whitespace)
@@ -268,6 +285,7 @@ impl StateFile {
         if !names.iter().all(is_plain) {
             return Err("a name stands for something other than a development key".into());
         }
+
         let neurons = neurons.iter().map(SavedNeuron::record).collect::<Result<_, _>>()?;
         let genesis = Genesis::from_toml(&description.genesis).map_err(|error| error.to_string())?;
         Ok(StateFile { saved, genesis, description, neurons })
@@ -283,29 +301,39 @@ impl StateFile {
     ) -> Result<NetworkRecord, ApiError> {
         let StateFile { mut saved, genesis, description, neurons } = self;
         fs::write(dir.join("genesis.toml"), &description.genesis).map_err(unwritable)?;
+
         // This computer's clock may show an earlier time than that of the last block.
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
         let behind = i128::from(saved.head.timestamp_ms) - i128::try_from(now).unwrap_or_default();
         if genesis.is_dev() {
             saved.control.offset_ms = saved.control.offset_ms.max(behind.try_into().unwrap_or_default());
         }
+
         let mut nodes = Vec::new();
         let mut sdk_port = options.sdk_port;
-        for one in &description.nodes {
-            let port = one.has_endpoint.then_some(sdk_port);
+        for saved_node in &description.nodes {
             let archive = description.archive || options.archive;
-            sdk_port = sdk_port.saturating_add(u16::from(one.has_endpoint && sdk_port != 0));
-            let node =
-                plan::nodes::write(dir, &one.name, &one.uri, port, archive, ports).map_err(unwritable)?;
+
+            // Endpoints get consecutive ports, unless the port is 0, which means any free one.
+            let port = saved_node.has_endpoint.then_some(sdk_port);
+            if saved_node.has_endpoint && sdk_port != 0 {
+                sdk_port = sdk_port.saturating_add(1);
+            }
+
+            let node = plan::nodes::write(dir, &saved_node.name, &saved_node.uri, port, archive, ports)
+                .map_err(unwritable)?;
             saved.restore(&node.dir.join(DATABASE_NAME))?;
             nodes.push(node);
         }
+
         plan::nodes::introduce(&nodes, &[]).map_err(unwritable)?;
+
         let neurons = if options.bare { Vec::new() } else { neurons };
         let neurons = neurons.into_iter().zip(&description.neurons).map(|(neuron, old)| {
             let is_awaited = old.is_awaited && options.waits_for(&neuron);
             assignment::write(neuron, is_awaited, dir, ports)
         });
+
         let record = NetworkRecord {
             neurons: neurons.collect::<io::Result<_>>().map_err(unwritable)?,
             schema: SCHEMA,
@@ -347,28 +375,43 @@ impl Running {
         let programs = Programs::of(options, &file.neurons);
         let programs =
             programs.map_err(|why| ApiError::invalid(why, "Name the programs of the saved network."))?;
+
         let (id, _) = network::new_id(home, name)?;
-        let without =
-            file.neurons.iter().enumerate().filter(|(index, _)| !programs.described.contains_key(index));
-        let without: Vec<&str> =
-            without.filter(|(_, one)| one.is_idle()).map(|(_, one)| one.name.as_str()).collect();
-        let without =
-            Some(without.join(" ")).filter(|names| !names.is_empty() && !options.bare).map(|names| {
-                format!(
-                    " registered, but without a program: {names}; name their programs with --setup or --run"
-                )
-            });
-        let notes = [programs.note(), without];
-        programs.described.into_iter().for_each(|(index, neuron)| file.neurons[index] = neuron);
-        if file.neurons.iter().filter(|one| !one.is_idle()).count() > MAX_NEURON_PROCESSES && !options.bare {
+
+        // A state file stores no commands, so tell the user which neurons are left without one.
+        let mut notes = Vec::from_iter(programs.note());
+        let mut idle = Vec::new();
+        for (index, neuron) in file.neurons.iter().enumerate() {
+            if neuron.is_idle() && !programs.described.contains_key(&index) {
+                idle.push(neuron.name.as_str());
+            }
+        }
+        if !idle.is_empty() && !options.bare {
+            let names = idle.join(" ");
+            notes.push(format!(
+                " registered, but without a program: {names}; name their programs with --setup or --run"
+            ));
+        }
+
+        for (index, neuron) in programs.described {
+            file.neurons[index] = neuron;
+        }
+        if file.neurons.iter().filter(|neuron| !neuron.is_idle()).count() > MAX_NEURON_PROCESSES
+            && !options.bare
+        {
             let sentence = format!("at most {MAX_NEURON_PROCESSES} miners and validators run as processes");
             return Err(ApiError::invalid(sentence, "Start only the nodes, with --bare."));
         }
+
+        // The horizon is the height up to which a manual network may go on. Start with none.
         if let Production::Manual { horizon } = &mut file.saved.control.production {
             *horizon = 0;
         }
+
         let height = file.saved.head.height;
         let writer = file.description.writer.clone();
+
+        // Write the folder, and remove it again if that fails.
         let (dir, lock) = home.create_locked(&id).map_err(|error| network::planning_error(home, &error))?;
         let mut ports = Ports::default();
         let made = Named::write_origin(name, &dir)
@@ -379,9 +422,13 @@ impl Running {
             .and_then(|record| Running::own(record, options, false));
         let mut network = made.inspect_err(|_| drop(fs::remove_dir_all(&dir)))?;
         drop(lock);
+
         network::title(&network.record, screen);
         screen.done("state", format!("block {height}, saved by taonet {}", writer.escape_debug()));
-        notes.into_iter().flatten().for_each(|note| screen.line(note));
+        for note in notes {
+            screen.line(note);
+        }
+
         let started = async {
             let turn = network.record.take_turn("starting the network").await?;
             network.start_ended_nodes(&turn, screen).await?;

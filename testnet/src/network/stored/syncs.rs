@@ -1,4 +1,4 @@
-//! Networks that do not wait for the disk: `taonet up --no-sync`.
+//! Supports `taonet up --no-sync`, with which a network does not wait for its writes to reach the disk (`fsync`).
 //!
 //! Rules:
 //! 1. Such a network has the file [`NO_SYNC`], so nodes that are restarted or added do not sync either.
@@ -29,6 +29,8 @@ pub(crate) fn set(network: &Path, wanted: Syncs) -> io::Result<()> {
         (Syncs::Off, Syncs::On) => {
             sync_contents(network)?;
             fs::remove_file(network.join(NO_SYNC))?;
+
+            // Also sync the entries of the network's folder and of its parent.
             network.ancestors().take(2).try_for_each(sync)
         }
         _ => Ok(()),
@@ -64,9 +66,13 @@ fn sync(path: &Path) -> io::Result<()> {
     unless_forbidden(File::open(path).and_then(|file| file.sync_all()))
 }
 
-/// A custom program may leave files that this user cannot open. The network does not need them.
+/// Ignores a permission error. A custom program may leave files that this user cannot open, and the network does not
+/// need them.
 fn unless_forbidden(result: io::Result<()>) -> io::Result<()> {
-    result.or_else(|error| if error.kind() == ErrorKind::PermissionDenied { Ok(()) } else { Err(error) })
+    match result {
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => Ok(()),
+        result => result,
+    }
 }
 
 /// Writes the key of the node or neuron `name` into its folder.

@@ -1,11 +1,12 @@
-//! Commands that change a network take turns.
+//! The lock that lets only one command at a time change a network. Holding it is called having the *turn*.
 //!
 //! Rules:
 //! 1. A turn is a lock on a file. The operating system releases it when its command ends or is killed. The folder's
 //!    own lock is for nodes that migrate their databases, which they may do during a turn.
 //! 2. A command that has to wait says for whom. It waits without a limit, because mining can take hours.
 //! 3. No command keeps its turn while it waits for a user's program, which may need a turn itself.
-//! 4. `kill`, `pause` and `resume` stand for accidents, which wait for nobody. `save` and all queries change nothing.
+//! 4. `kill`, `pause` and `resume` simulate accidents, so they take no turn. Neither do `save` and the queries, which
+//!    change nothing.
 
 use super::folders::unwritable;
 use crate::{network::process::Process, screen::Screen};
@@ -67,8 +68,9 @@ impl Turn {
         // It is open only for reading, because a process that writes into the folder counts as a part of the network.
         let file = File::open(&path).or_else(|_| files::append(&path).and_then(|_| File::open(&path)));
         let file = file.map_err(unwritable)?;
+
         let begun = Instant::now();
-        let mut said = String::new();
+        let mut shown_holder = String::new();
         loop {
             match file.try_lock() {
                 Ok(()) => break,
@@ -76,15 +78,16 @@ impl Turn {
                 Err(TryLockError::WouldBlock) if begun.elapsed() < SILENT_WAIT => {}
                 Err(TryLockError::WouldBlock) => {
                     if let Some(holder) = Holder::read(dir).map(|holder| holder.to_string())
-                        && holder != said
+                        && holder != shown_holder
                     {
                         Screen::new(false).line(format!("waiting for its turn: another command is {holder}"));
-                        said = holder;
+                        shown_holder = holder;
                     }
                 }
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
+
         // The text only informs others. On a full disk, commands that free some space must still get their turn.
         let process = Process::this();
         let _ = overwrite(&path, &format!("{work} (process {})\n{}", process.pid, json!(process)));

@@ -1,4 +1,5 @@
-//! Folders without a record, which a command leaves if it is killed while it creates or removes a network.
+//! Cleans up *unfinished* folders: those without a record, which a command leaves if it is killed while it creates or
+//! removes a network.
 //!
 //! Such a folder is replaced or removed only if nobody has locked it, no process writes to it, and it has nothing that
 //! taonet would not put there.
@@ -48,7 +49,7 @@ const ENTRIES: [&str; 25] = [
 ];
 
 /// The folder of a node or a neuron has one of these, unless it is empty.
-const OF_MEMBERS: [&str; 4] = ["key", "node.toml", "hotkeys", "db.lock"];
+const MEMBER_ENTRIES: [&str; 4] = ["key", "node.toml", "hotkeys", "db.lock"];
 
 impl Home {
     /// Creates the folder of a new network. The caller keeps the returned lock until it has written the record.
@@ -80,20 +81,26 @@ fn is_temporary(name: &str) -> bool {
     name.starts_with(".taonet-") && name.ends_with(".new")
 }
 
+/// Locks the folder if it is unfinished and safe to remove. Returns `None` otherwise.
 fn lock_unfinished(dir: &Path) -> Option<File> {
     let name = dir.file_name()?.to_str()?;
+
     // A network on several computers never has a record.
     let hash = name.strip_prefix("lab-").or(name.strip_prefix("joined-"));
     let is_of_hosts = hash.is_some_and(|hash| hash.len() == 8 && hex::decode(hash).is_ok());
     if is_of_hosts || name.contains('.') || RESERVED.contains(&name) {
         return None;
     }
+
+    // A command that is still creating the network holds this lock.
     let lock = files::check_own_folder(dir).and_then(|()| File::open(dir)).ok()?;
     lock.try_lock().ok()?;
+
+    // Never touch a folder that has anything of the user's.
     let is_ours = |entry: PathBuf| {
         ENTRIES.iter().any(|known| entry.ends_with(known))
             || entry.file_name().is_some_and(|name| is_temporary(&name.to_string_lossy()))
-            || OF_MEMBERS.iter().any(|known| entry.join(known).exists())
+            || MEMBER_ENTRIES.iter().any(|known| entry.join(known).exists())
             || fs::read_dir(entry).is_ok_and(|mut entries| entries.next().is_none())
     };
     let is_unfinished = fs::read_dir(dir).ok()?.all(|entry| entry.is_ok_and(|entry| is_ours(entry.path())))

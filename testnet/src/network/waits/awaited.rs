@@ -1,4 +1,4 @@
-//! Says what a network lacks for its next step, during a long wait and after a timeout.
+//! Explains what a network is waiting for, during a long wait and after a timeout.
 
 use super::{
     forbidden, lack,
@@ -39,13 +39,18 @@ impl Awaited {
     pub(crate) async fn of(record: &NetworkRecord) -> Awaited {
         let mut awaited = Awaited::default();
         let asked = timeout(ANSWER_TIMEOUT, awaited.ask_chain(record)).await;
+
+        // If no neuron lacks anything, blame the nodes that do not run.
         if awaited.missing.is_empty() {
-            let states = record.nodes.iter().map(|node| (&node.name, NodeState::of(node.process)));
-            let absent = states.filter(|(_, state)| *state != NodeState::Running);
-            awaited
-                .missing
-                .extend(absent.map(|(name, state)| format!("the node {name}, which is {}", state.name())));
+            for node in &record.nodes {
+                let state = NodeState::of(node.process);
+                if state != NodeState::Running {
+                    awaited.missing.push(format!("the node {}, which is {}", node.name, state.name()));
+                }
+            }
         }
+
+        // If all run, blame the one that was asked, if it has failed to answer.
         if awaited.missing.is_empty() {
             awaited.missing.extend(match asked {
                 Ok(Ok(())) => None,
@@ -53,8 +58,10 @@ impl Awaited {
                 Err(_) => Some("an answer of its first node".to_owned()),
             });
         }
-        for neuron in record.neurons.iter().filter(|one| trouble::of(one).is_some()) {
-            if awaited.suspects.iter().all(|(one, _)| one.name != neuron.name) {
+
+        // A program that has printed a traceback is always a suspect, and the likeliest one.
+        for neuron in record.neurons.iter().filter(|neuron| trouble::of(neuron).is_some()) {
+            if awaited.suspects.iter().all(|(suspect, _)| suspect.name != neuron.name) {
                 awaited.suspects.push((neuron.clone(), "its process runs".to_owned()));
             }
         }
@@ -62,15 +69,19 @@ impl Awaited {
         awaited
     }
 
+    /// Finds the running neurons that have yet to publish an axon or to set weights.
     async fn ask_chain(&mut self, record: &NetworkRecord) -> Result<(), ApiError> {
         let runs = |process| NodeState::of(process) == NodeState::Running;
         let Some(node) = record.nodes.iter().find(|node| runs(node.process)) else { return Ok(()) };
         let client = node.connect().await?;
-        let mut others = Vec::new();
-        let mut all =
-            Vec::from_iter(record.neurons.iter().filter(|one| one.is_awaited() && runs(one.process)));
+
+        let mut unlikely_suspects = Vec::new();
+        let mut all = Vec::from_iter(
+            record.neurons.iter().filter(|neuron| neuron.is_awaited() && runs(neuron.process)),
+        );
         // Axons come first, because validators need them.
-        all.sort_by_key(|one| (one.netuid, one.role == VALIDATOR));
+        all.sort_by_key(|neuron| (neuron.netuid, neuron.role == VALIDATOR));
+
         let mut look = Look::new(&client);
         for neuron in all {
             let facts = look.at(neuron, None).await?;
@@ -83,21 +94,25 @@ impl Awaited {
                     Some(chain) => format!("its last weights are of block {}", chain.last_update),
                     None => "it has set no weights".to_owned(),
                 };
+
                 match forbidden::why(&client, neuron).await? {
                     Some(why) => {
-                        others.push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))));
+                        unlikely_suspects
+                            .push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))));
                     }
                     None if facts.lack().is_some() => self.add("weights", neuron, last),
-                    None => others.push((neuron.clone(), last)),
+                    None => unlikely_suspects.push((neuron.clone(), last)),
                 }
             }
         }
-        self.suspects.extend(others);
+
+        self.suspects.extend(unlikely_suspects);
         Ok(())
     }
 
     fn add(&mut self, what: &str, neuron: &NeuronRecord, known: String) {
-        let trouble = trouble::of(neuron).map(|one| format!(" ({})", one.sentence())).unwrap_or_default();
+        let trouble =
+            trouble::of(neuron).map(|trouble| format!(" ({})", trouble.sentence())).unwrap_or_default();
         self.missing.push(format!("the {what} of {}{trouble}", neuron.name));
         self.suspects.push((neuron.clone(), known));
     }
@@ -119,13 +134,18 @@ impl Awaited {
     /// For each program that may be the cause: its refused transactions, and its traceback or its last lines. The
     /// remedy is set if one is known that is better than to correct the program.
     pub(crate) fn diagnosis(&self) -> (String, Option<String>) {
-        let all = Vec::from_iter(
-            self.suspects.iter().take(DIAGNOSED).map(|(neuron, known)| of_program(neuron, known)),
-        );
-        let text = Vec::from_iter(all.iter().map(|one| one.error.sentence.as_str())).join("\n");
-        let is_special =
-            |index: &usize| !all[*index].blames_program && self.suspects[*index].0.program.is_some();
-        (text, (0..all.len()).find(is_special).map(|index| all[index].error.remedy.clone()))
+        let mut sentences = Vec::new();
+        let mut remedy = None;
+
+        for (neuron, known) in self.suspects.iter().take(DIAGNOSED) {
+            let diagnosis = of_program(neuron, known);
+            if remedy.is_none() && !diagnosis.blames_program && neuron.program.is_some() {
+                remedy = Some(diagnosis.error.remedy);
+            }
+            sentences.push(diagnosis.error.sentence);
+        }
+
+        (sentences.join("\n"), remedy)
     }
 }
 

@@ -28,10 +28,12 @@ pub(crate) const RATE_LIMIT: &str = "weights_set_rate_limit";
 pub(crate) async fn why(client: &Client, validator: &NeuronRecord) -> Result<Option<ApiError>, ApiError> {
     let netuid = validator.netuid;
     let metagraph = metagraph(client, netuid).await?.unwrap_or_default();
-    let own = metagraph.neurons.iter().find(|one| one.hotkey == validator.hotkey);
+    let own = metagraph.neurons.iter().find(|neuron| neuron.hotkey == validator.hotkey);
     let Some((subnet, own)) = metagraph.subnet.as_ref().zip(own) else {
         return Ok(Some(CallError::HotKeyNotRegisteredInSubNet.into()));
     };
+
+    // Dry-run the calls with which the validator would send its weights. Their content is a placeholder.
     let commits = parameter(client, netuid, "commit_reveal_enabled").await? == 1;
     let calls = if commits {
         let round = subnet.height.saturating_add(subnet.tempo.into());
@@ -50,12 +52,17 @@ pub(crate) async fn why(client: &Client, validator: &NeuronRecord) -> Result<Opt
             return Ok(Some(refusal));
         }
     }
+
+    // The chain accepts a commit without a permit, but would refuse its weights at the reveal.
     if commits && !own.validator_permit && subnet.owner_hotkey != own.hotkey {
         return Ok(Some(CallError::NeuronNoValidatorPermit.into()));
     }
     if is_outdated(client, validator, own).await? {
         return Ok(Some(CallError::IncorrectWeightVersionKey.into()));
     }
+
+    // The official SDK sends only when more blocks than the rate limit have passed, so it waits longer than the
+    // chain requires.
     let allowed_after = own.last_update.saturating_add(parameter(client, netuid, RATE_LIMIT).await?);
     let is_early = (1..allowed_after).contains(&own.last_update) && subnet.height <= allowed_after;
     Ok(is_early.then(|| CallError::SettingWeightsTooFast.into()))
@@ -69,10 +76,10 @@ pub(crate) fn may_pass(refusal: &ApiError) -> bool {
 fn is_rate_limit(refusal: &ApiError) -> bool {
     [CallError::SettingWeightsTooFast, CallError::CommittingWeightsTooFast]
         .iter()
-        .any(|one| one.name() == refusal.name)
+        .any(|error| error.name() == refusal.name)
 }
 
-/// Rule 1.
+/// Dry-runs a call in the validator's name, and returns the error with which the chain would refuse it.
 async fn refusal(
     client: &Client,
     validator: &NeuronRecord,
@@ -80,6 +87,7 @@ async fn refusal(
 ) -> Result<Option<ApiError>, ApiError> {
     let key = parse_secret(&spelled(&validator.uri, validator.sdk == Some(true)));
     let key = key.map_err(|error| ApiError::invalid(error, "Start a new network."))?;
+
     match client.dry_run(&client.signer(key).sign(call).await?).await {
         Ok(forecast) => Ok(forecast.error.map(ApiError::from)),
         Err(error) if matches!(error.code, Code::Unknown | Code::Internal) => Err(error),
@@ -102,10 +110,12 @@ pub(crate) fn not_awaited(validator: &NeuronRecord, refusal: &ApiError) -> Strin
 /// What a user should know about the custom validators of a network that has just started.
 pub(crate) async fn warnings(client: &Client, record: &NetworkRecord) -> Result<Vec<String>, ApiError> {
     let mut all = Vec::new();
-    for one in
-        record.neurons.iter().filter(|one| one.role == VALIDATOR && one.program.is_some() && !one.is_idle())
+    for neuron in record
+        .neurons
+        .iter()
+        .filter(|neuron| neuron.role == VALIDATOR && neuron.program.is_some() && !neuron.is_idle())
     {
-        let netuid = one.netuid;
+        let netuid = neuron.netuid;
         let tempo = client.subnet(netuid).await?.tempo;
         let limit = parameter(client, netuid, RATE_LIMIT).await?;
         let too_short = format!(
@@ -115,8 +125,9 @@ pub(crate) async fn warnings(client: &Client, record: &NetworkRecord) -> Result<
         if u64::from(tempo) < limit && !all.contains(&too_short) {
             all.push(too_short);
         }
-        let refusal = why(client, one).await?.filter(|refusal| !is_rate_limit(refusal));
-        all.extend(refusal.map(|refusal| not_awaited(one, &refusal)));
+
+        let refusal = why(client, neuron).await?.filter(|refusal| !is_rate_limit(refusal));
+        all.extend(refusal.map(|refusal| not_awaited(neuron, &refusal)));
     }
     Ok(all)
 }

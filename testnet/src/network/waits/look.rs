@@ -66,7 +66,7 @@ impl OnChain {
     }
 }
 
-/// One look at the chain. It reads each metagraph once.
+/// Collects facts from the chain for one round of a wait. It caches each metagraph, so make a new one for each round.
 pub(crate) struct Look<'c> {
     client: &'c Client,
     metagraphs: BTreeMap<u16, Metagraph>,
@@ -82,23 +82,30 @@ impl<'c> Look<'c> {
     pub(crate) async fn at(&mut self, neuron: &NeuronRecord, nonce: Option<u64>) -> Result<Facts, ApiError> {
         let mut facts = Facts::of(neuron);
         let client = self.client;
-        if neuron.is_idle() || facts.is_validator && !facts.is_custom {
+
+        // Nothing waits for these on the chain.
+        if neuron.is_idle() || (facts.is_validator && !facts.is_custom) {
             return Ok(facts);
         }
+
         if let Entry::Vacant(entry) = self.metagraphs.entry(neuron.netuid) {
             entry.insert(metagraph(client, neuron.netuid).await?.unwrap_or_default());
         }
         let Metagraph { subnet, neurons } = &self.metagraphs[&neuron.netuid];
-        let own = neurons.iter().find(|one| one.hotkey == neuron.hotkey);
+        let own = neurons.iter().find(|entry| entry.hotkey == neuron.hotkey);
         let Some((subnet, own)) = subnet.as_ref().zip(own) else { return Ok(facts) };
+
         let mut chain = OnChain::of(subnet, own);
         let is_finished = facts.life == Life::Finished;
-        if facts.is_custom && (is_finished || !facts.is_validator && !chain.has_axon) {
-            let coldkey = is_finished.then(|| neuron.coldkey()).flatten();
+
+        // A custom miner may work without an axon, and a finished program will send nothing more. Check their calls.
+        if facts.is_custom && (is_finished || (!facts.is_validator && !chain.has_axon)) {
+            let coldkey = if is_finished { neuron.coldkey() } else { None };
             let accounts = Vec::from_iter([neuron.account()?].into_iter().chain(coldkey));
             for account in &accounts {
                 chain.has_sent |= client.account(account).await?.nonce > 0;
             }
+
             if chain.has_sent && !facts.is_validator {
                 let calls =
                     Wanted { accounts, since: 0, until: None, last: LAST_CALLS }.at_node(client).await?;
@@ -106,9 +113,12 @@ impl<'c> Look<'c> {
                     calls.calls.iter().any(|call| call.is_in_block() && call.error.is_none());
             }
         }
+
+        // A restarted neuron is back once it has sent a transaction, or its axon accepts connections.
         if let Some(nonce) = nonce {
             facts.is_back = Some(neuron.next_nonce(client).await? > nonce || open_axon(own).await.is_some());
         }
+
         Ok(Facts { chain: Some(chain), ..facts })
     }
 
@@ -121,7 +131,9 @@ impl<'c> Look<'c> {
 
 /// What keeps a neuron from sending.
 pub(crate) enum Hindrance {
+    /// A fault has been injected into its link to the nodes.
     Fault,
+    /// The chain would refuse its weights with this error.
     Refusal(ApiError),
 }
 
@@ -151,7 +163,7 @@ impl Hindrance {
 
 /// Whether a transaction of the neuron is in the node's mempool. A custom program may sign with its coldkey too.
 pub(crate) async fn has_submitted(client: &Client, neuron: &NeuronRecord) -> Result<bool, ApiError> {
-    let coldkey = neuron.program.as_ref().and_then(|_| neuron.coldkey());
+    let coldkey = if neuron.program.is_some() { neuron.coldkey() } else { None };
     for account in coldkey.into_iter().chain([neuron.account()?]) {
         if has_pending(client, &account).await? {
             return Ok(true);

@@ -26,7 +26,7 @@ pub(crate) async fn published_port(
     hotkey: &str,
 ) -> Result<Option<u16>, ApiError> {
     let mut neurons = metagraph(client, netuid).await?.into_iter().flat_map(|metagraph| metagraph.neurons);
-    let axon = neurons.find(|one| one.hotkey == hotkey).and_then(|one| one.axon);
+    let axon = neurons.find(|entry| entry.hotkey == hotkey).and_then(|entry| entry.axon);
     Ok(axon.filter(|axon| axon.ip == "127.0.0.1").and_then(|axon| axon.port.try_into().ok()))
 }
 
@@ -37,10 +37,11 @@ pub async fn open_axon(neuron: &Neuron) -> Option<SocketAddr> {
     timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await.ok()?.ok().map(|_| address)
 }
 
-/// The value of a subnet's parameter that is a number or a flag.
+/// The value of a subnet's parameter that is a number or a flag. A flag is returned as 0 or 1.
 pub(crate) async fn parameter(client: &Client, netuid: u16, name: &str) -> Result<u64, ApiError> {
     let all = client.parameters(Some(netuid)).await?.parameters;
-    let value = all.into_iter().find(|one| one.name == name).unwrap_or_default().value;
+    let value = all.into_iter().find(|entry| entry.name == name).unwrap_or_default().value;
+
     value.parse().or_else(|_| value.parse::<bool>().map(u64::from)).map_err(|_| {
         ApiError::not_found(
             format!("the node has no value for `{name}`"),

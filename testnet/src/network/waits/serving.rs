@@ -28,19 +28,24 @@ pub(crate) async fn start(
     record: &NetworkRecord,
     held_back: Vec<HeldBack>,
 ) -> Result<(), Diagnosis> {
-    let all = record.neurons.iter().filter(|one| !has_offline_times(one)).map(|one| Pending::new(one, None));
+    let all = record
+        .neurons
+        .iter()
+        .filter(|neuron| !has_offline_times(neuron))
+        .map(|neuron| Pending::new(neuron, None));
     let works = async {
-        let works = in_order(&node.client, record, all.collect(), held_back).await;
-        works.map_err(|failure| {
-            if node.record.is_running() {
-                failure
-            } else {
-                node.record.failure("the node stopped before the neurons were ready").into()
+        if let Err(failure) = in_order(&node.client, record, all.collect(), held_back).await {
+            // If the node has stopped, that is the real cause.
+            if !node.record.is_running() {
+                return Err(node.record.failure("the node stopped before the neurons were ready").into());
             }
-        })?;
+            return Err(failure);
+        }
+
         wallet::settle(&record.neurons).await;
         Ok(())
     };
+
     wallet::unless_opened(record, works).await
 }
 
@@ -70,13 +75,16 @@ pub(crate) async fn again(
 ) -> Result<(), Diagnosis> {
     let is_held = client.control().await.is_ok_and(|control| control.production() != Production::Interval);
     let started = started.iter().map(|&(index, nonce)| (&record.neurons[index], nonce));
-    let can_show_work = |one: &NeuronRecord| {
-        one.is_awaited()
-            && !has_offline_times(one)
-            && !(one.role == VALIDATOR && (is_held || one.program.is_none()))
+
+    let can_show_work = |neuron: &NeuronRecord| {
+        neuron.is_awaited()
+            && !has_offline_times(neuron)
+            && !(neuron.role == VALIDATOR && (is_held || neuron.program.is_none()))
     };
-    let pending =
-        started.filter(|(one, _)| can_show_work(one)).map(|(one, nonce)| Pending::new(one, Some(nonce)));
+
+    let pending = started
+        .filter(|(neuron, _)| can_show_work(neuron))
+        .map(|(neuron, nonce)| Pending::new(neuron, Some(nonce)));
     in_order(client, record, pending.collect(), held_back).await
 }
 
@@ -89,22 +97,30 @@ async fn in_order(
 ) -> Result<(), Diagnosis> {
     let limit = waits::time_limit(record, Goal::Miners)?;
     let record = &mut record.clone();
+
     if !held_back.is_empty() {
+        // Dropping a `HeldBack` starts the validator. Do that as soon as its subnet has no late miner.
         let release = |late: &[Pending], _: Option<&str>| {
-            held_back.retain(|held| late.iter().any(|one| one.netuid == held.netuid));
+            held_back.retain(|held| late.iter().any(|miner| miner.netuid == held.netuid));
         };
-        // A miner may itself wait for a validator, so to be late is no failure yet.
-        timeout(limit, waits::until(client, record, Goal::Miners, pending.clone(), release))
-            .await
-            .ok()
-            .transpose()?;
+
+        // A miner may itself wait for a validator, so a timeout is no failure yet.
+        let miners_work = waits::until(client, record, Goal::Miners, pending.clone(), release);
+        if let Ok(Err(failure)) = timeout(limit, miners_work).await {
+            return Err(failure);
+        }
     }
+
     drop(held_back);
     waits::until(client, record, Goal::Start, pending, |_, _| {}).await.map(drop)
 }
 
 /// Whether a miner's policy takes it offline for some blocks. Such a miner might never publish an axon.
 fn has_offline_times(neuron: &NeuronRecord) -> bool {
-    let policy = neuron.policy.as_deref().filter(|_| neuron.role != VALIDATOR);
-    policy.and_then(|text| text.parse::<MinerPolicy>().ok()).is_some_and(|policy| policy.offline.is_some())
+    if neuron.role == VALIDATOR {
+        return false;
+    }
+
+    let policy = neuron.policy.as_deref().and_then(|text| text.parse::<MinerPolicy>().ok());
+    policy.is_some_and(|policy| policy.offline.is_some())
 }

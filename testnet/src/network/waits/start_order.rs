@@ -37,7 +37,9 @@ pub(crate) fn hold_back<'n>(
         lock.lock()?;
         Ok(HeldBack { netuid: validator.netuid, lock })
     };
-    let custom = neurons.filter(|one| one.role == VALIDATOR && one.program.is_some() && !one.is_idle());
+
+    let custom =
+        neurons.filter(|neuron| neuron.role == VALIDATOR && neuron.program.is_some() && !neuron.is_idle());
     let held: io::Result<_> = custom.map(hold).collect();
     held.map_err(|error| system_failure("a validator's folder cannot be locked", &error))
 }

@@ -1,4 +1,4 @@
-//! The model of a neuron's program: from what it is seen to do, to its state. Nothing here asks or waits.
+//! Derives the [`State`] of a neuron from the [`Facts`] about it. Nothing here asks a node or waits.
 //!
 //! Rules:
 //! 1. A miner *starts* until it has an axon, or a call of it has succeeded. A custom validator starts until it has set
@@ -32,8 +32,10 @@ pub(crate) struct Facts {
     pub(crate) is_custom: bool,
     /// Whether it is expected to send a transaction.
     pub(crate) is_awaited: bool,
+    /// Whether `TAONET_MAY_CRASH` names it.
     pub(crate) may_crash: bool,
     pub(crate) life: Life,
+    /// What is known if it has printed a traceback, and has shown no work since.
     pub(crate) trouble: Option<Kind>,
     /// `None` if the chain was not asked, or the neuron has no UID.
     pub(crate) chain: Option<OnChain>,
@@ -54,6 +56,7 @@ pub(crate) struct OnChain {
     pub(crate) last_epoch: u64,
     pub(crate) next_epoch: Option<u64>,
     pub(crate) registered_at: u64,
+    /// The block of its last weights, or else of its registration.
     pub(crate) last_update: u64,
     pub(crate) has_permit: bool,
     pub(crate) has_axon: bool,
@@ -66,18 +69,22 @@ pub(crate) struct OnChain {
 /// What a neuron has yet to send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lack {
-    /// Rule 1.
+    /// Its first work since its start: an axon or a successful call for a miner, and weights for a validator.
     FirstWork,
-    /// Rule 2.
+    /// The weights for the next epoch.
     Weights,
 }
 
+/// How a wait sees a neuron.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum State {
+    /// It has yet to do its first work.
     Starting,
+    /// It lacks nothing.
     Working,
+    /// It has set weights before, but not for the next epoch.
     OwingWeights,
-    /// It needs a block, and no more time.
+    /// Its transaction is in the mempool, so it needs a block, and no more time.
     Sending,
     /// It cannot send what it lacks.
     Hindered,
@@ -85,9 +92,11 @@ pub(crate) enum State {
     Silent,
     /// Its process runs, but its loop has ended.
     Dead,
+    /// Its program has exited with code 0, or it has none.
     Finished,
-    /// Nothing waits for it, and nothing fails because of it.
+    /// It is paused, or has crashed and may. Nothing waits for it, and nothing fails because of it.
     Excused,
+    /// Its process has ended without finishing.
     Ended,
 }
 
@@ -102,19 +111,28 @@ impl OnChain {
 }
 
 impl Facts {
+    /// What the neuron has yet to send. Built-in validators and neurons that nothing waits for never lack anything.
     pub(crate) fn lack(&self) -> Option<Lack> {
-        let chain = self.chain.filter(|_| self.is_awaited && (self.is_custom || !self.is_validator))?;
+        if !self.is_awaited || (self.is_validator && !self.is_custom) {
+            return None;
+        }
+        let chain = self.chain?;
+
+        // After a restart, what the chain has from the earlier run does not count.
         let has_worked =
             if self.is_validator { chain.has_set_weights() } else { chain.has_axon || chain.has_succeeded };
         if !self.is_back.unwrap_or(has_worked) {
             return Some(Lack::FirstWork);
         }
+
         (self.is_validator && !chain.has_weights_for_next_epoch()).then_some(Lack::Weights)
     }
 
     pub(crate) fn state(&self) -> State {
         let has_crashed = matches!(self.life, Life::Finished | Life::Ended)
             || matches!(self.trouble, Some(Kind::Ended | Kind::Silent));
+
+        // The first arm that matches wins.
         match (self.life, self.trouble, self.lack()) {
             (Life::Paused, ..) => State::Excused,
             _ if self.may_crash && has_crashed => State::Excused,
@@ -133,12 +151,15 @@ impl Facts {
     /// Whether the next block must wait for what a custom program lacks. A scenario may cut links, so it waits only for
     /// a validator's first weights.
     pub(crate) fn holds_block(&self, in_scenario: bool) -> bool {
-        let Some((chain, lack)) = self.chain.zip(self.lack()).filter(|_| self.is_custom) else {
+        if !self.is_custom {
             return false;
-        };
+        }
+        let Some((chain, lack)) = self.chain.zip(self.lack()) else { return false };
+
         if !self.is_validator {
             return !chain.has_sent && chain.height >= chain.registered_at + BLOCKS_TO_SERVE;
         }
+
         // An epoch runs before the transactions of its block, so the weights must be in the block before.
         let is_last_chance = chain.next_epoch == Some(chain.height + 2) && chain.has_permit;
         let has_done_its_part = self.life == Life::Finished && chain.has_sent;

@@ -49,15 +49,23 @@ pub(crate) async fn is_outdated(
     if needed == 0 {
         return Ok(false);
     }
+
     let start = files::read_own(&validator.log.with_file_name(FILE)).ok();
     let start: Start = start.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
+
+    // If it has set no weights in this run, only the refusals of this run tell its version.
     if own.last_update <= start.height.max(own.registered_at) {
         let refused = refused(validator, start.height).await?;
-        let newest =
-            refused.iter().max_by_key(|call| call.last_block).filter(|_| times(&refused) > start.refusals);
+        if times(&refused) <= start.refusals {
+            return Ok(false);
+        }
+
+        let newest = refused.iter().max_by_key(|call| call.last_block);
         return Ok(newest.is_some_and(|call| version(call).unwrap_or(0) < needed));
     }
-    let last = async {
+
+    // Otherwise take the version of its last weights. A commit hides that, so assume the key that was required then.
+    let last_version = async {
         let accounts = vec![validator.account()?];
         let block = own.last_update;
         let sent =
@@ -68,13 +76,15 @@ pub(crate) async fn is_outdated(
             None => parameter(&client.at(block), validator.netuid, PARAMETER).await,
         }
     };
-    match last.await {
+
+    match last_version.await {
         // The node has dropped that block.
         Err(error) if error.code == Code::NotFound => Ok(false),
         version => Ok(version? < needed),
     }
 }
 
+/// The version key in a call's arguments. A batched call has a list of them, of which the first counts.
 fn version(call: &Row) -> Option<u64> {
     let key = &call.arguments["version_key"];
     key.as_u64().or_else(|| key[0].as_u64()).or_else(|| call.arguments["version_keys"][0].as_u64())
@@ -90,7 +100,7 @@ async fn refused(validator: &NeuronRecord, height: u64) -> Result<Vec<Row>, ApiE
     Ok(calls)
 }
 
-/// A node counts the repetitions of a refused call.
+/// The total number of refusals. A node lists a repeated refusal once, with a count.
 fn times(calls: &[Row]) -> u64 {
     calls.iter().map(|call| u64::from(call.count.max(1))).sum()
 }

@@ -22,16 +22,22 @@ pub(crate) async fn before_block(
     mut waiting: impl FnMut(&str),
 ) -> Result<Vec<String>, ApiError> {
     let network = record.clone();
-    let all = record.neurons.iter().map(|one| Pending::new(one, None)).collect();
+    let all = record.neurons.iter().map(|neuron| Pending::new(neuron, None)).collect();
     let ready = async {
-        let show = |_: &[Pending], text: Option<&str>| text.into_iter().for_each(&mut waiting);
+        let show = |_: &[Pending], text: Option<&str>| {
+            if let Some(text) = text {
+                waiting(text);
+            }
+        };
         waits::until(client, record, Goal::Block { slot }, all, show).await.map_err(|failure| failure.error)
     };
+
     // A scenario starts again if a program has opened a wallet with the wrong keys.
     let ready = if slot.is_none() { wallet::unless_opened(&network, ready).await } else { ready.await };
     let mut warnings = ready.map_err(|error| with_kept_logs(&network, error))?;
+
     let mut look = Look::new(client);
-    for validator in network.neurons.iter().filter(|one| one.role == VALIDATOR && one.is_awaited()) {
+    for validator in network.neurons.iter().filter(|neuron| neuron.role == VALIDATOR && neuron.is_awaited()) {
         warnings.extend(failed_weights(client, &mut look, validator).await.map_err(request_failure)?);
     }
     Ok(warnings)
@@ -47,10 +53,14 @@ async fn failed_weights(
     let Some(chain) = chain.filter(|chain| chain.next_epoch == Some(chain.height + 1)) else {
         return Ok(None);
     };
+
     let accounts = vec![validator.account()?];
     let since = chain.last_epoch;
     let mut calls = Wanted { accounts, since, until: None, last: MAX_CALLS }.at_node(client).await?.calls;
     calls.retain(|call| call.is_about_weights() && call.is_in_block());
-    let failed = calls.last().filter(|_| calls.iter().all(|call| call.result == CallOutcome::Failed));
-    Ok(failed.map(|call| format!("the epoch runs without new weights of {}; {call}", validator.name)))
+
+    if calls.iter().any(|call| call.result != CallOutcome::Failed) {
+        return Ok(None);
+    }
+    Ok(calls.last().map(|call| format!("the epoch runs without new weights of {}; {call}", validator.name)))
 }

@@ -1,5 +1,7 @@
-//! What 64 hex digits mean where an account is wanted. They can be the account's public key, or its secret seed.
-//! Anybody can spend from the account whose *seed* is somebody's public key, so taonet never guesses.
+//! Decides what 64 hex digits mean where an account is expected: the account's public key, or its secret seed.
+//!
+//! A mistake is dangerous, because anybody can spend from an account whose *seed* is somebody's public key. So taonet
+//! never guesses in a command that changes something.
 //!
 //! Rules:
 //! 1. `public:DIGITS` and `seed:DIGITS` say which it is.
@@ -20,18 +22,19 @@ use taonet_chain::{AccountId, Code, Keypair};
 use taonet_node::{ApiError, client::BlockingClient, config::hex_bytes, files};
 
 impl Names {
-    /// Says that this command changes nothing (rule 3).
+    /// Records that this command changes nothing, so that ambiguous digits can safely be read as a seed.
     pub(crate) fn only_reads(&self) {
         self.0.only_reads.store(true, Ordering::Relaxed);
     }
 
+    /// Fails if digits that are about to be used as a seed are the public key of a known account.
     fn check_secret(&self, digits: [u8; 32]) -> Result<(), ApiError> {
         let Some(name) = self.of_account(&AccountId(digits)) else { return Ok(()) };
         let sentence = format!("these 64 hex digits are the public key of {name}, not a secret seed");
         Err(ApiError::invalid(sentence, "Use its name instead."))
     }
 
-    /// Checks digits that are used as a secret key.
+    /// Checks digits that are used as a secret key, and remembers their account as the signer.
     pub(super) fn check_seed(&self, seed: [u8; 32]) -> Result<(), ApiError> {
         self.check_secret(seed)?;
         *self.0.signer.lock().unwrap_or_else(PoisonError::into_inner) =
@@ -41,10 +44,9 @@ impl Names {
 
     /// Refuses a key file whose digits are a known public key, because they would be taken as a seed.
     pub(super) fn check_file(&self, file: &Path) -> Result<(), ApiError> {
-        files::read(file)
-            .ok()
-            .and_then(|text| hex_bytes(text.trim()))
-            .map_or(Ok(()), |digits| self.check_secret(digits))
+        let Ok(text) = files::read(file) else { return Ok(()) };
+        let Some(digits) = hex_bytes(text.trim()) else { return Ok(()) };
+        self.check_secret(digits)
     }
 
     /// The account that `text` names; `None` if the text has none of these forms.
@@ -53,6 +55,8 @@ impl Names {
         let public = AccountId(hex_bytes(digits)?);
         let of_seed = Keypair::from_seed(public.0).account();
         let is_signer = *self.0.signer.lock().unwrap_or_else(PoisonError::into_inner) == Some(of_seed);
+
+        // Without a prefix, the first piece of evidence decides.
         let (what, account) = match kind {
             "public" => return Some(Ok(public)),
             "seed" => return Some(Ok(of_seed)),
@@ -68,6 +72,7 @@ impl Names {
             }
             _ => return None,
         };
+
         let name = self.with_address(&account.to_string());
         remark(&format!(
             "the 64 hex digits are read as the {what} of {name}; `public:0x…` or `seed:0x…` says which"
@@ -82,13 +87,13 @@ impl Names {
             let client = BlockingClient::connect(&lookup::address(global)?, &global.access)?;
             client.ask(|client| client.account(&account))
         };
-        // As in `subnet`: the caller may be an async task, in which a `BlockingClient` cannot run.
-        thread::scope(|scope| scope.spawn(fetch).join()).ok().and_then(Result::ok).is_some_and(|one| {
-            one.balance > 0
-                || one.nonce > 0
-                || !one.owner.is_empty()
-                || !one.stakes.is_empty()
-                || !one.hotkeys.is_empty()
-        })
+
+        // The caller may be an async task, in which a `BlockingClient` cannot run, so use a new thread.
+        let Ok(Ok(details)) = thread::scope(|scope| scope.spawn(fetch).join()) else { return false };
+        details.balance > 0
+            || details.nonce > 0
+            || !details.owner.is_empty()
+            || !details.stakes.is_empty()
+            || !details.hotkeys.is_empty()
     }
 }

@@ -7,7 +7,7 @@ use crate::{
     },
     network::{
         plan::{self, Preset},
-        record::NetworkRecord,
+        record::{NetworkRecord, NeuronRecord},
         stored::{
             accounts::{Named, lines},
             names,
@@ -37,7 +37,7 @@ impl From<Named<'_>> for Name {
     }
 }
 
-/// The names that a command has read or learned. A name can stand several times, and only its first place counts.
+/// The names that a command has read or learned. If a name occurs several times, only its first entry counts.
 #[derive(Default)]
 pub(super) struct Known {
     all: Vec<Name>,
@@ -48,16 +48,18 @@ pub(super) struct Known {
 
 impl Known {
     pub(super) fn find(&self, is_wanted: impl Fn(&Name) -> bool) -> Option<Name> {
-        let counts = |one: &Name| self.all.iter().find(|first| first.name == one.name) == Some(one);
-        self.all.iter().find(|one| is_wanted(one) && counts(one)).cloned()
+        let is_first_with_name =
+            |entry: &Name| self.all.iter().find(|first| first.name == entry.name) == Some(entry);
+        self.all.iter().find(|entry| is_wanted(entry) && is_first_with_name(entry)).cloned()
     }
 
     /// Another name that `wrong` may be a misspelling of. A known URI needs no slashes.
     pub(super) fn nearest(&self, wrong: &str) -> Option<String> {
-        let names = self.all.iter().map(|one| one.name.trim_start_matches('/'));
+        let names = self.all.iter().map(|entry| entry.name.trim_start_matches('/'));
         nearest(wrong, names.filter(|name| *name != wrong)).map(str::to_owned)
     }
 
+    /// Appends the names in some lines of the [`Named`] format, and returns the new entries.
     pub(super) fn add(&mut self, lines: &str) -> &[Name] {
         let old = self.all.len();
         self.all.extend(lines.lines().filter_map(Named::parse).map(Name::from));
@@ -67,15 +69,18 @@ impl Known {
     /// Adds the names that are new since the last call.
     pub(super) fn read(&mut self, global: &Global, words: &[String]) {
         let Lines { first, network, last, is_localnet } = Lines::read(global, words);
-        if self.read_at.replace(Instant::now()).is_some() {
-            let old: HashSet<&str> = self.all.iter().map(|one| one.name.as_str()).collect();
-            let is_new = |line: &&str| Named::parse(line).is_some_and(|one| !old.contains(one.name));
+        let has_read_before = self.read_at.replace(Instant::now()).is_some();
+
+        if has_read_before {
+            let old: HashSet<&str> = self.all.iter().map(|entry| entry.name.as_str()).collect();
+            let is_new = |line: &&str| Named::parse(line).is_some_and(|entry| !old.contains(entry.name));
             let new: String = [first, network, last].concat().split_inclusive('\n').filter(is_new).collect();
             self.add(&new);
             return;
         }
+
         self.add(&first);
-        self.in_use = self.add(&network).iter().filter_map(|one| one.uri.clone()).collect();
+        self.in_use = self.add(&network).iter().filter_map(|entry| entry.uri.clone()).collect();
         self.add(&last);
         if is_localnet {
             self.in_use.extend(DEV_ACCOUNTS.map(|uri| format!("{}{uri}", config::OF_SDK)));
@@ -83,10 +88,11 @@ impl Known {
     }
 }
 
-/// The lines of all names, in the order in which they count.
+/// All names in the line format of [`Named`]. If two have the same name, the one in the earlier field wins.
 struct Lines {
     /// The user's keys, and the hotkeys of the neurons.
     first: String,
+    /// The names that the network stores.
     network: String,
     /// The neurons of development networks, typed URIs, and accounts without a key.
     last: String,
@@ -95,16 +101,9 @@ struct Lines {
 
 impl Lines {
     fn read(global: &Global, words: &[String]) -> Lines {
-        let of_file = || {
-            let options = lookup::from_environment(global.quiet)?;
-            let neurons = options.neurons().ok()?;
-            let uris = names::with_neurons(plan::names_in_genesis(&options), &neurons);
-            Some((lines(&uris, ""), options.is_localnet(), neurons))
-        };
-        let of_record =
-            |one: NetworkRecord| (one.named_accounts(), one.preset == Preset::Localnet.name(), one.neurons);
-        let (network, is_localnet, neurons) =
-            record(global).map(of_record).or_else(of_file).unwrap_or_default();
+        let NetworkNames { lines: network, is_localnet, neurons } =
+            NetworkNames::read(global).unwrap_or_default();
+
         let line = |address: &str, name, uri: &str| Some(Named::line(address.parse().ok()?, name, uri));
         let (own, _) = keys::list().unwrap_or_default();
         let mut first: String = own.iter().filter_map(|key| line(&key.account, &key.name, "")).collect();
@@ -112,19 +111,47 @@ impl Lines {
             let hotkey = |name| line(&neuron.hotkey, name, &names::hotkey_uri(neuron));
             first.extend(names::of_neuron(neuron, &neurons).into_iter().filter_map(hotkey));
         }
-        let dev = DEV_VALIDATORS.iter().map(|one| one.0).chain(DEV_MINERS.iter().map(|one| one.0));
+
+        let dev = DEV_VALIDATORS.iter().map(|(uri, ..)| *uri).chain(DEV_MINERS.iter().map(|(uri, _)| *uri));
         let dev = dev.map(|uri| (uri.trim_start_matches('/').to_owned(), uri.to_owned()));
         let mut last = lines(&Vec::from_iter(dev.chain(typed_uris(words))), "");
         last.extend([Named::line(HOLDERS, "holders", ""), Named::line(DEPOSITS, "deposits", "")]);
+
         Lines { first, network, last, is_localnet }
+    }
+}
+
+/// What the selected network contributes to the names.
+#[derive(Default)]
+struct NetworkNames {
+    lines: String,
+    is_localnet: bool,
+    neurons: Vec<NeuronRecord>,
+}
+
+impl NetworkNames {
+    /// Reads the network's record, or else the network file that `TAONET_SETUP` names.
+    fn read(global: &Global) -> Option<NetworkNames> {
+        if let Some(record) = record(global) {
+            return Some(NetworkNames {
+                lines: record.named_accounts(),
+                is_localnet: record.preset == Preset::Localnet.name(),
+                neurons: record.neurons,
+            });
+        }
+
+        let options = lookup::from_environment(global.quiet)?;
+        let neurons = options.neurons().ok()?;
+        let uris = names::with_neurons(plan::names_in_genesis(&options), &neurons);
+        Some(NetworkNames { lines: lines(&uris, ""), is_localnet: options.is_localnet(), neurons })
     }
 }
 
 /// Whether this is a miner of the subnet `tour`, whose name every network knows, on a network of other neurons.
 pub(super) fn is_only_of_tour(global: &Global, name: &str) -> bool {
-    let is_of_tour = |name: &str| DEV_MINERS.iter().any(|one| one.0.trim_start_matches('/') == name);
+    let is_of_tour = |name: &str| DEV_MINERS.iter().any(|entry| entry.0.trim_start_matches('/') == name);
     let has_others = |record: NetworkRecord| {
-        !record.neurons.is_empty() && !record.neurons.iter().any(|one| is_of_tour(&one.name))
+        !record.neurons.is_empty() && !record.neurons.iter().any(|entry| is_of_tour(&entry.name))
     };
     is_of_tour(name) && record(global).is_some_and(has_others)
 }
@@ -133,10 +160,15 @@ pub(super) fn is_only_of_tour(global: &Global, name: &str) -> bool {
 pub(crate) fn table(global: &Global, words: &[String]) -> explain::Names {
     let Lines { first, network, last, .. } = Lines::read(global, words);
     let text = [first, network, last].concat();
+
+    // Only the first entry of each name counts.
     let mut taken = HashSet::new();
+    let all = Vec::from_iter(text.lines().filter_map(Named::parse).filter(|entry| taken.insert(entry.name)));
+
     let mut table = explain::Names::default();
-    let all = Vec::from_iter(text.lines().filter_map(Named::parse).filter(|one| taken.insert(one.name)));
-    all.iter().rev().for_each(|one| table.add(one.account(), one.name));
+    for entry in all.iter().rev() {
+        table.add(entry.account(), entry.name);
+    }
     table
 }
 

@@ -12,15 +12,23 @@ use taonet_chain::keys::DEV_ACCOUNTS;
 use taonet_node::config::OF_SDK;
 
 impl Names {
-    /// Applies rule 3: replaces a name by a URI, and leaves any other text as it is.
+    /// For a command that needs an ed25519 key: if `text` names an sr25519 key, returns the URI of the corresponding
+    /// ed25519 key, with a note. Returns any other text as it is.
     pub(crate) fn as_ed25519(&self, text: &str) -> String {
-        let is_of_sdk = |named: &Name| named.uri.as_ref().is_some_and(|uri| uri.starts_with(OF_SDK));
-        // A key file of that name comes first.
-        let place = self.find(text).filter(is_of_sdk).and_then(|_| self.locate(text).ok());
-        let has_both = |uri: &&str| text.contains('.') || uri.strip_prefix("//") == Some(text);
-        let Some(uri) = place.as_ref().and_then(|place| place.strip_prefix(OF_SDK)).filter(has_both) else {
+        let is_of_sdk = |named: Name| named.uri.is_some_and(|uri| uri.starts_with(OF_SDK));
+        if !self.find(text).is_some_and(is_of_sdk) {
             return text.to_owned();
-        };
+        }
+
+        // A key file of that name comes first.
+        let place = self.locate(text).unwrap_or_default();
+        let Some(uri) = place.strip_prefix(OF_SDK) else { return text.to_owned() };
+
+        // Only `ann.cold`, `ann.hot` and the owner's name `ann` can mean either key. A neuron's name cannot.
+        if !text.contains('.') && uri.strip_prefix("//") != Some(text) {
+            return text.to_owned();
+        }
+
         output::remark(&format!(
             "`{text}` is read as {uri}, because this command needs an ed25519 key; elsewhere it means {OF_SDK}{uri}, \
              which is another account"
@@ -29,6 +37,7 @@ impl Names {
         uri.to_owned()
     }
 
+    /// Like [`Names::check_both`], but says nothing about the default signer unless the user has named it.
     pub(super) fn check_signer(&self, text: &str) {
         let mut typed = self.0.words.iter().cloned().chain(env::var("TAONET_KEY"));
         if text != DEV_ACCOUNTS[0] || typed.any(|word| word.ends_with(text)) {
@@ -36,15 +45,18 @@ impl Names {
         }
     }
 
+    /// Prints a note if `text` names one of a URI's two accounts, and the network uses the other.
     pub(super) fn check_both(&self, text: &str) {
         if self.0.chosen.get().is_some_and(|uri| uri == text) {
             return;
         }
+
         let Some(uri) = self.uri_of(text) else { return };
         let (kind, other) = match uri.strip_prefix(OF_SDK) {
             Some(plain) => ("sr25519", plain.to_owned()),
             None => ("ed25519", format!("{OF_SDK}{uri}")),
         };
+
         if self.known().read_at.is_none() {
             // A search that fails reads the network's names.
             self.search(|_| false);
@@ -61,6 +73,7 @@ impl Names {
         if !keys::is_name(text) {
             return text.starts_with("//").then(|| text.to_owned());
         }
+
         let uri = self.find(text).map(|named| named.uri.unwrap_or(named.name))?;
         uri.split_once("//")?.1.eq_ignore_ascii_case(text).then_some(uri)
     }

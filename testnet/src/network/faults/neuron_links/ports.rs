@@ -1,4 +1,6 @@
-//! The ports that a neuron has to itself: one at each node for the API, and one for the SDK's endpoint.
+//! Gives each neuron its own ports on the nodes, so that they can tell its connections from those of other neurons.
+//!
+//! A neuron has one port at each node for the API, and one for the SDK's endpoint.
 //!
 //! Rules:
 //! 1. A program gets its ports when it starts, and a built-in neuron with its first fault.
@@ -38,10 +40,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 const HOST: &str = "127.0.0.1";
 
-/// The contents of a neuron's file.
+/// A neuron's own ports and its faults, as stored in its `link.json`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct OwnLink {
-    /// By the name of the node.
+    /// The neuron's port for the API of each node, by the name of the node.
     pub(super) api_ports: BTreeMap<String, u16>,
     pub(super) sdk_port: Option<u16>,
     pub(super) faults: NeuronFaults,
@@ -91,6 +93,7 @@ impl OwnLink {
                 self.api_ports.insert(node.name.clone(), free()?);
             }
         }
+
         if has_program && self.sdk_port.is_none() && sdk_node(record).is_some() {
             self.sdk_port = Some(free()?);
         }
@@ -108,14 +111,16 @@ pub(super) fn sdk_node(record: &NetworkRecord) -> Option<(&str, &str)> {
     Some((&node.name, url.strip_prefix(&format!("ws://{HOST}:"))?))
 }
 
-/// Lets one command at a time change the files, for as long as the result is open.
+/// Takes the lock for changing the link files. It is held until the returned file is dropped.
 pub(super) async fn lock(record: &NetworkRecord) -> Result<File, ApiError> {
     let file = files::append(&record.dir.join("neuron-links.lock")).map_err(unwritable)?;
+
     let locking = async {
         while matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
             sleep(POLL_INTERVAL).await;
         }
     };
+
     let late =
         |_| failure(&record.id, format!("another command has been changing a neuron's link for {TIMEOUT:?}"));
     timeout(TIMEOUT, locking).await.map_err(late).map(|()| file)
@@ -126,6 +131,7 @@ pub(crate) async fn are_possible(record: &NetworkRecord) -> Result<bool, ApiErro
     if !record.nodes.iter().all(|node| node.api_access().0.starts_with(&format!("http://{HOST}:"))) {
         return Ok(false);
     }
+
     match first_running(record).await?.neuron_links().await {
         // The node may have been started by an earlier release.
         Err(error) if matches!(error.name.as_str(), "NotDev" | "Unimplemented") => Ok(false),
@@ -135,15 +141,19 @@ pub(crate) async fn are_possible(record: &NetworkRecord) -> Result<bool, ApiErro
 
 /// Forgets the ports and faults of an earlier run, and gives the programs new ports.
 pub(crate) async fn open_all(record: &NetworkRecord) -> Result<(), ApiError> {
-    let had: Vec<&NeuronRecord> = record.neurons.iter().filter(|one| OwnLink::of(one).is_some()).collect();
-    had.iter().try_for_each(|one| fs::remove_file(one.log.with_file_name(FILE))).map_err(unwritable)?;
-    if !had.is_empty() && are_possible(record).await? {
+    let with_ports: Vec<&NeuronRecord> =
+        record.neurons.iter().filter(|neuron| OwnLink::of(neuron).is_some()).collect();
+    for neuron in &with_ports {
+        fs::remove_file(neuron.log.with_file_name(FILE)).map_err(unwritable)?;
+    }
+    if !with_ports.is_empty() && are_possible(record).await? {
         send(record, |_, _| None).await?;
     }
+
     let mut programs: Vec<&NeuronRecord> =
-        record.neurons.iter().filter(|one| one.program.is_some() && !one.is_idle()).collect();
-    // Faults are mostly tried on validators.
-    programs.sort_by_key(|one| one.role != "validator");
+        record.neurons.iter().filter(|neuron| neuron.program.is_some() && !neuron.is_idle()).collect();
+    // If there are too many programs, validators come first, because faults are mostly tried on them.
+    programs.sort_by_key(|neuron| neuron.role != "validator");
     programs.truncate(MAX_PROGRAMS_WITH_PORTS);
     open(record, &programs).await
 }
@@ -153,68 +163,87 @@ pub(crate) async fn open(record: &NetworkRecord, neurons: &[&NeuronRecord]) -> R
     if neurons.is_empty() || !are_possible(record).await? {
         return Ok(());
     }
+
     let _lock = lock(record).await?;
-    let mut all: Vec<OwnLink> = neurons.iter().map(|one| OwnLink::of(one).unwrap_or_default()).collect();
+    let mut all: Vec<OwnLink> =
+        neurons.iter().map(|neuron| OwnLink::of(neuron).unwrap_or_default()).collect();
+
     for _ in 0..ATTEMPTS {
         for (neuron, own) in neurons.iter().zip(&mut all) {
             own.complete(record, neuron.program.is_some()).map_err(unwritable)?;
             own.write(neuron)?;
         }
+
+        // A node reports port 0 if it could not open a port. Forget that port, so that the next attempt picks another.
         let mut is_complete = true;
         for (node, link) in send(record, |_, _| None).await? {
-            let Some(own) = neurons.iter().position(|one| one.name == link.name).map(|at| &mut all[at])
-            else {
-                continue;
-            };
-            is_complete &= link.api_port != 0 || own.api_ports.remove(node).is_none();
+            let Some(index) = neurons.iter().position(|neuron| neuron.name == link.name) else { continue };
+            let own = &mut all[index];
+
+            if link.api_port == 0 && own.api_ports.remove(node).is_some() {
+                is_complete = false;
+            }
+
             let has_sdk = sdk_node(record).is_some_and(|(name, _)| name == node);
-            is_complete &= !has_sdk || link.sdk_port != 0 || own.sdk_port.take().is_none();
+            if has_sdk && link.sdk_port == 0 && own.sdk_port.take().is_some() {
+                is_complete = false;
+            }
         }
+
         if is_complete {
             return Ok(());
         }
     }
+
     Err(failure(&record.id, "the nodes cannot open ports for the neurons; their logs say why"))
 }
 
 /// Tells the nodes the ports and faults again, after a node has missed a change or the network has lost a member.
 pub(crate) async fn refresh(record: &NetworkRecord) -> Result<(), ApiError> {
-    if record.neurons.iter().any(|one| OwnLink::of(one).is_some()) {
+    if record.neurons.iter().any(|neuron| OwnLink::of(neuron).is_some()) {
         let _lock = lock(record).await?;
         send(record, |_, _| None).await?;
     }
     Ok(())
 }
 
-/// Stores the links in the folder of every node, and sends them to those that run (rule 2). `fail_next` gets the names
-/// of a node and a neuron. Returns the answers, each with the name of its node.
+/// Stores the links of all neurons in the folder of every node, and sends them to the nodes that run. Returns the
+/// answers, each with the name of its node.
+///
+/// `fail_next` gets the names of a node and a neuron, and may return a new number of calls for that node to fail.
 pub(super) async fn send(
     record: &NetworkRecord,
     fail_next: impl Fn(&str, &str) -> Option<u32>,
 ) -> Result<Vec<(&str, NeuronLink)>, ApiError> {
-    // The folders also have a neuron that another command is adding.
+    // Read the folders instead of the record, to include a neuron that another command is still adding.
     let folders = fs::read_dir(&record.dir).map_err(unwritable)?.flatten();
     let all: Vec<(String, OwnLink)> = folders
         .filter_map(|entry| Some((entry.file_name().into_string().ok()?, OwnLink::in_folder(&entry.path())?)))
         .collect();
+
     let mut answers = Vec::new();
     for node in &record.nodes {
         let has_sdk = sdk_node(record).is_some_and(|(name, _)| name == node.name);
         let link = |(name, own): &(String, OwnLink)| NeuronLink {
             name: name.clone(),
             api_port: own.api_ports.get(&node.name).map_or(0, |port| u32::from(*port)),
-            sdk_port: own.sdk_port.filter(|_| has_sdk).map_or(0, u32::from),
+            sdk_port: if has_sdk { own.sdk_port.map_or(0, u32::from) } else { 0 },
             faults: Some(own.faults.clone()),
             ..NeuronLink::default()
         };
         let mut list = NeuronLinkList { links: all.iter().map(link).collect() };
         neuron_links::save(&node.dir, &list).map_err(unwritable)?;
+
         if NodeState::of(node.process) != NodeState::Running {
             continue;
         }
+
+        // The number of calls to fail is only sent, not stored. A neuron without faults gets it reset.
         for (link, (_, own)) in list.links.iter_mut().zip(&all) {
-            link.fail_next = fail_next(&node.name, &link.name).or((!own.has_faults()).then_some(0));
+            let default = if own.has_faults() { None } else { Some(0) };
+            link.fail_next = fail_next(&node.name, &link.name).or(default);
         }
+
         let answer = timeout(TIMEOUT, async { node.connect().await?.set_neuron_links(list).await }).await;
         let answer = answer.map_err(|_| node.failure(format!("no answer in {TIMEOUT:?}")))?;
         let answer =

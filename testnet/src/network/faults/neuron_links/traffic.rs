@@ -1,4 +1,4 @@
-//! What the nodes have counted at the ports of each neuron, and which faults it has.
+//! Reports each neuron's traffic, as the nodes have counted it at the neuron's ports, and its faults.
 //!
 //! The counts of all running nodes are added. A peak is the highest that one node has seen.
 
@@ -23,6 +23,7 @@ impl Reports {
     pub(super) async fn ask(record: &NetworkRecord) -> Reports {
         let mut reports = Reports { links: Vec::new(), is_partial: false };
         let answers = record.ask_all(|client| async move { client.neuron_links().await }).await;
+
         for (node, answer) in record.nodes.iter().zip(answers) {
             if let Ok(list) = answer {
                 reports.links.extend(list.links.into_iter().map(|link| (node.name.clone(), link)));
@@ -47,14 +48,22 @@ impl Reports {
     pub(super) fn most_used<'r>(&self, record: &'r NetworkRecord, index: usize) -> Option<&'r str> {
         let neuron = &record.neurons[index];
         let count = record.nodes.len();
-        let of_sdk = sdk_node(record).filter(|_| neuron.sdk == Some(true)).map(|(name, _)| name);
-        let ranks = record.nodes.iter().enumerate().filter_map(|(place, node)| {
-            let (_, link) =
-                self.links.iter().find(|(at, link)| *at == node.name && link.name == neuron.name)?;
-            let seen = link.traffic?;
+        let sdk_node = if neuron.sdk == Some(true) { sdk_node(record).map(|(name, _)| name) } else { None };
+
+        let ranks = record.nodes.iter().enumerate().filter_map(|(position, node)| {
+            let (_, link) = self
+                .links
+                .iter()
+                .find(|(node_name, link)| *node_name == node.name && link.name == neuron.name)?;
+            let traffic = link.traffic?;
             let name = node.name.as_str();
-            let turn = (place + count - index % count) % count;
-            Some((seen.calls, seen.requests, of_sdk == Some(name), count - turn, name))
+
+            // Neuron number `index` tries node `index % count` first, and then the following ones.
+            let nodes_tried_before = (position + count - index % count) % count;
+            let preference = count - nodes_tried_before;
+
+            // The highest rank wins. Each field only breaks ties of those before it.
+            Some((traffic.calls, traffic.requests, sdk_node == Some(name), preference, name))
         });
         ranks.max().map(|(.., name)| name)
     }
@@ -63,6 +72,7 @@ impl Reports {
 fn add(one: NeuronTraffic, other: NeuronTraffic) -> NeuronTraffic {
     let hits = one.hits.unwrap_or_default();
     let more = other.hits.unwrap_or_default();
+
     NeuronTraffic {
         connections: one.connections + other.connections,
         open_connections: one.open_connections + other.open_connections,
@@ -109,39 +119,42 @@ pub(crate) struct Traffic {
 
 /// How many requests the nodes have counted at a neuron's ports.
 pub(crate) async fn requests(record: &NetworkRecord, neuron: &NeuronRecord) -> u64 {
-    Reports::ask(record).await.of(neuron).map_or(0, |seen| seen.requests)
+    Reports::ask(record).await.of(neuron).map_or(0, |counts| counts.requests)
 }
 
 /// A row for each neuron that has ports of its own.
 pub(crate) async fn traffic(record: &NetworkRecord) -> Vec<Traffic> {
-    let with_ports: Vec<_> = record.neurons.iter().filter_map(|one| Some((one, OwnLink::of(one)?))).collect();
+    let with_ports: Vec<_> =
+        record.neurons.iter().filter_map(|neuron| Some((neuron, OwnLink::of(neuron)?))).collect();
     if with_ports.is_empty() {
         return Vec::new();
     }
+
     let reports = Reports::ask(record).await;
     let row = |(neuron, own): (&NeuronRecord, OwnLink)| {
-        let seen =
+        let counts =
             reports.of(neuron).unwrap_or(NeuronTraffic { is_partial: true, ..NeuronTraffic::default() });
-        let seconds = seen.counted_ms as f64 / 1_000.0;
+        let seconds = counts.counted_ms as f64 / 1_000.0;
         Traffic {
             name: neuron.name.clone(),
             faults: words(&own.faults, reports.links(neuron).filter_map(|link| link.fail_next).max()),
-            connections: seen.connections,
-            open_connections: seen.open_connections,
-            requests: seen.requests,
-            json_rpc_requests: seen.json_rpc_requests,
-            calls: seen.calls,
+            connections: counts.connections,
+            open_connections: counts.open_connections,
+            requests: counts.requests,
+            json_rpc_requests: counts.json_rpc_requests,
+            calls: counts.calls,
             seconds,
-            requests_per_second: seen.requests as f64 / seconds.max(1.0),
-            peak_per_second: seen.peak_per_second,
-            peak_per_minute: seen.peak_per_minute,
-            hits: seen.hits.unwrap_or_default(),
-            is_partial: seen.is_partial,
+            requests_per_second: counts.requests as f64 / seconds.max(1.0),
+            peak_per_second: counts.peak_per_second,
+            peak_per_minute: counts.peak_per_minute,
+            hits: counts.hits.unwrap_or_default(),
+            is_partial: counts.is_partial,
         }
     };
     with_ports.into_iter().map(row).collect()
 }
 
+/// Describes each fault in a few words. `fail_next` is the number of calls that are still to fail.
 fn words(faults: &NeuronFaults, fail_next: Option<u32>) -> Vec<String> {
     let status = match faults.status() {
         proto::LinkStatus::Open => LinkStatus::Open,
@@ -149,17 +162,29 @@ fn words(faults: &NeuronFaults, fail_next: Option<u32>) -> Vec<String> {
         proto::LinkStatus::Cut => LinkStatus::Cut,
     };
     let delay = Link::delay(faults.latency_ms.into(), faults.jitter_ms.into());
-    let period = Duration::from_millis(faults.period_ms.into());
-    let all = [
-        Some(describe(&Link { status, loss_ppm: faults.loss_ppm, ..delay }))
-            .filter(|words| !words.is_empty()),
-        (faults.stalls > 0).then(|| "stalled".to_owned()),
-        faults.limit.map(|limit| format!("limit {} in {period:?}", counted(limit.into(), "request"))),
-        faults.kept_states.map(|kept| format!("keeps {}", counted(kept.into(), "state"))),
-        fail_next.filter(|left| *left > 0).map(|left| format!("{} to fail", counted(left.into(), "call"))),
-        faults.upgrades.last().map(|height| format!("new runtime version from block {height}")),
-    ];
-    all.into_iter().flatten().collect()
+    let link = describe(&Link { status, loss_ppm: faults.loss_ppm, ..delay });
+
+    let mut words = Vec::new();
+    if !link.is_empty() {
+        words.push(link);
+    }
+    if faults.stalls > 0 {
+        words.push("stalled".to_owned());
+    }
+    if let Some(limit) = faults.limit {
+        let period = Duration::from_millis(faults.period_ms.into());
+        words.push(format!("limit {} in {period:?}", counted(limit.into(), "request")));
+    }
+    if let Some(kept) = faults.kept_states {
+        words.push(format!("keeps {}", counted(kept.into(), "state")));
+    }
+    if let Some(left @ 1..) = fail_next {
+        words.push(format!("{} to fail", counted(left.into(), "call")));
+    }
+    if let Some(height) = faults.upgrades.last() {
+        words.push(format!("new runtime version from block {height}"));
+    }
+    words
 }
 
 fn counted(count: u64, thing: &str) -> String {
