@@ -410,10 +410,9 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let home = Home::at(folder.path());
         home.create(STORED).expect("a folder");
-        let record =
-            record(&home, &Options::of(setup), &[String::new(), String::new()], &Access::default())
-                .await
-                .expect("a record");
+        let record = record(&home, &Options::of(setup), &[String::new(), String::new()], &Access::default())
+            .await
+            .expect("a record");
         assert_eq!(record.id, STORED);
     }
 }
