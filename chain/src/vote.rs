@@ -322,7 +322,9 @@ mod tests {
         for (name, evidence, proves) in table {
             assert_eq!(evidence.verify(&NETWORK), proves, "{name}");
             assert_eq!(evidence.accused(), (account("//Bob"), 5), "{name}");
-            OTHERS.iter().for_each(|other| assert!(!evidence.verify(other), "{name}, on another network"));
+            for other in &OTHERS {
+                assert!(!evidence.verify(other), "{name}, on another network");
+            }
         }
     }
 

@@ -219,7 +219,7 @@ async fn keep_describing(work: impl Future<Output = ()>) {
             "cannot log the network's health any more; this is a bug: report it with the lines above"
         );
     }
-    std::future::pending().await
+    std::future::pending::<()>().await;
 }
 
 /// Runs the services of a node. If they panic, the node stops, because nobody could query or revert it any more.

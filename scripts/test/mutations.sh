@@ -20,7 +20,7 @@ wal=consensus/src/replica/wal.rs
 
 mutations() {
     cat <<LIST
-no log replay after a crash%$wal%wal.into_iter().for_each(|entry| self.handle_wal_entry(entry));%drop(wal);
+no log replay after a crash%$wal%for entry in wal {%for entry in wal.into_iter().take(0) {
 log without timeouts%consensus/src/replica.rs%self.append_to_wal_and_handle(WalEntry::Timeout { round, step });%self.feed(crate::tendermint::Input::Timeout { round, step });
 nothing synced before it is sent%$wal%self.must_sync = true;%self.must_sync = false;
 a damaged log is read%consensus/src/store.rs%WalEntry::Vote(vote) => vote.height == height .*,%WalEntry::Vote(_) => true,
@@ -38,7 +38,7 @@ valid not updated in precommit (L42)%$rules%self.valid = Some(ValidValue { round
 synced blocks are not verified%consensus/src/replica/sync.rs%if !fits || !(is_proven || is_certified()) {%if !fits {
 future timestamps are prevoted%consensus/src/timing.rs%timestamp <= now.saturating_add(timing.max_drift_ms)%timestamp / 2 <= now.saturating_add(timing.max_drift_ms)
 double votes go unnoticed%consensus/src/replica/agreement.rs%if !is_known \&\& self.evidence.len() < MAX_AUTHORITIES%if !is_known \&\& self.evidence.len() > MAX_AUTHORITIES
-certificates give no evidence%consensus/src/replica/sync.rs%evidence.into_iter().for_each(.*);%drop(evidence);
+certificates give no evidence%consensus/src/replica/sync.rs%self.add_evidence(evidence);%drop(evidence);
 new nodes watch like wiped ones%$rejoin%self.config.trust_empty || begins_alone%begins_alone
 lost nodes are witnesses%consensus/src/replica/recall.rs%if answer.remembers {%if true {
 a wiped node votes one height early%$rejoin%height < self.height());%height <= self.height());

@@ -125,7 +125,9 @@ mod tests {
                 word = (word ^ (word >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
                 word = (word ^ (word >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
                 let hash = std::array::from_fn(|at| (word ^ (word >> 31)).to_be_bytes()[at % 8]);
-                indices(&hash, 1, 10).into_iter().for_each(|index| times[index as usize] += 1);
+                for index in indices(&hash, 1, 10) {
+                    times[index as usize] += 1;
+                }
             }
             times
         };

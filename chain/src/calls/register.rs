@@ -61,7 +61,7 @@ pub(super) fn burned_register(
     let position = Position { coldkey: *origin, hotkey: *hotkey, netuid };
     let charge = collateral::charge(state, &position, subnet.burn);
     let burned = charge.map_or(subnet.burn, |charge| charge.burned);
-    let total = charge.map_or(subnet.burn, |charge| charge.total());
+    let total = charge.map_or(subnet.burn, taonet_subnets::collateral::Charge::total);
 
     // In newer runtimes, the payer must keep the existential deposit.
     let funds = if has_revised_checks(state) {

@@ -375,7 +375,9 @@ mod tests {
     fn the_last_claimant_takes_a_free_place() {
         let base = MemoryState::default();
         let mut state = Overlay::new(&base);
-        [2, 3, 4, 5, 3].into_iter().for_each(|number| enter(&mut state, &cold(number)));
+        for number in [2, 3, 4, 5, 3] {
+            enter(&mut state, &cold(number));
+        }
         assert_eq!(listed(&state), [2, 3, 4, 5].map(cold));
         leave_without_stake(&mut state, &cold(3));
         assert_eq!(listed(&state), [2, 5, 4].map(cold));

@@ -107,6 +107,8 @@ mod tests {
             ("coffee", None),
             ("", None),
         ];
-        table.into_iter().for_each(|(wrong, right)| assert_eq!(similar(wrong), right, "{wrong}"));
+        for (wrong, right) in table {
+            assert_eq!(similar(wrong), right, "{wrong}");
+        }
     }
 }

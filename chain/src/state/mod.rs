@@ -176,7 +176,9 @@ impl<'a> Overlay<'a> {
 
     /// Adds the changes of another overlay.
     pub(crate) fn apply(&mut self, changes: Changes) {
-        changes.into_iter().for_each(|(key, value)| self.write(key, value));
+        for (key, value) in changes {
+            self.write(key, value);
+        }
     }
 
     fn write(&mut self, key: Vec<u8>, value: Option<Vec<u8>>) {
@@ -326,7 +328,9 @@ mod tests {
 
     fn state_of(all: &[Changes]) -> MemoryState {
         let mut state = MemoryState::default();
-        all.iter().for_each(|changes| state.apply(changes));
+        for changes in all {
+            state.apply(changes);
+        }
         state
     }
 

@@ -271,7 +271,9 @@ fn proposals() -> Vec<Row> {
 fn protection() -> Vec<Row> {
     let guard = || Call::SetGuard { daily: Some(Tao::MAX), rescuer: Some(account("//Eve")) };
     let mut rows: Vec<Row> = money().into_iter().chain(moves()).collect();
-    rows.iter_mut().for_each(|row| row.before.push((row.signer, guard())));
+    for row in &mut rows {
+        row.before.push((row.signer, guard()));
+    }
     rows.extend([
         row("//Alice", Call::EnterSafeMode),
         row("//Alice", Call::LeaveSafeMode).after("//Alice", Call::EnterSafeMode),

@@ -316,7 +316,9 @@ impl<S: Store> Replica<S> {
             let agreement = &self.current.agreement;
             let evidence: Vec<_> =
                 certificate.votes().filter_map(|vote| agreement.contradiction(&vote)).collect();
-            evidence.into_iter().for_each(|evidence| self.add_evidence(evidence));
+            for evidence in evidence {
+                self.add_evidence(evidence);
+            }
         }
 
         let round = certificate.round;

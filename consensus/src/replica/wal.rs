@@ -70,7 +70,9 @@ impl<S: Store> Replica<S> {
 
     /// Handles entries that are in the log already.
     pub(super) fn replay_wal(&mut self, wal: Vec<WalEntry>) {
-        wal.into_iter().for_each(|entry| self.handle_wal_entry(entry));
+        for entry in wal {
+            self.handle_wal_entry(entry);
+        }
     }
 
     /// Handles an entry that is either new or being replayed.

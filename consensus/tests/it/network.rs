@@ -83,7 +83,9 @@ fn exactly_one_third_silent_stops_the_chain_and_its_return_resumes_it() -> Resul
     for (powers, silent) in [(&[1, 1, 1][..], &[2][..]), (&[1; 6], &[1, 4]), (&[1, 1, 1, 1, 2], &[4])] {
         let mut world = World::new(calm(powers.len() as u16).powers(powers), 10)?;
         assert!(world.run_to_height(5, 10_000)?, "{powers:?}");
-        silent.iter().for_each(|node| world.crash(*node));
+        for node in silent {
+            world.crash(*node);
+        }
         let stopped = world.highest() + 1;
         world.run_for(60_000)?;
         assert!(world.highest() <= stopped, "{powers:?}: 2/3 of the power decided block {}", world.highest());

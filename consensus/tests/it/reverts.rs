@@ -71,7 +71,9 @@ fn a_node_drops_its_chain_only_for_a_branch_on_which_a_quorum_has_stayed() -> Re
     for (absent, follows) in [(&[3][..], true), (&[2, 3], false)] {
         let mut world = World::new(calm(4), 4)?;
         assert!(world.run_to_height(5, LONG_MS)?);
-        absent.iter().for_each(|node| world.crash(*node));
+        for node in absent {
+            world.crash(*node);
+        }
         world.revert(2)?;
         absent.iter().try_for_each(|node| world.start(*node))?;
         assert!(!world.run_until(9_000, |world| world.is_on_branch(3))?);

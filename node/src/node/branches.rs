@@ -77,7 +77,7 @@ impl Branches {
         }
 
         // A node goes back only if it has nothing to lose. That may have changed while the request was waiting.
-        if number < current && context.read_replica(|replica| replica.is_blank()).await != Ok(true) {
+        if number < current && context.read_replica(taonet_consensus::Replica::is_blank).await != Ok(true) {
             return;
         }
 

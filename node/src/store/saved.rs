@@ -223,7 +223,7 @@ impl Saved {
     pub fn restore(&self, dir: &Path) -> Result<(), Error> {
         let mut rest = &self.entries[..];
         let mut new = NewDatabase::create(dir)?;
-        while let Some((column, key, value)) = entry(&mut rest) {
+        while let Some(Entry { column, key, value }) = entry(&mut rest) {
             new.put(column, key, value)?;
         }
         new.put(Column::Meta, meta::CONTROL, &encode(&self.control))?;
@@ -312,17 +312,28 @@ fn take<'b>(rest: &mut &'b [u8]) -> Option<&'b [u8]> {
     Some(bytes)
 }
 
-/// Reads the column, the key and the value of the next entry, and advances `rest` past it.
-fn entry<'b>(rest: &mut &'b [u8]) -> Option<(Column, &'b [u8], &'b [u8])> {
+/// One entry of the saved database.
+struct Entry<'b> {
+    column: Column,
+    key: &'b [u8],
+    value: &'b [u8],
+}
+
+/// Reads the next entry, and advances `rest` past it.
+fn entry<'b>(rest: &mut &'b [u8]) -> Option<Entry<'b>> {
     let (place, after) = rest.split_first()?;
     *rest = after;
-    Some((*COLUMNS.get(usize::from(*place))?, take(rest)?, take(rest)?))
+
+    let column = *COLUMNS.get(usize::from(*place))?;
+    let key = take(rest)?;
+    let value = take(rest)?;
+    Some(Entry { column, key, value })
 }
 
 /// The value of the first entry in the column `meta` with this key.
 fn meta_value<'b>(mut entries: &'b [u8], wanted: &[u8]) -> Option<&'b [u8]> {
     let mut all = iter::from_fn(|| entry(&mut entries));
-    all.find(|(column, key, _)| *column == Column::Meta && *key == wanted).map(|(.., value)| value)
+    all.find(|entry| entry.column == Column::Meta && entry.key == wanted).map(|entry| entry.value)
 }
 
 #[cfg(test)]

@@ -139,9 +139,9 @@ fn grouped_blocks_and_cached_tables_read_like_the_state_in_memory() {
 fn the_log_grows_and_is_replaced_by_a_commit() {
     let mut fixture = Fixture::new();
     let mut store = fixture.open();
-    [WalEntry::Observing, WalEntry::Joined, WalEntry::Start]
-        .iter()
-        .for_each(|record| store.append_to_wal(record));
+    for record in &[WalEntry::Observing, WalEntry::Joined, WalEntry::Start] {
+        store.append_to_wal(record);
+    }
     store.sync_wal();
     drop(store);
     let mut store = fixture.open();
@@ -407,7 +407,9 @@ fn damage(dir: &Path, part: &str, how: impl Fn(&Path)) {
     };
     let damaged: Vec<PathBuf> = files.filter(named).collect();
     assert!(!damaged.is_empty(), "no file name matches {part}");
-    damaged.iter().for_each(|path| how(path));
+    for path in &damaged {
+        how(path);
+    }
 }
 
 fn scramble(path: &Path) {
@@ -536,7 +538,9 @@ fn a_snapshot_taken_here_is_installed_there_and_the_chain_goes_on() {
     joined.append_to_wal(&WalEntry::Start);
     joined.append_to_wal(&vote(0));
     joined.begin_snapshot(&manifest);
-    chunks.iter().for_each(|chunk| joined.put_chunk(chunk));
+    for chunk in &chunks {
+        joined.put_chunk(chunk);
+    }
     joined.install(std::slice::from_ref(&manifest.change), &[WalEntry::Observing]);
     assert_eq!(joined.read_wal(), [WalEntry::Observing]);
     let mut joined = reopened(&dir, joined);

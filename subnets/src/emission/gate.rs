@@ -113,16 +113,16 @@ fn log2(mut x: I32F32) -> i64 {
     let mut logarithm = 0;
     while x >= two {
         x = halved(x);
-        logarithm = logarithm + 1;
+        logarithm += 1;
     }
 
     // Squaring doubles the logarithm, which shifts its next fraction bit into the integer part.
     for _ in 0..I32F32::FRACTION_BITS {
         x = x.mul(x);
-        logarithm = logarithm * 2;
+        logarithm *= 2;
         if x >= two {
             x = halved(x);
-            logarithm = logarithm + 1;
+            logarithm += 1;
         }
     }
     logarithm

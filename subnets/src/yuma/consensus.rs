@@ -76,7 +76,9 @@ pub fn consensus(weights: &Rows, active_stake: &[I32F32], columns: usize, kappa:
 
     // First pass: the range of the positive scores in each column.
     let mut ranges = vec![Range::EMPTY; columns];
-    rows.iter().for_each(|(row, _)| row.add_to(&mut ranges, Range::include));
+    for (row, _) in &rows {
+        row.add_to(&mut ranges, Range::include);
+    }
 
     // Second pass: a histogram of the stake over that range, which shows the bin of each median.
     let mut histograms: Vec<_> = ranges.into_iter().map(Histogram::new).collect();

@@ -253,7 +253,7 @@ fn reciprocal_by_newton(x: u64) -> u64 {
     for (missing, product) in [(2, x << 1), (1, x)] {
         if remainder >= product {
             estimate = estimate.wrapping_add(missing);
-            remainder = remainder - product;
+            remainder -= product;
         }
     }
     estimate

@@ -23,7 +23,9 @@ pub fn sum(values: &[I32F32]) -> I32F32 {
 pub fn normalize(values: &mut [I32F32]) {
     let sum = sum(values);
     if sum != I32F32::ZERO {
-        values.iter_mut().for_each(|value| *value = value.div(sum));
+        for value in values.iter_mut() {
+            *value = value.div(sum);
+        }
     }
 }
 

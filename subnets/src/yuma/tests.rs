@@ -164,7 +164,7 @@ proptest! {
         let (scores, raw): (Vec<_>, Vec<_>) =
             votes.iter().map(|&(score, stake)| (I32F32::from_bits(score), I32F32::from_bits(stake))).unzip();
         let (mut weights, mut stakes, kappa) = (Rows::default(), raw.clone(), proportion_from_u16(kappa));
-        scores.iter().for_each(|&score| weights.push([(0, score)]));
+        for &score in &scores { weights.push([(0, score)]); }
         normalize(&mut stakes);
         let mut sorted: Vec<_> = scores.into_iter().zip(stakes).collect();
         sorted.sort();

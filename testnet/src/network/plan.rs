@@ -529,6 +529,8 @@ impl PlannedNode {
         fs::create_dir(&dir)?;
         syncs::save_key(network, &self.name, &self.key)?;
         create_never_signed(&dir)?;
+
+        // Every node knows the addresses of all others.
         let others = all.iter().filter(|other| other.name != self.name);
         let file = NodeFile {
             name: self.name.clone(),
@@ -546,6 +548,7 @@ impl PlannedNode {
             ..Default::default()
         };
         fs::write(dir.join(FILE_NAME), file.try_to_toml()?)?;
+
         Ok(NodeRecord {
             log: dir.join("log"),
             name: self.name.clone(),

@@ -51,7 +51,9 @@ fn a_seat_without_a_node_is_named_by_every_command_and_can_be_taken_again() {
         &["dev checkpoint d", "net add m --miner"],
     ] {
         let commands = Vec::from_iter(together.iter().map(|line| spawn(&home, line)));
-        commands.into_iter().for_each(|command| ends(command, 1, &remedy));
+        for command in commands {
+            ends(command, 1, &remedy);
+        }
     }
     run(&home, "down --keep");
     ends(spawn(&home, "save s"), 1, &remedy);

@@ -129,7 +129,9 @@ fn a_count_above_its_limit_is_refused() {
         ("load --seconds 1000000000", "604800"),
         ("load --tps inf", "from 0 to"),
     ];
-    table.into_iter().for_each(|(words, says)| refused(&home, words, &[says]));
+    for (words, says) in table {
+        refused(&home, words, &[says]);
+    }
 }
 
 #[test]

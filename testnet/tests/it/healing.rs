@@ -22,8 +22,12 @@ fn delete_database(home: &Home, node: &str) {
 }
 
 fn lose(home: &Home, lost: &[&str]) {
-    lost.iter().for_each(|node| delete_database(home, node));
-    lost.iter().for_each(|node| drop(run(home, &format!("restart {node}"))));
+    for node in lost {
+        delete_database(home, node);
+    }
+    for node in lost {
+        run(home, &format!("restart {node}"));
+    }
 }
 
 /// The mode, the branch and the clock of each node.
@@ -155,7 +159,9 @@ fn a_transaction_at_a_follower_is_executed_when_the_authority_is_back() {
 fn nodes_that_have_all_lost_the_chain_say_so_and_begin_again_on_request() {
     let (home, nodes) = start("--nodes 2 --blocks instant");
     pay(&home, &nodes, 1);
-    ["n0", "n1"].iter().for_each(|node| delete_database(&home, node));
+    for node in &["n0", "n1"] {
+        delete_database(&home, node);
+    }
     refused(&home, "restart n0 n1", "net recover --yes");
     fs::write(home.0.path().join("a/n1/never-signed"), "").expect("written");
     run(&home, "restart n1");

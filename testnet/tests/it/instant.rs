@@ -31,7 +31,9 @@ fn crash(home: &Home) {
     let record = record.filter_map(|dir| fs::read(dir.join("network.json")).ok()).next().expect("a record");
     let all: Vec<Process> =
         nodes(&serde_json::from_slice(&record).expect("JSON")).iter().map(process).collect();
-    all.iter().for_each(|process| process.signal(rustix::process::Signal::KILL));
+    for process in &all {
+        process.signal(rustix::process::Signal::KILL);
+    }
     assert!(all.iter().all(Process::kill));
     home.json(&["--json", "restart", "all"]);
 }

@@ -85,9 +85,9 @@ fn listed(code: &str, lines: &mut Vec<String>) {
     for rows in structs.filter(|rows| rows.iter().any(|row| row.contains(" = "))) {
         let rows: Vec<String> = rows.iter().map(|row| before(row, " = ").replace("struct ", "")).collect();
         if rows.iter().any(|row| row.contains(" ADDED_")) {
-            lines.extend(rows.iter().map(|row| format!("added param {row}")))
+            lines.extend(rows.iter().map(|row| format!("added param {row}")));
         } else {
-            lines.push(format!("params {}", rows.join(", ")))
+            lines.push(format!("params {}", rows.join(", ")));
         }
     }
 }

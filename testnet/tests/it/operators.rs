@@ -54,7 +54,9 @@ fn reverts_at_the_same_time_take_turns() {
     }
     for round in 0..5 {
         let both = ["dev revert c", "dev revert d"].map(|line| spawn(&home, line));
-        both.into_iter().for_each(|command| ends(command, 0, &["back at"]));
+        for command in both {
+            ends(command, 0, &["back at"]);
+        }
         let nodes = run(&home, "dev blocks");
         let nodes = nodes.as_array().expect("a list");
         assert!(nodes.iter().all(|node| node["branch"] == 3 + 2 * round && node["hash"] == nodes[0]["hash"]));
@@ -68,12 +70,16 @@ fn a_command_says_whose_turn_it_waits_for_and_gets_the_turn_of_a_killed_one() {
     let mut miner = mining(&home);
     let mut waiting = ["dev checkpoint c", "net link n0 n1 --latency 1ms"].map(|line| spawn(&home, line));
     let holder = format!("another command is mining (process {})", miner.id());
-    waiting.iter_mut().for_each(|command| says(command, &holder));
+    for command in &mut waiting {
+        says(command, &holder);
+    }
     run(&home, "pause n0");
     says(&mut miner, "waits for `taonet net resume n0`");
     run(&home, "resume n0");
     kill(miner);
-    waiting.into_iter().for_each(|command| ends(command, 0, &[]));
+    for command in waiting {
+        ends(command, 0, &[]);
+    }
     assert_eq!(run(&home, "status")["blocks"], "instant");
 }
 

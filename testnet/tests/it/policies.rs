@@ -124,15 +124,21 @@ fn check(backend: &str, tempo: u64) {
 
 #[test]
 fn every_policy_acts_the_same_at_every_tempo_on_the_sim() {
-    [3, 4, 7, 12, 20, 360].into_iter().for_each(|tempo| check("sim", tempo));
+    for tempo in [3, 4, 7, 12, 20, 360] {
+        check("sim", tempo);
+    }
 }
 
 #[test]
 fn every_policy_acts_the_same_at_every_tempo_on_the_cluster() {
-    [3, 4, 7, 12, 20, 360].into_iter().for_each(|tempo| check("cluster", tempo));
+    for tempo in [3, 4, 7, 12, 20, 360] {
+        check("cluster", tempo);
+    }
 }
 
 #[test]
 fn alone_every_policy_acts_the_same_at_every_tempo_on_processes() {
-    [3, 4, 7, 12].into_iter().for_each(|tempo| check("processes", tempo));
+    for tempo in [3, 4, 7, 12] {
+        check("processes", tempo);
+    }
 }

@@ -293,7 +293,9 @@ impl Reader {
                 symlink(entry.path(), self.here.path().join(entry.file_name())).expect("a link");
             }
         }
-        steps(&page).iter().for_each(|step| self.takes(step));
+        for step in &steps(&page) {
+            self.takes(step);
+        }
     }
 }
 
@@ -377,9 +379,9 @@ fn the_pages_on_explanations_and_forks_have_their_numbers() {
 
 #[test]
 fn the_pages_on_concepts_have_their_numbers() {
-    ["money", "epochs", "subnets"]
-        .iter()
-        .for_each(|page| Reader::exact().reads(&format!("docs/book/{page}.md")));
+    for page in &["money", "epochs", "subnets"] {
+        Reader::exact().reads(&format!("docs/book/{page}.md"));
+    }
 }
 
 /// This also covers the pages whose commands no test runs.
@@ -412,9 +414,9 @@ fn the_commands_of_the_page_on_time_and_faults_work() {
 
 #[test]
 fn the_commands_of_the_other_pages_on_networks_work() {
-    ["networks", "page", "light-client"]
-        .iter()
-        .for_each(|page| Reader::new().reads(&format!("docs/book/{page}.md")));
+    for page in &["networks", "page", "light-client"] {
+        Reader::new().reads(&format!("docs/book/{page}.md"));
+    }
 }
 
 #[test]

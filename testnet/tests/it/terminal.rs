@@ -247,7 +247,9 @@ fn a_drill_changes_no_file_of_the_user() {
     // An environment is not copied, so it may exceed every limit.
     File::create(at("repo/subnet/env/pyvenv.cfg")).and_then(|file| file.set_len(1 << 31)).expect("a file");
     let files = ["model/scores", "link/scores", "../scores", "../../beside/scores"];
-    files.iter().for_each(|file| fs::write(at("repo/subnet").join(file), "mine\n").expect("written"));
+    for file in &files {
+        fs::write(at("repo/subnet").join(file), "mine\n").expect("written");
+    }
     let script =
         format!("for one in {} model/large; do head -c 4 $one; echo row > $one; done", files.join(" "));
     fs::write(at("beside/save.sh"), script + "; echo; ls env; exit 1").expect("written");

@@ -310,7 +310,9 @@ fn a_chain_that_is_gone_is_named_and_a_new_one_begins_on_request() {
     for (count, names) in [(1, &["n0"][..]), (2, &["n0", "n1"])] {
         let net = Net::up(&format!("--bare --nodes {count}"));
         net.run("net kill all");
-        names.iter().for_each(|name| fs::remove_dir_all(net.file(name).join("db")).expect("removed"));
+        for name in names {
+            fs::remove_dir_all(net.file(name).join("db")).expect("removed");
+        }
         // A lone node refuses to start.
         net.home.taonet(&["net", "restart", "all"]);
         net.mend(&["ChainIsGone"]);
@@ -431,9 +433,9 @@ fn a_node_that_stays_behind_and_a_transaction_that_it_does_not_pass_on_get_remed
     net.run("net kill all");
     // An archive node takes no snapshot, and the others will prune the blocks that it lacks.
     net.edit("n2/node.toml", "archive = false", "archive = true");
-    ["n0", "n1"]
-        .iter()
-        .for_each(|name| net.edit(&format!("{name}/node.toml"), "history = 1000", "history = 2"));
+    for name in &["n0", "n1"] {
+        net.edit(&format!("{name}/node.toml"), "history = 1000", "history = 2");
+    }
     for line in
         ["net restart n0 n1", "dev fund //Yan 5", "dev mine 300", "net restart n2", "net link n0 n1 --cut"]
     {
@@ -464,7 +466,9 @@ fn the_remedies_for_nodes_of_other_computers_work() {
     net.mend_afar("ModesDiffer", "run taonet dev blocks manual on the", || step("dev blocks manual"));
     step("net partition n3");
     step(&format!("dev fund //Yan 1 --no-wait --rpc {}", net.rpc(3)));
-    [3, 0].into_iter().for_each(|node| net.mine_alone(node, 1));
+    for node in [3, 0] {
+        net.mine_alone(node, 1);
+    }
     net.home.taonet(&["net", "heal"]);
     let remedy = "stop n3 on its computer, move its folder db aside, and start it again";
     net.mend_afar("Fork", remedy, || net.start_without_database("n3"));

@@ -82,7 +82,9 @@ fn with_dividends(state: &mut Overlay<'_>, hotkeys: usize, coldkeys: &[&str]) {
     let coldkeys: Vec<AccountId> = coldkeys.iter().map(|uri| account(uri)).collect();
     for hotkey in (0..hotkeys).map(stranger) {
         (1..=100).for_each(|netuid| claims::credit(state, netuid, &hotkey, Alpha::ZERO));
-        coldkeys.iter().for_each(|coldkey| stakes::increase(state, 1, &hotkey, coldkey, Alpha::whole(1)));
+        for coldkey in &coldkeys {
+            stakes::increase(state, 1, &hotkey, coldkey, Alpha::whole(1));
+        }
     }
 }
 

@@ -350,7 +350,9 @@ fn a_coldkey_uses_at_most_256_hotkeys() {
             assert_eq!(net.call("//Two", &give), Err(CallError::TooManyStakingHotkeys));
             old.must("//Two", give.clone());
         }
-        [&mut old, &mut net].into_iter().for_each(|net| drop(net.call("//Charlie", &own(number))));
+        for net in [&mut old, &mut net] {
+            drop(net.call("//Charlie", &own(number)));
+        }
     }
     net.must("//Charlie", stake.clone());
     assert_eq!(net.call("//Charlie", &own(255)), Err(CallError::TooManyStakingHotkeys));
@@ -366,7 +368,9 @@ fn burned_alpha_is_counted() {
     let burn = Call::BurnAlpha { hotkey: account("//val-b"), amount: Alpha::whole(3), netuid: 1 };
     let recycle = Call::RecycleAlpha { hotkey: account("//val-b"), amount: Alpha::whole(5), netuid: 1 };
     let mut net = Bare::of_495();
-    [burn, recycle].into_iter().for_each(|call| drop(net.must("//Two", call)));
+    for call in [burn, recycle] {
+        net.must("//Two", call);
+    }
     assert_eq!(burned::counted(&net.state, 1), Alpha::whole(3));
     // The incentive of the owner's hotkey is burned too.
     net.next_block();

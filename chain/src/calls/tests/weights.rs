@@ -294,7 +294,9 @@ fn a_reveal_stores_the_row_keeps_the_last_update_and_ends_older_commits() {
     let mut state = Overlay::new(&base);
     hidden(&mut state);
     let rows = [row(&[3], &[1], 0), row(&[5, 3, 4], &[1, 2, 0], 1), row(&[4], &[1], 2)];
-    rows.iter().for_each(|row| committed(&mut state, row));
+    for row in &rows {
+        committed(&mut state, row);
+    }
     at_epoch(&mut state, 6);
     with_params(&mut state, |params| params.weights_set_rate_limit = 1_000);
     let events = call(&mut state, NOW + 3, "//val-b", &reveal(0, rows[1].clone())).expect("works");
@@ -448,7 +450,9 @@ fn a_batch_reveals_all_its_commits_or_none() {
     let rows = [row(&[3], &[1], 0), row(&[4], &[1], 1), row(&[5], &[1], 2)];
     let prepare = |state: &mut Overlay<'_>, epoch| {
         hidden(state);
-        rows.iter().for_each(|row| committed(state, row));
+        for row in &rows {
+            committed(state, row);
+        }
         at_epoch(state, epoch);
     };
     let mut state = Overlay::new(&base);

@@ -263,7 +263,9 @@ fn dividends_that_nobody_could_own_are_recycled() {
 fn each_block_settles_one_hotkey() {
     let mut net = Bare::of_495();
     let mut hotkeys = ["//val-a", "//val-b", "//val-c"];
-    hotkeys.iter().for_each(|hotkey| net.earn(hotkey, 1, Alpha::whole(1)));
+    for hotkey in &hotkeys {
+        net.earn(hotkey, 1, Alpha::whole(1));
+    }
     hotkeys.sort_by_key(|hotkey| account(hotkey));
     for expected in hotkeys.map(account) {
         let events = net.next_block();
@@ -472,7 +474,9 @@ fn random_histories_pay_out_the_whole_basket() {
             }
             assert_eq!(violations(&net.state), [], "after {call:?} in run {seed}");
         }
-        PEOPLE.into_iter().for_each(|signer| drop(net.must(signer, Call::ClaimRoot { subnets: [].into() })));
+        for signer in PEOPLE {
+            net.must(signer, Call::ClaimRoot { subnets: [].into() });
+        }
         let basket = baskets::basket(&net.state, &hotkey).expect("the basket has moved along");
         assert!(basket.shares < 5_000_000, "{basket:?} is left in run {seed}");
     }

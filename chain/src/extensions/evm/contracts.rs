@@ -32,7 +32,7 @@ pub use backend::{Rules, code};
 pub use machine::{least_gas, run_with_rules};
 pub use overrides::{Overridden, Override};
 
-use super::ethereum::{self, GAS_PER_COST, WEI_PER_RAO, keccak};
+use super::ethereum::{self, GAS_PER_COST, SignedMessage, WEI_PER_RAO, keccak};
 use crate::{
     Body, CallError, Error, Event, Hash, InvalidTransaction, Proof, Transaction,
     block::BlockContext,
@@ -112,7 +112,7 @@ impl Message {
 /// # Errors
 /// Fails if the bytes are not a valid transaction.
 pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transaction, Error> {
-    let (nonce, message, signature) = ethereum::decode(bytes)?;
+    let SignedMessage { nonce, message, signature } = ethereum::decode(bytes)?;
     let body = Body::ethereum(genesis, nonce, message.tip(limits), message);
     Ok(Transaction { body, proof: Proof::Signature(signature) })
 }

@@ -128,8 +128,15 @@ pub(crate) fn as_hex<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok
     serializer.collect_str(&format_args!("0x{}", hex::encode(bytes)))
 }
 
-/// Decodes a raw transaction from a wallet. Returns the nonce, the message and the signature.
-pub(crate) fn decode(bytes: &[u8]) -> Result<(u64, Message, Signature), Error> {
+/// The three parts in which a block stores an Ethereum transaction.
+pub(crate) struct SignedMessage {
+    pub(crate) nonce: u64,
+    pub(crate) message: Message,
+    pub(crate) signature: Signature,
+}
+
+/// Decodes a raw transaction from a wallet.
+pub(crate) fn decode(bytes: &[u8]) -> Result<SignedMessage, Error> {
     // A typed transaction begins with its type. A legacy one begins with the header of an RLP list.
     let (kind, list) = match bytes {
         [1, list @ ..] => (AccessList, list),
@@ -147,7 +154,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<(u64, Message, Signature), Error> {
     }
 
     message.from = sender(nonce, &message, &signature).ok_or(Error::EthereumSignature)?;
-    Ok((nonce, message, signature))
+    Ok(SignedMessage { nonce, message, signature })
 }
 
 /// Signs a message as a wallet does, and returns the raw transaction; `None` if `secret` is not a valid key.

@@ -338,9 +338,9 @@ fn end(state: &mut Overlay<'_>, now: u64, number: u32, proposal: Proposal, statu
     // The withdrawal fails only if governance has emptied the `DEPOSITS` account with a coldkey swap.
     if accounts::withdraw(state, &DEPOSITS, proposal.deposit).is_ok() {
         if is_returned && accounts::deposit(state, &proposal.proposer, proposal.deposit).is_ok() {
-            refund = proposal.deposit
+            refund = proposal.deposit;
         } else {
-            issuance::destroy(state, proposal.deposit)
+            issuance::destroy(state, proposal.deposit);
         }
     }
 

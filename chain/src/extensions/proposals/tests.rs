@@ -193,7 +193,9 @@ fn ayes_decide_and_turnout_returns_the_deposit() {
     let base = proposed([set_kappa()]);
     for (votes, expected, refund) in table {
         let mut chain = base.clone();
-        votes.iter().for_each(|(voter, aye)| drop(chain.ok(voter, vote(*aye))));
+        for (voter, aye) in votes {
+            chain.ok(voter, vote(*aye));
+        }
         assert_eq!(chain.outcome(1), expected, "{votes:?}");
         assert_eq!(params::subnet(&chain.state, 1).kappa == 7, expected == Executed);
         assert_eq!(chain.balance("//Dave").saturating_sub(base.balance("//Dave")), Tao::whole(refund));
@@ -273,7 +275,9 @@ fn a_veto_expires_and_cannot_keep_the_guardian_against_a_majority() {
 fn a_flood_keeps_nobody_with_more_voice_out_and_ends_one_by_one() {
     let mut chain = governed();
     let flood: Vec<String> = (0..=MAX_OPEN_PROPOSALS).map(|index| format!("//flood{index}")).collect();
-    flood.iter().for_each(|key| chain.lock(key, "//val-a", 1));
+    for key in &flood {
+        chain.lock(key, "//val-a", 1);
+    }
     chain.run(1);
     flood[1..].iter().for_each(|key| drop(chain.ok(key, propose([set_kappa()]))));
     chain.fails(&flood[0], propose([set_kappa()]), TooManyProposals);

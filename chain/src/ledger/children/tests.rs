@@ -225,7 +225,9 @@ fn a_full_list_of_parents_replaces_the_least_stake() {
     let mut state = Overlay::new(&base);
     let (child, other) = (account("//child"), account("//a"));
     let crowd = crowd(&mut state, MAX_PARENTS);
-    crowd.iter().for_each(|parent| drop(set(&mut state, NETUID, parent, vec![(1, child), (1, other)])));
+    for parent in &crowd {
+        drop(set(&mut state, NETUID, parent, vec![(1, child), (1, other)]));
+    }
     assert_eq!(parents(&state, NETUID, &child).len(), MAX_PARENTS);
     assert_eq!(set(&mut state, NETUID, &account("//empty"), vec![(1, child)]), None);
     assert_eq!(children(&state, NETUID, &account("//empty")), []);
@@ -242,7 +244,9 @@ fn a_full_list_of_requests_replaces_the_least_stake() {
     let mut state = started(&base, true);
     let wish = || links(&[(1, "//a")]);
     let crowd = crowd(&mut state, MAX_PENDING);
-    crowd.iter().for_each(|hotkey| drop(request(&mut state, NETUID, hotkey, wish(), 1).expect("room")));
+    for hotkey in &crowd {
+        request(&mut state, NETUID, hotkey, wish(), 1).expect("room");
+    }
     let (empty, rich) = (account("//empty"), account("//rich"));
     assert_eq!(request(&mut state, NETUID, &empty, wish(), 1), Err(CallError::NotEnoughStakeToSetChildkeys));
     let withdrawn = request(&mut state, NETUID, &empty, Vec::new(), 1);

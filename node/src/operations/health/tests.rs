@@ -67,7 +67,7 @@ fn each_fault_has_its_name_and_no_other() {
             snapshot.nodes[3].height = 99;
         }),
         ("TransactionStuck", |snapshot| {
-            (snapshot.nodes[4].waiting, snapshot.nodes[4].mempool) = (LONG_WAIT, 1)
+            (snapshot.nodes[4].waiting, snapshot.nodes[4].mempool) = (LONG_WAIT, 1);
         }),
         ("BlockAhead", |snapshot| all(snapshot, |node| node.block_ms += 3_600_000)),
         ("CutOff", |snapshot| disconnect(snapshot, 4)),
@@ -98,7 +98,7 @@ fn a_slow_busy_or_idle_network_is_well() {
         ("", |_| {}),
         ("block 101 is 20 s late", |snapshot| all(snapshot, |node| node.due_ms = Some(20_000))),
         ("", |snapshot| {
-            all(snapshot, |node| (node.production, node.still_ms) = (Production::Instant, u64::MAX))
+            all(snapshot, |node| (node.production, node.still_ms) = (Production::Instant, u64::MAX));
         }),
         ("", |snapshot| all(snapshot, |node| (node.waiting, node.mempool) = (LONG_WAIT, 20_000))),
         // Mining has just begun after a long rest.
@@ -148,7 +148,7 @@ fn the_smaller_side_of_a_fork_fetches_the_chain_again_and_a_name_stays_text() {
 fn whatever_is_wrong_with_a_guest_is_only_a_note() {
     let cases: [(&str, Change); 9] = [
         ("the last block is 5 minutes ahead of the clock of n4", |snapshot| {
-            snapshot.nodes[4].clock_ms -= 300_000
+            snapshot.nodes[4].clock_ms -= 300_000;
         }),
         ("the peer n4 is on a fork, at block 100", |snapshot| snapshot.nodes[4].hash = Hash([9; 32])),
         (

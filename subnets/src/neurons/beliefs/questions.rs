@@ -36,7 +36,7 @@ pub fn pairs(text: &str) -> Result<Vec<(usize, &str, &str)>, Error> {
     for (number, line) in lines {
         match pair(line, is_table).map(|(answer, input)| (answer.trim(), input.trim())) {
             Some((answer, input)) if !answer.is_empty() && !input.is_empty() => {
-                pairs.push((number, answer, input))
+                pairs.push((number, answer, input));
             }
             _ => return Err(at_line(number, &Error::expected("an answer, a tab or a space, and an input"))),
         }

@@ -146,7 +146,7 @@ async fn warn_of_guests(
     if let Some(mut record) = lookup::record(session.names.global())
         && !is_dry_run
     {
-        session.output.warn(record.keep_way_out().await);
+        session.output.warn(record.checkpoint_for_guests().await);
     }
     true
 }

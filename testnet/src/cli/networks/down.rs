@@ -107,7 +107,7 @@ fn remove_unfinished(chosen: Option<&str>, typed: Option<&str>) -> Result<Option
 fn check_deletion(record: &NetworkRecord, typed: Option<&str>, global: &Global) -> Result<(), CliError> {
     let id = &record.id;
     let is_named = typed.is_some_and(|typed| typed == id || typed == kept::short_name(id));
-    let must_be_named = kept::has_name(&record.dir) || record.is_stand_in();
+    let must_be_named = kept::has_name(&record.dir) || record.is_localnet_command();
 
     if must_be_named && !is_named && !record.is_running() {
         let sentence = format!("{id} is stopped already, and nothing was deleted");

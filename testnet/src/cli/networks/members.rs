@@ -202,7 +202,7 @@ async fn remove(record: &mut NetworkRecord, names: &[String], output: Output) ->
     }
     if let Some(warning) = will_depend(record, |now| now.without_seats(&names)).await {
         output.warn(warning);
-        output.warn(record.keep_way_out().await);
+        output.warn(record.checkpoint_for_guests().await);
     }
 
     let shared_address = record.visitors_addresses().first().copied();

@@ -64,12 +64,12 @@ impl Run {
 
         // Mainnet's rules refuse axons at 127.0.0.1. Either the localnet is changed to accept them, or the program
         // is given another loopback address.
-        if network.is_stand_in() && !self.command.is_empty() {
+        if network.is_localnet_command() && !self.command.is_empty() {
             if block_on(async { Ok(network.accept_loopback().await?) })? {
                 Output::from(global)
                     .note("the localnet now accepts axons at 127.0.0.1; the public network does not");
             }
-        } else if network.is_stand_in() || network.preset == Preset::Mainnet.name() {
+        } else if network.is_localnet_command() || network.preset == Preset::Mainnet.name() {
             let address = std::env::var_os(EXTERNAL_IP).unwrap_or_else(|| "127.0.0.2".into());
             variables.entry(EXTERNAL_IP.to_owned()).or_insert(address);
         }

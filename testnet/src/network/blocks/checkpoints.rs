@@ -112,7 +112,7 @@ impl TimeControl {
 
 impl NetworkRecord {
     /// Makes a checkpoint to which the owner can revert if guest nodes stop the chain. Returns a line for the user.
-    pub(crate) async fn keep_way_out(&mut self) -> String {
+    pub(crate) async fn checkpoint_for_guests(&mut self) -> String {
         match Box::pin(self.checkpoint_before_seats()).await {
             Ok(name) => format!("if they leave for good, `taonet dev revert {name}` goes back to this block"),
             Err(error) => format!("there is no checkpoint to go back to if they leave: {}", error.sentence),

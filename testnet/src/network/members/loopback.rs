@@ -10,7 +10,7 @@ use taonet_node::ApiError;
 
 impl NetworkRecord {
     /// Whether `taonet localnet` has made this network, which it names after its preset.
-    pub(crate) fn is_stand_in(&self) -> bool {
+    pub(crate) fn is_localnet_command(&self) -> bool {
         self.preset == Preset::Localnet.name() && self.id == self.preset
     }
 

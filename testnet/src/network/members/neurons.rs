@@ -150,7 +150,7 @@ impl NetworkRecord {
         let before = chain.client.metagraph(netuid).await?;
         let neuron = self.plan_neuron(new, netuid, &before)?;
 
-        if self.is_stand_in() && !neuron.is_idle() {
+        if self.is_localnet_command() && !neuron.is_idle() {
             chain.accept_loopback().await?;
         }
         if !neuron.is_idle()

@@ -155,9 +155,9 @@ impl Readers {
     pub(super) fn state(&mut self) {
         QUERIES.split(", ").for_each(|query| drop(self.text(&format!("query {query}"))));
         EXPLANATIONS.split(", ").for_each(|topic| drop(self.command(&format!("explain {topic}"))));
-        ["account/alice", "calls/alice", "subnet/1", "neuron/1/8"]
-            .into_iter()
-            .for_each(|path| self.view(path));
+        for path in ["account/alice", "calls/alice", "subnet/1", "neuron/1/8"].into_iter() {
+            self.view(path);
+        }
         self.ask("state_getPairs", json!(["0x"]));
         for method in
             ["subnetInfo_getAllMetagraphs", "subnetInfo_getAllDynamicInfo", "delegateInfo_getDelegates"]

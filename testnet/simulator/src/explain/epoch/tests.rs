@@ -331,7 +331,9 @@ fn on_random_networks_every_reason_holds_and_every_change_of_pay_has_a_cause() {
             if let Some(call) = setting {
                 net.call(account("//Alice"), &call);
             }
-            pair.iter().for_each(|action| net.act(*action));
+            for action in pair {
+                net.act(*action);
+            }
             let Some(ran) = net.block() else { continue };
             phrases.extend(check_reasons(&ran));
             check_emission(&ran);

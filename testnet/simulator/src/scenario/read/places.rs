@@ -340,6 +340,8 @@ mod tests {
             format!("miners = '{words}' # here"),
             format!("{accounts}[[at]]\nblock = 1\ndo.waive-take = 'ZZ' # here"),
         ];
-        table.iter().for_each(|rest| assert_is_here(rest));
+        for rest in &table {
+            assert_is_here(rest);
+        }
     }
 }

@@ -125,7 +125,9 @@ impl World {
         mut store: MemoryStore,
         log: &[WalEntry],
     ) -> Result<(), Violation> {
-        log.iter().for_each(|entry| store.append_to_wal(entry));
+        for entry in log {
+            store.append_to_wal(entry);
+        }
         store.sync_wal();
         self.nodes[node].branch = branch;
         self.nodes[node].restarts += 1;

@@ -65,7 +65,9 @@ pub(super) fn revert_without_some(run: &mut Run) -> Result<(), Violation> {
     let quorum = draw_quorum(world, vec![0], &BTreeSet::new(), random);
     let (running, absent): (Vec<_>, Vec<_>) =
         (0..world.len()).partition(|node| quorum.contains(node) || random.chance(30));
-    absent.into_iter().for_each(|node| world.crash(node));
+    for node in absent {
+        world.crash(node);
+    }
     revert(run)?;
 
     let have_followed = |world: &World| running.iter().all(|node| world.is_on_branch(*node));
