@@ -3,6 +3,11 @@
 //!
 //! The rate is a sigmoid between `alpha_low` and `alpha_high`. A growing bond has a high rate if the validator's weight
 //! is far above the consensus. A falling bond has a high rate if the weight is far below the bond.
+//!
+//! `bonds.rs` calls `LiquidAlpha::average` for each range of columns, in place of the moving average with one rate.
+//! `distance` and `rate` state the formula for a single pair. `average` computes whole rows with a faster form of it,
+//! `replace_by_rates`. The bonds are stored on the chain, so both forms must give the same bits as each other and as
+//! the reference version in `oracle/liquid.rs`.
 
 use super::exp::{Series, exp};
 use super::matrix::{Entries, plus, product, proportion_from_u16, zip3};
@@ -84,6 +89,8 @@ impl LiquidAlpha {
 
             // Two buffers are reused. `row` holds first the weights, then the consensus, then the old bonds. `rates`
             // holds first the consensus, then the distances, then the rates.
+            // `take_values` moves the row's values out and keeps its UIDs. `update` and `look_up` then fill in a
+            // value for each of these UIDs, so all three vectors have the same positions.
             row.take_values(&mut weights);
             row.update(consensus, |_, &consensus| consensus);
             row.take_values(&mut rates);
@@ -100,6 +107,7 @@ impl LiquidAlpha {
                 let keep = I32F32::from_bits(I32F32::ONE.to_bits().wrapping_sub(rate.to_bits()));
                 plus(product(keep, bond), product(rate, weight)).min(I32F32::ONE)
             });
+            // This also resets the empty positions of a dense row to 0, as `SparseRow` requires.
             row.retain(|bond| bond > I32F32::ZERO);
 
             if let Some(row) = traced.0.get_mut(i) {

@@ -8,6 +8,13 @@
 //!    can be computed one at a time, because the only operation across columns is a sum, which can be accumulated part
 //!    by part.
 //! 4. Part by part, the new bonds overwrite the old bonds in memory.
+//!
+//! The epoch in `yuma.rs` calls `Validators::new` once, and then goes over the parts twice. The first pass needs only
+//! `load_weights`. In the second pass, `bonds.rs` calls `StoredBonds::old` and then `StoredBonds::replace` for each
+//! part. That pass must take the parts in ascending order and each only once, because of rule 4. In the end,
+//! `into_uids` and `into_rows` give the new bonds back to the ballots.
+//!
+//! Rows are numbered by position among the validators, not by UID. Columns are numbered from the start of their part.
 
 use std::{borrow::Cow, iter::repeat_n, mem::take, ops::Range};
 
@@ -148,7 +155,8 @@ impl<'a> Validators<'a> {
         let registrations = Registrations::new(subnet);
         let is_traced = trace.is_enabled();
 
-        // Bonds count only for neurons that registered before this block.
+        // A bond counts only if its target registered before the block `last_epoch`. If `last_step_block` is 0, no
+        // epoch has run yet.
         let last_epoch = match subnet.last_step_block {
             0 => block.saturating_sub(u64::from(subnet.params.tempo)),
             last => last.saturating_add(1),

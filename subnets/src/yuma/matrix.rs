@@ -3,6 +3,15 @@
 //! Each step of an epoch combines the entries of a row with one value per column. The steps use the loops `map`,
 //! `zip`, `zip3` and `fold`. These loops use the processor's widest vector instructions, and compute the same
 //! integers on every processor.
+//!
+//! `Entries` borrows a stored row of weights or bonds, `SparseRow` is the copy on which an epoch computes, and `Rows`
+//! has one such row per validator. An epoch fills a row with `load`, changes it in place, and writes bonds back with
+//! `store`. A large subnet is computed in ranges of columns (see `masks.rs`). In a `SparseRow`, a "UID" therefore
+//! counts from the start of the range, and so does the index of every per-column slice.
+//!
+//! A `SparseRow` has three forms, and each method must handle them all. It is sparse if `start` is `None`, dense
+//! without gaps if `uids` is empty, and otherwise dense with `GAP` at the empty positions. The form must never change a
+//! result: an epoch must give the same bits as the reference version in `oracle.rs`.
 
 use std::{borrow::Cow, iter::repeat_n, ops::Range};
 

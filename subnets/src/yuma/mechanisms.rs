@@ -1,5 +1,13 @@
 //! Several mechanisms in one subnet (yuma.md section 9). The mechanisms share the subnet's neurons. Each mechanism runs
 //! its own epoch, and the results are added up into one payment.
+//!
+//! For a subnet with Yuma consensus, the chain's `ledger/epochs.rs` calls `rounded_epochs_with`. That function builds
+//! on `epochs_with`, which splits the emission, runs each mechanism and adds up the outputs. The chain chooses
+//! `Rounding::Down` if the subnet has the default emission split and half of the pending alpha is for miners, unless
+//! older rules of the network pay exact budgets. Otherwise it chooses `Rounding::Exact`.
+//!
+//! In an `Output`, `server_emission` is what each neuron earns as a miner, and `validator_emission` is what it earns as
+//! a validator.
 
 use super::{Ballot, Output, Subnet, epoch};
 use crate::{emission::split::apportion, fixed::U64F64};
@@ -157,6 +165,7 @@ pub fn rounded_epochs_with(
         }
 
         // Divide the miners' budget exactly. The validators share whatever the miners have not got.
+        // `apportion` divides a budget in proportion to the shares, and hands out the rounding remainder too.
         let divide = |budget, shares: &[u64]| {
             apportion(budget, &Vec::from_iter(shares.iter().map(|&share| share.into())))
         };

@@ -8,6 +8,10 @@
 //! Subnets with low netuids are served first. If the limit of epochs per block is too low, the subnets with the highest
 //! netuids never get an epoch. For `n` subnets with the tempo `T`, the limit must be at least `ceil(n / T)`. The
 //! documentation of the test module derives this bound.
+//!
+//! Under runtime 495, the chain's `step.rs` makes two more calls before `enter_block`. It calls `demand_if_overdue`
+//! before it opens timelocked weights, and `limit_wait` right before the epochs. Both make an overdue epoch due by
+//! setting `pending_epoch_at`.
 
 #[doc(hidden)]
 pub use crate::old_names::schedule::*;

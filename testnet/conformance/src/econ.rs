@@ -10,6 +10,12 @@
 //!
 //! If a file has a top-level list named `steps`, the file is a recording of whole blocks. These blocks are replayed on
 //! the chain's own code; see `run`.
+//!
+//! Start at `LISTS`, which maps each list to its rule. Rules use three helpers from `record.rs`. `item.get("name")`
+//! reads a field as whatever type the code around it needs; a field whose name ends in `_bits` holds the raw bits of a
+//! fixed-point number. `read!(item, Type { a, b: "name"; c = value })` builds a struct: `a` comes from the field `a`,
+//! `b` from the field `name`, and `c` is given. `results! { name: value }` lists the results. A case fails if one of
+//! its fields is neither read nor named as a result.
 
 mod ops;
 mod pool;
@@ -81,6 +87,7 @@ const LISTS: &[(&str, Option<&str>, Check)] = &[
     ("cases", Some("price_limit_rao"), Check::Each(pool::swap)),
     ("limits", None, Check::Each(pool::limits)),
     ("init_with_price", None, Check::Each(pool::init_with_price)),
+    // The first entry that fits is used, so this one must come before the "sequences" without a field.
     ("sequences", Some("quote_weight"), Check::Sequence(pool::sequence)),
     ("safe_float", None, Check::Each(pool::safe_float)),
     ("sequences", None, Check::Sequence(share_pool_sequence)),

@@ -3,6 +3,15 @@
 //!
 //! A *rule* reads the inputs of one case from its JSON object, runs taonet's code on them, and returns the results
 //! under the names of the fields with which they must be compared.
+//!
+//! Start at `run_with`: a file's `kind` chooses `check_epochs`, or a rule from `KINDS`. A `Version` (in `versions.rs`)
+//! is a table of functions, either those that nodes run or those of the slow reference. The reference does not accept
+//! every input, and the cases that it refuses are skipped.
+//!
+//! Rules use three helpers from `record.rs`. `item.get("name")` decodes a field as the type that the code around it
+//! needs, and reads a fixed-point number from its raw bits. `read!(item, Type { a, b: "name" })` fills `a` from the
+//! field `a`, and `b` from the field `name`. `results!` names the results. Fields that a rule does not read are
+//! ignored.
 
 mod comparison;
 mod versions;

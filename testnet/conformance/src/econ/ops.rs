@@ -1,4 +1,11 @@
 //! Reads the operations of a recorded run: the calls of users, and what the recording tool wrote directly.
+//!
+//! `run.rs` calls `call` for an operation that it dispatches, and `set` for one that it writes straight into the state.
+//!
+//! `read!(op, Variant { a, b: "name"; c = value })` builds the variant from the JSON object `op`. The field `a` is read
+//! from the key `a`, `b` is read from the key `name`, and `c` gets the given value because the recording lacks it. The
+//! type of a field decides how it is decoded (`Recorded` in `record.rs`). Accounts are recorded as numbers, and a
+//! missing key gives `None` for an optional field. Keys that nothing reads are ignored.
 
 use crate::{
     Fallible,

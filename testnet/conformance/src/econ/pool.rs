@@ -3,6 +3,11 @@
 //!
 //! Each function reads the inputs of one case from its JSON object, and returns the results under the names of the
 //! fields with which they must be compared.
+//!
+//! `LISTS` in `econ.rs` says which list of a file each function checks. `item.get` decodes a field as the type that the
+//! code around it needs, and `results!` names the results (both are in `record.rs`). A case fails if one of its fields
+//! is neither read nor named as a result, so a function must also read the inputs that it does not use. Errors are
+//! compared by their `Debug` text, so the variants of `PoolError` must keep the names that the files have.
 
 use crate::{
     Cases, Fallible,

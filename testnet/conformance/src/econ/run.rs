@@ -11,6 +11,13 @@
 //!
 //! One block is one case. A run stops at the first block that differs, because the difference would carry over into all
 //! later blocks.
+//!
+//! `econ.rs` calls `run` for each file that has a list `steps`. `RunState::block` goes through the list above, and
+//! `ops.rs` turns the recorded operations into calls and writes. `case.equal` only notes a difference, and the block
+//! goes on. An `Err` means that the recording cannot be run, and ends the block.
+//!
+//! The recording names accounts by number; `record::account` gives the ID for a number. The names in `results!` and the
+//! order of the columns in `TABLES` are those of the recorded files.
 
 use super::{
     ops::{call, set},

@@ -2,6 +2,10 @@
 //!
 //! A coldkey's *gain* is the growth of what it owns: its balance, its stakes and its unclaimed root dividends, with
 //! alpha valued at its price. Selling the alpha would bring less.
+//!
+//! `compare/mod.rs` makes a `Tally` before the first block of a run. After each block, it calls `add_block` for each
+//! subnet, and `add_epoch` if that subnet ran an epoch. It calls `finish` exactly once, and only then are the gains
+//! valid. `outcome.rs` compares two finished tallies.
 
 use crate::explain::{Names, epoch::Epoch, screen::PAYMENT_KINDS, worth};
 use std::collections::{BTreeMap, BTreeSet};

@@ -10,6 +10,9 @@
 //! 3. Each block also claims root dividends for some randomly drawn coldkeys. These dividends were set aside in earlier
 //!    blocks, so they are not part of this block's emission. They are listed here because the *block step* pays both
 //!    them and the emission. The block step is the chain's `on_initialize`.
+//!
+//! Start at `emission`. Its input is a `BlockTrace`, which has the `StepEvent`s that the chain reported while
+//! `trace.rs` executed the block again. `add` copies their numbers, and `check` verifies the sums of rules 1 and 2.
 
 mod effects;
 mod halvings;
@@ -219,6 +222,8 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, H
     };
 
     // The events do not contain the shares, so compute them again with the chain's functions.
+    // The lists are matched by position. That relies on one `Offered` event for each entry of `subnets`, by
+    // ascending netuid.
     let all_shares = shares(share_rule, &candidates).into_iter().zip(price_shares(&candidates));
     for (subnet, (share, price_share)) in subnets.values_mut().zip(all_shares) {
         subnet.share = long_decimal(share);
@@ -280,6 +285,8 @@ pub fn halving(state: &dyn StateRead, height: u64) -> Result<Halving, HarnessErr
     };
 
     let (issuance, now) = step(Overlay::new(state))?;
+    // `at_next_halving` is a copy of the state whose issuance is at the next halving, so `step` returns the
+    // threshold.
     let (threshold, after) = step(query::at_next_halving(state))?;
     let blocks = threshold.saturating_sub(issuance).div_ceil(now.minted.max(1));
     Ok(Halving { issuance, threshold, blocks, now, after })

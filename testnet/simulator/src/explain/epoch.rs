@@ -1,4 +1,8 @@
 //! The explanation of an epoch as data: stakes, weights, bonds and payments. [`epoch`] computes it.
+//!
+//! Amounts are in billionths of an alpha, and the field names are the keys of the JSON output. `compute` fills in the
+//! numbers, using `replay` to run the epoch again. `reasons` then adds each neuron's `ignored`, `notes` and `summary`.
+//! `causes` and `pay` explain low rewards, and `change` compares two epochs. `explain::screen` formats the results.
 
 mod causes;
 #[doc(hidden)]
@@ -321,6 +325,8 @@ pub(super) const ROOT_RECYCLED: &str = "root dividends recycled";
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Paid {
     /// The reason.
+    // One of the texts of `kind` in `compute.rs`. Code here, in the submodules and in `screen` selects payments by
+    // this text or by its first word, so a changed text must be changed there too.
     pub reason: &'static str,
     /// The address of the hotkey that earned the payment.
     pub hotkey: String,

@@ -1,6 +1,11 @@
 //! Explains the error of a call: what caused the error, and what to do about it.
 //!
 //! The cause and the hint on what to do come from [`CallError`].
+//!
+//! There are two entry points. `explain` looks up errors without a state. `advice` is for a call that has failed. It
+//! takes the first of these that applies: a time to wait (`wait`), the allowed values (`range`), a text for this call
+//! and error, or the error's general hint. Finally, `with_value` appends the current value to each word that is the
+//! name of a parameter. So a text must spell such a name exactly, and without backticks.
 
 use super::{amount, grouped, threshold};
 use serde::Serialize;

@@ -124,6 +124,8 @@ fn in_order<T>(mut rest: Vec<T>, choose: impl Fn(&[T]) -> Option<usize>) -> impl
 fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names) -> Ranking {
     let rules = params::subnet(state, netuid);
     let all = neurons::neurons(state, netuid);
+    // There is one slot for each neuron, with its last emission. `immortal` lists the owner's UIDs that are never
+    // deregistered.
     let (mut slots, immortal) = registration::pruning_scores(state, netuid);
 
     let mut rule = PruneRule {
@@ -152,6 +154,8 @@ fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names)
     // The neurons that are never chosen stay in this order.
     slots.sort_by_key(|slot| (slot.emission, slot.registered));
     let choose = |rest: &[NeuronSlot]| {
+        // `neuron_to_prune` can fall back to an immune neuron. Root never replaces an immune member, so its order
+        // ends there.
         let uid = neuron_to_prune(rest, &immortal, now, rule)?;
         let is_immune = |slot: &NeuronSlot| now.saturating_sub(slot.registered) < rule.immunity_period;
         rest.iter().position(|slot| slot.uid == uid && !(netuid == ROOT && is_immune(slot)))

@@ -6,6 +6,10 @@
 //! 2. The value of a stake is found by simulating the sale of the whole stake on a copy of the pool.
 //! 3. The gain is `sale + received - paid`. It is split into four parts by cause: `from_rewards`, `from_price`,
 //!    `from_destroyed` and `from_selling` (see [`Position`]).
+//!
+//! `stake` needs the events in the order in which the chain emitted them, because it reads some of them together with
+//! their neighbours. `EVENTS` and `NEWER_EVENTS` tell the caller which kinds to fetch. Their numbers are the variant
+//! indices of `Event` in the chain's encoding. To handle another event here, add its index too.
 
 use super::Names;
 use serde::Serialize;

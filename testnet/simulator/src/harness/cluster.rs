@@ -12,6 +12,11 @@
 //!    holds as long as there are no faults and link delays are shorter than a slot (the block time).
 //! 4. A cluster has no checkpoints. To return to an earlier point, build the cluster again and run it up to that point.
 //! 5. A run ends at the first violation of the protocol ([`crate::sim::Violation`]).
+//!
+//! Start at `Cluster::advance`, which every method that waits goes through, and then read `act`. `World` owns the
+//! nodes, the links and the virtual clock, and checks the protocol. `Participants` decides which calls the simulated
+//! neurons and traders make. `Directory` turns names into keys and netuids. `History` keeps recent blocks with their
+//! undo data, for receipts and explanations.
 
 use super::{
     HarnessError, keys,

@@ -17,6 +17,15 @@
 //! A real customer can wait until its deposit into a channel is confirmed. A simulated customer cannot wait, because a
 //! question is asked and answered within one block. A validator therefore funds its channels before the rounds in which
 //! it pays. A miner that buys answers gets no answer until its channel is funded.
+//!
+//! `Sim` and `Cluster` drive `Participants` in three steps after each block. `settle` reports which earlier calls were
+//! executed or have expired. `on_block` returns the new calls. The caller signs and sends these, and reports each with
+//! `submitted`. The closure `acts` selects who takes part: everybody in a `Sim`, and in a `Cluster` those at the node
+//! that has committed the block.
+//!
+//! A neuron's decisions are made by `ValidatorRole` and `MinerRole` from `taonet_subnets::neurons`. `Market` takes the
+//! place of the network between them. Its main path is `on_block`, `validate`, `ask` and `answer`. A miner that needs
+//! other miners' answers goes on with `buy`, `pay` and `sell`, which calls `answer` again.
 
 use super::{
     HarnessError, joining,
@@ -351,6 +360,7 @@ impl Miner {
         let mut calls = Vec::new();
         for payer in self.seller.due(subnet) {
             let channel = Channel { payer, payee: self.key.account(), netuid };
+            // The 0 is the branch of the chain for which vouchers are signed.
             let channel = ChannelView::read(view.state, view.height, 0, channel);
             if let Some(call) = self.seller.collect(&channel, subnet.alpha_price) {
                 calls.push((self.key.clone(), call));
@@ -577,6 +587,7 @@ impl Market<'_> {
     /// expensive. If the channel's balance is too low, this queues a deposit and also returns `None`.
     fn pay(&mut self, payer: &Keypair, netuid: u16, payee: AccountId, challenge: &str) -> Option<Payment> {
         let channel = Channel { payer: payer.account(), payee, netuid };
+        // The 0 is the branch of the chain, as in `Miner::collect`.
         let view = ChannelView::read(self.view.state, self.view.height, 0, channel);
         let (price, last) = self.miner(netuid, payee)?.0.seller.offer(&view);
         if price > DEFAULT_MAX_PRICE || self.buying.contains(&payee) {

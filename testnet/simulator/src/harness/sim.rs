@@ -9,6 +9,11 @@
 //!    next block.
 //! 3. A checkpoint holds everything on which later blocks depend: state, clock, mempool, nonces and participants. A
 //!    test can revert to a checkpoint any number of times.
+//!
+//! Start at `SimState::make_block`, through which every method that makes blocks goes. `MemoryChain` holds the state,
+//! `Participants` decides the calls of simulated neurons and traders, and `History` keeps recent blocks for receipts
+//! and explanations. `Directory` turns names into keys and netuids. It is not part of a checkpoint, so anything that
+//! changes with the blocks belongs in `SimState`.
 
 use super::{
     HarnessError, keys,

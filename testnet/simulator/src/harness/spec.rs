@@ -9,6 +9,15 @@
 //!
 //! [`crate::scenario::read_setup`] reads a description from a network file. Policies are strings;
 //! [`taonet_subnets::neurons::policy`] lists them.
+//!
+//! The first part of this file has the data types and their builders. `NetworkSpec::unchecked_genesis` then derives the
+//! genesis. The submodules add more methods to the same types: `choices` assigns netuids and UIDs (`numbered`,
+//! `by_uid`), `market` adds competing subnets, and `limits` checks sizes. `tables` reads a `[[subnet]]` table into a
+//! `SubnetSpec`. A `Refusal` is an error together with the key of the file that caused it.
+//!
+//! `SubnetSpec::params` also holds entries that are not parameters of the chain, such as chosen UIDs and the market.
+//! `chain_params` leaves them out. Transactions are signed for the hash of the genesis, so any change to the derived
+//! genesis also changes the blocks of existing descriptions.
 
 mod choices;
 pub(crate) mod limits;
@@ -484,6 +493,8 @@ impl NetworkSpec {
             genesis.subnets.push(subnet.genesis(netuid)?);
         }
 
+        // The order of the last steps matters. `balances` reads the preset's accounts before they are replaced.
+        // `add_market` comes last, because it adds up the TAO of all accounts, pools and root stakes.
         genesis.params_as_typed();
         genesis.accounts = self.balances(&genesis)?;
         self.enable_emission(&mut genesis)?;

@@ -3,6 +3,10 @@
 //!
 //! The harness keeps the last [`KEPT`] blocks. It keeps no past states. To get the state after an earlier block, it
 //! starts from the current state and undoes the changes of all later blocks.
+//!
+//! This file also has two types that `Sim` and `Cluster` share. `History` holds those last blocks, and executes one
+//! again to explain an epoch. `Directory` holds the description and its genesis, and resolves names. It uses `keys.rs`
+//! to derive a key from a name, and `Roster` to look up a subnet's netuid and a neuron's owner and hotkey.
 
 use super::{
     HarnessError,

@@ -2,6 +2,11 @@
 //!
 //! This file has the two simulated backends. The third backend runs real processes and belongs to the crate
 //! `taonet-testnet`.
+//!
+//! For each block, `run.rs` calls `advance`, reads the result through `view`, `events` and `epoch`, and then calls
+//! `apply` for the actions that are due. `apply` passes a fault to `fault`, and turns any other action into calls with
+//! `CallBuilder`. `send` does not wait for a call to be executed, so a call that fails in its block does not end the
+//! run. `read.rs` also uses `CallBuilder`, to check `send` and `try` actions before a run.
 
 use super::file::{Action, AlphaAction, Amount, BackendKind, Names, Request, Requests, Scenario};
 use crate::{
@@ -357,6 +362,7 @@ impl<'a> CallBuilder<'a> {
                 let to = keys::cold(self.roster.owner(to)).map_err(|error| error.to_string())?;
                 add(from, transfer_stake(to, self.hot(from)?, first, *alpha));
             }
+            // Faults need no call. A new action that is not a fault needs an arm above, or it does nothing.
             _ => {}
         }
         Ok(calls)

@@ -7,6 +7,11 @@
 //! 2. A numeric fact is 0 if its neuron is not registered or its subnet does not exist. The facts `registered` and
 //!    `exists` detect these cases.
 //! 3. Amounts are in TAO or alpha; shares and scores are from 0 to 1.
+//!
+//! To add a fact, add a row to `FACTS`. Its `Read` variant decides the arguments. `read.rs` checks each call against
+//! `Fact::arguments` before a run, and `Current::read` evaluates it during the run. A new variant of `Read` must be
+//! handled in both `all_arguments` and `Current::read`. `whole` converts base units to TAO or alpha, and `share_of_u16`
+//! converts 65,535ths to a fraction.
 
 use super::{
     backend::Backend,

@@ -11,6 +11,17 @@
 //! | sim | faults of links and nodes, link settings, neurons that are programs |
 //! | cluster | neurons that are programs |
 //! | processes | link settings that are out of range, more than 64 nodes |
+//!
+//! Start at `read_unchanged`. It parses the text with `syntax`, and then checks the runtime, the names, the network and
+//! the duration, in this order. The first error is the one reported. `check_backend` is a separate call, because the
+//! command line can still change the backend.
+//!
+//! Most checks return a `Valid`, whose error names a place by its path, such as `subnet.0.miners.1.policy`. The paths
+//! use the keys of the file, not the names of the Rust fields. `located` in `places.rs` turns a path into a line and a
+//! column.
+//!
+//! A *dump* is a pasted list of a real subnet's hyperparameters, which need not be TOML. `dumps::as_toml` converts it.
+//! `renew` does that too, and also replaces old names of top-level keys without changing any line number.
 
 pub mod lints;
 mod places;

@@ -5,6 +5,14 @@
 //! 1. The numbers of an epoch come from [`Epoch`], which explains how the chain computed them. Amounts are in TAO and
 //!    alpha, not in rao.
 //! 2. Memory use is bounded. When a series is full, it drops every second point and halves its sampling rate.
+//!
+//! `run.rs` fills a `Recording` after each block. `Recording::after_block` does much the same for code that drives a
+//! `Sim` itself. `report.rs` writes the recording as CSV, and gives it to the page's scripts in
+//! `testnet/simulator/page` as JSON. So field names, the order within tuples, and topics such as `neuron 3` must match
+//! those scripts.
+//!
+//! `report.rs` pairs the points of `price` with those of `emission`, and those of `height` with those of `behind`.
+//! Always push to both series of a pair, so that they drop the same points.
 
 use super::file::{Action, AlphaAction};
 use crate::{

@@ -9,6 +9,12 @@
 //!
 //! Liveness is checked in [`super::storm`] instead. That module injects the random faults, so only it knows when they
 //! have ended.
+//!
+//! `World` calls the checks as the simulation runs: `Checks::decided` for each block that a node commits,
+//! `Checks::restored` for a restored snapshot, `Accountability::sent` and `signed` for outgoing messages, and
+//! `Conservation::check` for a node's state. It also fills two sets that this file only reads: `Validity::submitted`
+//! and `Accountability::faulty`. A *branch* begins when the network is reverted to an earlier block (see
+//! `world/reverts.rs`).
 
 use super::trace::COLUMNS;
 use std::{

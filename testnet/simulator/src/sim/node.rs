@@ -9,6 +9,11 @@
 //!    `CrashPoint` sets their number.
 //! 3. A replica on a failed disk finishes its step as if nothing had happened; the simulation then drops that step's
 //!    messages and crashes the node.
+//!
+//! A `Node` is mostly data, which `World` changes. `world.rs` starts nodes and steps their replicas, and checks
+//! `Disk::has_failed` for rule 3. `world/faults.rs` wipes disks and restores backups. Its `surroundings` collects what
+//! a replica knows besides its disk, from fields such as `peers`, `has_lost_blocks` and `last_signed`. A *branch*
+//! begins when the network is reverted to an earlier block (see `world/reverts.rs`).
 
 use super::{byzantine::MessageFilter, trace::LINES};
 use std::{

@@ -7,6 +7,14 @@
 //!    miner, it is the mean of the paid miners, and for stake it is the mean yield of the paid stake.
 //! 3. Each cause of low rewards comes with the fraction of the rewards that it leaves. The cause with the smallest
 //!    fraction is listed first.
+//!
+//! Start at `Causes::shortfall`, which chooses between `why_nothing` and `why_little`. `reasons::add` uses it for each
+//! neuron's summary, and `Pay` in `pay.rs` uses it for both the last and the next epoch. The order of the causes
+//! matters, because `Pay` compares the first cause of both epochs to tell whether something has changed.
+//!
+//! `reasons.rs` has the other methods of `Causes`. Its `why_no_incentive`, `why_no_dividends` and `why_silent` return
+//! `None` if nothing is missing, and `lending` returns `None` if a hotkey lends no stake to child keys. Payments are
+//! selected by their `reason`, whose texts come from `kind` in `compute.rs`.
 
 use super::{
     ABOVE_HALF, EarnedBy, Epoch, IDLE_MECHANISM, Neuron, Paid, VALIDATOR_STAKE,
@@ -380,6 +388,8 @@ impl<'e> Causes<'e> {
 
         // Add the causes for which the participant got less than others in the same role.
         let own = match who.role {
+            // Here `None` means that the rewards are not low compared with others. An empty list means that they
+            // are low, for no known cause.
             Role::Miner => self.neuron(who.hotkey).and_then(|neuron| self.losses_of_miner(neuron)),
             Role::Owner => None,
             _ => self.losses_of_stake(who),

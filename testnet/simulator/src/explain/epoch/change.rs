@@ -7,6 +7,11 @@
 //!    pay, the weights, the bonds, the stakes, and the parameters. The difference between two runs is the effect of
 //!    that group. So nothing is blamed that has changed without an effect.
 //! 3. The effects add up to the change of the rewards, to the last unit.
+//!
+//! The caller builds an `Inputs` for each of the two epochs, and calls `change`. `Pair::effects` does the runs of rule
+//! 2, and `Pair::because` in `wording.rs` puts each cause into words. A `Run` has two halves: `EpochRun` holds the
+//! stakes, weights, bonds and parameters, and `Replay` holds the budgets and the previous consensus. `Replay` also
+//! points to the original `EpochRun`, so `earnings` calls `on` to run it on the modified copy.
 
 mod wording;
 
@@ -302,6 +307,8 @@ impl<'a> Pair<'a> {
         let mut run = later.run.clone();
         let mut aligned = self.aligned();
         let mut last = received(run.earnings(uid));
+        // The sum of the effects does not depend on this order, but its division among the groups does.
+        // `Parameters` must be last, because it replaces the whole run.
         for kind in [Kind::Emission, Kind::Weights, Kind::Bonds, Kind::Stakes, Kind::Parameters] {
             run.take_from(&mut aligned, kind);
             let next = received(run.earnings(uid));

@@ -5,6 +5,11 @@
 //! 2. All alpha that was set aside for the epoch must be accounted for. Each unit is either paid, withheld, left
 //!    unearned for a known reason, or lost to rounding. Rounding may lose one unit for each neuron and each payment,
 //!    plus about a millionth of the total. A larger difference is an error.
+//!
+//! Start at `epoch`. It has three sources. `EpochRun` has the input and the earnings that `trace.rs` recorded. `Replay`
+//! runs the consensus on that input, and `Steps` collects the intermediate results. The `StepEvent`s of the trace say
+//! what the chain then paid to whom. The order in `epoch` matters: `add_unpaid` needs the neurons and the payments, and
+//! `reasons::add` needs everything else.
 
 use super::{
     ABOVE_HALF, ChildDividends, EarnedBy, Epoch, IDLE_MECHANISM, NO_OWNER, Neuron, Paid, PendingAlpha,
@@ -88,6 +93,7 @@ pub fn epoch(
     for event in &trace.step_events {
         add_step_event(event, &mut epoch, ran, names);
     }
+    // Without an owner's split, as under runtime 425, the consensus gives miners half of the epoch's alpha.
     add_unpaid(&mut epoch, idle, !added_params::runtime(before).owner_split)?;
 
     // Complete the neurons.
@@ -173,6 +179,8 @@ fn add_step_event(event: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &
 
 /// The name of a kind of payment, and the sum to which it belongs.
 fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
+    // These texts appear in the JSON output. Other modules of `explain` also select payments by them, or by their
+    // first word.
     match payment {
         Payment::OwnerCut => ("owner's cut", &mut sums.owner),
         Payment::Incentive => ("incentive", &mut sums.miners),

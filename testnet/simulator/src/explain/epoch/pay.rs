@@ -4,6 +4,10 @@
 //! 1. The causes are those of the last epoch, the deciding one first. `causes` finds them.
 //! 2. The next epoch runs in advance, on a copy of the present state. If it pays, or fails to pay for another cause,
 //!    the shortfall says so. This way, no cause needs a rule of its own that tells whether it has been fixed.
+//!
+//! `Causes` examines one epoch, and `Pay` has two of them: `last`, and the forecast in `next`. For the forecast,
+//! `trace::next_epoch` skips the blocks until the epoch is due. So the forecast has the real block number, but only the
+//! alpha that is set aside by now, plus that of the few block steps that it runs.
 
 pub use super::shortfall::{Participant, Role, Shortfall, why_no_alpha};
 
@@ -204,6 +208,7 @@ impl<'s> Pay<'s> {
         let pays = format!("things stand, the epoch in block {block} pays");
         let fixed = if self.last.is_some() { "That has changed since: as" } else { "As" };
         sentences.extend(match next.shortfall(who) {
+            // `gist` is whether the participant is unpaid, and the deciding cause without its numbers.
             Some(coming) if coming.gist() == found.gist() => None,
             Some(coming) if coming.is_unpaid || !found.is_unpaid => {
                 Some(format!("As {pays} {}: {}.", coming.how_much(), coming.causes.join("; ")))

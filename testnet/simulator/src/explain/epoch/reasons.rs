@@ -7,6 +7,15 @@
 //! 3. A validator needs stake, then a permit, then weights, then bonds. The first that it lacks is the cause.
 //! 4. A miner needs the weights of enough stake. If the largest validator that gave it no weight was unable to, the
 //!    explanation also says why.
+//!
+//! `compute::epoch` calls `add` as its last step. The rest of the file extends `Causes`, which `causes.rs` defines: an
+//! explained `epoch`, the recorded input `ran`, and the state `before` the epoch's block. `causes.rs` calls
+//! `why_no_incentive` and `why_no_dividends` for a participant that got nothing. Each returns the first cause that
+//! applies, so the order of the checks decides what the user reads. The causes are clauses that the caller joins into
+//! sentences.
+//!
+//! `why_silent` and the functions that explain a missing incentive read `ignored` and `notes`. They give the full
+//! answer only after the first loop of `add` has filled these in.
 
 use super::{
     Epoch, Ignored, Neuron,

@@ -1,5 +1,11 @@
 //! Runs a recorded epoch again, by the rules that its subnet had: Yuma or Null, with the budgets and the previous
 //! consensus of its runtime.
+//!
+//! `Replay::new` and `combined` mirror `run` in the chain's `ledger/epochs.rs`, but write nothing. They must follow
+//! every change there: `compute.rs` compares the result with what the chain paid, and fails if it differs. `change.rs`
+//! uses `on`, `fund_like` and `previous` to run an epoch with some inputs of the epoch before.
+//!
+//! Under Null consensus, the neuron with the most stake is the *leader*, and only its weights count.
 
 use crate::explain::trace::{BlockTrace, EpochRun};
 use taonet_chain::{

@@ -1,5 +1,15 @@
 //! Formats the explanation of an epoch, in eight steps from stake to payment. Also formats the explanation of a single
 //! neuron.
+//!
+//! The entry points are `epoch` and `neuron`. A subnet with Null consensus has fewer steps, which the module `null`
+//! writes. `part.rs` reuses `header`, `not_counted` and `as_miner`.
+//!
+//! Text goes into a `Page` from the parent module. `step!(page, label, ...)` formats and wraps a paragraph, and an
+//! empty label continues the step before. `page.formula` prints only with `--formulas`. `exact` shows base units with
+//! nine decimals, and `share` shows a fraction with four.
+//!
+//! Payments are selected by their `reason`, whose texts come from `kind` in `explain/epoch/compute.rs`. A
+//! `bond_formula` of 2 means Yuma 3, and 1 means the original formula.
 
 mod null;
 

@@ -1,6 +1,14 @@
 //! Formats the explanation of a single number of an epoch: a weight, a bond, or one kind of payment.
 //!
 //! Each text first states the result in one sentence, and then shows the steps that lead to the result.
+//!
+//! Text goes into a `Page` from the parent module. `step!(page, label, ...)` formats and wraps a paragraph, and an
+//! empty label continues the step before. `not_counted` adds why weights were ignored, and `as_miner` adds the table of
+//! the weights that a miner received.
+//!
+//! The `reason` of each entry of `PAYMENT_KINDS` must be a prefix of the texts that `kind` in
+//! `explain/epoch/compute.rs` gives to such payments. No payment has the reason "unearned": that alpha is listed in
+//! `Epoch::unearned`.
 
 use super::{
     INDENT, MAX_ENTRIES, Page, amount,

@@ -8,6 +8,14 @@
 //!
 //! The figures are those of mainnet at block 8,791,253, on 7 August 2026, from the file
 //! `registry/native/finney-subnets.json` of JSONbored/metagraphed. Medians are over the 75 subnets that got TAO.
+//!
+//! This happens in two stages. When a file is read, `tables.rs` calls `MarketTable::place`. It sets the subnet's pool,
+//! and stores the share and the sales as text under `market` in the subnet's `params`. When the genesis is derived,
+//! `spec.rs` calls `enable_emission` and then `add_market`, which reads that entry back and adds the placeholders.
+//! `sellers` describes the neurons' sales; `harness/sellers.rs` defines its result. `WHOLE` is 100 % in billionths.
+//!
+//! The *emission gate* shifts TAO away from subnets with small shares. Its *bar* is the share of which exactly half
+//! passes the gate. What passes is then scaled up so that the shares sum to 1 again.
 
 use super::{HarnessError, NetworkSpec, Preset, Refusal, SubnetSpec};
 use crate::harness::sellers::{Sellers, WHOLE};

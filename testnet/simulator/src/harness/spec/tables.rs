@@ -1,4 +1,9 @@
 //! The table `[[subnet]]` of a network file, with its neurons, and the [`SubnetSpec`] that it stands for.
+//!
+//! Serde reads a `SubnetTable`, and `try_from` converts it into a `SubnetSpec`. A `SubnetSpec` has no fields for
+//! `netuid`, `uid`, `wait`, `max_sleep` and `market`. Their setters in `choices.rs` and `market.rs` store them as
+//! entries of its `params`. A *dump* is a pasted list of a real subnet's hyperparameters; `dumps::usable` drops its
+//! unknown entries.
 
 use super::{
     MinerSpec, SubnetSpec, ValidatorSpec, as_text,

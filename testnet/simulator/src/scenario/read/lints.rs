@@ -5,6 +5,11 @@
 //! 2. A name that commands or the network's folder read as something else is a [clash](clashes). A network of processes
 //!    refuses it only if the neuron's folder is taken. A simulation has no commands and no folder.
 //! 3. What works, but not as it seems, gets a [remark](remarks).
+//!
+//! These functions read the raw TOML, in which an entry with a `count` is still one entry. Text that is not TOML counts
+//! as an empty file, because the parser reports that error. `syntax.rs` calls `check_counts` when it parses a file. The
+//! `taonet` command calls `remarks` and `clashes` for warnings, and `check_folders` for a network of processes.
+//! Warnings have the type `HarnessError` only because it carries a line and a column.
 
 pub use crate::harness::spec::tables::is_like_path;
 use crate::{HarnessError, harness::spec::limits::check_sizes};

@@ -1,4 +1,13 @@
 //! Finds the place in a file to which an error belongs.
+//!
+//! The checks in `read.rs` return an `Invalid` with a path, and `located` turns that into a line and a column.
+//! `places::of` from the chain crate finds a path in the text. If the file lacks the key, it gives the place of the
+//! table that would hold it.
+//!
+//! Two kinds of errors have no path in the file, so it is worked out here. `of_action_error` searches an action for the
+//! name or value that causes the error. `of_genesis_error` maps a field of the genesis, such as
+//! `subnets[0].neurons[3]`, back to the file. That mapping mirrors how `NetworkSpec::unchecked_genesis` orders subnets,
+//! root stakes and accounts, and must change with it.
 
 use super::{HarnessError, Names, NetworkSpec, Table, Value, lints::number};
 use crate::harness::{
@@ -198,7 +207,6 @@ fn invalid_balance(setup: &NetworkSpec, field: &str) -> Option<usize> {
     }
 
     // The total is too large. Take accounts away from the end until it fits: the last one taken is to blame.
-    // The first account with which the total exceeds the supply.
     for (index, account) in setup.accounts.iter().enumerate().rev() {
         total = total.saturating_sub(units(account.balance));
         if total <= MAX_SUPPLY.into() {

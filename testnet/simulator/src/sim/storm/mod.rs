@@ -18,6 +18,10 @@
 //! 6. If the authorities are all honest, there are *accidents* too, which may overlap: the network is reverted, blocks
 //!    are mined, and most nodes lose their disks at once. Some nodes may then be guests. In the calm period, an
 //!    operator does what `taonet status` would say.
+//!
+//! `run.rs` calls `Plan::draw` once, builds a `World` from the plan, and calls `Load::submit_any` for the clients'
+//! traffic. Both draw from the storm's random generator. So adding, removing or reordering a draw changes the storm
+//! that each seed gives, and a seed that is known to reproduce a failure may stop doing so.
 
 mod emission;
 mod miners;

@@ -1,4 +1,9 @@
 //! Puts the cause of a change of rewards into words, and names the input that has changed most.
+//!
+//! `change` in the parent module measures the effects, and calls `Pair::because` for each `Kind` whose effect is not 0.
+//! So this file only looks for the likely detail, and `None` means that it found none worth naming. A `Pair` holds the
+//! `earlier` and the `later` epoch. A neuron can have different UIDs in them, so use `before` or `both` to match
+//! neurons. `per_block` and `splits` each hold two values: at the start of an epoch, and at its end.
 
 use super::{Inputs, Kind, Pair};
 use crate::explain::{
@@ -181,6 +186,7 @@ impl Pair<'_> {
     fn parameters(&self) -> String {
         let Inputs { params: old, .. } = self.earlier;
         let Inputs { params: new, .. } = self.later;
+        // Both lists follow the order of `PARAMS` in the parent module.
         let changed = old.iter().zip(new).filter(|(old, new)| old.1 != new.1);
         let changed = changed.map(|((param, old), (_, new))| {
             format!("{param} is {} instead of {}", param.display(*new), param.display(*old))
