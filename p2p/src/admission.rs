@@ -11,6 +11,11 @@
 //!    half times that limit, the connections of all strangers are closed. Closing them frees their buffers; libp2p
 //!    itself does not limit the total size of these buffers.
 //! 4. Outgoing connections are not limited here: they lead to configured peers.
+//!
+//! `Admission` is a libp2p behaviour without a protocol. The swarm asks it about each incoming connection after the
+//! handshake, which leads to `admit`. The connection is counted only later, in `on_swarm_event`, because another
+//! behaviour may still refuse it. The swarm loop sets `authorities` and calls `check_memory`. Addresses come from
+//! `transport::origin`, which reduces IPv6 to its /64 prefix, and gives `None` for an address without an IP.
 
 use crate::{Error, config::*, transport::origin};
 use libp2p::{

@@ -11,6 +11,11 @@
 //!    returns `Ok(Err(error))` for a malformed request, so that the swarm loop sees the error.
 //! 4. Every protocol and topic name contains the genesis hash and the branch number, so that nodes of different
 //!    networks have no protocol in common.
+//!
+//! The tags and the order of the variants of `Request` and `Response` are on the wire. An older node counts an unknown
+//! request as a violation, so a new variant goes to the end, and is sent only to peers that list its capability
+//! (`capability.rs`). After a revert, gossip payloads and `Request::Message` also begin with a prefix that names the
+//! branch. `branch.rs` adds and removes it, so the functions here never see it.
 
 use crate::{
     Error,

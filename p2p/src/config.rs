@@ -5,6 +5,10 @@
 //!    reason for it.
 //! 2. Times and sizes are chosen for 2 to 64 nodes on one computer. They are not part of consensus, so nodes may use
 //!    different values.
+//!
+//! Some limits are also checked on receipt, and a peer that exceeds them commits a violation. These include
+//! `GOSSIP_BYTES`, `BATCH_TRANSACTIONS`, `CONTROL_FRAMES` and `REACH_NODES`. A node that sends more than its peers
+//! allow is eventually banned by them.
 
 use std::time::Duration;
 use taonet_consensus::MAX_MESSAGE_BYTES;

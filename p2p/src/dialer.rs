@@ -10,6 +10,11 @@
 //!    peer's id is known.
 //! 4. At most [`DIALS`] dials are in progress. The target that has been due longest goes first.
 //! 5. The node learns who is at each configured address, because it trusts those peers.
+//!
+//! The dialer does no I/O. The swarm loop sleeps until `next_wake`, takes dials from `due`, and reports the end of each
+//! with `connected`, `failed` or `forget`. A dial that is never reported would occupy one of the `DIALS` places
+//! forever. `disconnected` makes the target wait again. The loop also calls `set_pause` when it admits, refuses or bans
+//! a peer; that pause applies from the next failure or disconnection on.
 
 use crate::{
     Address,
@@ -52,6 +57,8 @@ impl Target {
     fn dial(&self) -> DialOpts {
         let address = self.address.multiaddr();
         // Dial from a new local port each time, because the previous connection may still occupy the listening port.
+        // Insist on a peer only if the address names one. A peer that was merely found there may have been
+        // replaced.
         match self.address.node().and(self.peer) {
             Some(peer) => DialOpts::peer_id(peer)
                 .condition(PeerCondition::DisconnectedAndNotDialing)

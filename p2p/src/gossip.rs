@@ -17,6 +17,10 @@
 //!   violations instead.
 //! - IHAVE is neither sent nor answered. With scoring disabled, the library would keep every id that it requests in
 //!   memory forever. Lost votes are sent again when a peer's `Status` message shows that the peer lacks them.
+//!
+//! This module wraps the library's behaviour: `on_connection_handler_event` runs `check` on each frame, and everything
+//! else is passed through. The swarm loop gets a `GossipEvent`, and either counts the violation or decodes the message
+//! (`messages.rs`). It publishes and reports validation results directly on `inner`.
 
 use crate::{Error, branch::PREFIX_BYTES, codec::Names, config::*, metrics::Violation};
 use libp2p::{
@@ -96,6 +100,7 @@ impl Gossip {
         // The library adds one control message (for extensions) to every decoded frame. Do not count it.
         let controls = rpc.control_msgs.len().saturating_sub(1);
 
+        // The tuple is: messages, control messages, subscriptions, and messages that the library found invalid.
         match (&rpc.messages[..], controls, rpc.subscriptions.len(), invalid_messages.len()) {
             ([message], 0, 0, 0) if self.is_well_formed(message) => Ok(()),
             ([], 0 | 1, 0..=2, 0) => self.count_control_frame(connection, Instant::now()),

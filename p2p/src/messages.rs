@@ -12,6 +12,14 @@
 //! 4. The node caches a body for other peers only if the node created the body, or if its replica (the consensus state
 //!    machine) accepted the body. So a peer cannot use invalid messages to push a proposal out of the cache. Each peer
 //!    can fetch a body only once.
+//!
+//! These are methods of `SwarmLoop` (`swarm_loop.rs`), which calls `on_gossip_event` and `on_direct_event`. Messages
+//! for the node end in `deliver`, which queues them. Gossip holds each message back until `report` is called with its
+//! id: here if the message is dropped, or else in `on_verdict`, once the node has validated it.
+//!
+//! From other files: `admit` marks a peer as connected, because it has used one of our protocols. `of_our_branch`
+//! removes the branch prefix, and returns `None` for a message from before or after a revert. `add_violation` counts
+//! towards a ban. Each request in `pending` holds room from `Peers::reserve`, which `finish` releases.
 
 use crate::{
     Event, GossipId,
@@ -172,7 +180,8 @@ impl SwarmLoop {
         let lane = message.lane();
         let mut id = gossip.map(|(id, _)| id);
 
-        // If all nodes have this vote already, tell gossip at once not to forward it. It then needs no verdict.
+        // If the vote's author has announced that it reaches our whole gossip mesh (`reach.rs`), tell gossip at once
+        // not to forward the vote. It then needs no verdict.
         if id.is_some()
             && self.is_everywhere(&message)
             && let Some(id) = id.take()
@@ -204,6 +213,7 @@ impl SwarmLoop {
         self.swarm.behaviour_mut().gossip.inner.report_message_validation_result(id, peer, acceptance);
     }
 
+    /// Tells gossip not to forward a message, and counts a violation by `peer`.
     pub(crate) fn reject(&mut self, peer: PeerId, id: &MessageId, violation: Violation) {
         self.report(id, &peer, MessageAcceptance::Reject);
         self.add_violation(peer, violation);
@@ -250,6 +260,8 @@ impl SwarmLoop {
                 Response::Received
             }
             Request::Message(bytes) => {
+                // A status from another branch is dropped below, but the node must learn that it may have missed a
+                // revert.
                 self.report_other_branch(&peer, &bytes);
                 let Some(bytes) = self.of_our_branch(peer, &bytes) else { return Response::Received };
                 match codec::read_message(bytes) {

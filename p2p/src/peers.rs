@@ -11,6 +11,11 @@
 //!    many in a short time count as one violation ([`Limits::useless`]).
 //! 4. The direct messages that are queued for each peer are limited, so that a peer that stops reading cannot exhaust
 //!    this node's memory.
+//!
+//! This is only bookkeeping. The swarm loop reports what happens, and acts on the results: it disconnects the peers
+//! that `overdue` returns, and blocks and unblocks peers in libp2p after `ban` and `unban`. A peer goes through
+//! `opened`, then `admit` or `refuse`, and `closed`. A `PeerId` is libp2p's name for the same key that consensus calls
+//! a `NodeId`.
 
 use crate::{address::peer_id, capability::Capability, config::*};
 use libp2p::{PeerId, gossipsub::TopicHash, request_response::OutboundRequestId};
@@ -28,7 +33,8 @@ struct Peer {
     refused: bool,
     /// `None` until the peer has named its version.
     capabilities: Option<Vec<Capability>>,
-    /// The requests with messages for healing that may still be on their way.
+    /// The requests with messages that help a node that was away (`Message::is_for_healing`). The swarm loop removes
+    /// the finished ones when it counts them.
     healing: Vec<OutboundRequestId>,
     reputation: Reputation,
     /// The number of direct requests to this peer that have no response yet.

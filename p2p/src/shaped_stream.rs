@@ -16,6 +16,11 @@
 //!    its stream after each message. Without this timeout, a peer that stops reading would block gossip's full send
 //!    queue forever.
 //! 6. Closing a connection takes at most [`CLOSE_TIME`].
+//!
+//! The transport calls `connect` for each new connection. That wraps it in a `ShapedConnection`, and each of its
+//! streams in a `ShapedStream`; they share a `LinkState`. A delayed write goes from `ShapedStream::poll_write` into the
+//! stream's `Pipe`, and `ShapedConnection::poll` sends it later through `LinkState::pump`. `pump` locks the list of
+//! pipes and then each pipe, so a pipe must be unlocked before `pump_later` is called.
 
 use crate::{FaultControl, NodeFaults, address::node_id, config::CLOSE_TIME, faults::Delays};
 use futures::{

@@ -10,6 +10,15 @@
 //!    then fetch the message.
 //! 5. A peer of another network is refused. The refusal is logged, reported as an event and counted in the metrics.
 //! 6. If a ping times out, the connection is closed, and the dialer opens a new connection.
+//!
+//! Read `SwarmLoop::run` first. The node's commands go to `on_command`, libp2p's events to `on_swarm_event`, and timers
+//! to `handle_deadlines`. A received message makes a round trip: `messages.rs` queues it for the node, the node
+//! validates it and returns a *verdict* in `Command::Batch`, and `on_verdict` tells gossip whether to forward it.
+//!
+//! Four other files add methods to `SwarmLoop`. `messages.rs` handles all that is received, and owns `bodies`.
+//! `batch.rs` packs transactions into gossip messages, and owns `batches`. `reach.rs` tells peers whom this node
+//! reaches directly, so that they need not forward its votes. `branch.rs` marks messages with the branch, which changes
+//! at a revert. `peers` and `dialer` only keep records, on which this loop acts.
 
 use crate::{
     Address, Error, Limits, NodeFaults,
@@ -148,6 +157,8 @@ pub(crate) struct SwarmLoop {
     pub(crate) reporting: Reporting,
     pub(crate) bodies: BodyCache,
     pub(crate) batches: HashMap<MessageId, Batch>,
+    /// The direct requests that wait for a response, except those for reports. Each holds room from `Peers::reserve`,
+    /// which must be released when the entry is removed.
     pub(crate) pending: HashMap<OutboundRequestId, Pending>,
     pub(crate) throttle: Arc<Throttle>,
     pub(crate) metrics: Metrics,
@@ -291,7 +302,8 @@ impl SwarmLoop {
             return self.metrics.dropped(DropReason::NotConnected);
         };
 
-        // An old node cannot read the messages for healing. A `Recall` is answered here on its behalf.
+        // An old node cannot read the messages for healing, which help a node that was away. A `Recall` is answered
+        // here on its behalf. A peer that has not named its version yet (`None`) is not treated as old.
         if message.is_for_healing() && self.peers.has(&peer, Capability::Healing) == Some(false) {
             if let Message::Recall { asked } = *message {
                 let message = Message::Recollection(Recollection::of_old_node(asked));
@@ -364,6 +376,8 @@ impl SwarmLoop {
             }
         };
 
+        // `judge_batch` returns `true` if the id is that of a batch. It then reports to gossip itself, after the
+        // last verdict.
         if let Some(GossipId(Some(id), _)) = id
             && !self.judge_batch(&peer, id, verdict == Acceptance::Accept)
         {

@@ -21,6 +21,10 @@
 //!    turns.
 //! 3. The throttle wraps the connection below yamux. Throttling yamux's streams would have no effect, because yamux
 //!    would keep reading from the socket and buffer the data.
+//!
+//! `build` stacks the layers, from the socket upwards: `Tcp`, noise, `Throttled`, yamux, and the link faults of
+//! `shaped_stream`. `Handshakes` wraps the setup of all of them. The limits on established connections are in
+//! `admission.rs`, and the swarm loop tells the throttle who the authorities are.
 
 use crate::{
     Address, Error, FaultControl, Limits,

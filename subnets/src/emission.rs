@@ -12,6 +12,11 @@
 //! Root dividends are not paid directly; stakers claim them later: [`crate::claims`].
 //!
 //! Amounts are rounded down when they are converted from fixed point to integers. The remainder is never minted.
+//!
+//! These are pure functions. `chain/src/step/coinbase.rs` calls steps 1 to 3 in every block, and `payout.rs` beside it
+//! calls step 4. Their results enter the state, so even the order of two multiplications is part of consensus.
+//! Fixed-point `mul` rounds down, `sub` of an unsigned type stops at 0, and `div` by 0 gives 0; the code relies on the
+//! last two instead of checking. "Runtime 495" is a version of subtensor's rules, which a network may follow.
 
 #[doc(hidden)]
 pub use crate::old_names::emission::*;

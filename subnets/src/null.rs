@@ -7,6 +7,11 @@
 //!    matter. If nobody has stake, the miners also get the validators' budget.
 //! 4. Each budget is first split among the mechanisms. Every division is exact: its parts add up to the budget.
 //! 5. There is no consensus weight and no validator trust, and bonds stay as they are.
+//!
+//! Read `epochs` first. The chain calls it in place of Yuma's epoch (`chain/src/extensions/null`), with Yuma's input
+//! and output types. A subnet has one or more *mechanisms*, each with its own weights; a `Ballot` holds one neuron's
+//! weights in one mechanism, and `split` gives each mechanism's part in 65,535ths (`None` for equal parts). `apportion`
+//! divides a budget in proportion to shares without a remainder. In `Output`, `server_emission` is the miners' alpha.
 
 #[cfg(any(test, feature = "oracle"))]
 pub mod oracle;
@@ -71,6 +76,7 @@ pub fn leader(subnet: &Subnet) -> Option<usize> {
 
 /// The exact stake weight of each neuron: its alpha, plus its TAO on root times the TAO weight.
 fn stake_weights(subnet: &Subnet) -> Vec<I64F64> {
+    // The stake weight of no alpha and one unit of TAO is the TAO weight itself, rounded as Yuma rounds it.
     let tao_weight = stake::total(0, 1, subnet.params.tao_weight);
     let weigh = |alpha: u64, tao: u64| I64F64::from_int(alpha).add(I64F64::from_int(tao).mul(tao_weight));
     subnet.neurons.iter().map(|neuron| weigh(neuron.alpha_stake, neuron.tao_stake)).collect()
@@ -158,6 +164,7 @@ pub fn epochs(
         };
 
         let output = Output { active, server_emission, validator_emission, ..shared.clone() };
+        // The payments are added as they are; `weight` scales the proportions.
         accumulate(&mut combined.total, &output, weight);
         combined.incentive.push(proportions(&Vec::from_iter(weights.into_iter().map(I64F64::from_int))));
         combined.parts.push(part.total());

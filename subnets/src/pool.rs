@@ -11,6 +11,12 @@
 //!
 //! A pool is a plain value: a trade changes it only if it succeeds. The ledger, not the pool, updates account balances,
 //! totals and the alpha in circulation (section 8).
+//!
+//! The section numbers refer to docs/spec/pools.md. A trade starts in `swap.rs`, which checks the fee and the limits,
+//! and uses the formulas here: `amount_out` for the payout, and `amount_to_reach` for a trade that stops at its limit.
+//! `scaled_power(a, b, p, q)` is exactly `floor(10^18 * (a / b)^(p / q))`, capped at `u64::MAX`, and `None` for a zero
+//! divisor. `from_ratio` gives 0 for a zero divisor. `Pool` is stored in the state, so its borsh layout and every
+//! rounding here are part of consensus.
 
 mod power;
 mod reservoir;
@@ -154,8 +160,7 @@ impl Pool {
         let fraction = U64F64::from_bits(price.to_bits() & u128::from(u64::MAX));
 
         // The value of the alpha reserve at that price is computed in two parts, for the whole and the fractional
-        // price.
-        // The result fits into 128 bits: it is a product of two `u64` values plus one more `u64`.
+        // price. The result fits into 128 bits: it is a product of two `u64` values plus one more `u64`.
         let value = u128::from(price.to_u64()) * u128::from(self.alpha.units());
         let value = value.saturating_add(alpha.mul(fraction).to_u64().into());
 
@@ -179,6 +184,8 @@ impl Pool {
     pub fn reweigh(&mut self, tao: Tao, alpha: Alpha) -> bool {
         let alpha_reserve = self.alpha.units();
         let tao_reserve = self.tao.units();
+        // The price is `(base / quote) * (tao / alpha)`. It stays the same if each weight grows by the same factor
+        // as its own reserve. Both are multiplied by the two old reserves here, which avoids a division.
         let base = weighted(self.quote_weight.base(), tao_reserve, alpha_reserve, alpha.units());
         let quote = weighted(self.quote_weight.quote(), alpha_reserve, tao_reserve, tao.units());
 

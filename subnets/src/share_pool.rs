@@ -17,6 +17,11 @@
 //! errors. If the shares of a nearly empty pool are worth slightly more than `V`, each dividend multiplies the excess.
 //! The first safeguard caps the value of a share at `V`. The second safeguard tracks the precise sum of all shares. If
 //! the excess grows beyond [`EXCESS_TOLERANCE`], that sum replaces the denominator.
+//!
+//! The ledger (`chain/src/ledger/stakes.rs`) stores one `SharePool` for each subnet and hotkey, and each staker's share
+//! in a table of its own. So methods take a staker's current share and return the new one, which the caller must store.
+//! Every change of a share must go through `replace`, which keeps the precise sum up to date. The borsh layouts and all
+//! rounding here are part of consensus.
 
 use std::fmt;
 
@@ -67,7 +72,7 @@ impl SharePool {
     }
 
     /// The rounding tolerance of a pool with this number of `stakers`. The values of all stakers together may differ
-    /// from the pool's value by this amount.
+    /// from the pool's value by this amount. The ledger's invariant check uses this; no payment depends on it.
     ///
     /// The tolerance has two parts. First, each staker's value is rounded down, which loses up to one unit per staker.
     /// Second, deposits and withdrawals round the denominator `D`, so `D` drifts away from the sum of the shares. Even

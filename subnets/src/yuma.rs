@@ -35,6 +35,12 @@
 //! | 7.2, 7.3 | `relative_bonds`; `absolute_bonds` and `absolute_dividends` | `bonds.rs` |
 //! | 7.4 | `liquid::moving_average` | `liquid.rs` |
 //! | 8 | `emission_shares` | `yuma.rs` |
+//!
+//! The chain calls `epoch_after` (`chain/src/ledger/epochs.rs`), and all entry points lead to `epoch_in_parts`. It uses
+//! two kinds of index. Columns and most vectors are indexed by UID. Rows, and the vectors in `Validators`, are indexed
+//! by validator: only neurons with a permit or bonds have a row, except in a traced epoch. `by_uid` converts the second
+//! kind to the first. `Validators::new` moves the bonds out of all ballots, so a ballot that does not get new bonds
+//! ends up without any.
 
 #[doc(hidden)]
 pub use crate::old_names::yuma::*;
@@ -148,6 +154,7 @@ fn epoch_in_parts(
     for part in parts {
         validators.load_weights(part, &mut weights);
         let medians = consensus::consensus(&weights, &validators.active_stake, part.columns.len(), kappa);
+        // A validator's trust is the sum of its weights, each clipped to the consensus.
         weights.add_row_sums(&mut trust, &medians, I32F32::min);
         incentive.extend(consensus::ranks(&weights, &medians, &validators.active_stake));
         consensus.extend(medians);

@@ -10,6 +10,11 @@
 //!    customer gives a miner only one voucher. If the miner refuses it, the customer does not sign another. So a
 //!    missing answer costs at most the price of one question.
 //! 4. The customer accepts an answer only if the miner has signed it.
+//!
+//! `Market` buys for a user and `Customer::supply` for a miner; both go through `Customer::buy`, which chooses the
+//! miners. A validator chooses its miners itself, and calls `Customer::buy_from`. Read `Customer::trade` first: it is
+//! one purchase, from the price offer to the receipt. `ChannelView` (in the crate `chain`) signs the voucher and
+//! computes the deposit. The customer stores no totals: the miner's offer contains the last voucher.
 
 use super::{
     chain::{self, Chain, GrpcChain, Neuron},
@@ -77,8 +82,8 @@ pub(super) struct Customer<'c, C> {
     pub(super) chain: &'c C,
     key: Keypair,
     max_price: Tao,
-    /// Held during a purchase. Purchases must not overlap, because each voucher adds to the total of the previous
-    /// voucher.
+    /// Held during `supply`. Purchases from the same miner must not overlap, because each voucher adds to the total of
+    /// the previous voucher. `buy` and `buy_from` do not take this lock, so their callers must ensure that.
     buying: Mutex<Suppliers>,
 }
 
@@ -108,7 +113,10 @@ impl<'c, C: Chain> Customer<'c, C> {
         purchases.into_iter().find_map(|purchase| Some(purchase.answer?.to_string()))
     }
 
-    /// Buys up to `count` answers. Fails if no miner answers.
+    /// Buys up to `count` answers. Fails if no miner answers. The result lists failed attempts too. `buyer` is the
+    /// hotkey of the miner that buys, or `None` for a user; a miner buys neither from itself nor from miners without
+    /// incentive. `time` applies to each HTTP request. The budget holds only for a `count` of 1, because miners that
+    /// are asked at once each get the whole rest of it.
     async fn buy(
         &self,
         order: &Order,

@@ -3,6 +3,10 @@
 //! Two tasks run on one thread. The [`server`] answers requests. [`follow`] passes each new state of the subnet to the
 //! server, publishes the address, and collects payments.
 //!
+//! `run` sets both up. They share the `Server`, and with it the `Seller` (in the crate `chain`), which keeps each
+//! customer's last *voucher*: the signed total that the customer owes. The server gives vouchers to the seller, and
+//! `follow` asks the seller which of them to redeem on chain. Vouchers are kept only in memory.
+//!
 //! A policy (`--policy`) can make the miner simulate an outage. The miner then publishes nothing, and answers every
 //! question at once with a "busy" error. As with a closed port, validators get the error without waiting for a timeout.
 
@@ -159,6 +163,8 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
     let mut follower = HeadFollower::new(chain);
     // The customers whose payments are waiting to be collected.
     let mut due = VecDeque::new();
+    // A placeholder until the first read. The seller remembers the shortest tempo that it sees, so it must not be
+    // 0.
     let mut subnet = Subnet { tempo: u64::MAX, ..Subnet::default() };
     let mut publishing = FuturesUnordered::new();
     let mut collecting = FuturesUnordered::new();
@@ -201,7 +207,8 @@ async fn follow<C: Chain>(chain: &C, server: &Server) {
             },
         }
 
-        // Start as many collections as the limit allows.
+        // Start as many collections as the limit allows. `Seller::due` restarts the waiting time of each payer that it
+        // returns, so those that do not fit yet must stay in `due`.
         if due.is_empty() {
             due.extend(locked(&server.seller).due(&subnet));
         }

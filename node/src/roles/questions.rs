@@ -11,6 +11,12 @@
 //!
 //! Comments ([`is_comment`]) have no part in that decision, and become empty lines. If a line could also mean
 //! something else, for example a header or a comment, the result has a remark that tells the user so.
+//!
+//! The validator and the reader of network files call `Questions::read`; the decision is made in `read_any_form`. The
+//! converted text has `ANSWER<tab>INPUT` or `ANSWER INPUT` in each line, and `pairs` (in the crate `subnets`) splits
+//! it. `table` recognizes and converts CSV and TSV. `doubts` only writes remarks, and never changes how a line is read.
+//! The text of a network file's questions is read a second time, so converted text must keep its meaning when it is
+//! read again.
 
 mod doubts;
 mod table;
@@ -91,6 +97,8 @@ impl Questions {
             ["json", "jsonl", "ndjson"].contains(&&*extension) && text.trim_start().starts_with('{');
         let mut lines = Lines { text: String::new(), ended: 0, are_sentences };
         let mut doubts = Vec::new();
+        // These two flags only select remarks. Without column names, the columns may be split or ordered wrongly.
+        // With `may_have_header`, the first question may really be a header with unknown names.
         let mut has_column_names = true;
         let mut may_have_header = false;
 

@@ -11,6 +11,11 @@
 //!
 //! A miner that never answers has zero incentive. The validator does not pay miners whose incentive is zero, so that
 //! they cannot collect payments for nothing.
+//!
+//! Read `ValidatorLoop::run` first. A block leads to `committed`, a finished job to `done`, and both call `step`, which
+//! starts the next jobs. All timing and scoring is decided by the state machine (`subnets/src/neurons/validator.rs`).
+//! It waits for one event after each action, so every job must end with a `JobResult`, even if it fails. A round's
+//! answers must be in the order of the action's UIDs, which ascend like `Subnet::neurons`.
 
 use super::{
     activity::{self, Activity},
@@ -193,6 +198,7 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             chain,
             query,
             task: task.name(),
+            // No validator has the empty name, so this is the task's common judge.
             role: ValidatorRole::new(task.judge(""), policy),
             subnet: Subnet::default(),
             rules: None,
@@ -258,6 +264,8 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             JobResult::Asked { round, responses } => {
                 let answers = responses.into_iter().map(|response| self.note(response)).collect();
                 self.activity.send_modify(|now| now.is_asking = false);
+                // If the round has ended within its block, the state machine may let weights wait for the next
+                // round's answers.
                 self.role.set_answered_at_once(self.asked_at == self.subnet.height);
                 self.step(ValidatorEvent::Answered { round, answers });
 
@@ -363,6 +371,7 @@ async fn weights_call<C: Chain>(
     rules: &Rules,
     subnet: &Subnet,
 ) -> Result<Call, ApiError> {
+    // Without commit-reveal there is no round to encrypt to, and the weights are sent in the clear.
     let Some(round) = subnet.sealed_to(rules) else { return Ok(ballot.open()) };
 
     let mut entropy = [0; 32];

@@ -1,4 +1,10 @@
 //! Answers queries about blocks and transactions, and serves streams of blocks.
+//!
+//! The handlers in `chain.rs` call these functions with a `View`, which is one snapshot of the database. It has no
+//! block for height 0, for future heights and for pruned ones; `no_block` tells these cases apart.
+//!
+//! A row `From => To: |value| expression;` of `to_proto!` implements `value.to_proto()`. In `message!(M from x: a, b; c
+//! = 1)`, the fields `a` and `b` are converted from those of `x`, and `c` is set directly.
 
 use super::{
     context::{Branch, Context, StateReader},
@@ -39,7 +45,7 @@ to_proto! {
             Value::String(name) => (name, Value::Object(Default::default())),
             _ => Default::default(),
         };
-        // Leave out the fields that hold only the placeholder for an unrecorded value.
+        // A block that was migrated from database format 2 has a placeholder for these amounts. Leave them out.
         if let (Event::RootClaimed { .. }, Value::Object(fields)) = (event, &mut fields) {
             fields.retain(|_, value| *value != NOT_RECORDED);
         }
@@ -163,7 +169,8 @@ pub(super) fn raw_block(
     })
 }
 
-/// A page of past events.
+/// A page of past events, newest first, from `last_height` backwards. The answer's `first_height` is the oldest block
+/// that was searched, so the next page ends just below it.
 pub(super) fn raw_events(
     view: &View<'_>,
     request: &proto::ListRawEventsRequest,
@@ -210,7 +217,8 @@ pub(super) fn head(view: &View<'_>, height: u64) -> Result<proto::Head, ApiError
 }
 
 /// Streams what `pick` returns for each height from `from_height` on, until the client disconnects or the branch ends.
-/// Past blocks are sent as fast as the client reads them. New blocks are sent as soon as they are decided.
+/// Past blocks are sent as fast as the client reads them. New blocks are sent as soon as they are decided. A height for
+/// which `pick` returns `None` is skipped. Without `from_height`, the stream begins with the next block.
 pub(super) fn follow<T: Send + 'static>(
     context: &Context,
     reader: &Arc<StateReader>,

@@ -5,6 +5,12 @@
 //!    from the mempool, and from what this node has refused and dropped ([`crate::refusals`]).
 //! 2. A transaction that is in a block is listed only there, even if this node has dropped it.
 //! 3. An answer has the newest calls, within [`MAX_CALLS`] and [`MAX_BYTES`].
+//!
+//! `list_calls` collects from the mempool and the refusals (`outside_blocks`), then from blocks (`add_blocks`), and
+//! cuts the result (`keep_newest`). A transaction can give several rows: `inner::leaves` unpacks batches and proxies
+//! into *leaves*, the calls that make no further calls, each with its own result. The index is in memory and is built
+//! on demand: `Index::cover` extends it backwards until it has enough of the account's transactions, or reaches a
+//! limit.
 
 use super::{
     blocks::StoredBlock,
@@ -264,6 +270,7 @@ fn add_result(row: &mut AccountCall, leaf: &Leaf<'_>) {
     row.set_result(match leaf.result {
         Some(Ok(())) => CallOutcome::Executed,
         Some(Err(_)) => CallOutcome::Failed,
+        // The call was not tried, for example because an earlier call of its batch failed.
         None => CallOutcome::Skipped,
     });
     row.error = leaf.result.and_then(Result::err).map(|error| ApiError::from(error).to_detail());

@@ -1,6 +1,14 @@
 //! The gRPC service `taonet.v1.Chain`: queries about blocks and state, streams, and the submission of transactions.
 //!
-//! The macro `grpc_service!` in `context.rs` explains the forms `read`, `past` and `async fn`.
+//! The macro `grpc_service!` (`context.rs`) turns each row into a method. The row `read name(Request) -> Reply = f;`
+//! calls `f(view, request)` on a snapshot of the database. A `past` row calls `f(state, request)` with the state after
+//! the block in the request's `taonet-height` metadata, or after the last block. There, `| read_slow` queues the read
+//! with the slow ones, and `, branch` passes the number of the chain's branch as a third argument. An `async fn` is
+//! written by hand. The macro needs the rows in this order: `read`, `past`, `async fn`.
+//!
+//! Reads go through `service.reader`. Only the *driver*, the loop that runs consensus, has the mempool and the state
+//! tree, so `service.context` sends it a request and waits for the reply. Guests of a shared network may call every
+//! method of this service (`visitors.rs`).
 
 use super::{
     blocks::{self, Answers, StoredBlock},

@@ -8,6 +8,11 @@
 //! 3. If a read takes at least [`LONG_READ`], the next slow read from the same address is delayed by the duration of
 //!    that read. This gives other clients their turn.
 //! 4. Loopback addresses are exempt from the limits per address, as in [`crate::system::connections`].
+//!
+//! The *driver* is the loop that runs consensus. All kinds of reads share one path: `read_slow` waits for its turn and
+//! calls `read`, which refuses if the node is overloaded and calls `read_for_stream`, which waits for a permit of
+//! `running`. Only `read_small` takes that permit itself. Every access to the database must hold such a permit: the
+//! node calls `pause` while it moves to another branch, so that no answer mixes two branches.
 
 use super::{history::History, server};
 use crate::{
@@ -387,6 +392,8 @@ impl AddressQueues {
 
     /// Waits until the current client's address is below its limit; `None` if the address has no limit.
     pub(crate) async fn enter(&self) -> Option<OwnedSemaphorePermit> {
+        // The HTTP server sets the task-local `CLIENT` for each request. It is missing in a spawned task, and
+        // `None` for loopback.
         let address = CLIENT.try_with(|address| *address).ok()??;
         let queue = {
             let mut queues = locked(&self.queues);

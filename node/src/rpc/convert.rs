@@ -1,4 +1,12 @@
 //! Converts between the chain's types and the messages of the API. Text from clients is parsed only here.
+//!
+//! There are three parts: parsers for the fields of requests, `ToProto` for answers, and `arguments`, which shows a
+//! call as JSON. A row `From => To: |value| expression;` of `to_proto!` implements `value.to_proto()`.
+//!
+//! `arguments` is generated, so a new call needs no code here. For `Transfer { to, amount }`, the macros produce
+//! `{"to": json!(to), "amount": json!(amount.units())}`. `key!` and `value!` choose their rule by the field's name
+//! alone, so a rule applies to the fields of that name in all calls. To treat one call differently, add a rule to
+//! `object!`; it gets the fields in the order of their declaration.
 
 use crate::api_error::{ApiError, quoted};
 use serde_json::{Map, Value, json};

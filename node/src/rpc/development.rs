@@ -6,6 +6,11 @@
 //! 2. Before a client mines blocks or makes a checkpoint, it must pause all nodes. A node that is not paused refuses
 //!    the request. Reverting to a checkpoint needs no pause: the revert starts a new *branch* of the chain, on which
 //!    earlier votes are invalid.
+//!
+//! The handlers check a request and pass it on. The *driver*, the loop that runs consensus, changes the mode and mines
+//! (`driver/mining.rs`). A revert goes to `node/branches.rs`, which pauses all reads while the driver carries it out.
+//! Each request affects only this node. A new method must call `check_development` or `check_links`, directly or
+//! through `status`. Guests of a shared network can call only the methods that `visitors.rs` lists.
 
 use super::{
     blocks::Answers,
@@ -64,6 +69,7 @@ grpc_service! {
 
         let (progress, reports) = mpsc::channel(STREAM_BUFFER);
         let mine = |reply| Request::Mine { until, validators, progress, reply };
+        // The outer error means that the node is stopping, and the inner one that the driver has refused.
         service.context.ask(mine).await??;
 
         let answers: Answers<proto::Mined> = Box::pin(ReceiverStream::new(reports).map(move |mined| {
@@ -140,7 +146,8 @@ impl Service {
         let status = self.status(None).await?;
         let height = status.head.height;
 
-        // Paused means that no further height may start, and that none is in progress.
+        // Paused means that no further height may start, and that none is in progress. `horizon` is the last height
+        // that may start. `started` is the height that consensus works on, or else that of the last block.
         let is_held =
             matches!(status.control.production, Production::Manual { horizon } if horizon <= height);
         if is_held && status.started == height { Ok(status) } else { Err(Error::InProgress.into()) }

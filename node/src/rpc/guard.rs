@@ -12,6 +12,11 @@
 //!    requests whose `Origin` is another site.
 //! 4. The Substrate endpoint refuses other sites even if it has a token, unless its operator allows all origins. A
 //!    browser hides the answer from its user, so the node logs it.
+//!
+//! There are three entry points. The middleware `check` guards the API's port. `Guard::check_json_rpc` guards the
+//! Substrate endpoint. `Guard::check_upgrade` guards the gateway and the page, and is the only one that also refuses
+//! browser extensions. The last two accept the token in the path of the URL too. Whoever creates the guard decides
+//! whether it checks the `Host` header.
 
 use crate::{api_error::ApiError, system::connections::locked};
 use axum::{

@@ -9,6 +9,11 @@
 //! 3. The number of entries and bytes in a page is limited, whatever the client requests.
 //! 4. Each proof comes with a header and its certificate. Clients verify the certificate and the proof
 //!    ([`taonet_chain::light`]).
+//!
+//! Read `History::changes` first; `state` and `prove` build on it. `Changes` maps a key to its old value, where `None`
+//! means that the key did not exist. The cache is keyed by height alone, so the node calls `clear` whenever it moves to
+//! another branch, while no read runs. Concurrent reads may have views with different last blocks, so `nearest` skips
+//! entries that are ahead of the view.
 
 use super::convert::encoded;
 use crate::{

@@ -10,6 +10,12 @@
 //! 3. Every resource that clients can use is limited. [`server`] and [`crate::system::connections`] limit connections
 //!    and traffic, and [`StateReader`] limits reads and streams. [`guard`] rejects requests that lack the token or that
 //!    come from web pages.
+//!
+//! `serve` offers the same routes on up to three kinds of port: the common one, one for the guests of a shared network,
+//! and those of single neurons, on which faults can be injected. A request passes the connection limits (`server`), on
+//! a neuron's port that neuron's limits, the token check (`guard`), and for guests the list of allowed methods
+//! (`visitors`). It then reaches its service in `chain`, `calls` or `development`. A layer that is added later runs
+//! earlier.
 
 mod blocks;
 mod calls;

@@ -7,6 +7,11 @@
 //! 2. A connection whose client does not read its answers is closed.
 //! 3. HTTP/2 pings detect clients that disappeared, so that their streams end.
 //! 4. A server with TLS answers every plain HTTP request with an error that asks for TLS.
+//!
+//! `serve` accepts connections, `Server::handle` does the TLS handshake, `serve_http` runs one connection, and
+//! `handle_request` one request. The counting is done by `system/connections.rs`. A request is in progress for as long
+//! as its `RequestPermit` exists, so the permit moves into the body of the answer, and a stream keeps its connection
+//! from being idle.
 
 pub(crate) mod neurons;
 
@@ -257,6 +262,7 @@ async fn handle_request(
     request.extensions_mut().insert(Arc::clone(&connection));
     let may_wait = request.uri().path() == WAITING_METHOD;
     let answer = router.call(request.map(|body| with_deadline(Body::new(body), timeouts.request)));
+    // Handlers read the client's address from this task-local, for their own limits per address.
     let answer = CLIENT.scope(connection.address, answer);
 
     let response = if may_wait {

@@ -1,4 +1,11 @@
 //! Answers queries about the state: accounts, subnets, keys, parameters and governance (see [`taonet_chain::query`]).
+//!
+//! The `past` rows in `chain.rs` call these functions with a `StateAt`: the state after the requested block, which is
+//! not always the last one. They only read and convert; the values are computed in the crate `chain`.
+//!
+//! A row `From => To: |value| expression;` of `to_proto!` implements `value.to_proto()`. In `message!(M from info: a,
+//! b; c = 1)`, the fields `a` and `b` are `info.a.to_proto()` and `info.b.to_proto()`, and `c` is set directly. Amounts
+//! become base units, and accounts and hashes become text (`convert.rs`).
 
 use super::{
     convert::{self, ToProto, arguments, message, to_proto},
@@ -87,7 +94,9 @@ to_proto! {
         |info| message!(TimelockedCommit from info: hotkey, epoch, block, round);
 }
 
-/// What a transaction would do in the next block.
+/// What a transaction would do in the next block. Nothing is stored. A transaction that could not enter the block is an
+/// `Err`; a call that would fail in the block is a forecast with an `error`. This function computes the fee itself, so
+/// it must follow changes to how a block charges fees.
 pub(super) fn forecast(view: &View<'_>, transaction: &Transaction, slot_ms: u64) -> Answer<proto::Forecast> {
     let head = view.head()?;
     let number = head.height.saturating_add(1);

@@ -11,6 +11,11 @@
 //!    crash leaves either the old or the new checkpoint.
 //! 3. The database of a checkpoint is never written to. [`super::revert`] reads it.
 //! 4. A checkpoint survives a power cut once it is made, unless the node runs without syncs.
+//!
+//! The service `Development` (`rpc/development.rs`) calls `make` while the node is paused, and `open` before a revert.
+//! It checks names with `is_valid_name` first; `make` and `read` use a name as a path without checking it.
+//! `CheckpointInfo` is stored with borsh, so a change to its fields makes existing checkpoints unreadable, and `list`
+//! silently leaves them out.
 
 use super::{
     columns::{Column, Database, FORMAT, Syncs, classify, encode, meta},
@@ -57,7 +62,7 @@ pub(crate) struct CheckpointInfo {
     pub(crate) transactions: Vec<Transaction>,
 }
 
-/// A checkpoint that is open for reading.
+/// A checkpoint that is open for reading. It is unrelated to `store::Saved`, the state file of `taonet save`.
 pub(crate) struct Saved {
     pub(super) database: Database,
     /// The last block, as the database has it.
@@ -104,6 +109,7 @@ impl Checkpoints {
         }
 
         let bytes = fs::read(file).ok()?;
+        // The first release wrote this file in another layout.
         CheckpointInfo::try_from_slice(&bytes).or_else(|_| format2::checkpoint_info(&bytes)).ok()
     }
 

@@ -24,6 +24,10 @@
 //! 2. If a value cannot be decoded, the database is reported as corrupt, and the error names the column.
 //! 3. When a block is deleted, its entries stay in `heights` and `index` until a compaction drops them. Readers ignore
 //!    these entries.
+//!
+//! The names of columns and of `meta` keys are on disk, and so are the borsh layouts of the types here. A new column
+//! also needs a new empty database (`empty.rs`), and a place in `saved.rs` if state files should have it.
+//! `Column::of_blocks` includes it unless it is excluded there, so reverts and snapshots will replace its contents.
 
 use super::lock::Lock;
 use crate::Error;
@@ -167,6 +171,7 @@ impl Pruned {
 
     /// Whether this value of an index ([`Column::is_index`]) points to a deleted block.
     pub(super) fn has_block_of(&self, value: &[u8]) -> bool {
+        // Unlike the keys, the value is borsh, so its height is little endian.
         value.first_chunk().is_some_and(|height| self.contains(u64::from_le_bytes(*height)))
     }
 }

@@ -12,6 +12,11 @@
 //!    first takes the blocks that it lacks from the stopped nodes in the folders beside its own.
 //! 4. Votes for the next height are dropped, because they name a block with a root of format 2.
 //! 5. A checkpoint stays as it is. The first revert to it writes a converted copy beside it.
+//!
+//! `RocksStore::open` calls `migrate` at every start, and `Checkpoints::open` calls `convert`. Both end in
+//! `OldDatabase::write`, which lists what the new database gets. `blocks` converts blocks and their results, and
+//! `state` converts the entries of the state and the undo records. The old database is opened with today's columns, and
+//! its `Head` is decoded with today's type, so changes to those must keep format 2 readable.
 
 mod blocks;
 mod state;
@@ -65,6 +70,7 @@ pub(super) fn migrate(dir: &Path, genesis: &Genesis) -> Result<(), Error> {
     tracing::info!("migrating {} from format {FORMAT} to format {NEW_FORMAT}", dir.display());
 
     // The nodes of a network take turns, so that none renames a database while another reads it.
+    // The layout is `<network>/<node>/<database>`.
     let network = dir.ancestors().nth(2).unwrap_or(dir);
     let _turn = File::open(network).and_then(|folder| folder.lock().map(|()| folder)).map_err(io)?;
     let lock = Lock::take(dir)?;

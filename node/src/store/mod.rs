@@ -24,6 +24,11 @@
 //! An *undo record* holds the old values of the keys that a block changed. The store keeps the undo records of the last
 //! [`DEFAULT_HISTORY`] blocks. It keeps the blocks and their results [`BLOCKS_PER_UNDO`] times as long, so that lagging
 //! peers can fetch them. An archive node keeps everything.
+//!
+//! The replica calls the store through the trait `Store`. Read `try_commit` first, which adds a block to the `Group`,
+//! and then `write`. Code that reads blocks or scans the state in RocksDB must go through `flushed`, or it misses the
+//! group. `snapshot.rs`, `revert.rs` and `old_chains.rs` add further methods to `RocksStore`. Whatever replaces the
+//! state must also reset what this struct keeps in memory: `head`, `cache`, `next` and `votes`.
 
 mod cache;
 mod checkpoint;
@@ -228,7 +233,8 @@ impl RocksStore {
     ) -> Result<(), Error> {
         let head = next_head(&committed.block, outcome);
 
-        // This list is sorted by key, so it has the same encoding as the map `Changes`.
+        // Read the old values before the cache and the group get the new ones. This list is sorted by key, so it has
+        // the same encoding as the map `Changes`.
         let undo: Vec<_> = outcome.changes.keys().map(|key| (key, self.get_ref(key))).collect();
 
         let mut group = match self.group.take() {
@@ -386,7 +392,8 @@ impl RocksStore {
         self.database.require_space(self.free_mib)
     }
 
-    /// The cached table that `key` belongs to; `None` if that table is too large for the cache.
+    /// The cached table that `key` belongs to; `None` if that table is too large for the cache. The first use of a
+    /// table loads it with a scan, which writes the pending group. So `group` must not be borrowed during this call.
     fn cached(&self, key: &[u8]) -> Option<&MemoryState> {
         self.cache.table(key, |prefix| self.scan_database(prefix, prefix))
     }
@@ -533,6 +540,7 @@ impl Store for RocksStore {
     }
 
     fn take_snapshot(&mut self, manifest: &SnapshotManifest, differences: &Changes) {
+        // Dropping the copy stops and joins its thread, which must happen before the column is reset.
         self.copy = None;
         self.snapshot.take();
         self.flush();

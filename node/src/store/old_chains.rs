@@ -7,6 +7,10 @@
 //! 3. The newest chain stays, and so do the [`OLDER_CHAINS`] longest of the others. So any number of short chains
 //!    cannot push out a long one. A database that cannot be read is neither counted nor deleted.
 //! 4. A database is written and deleted under another name, so a crash never leaves half of one under these names.
+//!
+//! There are two ways in. A running node that follows its peers to another branch calls `keep_as_old_chain`, which
+//! copies the open database (`driver/revert.rs`). A node that starts afresh with a new network calls `move_database`
+//! while it is stopped, which renames the database (`operations/follower.rs`). Both end in `OldChains::add`.
 
 use super::{
     RocksStore, Saved,

@@ -9,6 +9,11 @@
 //! 4. A node that follows a revert of its peers does not know the checkpoint. It goes back to block 0 instead, and
 //!    keeps a copy of its chain ([`super::old_chains`]).
 //! 5. After a lost quorum, a node begins a new branch in the same way, but keeps all its blocks and its settings.
+//!
+//! The driver (`driver/revert.rs`) moves to a branch in two steps. One of the three `difference` methods computes the
+//! writes, and may fail without harm. `revert` then applies them. Nothing may be committed or logged between the two
+//! steps. `Column::of_blocks` is every column except the snapshot, the log and `meta`, so a new key of `meta` that
+//! belongs to the chain must be handled by hand here. `WalEntry::Joined` is the log entry that lets a node vote.
 
 use super::{
     RocksStore, TableCache,
@@ -123,6 +128,8 @@ impl RocksStore {
         }
         self.snapshot.take();
 
+        // Compactions drop the index entries of the blocks in `pruned`. So update it before the batch brings blocks
+        // back.
         *self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner) = pruned;
         self.database.write(batch)?;
 

@@ -13,6 +13,10 @@
 //! 2. The entries are those of `columns.rs`, with the database's format among them. So a later release migrates them as
 //!    it migrates any database.
 //! 3. Votes and the snapshot for peers belong to one node, and are left out.
+//!
+//! Saving is `Saved::of_database` and then `write`. Loading is `Saved::read` and then `restore`, which creates a node's
+//! database. In between, the entries stay encoded as in the file. `head` is only a copy for callers to read, whereas
+//! changes to `control` and `description` are written.
 
 use super::{
     columns::{Column, Database, FORMAT, encode, meta},
@@ -226,6 +230,7 @@ impl Saved {
         while let Some(Entry { column, key, value }) = entry(&mut rest) {
             new.put(column, key, value)?;
         }
+        // This comes last, so that it overrides the stored entry.
         new.put(Column::Meta, meta::CONTROL, &encode(&self.control))?;
         new.finish(WalEntry::Joined)
     }
@@ -277,6 +282,8 @@ impl NewDatabase {
         Ok(())
     }
 
+    /// Writes the rest, with `log` as the only entry of the consensus log. After `Joined` the node votes. After
+    /// `Observing` it assumes that it has lost what it signed, and does not vote at this height.
     fn finish(mut self, log: WalEntry) -> Result<(), Error> {
         // An empty log would mean that the node may vote, unless it is at block 0.
         self.put(Column::Log, &0u64.to_be_bytes(), &encode(&log))?;

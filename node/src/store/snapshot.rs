@@ -13,6 +13,11 @@
 //!    more data would make the wait longer. Instead, the copy is flushed to disk before the manifest is written.
 //! 4. Installing a snapshot takes one batch, which writes the state, the head, the consensus log and the changes of the
 //!    authority set. The batch also deletes all stored blocks.
+//!
+//! The `Store` methods in `mod.rs` call these functions, after they have written pending blocks and dropped the cached
+//! description where needed. A node that serves a snapshot uses `StateCopy::start` and then `try_chunk`. A node that
+//! joins uses `reset_snapshot` with the manifest, `try_put_chunk` for each chunk, and `try_install`. Nothing is
+//! verified here: consensus passes only verified chunks, and installs only a complete snapshot.
 
 use super::{
     RocksStore,
@@ -49,6 +54,7 @@ impl RocksStore {
         };
 
         let column = self.database.column(Column::Snapshot)?;
+        // `wanted` lists the chunks that are not empty.
         let mut missing = manifest.wanted();
         for index in manifest.wanted() {
             let mark = self.database.db.get_pinned_cf(column, index.to_be_bytes());

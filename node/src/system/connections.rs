@@ -9,6 +9,12 @@
 //! 3. A stream counts as a request in progress until it ends. A connection without requests in progress is idle.
 //! 4. When the server is at its connection limit, a new connection replaces the connection that has been idle longest.
 //! 5. The bytes of an answer count as *unread* until all of them have been sent.
+//!
+//! A server creates one `ConnectionLimiter` and calls `accept`. For each request it calls `Connection::begin_request`,
+//! and for each part of an answer `count_bytes`. Each count is undone when its value is dropped: the `Connection`, the
+//! `RequestPermit`, or the returned bytes. Those drops lock `counts`, so none may happen while that lock is held. This
+//! module closes a connection only to replace it; for timeouts, the server waits on `unused`, `idle_for` and
+//! `unread_for`.
 
 use crate::error::Error;
 use axum::body::Bytes;

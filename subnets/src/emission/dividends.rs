@@ -15,6 +15,15 @@
 //!    subnet's TAO emission until the next epoch (8.4).
 //! 6. Under runtime 495, only members of root are paid for their root parts. And the childkey take is not shared with
 //!    those who staked to the child.
+//!
+//! `chain/src/step/payout.rs` calls these pure functions after each epoch, in this order: `self_contribution` and
+//! `share_with_parents` for each validator; `validator_alpha` and `split_by_stake` for all hotkeys together; then
+//! `split_childkey_take` and `split_take` for each payment. Runtime 495, a newer version of subtensor's rules, uses
+//! `split_among_members` in place of `split_by_stake`. The numbers in parentheses are sections of emission.md.
+//!
+//! Fixed-point `mul` rounds down, `sub` stops at 0, and `div` by 0 gives 0. The order of operations is part of
+//! consensus: `split_by_stake` computes the root part first and `split_among_members` the alpha part, so they round
+//! differently.
 
 use super::fraction_of_u16;
 use crate::amount::{Alpha, Tao};

@@ -10,6 +10,11 @@
 //! 4. The power is computed with 32 fraction bits, and counts as 2^31 - 1 if a step overflows. That also happens for a
 //!    very small power. So with the exponent 3, a subnet whose share is more than about 1,060 times the bar keeps
 //!    nearly nothing (matches subtensor).
+//!
+//! In each block, `pass_gate` in `chain/src/step/coinbase.rs` calls `Gate::bar` with the stored bar, stores the result,
+//! and calls `Gate::pass`. With few subnets, it first raises the bar with `bar_without_overflow`. The results enter the
+//! state, so `ln` and `exp` must keep their rounding and their overflows, although more exact versions exist.
+//! Fixed-point `div` by 0 gives 0, so a share of 0 needs no special case.
 
 use super::{in_proportion, sum};
 use crate::fixed::{I32F32, U64F64};

@@ -6,6 +6,11 @@
 //! 2. Root's stakers are paid out of the validators' part. They get what they would get under the default split, but
 //!    no more than that whole part. So an owner cannot change what root earns.
 //! 3. [`Split::check`] has the limits within which an owner chooses.
+//!
+//! In each block, `chain/src/step/coinbase.rs` calls `Split::recycled` to find the subnet's issuance after recycling,
+//! computes the `root_baseline` from that, and calls `Split::divide`. So `recycled` must round exactly as `divide`
+//! does. The resulting `Accrual` is set aside until the epoch; its field `server` is the miners' alpha. `root_sells` is
+//! true while the moving prices of the subnets add up to more than 1.
 
 use ruint::aliases::U256;
 

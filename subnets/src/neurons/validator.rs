@@ -17,6 +17,12 @@
 //!    of at least 3.
 //!
 //! A validator's [`Policy`] can change these rules.
+//!
+//! `ValidatorRole` is a state machine without I/O or a clock, which real processes and the simulator share. Read `step`
+//! first: a block may begin a round, the answers close it, and after each event `set_weights` checks whether weights
+//! are due. The caller must report the end of every action, even after a failure, or no further action of that kind
+//! comes. A *tempo* is the number of blocks between two epochs, and the *window* is the height from which the next
+//! epoch's weights are set. A *copier* asks no miners, and sets the mean of the other validators' weights.
 
 #[cfg(test)]
 mod tests;
@@ -171,7 +177,7 @@ pub struct ValidatorRole<T: Task, V> {
     retry_at: u64,
     /// The weights computed for recent epochs, each with the height of its epoch. Only the `late` policy uses this.
     delayed: VecDeque<(u64, Weights)>,
-    /// The weights that a copier has sent last.
+    /// The mean of the others' weights at the time when this validator last sent its own. Only a copier uses it.
     last_copy: Weights,
     /// Whether weights wait for the end of an open round.
     awaits_answers: bool,
@@ -353,7 +359,9 @@ where
             && copied(&self.view) != self.last_copy
     }
 
-    /// The weights to set now: the current weights or, for a late validator, the weights of an earlier epoch.
+    /// The weights to set now: the current weights or, for a late validator, the weights of an earlier epoch. The list
+    /// is empty if there is nothing to set yet. A second call in the same epoch replaces that epoch's entry in
+    /// `delayed`.
     fn weights(&mut self) -> Weights {
         let weights = self.policy.weights(&self.view, &self.ratings);
         let late = usize::try_from(self.policy.late).unwrap_or(usize::MAX);

@@ -8,6 +8,12 @@
 //! 4. If the whole input would move the price beyond the limit, the trade is filled only partly and stops at the limit
 //!    price.
 //! 5. The payout must be above zero and must not exceed the reserve.
+//!
+//! Read `weighted_trade` first; `buy` and `sell` reach it through `swap`. The formulas are in `pool.rs`: `sides` gives
+//! the reserve and weight of the input and then of the output, `amount_out` the payout for an input, `amount_to_reach`
+//! the input that moves the price to a target, and `after` the pool with its new reserves. `ready` gives a pool equal
+//! weights before its first trade. A stable pool, such as root's, trades one for one and skips all of these rules. Only
+//! the pool changes here; the caller moves the balances and the fee.
 
 use std::fmt;
 
@@ -226,6 +232,8 @@ pub fn max_move(origin: &Pool, destination: &Pool, limit: u64, fee_rate: u16) ->
         (_, Mechanism::Stable) => origin.max_sell(limit, fee_rate),
         (Mechanism::Stable, Mechanism::Dynamic) if limit == 0 => Ok(Alpha::MAX),
         (Mechanism::Stable, Mechanism::Dynamic) => {
+            // The origin's price is 1, so a lower limit on the ratio is an upper limit of `1 / limit` on the
+            // destination's price.
             let buy_limit = U64F64::from_ratio(RAO_PER_TAO, limit).mul(U64F64::from_int(RAO_PER_TAO));
             destination.max_buy(buy_limit.to_u64(), fee_rate).map(|tao| Alpha::new(tao.units()))
         }

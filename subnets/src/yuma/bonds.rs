@@ -2,6 +2,16 @@
 //!
 //! A validator's bond to a miner is a moving average of its weight for the miner. A validator that recognizes a good
 //! miner early therefore earns more than one that copies the weight later.
+//!
+//! The epoch calls `Bonds::add` for each *part*, which is a range of columns, in ascending order, and then `finish`. A
+//! matrix has a row for each validator and a column for each miner of the part, counted from 0. One matrix is changed
+//! in place: it starts as the weights, becomes the new bonds, and is then normalized. `StoredBonds::replace` overwrites
+//! the part's old bonds with whatever the matrix holds at that moment. So relative bonds are stored after `value`, and
+//! absolute bonds before it.
+//!
+//! From `matrix.rs`: `scale_columns` divides each entry by its column's sum (with `plus`) or maximum (with `max`).
+//! `raw` reads a stored u16 without scaling it, which is enough before a normalization. `product` is exact only for
+//! values from 0 to 1. The results must equal those of the plain version in `oracle.rs` bit for bit.
 
 use super::liquid::LiquidAlpha;
 use super::masks::{Part, StoredBonds};
@@ -145,11 +155,14 @@ fn average(new: &mut Rows, old: &[Entries<'_>], rate: I32F32, load: impl Fn(&mut
     let keep = I32F32::ONE.sub(rate);
     let mut values = Vec::new();
     for (row, &stored) in new.0.iter_mut().zip(old) {
+        // Give the row a position for each old bond, move the new values aside, and load the old ones in their
+        // place.
         row.include(stored);
         row.take_values(&mut values);
         load(row, stored);
 
-        // `plus` and `product` are fast versions for proportions. A negative rate needs the general arithmetic.
+        // `plus` and `product` are fast versions for proportions. A negative rate, which comes from a
+        // `bonds_moving_average` above 1,000,000, needs the general arithmetic.
         if rate >= I32F32::ZERO {
             zip(&mut row.values, &values, move |old, &new| {
                 *old = plus(product(rate, new), product(keep, *old));

@@ -1,4 +1,12 @@
 //! The consensus weight of each miner, the clipping of weights, and the ranks (yuma.md section 6, steps E6 to E9).
+//!
+//! For each range of columns, the epoch calls `consensus` and `ranks`, and later `penalize` for the bonds. A matrix has
+//! a row for each validator and a column for each miner of that range. The results must equal those of the plain
+//! version in `oracle.rs` bit for bit; read that one first.
+//!
+//! The row methods (`matrix.rs`) pair each entry with the element of a slice that belongs to its column: `update`
+//! replaces the entry, `add_to` changes the element, and `find` reports the entries that pass a test. They may also
+//! visit empty positions, with the value 0. So a closure must leave a 0 without effect, and a test must fail for it.
 
 use std::hint::select_unpredictable;
 
@@ -153,6 +161,8 @@ impl Histogram {
     fn median_bin(&self, mut needed: u64, votes: &mut Vec<Vote>) -> MedianBin {
         let Range { min, max } = self.range;
         let first = votes.len();
+        // If the positive scores lack the needed stake, the median is 0. If they are all equal, nothing needs
+        // sorting. Otherwise the low bits of the bin's sum say how many votes it has.
         let (low, width) = match reach(&mut needed, self.stakes.iter().copied().enumerate().rev()) {
             None => (0, 0),
             Some(_) if min == max => (max, 0),

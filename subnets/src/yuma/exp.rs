@@ -2,6 +2,11 @@
 //!
 //! The specification defines the function as a Taylor series in which every step is floored. A faster formula would
 //! round differently, so this module evaluates the same series.
+//!
+//! Read `exp` first: it is the definition, and the rest of the file computes the same bits faster. `liquid.rs` prepares
+//! a `Series` for the largest exponent that its parameters allow, and calls `replace_by_sigmoids`. Plain integers here
+//! are raw fixed-point numbers with 32 fraction bits. `multiversion` compiles `sigmoids` for several processors and
+//! picks one version at run time. The results are part of consensus, so all versions must agree exactly.
 
 use std::hint::select_unpredictable;
 

@@ -10,6 +10,11 @@
 //!    reply.
 //! 3. A reply that is late, too long, unreadable or without a guess becomes an empty belief, and the log says why. The
 //!    other questions still get their answers.
+//!
+//! The miner's server calls `Endpoint::answer`, which runs `ask` for each question. A model that thinks first can use
+//! up `max_tokens` before it answers, and servers have no common field to turn thinking off. So `ask` tries the modes
+//! of `thinking.rs` in order: `Plain`, `WithoutThoughts` (with the fields that turn thinking off on the servers that
+//! know them), and `WithThoughts` (with more tokens). Concurrent questions share their progress in `Negotiation`.
 
 use super::thinking::{self, Mode};
 use crate::{api_error::escaped, roles::protocol::exchange, system::connections::locked};
@@ -149,6 +154,7 @@ impl Endpoint {
                 return Err(format!("status {status}{}: {body}", hint.unwrap_or_default()));
             }
 
+            // `None` means that the model wrote only thoughts, or ran out of tokens before its answer began.
             let Some(text) = thinking::answer(choice) else { continue };
             let belief = belief(text, question);
             if belief.best().is_none() {

@@ -14,6 +14,11 @@
 //! 5. The miner has costs for each answer from the model server or from suppliers. An attacker could get a validator
 //!    permit cheaply and run up these costs. So these answers are free only for validators with at least 1 % of all
 //!    validators' stake. Each such validator gets at most twice as many free answers as an honest validator needs.
+//!
+//! Start at `Server::handle`. A validator's request goes through `admit`, a customer's through `sell`, and both end in
+//! `answer`. The server learns about the subnet from `follow` in `miner.rs`, which calls `update` after each block.
+//! Three collaborators keep the state: the `Verifier` checks signatures and remembers requests against replays, the
+//! `MinerRole` checks the permit and the rate limit, and the `Seller` checks and keeps the customers' vouchers.
 
 use super::{
     super::{
@@ -129,7 +134,8 @@ struct State {
     /// The number of questions from each neuron. The policy may skip every n-th question. Each sender has its own
     /// count, so that no sender can cause the miner to skip another sender's question.
     questions: BTreeMap<AccountId, u64>,
-    /// How many free answers each validator has left (rule 5), by UID.
+    /// How many more answers from the model server or from suppliers each validator gets for free, by UID. A validator
+    /// without an entry gets none.
     quotas: BTreeMap<u16, u64>,
 }
 
@@ -208,6 +214,7 @@ impl Server {
             // A signed request comes from a validator.
             ("POST", FORWARD) if request.headers().contains_key(header::HOTKEY) => {
                 let sender = self.admit(&request)?;
+                // The sender is authenticated now, so a new connection may no longer replace this one.
                 let _protected = protect(&request);
                 let question = self.read(&request)?;
                 let method = self.policy.method_at(height);
@@ -247,6 +254,7 @@ impl Server {
 
         let count = questions.entry(sender).or_default();
         *count = count.saturating_add(1);
+        // `u64::MAX` turns off the policy's check of the timeout, because `answer` really waits for `slow_ms`.
         if !self.policy.answers(*count, u64::MAX) {
             return Err(busy("this miner skips this question"));
         }

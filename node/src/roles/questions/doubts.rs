@@ -1,5 +1,10 @@
 //! Finds ambiguities in a file of questions, such as a line that was read as a question but may be a header. Each
 //! function returns remarks for the user. A remark names the first such line, and says how to remove the ambiguity.
+//!
+//! `Questions::read_any_form` calls these functions after it has converted the file, so they never change how a line is
+//! read, and a false alarm costs only a remark. They rely on how the crate `subnets` splits a line: at its first tab,
+//! or else after its first word or quoted phrase. A line is a comment if its first word consists of `#` and it has no
+//! tab between its words.
 
 use super::{ANSWERS, INPUTS, column, is_fence};
 use taonet_subnets::neurons::beliefs::questions::is_comment;
@@ -8,7 +13,8 @@ use taonet_subnets::neurons::beliefs::questions::is_comment;
 type Pair<'t> = (usize, &'t str, &'t str);
 
 /// Remarks on a question that may be a header. In any line, a pair of known column names looks like one. So does the
-/// first question, if both its cells look like names and no other question has its answer.
+/// first question, if both its cells look like names and no other question has its answer. That second check runs only
+/// with `may_have_header`, which means that no header has been found and removed.
 pub(super) fn of_header(all: &[Pair<'_>], may_have_header: bool) -> Option<String> {
     let is_known = |cell: &str| column([cell], &ANSWERS).or(column([cell], &INPUTS)).is_some();
     if let Some((line, ..)) = all.iter().find(|(_, answer, input)| is_known(answer) && is_known(input)) {
@@ -36,7 +42,8 @@ pub(super) fn of_header(all: &[Pair<'_>], may_have_header: bool) -> Option<Strin
     })
 }
 
-/// Remarks on a text without a header, whose lines may have been split into answer and input at the wrong place.
+/// Remarks on a text without a header, whose lines may have been split into answer and input at the wrong place. `text`
+/// is the converted text, and `all` its questions. The line numbers are those of the user's file.
 pub(super) fn of_columns(text: &str, all: &[Pair<'_>]) -> Vec<String> {
     let lines = (1..).zip(text.lines().map(str::trim)).filter(|(_, line)| !line.is_empty());
     let first_line =

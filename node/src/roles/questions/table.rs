@@ -1,4 +1,13 @@
 //! Questions in a table whose cells are separated by tabs, semicolons or commas.
+//!
+//! `Questions::read_any_form` first calls `separator`, which decides whether the text is a table at all. If it is,
+//! `read` converts the rows, and `doubtful_comments` adds remarks for the user. Each of them parses the text anew with
+//! `all_rows`. They get the text with its comments, because a line that looks like a comment may be inside a quoted
+//! cell.
+//!
+//! A header has one of the names in `ANSWERS` and one of those in `INPUTS`. Without a header, the answer is in the
+//! first column and the input in the second. `are_sentences` is true for the subnet `text`, whose questions have no
+//! answers; there only a header makes a text a table.
 
 use super::{ANSWERS, INPUTS, Lines, column, doubts};
 use csv::{ReaderBuilder, StringRecord};
@@ -134,7 +143,8 @@ fn header(text: &str, separator: char, are_sentences: bool) -> Option<Row> {
     first.filter(|row| row.columns(are_sentences).is_some())
 }
 
-/// The separator of a table; `None` if the text is no table.
+/// The separator of a table; `None` if the text is no table. `extension` is that of the file, in lower case. The checks
+/// go from the most certain sign to the weakest, and the first that applies decides.
 pub(super) fn separator(text: &str, extension: &str, are_sentences: bool) -> Option<char> {
     // A header shows the separator for certain.
     let with_header =

@@ -2,6 +2,12 @@
 //!
 //! This works on bytes and names tables by their numbers, because both formats are frozen. The tables that are not
 //! named here are the same in both.
+//!
+//! `write_states` in `format2.rs` calls `Converter::entries` for every key of the last state, and then
+//! `Converter::undo` for each block from the newest backwards. The result is hashed into the new state root, so all
+//! nodes must get the same bytes. Values are borsh: 32 bytes are a hash or an account, 2 bytes in a key are a netuid,
+//! and a 0 byte is `None` or `false`. `Lock`, `SafeFloat` and `SharePool` are today's types, so a change to their
+//! encoding changes this migration too.
 
 use crate::store::columns::encode;
 use borsh::BorshDeserialize;

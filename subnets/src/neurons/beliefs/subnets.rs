@@ -12,6 +12,13 @@
 //! The *accuracy* is the fraction of correct answers. The *baseline* is the first method of a subnet. The *skill* of a
 //! method is `1 - loss / baseline_loss`, where the loss measures the error of the method's beliefs. A test checks the
 //! table.
+//!
+//! Miners and validators enter at `AnyTask::of_subnet`, which leads to `BuiltIn::task`. That trains the models and
+//! registers them with a `Judge`, which draws questions from the test set and scores answers against the baseline. A
+//! `Model` is a function from a question to a belief. `Belief::new` normalizes weights, so only their ratios matter.
+//!
+//! The order of `BuiltIn::methods` matters: its first names are paired by position with `BuiltIn::models`. `task` adds
+//! the others (`mixture`, `student`, `relay`, `leaked`) by name, so a new method must be added in both places.
 
 use super::{
     Belief, Beliefs, Example, GAP, Judge, MAX_QUESTIONS, Model, Question, WHOLE,
