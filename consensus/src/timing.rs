@@ -15,6 +15,10 @@
 //! 5. A proposal that arrives after its timeout shows that the proposer was slow, not absent. The node then doubles all
 //!    its timeouts, and halves them again after each height without a late proposal. So an overloaded network finds its
 //!    pace within a few rounds, even beyond the limit of rule 4.
+//!
+//! The replica calls these functions and passes in the time; nothing here reads a clock. `Timing` comes from the
+//! genesis. The last two types, `Production` and `Control`, are only settings: `replica/control.rs` applies them, and
+//! keeps them in the store.
 
 use crate::tendermint::Step;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -81,10 +85,12 @@ impl Backoff {
         heartbeat(timing).max(self.lengthen(heartbeat(timing)) / 2)
     }
 
+    /// Notes that the node has stopped waiting for the proposal of `round`, its current round.
     pub(crate) fn on_propose_timeout(&mut self, round: u32) {
         self.expired = Some(round);
     }
 
+    /// Notes that a proposal for `round` has arrived. If the node had stopped waiting for it, the timeouts double.
     pub(crate) fn on_proposal(&mut self, round: u32) {
         if self.expired.take_if(|expired| *expired == round).is_some() {
             self.doublings = (self.doublings + 1).min(MAX_DOUBLINGS);
@@ -92,6 +98,7 @@ impl Backoff {
         }
     }
 
+    /// Halves the timeouts, unless the height that has just ended had a late proposal.
     pub(crate) fn on_new_height(&mut self) {
         let doublings = self.doublings.saturating_sub(u32::from(!self.was_late));
         *self = Backoff { doublings, ..Backoff::default() };

@@ -9,6 +9,10 @@
 //! 4. With `https://`, the node's certificate must be in the file given by `--ca`, or be signed by a certificate in
 //!    that file. The system's certificate authorities are not trusted, because a node does not need a public
 //!    certificate.
+//!
+//! Start at `Access::connect`, which checks the address and sets up TLS and the token. Most methods of `Client` are
+//! rows of the table `requests!`. The submodules build on them: `signer` signs and submits calls, `blocking` serves
+//! code without an async runtime, and `light` verifies answers.
 
 mod blocking;
 mod facts;
@@ -83,6 +87,9 @@ macro_rules! requests {
     };
 }
 
+// In `chain.get_status(..)`, `chain` is the method of `Client` that returns the gRPC client of a service, and
+// `get_status` is the gRPC method. Only these rows go through `Client::request`, which adds the height of
+// `Client::at`; the handwritten methods further down ignore that height.
 requests! {
     /// The calls of an account, and what became of them.
     #[doc(hidden)]

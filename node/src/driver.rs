@@ -15,6 +15,15 @@
 //!    used again. The driver also stops if it cannot execute a decided block.
 //! 5. If `check_invariants` is set, the invariants of the economy are checked on the committed state when the node
 //!    starts and after every block. At the first violation the driver stops before it announces the block.
+//!
+//! `node.rs` calls `spawn`. The free function `run` opens the replica, and `Driver::run` is the loop. Inputs go
+//! through `Driver::step`, and the replica's actions through `Driver::carry_out`. The servers reach the driver only
+//! through `Request`, and learn of new blocks from the `Progress` that it publishes.
+//!
+//! Three submodules add methods to `Driver`. `mining` makes blocks on a developer's command. `revert` moves to
+//! another branch: its `prepare_` methods set `reverting`, and the move happens once the loop has returned. `rejoin`
+//! handles a lost database and peers on other branches. Work in `contained` only reports, so a panic there is logged
+//! and does not stop the node.
 
 mod clock;
 mod last_signed;
@@ -404,6 +413,8 @@ impl Driver {
         self.carry_out(out, origin).await
     }
 
+    /// Carries out the actions of one step in their order, and answers the client if the input was a transaction of
+    /// one. If the replica has halted, the error is returned only after all the rest is done.
     async fn carry_out(&mut self, out: Vec<Outgoing>, mut origin: Origin) -> Result<(), Error> {
         // The note of the last signature is written before the signature leaves the node.
         self.record_last_signed()?;
@@ -525,6 +536,7 @@ impl Driver {
 
     fn publish_progress(&self) {
         let progress = Progress {
+            // Only blocks that are written count, because a watcher reads them from the database.
             height: self.replica.store().written_height(),
             round: self.replica.agreement().round(),
             mempool: self.replica.mempool().len(),

@@ -1,4 +1,13 @@
 //! Starts and stops a node.
+//!
+//! Read `start` first: `spawn`, `run` and `run_with` all go through it. A running node has three parts:
+//! - The peer-to-peer network (`taonet_p2p`) has its own thread.
+//! - The driver has another. It owns the consensus replica and the store, and takes over the network's events.
+//! - One tokio task runs the servers, the moves between branches and the health log. The servers send requests to the
+//!   driver through the `Context`, and read snapshots of the database through the `StateReader`.
+//!
+//! To stop a node, it is enough to stop the driver. It stops the network and drops its channels, which ends the
+//! servers.
 
 mod branches;
 

@@ -6,6 +6,12 @@
 //! 3. Messages are kept for the current round, [`ROUNDS_BEHIND`] past rounds and [`ROUNDS_AHEAD`] future rounds. Each
 //!    round holds at most [`PROPOSALS_PER_ROUND`] proposals, and one prevote and one precommit per authority. This
 //!    bounds the memory use.
+//!
+//! This module only stores and counts. `tendermint.rs` checks the height and the sender of a message before it adds
+//! it, and `rules.rs` reads the `Window` to decide what to do next. No signature is checked here.
+//!
+//! A *polka* is a quorum of prevotes for one block in one round. A block is called a *value*, and labels such as L34
+//! are line numbers of the algorithm in the Tendermint paper.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -87,7 +93,8 @@ impl Tally {
 pub(super) struct RoundMessages {
     /// At most [`PROPOSALS_PER_ROUND`] proposals, with the validity of their blocks.
     pub(super) proposals: Vec<(Proposal, Validity)>,
-    /// The round and value of each polka that was attached to a proposal of this round.
+    /// The round and value of each polka that was attached to a proposal of this round. It counts even if the tally
+    /// of that round has no quorum, which happens if a double voter's other vote arrived here first.
     pub(super) justified: BTreeSet<(u32, BlockId)>,
     /// The prevotes and the precommits, indexed by [`VoteKind`].
     tallies: [Tally; 2],
@@ -115,6 +122,7 @@ impl RoundMessages {
         values.find(|value| authorities.is_quorum(self.tally(kind).power_of(Some(*value))))
     }
 
+    /// Whether `add_proposal` would keep this proposal: it is new, and the round has room for it.
     pub(super) fn wants_proposal(&self, proposal: &Proposal) -> bool {
         let content = |proposal: &Proposal| (proposal.value, proposal.valid_round);
         let is_known = self.proposals.iter().any(|(known, _)| content(known) == content(proposal));

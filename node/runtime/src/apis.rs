@@ -6,6 +6,10 @@
 //! 2. Names and types are subtensor's, except that amounts and netuids are plain numbers.
 //! 3. For a subnet, neuron or key that does not exist, the result is `None`, an empty list, or 0.
 //! 4. The methods of features that this network does not model answer as on a chain on which nobody has used them.
+//!
+//! The Substrate endpoint uses `call` to answer `state_call` and subtensor's own JSON-RPC methods. Start at the table
+//! `apis!`; the submodules compute the longer results. The names and types in the table are part of the metadata, so
+//! changing them needs a new `SPEC_VERSION` (see `metadata.rs`).
 
 mod baskets;
 mod emission;
@@ -118,6 +122,9 @@ pub(super) fn runtime_apis() -> Vec<RuntimeApiMetadata> {
     APIS.iter().map(api).collect()
 }
 
+// A row reads `method(arguments) -> Result = expression;`, and clients call it as `Api_method`. The expression sees
+// the decoded arguments and `at`, the state after the queried block, and may fail with `?`. Rows that have the same
+// expression, such as `subnet(at, netuid)`, differ in their result type, which selects the conversion.
 apis! { at;
     Core {
         version() -> RuntimeVersion = runtime_version(Form::of(at.state));

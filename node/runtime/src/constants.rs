@@ -2,6 +2,9 @@
 //!
 //! Deviation: on this network, governance or the genesis can change some of these values. The metadata always shows
 //! their defaults.
+//!
+//! `metadata.rs` calls `of_pallet` for each pallet. The chain does not read this table, so changing a number here
+//! changes only what clients are told. It also changes the metadata, which needs a new `SPEC_VERSION`.
 
 use crate::{apis::runtime_version, storage::types::block_number};
 use frame_metadata::v15::PalletConstantMetadata;
@@ -38,6 +41,9 @@ macro_rules! constants {
     };
 }
 
+// A row reads `Name = value;`. The Rust type of the value becomes the constant's type in the metadata, so the
+// suffix of a number matters. A value may use `slot_ms`, the time between blocks, and `form`, the format of
+// extrinsics.
 constants! { slot_ms, form;
     System {
         BlockWeights = block_weights();

@@ -5,6 +5,13 @@
 //!    that name, the first in the table counts, except for two errors of the setters in `AdminUtils`.
 //! 2. The errors that only this network has belong to `SubtensorModule`. They follow its other errors without a
 //!    gap, because SDK 9 finds an error by its position.
+//!
+//! A `CallError` is matched with subtensor's error by its name, in `From<CallError>`, so a new `CallError` needs no
+//! entry here. `variants` lists the same errors with the same numbers for the metadata.
+//!
+//! The table at the end copies subtensor's lists, each under the index of its pallet. A name's position is its
+//! number, so the names must stay in their order. Appending one to `SubtensorModule` shifts the numbers of all errors
+//! that only this network has. Those follow the order of `CallError::ALL`, and must fit into one byte.
 
 mod wording;
 

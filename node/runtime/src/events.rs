@@ -9,6 +9,14 @@
 //!    `Sudid` and `Executed` have the outcome.
 //! 5. An epoch has one `IncentiveAlphaEmittedToMiners` for each mechanism.
 //! 6. Under runtime 495, a block that completes a dissolution ends with `NetworkDissolveCleanupCompleted`.
+//!
+//! Start at `of_block`, which runs when a client reads `System.Events`; the translated events are never stored. It
+//! reports the block step (what the chain does before the transactions), then the extrinsic that sets the time, then
+//! each transaction (`Executed::report`). `of_pallet` describes the events for the metadata.
+//!
+//! `convert.rs` translates single events. A *movement* is a change of a balance, recorded while the block is executed
+//! again. `balances::report` turns movements into events, and `balances::merge` interleaves them with a call's own
+//! events, which it passes to `EventCollector::convert`.
 
 mod balances;
 mod convert;
@@ -239,6 +247,8 @@ impl Executed<'_> {
             all => (None, all),
         };
 
+        // The movements are split into the withdrawal of the fee, those of the call, and the rest of the fee's
+        // settlement. All three are empty if the movements are not known.
         let balances::Phases { charge, call, payment } = balances::around_call(movements.unwrap_or_default());
         balances::report(collector, charge);
         balances::merge(collector, events, movements.map(|_| call));

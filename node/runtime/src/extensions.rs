@@ -2,6 +2,10 @@
 //!
 //! A signed extension is an extra field of a transaction, such as its nonce or its tip. There are two formats:
 //! [`Form::Public`] has the same extensions as subtensor, and [`Form::Short`] has only six of them.
+//!
+//! `metadata.rs` calls `extrinsic_14` and `extrinsic_15`. The types here only describe the format. Extrinsics are
+//! decoded and verified by `taonet_chain::extrinsic`, and clients build theirs from this description, so the two must
+//! agree on the order and the types of the fields. The network's state decides the format (`Form::of`).
 
 use frame_metadata::{
     v14,
@@ -47,6 +51,8 @@ macro_rules! extensions {
     };
 }
 
+// A row reads `"module" Name fields signs Type;`. With `{}` the extension adds no bytes to the extrinsic, and with
+// `signs ()` it adds nothing else to the signed payload.
 extensions! {
     "frame_system::extensions::check_non_zero_sender" CheckNonZeroSender {} signs ();
     "frame_system::extensions::check_spec_version" CheckSpecVersion {} signs u32;

@@ -11,6 +11,12 @@
 //! page and resume later.
 //!
 //! A [`check`] forks the subnet just before its last epoch, runs the next block, and compares it with the source's.
+//!
+//! Start at `Download::fork`, which chooses the block. `Download::copy` has the loop, and `convert` is one attempt.
+//! The `Reader` sends all requests, and does the pacing and the retries.
+//!
+//! A saved download is a sequence of pages, each the SCALE encoding of a block hash and some `Values`. `copy` and
+//! `fetch` write this format, and `Download::from_pages` reads it.
 
 mod baskets;
 mod check;
@@ -74,7 +80,8 @@ pub fn fork_subnet_with<'a>(
     Box::pin(async move { Download::default().fork(url, netuid, None, progress, &mut |_| {}).await })
 }
 
-/// Values of the state, by their raw keys.
+/// Values of the state, by their raw keys. `None` means that the source has no value for the key. A key that has not
+/// been fetched is not in the map.
 type Values = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
 /// What a fork has read.
@@ -268,6 +275,7 @@ fn convert(source: &Source, netuid: u16) -> Result<Attempt, ApiError> {
     source.check_age()?;
 
     // While values are missing, the conversion has used defaults, so its result and its errors mean nothing yet.
+    // `check` is called anyway, because it also clears the problems that this attempt has recorded.
     let checked = source.check();
     let missing: Vec<Vec<u8>> = source.missing.take().into_iter().collect();
     if !missing.is_empty() {

@@ -6,6 +6,14 @@
 //! 2. Clients recognize some types by their path, so those have the paths of subtensor.
 //! 3. Clients keep the metadata of a spec version forever. So changed metadata needs a new
 //!    [`SPEC_VERSION`](taonet_chain::extrinsic::SPEC_VERSION); a test enforces this.
+//!
+//! Start at `cached`. It calls `pallets`, which collects each pallet's parts from `storage`, `not_modelled`,
+//! `events`, `errors`, `constants` and the chain's `RuntimeCall`, by the pallet's name or index in the table
+//! `pallets!`. Parts of a pallet that is missing from that table are left out. `metadata_14` or `metadata_15` then
+//! adds the format of extrinsics; only version 15 lists the runtime APIs.
+//!
+//! The result depends on the time between blocks, on the format of extrinsics (`Form`), and on whether balances have
+//! a type of their own (`account.rs`). Any further input must become part of the cache's key.
 
 mod account;
 

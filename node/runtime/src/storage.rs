@@ -10,6 +10,13 @@
 //! 4. Keys are listed in the order of their raw bytes, which differs from their order in the state. So to build one
 //!    page of a listing, the node collects and sorts all values of the map key's first part. It looks up the remaining
 //!    parts only for the keys on that page.
+//!
+//! There are three main entry points. The endpoint calls `value` to read a raw key and `keys` to list keys, and
+//! `metadata.rs` calls `entries`. `raw_key` goes the other way: a fork uses it to build the keys that it requests
+//! from another node. Nothing is stored in this form; every value is computed when it is read.
+//!
+//! An `Item` has a `Part` for each part of its key, and a reader. Their constructors wrap the typed functions of the
+//! table in closures that take and return SCALE bytes, so that all items fit into one map.
 
 mod emission;
 mod items;
@@ -161,7 +168,7 @@ impl Part {
         let hash = match self.hasher {
             StorageHasher::Blake2_128Concat => Blake2b::<U16>::digest(plain).to_vec(),
             StorageHasher::Twox64Concat => xxhash_128(plain)[..8].to_vec(),
-            // No item uses another hasher.
+            // `Identity` has no hash, and no item uses any other hasher.
             _ => Vec::new(),
         };
         [&hash, plain].concat()

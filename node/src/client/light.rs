@@ -10,6 +10,11 @@
 //!    error `TakenBack`. It must start from a trusted block that was made after the revert.
 //!
 //! A node can still be behind, or hide new blocks. Check the height and the time of the header.
+//!
+//! Start at `verify`: it checks the branch, then the header (`verify_header`), then the proof of the value. A
+//! `LightChain` is the authority set after one height. It checks the certificate of any later header that the same
+//! set has signed, and fails with `OtherAuthorities` if the header names another set. The client keeps every set that
+//! it has learnt, so that it can also verify older blocks.
 
 use super::{Client, decoded, other_version};
 use crate::{api_error::ApiError, config::TrustedBlock, proto};

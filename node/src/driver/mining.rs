@@ -6,6 +6,13 @@
 //!
 //! The node waits for authorities that fall behind, unless they have stopped. If the node did not wait, it would prune
 //! blocks that those authorities still need, and they could catch up only by snapshot sync.
+//!
+//! A client's `Request::Mine` leads to `start_mining`, which only sets `Driver::mining`. The driver's loop then calls
+//! `mine` for one block at a time, whenever no timer is due and `may_mine` allows it, and handles network events and
+//! requests in between. A revert drops the `Mining` without a last report.
+//!
+//! Mining bypasses consensus: `Replica::mine` builds a block and certifies it with the authorities' publicly known
+//! keys. A series must end with `Replica::finish_mining`, which makes the blocks durable and tells the peers.
 
 use super::{Driver, Origin};
 use crate::{

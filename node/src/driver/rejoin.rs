@@ -4,6 +4,14 @@
 //!
 //! A node that has a block writes the file [`HAS_BLOCKS`] beside its database. If it later has the file but no block,
 //! it has lost its chain. If there is also nobody to ask, it refuses to start.
+//!
+//! The driver calls `check_lost_chain` once at startup, and `update_configured_peers` before each network event.
+//! `carry_out` calls `record_last_signed` before it sends anything, and `record_blocks` and `log_rejoining`
+//! afterwards.
+//!
+//! Three questions to the replica recur. `guard().is_open()` says whether the double sign guard lets the node vote.
+//! `rejoining()` says why an authority does not know what it has signed, and is `None` if it does know. `is_blank()`
+//! says that the node has no blocks and may not sign.
 
 use super::{Driver, Origin, last_signed::LastSigned, mining::DEVELOPMENT_KEYS};
 use crate::{
@@ -46,6 +54,7 @@ impl Rejoin {
         let surroundings = Surroundings {
             peers: network.configured.borrow().clone(),
             had_blocks: dir.join(HAS_BLOCKS).exists(),
+            // On a shared network, these are the keys that the owner's nodes can have.
             owners: is_shared.then(|| DEVELOPMENT_KEYS.iter().map(DevKey::account).collect()),
             last_signed: None,
         };

@@ -1,5 +1,13 @@
 //! Moves the driver to another branch: to a checkpoint, to block 0, or to its own last block. The database and all
 //! connections stay open; only the replica is made anew.
+//!
+//! The requests come from `node/branches.rs`, which pauses the reads of clients until it has the reply, and then
+//! tells the servers. A move has two steps:
+//! - `prepare_revert`, `prepare_to_follow` or `prepare_to_resume` checks the request, and computes the writes to the
+//!   database (a `Difference`). An error goes to the caller, and the node stays on its branch.
+//! - Once `Driver::reverting` is set, the driver's loop returns and `revert` runs. An error there stops the node.
+//!
+//! A `Difference` is valid only until the store is next written to, so the replica must not take a step in between.
 
 use super::{Driver, Origin, Timers, open_replica};
 use crate::{

@@ -8,6 +8,15 @@
 //!    calls run one at a time, as *slow reads* ([`StateReader::read_slow`]). Searching the logs is a slow read too, and
 //!    so is reading a block or a receipt with many logs.
 //! 3. An argument that could be misunderstood is refused, so that no client gets a wrong answer ([`arguments`]).
+//!
+//! Every request goes through `Endpoint::answer`, either from `serve` or from a session of the Substrate endpoint.
+//! `answer` itself handles the methods that need the driver. The rest go to `read`, which takes a snapshot of the
+//! database and calls `answer_from_chain`. Subscriptions are started in `watch.rs`, and kept by the WebSocket
+//! session.
+//!
+//! A new method needs its name in `METHODS`, and in `SLOW` if it can take long. It also needs its own arm, because
+//! `answer_from_chain` treats every method that it does not know as one about a block. `take::<N>` returns the first
+//! `N` arguments, with `null` for those that are left out.
 
 mod arguments;
 mod blocks;

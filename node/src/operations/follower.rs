@@ -10,6 +10,10 @@
 //!    The node then starts again with an empty database. It dials only after its first question, so that it never mixes
 //!    two histories.
 //! 4. A dropped chain is kept ([`OldChains`]), because it may be the only copy.
+//!
+//! `node::run_with` runs `Follower::follow` beside the node. When that returns a team, it stops the node, calls
+//! `start_afresh`, and starts the node again. A restart of the network shows as another `instance` in a node's
+//! answer. A move to a later branch is only requested here; `node/branches.rs` carries it out.
 
 use crate::{
     api_error::ApiError,

@@ -7,6 +7,13 @@
 //!    it starts. While it runs, clients change them through the API (`links.proto`).
 //! 2. The counts and the number of calls that are still to fail last until the node ends.
 //! 3. The faults of the bytes are those of a link between nodes (`shaped`). The others are refusals.
+//!
+//! `NeuronLinks::set` binds the ports. `rpc/server/neurons.rs` watches the links, takes their listeners, and passes
+//! each connection through `shaped::accept`. The servers then ask the `NeuronLink` about each request: `admit`
+//! applies the rate limit, `check_call` refuses transactions, `check_state` refuses old states, and `version_raise`
+//! simulates runtime upgrades. The API finds the link in `NEURON`, and the Substrate endpoint in its field `neuron`.
+//!
+//! Code that holds both `settings` and `counts` must take `settings` first.
 
 mod counts;
 pub(crate) mod shaped;

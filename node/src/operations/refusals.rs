@@ -6,6 +6,10 @@
 //! 2. If a signer repeats a call and gets the same error, that is one entry with a count.
 //! 3. A development node also logs them, and the transactions that fail in a block. `taonet up` shows the lines of a
 //!    program that does not start. Repetitions get a line after the next block, and then whenever they have doubled.
+//!
+//! The servers call `refuse` or `note` when they reject a client's transaction. The driver calls `dropped` after each
+//! step, `log_block` for each block, and `restart` after a revert. `rpc/calls.rs` reads the entries with `list`, to
+//! show them among the calls of an account.
 
 use crate::{ApiError, rpc::convert::arguments, system::connections::locked};
 use std::{

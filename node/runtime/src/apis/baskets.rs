@@ -1,5 +1,10 @@
 //! The answers of `BetaBasketRuntimeApi`. Subtensor calls a share of a basket *beta*, and its value *NAV*. Under a
 //! runtime without baskets, every basket is empty.
+//!
+//! A basket is the fund into which a root validator's dividends go. It has one holding of stake on each of several
+//! subnets, and the validator's stakers own shares of it. Its value is the TAO that selling all holdings would pay.
+//! `ledger::baskets` computes all of this; the functions here only read it and rename the fields, for the table in
+//! `apis.rs`.
 
 use taonet_chain::{
     AccountId,
@@ -121,6 +126,8 @@ pub(super) fn preview(
     hotkey: AccountId,
     coldkey: &AccountId,
 ) -> Option<BasketClaimPreview> {
+    // The plan lists the holdings that the claim would sell, and the dust: those that it would skip, whose value
+    // the coldkey forfeits. Subtensor calls a holding a row. `waiting` below lists the dividends not yet settled.
     let plan = baskets::preview(state, &hotkey, coldkey)?;
     let count = |rows: usize| u32::try_from(rows).unwrap_or(u32::MAX);
 

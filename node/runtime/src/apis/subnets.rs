@@ -12,6 +12,17 @@
 //!   accept registration by proof of work.
 //! - The next epoch of root is the next multiple of its tempo. Subtensor names a past block instead. The official tests
 //!   wait for the named block, so with a past block they would not wait at all.
+//!
+//! `apis.rs` reads a `Subnet` and converts it into the result type of a method with `From`. Three kinds of tables
+//! define those conversions, with the macros of `types.rs` and two local ones:
+//! - `values!` has one row for each value. `tempo: Compact<u16> = expression;` generates the method `Subnet::tempo`,
+//!   which converts the expression with `into`, and the type alias `of_subnet::tempo`.
+//! - `structures!` and `metagraphs!` list the fields of each structure by those names. `owner = owner_coldkey` is a
+//!   field `owner` with the value `owner_coldkey`. Fields are encoded in the listed order.
+//! - `hyperparams!` lists the values that are returned with their names.
+//!
+//! A new value needs a row in `values!`, and its name in each structure that has it. The structures are part of the
+//! metadata, so changing one needs a new `SPEC_VERSION` (see `metadata.rs`).
 
 use super::types::{AxonInfo, ChainIdentityV2, FixedI64, source, structure, structures, values};
 use crate::{

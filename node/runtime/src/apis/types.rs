@@ -1,4 +1,14 @@
 //! Types that the runtime APIs share, and how their structures are defined.
+//!
+//! The macros build on each other. `values!` says once how to compute each value, and `structures!` then defines a
+//! result type from a list of their names. `subnets.rs` uses them like this:
+//! - `values! { of_subnet: Subnet<'_> as self; tempo: Compact<u16> = self.params.tempo; }` generates the method
+//!   `Subnet::tempo` and the alias `of_subnet::tempo` for its type.
+//! - `structures! { of_subnet: Subnet; Info { tempo, period = tempo } }` would generate a struct `Info` with two
+//!   fields of that type, and a `From<Subnet>` that fills both by calling that method.
+//!
+//! `structure!` defines a single struct from ordinary fields. Fields are SCALE-encoded in their order, and their
+//! names and types appear in the metadata.
 
 use crate::{extensions::UncheckedExtrinsic, storage::types::in_bytes};
 use taonet_chain::{
@@ -162,6 +172,7 @@ pub(super) struct ExtrinsicBytes(pub(super) Vec<u8>);
 
 impl Decode for ExtrinsicBytes {
     fn decode<I: Input>(input: &mut I) -> Result<ExtrinsicBytes, Error> {
+        // Decoding consumes the length prefix, and encoding again puts it back.
         Ok(ExtrinsicBytes(Vec::<u8>::decode(input)?.encode()))
     }
 }

@@ -1,4 +1,8 @@
 //! Converts taonet's events to subtensor's form. Most keep their name and fields, and are listed in `unchanged`.
+//!
+//! `EventCollector::convert` in `events.rs` calls `to_subtensor` for the events of a block, except for changes of
+//! parameters, which it translates itself. An event that no function here names is silently left out. To show a new
+//! event to clients, add its row to `table.rs`, which generates `SubtensorEvent`, and convert it here.
 
 use super::{
     table::SubtensorEvent,
@@ -33,6 +37,7 @@ fn of_calls(event: Event) -> Option<SubtensorEvent> {
             SubtensorEvent::Sudid { sudo_result: error.map_or(Ok(()), |error| Err(error.into())) }
         }
         Event::GovernanceChanged { from, to } => SubtensorEvent::KeyChanged { old: Some(from), new: to },
+        // taonet's `until` is the first block without safe mode, and subtensor's is the last block with it.
         Event::SafeModeEntered { until, .. } => {
             SubtensorEvent::Entered { until: block_number(until.saturating_sub(1)) }
         }

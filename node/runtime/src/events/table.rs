@@ -1,4 +1,12 @@
 //! The events that this network emits, with the numbers, names and fields that they have in subtensor.
+//!
+//! There are two tables, both grouped by the index and the name of the pallet. `events!` generates `SubtensorEvent`,
+//! whose values `convert.rs` and `events.rs` build. `parameters!` lists the events that report a new value of a
+//! parameter, and `of_setting` encodes them.
+//!
+//! Within a pallet, a number must be unique across both tables and `not_modelled/events.rs`, which has the events
+//! that are never emitted. All three go into the metadata, so a change needs a new `SPEC_VERSION`. `SubtensorEvent`
+//! can have at most 256 variants, because `bytes` reads the position of a variant from one byte.
 
 use super::types::{DispatchError, DispatchEventInfo, ExitReason, Log, RevealFailure, SafeModeExit};
 use crate::params::PublicType;
@@ -209,6 +217,7 @@ macro_rules! parameters {
         /// The events that report a new value of a parameter. Their fields are the netuid, if any, and the value.
         pub(crate) static OF_PARAMETERS: LazyLock<Vec<OfParameter>> = LazyLock::new(|| {
             let rows = [$($(
+                // `[Some(name), None][0]` is the name if the row has one. Otherwise the array has only `None`.
                 (ParamId::$param, $index, $number, [$(Some($name),)? None][0], stringify!($($value)?)),
             )*)*];
             let event = |(id, pallet, number, name, value): (_, _, _, Option<&str>, _)| {

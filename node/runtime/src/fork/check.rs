@@ -10,6 +10,10 @@
 //! 4. A cause is named only if the state of the source shows it, and if it can change a value that differs
 //!    ([`causes`]).
 //! 5. One [`Reader`] sends all requests, so they keep to its rate.
+//!
+//! Start at `Download::check`, which finds the epoch's block, and go on to `check_block`. A `Source` holds the values
+//! of one block at a time, and reading one that is not fetched yet only records its key. So every computation on a
+//! source goes through `read`, which may run it several times; it must have no other effects.
 
 mod causes;
 mod commits;
@@ -159,6 +163,7 @@ impl Download {
         // Move on to the state after the block. The runtime of a block's parent executes the block, so the metadata
         // stays the same.
         go_to(node, block).await?;
+        // The values are cached by key alone, so those from before the block must go.
         source.values.clear();
         let at_epoch = |source: &Source| commits::at_epoch(source, &fork.state, netuid, block, &committed);
         let (commits, erased) = read(node, url, &mut source, at_epoch).await?;

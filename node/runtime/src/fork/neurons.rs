@@ -1,4 +1,11 @@
 //! Copies the neurons of the forked subnet, with their stakes and child keys, and the state of its epochs.
+//!
+//! `conversion::genesis` calls `add` once in each attempt. Reading from the `Source` never waits: a value that is not
+//! fetched yet is recorded as missing, `get` returns a default for it and `find` returns `None`, and the attempt is
+//! repeated later. So the code must work with such defaults, and must not fail early because of them.
+//!
+//! `Source::refuse` makes the fork fail after the attempt, while the code here carries on. `Source::note_on` tells
+//! the user what the fork has changed, with the `Effect` by which a check decides whether that explains a difference.
 
 use super::{effect::Effect, params, source::Source, supply::Budget};
 use std::collections::BTreeSet;
@@ -85,6 +92,8 @@ fn hotkeys(source: &Source, netuid: u16, count: u16) -> Vec<AccountId> {
     // The burn account and the accounts of subnets cannot be hotkeys either.
     let mut taken = BTreeSet::from([BURN_ACCOUNT]);
     let hotkey = |uid: u16| {
+        // `None` means that the value is not fetched yet or cannot be read, so this attempt is repeated or fails. A
+        // UID without a hotkey gets the item's default instead.
         let Some(hotkey) = source.find("Keys", &(netuid, uid)) else { return BURN_ACCOUNT };
 
         if taken.insert(hotkey) && !is_subnet_account(&hotkey) {
@@ -163,6 +172,7 @@ fn neurons(source: &Source, netuid: u16, keys: &[(AccountId, AccountId)]) -> Vec
 
 /// The take of a hotkey; `None` if it has never set one, and the source's default is this chain's.
 fn take(source: &Source, hotkey: &AccountId) -> Option<u16> {
+    // `find` gives the item's default for an absent value, and `stored` tells the two apart.
     let is_stored = source.stored("Delegates", hotkey).flatten().is_some();
     source.find("Delegates", hotkey).filter(|take| is_stored || *take != DEFAULT_TAKE)
 }

@@ -2,6 +2,13 @@
 //!
 //! A value outside its allowed range is kept if the rules still work with it ([`UNBOUNDED`]). Otherwise it is clamped,
 //! with a note. An unknown variant of an enum cannot be clamped, so it gets the default, with a note.
+//!
+//! There is one entry point for each place in the genesis: `of_network`, `of_root`, `of_forked`, and `of_market` for
+//! the other subnets. Each calls `read`, adjusts a few values, and formats them with `texts`.
+//!
+//! They run in every attempt of the conversion. A value that the `Source` has not fetched yet is absent from `Values`
+//! until a later attempt. Reading an item that the source lacks fails the fork, so `is_copied` must exclude it first.
+//! The `Effect` of a note says which results of a block the change can affect.
 
 use super::{effect::Effect, source::Source};
 use crate::params::PublicType;
@@ -123,6 +130,7 @@ pub(super) fn of_forked(source: &Source, netuid: u16, neurons: u16) -> ParamText
 pub(super) fn texts(source: &Source, netuid: Option<u16>, values: &Values) -> ParamTexts {
     // Whether a new subnet emits depends on the runtime, so that is always written.
     let usual = |id| if id == ParamId::emission_enabled { None } else { Some(Param::by_id(id)?.new) };
+    // `changed` clamps each value to its range. The loop below undoes that for the unbounded parameters.
     let mut params = changed(|id| values.get(&id).copied(), usual);
 
     // Handle the values that are out of range.

@@ -1,5 +1,12 @@
 //! Copies what goes into the table `[fork]` of the genesis: the further mechanisms, the last consensus, commitments,
 //! collateral, suspended parents, and root's neurons.
+//!
+//! `conversion::genesis` calls `record` in each attempt, after the subnets and their neurons are copied. It adds the
+//! baskets and the notes to the result afterwards. Until the `Source` has fetched a value, `get` returns a default
+//! and `find_if` returns `None`, and the attempt is repeated.
+//!
+//! `find_if` reads an item only if the fork's runtime has the rule that its closure selects. Within `about`, an
+//! unreadable value of root or of another subnet gets a note instead of failing the fork.
 
 use super::{effect::Effect, market::quote_weight, neurons::row, source::Source};
 use std::collections::BTreeSet;

@@ -5,6 +5,10 @@
 //! 2. Two types are the same if they have the same encoding, and their fields and variants have the same names. A
 //!    struct with one field counts as that field, because subtensor wraps numbers in types such as `NetUid`.
 //! 3. One enum may have variants that the other lacks. A value of such a variant fails when it is decoded.
+//!
+//! `Source` reads two schemas, one from taonet's own metadata and one from that of the forked network. Before it
+//! reads an item, it asks `difference` whether the two agree, because it builds keys and decodes values with taonet's
+//! types. The other network's metadata is untrusted and its types may be recursive, hence `MAX_DEPTH`.
 
 use std::collections::BTreeMap;
 use taonet_chain::extrinsic::codec::{self, Compact, Decode};
@@ -12,7 +16,8 @@ use taonet_chain::extrinsic::codec::{self, Compact, Decode};
 /// Two types are compared to this depth.
 const MAX_DEPTH: usize = 32;
 
-// The types below mirror the layout of `frame_metadata`, so that the encoded metadata can be decoded into them.
+// The types below mirror the layout of `frame_metadata`, so that the encoded metadata can be decoded into them. SCALE
+// has no field names, so the order of their fields and variants must not change, and unused ones must stay.
 
 /// The number of a type in the metadata's registry.
 type Id = Compact<u32>;

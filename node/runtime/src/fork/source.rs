@@ -13,6 +13,14 @@
 //! 5. A value that cannot be read fails the fork, unless it is another subnet's ([`Source::about`]).
 //! 6. If the source is older than taonet's newest runtime and an item is missing or different, the fork fails at once,
 //!    because only a later block can help.
+//!
+//! The callers are `convert` in `fork.rs` and `read` in `check.rs`. After each run they call `check_age` and `check`,
+//! and take `missing`. That is why the reading methods take `&self` and still write to cells.
+//!
+//! The reading methods build on each other. `stored` gives the raw bytes, `bytes` adds the item's default, `find`
+//! decodes, and `get` replaces `None` by the default of the type. A `None` from `find` can mean that the value is
+//! absent, not fetched yet or unreadable, or that the item differs. Only the first can occur in the run that
+//! succeeds, apart from the unreadable values of other subnets.
 
 use super::{effect::Effect, harmless::is_harmless, schema::Schema};
 use crate::{ApiError, metadata::metadata, storage};
@@ -304,7 +312,8 @@ impl Source {
         V::decode_all(&mut bytes).map_err(|_| self.refuse(name)).ok()
     }
 
-    /// The encoded value of a key; `Some(None)` if it is absent, and `None` if it is not known yet.
+    /// The encoded value of a key; `Some(None)` if it is absent. `None` if it is not fetched yet, or if the source
+    /// lacks the item or has it with other types.
     pub(super) fn stored(&self, name: &str, key: &impl Encode) -> Option<Option<&[u8]>> {
         self.stored_at(&full_name(name), &key.encode())
     }

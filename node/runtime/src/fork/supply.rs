@@ -2,6 +2,14 @@
 //!
 //! A genesis refuses amounts that do not add up. On a test network they often do not, because its faucet and its sudo
 //! key can create any amount. Each change gets a note.
+//!
+//! `conversion::genesis` calls `fit_tao` once the pools and root stakes are copied, before it builds the genesis. It
+//! calls `fit_alpha` last, because that needs the baskets. `neurons.rs` uses a `Budget` for stakes and pending
+//! emissions. Amounts are served in the order of the calls to `Budget::take`, so that order decides which ones
+//! shrink.
+//!
+//! A subnet's *reservoir* is TAO that waits to enter its pool; the genesis keeps it among the subnet's parameters.
+//! The `Effect` of a note says which results of a block the change can affect.
 
 use super::{effect::Effect, source::Source};
 use taonet_chain::{

@@ -1,4 +1,8 @@
 //! The events of subtensor that this network never emits.
+//!
+//! `events::of_pallet` adds them to the metadata, beside the emitted events of `events/table.rs`. An event that
+//! starts being emitted moves to that table with its number. A change here changes the metadata, and so needs a new
+//! `SPEC_VERSION`.
 
 use super::types::{BalanceStatus, DepositKind, LinkedAsset, OrderSide, Origin};
 use crate::events::{table::Row, types::DispatchError};

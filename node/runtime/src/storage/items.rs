@@ -13,6 +13,15 @@
 //! - `LastHotkeyEmissionOnNetuid` and `LastAdjustmentBlock` have values, although subtensor writes neither.
 //! - The pallet `Taonet` is an addition. Like the gRPC API, it shows the guardian and the guards as they will be in the
 //!   next block.
+//!
+//! The types of an item's key and value are not written out: they are inferred from the reader and the default, and
+//! go into the metadata. So a reader that returns another type changes the metadata, which needs a new
+//! `SPEC_VERSION`. The order of the entries does not matter.
+//!
+//! A lister may return duplicates and keys without a value, because `storage::keys` removes both. But a key that it
+//! leaves out is missing from listings. The names in `keys::` are the chain's own tables, whose keys may have their
+//! parts in another order than the item: `STAKE_POOLS` is keyed by netuid and hotkey, so `all_second_of` lists its
+//! hotkeys.
 
 use super::{
     Item, Part, emission, miners,

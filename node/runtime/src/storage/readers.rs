@@ -3,6 +3,13 @@
 //! All take the state of a block and a key, which is a tuple if it has several parts, and `()` if it has none. A
 //! *lister* gets the earlier parts of a key, and returns all values of the next part. A *reader* gets the whole key,
 //! and returns the value. It returns `None` if there is none, and clients then use the item's default.
+//!
+//! Functions such as `all_of` and `of_state` are not listers or readers themselves, but build one from their
+//! argument. A `Keys` argument is one of the chain's own tables, and its `list` returns the keys that begin with the
+//! given fields. A lister may return duplicates and keys without a value, because `storage::keys` removes both.
+//!
+//! A reader's key and result types become those of the item in the metadata. An `index` is the storage index of a
+//! mechanism, which equals the netuid for a subnet's first mechanism.
 
 use super::types::{AccountInfo, Hyperparameter, RateLimitKey, SafeFloat, TimelockedCommit, block_number};
 use crate::BlockState;

@@ -1,5 +1,9 @@
 //! Values of the storage, with the names and the order that their fields have in subtensor. The values of the pallet
 //! `Taonet` use the names of the gRPC API.
+//!
+//! The readers in `items.rs` convert the chain's own types into these when a client reads a value. None of them is
+//! stored. Their names, fields and variants go into the metadata, and fields and variants are encoded by position, so
+//! a change needs a new `SPEC_VERSION`. A row of `public_types!` begins with the type's module path in subtensor.
 
 use taonet_chain::{
     AccountId, Call,

@@ -5,6 +5,13 @@
 //!    when nobody polls it for a while, or when the process ends.
 //! 2. A filter or a subscription outlives a revert to a checkpoint, which it reports like a reorganization on Ethereum:
 //!    the logs of the discarded blocks come again with `removed: true`, and then the blocks of the new branch follow.
+//!
+//! The endpoint's filter methods call `Filters`, which keeps the installed filters by id. A WebSocket subscription
+//! keeps its own `Filter`. In both cases `Filter::changes` produces the reports: the `Watch` inside it goes through
+//! the new blocks, and the `Filter` adds the handling of reverts.
+//!
+//! A revert is only noted at first, by `node/branches.rs` through `Filters::restart`, or by the subscription's
+//! connection. The next call of `changes` then finds out which of the remembered reports were discarded (`go_back`).
 
 use super::{
     arguments::{Block, hash, number},

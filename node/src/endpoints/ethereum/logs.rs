@@ -1,4 +1,8 @@
 //! Searches the logs of contracts, in those blocks of a range that exist.
+//!
+//! `Query::read` parses a client's filter object. `eth_getLogs` and `eth_getFilterLogs` then call `search`, which
+//! fails if the range takes too much work. Filters and subscriptions call `check_for_watch` once, and `in_block` for
+//! each new block; `watch.rs` applies the range for them.
 
 use super::{
     arguments::{Block, address, fields, hash, list, optional, require},

@@ -1,6 +1,14 @@
 //! `eth_sendRawTransaction`, and the transactions that this node has accepted that way.
 //!
 //! A refusal begins with go-ethereum's words, which wallets and libraries match on.
+//!
+//! Start at `Endpoint::submit`: it decodes the bytes, checks that the sender can pay, and hands the transaction to
+//! the driver, which owns the mempool. The `Accepted` list has two readers: `waiting`, for
+//! `eth_getTransactionByHash`, and the watches of pending transactions in `watch.rs`. An entry stays in it after its
+//! transaction has left the mempool.
+//!
+//! A transaction has two hashes: `contracts::hash` is Ethereum's, which clients use, and `Transaction::id` is the one
+//! by which the mempool knows it.
 
 use super::{
     Endpoint,

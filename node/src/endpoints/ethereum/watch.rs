@@ -1,5 +1,9 @@
 //! Follows the chain for a subscription or a filter. A [`Watch`] remembers the next height, not a queue of blocks, so
 //! it reports every block once and in order.
+//!
+//! A watch is always inside a `Filter` (`filters.rs`), which calls `Watch::advance` and moves `next` back after a
+//! revert. A client polls a filter itself. For a subscription, the WebSocket connection calls `Endpoint::subscribe`
+//! once, and then `Endpoint::news` whenever the chain has reached the height that `Watch::next` returns.
 
 use super::{
     Endpoint,
@@ -56,6 +60,7 @@ impl Topic {
 impl Watch {
     /// There is something to report as soon as the chain has reached this height.
     pub(super) fn next(&self) -> u64 {
+        // Pending transactions do not depend on a height: 0 means that one is due now, and `u64::MAX` that none is.
         match self.topic {
             Topic::Accepted { next, .. } if next < locked(&self.accepted).next => 0,
             Topic::Accepted { .. } => u64::MAX,

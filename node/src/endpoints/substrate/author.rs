@@ -4,6 +4,13 @@
 //! 1. A watched extrinsic is reported as `ready` at once, or as `future` while an earlier nonce is missing. Then it is
 //!    `inBlock`. If it leaves the mempool instead, it is `usurped` by another with its nonce, `invalid` or `dropped`.
 //! 2. A duplicate is not an error, because SDK 10 sends an extrinsic again after it reconnects.
+//!
+//! `methods.rs` and `subscriptions.rs` call `Endpoint::submit`. It decodes the bytes (`transaction`) and hands the
+//! result to the driver (`add`). For a watched extrinsic, the subscription then calls `follow` at once and after new
+//! blocks, until it is in a block or gone. The subscription itself reports `finalized`.
+//!
+//! `errors::refused` only builds the error for the client, in Substrate's form. `Context::refuse` records the refusal
+//! in the node's list of refused transactions. `shield` decrypts extrinsics that were sent through `MevShield`.
 
 use super::{
     Endpoint, blocks,

@@ -1,4 +1,11 @@
 //! Presents blocks, and the state after them, in the form that Substrate clients expect.
+//!
+//! The first functions look up blocks in a `View`, which is a snapshot of the database. `with_state` serves the
+//! requests of `state.rs`: it gets the state after a block from `History`, and passes it on as an `At`.
+//!
+//! `At::value` asks the runtime for the value of a key, with two special cases. A key that the runtime names in
+//! `earlier_block` is read from that earlier state. For `System.Events`, the block is executed again on its parent's
+//! state, to find the movements of TAO that the receipts do not show.
 
 use super::{BlockState, Runtime, hex_text};
 use crate::{

@@ -1,5 +1,10 @@
 //! Errors with the codes and words of a Substrate node, because clients match on them. What taonet knows about the
 //! cause and the fix goes into `data`.
+//!
+//! `refused` builds the error for a submitted extrinsic, and `encoded_refusal` the answer of the runtime API that
+//! validates one. Both look up a refusal by `ApiError::name`, which is the name of a `CallError`, an
+//! `InvalidTransaction` or another error of the node. The names here are plain strings, so a renamed error silently
+//! gets the generic answer.
 
 use crate::{
     api_error::{ApiError, quoted},

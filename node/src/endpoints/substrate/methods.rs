@@ -1,4 +1,11 @@
 //! Dispatches every request that is not a subscription, and answers the `system_*` and `chain_*` methods.
+//!
+//! `session.rs` calls `Endpoint::answer` once `Params::read` has found the method in the table of `params.rs`. So
+//! `params.method` is always a known method under its main name, never an alias, and parameters are read by their
+//! position in that table. A new method needs a row there and an arm here. `chain` treats any method that it does not
+//! know as `chain_getHeader`.
+//!
+//! The `state_*` methods are in `state.rs`, subtensor's own in `subtensor.rs`, and submission is in `author.rs`.
 
 use super::{
     Endpoint, author, blocks, errors, hex_text,

@@ -7,6 +7,14 @@
 //! 2. Tools can read the chain's own state as of any recent block. A block is final when it is decided.
 //! 3. Every resource that a client can use is limited: connections, messages, subscriptions, and the time that the
 //!    client may take to read an answer. The endpoint and the gRPC API share the same limits on reads.
+//!
+//! A request passes through these modules, most of which add methods to `Endpoint`:
+//! - `server` accepts HTTP requests and WebSockets, and `session` reads their messages and sends the answers.
+//! - `params` finds the method and its parameters.
+//! - `subscriptions` or `methods` answers it, with the help of `author`, `state`, `subtensor` and `blocks`.
+//! - `faults` changes the answers at the port of a neuron with injected faults.
+//!
+//! `client`, `reader` and `pace` are the other side: a client with which a fork reads another node's endpoint.
 
 mod author;
 mod blocks;

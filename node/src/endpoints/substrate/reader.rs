@@ -7,6 +7,10 @@
 //!    twice as long after each further failure. Its [`Pace`] then has a longer pause, or a smaller page.
 //! 3. A lost connection is opened again. Every request names the same block, so the values fit together.
 //! 4. A node that has never answered is not asked again, unless it refused with a rate limit.
+//!
+//! A fork opens a reader, may move it to another block (`go_to`, `return_to`), and calls `page` until it has all
+//! values. Each request is a loop of `attempt` and `recover`. The `Client` sends a request once, and gives a failure
+//! its `Cause`. The `Pace` decides from that how long to wait, how many values to ask for next, and when to give up.
 
 use super::{
     client::{self, Cause, Client, Failure, Values, quoted, unreachable},
@@ -208,6 +212,7 @@ impl<'a> Reader<'a> {
                 "Stop other programs that use this node and try again later, or name a node without a rate limit.",
             ),
             Cause::Discarded => error(
+                // The fork recognizes this error by its name.
                 "StateDiscarded",
                 "dropped the state of the block before all of it was read",
                 "Try again, or name an archive node, which keeps every state.",

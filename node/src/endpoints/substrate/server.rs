@@ -6,6 +6,13 @@
 //!    browser's permission (CORS).
 //! 2. Only HTTP/1 is served. So a connection has one message at a time, and the same limits fit HTTP and WebSockets.
 //! 3. All addresses of the endpoint share these limits.
+//!
+//! `node.rs` calls `serve`. `rpc::serve_router` accepts the connections within `LIMITS`, and each request goes to
+//! `handle`, which leaves the JSON-RPC messages to a `Session`. The guard checks the token and the origin of a
+//! request.
+//!
+//! On a development network, a neuron can have a port of its own. It is served by a copy of the `Endpoint` with
+//! `neuron` set, which applies that neuron's injected faults. At all other ports, `Endpoint::admit` always succeeds.
 
 use super::{Endpoint, finality, session::Session};
 use crate::{
@@ -77,6 +84,7 @@ fn router(endpoint: Arc<Endpoint>, guard: rpc::Guard) -> Router {
 
 /// Answers one HTTP request.
 pub(super) async fn handle(mut session: Session, guard: rpc::Guard, request: Request) -> Response {
+    // `make_mut` copies the shared endpoint, so the flag applies only to this request or its WebSocket.
     if request.uri().path() == "/archive" {
         Arc::make_mut(&mut session.endpoint).is_archive = true;
     }

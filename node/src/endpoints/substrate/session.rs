@@ -6,6 +6,13 @@
 //!    a while. If clients have left too many answers unread, the node sends an error instead of each long answer.
 //! 2. When all connections are taken, a new connection replaces the connection that has been silent longest and has no
 //!    subscriptions.
+//!
+//! `server.rs` calls `respond` for the body of an HTTP request, and `run` for a WebSocket, which calls `respond` for
+//! each message. `answer` passes each request to the Ethereum endpoint, the connection's `Subscriptions`, or
+//! `Endpoint::answer`.
+//!
+//! The `Connection` does the accounting for the rules. It counts as busy while a permit of `begin_request` is held.
+//! The bytes that `count_bytes` returns count as unread until they have been sent.
 
 use super::{
     Endpoint, errors, faults,

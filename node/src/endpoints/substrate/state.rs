@@ -1,4 +1,13 @@
 //! The methods that read the state after a block: storage, runtime APIs and metadata.
+//!
+//! `methods.rs` calls `Endpoint::state`, and subscriptions call `changes_at` and `runtime_version`. Most methods go
+//! through `Endpoint::at`, which runs a closure on a blocking thread with the state after a block. The `Runtime`
+//! computes the answer from that state. A nested `Answer` has the failure to read the state outside, and the
+//! closure's own result inside, except for that of `changes_at`.
+//!
+//! The version and the metadata are the same after every block. So their methods only check that the requested
+//! block's state is kept, and then read the last one, which is cheaper. `with_version` raises the version if a
+//! simulated upgrade applies at the requested height, and otherwise returns the bytes unchanged.
 
 use super::{
     Endpoint, Runtime,
@@ -31,7 +40,8 @@ const MAX_PAGE: usize = 1_000;
 /// The maximum number of blocks that `state_queryStorage` goes through. Each costs as much as a request of its own.
 const MAX_QUERIED: u64 = 1_024;
 
-/// Storage keys, each with the hash of the value that was reported last.
+/// Storage keys, each with the hash of the value that was reported last. That is `None` before the first report, and
+/// `Hash::ZERO` for a key without a value.
 #[derive(Clone)]
 pub(super) struct WatchedKeys(Vec<(Vec<u8>, Option<Hash>)>);
 

@@ -7,6 +7,14 @@
 //! 3. An extrinsic is `finalized` right after it is `inBlock`, or for some clients after a pause (`finality.rs`).
 //! 4. A revert to a checkpoint looks like a reorganization. Subscriptions to heads and to storage report the newest
 //!    block of the new branch. An extrinsic whose block is gone is `retracted`, and is then watched as before.
+//!
+//! `Session::run` drives this type. It passes requests to `answer`, and wakes up for each message, block and revert,
+//! and at the time that `alarm` returns. It then calls `revert` if the branch has changed, and `report` until that
+//! returns `None`. An error from `report` closes the connection.
+//!
+//! `news` advances one subscription. It must move `next` on or change the topic, unless more is left to report,
+//! because the session keeps calling while a subscription is due. An Ethereum subscription keeps its position in its
+//! `Filter`, and does not use `next`.
 
 use super::{
     Endpoint,

@@ -1,5 +1,13 @@
 //! The methods that Subtensor's nodes add to Substrate's. Each calls one runtime API, and returns its result either as
 //! a list of bytes or as plain JSON.
+//!
+//! `params.rs` adds `METHODS` to its own table, and `methods.rs` calls `Endpoint::subtensor` for them. The runtime
+//! APIs are in `apis.rs` of the crate `taonet-runtime`, and are called by name with encoded arguments. So the
+//! compiler does not check that a row's function exists, or that its parameters have the order and the types of that
+//! function's.
+//!
+//! A parameter's name selects its encoding. A new name needs an arm in `encode_argument`, or it is read as an
+//! account.
 
 use super::{
     Endpoint, errors,

@@ -8,6 +8,10 @@
 //!    not fit, or the range is no longer part of the chain, it begins again.
 //! 3. The event of a reveal does not name its commit. A validator's commits are revealed in the order of their rounds,
 //!    so the last reveal belongs to the last commit that was due and no longer waits.
+//!
+//! `rpc/calls.rs` uses it to list the calls of an account. For each request it first calls `cover`, and then
+//! `transactions` and `statuses`, which see only the blocks that are covered. The rounds of this chain's beacon are
+//! block heights, so `statuses` compares a commit's round with the height of a reveal.
 
 use super::inner;
 use crate::{Error, store::View};
@@ -78,7 +82,7 @@ impl Commit {
     }
 }
 
-/// The entries of the blocks from `first` to `last`.
+/// The entries of the blocks from `first` to `last`. It covers no block while `first` is `last + 1`.
 #[derive(Default)]
 pub(crate) struct Index {
     first: u64,

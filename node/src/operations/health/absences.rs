@@ -1,4 +1,12 @@
 //! Finds the nodes that are down or unreachable, and checks whether the remaining authorities are a quorum.
+//!
+//! `verdict.rs` first asks `no_quorum`, and lists the `absences` one by one only if a quorum is left. The argument
+//! `node` is the point of view, usually the node that represents the network (`HealthSnapshot::best`).
+//!
+//! The terms are those of `snapshot.rs`. A *member* runs on this computer, and a *trusted* node is a member, an
+//! authority or a node that was asked directly. `facts` is `None` for a node that has not answered. `heard_by` lists
+//! the nodes whose messages reach `node`, `reached_by` those that its messages reach, and `group_of` those in both
+//! lists. All three include `node` itself.
 
 use super::{
     facts::Facts,

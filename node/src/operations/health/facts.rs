@@ -1,4 +1,8 @@
 //! The facts that a node reports about itself for a health check.
+//!
+//! The `Observer` fills in most fields from the replica, and the `Monitor` adds the name and the connections. Facts
+//! are sent in Borsh to peers and to the command line, so after any change of the fields, other versions cannot
+//! decode them. A peer is then known only by its connection, and a client can fall back on `Facts::of_status`.
 
 use crate::{proto, rpc::convert};
 use borsh::{BorshDeserialize, BorshSerialize};

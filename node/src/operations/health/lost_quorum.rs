@@ -1,5 +1,10 @@
 //! Describes a network whose quorum has lost its databases: who has how many blocks, who has not answered, and what the
 //! operator can do. The nodes themselves only fetch the longest chain, and wait.
+//!
+//! If `has_lost_quorum` holds, `verdict.rs` reports `lost_quorum_problem` and skips most other checks. The methods
+//! use these of `snapshot.rs`: `best` is the node that represents the network, `facts` is `None` for a node that has
+//! not answered, and a *member* is a node of this computer. An authority without its database does not know what it
+//! has signed, so its facts have `may_vote` unset.
 
 use super::{
     facts::Facts,
@@ -157,6 +162,7 @@ impl HealthSnapshot {
 
 impl Member {
     fn lacks_database(&self) -> bool {
+        // `aside` is the name to which a database could be moved, so it is `None` if there is no database.
         matches!(self.process, Process::Ended | Process::NeedsSync) && self.aside.is_none()
     }
 }

@@ -8,6 +8,10 @@
 //! 3. The verdict is about the network, and is not a reason to restart this node. So gRPC's health service, which
 //!    Kubernetes' probes ask, does not depend on it.
 //! 4. A slow follower does not hold up a survey. Its question stays open, and its previous facts are used meanwhile.
+//!
+//! `node.rs` creates the monitor, gives its `Observer` to the driver, serves `routes`, and runs `keep_log`. The main
+//! path is `verdict`, `survey`, `ask_peers`. This module only collects the facts; `HealthSnapshot::verdict` in
+//! `verdict.rs` judges them. A *follower* is a peer that is not an authority.
 
 use super::{FACTS_PATHS, facts::Facts, observer::Observer, problem::Verdict, snapshot::HealthSnapshot};
 use crate::operations::telemetry::Metrics;

@@ -1,5 +1,9 @@
 //! Keeps the [`Facts`] of this node. The driver writes them and other threads read them, so a health check never waits
 //! for the consensus replica.
+//!
+//! The driver calls `observe` in every pass of its loop, and `heard` and `refused` for network events. The `Monitor`
+//! calls `facts` and `take_heard`. Durations are kept as instants and computed in `facts`, so they keep growing while
+//! the driver hangs. The time since the last renewal is what shows such a hang (`Facts::stuck_ms`).
 
 use super::facts::{Facts, Waiting, patience_ms};
 use crate::system::connections::locked;

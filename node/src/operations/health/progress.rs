@@ -2,6 +2,12 @@
 //!
 //! A cause that a node reports is a problem at once. Without one, a slow network looks the same as a stopped one, so
 //! something must be overdue by [`Facts::patience_ms`].
+//!
+//! `verdict.rs` calls `judge_progress` last, and only if the network has neither halted nor forked. The checks add to
+//! the `Verdict`: a *problem* makes the network unhealthy, a *note* does not, and `awaited` lists the nodes whose
+//! next block only a later check can confirm. `judge_due` reports a late block only if no problem has been found so
+//! far, so its place in the order matters. `command`, `restart`, `heal` and `sync_again` only build the text of a
+//! hint.
 
 use super::{
     facts::Facts,

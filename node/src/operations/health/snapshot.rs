@@ -2,6 +2,13 @@
 //!
 //! A *member* is a node that runs on this computer, so commands can restart it. A *guest* is any node that is not a
 //! member, not an authority, and was not asked directly. A *seat* is a place in the set of authorities.
+//!
+//! A node's `Monitor` builds a snapshot from its own facts and those of its peers. The command line gets snapshots in
+//! Borsh, merges them with `add`, and fills in `recorded` for a local network. The order of `nodes` matters: the
+//! first node's genesis and authorities decide which network is meant, and which nodes are trusted.
+//!
+//! This file has the queries and the texts of hints. The checks that use them are further methods of
+//! `HealthSnapshot`, in `verdict.rs` (start there), `absences.rs`, `progress.rs` and `lost_quorum.rs`.
 
 use super::facts::Facts;
 use super::problem::Problem;

@@ -6,6 +6,11 @@
 //! 3. Every authority votes, and the blocks and transactions that are due come (`progress.rs`).
 //! 4. What follows from another problem is left out. For example, a node that is cut off is not also behind.
 //! 5. These rules do not apply to guests (`snapshot.rs`). A guest's trouble only gets a note.
+//!
+//! A node's `Monitor` and the command line both call `verdict`, which only reads the snapshot. All checks compare
+//! with `best`, the node that represents the network. Its *group* are the nodes that it hears and that hear it.
+//! *Trusted* nodes are all but the guests, and *members* are the nodes of this computer. Problems are listed in the
+//! order in which to fix them, so the order of the checks matters.
 
 use super::{
     facts::Facts,

@@ -5,6 +5,11 @@
 //!
 //! The last suggestion is always that the source has a rule which the fork lacks. It also lists the differences that no
 //! other cause can explain, so that a minor cause does not hide a missing rule.
+//!
+//! `check_block` calls `all` last, after the comparison. An `Effect` has two uses here. On a cause, it is the most
+//! that the cause can change. On a kind of value (`Compared::changed_by`), it is the least effect that reaches that
+//! kind. `Rewards`, `Bonds` and `Epoch` concern one subnet's epoch, and each includes those before it, so they are
+//! compared with `<=`. `Pool` is the emission and the reserve of one subnet, and `Markets` those of all subnets.
 
 use super::{Check, Compared, Difference, Replay, listed};
 use crate::fork::{

@@ -9,6 +9,10 @@
 //! - All other commits stay open. They mask the neurons that have registered after them.
 //! - A registration in the block erases the weights of its UID, and the weights for it. In that case the weights from
 //!   before the block are the best available substitute.
+//!
+//! `check_block` calls `before` on the source's state before the block, and passes its result to `at_epoch` on the
+//! state after it. `conformance::record_commits` then writes the result into the fork. Both functions run repeatedly
+//! until the source has fetched every value that they read; until then `Source::get` returns defaults.
 
 use crate::fork::{neurons::row, source::Source};
 use std::collections::BTreeSet;
@@ -141,6 +145,8 @@ pub(super) fn at_epoch(
             revealed = Some(new);
         }
 
+        // The mechanism's index, the UID, the weights that the block has revealed (`None` keeps those that the fork
+        // has), and the commits that were still open at the epoch.
         all.push((index, uid, revealed, [&open[..], &unrevealed].concat()));
     }
 

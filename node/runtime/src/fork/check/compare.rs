@@ -3,6 +3,12 @@
 //! There are two groups: the results of the epoch on the checked subnet, and the emission to the pools of all subnets.
 //! The source's block also had transactions, which the fork does not run. A value that one of them may have overwritten
 //! is not compared, and `Check::not_compared` says why.
+//!
+//! `check_block` calls `Earlier::read` while the source is at the block before the epoch, and `all` once it is at the
+//! epoch's block and the fork has run that block (`Replay`). Both run repeatedly until the source has fetched every
+//! value that they read. Until then `Source::get` returns defaults, and the result is thrown away.
+//!
+//! Each kind of value gets an `Effect`, by which `causes.rs` selects the notes that can explain a difference in it.
 
 use super::{Check, Compared, Difference, Replay, listed};
 use crate::fork::{effect::Effect, source::Source};
@@ -179,6 +185,7 @@ fn of_epoch(source: &Source, replay: &Replay, check: &mut Check) {
         check.not_compared.push(format!("The bonds to {to}: a transaction in that block has reset them."));
     }
 
+    // The names follow the order of `OF_EPOCH`.
     let [incentives, dividends, bonds, rewards] = &mut kinds;
 
     // Compares two vectors that are indexed by UID. `place` names the mechanism in the report.
