@@ -1,6 +1,11 @@
 //! The drill injects one fault after another into the network of a validator's program, and gives a verdict on each.
 //! Each fault is a [`Row`] of the result. `docs/book/drill.md` describes them all.
 //!
+//! `cli/networks/drill.rs` calls `Drill::run`. For each row, `Drill::try_row` starts a network (`Trial::start`),
+//! injects the fault and waits for the recovery (`Row::try_on`), and passes the result to `judge`. `Ok` is a pass, and
+//! `Stop::NotTried` gives no verdict. `Stop::Failed` becomes a failure only if `failure_of` finds no other explanation;
+//! it asks `Row::reach` for evidence that the program has met the fault.
+//!
 //! Rules:
 //! 1. Each row has a new network and a new copy of the programs' folder ([`trial`]). Rows run in parallel.
 //! 2. A row passes only if its fault was in force, and the validator works as it did before ([`scoring`]).

@@ -1,5 +1,13 @@
 //! `taonet pipe`: the child process of the Python package. It keeps one connection to a node, or one simulated network.
 //!
+//! `Pipe::answer` dispatches each request, and is the place to start. The other end is
+//! `testnet/python/taonet/_pipe.py`. The names of the variants and fields of `Request` are the wire format, in snake
+//! case, and Python reads lists by position. So a change to a request or an answer needs the same change in the
+//! package.
+//!
+//! `node.rs` answers for a real node and `sim.rs` for a simulated network; `reads.rs` has the reads that both share. A
+//! transaction arrives as the words of a `taonet` command line, and is parsed by the same grammar as in a shell.
+//!
 //! Rules:
 //! 1. Each line of stdin is a [`Request`] in JSON. Its answer is one line on stdout, with the field `result` or
 //!    `error`. The command ends with its input.

@@ -1,6 +1,12 @@
 //! The drill's faults in which the chain refuses calls, discards old states, or changes.
 //!
 //! Each function injects its fault and waits for the validator to recover. It returns the sentence of a passed row.
+//!
+//! `Row::try_on` calls them, after it has measured `trial.baseline`: the blocks and the time between two weights.
+//! Blocks come only while a method of `Trial` waits or mines. `sent_after(height)` waits until a block has taken new
+//! weights, and `counted_after` until the chain has stored them, which is later with commit-reveal. `recovery` waits
+//! for weights that count, and then for the next ones. These waits and `expect` fail the row when their limits run out,
+//! whereas `wait` returns `None`. An `ApiError` makes the row *not tried*.
 
 use super::{
     trial::{Stop, Trial},
@@ -126,6 +132,7 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
         let so_far = in_vain(trial).await?;
         Ok::<_, Stop>(!has_noticed && wait_for_sign(trial, so_far.max(IN_VAIN - 1)).await?.is_some())
     };
+    // An error is not returned yet, because a program that has ended may still pass by what it wrote.
     let goes_on = goes_on.await;
 
     if !trial.counted(height).await?.is_empty() {

@@ -1,6 +1,12 @@
 //! The drill's faults in the validator's connection to its node.
 //!
 //! Each function injects its fault and waits for the validator to recover. It returns the sentence of a passed row.
+//!
+//! `Row::try_on` calls them, after it has measured `trial.baseline`: the blocks, time and requests between two weights.
+//! `trial.inject` has the nodes apply a fault to this validator alone, and `trial.traffic().hits` counts how often it
+//! has met one. `sent_after` waits for new weights in a block, and `recovery` for weights that count and then the next
+//! ones. Such a wait fails the row once both `trial.time_limit` and `trial.block_limit` are exceeded. An `ApiError`
+//! makes the row *not tried*.
 
 use super::trial::{Stop, Trial};
 use crate::network::{
@@ -128,6 +134,8 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
     trial.expect_traffic("it has made no request after a restart", |seen| seen.requests > before).await?;
     trial.min_block_time = Duration::from_millis(MAINNET_SLOT_MS);
 
+    // `counted` is the request counter at the start of the current minute, `heights` has the height at the start of
+    // each minute, and `first` is the number of requests in the first one.
     let mut counted = before;
     let mut heights = vec![trial.height];
     let mut first = None;

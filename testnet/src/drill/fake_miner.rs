@@ -1,4 +1,7 @@
 //! A fake miner: a server that listens at a miner's axon, misbehaves, and counts how often it is asked.
+//!
+//! `scoring::take_place` ends a real miner and starts a fake one at its address. The drill compares `asked` and `ended`
+//! over time to see whether the validator still sends requests, and whether it gives up on them.
 
 use serde_json::{Value, json};
 use std::{

@@ -1,5 +1,9 @@
 //! A copy of the programs' files, so that what they save there reaches neither another row nor the original.
 //!
+//! `Trial::start` calls `Folder::copy` for each row, and runs the programs in `Folder::path`. `folders_to_copy` chooses
+//! the roots, `plan` lists everything below them, and `Folder::add` creates each entry. The copy of `/a/b` is
+//! `ROOT/a/b`, so relative paths between the copied folders still work.
+//!
 //! Rules:
 //! 1. The copy has the programs' folder, the Git repository around it, and what a command reaches through `..`. Each
 //!    lies below the same path as its original.

@@ -2,6 +2,16 @@
 //!
 //! Some validators give every miner a little weight. So a miner's weight is compared with that of the *control*: a
 //! miner that has an axon, and has never answered.
+//!
+//! A miner's *share* is its part of a set of weights, and its *lead* is its share minus that of the control. A lead
+//! above `CLEAR_LEAD` shows that the validator has a score for it.
+//!
+//! `Row::try_on` calls `reused_uid`, `silent`, `garbage` and `restart`, which return the sentence of a passed row.
+//! `Stop::Failed` blames the validator, and an `ApiError` makes the row *not tried*. `take_place` kills a miner and the
+//! other validators, and starts a fake at the miner's axon. `sound_weights` fails if the weights no longer favour good
+//! miners. `trial.counted_after(height)` waits for weights that were sent after that block and that the chain has
+//! stored, and `trial.recovery` also waits for the next ones. `trial.mine(1)` takes in the pending transactions, so
+//! that they are not mistaken for later weights.
 
 use super::{
     fake_miner::{Behavior, FakeMiner, KINDS},
@@ -318,6 +328,8 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
     }
 
     let height = trial.mine(1).await?;
+    // `without` is the lead that a dead miner keeps without a restart. The restart has lost nothing if that is none
+    // either, or if enough of it was left after the restart.
     let without = lead(&trial.counted_after(height).await?);
     if without < LEAST_LEAD || lead(&weights) >= without * KEPT_PART {
         return Ok("its weights are the same with and without a restart".into());

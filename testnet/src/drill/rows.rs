@@ -1,4 +1,10 @@
 //! The list of the drill's faults, the steps that all of them share, and the hint for a validator that fails each.
+//!
+//! `drill.rs` calls `check`, `prepare` and `try_on` in this order, and `reach` and `remedy` only after a failure. A new
+//! row needs a function in `connection.rs`, `chain.rs` or `miners.rs`, and an arm in `fault`, `reach` and `remedy`.
+//!
+//! The order of the variants matters. The findings are sorted by it, and `try_on` takes `ReusedUid` and all later rows
+//! for the rows about miners.
 
 use super::{
     chain, connection, miners, scoring,
@@ -85,6 +91,9 @@ impl Row {
         let hits = trial.traffic().await?.hits;
         let refused = chain::refusals(&trial.weight_calls(trial.fault_began.unwrap_or(0)).await?, None);
 
+        // For each row: the counter that proves that the fault has reached the program, its description, and
+        // whether the program may have seen the fault even if that counter is 0. Rows without a counter can set
+        // `trial.fault_evidence`.
         let (count, what, may_have_seen) = match self {
             Row::DroppedRpc => (hits.cut, "closed or refused connections", false),
             Row::HalfDeadRpc => (hits.muted, "messages without an answer", false),

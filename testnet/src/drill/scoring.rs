@@ -1,5 +1,9 @@
 //! Whether the validator still does what it did before the fault: it asks the miners, and tells good ones from bad.
 //!
+//! `Row::try_on` ends most rows with `sound_weights` (are the weights ruined?) and `still_asks` (does it still query
+//! miners?). The rows in `miners.rs` also use `Subnet` and `take_place` directly. `Sent` is one call with weights, as
+//! the node lists it. `Stop::Failed` blames the validator, and an `ApiError` makes the row *not tried*.
+//!
 //! Rules:
 //! 1. A *share* is a part of the weights that do not go to the subnet's owner, because those are burned.
 //! 2. The weights are *ruined* if a UID has caught up with the best miner that answers, although it was behind before,
@@ -190,7 +194,8 @@ pub(super) fn end_others(trial: &Trial<'_>, name: Option<&str>) -> Result<(), Ap
     Ok(())
 }
 
-/// Checks that the validator still asks its miners, by replacing them with fakes that count requests.
+/// Checks that the validator still asks its miners, by replacing them with fakes that count requests. The real miners
+/// are not started again, so this must be the last step of a row.
 pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
     // A miner whose axon is not on this computer cannot be replaced.
     let mut servers = Vec::new();

@@ -1,6 +1,13 @@
 //! A [`Trial`] is the network on which one row of the drill runs. It injects faults, makes the blocks, and waits for
 //! the validator to do something.
 //!
+//! `drill.rs` calls `Trial::start`, and `Row::try_on` calls `measure_baseline`. The row's function then uses the other
+//! methods, and may change `time_limit`, `block_limit` and `min_block_time`. Read `Trial::wait` first, because the
+//! waits for weights and requests are built on it.
+//!
+//! The network makes blocks only on request, so the chain stands still unless a method here mines or waits. `Pace`
+//! decides how many blocks the programs can follow, and `TimeControl` mines them.
+//!
 //! Rules:
 //! 1. Blocks go on during every wait. They come fast (`pace.rs`) until the wait has used up its limit of blocks.
 //! 2. A wait fails at once if the program has ended. Otherwise it fails only when both its time and its blocks have run
@@ -105,7 +112,7 @@ pub(super) struct Trial<'d> {
     pub(super) block_limit: u64,
     /// The shortest time of a block.
     pub(super) min_block_time: Duration,
-    /// The height at which the fault began.
+    /// The height at which the fault began; `None` until `measure_baseline` has succeeded.
     pub(super) fault_began: Option<u64>,
     /// How the fault has reached the program, if the nodes cannot count that.
     pub(super) fault_evidence: Option<String>,

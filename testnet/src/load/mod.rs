@@ -1,6 +1,10 @@
 //! Sends transactions through a network of real nodes and measures throughput and latency. `taonet load` and the
 //! benchmark use this module.
 //!
+//! `Load::prepare` funds the accounts once, and each `Load::run` is one measurement. It spawns a task for each account
+//! (`InFlight::send`), and itself follows the blocks. `InFlight::arrived` gives an account a permit back for each of
+//! its transactions in a block, which lets it send the next. `Round::of` computes the results.
+//!
 //! Rules:
 //! 1. The accounts are spread over all nodes. Each account keeps a fixed number of transactions in flight (the
 //!    *depth*). Whenever one of these transactions is included in a block, the account submits a new one. The load

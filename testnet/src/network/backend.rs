@@ -1,5 +1,10 @@
 //! The backend that runs a scenario on real nodes and neurons.
 //!
+//! The scenario runner uses this file through the trait `Backend`. Read `advance` first: it makes one block, downloads
+//! it into `head`, and sends the transactions that are due next. `Running` owns the processes, and stops them when it
+//! is dropped. `RemoteChain` talks to no node. From the description and the downloaded state, it provides the keys, the
+//! views for assertions, and the calls that are due.
+//!
 //! Rules:
 //! 1. The nodes make blocks only on request ([`Production::Manual`]). The backend lets the nodes start one height at a
 //!    time, and they run normal consensus for that height. As a result, each action of the scenario happens at the same

@@ -1,5 +1,8 @@
 //! Lists the calls (transactions) of some accounts, and what became of each, by asking all nodes of a network.
 //!
+//! Build a `Wanted`, and call `in_network`, or `at_node` to ask only one node. `Calls` and `Row` are also printed as
+//! JSON, so the names of their fields are public. Calls are listed oldest first.
+//!
 //! Rules:
 //! 1. The calls in blocks come from the node with the longest chain. A refused call is known only to the node that
 //!    refused it, so all nodes are asked for the calls outside blocks.
@@ -34,22 +37,29 @@ pub(crate) struct Calls {
     pub(crate) calls: Vec<Row>,
 }
 
-/// One call.
+/// One call. A transaction with a batch or a proxy has a row for each call inside it.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Row {
+    /// Its block. For a call in no block, the block that was next at the time.
     pub(crate) block: u64,
+    /// If the same call was refused several times in a row, the block of the last time; otherwise `block`.
     pub(crate) last_block: u64,
+    /// How often it was refused in a row; otherwise 1.
     pub(crate) count: u32,
+    /// The account in whose name it was made, which need not be the signer.
     pub(crate) account: String,
     pub(crate) signer: String,
     pub(crate) transaction: String,
     pub(crate) call: String,
     pub(crate) arguments: Value,
+    /// The names of the calls around it, outermost first.
     pub(crate) within: Vec<String>,
     #[serde(serialize_with = "as_word")]
     pub(crate) result: CallOutcome,
     pub(crate) error: Option<ErrorDetail>,
+    /// For a timelocked commit, the block that opened or dropped it.
     pub(crate) reveal_block: Option<u64>,
+    /// For weights, the block in which they replaced the validator's earlier ones.
     pub(crate) counted_in: Option<u64>,
 }
 

@@ -3,6 +3,14 @@
 //! This gives the verdict that `taonet status` shows. It also lets a command that waits for a block fail with a reason
 //! instead of waiting forever.
 //!
+//! `Health::of` asks once, and never fails: a node without an answer is only noted. `judge` then gives the verdict for
+//! `taonet status`. `with_quorum` runs beside a wait for blocks, and repeats the check through `lasting`.
+//!
+//! In a `HealthSnapshot`, `best()` is the node that represents the network, `group_of` lists the nodes that can
+//! exchange messages with a node, and `in_time()` assumes that every running node answers and is connected. (The
+//! function `asking::in_time` is unrelated: it puts a timeout on a request.) The first entries of `snapshot.nodes` are
+//! the network's own nodes, in the order of `clients`. Nodes of other computers are added after them.
+//!
 //! Rules:
 //! 1. A wait fails only for a cause that will not go away by itself: a node that is stopped, paused, removed or on
 //!    another branch, a link that is cut or muted, or a command that was killed or suspended while it held the network

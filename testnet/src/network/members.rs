@@ -1,5 +1,11 @@
 //! Adds nodes and neurons to a running network, and removes them.
 //!
+//! `nodes.rs` and `neurons.rs` add the members, and have the steps of `NetworkRecord::remove`. This file has what they
+//! share: `take_turn`, and `Chain`, which funds accounts and sends transactions.
+//!
+//! `take_turn` replaces the whole record, so indexes and unwritten changes from before it are void. A command that has
+//! its turn must use `Chain::in_turn`. With `Chain::of`, mining would wait for the lock that the command itself holds.
+//!
 //! Rules:
 //! 1. The chain learns of a change through ordinary transactions. If blocks are made by hand, their blocks are mined.
 //! 2. A development network mints the TAO that a newcomer needs. On another network, Alice pays.
@@ -185,6 +191,8 @@ struct Chain {
     record: NetworkRecord,
     client: Client,
     is_dev: bool,
+    /// The network's lock, if the command has it. The reference is weak, so that the command can release the lock
+    /// early.
     turn: Weak<Turn>,
 }
 

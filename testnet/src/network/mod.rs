@@ -211,7 +211,9 @@ impl Running {
         Running::start_with(new, screen, nodes_agree, until_ready).await
     }
 
-    /// Like [`Running::start_showing`]. `until_ready` waits for the neurons.
+    /// Like [`Running::start_showing`]. `until_ready` waits for the neurons. It gets the locks that keep custom
+    /// validators from starting before their miners. This is the main path of a start: nodes, then neurons, then the
+    /// wait for their first work.
     pub(crate) async fn start_with(
         new: NewNetwork<'_>,
         screen: &mut Screen,
@@ -223,9 +225,14 @@ impl Running {
         // Start again from scratch if a program turns out to need sr25519 keys.
         loop {
             let attempt = wallet::Attempt::begin();
+            // `_claims` keeps other networks from choosing the neurons' ports. An error or a new attempt drops
+            // `network`, which stops its processes and removes its folder.
             let (mut network, _claims) = Running::start_nodes(new, screen).await?;
             nodes_agree(screen);
 
+            // The neurons' environment depends on these steps, so they come first: the copy of the home, the limit
+            // on the programs' sleeps, and each program's own ports at the nodes. A scenario sends the market's
+            // sales itself.
             if new.copies_home {
                 home_copy::request(&network.record.dir).map_err(unwritable)?;
             }
@@ -366,6 +373,7 @@ impl Running {
     fn plan(new: NewNetwork<'_>, ports: &mut Ports, screen: &mut Screen) -> Result<Running, ApiError> {
         let NewNetwork { home, options, runtime, is_dtao, name, syncs, .. } = new;
         let (_, id) = new_id(home, name)?;
+        // `_unfinished` is the lock of the new folder, and must live until the record is written.
         let (mut record, _unfinished) = plan::make(home, &id, options, runtime, is_dtao, syncs, ports)
             .map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);

@@ -1,5 +1,9 @@
 //! Plans, starts, pauses, kills and restarts the miners and validators of a network.
 //!
+//! A neuron's record comes from `of_setup` (a description) or `neurons` (the development preset). `write` then creates
+//! its folder, and `start` runs the `command` that is built from the record. Other commands learn what has happened to
+//! a neuron from marker files beside its log, such as `KILLED` and `FINISHED` (`stored/record.rs`).
+//!
 //! Rules:
 //! 1. A network description ([`NetworkSpec`]) gives each neuron its name, keys, subnet and policy.
 //! 2. A neuron may be a user's own *custom program*, which may use the official SDK (`super::programs::sdk`). Only a
@@ -182,6 +186,7 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
     if neuron.program.is_some() {
         wallet::write(&dir, &neuron)?;
         fs::write(&neuron.log, "")?;
+        // `sdk` is stored as `Some(false)` below, so only this marker tells the wrapper to watch the wallet.
         if neuron.sdk.is_none() {
             fs::write(dir.join(UNDECIDED), "")?;
         }
@@ -335,6 +340,7 @@ fn lock_for_restart(neuron: &NeuronRecord) -> Result<fs::File, ApiError> {
 /// # Errors
 /// Fails if the neuron is not running, or does not end.
 pub fn kill(neuron: &NeuronRecord) -> Result<(), ApiError> {
+    // Mark it first, so that a command which waits for the neuron does not take its end for a crash.
     mark(neuron, KILLED)?;
     let process = send(neuron, Signal::KILL, Signal::USR2)?;
     // A paused wrapper handles the signal only once it is resumed.

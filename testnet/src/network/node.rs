@@ -1,5 +1,9 @@
 //! Starts, kills, pauses and restarts the nodes of a network, and checks that they agree on their blocks.
 //!
+//! `start` only spawns the process, and `connect` waits until it answers. `restart` does both, and also stores the new
+//! process in the record. `agree` waits for a height, and compares the nodes' blocks. `failure` and its variants build
+//! the errors of the whole `network` module.
+//!
 //! Rules:
 //! 1. A network is up when every node answers, and all nodes have the same block and state root at height [`HEIGHT`].
 //!    If a scenario controls the network, the network is up as soon as its nodes are connected.
@@ -185,6 +189,8 @@ pub(super) fn set_arguments(dir: &Path, arguments: &[String]) -> io::Result<()> 
 
 /// Starts a node from its folder.
 pub(super) fn start(network: &NetworkRecord, node: &NodeRecord) -> io::Result<Process> {
+    // On a network that is shared with other computers, update the files that tell the nodes where to listen for
+    // them. `write_team` passes on the instance id that `renew_instance` may have changed, so it comes second.
     network.renew_instance(node)?;
     network.write_team()?;
 

@@ -2,6 +2,14 @@
 //!
 //! Every node's configuration file lists the addresses of all nodes. A node's folder therefore has everything that is
 //! needed to start the node at any time.
+//!
+//! `Running::plan` calls `make`, which lists the neurons (`Options::neurons`), builds the genesis (`genesis`), and
+//! writes the folder (`make_with`). The neurons come first, because the genesis registers their keys. A fork takes
+//! precedence over a description (`setup`), and that over the preset. `Options::of` leaves `preset` at `Dev`, so a test
+//! for `Preset::Dev` also holds for a description; `has_dev_genesis` tells them apart.
+//!
+//! `remote/hosts.rs` calls `genesis` too, and finds a stored chain by the hash of the result. So a change to what
+//! `genesis` returns for a network file makes such a network start a new chain.
 
 mod dtao;
 mod fork;
@@ -305,6 +313,7 @@ pub(super) fn make(
     if let Some(runtime) = runtime {
         genesis = genesis.with_runtime(runtime);
     }
+    // This comes after `with_runtime`, because the live settings are those of the genesis's runtime.
     if options.preset == Preset::Mainnet {
         genesis = genesis.with_live_settings();
     }
@@ -481,6 +490,8 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
         }));
     }
 
+    // Fund the SDK's sr25519 development accounts, and swap in the keys of the programs that use the SDK. This
+    // copies balances, so the accounts must have been funded above.
     if preset == Preset::Dev {
         sdk::add_to(&mut genesis, neurons, options.held).map_err(invalid)?;
     }

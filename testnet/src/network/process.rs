@@ -1,5 +1,8 @@
 //! Starts and stops the processes of a network, and takes care never to signal an unrelated process.
 //!
+//! Read `Process::start`, `Process::signal` and `stop_all` first. A `Process` is only a PID with a start time: it can
+//! be copied and stored, and dropping it stops nothing. Its methods ask the system through `stat`.
+//!
 //! Rules:
 //! 1. A process is identified by its PID and its start time, because PIDs are reused. Signals are sent through a pidfd,
 //!    which stays bound to one process even if the PID is reused. Where the system has or allows none, `kill` is used.
@@ -365,6 +368,7 @@ fn stat(pid: u32) -> Option<Stat> {
 
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
+    // `index` is the number of the field in proc(5), minus 3.
     let number = |index: usize| fields.get(index)?.parse::<u64>().ok();
 
     // The processor time of the process and of its ended children, each in user mode and in the kernel.

@@ -3,6 +3,11 @@
 //! Each round collects the facts about every neuron (`look.rs`), derives its state (`state.rs`), and decides whether to
 //! keep waiting for it.
 //!
+//! `serving.rs` calls `until` at a start or a restart, and `waiting.rs` before a block. The decision on one neuron is
+//! in `Wait::must_keep_waiting`: `Ok(true)` keeps it for the next round, `Ok(false)` drops it for the rest of this
+//! wait, and an error ends the wait. A neuron's *first work* is an axon or a successful call for a miner, and weights
+//! for a validator.
+//!
 //! Rules:
 //! 1. A wait fails when one of its neurons has crashed. Other commands may pause, kill and restart neurons meanwhile;
 //!    nothing waits for one that is paused or killed.
@@ -212,6 +217,8 @@ impl Wait<'_> {
         }
 
         let height = facts.chain.map_or(0, |chain| chain.height);
+        // The first arm that matches wins. `Excused` means paused, or crashed with the user's permission. `Dead`
+        // means that the process runs, but its loop has ended.
         match facts.state() {
             State::Excused | State::Hindered => Ok(false),
             // Its transaction is in the mempool, and only needs the block.

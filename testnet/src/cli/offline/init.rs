@@ -1,4 +1,6 @@
 //! `taonet init` writes a new subnet.
+//!
+//! This file has the options and the messages. `crate::init` fills in the templates and writes the files.
 
 use crate::{
     cli::{
@@ -38,6 +40,8 @@ pub(crate) struct Init {
     /// The commit or tag of the repository [default: the newest]
     #[arg(long, requires = "git")]
     rev: Option<String>,
+    // An older form, kept for compatibility: it copies taonet's sources into the new crate
+    // (`old_forms::init_offline`).
     #[arg(long, hide = true, conflicts_with_all = ["python", "git"])]
     offline: bool,
 }

@@ -4,6 +4,11 @@
 //! The exit code is 0 if all assertions held, 1 if an assertion failed, and 2 if a scenario could not run. A scenario
 //! can also describe, in its `fails_if` table, a change that should make it fail. `--broken` applies that change. The
 //! exit code is then 1 if any scenario still passes.
+//!
+//! Read `Run::run` first. The simulator's `read` parses a file into a `Checked` scenario, and its `broken` returns the
+//! scenario with the `fails_if` change, or `None` without such a table. `backend::start` starts the simulated or real
+//! network, and the simulator's `run` plays the scenario on it. A failed assertion is not an error: it gives a `Report`
+//! whose `held()` is false. So a result is unexpected exactly if `report.held() == self.broken`.
 
 mod list;
 
@@ -310,7 +315,8 @@ impl Run {
             }
         };
 
-        // A failed run is repeated if another attempt would give one of its programs other wallet keys.
+        // A program may turn out to need the SDK's sr25519 keys only when it opens its wallet. That fails the run, but
+        // this process remembers the program (`has_learned`), so the next attempt gives it the right keys.
         let result = loop {
             let attempt = crate::network::programs::wallet::Attempt::begin();
             let result = backend::start(checked, &job.source.folder).and_then(|mut backend| {

@@ -3,6 +3,10 @@
 //!
 //! The exit code is 1 if a storm fails one of its checks. The error then contains the command that reproduces the
 //! storm.
+//!
+//! The simulator's `Storm::run` runs and checks one storm. This file only chooses the storms, spreads them over threads
+//! (`run_all`) and prints the sum of their reports. With `--shard`, a process prints a `ShardResult` instead. `taonet
+//! join` (`cli/networks/machines.rs`) adds those up, and `lab.rs` uses them for its trials too.
 
 use crate::{
     cli::{
@@ -346,7 +350,9 @@ impl FromStr for Shard {
 }
 
 impl Shard {
-    /// Prints the result of this shard. The text `work` describes the job that all shards do together.
+    /// Prints the result of this shard. The text `work` describes the job that all shards do together. `taonet join`
+    /// refuses results whose texts differ, so it must name every option that affects the result, but not the shard's
+    /// index.
     pub(crate) fn print(self, work: String, result: Partial) {
         let work = format!("{work} in {} shards, taonet {}", self.count, env!("CARGO_PKG_VERSION"));
         Output { json: true, quiet: true }.line(&ShardResult { shard: self, work, result }, String::new);

@@ -1,5 +1,10 @@
 //! The output of the command line: results, errors and amounts.
 //!
+//! A command gets an `Output`, prints its result with `Output::result`, and returns any failure as a `CliError`. The
+//! ways to write to stderr differ in what silences them: `Output::note` and `Output::screen` are silent with `--json`
+//! or `--quiet`, `Output::warn` and `remark` only with `--quiet`. Printing returns no error: `stdout.rs` remembers a
+//! failed write, and sets the exit code at the end. Amounts are given in base units, 10^9 to one TAO or alpha.
+//!
 //! Rules:
 //! 1. A result is printed to stdout as text, or as one JSON document if `--json` is given. Nothing else goes to stdout:
 //!    progress and notes go to stderr.
@@ -169,7 +174,7 @@ pub(crate) async fn reader_gone() {
     std::future::pending::<()>().await;
 }
 
-/// Whether [`remark`] is silent.
+/// Whether [`remark`] is silent. It is set from `--quiet` when a command starts, so that `remark` needs no `Output`.
 pub(crate) static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
 /// The remarks that the command has made.

@@ -1,5 +1,10 @@
 //! The neurons of a simulated network that are Python functions. This side decides when they act, and signs for them.
 //!
+//! `Simulation::advance` in `sim.rs` drives this module. Before each block it calls `Functions::on_block`, which may
+//! open a *round* for a validator. While `Functions::asked` lists open rounds, no block is made: Python is asked for
+//! scores, and `Functions::answer` turns them into weights. Nothing is sent from here; `sim.rs` submits the returned
+//! calls and votes.
+//!
 //! Rules:
 //! 1. A miner publishes an address as soon as it has a UID. Its answers stay in Python.
 //! 2. A validator with a permit is asked for scores once per epoch, in the block in which a built-in validator would
@@ -51,7 +56,8 @@ struct Validator {
     round: Option<(u64, Vec<Uid>)>,
 }
 
-/// A validator whose scores are awaited: its number, name and subnet. Python receives it as a list.
+/// A validator whose scores are awaited: its index in `Functions::validators`, its name and its subnet. Python receives
+/// it as a list, and returns the index with the scores.
 #[derive(Serialize)]
 pub(super) struct Asked<'a>(usize, &'a str, u16);
 
@@ -216,6 +222,8 @@ impl Validator {
             match action {
                 ValidatorAction::Ask { round, miners, .. } => self.round = Some((round, miners)),
                 ValidatorAction::SetWeights(weights) => {
+                    // The role is told at once that its weights were accepted. `sim.rs` sends them, and deals with
+                    // a refusal.
                     role.step(ValidatorEvent::WeightsSettled { accepted: true }, &mut Vec::new());
                     vote = Some((self.member.clone(), weights));
                 }

@@ -1,5 +1,10 @@
 //! The pipe's connection to a node.
 //!
+//! `Pipe::answer` calls the methods of `Node`. The second half of the file implements `reads::Chain` for a real node.
+//!
+//! `client.state_after(height)` fetches the state piece by piece as it is read. A failed fetch does not show in the
+//! read itself, so `finish()`, which returns the first failure, must be called before anything read from it is used.
+//!
 //! Rules:
 //! 1. The connection opens with the first request. After a failure of the node it closes, and the next request looks
 //!    for a node again. A read is repeated once, because the node may have restarted since the last request.
@@ -177,7 +182,7 @@ fn record(client: &BlockingClient, height: u64) -> Result<Record, ApiError> {
     Ok(Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events })
 }
 
-/// What the epoch in `block` has paid.
+/// What the epoch in `block` has paid. It is computed from the state before that block, which the node must still have.
 fn payout(client: &BlockingClient, netuid: u16, block: u64) -> Result<Payout, ApiError> {
     let before = client.state_after(block - 1);
     let payout = Payout::of_next_block(&before, block - 1, netuid);

@@ -1,6 +1,10 @@
 //! What the Python package reads. The same code answers for a node and for a simulated network.
 //!
 //! Many answers are JSON lists, which Python reads by position. Their order must agree with the Python package.
+//!
+//! Start at `Get::from`. It reads through the trait `Chain`, which `node.rs` and `sim.rs` implement. Both hand a
+//! `Get::State` back to `OfState::from` with their latest state. The Python classes `Metagraph` and `Neuron` are in
+//! `testnet/python/taonet/_chain.py`. `whole` converts base units to TAO or alpha.
 
 use super::{Answer, extras::Extras};
 use crate::cli::{chain::screens, input::names::Names};
@@ -289,6 +293,7 @@ pub(super) struct Metagraph {
     epochs: u64,
     price: f64,
     neurons: Vec<proto::Neuron>,
+    /// More facts by hotkey. They are empty after a conversion, and each `Chain::metagraph` fills them in.
     pub(super) extras: Extras,
 }
 

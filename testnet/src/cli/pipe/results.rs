@@ -1,5 +1,9 @@
 //! What each coldkey has paid and earned on a subnet since the genesis. Amounts are in base units.
 //!
+//! The caller calls `add_genesis` first. Then, for each block in order, it calls `add_epoch` if an epoch ran, and
+//! `add_transactions`. `sim.rs` does so as it makes blocks, and `node.rs` goes through the whole chain for each
+//! request. `worth::if_sold` is the TAO that a sale of some alpha would yield in the given state.
+//!
 //! Rules:
 //! 1. Purchases, sales and prices come from the events of transactions, and the rewards of epochs from their
 //!    [`Payout`].
@@ -101,6 +105,8 @@ impl Results {
     /// Counts the first of a transaction's remaining events, together with the following ones that belong to it.
     /// Returns how many events it has consumed.
     fn add_first(&mut self, events: &[Event]) -> usize {
+        // The patterns rely on the order in which a call emits its events. The pattern for a move must stay ahead
+        // of the one for a plain sale, because both begin with `StakeRemoved`.
         match *events {
             // The chain reports a move of stake as a sale and a purchase, but no balance changes.
             [

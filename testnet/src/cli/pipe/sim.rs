@@ -1,5 +1,13 @@
 //! The pipe's simulated network.
 //!
+//! Read `Simulation::advance` first: it is the loop that makes blocks. The simulator's `Sim` is the chain with its
+//! built-in neurons. `Functions` decides when the neurons that are Python functions act, and `Results` adds up what
+//! each coldkey has paid and earned.
+//!
+//! Every transaction must go through `World::send`, and anything else that changes the chain's state needs a
+//! `JournalEntry` too. Otherwise `Simulation::report` arrives at another state root, and fails. State that a revert
+//! must restore belongs in `World`.
+//!
 //! Rules:
 //! 1. Python asks for blocks. If validators need scores first, the answer names them, and the next request brings the
 //!    scores. So a function can read the chain, and its exception leaves the network in a good state.

@@ -2,6 +2,11 @@
 //!
 //! Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node. Each
 //! revert starts a new *branch* of the chain, with a higher number.
+//!
+//! `TimeControl` (`time.rs`) has a connection to each node. `need_all` fails if a node is stopped, paused or silent,
+//! and `ask_all` asks all nodes at once. The nodes store the checkpoints themselves; this file only makes them act
+//! together. To *hold* a network is to stop all nodes at the same block. A revert leaves the nodes with manual blocks,
+//! so the caller has to restore the mode with `TimeControl::release`.
 
 use super::time::{SYNC_TIMEOUT, TimeControl};
 use crate::network::{
@@ -122,6 +127,8 @@ impl NetworkRecord {
     async fn checkpoint_before_seats(&mut self) -> Result<String, ApiError> {
         let turn = self.take_turn("making a checkpoint").await?;
         let control = TimeControl::in_turn(self, &turn).await?;
+        // `holding` notes the current mode in the network's folder, so that it is restored even if this command is
+        // killed.
         let holding = control.will_restore().await?;
 
         let made = async {

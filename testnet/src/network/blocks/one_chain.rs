@@ -11,6 +11,11 @@
 //!
 //! In [`TimeControl`], `nodes` are the nodes that have answered, and the first of them mines. `absent` are the others.
 //! A network is *held* while a command has switched it to manual blocks.
+//!
+//! `time.rs` calls `prepare_mining` before it mines (checks 1 to 3), and `prepare_mode` before it sets a production
+//! mode (check 4). `hold` calls `fetch_highest` if the marker exists and the nodes' heights differ.
+//! `QuorumForecast::of` gives the network as it will be once all running nodes are connected, or `None` if no node
+//! answers.
 
 use super::{
     held::{Held, mode_name},

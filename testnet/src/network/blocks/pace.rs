@@ -3,6 +3,11 @@
 //! Such a program sleeps for seconds, looks at the height, and sets weights about once in a tempo. The blocks between
 //! two of its weights are of no use to it, but it cannot sign a transaction while they rush by.
 //!
+//! A caller first holds the network (`TimeControl::hold`), and then alternates between `Pace::wait` and mining.
+//! `during` does so while a network starts, and `mine_with_neurons` for `--with-neurons`. The scenario backend and the
+//! drill have loops of their own. Read `Pace::wait` first. It gets the facts about each neuron from `Look`, and the
+//! function `spare` computes how many blocks a sleeping validator can miss.
+//!
 //! Rules:
 //! 1. A block comes after a slot, or earlier if no running neuron needs the time. A neuron that has a transaction
 //!    waiting needs none.
@@ -107,7 +112,7 @@ struct Overdue {
 /// A neuron that may need time.
 struct Need<'r> {
     neuron: &'r NeuronRecord,
-    /// How many blocks may pass while it sleeps.
+    /// How many blocks may pass while it sleeps. With 0, a block comes early only if it has a transaction waiting.
     spare: u64,
     /// Whether its weights are due.
     is_due: bool,
@@ -263,7 +268,8 @@ impl Pace {
     }
 }
 
-/// How many blocks may come early while a validator sleeps: those until its weights are due.
+/// How many blocks may come early while a validator sleeps: those until its weights are due. `only_polls` says that it
+/// is due, but has made requests during `LOOKS` blocks without sending weights.
 fn spare(chain: &OnChain, rate_limit: u64, only_polls: bool, epochs_wait: bool) -> u64 {
     let due = chain.last_update.saturating_add(rate_limit.max(chain.tempo)).saturating_add(1);
     let usual = match chain.height.checked_sub(due) {

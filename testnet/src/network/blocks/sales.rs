@@ -1,5 +1,10 @@
 //! Sends the sales of a market's miners and validators to real nodes.
 //!
+//! Read `sell` first. Both the background process (`run`) and the commands that mine (`before_block`) call it, under a
+//! lock on the folder. The simulator's `Sellers` does the accounting: `earn` adds an epoch's rewards to `unsold`, and
+//! `sell` returns the calls that are due. `Saved` stays in the folder of a kept network, so a new field needs a
+//! default.
+//!
 //! Rules:
 //! 1. A file in the network's folder holds what is still to be sold, and the last block that was counted.
 //! 2. A command that makes blocks with the neurons sells before each block, so a test finds no sale under way. While

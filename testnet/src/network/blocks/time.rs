@@ -1,5 +1,12 @@
 //! Controls block production on all nodes of a development network (see `taonet_consensus::control`).
 //!
+//! A command that mines calls `will_restore`, `hold`, `mine`, `wait_for_all` and `release`, in this order. It keeps the
+//! `Holding` that `will_restore` returns until the end, and calls `release` even after an error. `skip_to` is a short
+//! example. `prepare_mining` and `prepare_mode` are in `one_chain.rs`, and refuse what could fork the chain.
+//!
+//! Each node reports a `Control`: `height` is its last block, `started` the height that it is deciding (or else
+//! `height`), and `branch` rises with each revert. `produce(Production::Manual, 0)` lets no node start a new height.
+//!
 //! Rules:
 //! 1. *Holding* pauses the network. First, each node is told not to start a new height. Then all nodes finish the
 //!    highest height that any node has started. Afterwards all nodes have the same last block, and no vote is in

@@ -1,5 +1,10 @@
 //! Injects faults into the links between running nodes, and checks whether a quorum is still connected.
 //!
+//! Changing a `Faults` value has no effect on the network. A caller reads or builds one, changes it, and then calls
+//! `write` for later starts and `send` for the running nodes, as `Running::set_links` does. A node's index is its
+//! position in `NetworkRecord::nodes`. The files name peers by account, so `Faults::read` is right even after a node
+//! was removed, but an older value is not.
+//!
 //! Rules:
 //! 1. The nodes at both ends of a link apply the faults. Each node delays its outgoing data, and closes the connection
 //!    if the link is cut.

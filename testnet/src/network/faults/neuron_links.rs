@@ -1,5 +1,9 @@
 //! Injects faults into the link between one neuron (a miner or validator) and the nodes, while blocks go on.
 //!
+//! Read `change` first. Under `ports::lock`, it edits the neuron's `OwnLink` (its ports and faults, stored in its
+//! folder), and then `ports::send` passes the stored links of all neurons to the nodes. `Reports` has the traffic that
+//! the nodes have counted. The waits for neurons use `is_cut_off` and `is_excused`.
+//!
 //! Rules:
 //! 1. The nodes tell neurons apart by the port at which a connection arrives ([`ports`]). They apply the faults.
 //! 2. A neuron's faults last until they are healed. They outlast restarts, also of the whole network.
@@ -136,7 +140,8 @@ pub(crate) async fn change(
     own.may_fail |= change.fail_next.is_some();
     own.write(neuron)?;
 
-    // Only one node may fail calls. The counts of the others are reset.
+    // Only one node may fail calls, and the counts of the others are reset. The count is sent, but not stored with the
+    // other faults. `None` below asks for no change.
     let failing_node = reports.most_used(record, index);
     let calls_to_fail = |node_name: &str, neuron_name: &str| {
         if neuron_name != name {

@@ -6,6 +6,11 @@
 //!
 //! `taonet net recover` resumes the chain, and asks first if that might give up blocks. `net restart` and `up` resume
 //! it only if every known node has answered, and the network's own nodes have the longest copy.
+//!
+//! Read `resume_if_safe` first. It waits for a settled `Survey`, checks that no block would be lost, and calls
+//! `Survey::resume`. The diagnosis comes from `HealthSnapshot` in the node crate. Its `copies()` gives the node with
+//! the longest chain (`longest`, which is `None` if no node has a block), and the known nodes that have not answered
+//! and may have more (`missing`).
 
 use crate::{
     network::{
@@ -182,7 +187,8 @@ pub(crate) struct NotResumed {
     pub(crate) is_chain_gone: bool,
 }
 
-/// After a lost quorum, resumes the chain if that gives up no block that a known node may have.
+/// After a lost quorum, resumes the chain if that gives up no block that a known node may have. Returns `None` if it
+/// has resumed the chain, or if no quorum was lost. `_turn` shows that the caller has the network's lock.
 pub(crate) async fn resume_if_safe(
     record: &NetworkRecord,
     _turn: &Turn,

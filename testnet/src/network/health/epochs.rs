@@ -1,5 +1,8 @@
 //! Checks that a network's economy is healthy after some epochs.
 //!
+//! `taonet up --until-epoch` calls `until`. It waits with `follow`, and judges with `problems`. A failed condition is
+//! listed in the report, and is not an error. The names of the report's fields are keys of the JSON output.
+//!
 //! Rules of [`until`]:
 //! 1. The function waits until the requested epoch has run on every subnet, and all nodes have the block of that epoch.
 //!    A custom program (a user's own miner or validator) may start slowly. If the network has custom programs, epochs

@@ -1,4 +1,8 @@
 //! Gathers the health information that the nodes cannot report themselves, from the network's folder and processes.
+//!
+//! `Health::of` calls `of`, and stores the result in `HealthSnapshot::recorded`. The diagnosis in `taonet_node::health`
+//! uses it to tell why a node is missing, and to word its hints. Nothing here fails: what cannot be read is left out.
+//! `suspended_command` and `neuron_problem` find the problems that do not concern the nodes.
 
 use super::asking::in_time;
 use crate::network::{
@@ -183,6 +187,7 @@ pub(super) fn suspended_command(record: &NetworkRecord) -> Option<Problem> {
 /// The problem if a neuron is stopped, paused or stuck.
 pub(super) fn neuron_problem(neuron: &NeuronRecord, snapshot: &HealthSnapshot) -> Option<Problem> {
     // A process may still run although its program has stopped working.
+    // `may_crash` is turned off, so that the status also reports a neuron whose crash the waits would excuse.
     let state = state::Facts { may_crash: false, ..state::Facts::of(neuron) }.state();
     if let Some(trouble) = trouble::of(neuron)
         && [State::Dead, State::Silent].contains(&state)

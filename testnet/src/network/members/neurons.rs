@@ -1,5 +1,9 @@
 //! Adds a miner or a validator to a running network.
 //!
+//! Read `add_neuron` first. It builds the record (`plan_neuron`), registers the hotkey (`Chain::register`), writes the
+//! neuron's folder (`neurons::write`), starts its process, and waits for its first work (`serving::again`). The checks
+//! come before the registration, which cannot be undone. An *idle* neuron has the empty command, and so no process.
+//!
 //! Rules:
 //! 1. The neuron has the keys that a network file would give it. A neuron of the development preset keeps its key.
 //! 2. Its coldkey pays for the registration, unless the hotkey has a UID already. On a full subnet it replaces one.
@@ -177,6 +181,8 @@ impl NetworkRecord {
 
         self.neurons.push(neuron);
         let index = self.neurons.len() - 1;
+        // This also writes the record, and returns the nonce by which the wait recognises the first new
+        // transaction.
         let started = neurons::restart(self, index).await;
 
         // Release the lock before the wait, so that several programs can be starting at the same time.
@@ -252,6 +258,7 @@ impl NetworkRecord {
     }
 
     pub(super) fn remove_neuron(&mut self, index: usize) -> Result<(), ApiError> {
+        // Store the neuron's names, so that commands still know its keys when its record is gone.
         let names = names::with_neurons(self.read_names().map_err(unwritable)?, &self.neurons[index..=index]);
         self.write_names(&names).map_err(unwritable)?;
 

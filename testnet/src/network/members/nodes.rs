@@ -1,5 +1,13 @@
 //! Adds nodes to a running network and removes them, authorities too.
 //!
+//! `add_node` starts a node that only follows the chain, and `set_authority` gives it a seat, that is, voting power in
+//! the authority set. `NetworkRecord::remove` in `members.rs` calls `dismiss_nodes`, and then `remove_node` for each
+//! node. `Chain`, also in `members.rs`, sends the transactions and mines their blocks if necessary.
+//!
+//! In the chain's `Authorities`, each account has a `Standing`. It has a seat now if its `power` is above 0, is on
+//! governance's list if `appointed` is set, and stands for election if it has `candidate_since`. `mode` is how the
+//! current authorities were chosen, and `next_mode` how the next ones will be.
+//!
 //! Rules:
 //! 1. A new node starts with a copy of another node's chain and checkpoints. So it has the same branch and clock, and
 //!    a revert still works. It gets a token and a certificate if any node has one, before it first listens.

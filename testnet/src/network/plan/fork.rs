@@ -1,5 +1,9 @@
 //! A network that starts from a copy of another network's subnet.
 //!
+//! `plan.rs` first calls `Fork::neurons` for the records of the processes, and then `Fork::genesis`, which puts their
+//! keys into the copied genesis. Both call `places`, so it must give the same answer each time. The keys that are put
+//! in here are ed25519 keys; `sdk::add_to` later replaces those of programs that use the SDK.
+//!
 //! Rules:
 //! 1. The user does not have the keys of the copied neurons. So a program takes a neuron's *place*: the neuron gets new
 //!    keys, and keeps its stake, weights and bonds.

@@ -1,4 +1,9 @@
 //! Writes and updates the folders and addresses of nodes that are added, restored or resumed after a network's start.
+//!
+//! `taonet net add` and the start from a state file call `write`, and then `introduce`, so that the nodes know each
+//! other. A resumed network calls `move_to_free_ports`. A node's addresses are both in its settings file and in its
+//! `NodeRecord`. These functions write the settings, and the caller must write the network's record.
+//! `Ports::reserve(port)` returns that port if it is free, and a new one if it is taken or 0.
 
 use super::{Options, PlannedNode, key};
 use crate::network::{ports::Ports, stored::record::NodeRecord};

@@ -1,4 +1,9 @@
 //! Finds out which processes belong to a network: those that have one of its files open for writing.
+//!
+//! The PIDs in a network's record cannot be trusted, so `NetworkRecord::find_processes` and `stop` rely on this list.
+//! Whatever is listed here may get signals. `below`, `among` and `noted` all call `find`, and differ in which processes
+//! they ask about, because asking all is slow. The *notes* (`notes.rs`) are files with the PIDs that last had a log or
+//! a lock. A file is *uncertain* if it has no valid note, or may have further writers.
 
 use super::{DATABASE_LOCK, LOG, OWNER_LOCK, Process, notes::Notes, ps, stat, stats};
 use rustix::fs::OFlags;

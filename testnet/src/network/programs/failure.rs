@@ -1,5 +1,12 @@
 //! What a user is told about a neuron that fails, and the logs that stay after a failed start.
 //!
+//! `of_program` builds the error for a neuron, and `with_kept_logs` saves the logs. `trouble::of` has what the wrapper
+//! has found out about a program that still runs after a traceback.
+//!
+//! This file parses text that is written elsewhere. `refused` and `with_remedy` depend on the wording of the nodes' log
+//! lines about refusals (`taonet_node::refusals`), and `latest_run` on the wrapper's last line, which begins with
+//! `ENDED`.
+//!
 //! Rules:
 //! 1. The error shows the neuron's refused transactions, which the nodes have logged ([`refusals`]).
 //! 2. It shows the last traceback of the program's latest run. If there is none, it shows the last lines.
@@ -169,6 +176,7 @@ pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
 
 /// Keeps the logs of a network that is about to be removed, and says in `error` where they are.
 pub(crate) fn with_kept_logs(record: &NetworkRecord, mut error: ApiError) -> ApiError {
+    // After an opened wallet the start is tried again, so those logs are not worth keeping.
     if error.name != wallet::OPENED_WALLET && !error.sentence.contains(KEPT_IN) {
         error.sentence += &format!("\n  {}", keep_logs(record));
     }

@@ -1,6 +1,10 @@
 //! Makes a copy of the user's home for the programs of a test or of `taonet drill`. They find the user's files in it,
 //! and what they write reaches neither the real home nor another network.
 //!
+//! `request` marks a network, and `prepare` makes the copy when a program is about to start. `Copier::copy` first walks
+//! the folders, which uses up the limit on entries, and then copies the files, which uses up the limit on bytes. What a
+//! program writes through a link does reach the original.
+//!
 //! Rules:
 //! 1. The copy is made when the network's first program starts, and is deleted with the network.
 //! 2. Caches and installed software are links to the originals, so a model is downloaded only once. If the user has no

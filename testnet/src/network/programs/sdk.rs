@@ -1,6 +1,11 @@
 //! Provides keys, funded accounts and environment variables for `btcli` and for programs that use the official SDK
 //! (`bittensor`).
 //!
+//! The type of a neuron's keys is settled in steps. `stated` reads it from the description. `choose_keys` looks at the
+//! programs' files for the rest, and changes the hotkeys in the records. `add_to` makes the same change in the genesis,
+//! which was built with ed25519 keys. In these steps, `sdk` is `Some(true)` for sr25519, `Some(false)` for ed25519, and
+//! `None` if undecided. `key::account(uri)` is the ed25519 account, and `key::of_uri(uri, true)` the sr25519 key.
+//!
 //! Rules:
 //! 1. A neuron may run a user's own *custom program*. Such a neuron has a wallet ([`super::wallet`]).
 //! 2. A neuron normally has ed25519 keys. A program that uses the SDK gets sr25519 keys instead, derived from the same

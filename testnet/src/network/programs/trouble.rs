@@ -4,6 +4,10 @@
 //! It then watches for signs of life. While there are none, it keeps a report in the neuron's folder, which other
 //! commands read with [`of`].
 //!
+//! The *shim* is Python code that taonet loads into the program through `PYTHONPATH`. Read `keep_report` first: it
+//! calls `suspicion` whenever the log or the note changes, and `SignsOfLife::confirm` at each check. The fields of
+//! `Note` must agree with what the shim writes. `waits/state.rs` turns the reported `Kind` into the neuron's state.
+//!
 //! Rules:
 //! 1. The shim may say that a thread or task which talked to the chain has ended after a traceback
 //!    (`shim/taonet_failures.py`). If that was the program's loop, it is [`Kind::Ended`]. If another one may be, it is
@@ -148,6 +152,7 @@ impl fmt::Display for Trouble {
 #[derive(Deserialize)]
 struct Note {
     pid: i32,
+    /// The name of the thread or task that has ended; `None` if none has.
     ended: Option<String>,
     #[serde(default)]
     is_unsure: bool,

@@ -1,5 +1,9 @@
 //! The `HOME` of a custom program: the user's own, but with another `.bittensor`.
 //!
+//! `prepare` runs before a program starts, and the wrapper calls `hand_over` when it has ended. A killed wrapper cannot
+//! do that, so stopping a network calls `unlink`, and `stored/folders.rs` calls `rescue_below` before it deletes a
+//! folder. A home is always at `NETWORK/NEURON/home`; the links to the wallets and `is_private` rely on that depth.
+//!
 //! Rules:
 //! 1. The folder `home` in the neuron's folder has a link to every entry of the user's home. So caches, installed
 //!    packages and credentials are found, and what the program writes into them arrives.

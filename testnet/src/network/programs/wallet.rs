@@ -1,5 +1,9 @@
 //! The wallet of a custom program, and how a network learns that a program needs it.
 //!
+//! Two processes take part, and talk through marker files in the neuron's folder. `neurons::write` marks a program as
+//! `UNDECIDED`. Its wrapper runs a `Watch`, which writes `OPENED`. The command that starts the network notices that in
+//! `unless_opened`, and adds the program to `OPENERS`, where `sdk::choose_keys` finds it at the next attempt.
+//!
 //! Rules:
 //! 1. The neuron's folder doubles as a wallet with the files and fields that `btcli` writes, unencrypted and with mode
 //!    0600. A derived key has no `secretPhrase`. The SDK's wallet path is the folder of the network.

@@ -1,5 +1,9 @@
 //! The process that runs a custom program and passes signals on to it.
 //!
+//! `neurons::command` builds the wrapper's command line and environment, and `neurons.rs` sends the signals. The
+//! process in a neuron's record is the wrapper, not the program. Both write to the neuron's log, and `failure.rs` finds
+//! the end of a run there by `ENDED`. `dir` is the neuron's folder; without one, the wrapper only runs the command.
+//!
 //! Rules:
 //! 1. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. The program
 //!    is the shell and all processes that it starts ([`Family`]).
@@ -108,6 +112,7 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         () = received(kill) => return Ok(None),
     }
 
+    // Start the watches before the program, so that they miss nothing that it does.
     let mut watch = dir.and_then(Watch::start);
     let home = dir.map(user_home::of).filter(|home| home.is_dir());
     let mut troubles = Box::pin(trouble::watch(dir));
@@ -123,6 +128,7 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         .current_dir(folder)
         .stdin(Stdio::null());
 
+    // This file tells other commands that processes of the program may outlive a killed wrapper.
     let orphan_mark = match env::var_os(telemetry::LOG_FILE_VARIABLE) {
         Some(log) => OrphanMark::set(log.as_ref())?,
         None => None,

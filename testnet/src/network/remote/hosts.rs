@@ -1,5 +1,10 @@
 //! Starts one node or neuron of a network that runs on several computers.
 //!
+//! `taonet start --hosts` calls `command_with`, and runs the command that it returns. Each computer builds the same
+//! `NetworkRecord` in memory (`record`), and writes only the folder of its own node or neuron. `node_command` prepares
+//! a node. It writes the *never signed* marker, which lets a node without a database vote, only if `is_new` finds that
+//! the chain is new.
+//!
 //! Rules:
 //! 1. The genesis and all keys are derived from the network file. The computers need to share only this file.
 //! 2. The first host runs `n0`, the second host runs `n1`, and so on. All nodes use the same ports.

@@ -1,5 +1,9 @@
 //! Adds a node to the network of somebody else: `taonet start --join`.
 //!
+//! Read `prepare` first. It only writes the folder, and `cli/networks/machines.rs` then runs the node. A `Team` is the
+//! node's stored list of the network's nodes, with the address and the credentials through which it has joined. Its
+//! `instance` is an id that tells apart chains with the same genesis.
+//!
 //! Rules:
 //! 1. The genesis comes from the node at the address, and must have the hash that this node names. Peers check that
 //!    hash again when they connect.

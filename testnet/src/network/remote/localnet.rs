@@ -1,6 +1,10 @@
 //! `taonet localnet`, a drop-in replacement for the container image `subtensor-localnet`: one node with the genesis of
 //! that image.
 //!
+//! `cli/networks/localnet.rs` calls `start`. It builds a `Running` by hand instead of calling `Running::start`, because
+//! it has its own genesis and ports, and waits for no block. The ports are passed as arguments of the node, which are
+//! written anew at every start, so a kept chain can continue on other ports.
+//!
 //! Rules:
 //! 1. The network has a fixed name. So every start has the same genesis hash, and finds the blocks of the last start.
 //! 2. If one of the first two ports is taken, the start fails, because the clients know no other. The third port is
@@ -67,6 +71,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         Some(last) if last.is_running() => {
             return refuse("the localnet is running already", "Stop it with: taonet down --keep localnet");
         }
+        // Only a network that `taonet up` has made under a name has the file `CREATED`.
         Some(last) if !choices.continues && last.dir.join(CREATED).exists() => {
             return refuse(
                 "`taonet up` has made a network named localnet, which this command would delete",

@@ -1,5 +1,9 @@
 //! Opens a network of this computer to others: `taonet up --listen`.
 //!
+//! `share` only stores the address. The nodes learn of it from `write_team`, which `node::start` calls before every
+//! start of a node, just after `renew_instance`. It writes a `Team` into each node's folder: the node's own address for
+//! visitors, the ports of all nodes, and the instance id.
+//!
 //! Rules:
 //! 1. The nodes keep their loopback addresses, which the owner's commands and neurons use. Each also gets two ports for
 //!    *visitors*, which are remote clients and guest nodes ([`taonet_node::team`]). The ports follow from the number of
@@ -182,7 +186,8 @@ impl NetworkRecord {
         }
     }
 
-    /// The number of each node's key. A state file may also have other keys.
+    /// The number of each node's development key, which decides its ports. A node from a state file may have another
+    /// key, and then gets `KEYS` plus its index.
     pub(crate) fn node_numbers(&self) -> impl Iterator<Item = u16> {
         let number =
             |node: &NodeRecord| (0..KEYS).find(|number| DevOptions::authority_uri(*number) == node.uri);

@@ -1,5 +1,10 @@
 //! Networks with names, and resuming a network that was kept.
 //!
+//! Read `Running::resume_showing` first. With the network's lock (its *turn*), it updates the programs and ports
+//! (`prepare`), takes charge of a stopped network (`own`), and starts the nodes. It then releases the lock, and starts
+//! the neurons. `state.rs` uses the last three steps too. `neurons::is_trusted` is false for a custom program whose
+//! folder was copied, and `Ports::reserve` keeps a port if it is still free.
+//!
 //! Rules:
 //! 1. A name is the network's id and the name of its folder. A network with a name is kept when it stops.
 //! 2. A resumed network keeps its ports, unless other programs have taken them.
@@ -371,7 +376,8 @@ impl Running {
         Ok(())
     }
 
-    /// Starts the neurons that do not run, and waits until they work.
+    /// Starts the neurons that do not run, and waits until they work. Programs that have exited with code 0 are started
+    /// only with `finished_too`.
     pub(crate) async fn start_ended_neurons(
         &mut self,
         finished_too: bool,

@@ -11,6 +11,13 @@
 //!    network ([`Writers`]).
 //! 3. The file may contain the command of a user's own miner or validator (a *custom program*). That command is never
 //!    run if the network's folder is a copy.
+//!
+//! A record in memory is a snapshot. After `NetworkRecord::read`, it has no running process, so the network looks
+//! stopped. `Home::records` and `NetworkRecord::with_processes` also find the processes. A command that adds or removes
+//! members first calls `take_turn` (`members.rs`), which takes the network's lock and reads the record again.
+//!
+//! Other tools read the file, and kept networks have files of earlier releases. So the names of the fields must stay,
+//! and a new field needs `#[serde(default)]`.
 
 use crate::network::{
     key,

@@ -1,5 +1,10 @@
 //! Saves a network to one file, and starts a network from it. [`Saved`] defines the file's layout.
 //!
+//! `NetworkRecord::save` writes a file. `StateFile::read` checks one, and `Running::restore` writes a new network's
+//! folder from it, and starts that like a kept network (`kept.rs`). `Saved` belongs to the node crate: it has the
+//! chain, and carries the `Description` as JSON text. Every node's database is restored from this one copy of the
+//! chain.
+//!
 //! Rules:
 //! 1. The file has the chain of the node that has come furthest, also if that node is stopped. It also has a
 //!    `Description`: the genesis, and the names and keys of nodes and neurons.
@@ -139,6 +144,7 @@ impl SavedNeuron {
             hotkey: key.account.to_string(),
             sdk: self.sdk,
             sdk_coldkey: self.sdk_coldkey,
+            // A custom program becomes the empty command: the neuron keeps its keys, but runs nothing.
             program: (!self.is_built_in).then(String::new),
             method: self.method.clone(),
             policy: self.policy.clone(),

@@ -1,4 +1,8 @@
 //! Explains what a network is waiting for, during a long wait and after a timeout.
+//!
+//! This module only reports; `waits.rs` decides how long to wait. `Awaited::of` looks at the network once, and never
+//! fails. `summary` is the short form, which `saying` shows during a wait. `diagnosis` is the long form for the error
+//! after a timeout, and quotes the programs' logs through `of_program`.
 
 use super::{
     forbidden, lack,
@@ -95,6 +99,8 @@ impl Awaited {
                     None => "it has set no weights".to_owned(),
                 };
 
+                // Nothing waits for a validator whose weights the chain would refuse, so it is a suspect, but not
+                // missing.
                 match forbidden::why(&client, neuron).await? {
                     Some(why) => {
                         unlikely_suspects

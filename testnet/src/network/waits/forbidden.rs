@@ -1,5 +1,8 @@
 //! Asks the chain whether it would take a validator's weights, so that nothing waits for weights that it forbids.
 //!
+//! `why` is the main function. `Hindrance::of` calls it during a wait, and a refusal lets the wait go on without that
+//! validator. Its outer `Err` means that the node could not be asked, whereas `Ok(Some(error))` is the chain's refusal.
+//!
 //! Rules:
 //! 1. The node tries the call with which the validator would set or commit weights, and keeps nothing of it.
 //! 2. The official SDK sends only when *more* blocks than the rate limit have passed. So the rate limit counts for two
@@ -45,6 +48,7 @@ pub(crate) async fn why(client: &Client, validator: &NeuronRecord) -> Result<Opt
     } else {
         let least = parameter(client, netuid, "min_allowed_weights").await?.max(2);
         let uids = Vec::from_iter((0..=u16::MAX).take(metagraph.neurons.len().min(least as usize)));
+        // The highest version key passes the chain's check. The program's own key is judged below.
         vec![Call::SetWeights { netuid, values: vec![1; uids.len()], uids, version_key: u64::MAX }]
     };
     for call in calls {

@@ -1,4 +1,9 @@
 //! Collects the facts about a neuron, from which `state.rs` tells its state.
+//!
+//! The facts come in three steps of rising cost. `Facts::of` reads only the process and the neuron's folder. `Look::at`
+//! adds what the chain has, but leaves `chain` at `None` for an idle neuron, a built-in validator, or a neuron without
+//! a UID. Only where it matters, `waits.rs` then sets `has_pending` from `has_submitted`, and `is_hindered` from
+//! `Hindrance::of`.
 
 use super::{
     forbidden,
@@ -174,6 +179,7 @@ pub(crate) async fn has_submitted(client: &Client, neuron: &NeuronRecord) -> Res
 
 /// Whether a transaction of the account is in the node's mempool.
 pub(crate) async fn has_pending(client: &Client, account: &AccountId) -> Result<bool, ApiError> {
+    // The nonce from `prepare` includes the mempool, and that of the account does not.
     Ok(client.prepare(account).await?.nonce > client.account(account).await?.nonce)
 }
 

@@ -1,5 +1,9 @@
 //! Derives the [`State`] of a neuron from the [`Facts`] about it. Nothing here asks a node or waits.
 //!
+//! `look.rs` collects the facts. `waits.rs` uses `lack` and `holds_block` to decide whether a wait needs a neuron, and
+//! `state` to decide whether it can still expect anything of it. A fact that was not collected keeps its default. So
+//! without `chain` a neuron lacks nothing, and one that runs without trouble counts as `Working`.
+//!
 //! Rules:
 //! 1. A miner *starts* until it has an axon, or a call of it has succeeded. A custom validator starts until it has set
 //!    or committed weights. After a restart, both start until they send a transaction or their axon accepts
@@ -166,7 +170,8 @@ impl Facts {
         is_last_chance && !has_done_its_part && (lack == Lack::FirstWork || !in_scenario)
     }
 
-    /// Whether it is a restarted miner without an axon, which need not commit again what the chain has already.
+    /// Whether it is a restarted miner that has no axon, but has sent a call before. Its commitment may still be on the
+    /// chain, so it may send nothing new. A wait that runs out of time for it does not fail.
     pub(crate) fn may_rest(&self) -> bool {
         let has_committed = self.chain.is_some_and(|chain| chain.has_sent && !chain.has_axon);
         !self.is_validator && self.is_back.is_some() && has_committed

@@ -2,6 +2,10 @@
 //!
 //! A download arrives in pages, which are appended to a `.part` file. A finished fork is saved as a genesis file. A
 //! subnet has at most one file of each kind.
+//!
+//! `fork.rs` drives the download. It starts from `Pages::earlier`, passes each new page to `Pages::save`, and calls
+//! `Pages::explain` if the download fails. After a success it calls `Pages::keep`, or `Pages::remove` once the genesis
+//! has been printed. A failure to save is only a warning, and never stops a download.
 
 use crate::{cli::input::toml_strings, network::record::Home};
 use std::{
@@ -102,6 +106,7 @@ impl Pages {
     /// Adds to the error of a failed download what has been saved, and how to go on from there.
     pub(super) fn explain(&self, download: &Download, mut error: ApiError) -> ApiError {
         let saved = match (&download.draft, &self.file) {
+            // Everything readable was read, but the genesis is incomplete. Save that draft in place of the pages.
             (Some(draft), _) => self.keep("incomplete.toml", draft).map(|file| {
                 format!(
                     "What could be read is in {file}, until the next fork replaces it. Complete a copy, and pass \

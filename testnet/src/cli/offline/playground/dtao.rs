@@ -2,6 +2,10 @@
 //!
 //! Under each runtime, a new chain executes a purchase, a sale and one block step. Before the step, the moving price
 //! is set to where it would arrive after months at the new price.
+//!
+//! `playground.rs` calls `answer` for `GET /api/dtao`. Each `inputs.number(name, default, range)` reads a value from
+//! the URL, and also gives the page the limits of that slider. `testnet/page/playground/views.js` reads the answer by
+//! its keys. `whole` converts base units to TAO or alpha.
 
 use super::inputs::Inputs;
 use serde::Serialize;
@@ -32,7 +36,8 @@ const MAX_SELL: u64 = 30_000;
 /// The points of the pool's curve on each side of the start.
 const POINTS: u64 = 40;
 
-/// What a block step gives a subnet.
+/// What a block step gives a subnet. `tao_in` and `alpha_in` are added to the pool. `spent` is the TAO with which the
+/// chain buys alpha, and `bought` the alpha that it gets. `alpha_out` is the alpha for the subnet's participants.
 #[derive(Default, Serialize)]
 struct Emitted {
     moving_price: f64,

@@ -3,6 +3,10 @@
 //! The subnet has the bonds and the owner's cut of a new subnet, and no stake on root.
 //! Dividends are not staked again, so the stakes stay as they were set.
 //! The reference version of Yuma consensus computes the epochs.
+//!
+//! `playground.rs` calls `answer` for `GET /api/yuma`. Each `inputs.number(name, default, range)` reads a value from
+//! the URL, and also gives the page the limits of that slider. `testnet/page/playground/views.js` reads the answer by
+//! its keys. `Setup::epochs` is the simulation; everything else runs it with different stakes.
 
 use super::inputs::Inputs;
 use serde::Serialize;
@@ -145,6 +149,8 @@ impl Setup {
             }
 
             let mut epoch = Epoch::default();
+            // This call also fills in `epoch` through `Trace` (below). `ballots` carries the bonds on to the next
+            // epoch.
             let output = oracle::epoch_in_steps(&[], &subnet, &mut ballots, block, split().1, &mut epoch);
             subnet.last_step_block = block;
 

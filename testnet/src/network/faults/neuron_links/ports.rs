@@ -2,6 +2,10 @@
 //!
 //! A neuron has one port at each node for the API, and one for the SDK's endpoint.
 //!
+//! `open_all` runs when a new network starts, and `open` when a neuron is restarted. Both come before the process
+//! starts, because it gets its addresses from `OwnLink` through its environment. Every change has the same steps: take
+//! `lock`, write the neuron's file, and call `send`, which gives each node the complete list.
+//!
 //! Rules:
 //! 1. A program gets its ports when it starts, and a built-in neuron with its first fault.
 //! 2. A file in the neuron's folder has its ports and its faults. What the nodes are told follows from these files.
@@ -80,7 +84,8 @@ impl OwnLink {
         self.sdk_port.map(|port| format!("ws://{HOST}:{port}"))
     }
 
-    /// The common port for the SDK and the neuron's own, as the shim reads them.
+    /// `COMMON:OWN`: the node's common port for the SDK, and the neuron's own. taonet's Python shim reads this from the
+    /// variable `TAONET_SDK_PORTS`.
     pub(crate) fn sdk_ports(&self, record: &NetworkRecord) -> Option<String> {
         Some(format!("{}:{}", sdk_node(record)?.1, self.sdk_port?))
     }

@@ -1,6 +1,9 @@
 //! Reports each neuron's traffic, as the nodes have counted it at the neuron's ports, and its faults.
 //!
 //! The counts of all running nodes are added. A peak is the highest that one node has seen.
+//!
+//! `Reports` has the nodes' raw answers, which `neuron_links.rs` uses to check and place a fault. `Traffic` is the
+//! summary for the user and for the drill; it is also printed as JSON.
 
 use super::ports::{OwnLink, sdk_node};
 use crate::network::{
@@ -58,7 +61,8 @@ impl Reports {
             let traffic = link.traffic?;
             let name = node.name.as_str();
 
-            // Neuron number `index` tries node `index % count` first, and then the following ones.
+            // Neuron number `index` tries node `index % count` first, and then the following ones. This must agree with
+            // the order in which `neurons::command` lists the nodes.
             let nodes_tried_before = (position + count - index % count) % count;
             let preference = count - nodes_tried_before;
 
