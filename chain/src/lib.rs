@@ -88,6 +88,8 @@ pub use old_names::{
 
 use taonet_subnets::amount::{Alpha, Tao};
 
+// A row is `Variant { fields } "message", further format arguments;`. The message can name the fields. It is both
+// the error's text and the variant's documentation.
 error::errors! {
     /// The error for an invalid genesis, key, wallet encoding, block, proof or state. Calls and transactions have their
     /// own error types: [`CallError`] and [`InvalidTransaction`].

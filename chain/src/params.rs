@@ -11,6 +11,11 @@
 //!
 //! Deviation from subtensor: `alpha_low` and `alpha_high` are two separate parameters instead of one pair, so that
 //! every parameter is one number.
+//!
+//! The declarations are the rows of `params/table.rs`, and this file has the types of their columns. A value has two
+//! forms as text. `Param::show` and `Param::parse` are for programs and for the genesis. `Param::display` and
+//! `Param::read` (`params/text.rs`) are for people. A network's actual values are in `ledger/params.rs` and
+//! `ledger/added_params.rs`.
 
 pub mod names;
 #[doc(hidden)]
@@ -154,7 +159,8 @@ impl Param {
     }
 
     /// Parses a value that [`Param::show`] has written, or one in a genesis. It accepts the same forms as
-    /// [`Param::read`], but an integer within the parameter's range is always taken as the raw value.
+    /// [`Param::read`], but an integer within the parameter's range is always taken as the raw value. The result may be
+    /// out of range, so callers check it with `allows`.
     pub fn parse(&self, text: &str) -> Option<i128> {
         let value = self.read_unit(text).ok()?;
         if self.allows(value) {

@@ -68,7 +68,8 @@ use taonet_subnets::{
 /// stake to fifteen validators on 128 subnets.
 const MAX_CLAIM_ENTRIES: usize = 10_240;
 
-/// A subnet that is held in memory during the step. All subnets are read once and written back together.
+/// A subnet that is held in memory during the step. All subnets are read once and written back together. Until then,
+/// change only this copy: `store` overwrites the one in the state.
 struct LoadedSubnet {
     netuid: u16,
     params: SubnetParams,

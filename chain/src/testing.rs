@@ -97,11 +97,14 @@ pub(crate) fn extrinsic(chain: &MemoryChain, signer: &str, spec_version: u32, ca
     let genesis = chain.genesis();
     // `CheckMetadataHash` is off: it adds a 0 to the extensions, and another one to what is signed.
     let off: &[u8] = if spec_version > SPEC_VERSION { &[0] } else { &[] };
+    // The era (0 means that it never expires), the nonce and the tip.
     let extensions = (0u8, Compact(accounts::nonce(&chain.state, &key.account())), Compact(0u64)).encode();
     let extensions = [&extensions, off].concat();
     let signed =
         [call, &extensions, &(spec_version, TRANSACTION_VERSION, genesis, genesis).encode(), off].concat();
+    // Substrate signs only the hash of a long payload.
     let signed = if signed.len() > 256 { blake2_256(&signed).0.to_vec() } else { signed };
+    // 0x84 is "signed, version 4". The two zeros say that the signer is an account id and the signature is ed25519.
     let head = ([0x84u8, 0], key.account(), 0u8, key.sign_raw(&signed).0).encode();
     let bytes = [&head, &extensions, call].concat().encode();
     Transaction::from_extrinsic(Extrinsic { genesis, spec_version, birth: 0, birth_hash: genesis, bytes })

@@ -12,6 +12,9 @@
 //! 5. If the call is an Ethereum transaction, the signature is an Ethereum signature, and the body is derived from the
 //!    Ethereum message.
 //! 6. All other signatures are ed25519, or sr25519 for Bittensor wallets.
+//!
+//! The Borsh encodings here are signed, hashed into ids and stored in blocks, so they cannot change. This file checks
+//! only signatures. `admit.rs` checks the nonce, the network, the heights and the fee.
 
 use crate::{
     Error,
@@ -204,6 +207,8 @@ impl Transaction {
                 !is_keyless(signer) && signer.verify_sr25519(&hash().0, signature)
             }
             Proof::Signature(signature) => verifier.verify(signer, &hash().0, signature),
+            // This does not look at `body`. It relies on `from_extrinsic`, which has decoded the body from these
+            // bytes.
             Proof::Extrinsic(extrinsic) => extrinsic.verify(),
         }
     }

@@ -9,6 +9,9 @@
 //!    authority appears at most once.
 //! 3. Evidence of misbehavior consists of two different messages that one authority signed for the same height, round
 //!    and kind. Anyone can verify the evidence later.
+//!
+//! Certificates and evidence are stored with blocks, and verified again by every node that syncs. So neither the Borsh
+//! encoding of these types nor the two `signed_bytes` can change.
 
 use crate::{
     Error,

@@ -37,6 +37,13 @@
 //!     builder refuses, for the reason of rule 11.
 //! 13. Some transactions have a [`Tag`] for something that they use up, such as a validator's turn to commit weights.
 //!     The pool refuses a second transaction with the same tag, unless one of the two waits behind a nonce gap.
+//!
+//! The replica calls `insert_with` for each transaction that arrives; start reading there. To build a block, it hands
+//! the `Selection` from `offer` to the block builder, and then passes what has turned out invalid to `discard`. That
+//! removes nothing else: a block's transactions stay until it is committed, when `settle` and `recheck` run.
+//!
+//! The transactions are in `accounts`, one `Queue` each (`queue.rs`). `known`, `bytes`, `tags` and `ranks` are derived
+//! from them. So a queue is changed only through `change`, and an entry that leaves it must pass through `uncount`.
 
 mod dropped;
 mod queue;

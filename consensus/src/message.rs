@@ -7,6 +7,11 @@
 //! 2. Transactions, proposals and votes are for all nodes and travel by gossip. Everything else goes to one peer: a
 //!    status, a request, or a response.
 //! 3. Decoding verifies nothing: signatures, certificates and contents are checked by the replica.
+//!
+//! Borsh encodes a variant by its position, and a struct field by field. Nodes of different versions must understand
+//! each other, so existing messages keep their form, and a new one goes at the end of `Message`. Check `lane`,
+//! `is_gossip` and `extra_memory` for it, because they have a default case. `replica/messages.rs` dispatches what
+//! arrives.
 
 use crate::{
     Error,

@@ -20,6 +20,13 @@
 //!
 //! Statuses are sent directly, not by gossip, because a status is unsigned and only the connection identifies its
 //! sender.
+//!
+//! `Peers` only keeps records and sends nothing. `replica/sync.rs` and `replica/restore.rs` drive it. `request_blocks`
+//! or `request` notes the one open request, and the caller sends it. `take_request` matches the response, and the
+//! caller then reports `helped`, `failed` or `distrust`. A request has no timer: its timeout is noticed only when
+//! `is_waiting` is called.
+//!
+//! To serve a peer, the caller asks `allows`, and then calls `count_response`, or `postpone` if the answer was no.
 
 use crate::{
     message::{Message, NodeId, Status},
@@ -237,8 +244,9 @@ impl Peers {
         self.all.get_mut(peer)?.postponed.take()
     }
 
-    /// Selects a peer to ask for the blocks from `height` on. The peer must be at least `lead` heights ahead. If
-    /// several peers share the lowest rank, they take turns. Returns `None` while the node waits for a response.
+    /// Selects a peer to ask for the blocks from `height` on, and notes the request. The peer must be at least `lead`
+    /// heights ahead. If several peers share the lowest rank, they take turns. Returns `None` while the node waits for
+    /// a response, and if no peer is that far ahead.
     pub(crate) fn request_blocks(
         &mut self,
         height: u64,

@@ -10,6 +10,9 @@
 //!    steps, triggered by [`Timer::Work`]. There is one exception: if a crash lost the outcome of a decided block, the
 //!    step executes that block too.
 //! 5. Each signature is checked only once: a duplicate of a counted vote is not verified again.
+//!
+//! Start reading at `Replica::step`. The submodules add methods to the same struct: `messages.rs` checks what arrives,
+//! `wal.rs` logs it, `agreement.rs` acts on it, and `sync.rs` catches up. The others can wait for a second reading.
 
 mod agreement;
 mod branches;

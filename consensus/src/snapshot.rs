@@ -20,6 +20,11 @@
 //! A node takes a snapshot only when a peer needs one. The snapshot holds the state at the last height that is a
 //! multiple of [`INTERVAL`], and is served for [`LIFE`] blocks. During these blocks, the state is not copied again, no
 //! matter how many nodes join.
+//!
+//! This file has the data types and the splitting into responses. `replica/sync.rs` serves snapshots with `fit_chunks`,
+//! and `replica/restore.rs` receives them with `Pieces`. The two meet in `Position`: the receiver sends
+//! `Pieces::position`, and the server continues exactly there. `taonet_chain::state::chunks` defines which keys a chunk
+//! has, and its hash.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeSet;

@@ -14,6 +14,9 @@
 //!    are all later ones.
 //! 7. A log with a damaged entry is rejected ([`WalEntry::belongs_to`]): a node that does not know what it signed must
 //!    not vote.
+//!
+//! `WalEntry` is written to disk with Borsh, which encodes a variant by its position. To keep stored logs readable,
+//! leave the existing entries as they are, and add new ones at the end.
 
 use crate::{
     snapshot::{Chunk, Snapshot, SnapshotManifest},

@@ -6,6 +6,8 @@
 //!
 //! There is no clock, key or network here. Requests to sign, send, build or wait are returned as [`Output`]. All events
 //! arrive as an [`Input`], including the node's own proposals and votes. The caller must have checked their signatures.
+//! Start reading at `Agreement::handle`, which `replica/agreement.rs` calls. `votes.rs` stores and counts the messages
+//! of each round.
 //!
 //! Deviations from the paper:
 //! 1. *A proposal contains its proof.* A value that is proposed again comes with its *polka*: the prevotes of more than

@@ -8,6 +8,13 @@
 //! 3. The histories describe the first mechanism of a subnet. The others are in the table [`fork`](super::fork).
 //! 4. Old state may break today's limits. So a subnet with a history may have an empty pool, more than 256 slots under
 //!    Yuma, and any value of the parameters in [`UNBOUNDED`]. A dump of hyperparameters may have such values too.
+//!
+//! `Genesis::continuing` makes a genesis from a copied state. `build.rs` then adds each subnet in this order: its
+//! parameters (`restore_params`), its pool, its neurons (`GenesisNeuron::restore`), its history
+//! (`GenesisSubnet::restore`), and its stakes.
+//!
+//! The genesis hash covers the Borsh encoding of the histories. Adding or reordering a field, even one that files may
+//! leave out, therefore changes the hash of every genesis that has a history.
 
 use super::{
     DevOptions, Genesis, GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisSubnet, ParamText,
@@ -218,6 +225,7 @@ impl GenesisSubnet {
     pub(super) fn restore_params(&self, state: &mut Overlay<'_>, values: &mut SubnetParams) -> ParamTexts {
         let mut others = self.params.clone();
         for (param, value) in self.out_of_range() {
+            // A parameter is either a field of `values`, or was added later and is stored by itself in the state.
             if values.set(param.id, value) || added_params::restore(state, self.netuid, param.id, value) {
                 others.retain(|name, text| {
                     names::own(name) != param.name || param.parse(&text.0) != Some(value)
@@ -248,6 +256,7 @@ impl GenesisSubnet {
             subnet.first_emission_block = self.started.then_some(history.first_emission_block);
             subnet.moving_price = history.moving_price;
             subnet.miner_burned = history.miner_burned.convert();
+            // The caller adds the listed stakes to `alpha_out` afterwards.
             subnet.alpha_out = history.other_alpha;
             subnet.pending = history.pending;
             subnet.clock = history.clock;
@@ -323,6 +332,7 @@ impl GenesisNeuron {
 
 fn restore_take(state: &mut Overlay<'_>, hotkey: &AccountId, take: Option<u16>) {
     if let Some(take) = take {
+        // Block 0 means that the take has never changed.
         stakes::set_take(state, hotkey, take, 0);
     }
 }

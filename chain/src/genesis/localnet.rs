@@ -4,6 +4,9 @@
 //! Rules:
 //! 1. The image has two builds of its runtime, for fast and for slow blocks. They differ in their parameters.
 //! 2. A parameter that is not named here has its default, which is the same as in the image.
+//!
+//! Each layer overrides the one before: `Genesis::dev`, the image with slow blocks, the build for fast blocks, and
+//! `Genesis::localnet`. Parameters are raw integers, so amounts are in RAO. All values are part of the genesis hash.
 
 use super::{
     Genesis, GenesisAccount, GenesisNeuron, GenesisOwner, GenesisRoot, GenesisStake, GenesisSubnet,

@@ -11,6 +11,13 @@
 //!    and the [`history`] of each subnet. These fields affect the genesis hash only if they are present.
 //! 7. A *revision* is a version of the chain's rules. The presets name none, so that their hashes still match stored
 //!    chains. The code that starts a new network adds the newest one to `params`, as `revision`.
+//!
+//! This file has the format. `Genesis::from_toml` parses a file, and `Genesis::build` (`build.rs`) checks the values
+//! and makes the state of block 0.
+//!
+//! The genesis hash is computed in `substrate_header` from the Borsh encoding of `Genesis`, so the order and the types
+//! of all fields below are fixed. Fields with `borsh(skip)` are not exempt: `Genesis::history` adds them to the hash.
+//! New settings go into the maps of parameters instead of new fields (`extras.rs`).
 
 mod build;
 #[doc(hidden)]

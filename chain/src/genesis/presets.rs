@@ -1,4 +1,9 @@
 //! The presets of a development network, and of a network like Bittensor's mainnet.
+//!
+//! Every value of a preset, and the order of every list, is part of the genesis hash. A chain that was stored under the
+//! old values would not match a changed preset. Parameters are given as their raw integers, so amounts are in RAO.
+//!
+//! `Genesis::localnet_image` and `Genesis::continuing` start from `Genesis::dev`, and inherit what they do not replace.
 
 use super::{
     Genesis, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisRoot, GenesisRootStake, GenesisStake,

@@ -10,6 +10,10 @@
 //!    A subnet that names no part of its split gets the one that equals its owner's cut. Mainnet converted its subnets
 //!    in the same way.
 //! 4. A copy of another network also has the values that the emission had stored there (`extras.rs`).
+//!
+//! The file has three parts. The `with_` methods edit a genesis before it is used, which can change its hash.
+//! `Genesis::build` calls `check_runtime` before it stores any parameter, and `add_emission` once the subnets exist.
+//! `read_toml` and `as_parameter` serve the parsers of genesis, network and other files.
 
 use super::{
     Genesis, GenesisSubnet, ParamText, ParamTexts, dumps,
@@ -140,6 +144,8 @@ impl Genesis {
         }
 
         for (field, params) in tables {
+            // `dumps::settings` leaves out what a pasted dump of hyperparameters may list without effect, such as a
+            // newer runtime's parameter with its default value.
             if let Some(name) = dumps::settings(params, runtime).keys().find(|name| !runtime.has_name(name)) {
                 let sentence = format!("runtime {} does not have this parameter", runtime.number);
                 let remedy = "Name a newer runtime at the top of the file, or leave the parameter out.";

@@ -9,6 +9,12 @@
 //! 5. When an account is removed, its nonce is kept, so that its old transactions cannot be replayed.
 //! 6. A deposit *reserves* TAO: it still belongs to the account, but is not part of its free balance. An account with
 //!    reserved TAO cannot transfer its existential deposit.
+//!
+//! `transfer` conserves TAO. `deposit` and `withdraw` are only half of a movement: the caller must pair them with each
+//! other, or with minting or destroying TAO in `issuance`, so that all balances still add up to the issuance.
+//!
+//! `state.record` lists each change of a balance for the events that subtensor's tools expect (`state/movements.rs`).
+//! It never changes a result, and does nothing while a block is built or checked.
 
 use super::{
     governance::{DEPOSITS, HOLDERS},

@@ -44,6 +44,11 @@
 //! 13. If `max_missed_slots` is 0, missed slots are not counted.
 //!
 //! Deviation: mainnet has only an appointed list of authorities. It has no elections, eras or jail.
+//!
+//! For each block, `execute/run.rs` calls `note_proposer`, then `is_punishable` and `punish` for each piece of
+//! evidence, and then `end_era`. `note_proposer` must come first, because it needs the set that decided this block.
+//! From the first change on, `authorities` returns the set of the next block. Only `install` writes that set, so that
+//! the terms always match it.
 
 use super::{
     accounts, issuance,
@@ -541,6 +546,7 @@ fn burn_stake(state: &mut Overlay<'_>, block: &BlockContext, hotkey: &AuthorityI
 
     let position = Position { coldkey, hotkey: *hotkey, netuid: ROOT };
     state.attempt(|state| {
+        // The TAO passes through the owner's account. If a step fails, `attempt` undoes the sale.
         let sold = pools::sell_stake_for(state, block, position, amount, coldkey)?;
         accounts::withdraw(state, &coldkey, sold)?;
         issuance::destroy(state, sold);

@@ -15,6 +15,13 @@
 //!    the hotkey with the least stake. Under runtime 495 no parent is replaced: the request is dropped.
 //! 7. A request is dropped if its hotkey has less than `stake_threshold`: under runtime 425 after an unstake, and under
 //!    495 when the request is due.
+//!
+//! The main path is `request` (the call), `grant_requests` (the block step, when the subnet's epoch is due), and `set`.
+//! Links are written only through `relink_side`, which keeps their two copies equal.
+//!
+//! `children` and `parents` return the stored links. Under runtime 495, a parent that unstakes to below
+//! `stake_threshold` is *suspended*: its links stay, but lend nothing, unless it is the subnet's owner hotkey. Stake
+//! weights and dividends must therefore use `counted_children` and `counted_parents`, which leave such links out.
 
 pub use super::suspension::{children as counted_children, parents as counted_parents};
 

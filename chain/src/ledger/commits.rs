@@ -13,6 +13,10 @@
 //!    which lists exist. `WAITING` is a single state entry, so a block with nothing to decrypt needs only one read.
 //! 4. An epoch ignores a validator's weight for a neuron if the neuron is newer than the validator's oldest unrevealed
 //!    commit ([`oldest_open`]).
+//!
+//! This file only stores commits. The calls check them, and `step/timelocks.rs` opens the timelocked ones.
+//! `TIMELOCKED`, `SEALED` and `WAITING` must agree, so commits are added only by `push_timelocked`, and removed only by
+//! `keep_timelocked`.
 
 use super::{neurons::Neuron, params, subnets, timelocks};
 use crate::{

@@ -8,6 +8,9 @@
 //! 1. A split is stored as four parameters. The miners get the rest, so a split always adds up.
 //! 2. The TAO of a reservoir is in the subnet's account, and its alpha counts as issued.
 //! 3. The owner's cuts are added up at each epoch, so that other blocks need not write the sum.
+//!
+//! `step/coinbase.rs` applies the gate, the splits and the reservoirs in every block. Their arithmetic is in the crate
+//! `taonet_subnets`. Under runtime 425 there is no gate, and the reservoirs are empty.
 
 use super::{
     added_params::{self, Place},
@@ -88,6 +91,9 @@ pub fn split(state: &dyn StateRead, netuid: u16) -> Split {
 
 /// How the epoch that distributes `pending` rounds the neurons' rewards (emission.md section 12.3). With the default
 /// split, which gives miners half, each reward is rounded down. Otherwise the rewards add up to each part exactly.
+///
+/// `pending` has built up over a whole tempo, in which the split may have changed. So both the present split and the
+/// amounts themselves must give miners half. Old revisions always pay exactly.
 #[doc(hidden)]
 pub fn rounding(state: &dyn StateRead, netuid: u16, pending: &Pending) -> Rounding {
     // Each block of a tempo can round the validators' and root's parts one unit further down than the miners'

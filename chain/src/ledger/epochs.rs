@@ -12,6 +12,13 @@
 //! 3. A new neuron starts without weights, bonds or scores. If the neuron reuses a UID, the validators' existing
 //!    weights for that UID are set to zero.
 //! 4. When a subnet is trimmed to fewer neurons, everything that is stored by UID moves to the neuron's new UID.
+//!
+//! Start reading at `run`, which the block step calls (`step/payout.rs`). It stores the results and returns the
+//! earnings, but pays nobody. Two extensions take part: `null` computes the epoch of a subnet with Null consensus, and
+//! `liquid` keeps each mechanism's consensus for liquid alpha.
+//!
+//! Every result vector must have one entry per neuron. `registration.rs` keeps it so with `reset_slot`, `forget_slot`
+//! and `renumber`. A new table by UID must be handled there too, and in `forget_mechanism` or `forget_subnet`.
 
 use super::{
     children, commits, liquid, neurons, null, params,
@@ -201,6 +208,7 @@ pub fn epoch_input(state: &dyn StateRead, netuid: u16) -> (yuma::Subnet, Vec<Vec
     let subnet = yuma::Subnet {
         params: yuma_params(state, netuid),
         owner_uid: owner_hotkey.and_then(|hotkey| neurons::uid(state, netuid, &hotkey)),
+        // Epochs of Null consensus do not count here.
         last_step_block: null::last_yuma_epoch(state, netuid),
         neurons: members.iter().enumerate().map(neuron).collect(),
     };
@@ -310,8 +318,10 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
         let count = ballots.len();
         let pending = budgets(state, netuid);
         let rounding = super::emission::rounding(state, netuid, &pending.unwrap_or_default());
+        // The miners' budget, or `None` if they simply get half of the emission.
         let miners = (pending.map(|pending| pending.server.units()), rounding);
         let indices = Vec::from_iter(indices(state, netuid));
+        // Forget the last Yuma epoch that was saved during Null consensus. `epoch_input` has already read it.
         null::yuma_ran(state, netuid);
 
         // Liquid alpha can use the consensus of the previous epoch, so each mechanism stores its own.

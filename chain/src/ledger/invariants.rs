@@ -66,6 +66,7 @@ pub fn violations(state: &dyn StateRead) -> Vec<Error> {
     found.extend(lock_violations(state));
     found.extend(claimant_violation(state));
     found.extend(authority_violations(state));
+    // The extensions check their own tables: collateral, baskets and proposals.
     found.extend(lifecycle::violations(state));
     found.extend(leftovers(state));
     found
@@ -140,6 +141,7 @@ fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> 
         subnet.pending.owner,
         claims::unclaimed(state, netuid),
         subnet.protocol_alpha,
+        // The burned alpha that the extensions rely on.
         lifecycle::owed_alpha(state, netuid),
     ];
     let owed = parts.into_iter().fold(Alpha::ZERO, Alpha::saturating_add);
@@ -268,6 +270,7 @@ fn leftovers(state: &dyn StateRead) -> Vec<Error> {
     let existing: BTreeSet<u16> = subnets::netuids(state).into_iter().collect();
     let mut found = Vec::new();
     for table in tables() {
+        // `table.subnet` reads the first `u16` of a key as a netuid or a mechanism's index. Other keys give `None`.
         let netuids_in_table: BTreeSet<u16> =
             state.scan(&[table.prefix]).filter_map(|(key, _)| (table.subnet)(&key)).collect();
         let gone =

@@ -16,6 +16,13 @@
 //! 6. The module `sums` keeps the sum of all locks for each hotkey.
 //! 7. A lock for a subnet's owner hotkey gets its full conviction immediately. This does not apply on root, where
 //!    conviction is voting power in governance.
+//!
+//! A stored lock is as of its `last_update`: `lock` returns that, and `lock_at` the value in a given block. The
+//! arithmetic is in `taonet_subnets::locks`. There, `rolled` advances a lock in time, and `settled(owner)` turns dust
+//! into 0, and gives the lock its full conviction if `owner` is true.
+//!
+//! `put` stores a lock and its index entry, but does not touch the sums. Each function that changes a lock must pass
+//! the same change to `sums`, under the lock's `LockGroup`.
 
 mod sums;
 

@@ -6,6 +6,10 @@
 //! 2. A new neuron inherits nothing from the neuron that it replaces. The replaced hotkey keeps its stake.
 //! 3. When a hotkey is deregistered, its published addresses are removed. In a hotkey swap, the addresses move to the
 //!    new hotkey.
+//!
+//! Weights, bonds and epoch results are stored by UID in `epochs.rs`, and this file does not update them. So `append`,
+//! `replace` and `keep` are called through the functions of the same names in `registration.rs`, which do both. The
+//! calls of `lifecycle` let the extensions move or remove their own data about a neuron.
 
 use crate::{
     call::{AxonInfo, MAX_CERTIFICATE_BYTES, PrometheusInfo},

@@ -1,4 +1,10 @@
 //! The genesis settings, the values of all parameters, and the rate limits on changes by subnet owners.
+//!
+//! The parameters are declared in `params/table.rs`. The structs that this file stores have only the original ones;
+//! those that were added later are in `added_params.rs`. The `put_` functions check neither ranges nor rights.
+//!
+//! `Settings` and `Limits` are stored with Borsh, and `Limits` is also part of the genesis hash, so their fields are
+//! fixed.
 
 use super::{
     governance::HOLDERS,

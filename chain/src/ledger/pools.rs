@@ -12,6 +12,11 @@
 //! 4. If a buy is only partly filled, the coldkey keeps the unused TAO, except for a few RAO of rounding.
 //! 5. The author of the block gets the whole fee. A buyer pays the fee in TAO, and a seller pays it in alpha. An alpha
 //!    fee is sold right after the user's own sale, without a further fee, and the author gets the TAO.
+//!
+//! Start reading at `stake_into_subnet` and `unstake`, which do a user's whole trade. `buy` and `sell` change only the
+//! pool and the totals, and leave accounts and stakes to their callers. The prices come from `taonet_subnets::pool`.
+//!
+//! A trade can fail after some of its writes. It must run inside `Overlay::attempt`, as every call does.
 
 use super::{
     accounts::{self, subnet_account},
@@ -111,7 +116,8 @@ pub(crate) fn sell(
     Ok(trade)
 }
 
-/// Turns TAO that is in root's account into root stake, where one TAO is one alpha.
+/// Turns TAO that is in root's account into root stake, where one TAO is one alpha. The caller must adjust the staker's
+/// watermarks for root dividends (`claims`).
 pub(crate) fn add_root_stake(state: &mut Overlay<'_>, hotkey: &AccountId, coldkey: &AccountId, tao: Tao) {
     let alpha = Alpha::new(tao.units());
     stakes::increase(state, ROOT, hotkey, coldkey, alpha);

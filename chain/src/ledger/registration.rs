@@ -10,6 +10,10 @@
 //!
 //! A block's hash enters the state only when the next block starts. A mempool therefore cannot check a proof of work
 //! that is based on the newest block, and accepts only proofs based on older blocks.
+//!
+//! A registration is `choose_slot`, which only reads, and then `take_slot`. The calls do the other checks and take the
+//! payment. Slots change through `append`, `replace` and `keep`, which update the list in `neurons.rs` together with
+//! the data that `epochs.rs` stores by UID.
 
 use super::{accounts, blocks, epochs, neurons, params, stakes, subnets, subnets::Registrations};
 use crate::{
@@ -146,6 +150,7 @@ pub(crate) fn take_slot(
             let holder = neurons::neurons(state, netuid).get(usize::from(uid)).map(|neuron| neuron.hotkey);
             // The owner hotkey keeps its slot. As in subtensor, the event below is emitted even then.
             if holder.is_none() || holder != owner_hotkey {
+                // The events need the old holder and its emission, so they are made before the slot changes.
                 events = removals(state, netuid, |other| other == uid, Some(*hotkey));
                 replace(state, netuid, uid, hotkey, block);
             }

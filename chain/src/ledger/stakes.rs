@@ -12,6 +12,13 @@
 //!    take applies, even if `max_delegate_take` is lower than the default.
 //! 6. Each coldkey has a *list of hotkeys*: the hotkeys that it owns or has staked to. Unstaking, claims and swaps read
 //!    the whole list, so the list is limited to [`MAX_HOTKEYS`] entries. Only a coldkey swap can exceed the limit.
+//!
+//! `increase`, `decrease`, `leave` and `distribute` change only the share pools and their indices. They move no TAO and
+//! check no locks. The caller keeps the subnet's `alpha_out` and, on root, the watermarks of `claims.rs` right.
+//! `pools.rs` does all that for a trade. The functions from `follow_swap` on serve the key swaps in `extensions/swaps`.
+//!
+//! Two pairs of tables must agree: `OWNED` is the reverse of `OWNERS`, and `SHARE_ORDER` has the keys of
+//! `STAKE_SHARES`.
 
 use super::{
     baskets, neurons, params,

@@ -6,6 +6,12 @@
 //!    ([`Remains`]).
 //! 3. [`SubnetState`] is one value, so that an empty block writes only two keys per subnet: this value and the balance
 //!    of the subnet's account.
+//!
+//! The structs here are stored with Borsh. Another field, or another order, changes the state root and makes stored
+//! states unreadable, so new data needs a new table. `Pending` and `Clock` are also part of the genesis file.
+//!
+//! The block step works on copies of all `SubnetState`s, and writes them back. It overwrites what `update` has written
+//! in the meantime, except in the payout of that subnet's epoch.
 
 use crate::{
     crypto::AccountId,

@@ -10,6 +10,10 @@
 //! 3. If the chain drops weights that the SDK has sealed, it keeps the reason until it reveals other weights of that
 //!    validator.
 //! 4. What is encrypted for the public beacon can never be opened here. It is refused, unless `public_timelocks` is on.
+//!
+//! `step/timelocks.rs` does the decryption. `Due::of` says what a round means: normally a block height, but a number
+//! that is large enough for a recent round of drand means that round's time. A key in `QUEUE` is computed from the
+//! commitment, so `identities::replace_commitment` must dequeue the old commitment before it stores a new one.
 
 use super::{
     added_params,

@@ -31,6 +31,7 @@ macro_rules! corrections {
     };
 }
 
+// New rows go at the end, because `Revision::LATEST` is the number in the last row.
 corrections! {
     2 ContractsSeeReservoirs "`getSwapState` returns a pool's reservoirs, and `getAlphaIssuance` counts their alpha.";
     2 StorageWritesParams "`System.set_storage` writes parameters, and takes several items.";

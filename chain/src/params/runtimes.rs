@@ -4,6 +4,11 @@
 //! 1. The genesis names a runtime by subtensor's number for it. If it names none, the network has the first one.
 //! 2. Each runtime is an entry of [`Runtime::ALL`]. An entry never changes, because stored blocks are executed again.
 //! 3. Code tests the flag of a feature, and never compares numbers. So adding a runtime touches only what is new in it.
+//!
+//! Code gets a network's runtime from `added_params::runtime`. The state holds only its number, as the parameter
+//! `runtime`, whose range in `table.rs` must include every entry. A new `RuntimeRule` needs its correction in
+//! `Runtime::has_rule` (`revisions.rs`). The lists of settings hold raw parameter values, and enter the genesis hash of
+//! the networks that use them.
 
 use super::ParamId;
 

@@ -7,6 +7,10 @@
 //! 3. For a fixed-point parameter, a whole number of a plausible size is an exception: `2` is 2.0.
 //! 4. A stored genesis must keep its state. So [`Param::parse`] makes that exception only where the raw value would be
 //!    out of range. What a person has typed goes through [`Param::read`].
+//!
+//! `Number::split` (`taonet_subnets::values`) separates a number from its unit. A number is *plain* if it is written
+//! without a point and an exponent, and *whole* if its value has no fraction: `1e3` is whole, but not plain.
+//! `check_comma` refuses a number with a single comma and no point, because that comma could be a decimal mark.
 
 use super::{Param, ParamId, Unit};
 use taonet_subnets::{

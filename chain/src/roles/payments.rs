@@ -12,6 +12,11 @@
 //! 4. A development network starts a new *branch* each time it is reverted. Customers and miners ignore vouchers from
 //!    other branches.
 //! 5. A miner may buy answers from other miners to serve a customer. It then spends at most what the customer paid.
+//!
+//! A sale has three steps: the miner quotes with `Seller::offer`, the customer signs with `ChannelView::pay`, and the
+//! miner checks the voucher with `Seller::accept`. After each block, the miner calls `Seller::due`, and then
+//! `Seller::collect` for each payer that it returns. Nothing here changes the state: `collect` only returns the call,
+//! which `extensions/channels` executes.
 
 use super::Subnet;
 use crate::{

@@ -5,6 +5,10 @@
 //!    values are encoded with borsh.
 //! 2. Integers in keys are big endian, so that the encoded keys sort in numeric order.
 //! 3. A value that does not decode means that the state is corrupt: the process stops.
+//!
+//! The state root covers the raw keys and values. So a table's prefix and the encodings of its types can never change.
+//! A stored default also differs from a missing entry, although `read` returns the same for both: replacing `put` by
+//! `put_or_remove` changes the root.
 
 use super::{Overlay, StateRead};
 use crate::{
@@ -295,7 +299,8 @@ impl<K: Key> Keys<K> {
 
 /// Declares the tables of one file of the [`ledger`](crate::ledger). Also generates the list `TABLES` and the module
 /// `keys`. A row is `NAME: Table<Key, Value> = prefix, "description";`, with `, counted` before the semicolon if the
-/// entries count toward the fee for dissolving their subnet.
+/// entries count toward the fee for dissolving their subnet. Prefixes must be unique in the whole ledger, and a new
+/// file must be added to `modules_with_tables!` in `ledger/mod.rs`.
 macro_rules! tables {
     (@is) => { false };
     (@is counted) => { true };

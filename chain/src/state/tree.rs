@@ -13,6 +13,11 @@
 //!
 //! Known limitation: an attacker can search for keys that fall into the same bucket, which makes that bucket slow to
 //! update. Each key costs a deposit, which limits the attack.
+//!
+//! Executing a block calls `preview` and `root_with`, which leave the tree as it is, because the block may never be
+//! decided. `apply` follows when it is committed. Every header contains the root, so `DEPTH` and the hashing in
+//! `hashed`, `leaf` and `inner` can never change. `chunks.rs` uses the same functions to verify the parts of a
+//! snapshot.
 
 use super::{Changes, StateRead};
 use crate::crypto::{Domain, Hash};

@@ -106,7 +106,8 @@ pub(super) fn run(
         inject(state, live, rule, terms, reservoir, &mut left, observer);
     }
 
-    // Issue each subnet's alpha for its participants. They get it only at the next epoch.
+    // Issue each subnet's alpha for its participants. They get it only at the next epoch. Root's part is recycled
+    // unless `root_sells`, which means that the moving prices sum to more than 1.
     let root_sells = root_sells(&candidates);
     for (live, terms) in live.iter_mut().filter(|live| live.is_eligible()).zip(&all_terms) {
         let emission = Alpha::new(terms.alpha_out.to_u64());

@@ -102,6 +102,7 @@ fn turns(
 }
 
 /// The subnets whose epoch will be deferred in this block. Call this before the counters are advanced for this block.
+/// It predicts `run_due_epochs` for the timelocked weights, which are opened earlier, so the two must agree.
 pub(super) fn deferred(
     state: &dyn StateRead,
     live: &[LoadedSubnet],
@@ -130,7 +131,8 @@ fn hotkeys_are_unique(state: &dyn StateRead, netuid: u16) -> bool {
     neurons::neurons(state, netuid).iter().all(|neuron| seen.insert(neuron.hotkey))
 }
 
-/// Makes the coldkey of the hotkey with the most conviction the subnet's owner, if enough stake is locked.
+/// Makes the coldkey of the hotkey with the most conviction the subnet's owner, if enough stake is locked. Returns
+/// `None` if the owner stays.
 pub(super) fn change_owner(
     state: &mut Overlay<'_>,
     netuid: u16,

@@ -395,10 +395,12 @@ fn pay_validators(
             rest = Alpha::ZERO;
         }
 
+        // The order matters: the take is staked first, so it shares in `rest`, and `from_parents` does not.
         pay_take(state, netuid, hotkey, take);
         stakes::distribute(state, netuid, hotkey, rest);
         pay_take(state, netuid, hotkey, from_parents);
         let own = take.saturating_add(from_parents);
+        // This may lock a part of `own` as collateral. That part is staked with the hotkey already.
         collateral::settle(state, netuid, hotkey, Alpha::new(dividend.alpha.to_u64()), own);
 
         paid(Payment::Take, hotkey, own);

@@ -1,4 +1,10 @@
 //! The waiting transactions of one account, and their rank in a full mempool.
+//!
+//! The pool uses two orders. `Rank` says which account loses a transaction when the pool is full, and `Next` says which
+//! transaction enters a block first. Both derive `Ord`, so the order of their fields is the policy.
+//!
+//! `Mempool::change` computes a queue's rank anew after every change. An `Entry` is incomplete until `classify` has
+//! run, which the pool puts off until the cheapest checks have passed.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 use taonet_chain::{

@@ -1,7 +1,8 @@
 //! The height in progress: carries out what [`Agreement`] requests, and commits the decided block.
 //!
 //! [`Agreement`] knows only Tendermint's rules and the ids of blocks. This module gives it a body: it builds and
-//! executes the blocks, signs the votes, and sets the timers.
+//! executes the blocks, signs the votes, and sets the timers. Inputs reach `feed` through the log (`wal.rs`). Building
+//! and committing are only noted there, and `Replica::settle` does them at the end of the step.
 
 use super::{
     Chain, Replica,
@@ -305,7 +306,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Enters the height after `head`, whose `log` is stored already. `settled` is the block at the head; `None` if the
-    /// head came with a snapshot.
+    /// head came with a snapshot. `is_received` is true unless this node has collected the precommits itself.
     pub(super) fn enter(
         &mut self,
         head: Head,

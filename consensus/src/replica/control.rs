@@ -19,6 +19,9 @@
 //! 4. The settings are stored and survive a crash. These rules apply only if the genesis marks the network as a
 //!    development network. Other networks use the system time. A node that was away gets the settings from its peers
 //!    (`settings.rs`).
+//!
+//! `Replica::start_if_ready` asks `may_start` in every step. `self.now` is the node's clock, with the offset, and
+//! `wall` is always the system time. `Control::clock` and `Control::wall` convert between the two.
 
 use super::Replica;
 use crate::{
@@ -49,7 +52,8 @@ impl<S: Store> Replica<S> {
     /// Whether the mode of production lets the height in progress start once its slot has come.
     pub(super) fn may_start(&self) -> bool {
         match self.control.production {
-            // An observer may not know the mode yet.
+            // A node that may not sign, for example after losing its store, may not know the mode yet. It follows the
+            // others.
             _ if !self.signing.may_sign() => self.has_messages(),
             Production::Interval => true,
             Production::Manual { horizon } => self.height() <= horizon,
@@ -102,6 +106,7 @@ impl<S: Store> Replica<S> {
         let proposer = self.current.agreement.proposer(0).unwrap_or(self.me);
         let timestamp_ms = match self.chain.head.timestamp_ms {
             0 => self.now, // the first block of the chain
+            // With 0 as the present time, `stamp` returns the parent's next slot, however late it is.
             parent => timing::stamp(&self.config.timing, parent, 0),
         };
         let value = self.build_block(proposer, timestamp_ms).id();
@@ -112,6 +117,8 @@ impl<S: Store> Replica<S> {
             Some(Vote::sign_mined(key, &self.config.network, self.height(), value))
         });
         self.feed(Input::Certified { round: 0, value });
+        // This commits the block. While `mining` is set, the commit neither syncs the store nor schedules the next
+        // height.
         self.settle();
 
         self.mining = false;

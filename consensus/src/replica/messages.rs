@@ -7,6 +7,11 @@
 //! 3. For the next height, the replica keeps at most one prevote, one precommit and one proposal per authority and
 //!    round. Until the authorities of the next height are known, the replica assumes that they are the same as the
 //!    current authorities. A proposal is dropped if its author turns out not to be the proposer.
+//!
+//! `Replica::step` passes every message to `receive`, whose result tells gossip what to do: `Accept` forwards the
+//! message, `Ignore` drops it, and `Reject` also penalizes the sender. So reject only what no honest node could have
+//! sent. A vote or proposal that passes goes to `append_to_wal_and_handle`, which logs it and feeds it to the
+//! agreement. The agreement checks no signatures.
 
 use super::Replica;
 use crate::{
@@ -179,6 +184,7 @@ impl<S: Store> Replica<S> {
         let mut result = Acceptance::Ignore;
         for vote in votes {
             if self.current.decision.is_some() {
+                // The decided block is committed at the end of this step, so further votes are of no use.
                 return Acceptance::Ignore;
             }
             match self.on_vote(vote) {
@@ -233,7 +239,8 @@ impl<S: Store> Replica<S> {
         Acceptance::Ignore
     }
 
-    /// Processes the messages that arrived before the current height began.
+    /// Processes the messages that arrived before the current height began. Their signatures were checked on arrival.
+    /// The proposals are only queued, because each needs a block to be executed: `Replica::work` takes one per step.
     pub(super) fn use_early_messages(&mut self) {
         let NextHeight { votes, proposals } = std::mem::take(&mut self.next);
 

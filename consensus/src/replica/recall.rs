@@ -1,5 +1,13 @@
 //! The messages by which a node that has lost its log comes back: its question, the answers, and its abstention.
 //! `rejoin.rs` decides what follows from them.
+//!
+//! A node that lacks its whole log sends `Recall` to each peer that connects, and to all peers at every heartbeat. A
+//! peer answers with a `Recollection`: its height, round and lock, and whether it has its own log. `on_recollection`
+//! keeps the answers of trusted nodes, and calls `rejoin`. That may make the node `abstain`, which is a promise to sign
+//! nothing in the first rounds of this height. Once it has a whole log again, it calls `announce_recovery`.
+//!
+//! An *old* node is one before version 0.4.0. It cannot read the question, so `Recollection::of_old_node` stands in for
+//! its answer.
 
 use super::Replica;
 use crate::{
@@ -92,6 +100,8 @@ impl<S: Store> Replica<S> {
             answer.height = height;
         }
 
+        // This also handles `announce_recovery`, whose `asked` is the sender's own, and so normally differs from
+        // ours.
         let has_recovered = answer.remembers && self.recall.recovering.remove(&from);
         if answer.asked != self.recall.asked {
             return if has_recovered { Acceptance::Accept } else { Acceptance::Ignore };
@@ -122,6 +132,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// A node's answer about the height in progress. An old authority has none, because it does not tell its lock.
+    /// `None` also if the node has not answered, or its latest answer is about another height.
     pub(super) fn level_answer(&self, node: &NodeId) -> Option<Recollection> {
         let answer = self.recall.latest.get(node).filter(|answer| answer.height == self.height());
         answer.filter(|answer| !answer.is_of_old_node() || self.power_of(node) == 0).copied()
@@ -133,6 +144,8 @@ impl<S: Store> Replica<S> {
         !answers && self.level_answer(node).is_none()
     }
 
+    /// Promises to sign nothing in the rounds before `below`. The promise is durable before the other authorities get
+    /// it, because they rely on it as on a vote.
     pub(super) fn abstain(&mut self, below: u32) {
         self.append_to_wal_and_handle(WalEntry::Abstained { authority: self.me, below });
         self.must_sync = true;

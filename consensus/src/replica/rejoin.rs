@@ -13,6 +13,11 @@
 //!    come. The node then fetches blocks from any peer, and waits until an operator begins a new branch.
 //! 5. *Nothing signed.* A node votes without these rules if the operator says that its key is new, if it begins a chain
 //!    alone, or if it is new to its branch and has caught up with a witness.
+//!
+//! `rejoin` runs when the replica opens, and again after each status and each answer, so it must be safe to repeat. It
+//! lets the node vote by logging `Joined` or `Rejoined`, from which `wal.rs` sets the `SigningState` (`signing.rs`).
+//! The way back between two heights (rule 2) is `next_log`, which is asked whenever a block is committed or a snapshot
+//! is installed.
 
 use super::{Replica, signing::SigningState, surroundings::SETTLING_MS};
 use crate::{
@@ -80,6 +85,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Rejoins within the height in progress (rule 3). It usually takes several calls: the first one that has all
+    /// answers abstains, and a later one finds that the witnesses have left those rounds.
     fn rejoin_after_abstaining(&mut self) {
         let answers = self.other_authorities().map(|authority| self.level_answer(&authority));
         let Some(answers) = answers.collect::<Option<Vec<Recollection>>>() else { return };
@@ -98,6 +105,7 @@ impl<S: Store> Replica<S> {
         let witnesses: Vec<&Recollection> = answers.iter().filter(|answer| answer.remembers).collect();
         let locked = witnesses.iter().filter_map(|answer| answer.locked_round).max();
         let none_has_started = witnesses.iter().all(|answer| answer.round.is_none()) && locked.is_none();
+        // A witness that has not started has the round `None`, which is less than every `Some`.
         let all_have_moved_on = witnesses.iter().all(|answer| answer.round >= Some(first_round));
 
         if none_has_started {
@@ -107,6 +115,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Whether the node cannot have signed anything that it has forgotten (rule 5).
     fn has_signed_nothing(&self) -> bool {
         let was_further = self.last_signed().is_some_and(|last| last.height > self.height());
         let begins_alone = self.chain.is_new()

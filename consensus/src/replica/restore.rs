@@ -10,6 +10,13 @@
 //!    or else it has lost its log and still observes.
 //! 4. Installing a snapshot deletes all stored blocks, so an archive node that already has blocks refuses snapshots. A
 //!    node also abandons a snapshot from a non-authority as soon as some authority may be able to send the blocks.
+//!
+//! `sync.rs` calls `on_snapshot` when a peer answers a request for blocks with a manifest, and `on_restore_response`
+//! for each later response. It has already matched the response to the open request. Both lead to `continue_restore`,
+//! which asks `Restore::next` what to do, and sends the next request or installs the snapshot.
+//!
+//! A restore lives only while a request is open: otherwise `is_restoring` drops it. `Peers::failed` makes the server a
+//! worse choice for later requests, and `Peers::distrust` also stops asking it until its next status.
 
 use super::{Chain, Replica, branches::Branches, messages::NextHeight};
 use crate::{
@@ -40,6 +47,7 @@ pub(super) struct Restore {
     /// The light client that verifies the changes of authorities up to the snapshot's header. If the operator has
     /// configured a trusted block above our head, this is `None` until that block's header has arrived.
     light: Option<LightChain>,
+    /// Finds the branch on which each certificate was signed, because the chain may have been reverted on the way.
     branches: Branches,
     /// The height of this node's head when the restore began; `None` if the verification starts at the trusted header
     /// instead.
@@ -307,6 +315,7 @@ impl<S: Store> Replica<S> {
         // Reading all stored changes of authorities is expensive, and any peer can offer a snapshot. So the changes are
         // not read until the snapshot has been verified.
         let mut all = self.chain.store.authority_set_changes(0, usize::MAX);
+        // If `start` is `None`, no stored change is kept: the chain then begins at the trusted block.
         all.retain(|change| Some(change.height()) <= start);
         all.extend(set_changes);
 

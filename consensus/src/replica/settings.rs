@@ -10,6 +10,11 @@
 //!    node has configured peers, it takes a mode only from them.
 //! 4. A node that has lost its store takes the first peer's clock even if that is behind, as it is after a revert.
 //!    Until then it tells nobody its own settings.
+//!
+//! The *mode* says when blocks are produced (`Production`). The node's clock, `self.now`, is the system time plus an
+//! *offset*, and `control.wall` converts it back. `set_production` handles a developer's command. `on_settings` handles
+//! a peer's settings, which arrive by themselves or inside an answer in `recall.rs`. After the clock has moved,
+//! `await_start` must request the start timer again, because timers are set in system time.
 
 use super::Replica;
 use crate::{
@@ -61,6 +66,7 @@ impl<S: Store> Replica<S> {
     /// Sets the mode on a command.
     pub(super) fn set_production(&mut self, production: Production) {
         if settings(&self.chain.store).dev {
+            // A command must count as newer than the last one, even if that came from a node with a faster clock.
             let changed = self.control.wall(self.now).max(self.following.changed.saturating_add(1));
             self.keep_production(production, changed);
             self.following.is_commanded = true;

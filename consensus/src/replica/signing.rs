@@ -6,6 +6,11 @@
 //!
 //! A log can also be incomplete without being damaged, because it was cut short or restored from a backup. To notice
 //! that, the caller keeps [`Replica::last_signed`] outside the store, and passes it in at the next start.
+//!
+//! The state follows from the log: `initial_log` writes the first entries of a height, and `wal.rs` applies `begun_by`
+//! to every entry, new or replayed. `wal.rs` also calls `advance_last_signed` after each sync, and
+//! `reaches_last_signed` when the replica opens. A *branch* is a number that rises when a network is reverted or
+//! resumed by its operator. Signatures cover it, so those of one branch cannot conflict with those of another.
 
 use super::Replica;
 use crate::{
@@ -72,7 +77,8 @@ pub struct LogPosition {
     pub checksum: u64,
 }
 
-/// A running checksum of the entries of a log (FNV-1a).
+/// A running checksum of the entries of a log (FNV-1a). It is compared across restarts, so with another formula a node
+/// would take its own log for incomplete.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LogChecksum(u64);
 

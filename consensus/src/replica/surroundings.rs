@@ -17,6 +17,10 @@
 //! Outside development networks, those peers must also have at least as much power as the peers elsewhere, so that a
 //! Byzantine authority cannot lure nodes away. A node with neither blocks nor a log also goes back to an earlier
 //! branch, if nobody is left on its own.
+//!
+//! A *branch* is a number that rises when a network is reverted, or resumed after a lost quorum. `on_other_branch` runs
+//! for each status from another branch, and only notes its decision. The program that drives the replica carries it out
+//! (`take_branch_to_follow`).
 
 use super::{Replica, signing::LogPosition};
 use crate::{message::NodeId, store::Store, timing::Time};
@@ -133,7 +137,9 @@ impl<S: Store> Replica<S> {
             return true;
         }
 
-        // A network can also be reverted while it is at block 0. This node then gets the request too.
+        // A node with its whole log waits for that quorum, unless it has no blocks and cannot expect to be told of the
+        // revert itself. It can expect that if it is on a later branch than the first, or has seen the peer on its own:
+        // a network can also be reverted while it is at block 0.
         let was_on_our_branch = self.peers.heights().any(|(known, _)| known == *peer);
         let may_get_request = self.config.network.branch > 0 || was_on_our_branch;
         if self.has_whole_log() && (may_get_request || !self.chain.is_new()) {

@@ -1,4 +1,12 @@
 //! Synchronization with the peers (see [`crate::peers`]): statuses, requests, responses, and received blocks.
+//!
+//! Everything starts with the statuses that `heartbeat` sends. In `on_status`, a peer at the same height gets the votes
+//! that it lacks (`repair`), and a peer that is ahead is asked for blocks (`request_blocks`). `on_response` only queues
+//! these blocks. Later steps execute them one by one (`take_block`), and decide each through the agreement. If the peer
+//! offers a snapshot instead, `restore.rs` takes over.
+//!
+//! The serving side is `on_request`, with `Chain::respond` at the end of the file. `Peers` chooses whom to ask, and
+//! keeps the one open request and the rate limits.
 
 use super::{Chain, Replica};
 use crate::{
@@ -102,7 +110,8 @@ impl<S: Store> Replica<S> {
     }
 
     fn send_status(&mut self, to: NodeId) {
-        // A status would draw peers to this node's branch, although there may be no chain on it.
+        // A blank node has no blocks and may not sign. Its status would draw peers to its branch, although there may be
+        // no chain on it.
         if self.is_blank() {
             return;
         }
@@ -258,6 +267,8 @@ impl<S: Store> Replica<S> {
         let next = received.blocks.find(|next| next.block.header.height >= height);
         let mut is_wrong = false;
         if let Some(next) = next {
+            // A node that fetches the chain from its beginning also accepts certificates from before a revert,
+            // which were signed on an earlier branch.
             let network = self.branches(branch).of(&next.certificate);
             if let Some(received) = &mut self.received {
                 received.branch = network.branch;
@@ -277,6 +288,7 @@ impl<S: Store> Replica<S> {
         if is_wrong || is_last {
             self.received = None;
             self.must_sync = true;
+            // Commit now instead of at the end of the step, so that the next request begins after this block.
             if let Some(value) = self.current.decision.take() {
                 self.commit(value);
             }

@@ -2,6 +2,9 @@
 //!
 //! The table holds state that was copied from another network. People can edit the file, so every entry is checked. A
 //! feature that the fork's runtime does not have is skipped.
+//!
+//! `Genesis::build` calls `restore_fork` near its end. By then the subnets, neurons and stakes are in the state, with
+//! what their histories say (`history.rs`). The table holds the rest. Start reading at `ForkRecord::restore`.
 
 use super::{
     ForkBallot, ForkBasket, ForkCollateral, ForkMechanism, ForkRecord, ForkRevealed, ForkRootMember, KEY,
@@ -65,6 +68,7 @@ fn resized<T: Copy + Default>(vector: &[T], count: usize) -> Vec<T> {
 impl Genesis {
     /// Restores the state of the table, if there is one. Call this after adding the subnets and the root stakes.
     pub(in crate::genesis) fn restore_fork(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+        // `fork` returns `None` both if there is no table and if the table cannot be decoded.
         match self.fork() {
             Some(record) => record.restore(state),
             None if super::FORK.is_in(&self.params) => Err(invalid("netuid", "the table cannot be read")),
@@ -111,6 +115,8 @@ impl ForkRecord {
             }
         }
 
+        // This must follow `restore_baskets`, which computes the burned alpha anew and would overwrite the recorded
+        // amount.
         if features.takeover_by_leader
             && let Some(amount) = self.burned
         {
@@ -139,6 +145,7 @@ impl ForkRecord {
                 entry.fields().ok_or_else(|| invalid("commitments", "some fields cannot be read"))?;
             let hotkey = hotkey_of(neurons, "commitments", entry.uid)?;
             let commitment = Commitment { block: entry.block, fields };
+            // With an empty `Space`, the commitment uses up nothing of the hotkey's byte limit for the epoch.
             identities::publish(state, self.netuid, &hotkey, &commitment, Space::default());
         }
 
@@ -167,6 +174,7 @@ impl ForkRecord {
         }
 
         let neurons = neurons::count(state, netuid);
+        // Each mechanism's last consensus, for liquid alpha. `store` does nothing if the runtime does not keep it.
         for (index, consensus) in epochs::indices(state, netuid).zip(&self.consensus) {
             liquid::store(state, index, &resized(consensus, neurons.min(consensus.len())));
         }

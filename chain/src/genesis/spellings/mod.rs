@@ -5,6 +5,15 @@
 //! 2. Where a key takes an integer or a boolean, any spelling of [`values`] will do: `"1,000"`, `1e3`, `"True"`. A key
 //!    that ends in `_ms` takes a duration: `"1.5s"`.
 //! 3. Where an integer means base units or the chain's own integer, [`remarks`] says how it is read.
+//!
+//! Only `reader.rs` decides how a file is read. `remarks` and `check_holdings` parse the text again, without types, and
+//! recognize amounts by the names of their keys. A new amount in the file format gets a note only if its key is in one
+//! of the lists below. Both ignore text that is not valid TOML, which the real parser reports.
+//!
+//! A genesis and a network file (`is_genesis` is false) read parameters differently. A genesis uses `Param::parse`,
+//! which takes an integer within the parameter's range as the raw value. A network file uses `Param::read`, for which a
+//! fixed-point parameter's `2` means 2.0. `as_typed` converts from the second form to the first. A *dump* is a table of
+//! hyperparameters as the SDK or btcli prints it (`dumps`).
 
 mod reader;
 

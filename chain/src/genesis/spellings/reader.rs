@@ -1,5 +1,10 @@
 //! A serde deserializer for TOML that accepts more spellings than TOML's own. If serde asks for an integer, for
 //! example, `"1,000"` and `1e3` will do.
+//!
+//! `read` takes a tree that the crate `toml` has parsed. `deserialize_any` handles a value by its TOML type. The
+//! methods for booleans and integers instead turn the value into text (`text_of`), and parse that with
+//! `taonet_subnets::values`. A type that asks for `deserialize_any`, as an untagged enum does, does not get these extra
+//! spellings.
 
 use super::{Located, text_of};
 use serde::de::{
@@ -66,7 +71,9 @@ impl ValueDeserializer<'_> {
     }
 }
 
-/// Defines the methods for types that take the text of any single value, and says how they read it.
+/// Defines the methods for types that take the text of any single value, and says how they read it. The arguments are
+/// pairs of a `Deserializer` method and the `Visitor` method that gets the result, and then one expression that parses
+/// the text.
 macro_rules! from_text {
     ($($method:ident $visit:ident)*, |$this:ident, $text:ident| $read:expr) => {$(
         fn $method<V: Visitor<'t>>(self, visitor: V) -> Result<V::Value, ReadError> {
@@ -77,7 +84,8 @@ macro_rules! from_text {
     )*};
 }
 
-/// Defines the methods for types that have only TOML's spelling.
+/// Defines the methods for types that have only TOML's spelling. Each forwards to `deserialize_any`. The parentheses
+/// list the types of the arguments that it ignores.
 macro_rules! as_written {
     ($($method:ident($($unused:ty),*))*) => {$(
         fn $method<V: Visitor<'t>>(self, $(_: $unused,)* visitor: V) -> Result<V::Value, ReadError> {

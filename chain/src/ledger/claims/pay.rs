@@ -17,6 +17,9 @@
 //!
 //! One claim can contain a thousand sales, and each sale changes the staker's watermarks on all subnets. To save state
 //! accesses, the watermarks are read once, updated in memory, and written once.
+//!
+//! `claim` serves both the call `claim_root` and the automatic claims of the block step. It runs one `Claim` for each
+//! hotkey. `claims::` is the arithmetic in `taonet_subnets::claims`.
 
 use super::{ROOT_CLAIMED, RootClaimType, claim_type, claimed, rates};
 use crate::{
@@ -182,6 +185,7 @@ impl Claim {
 
     /// Sells `amount` alpha and stakes the TAO on root. Returns the staked TAO.
     fn sell(&mut self, state: &mut Overlay<'_>, netuid: u16, amount: Alpha) -> Result<Tao, CallError> {
+        // The fee rate is 0. The sale leaves the TAO in the subnet's account.
         let tao = pools::sell(state, netuid, amount, DEFAULT_SELL_LIMIT, 0)?.paid_out;
         accounts::transfer(state, &subnet_account(netuid), &subnet_account(ROOT), tao)?;
         subnets::update(state, netuid, |subnet| {
@@ -189,7 +193,9 @@ impl Claim {
             subnet.last.root_sold = subnet.last.root_sold.saturating_add(tao);
         });
 
-        // The new root stake must not earn the dividends of the past, so all watermarks rise.
+        // The new root stake must not earn the dividends of the past, so all watermarks rise. `add_root_stake` leaves
+        // them alone. They change only in memory here, so nothing that can fail may follow: `attempt` would not undo
+        // it.
         pools::add_root_stake(state, &self.hotkey, &self.coldkey, tao);
         self.root_stake = root_stake_of(state, &self.hotkey, &self.coldkey);
         for entry in &mut self.subnets {

@@ -14,6 +14,10 @@
 //!    rolled. The sum's `last_update` is still set to the current block. So two changes since the previous update never
 //!    reach the sum: the conviction that its locks gained, and the decay of its other locks. The parameter
 //!    `exact_lock_sums` fixes this flaw. Sums on root are always exact, because they count as votes.
+//!
+//! `locks.rs` reports each change of a lock with `follow`, `add` or `subtract`. A group's `terms.owner` selects the
+//! table: `OWNER_LOCKS` if it is true, and otherwise `HOTKEY_LOCKS` with its index `LOCK_ORDER`. `write` keeps that
+//! index up to date. When a subnet gets another owner hotkey, `swap_roles` must move the sums between the two tables.
 
 use super::{
     HOTKEY_LOCKS, LOCK_ORDER, LockGroup, OWNER_LOCKS, difference, empty, group, is_empty, owner_hotkey, sum,
