@@ -16,7 +16,7 @@
 //!
 //! Saving is `Saved::of_database` and then `write`. Loading is `Saved::read` and then `restore`, which creates a node's
 //! database. In between, the entries stay encoded as in the file. `head` is only a copy for callers to read, whereas
-//! changes to `control` and `description` are written.
+//! `write` saves a changed `description`, and a changed `control` if the database had one.
 
 use super::{
     columns::{Column, Database, FORMAT, encode, meta},
