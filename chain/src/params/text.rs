@@ -10,7 +10,7 @@
 //!
 //! `Number::split` (`taonet_subnets::values`) separates a number from its unit. A number is *plain* if it is written
 //! without a point and an exponent, and *whole* if its value has no fraction: `1e3` is whole, but not plain.
-//! `check_comma` refuses a number with a single comma and no point, because that comma could be a decimal mark.
+//! `check_comma` refuses a number such as `1,500`, whose only comma could be a decimal mark. `1,000` passes.
 
 use super::{Param, ParamId, Unit};
 use taonet_subnets::{
