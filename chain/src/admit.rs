@@ -1,5 +1,12 @@
 //! Admission: the checks that a transaction must pass to enter the mempool or a block (peripherals.md section 5).
 //!
+//! The checks come in two groups, so that a node can verify the signature between them. The mempool of the crate
+//! `consensus` first calls `check_body`, which is cheap, and later `predict_failure`, which may dry-run the call.
+//! `admit` runs all checks at once. Block execution (`execute/run.rs`) calls `check` again for each transaction. So a
+//! change to `check` changes which blocks are valid, including the stored ones.
+//!
+//! An *extrinsic* is a transaction in Substrate's format, as Bittensor's SDK and `btcli` send them.
+//!
 //! Rules:
 //! 1. Only this module checks a transaction's size, network, range of valid heights, nonce, signature and fee. The
 //!    extensions add their checks in [`hooks`] and in `extensions/restrictions.rs`.
@@ -132,8 +139,11 @@ pub fn predict_failure(
     height: u64,
     transaction: &Transaction,
 ) -> Result<Option<CallError>, InvalidTransaction> {
+    // For an extrinsic, these are the checks that subtensor's own mempool makes. Other transactions pass.
     hooks::check_pool(state, height, transaction).map_err(InvalidTransaction::Call)?;
 
+    // `may_fail` is true only of an extrinsic without a fee, and outside development networks only if its signer is
+    // a registered hotkey.
     match check_execution(state, height, &transaction.body) {
         Err(InvalidTransaction::Call(error)) if hooks::may_fail(state, height, transaction, error) => {
             Ok(Some(error))
@@ -244,5 +254,7 @@ pub fn check_execution(state: &dyn StateRead, height: u64, body: &Body) -> Resul
 
 /// Whether the call must succeed to enter a block.
 pub(crate) fn must_succeed(state: &dyn StateRead, body: &Body) -> bool {
+    // The second case is a coldkey that has announced a swap. It may be stolen, and the fees of failing calls could
+    // drain it.
     calls::is_free(state, &body.call) || restrictions::must_succeed(state, &body.signer)
 }

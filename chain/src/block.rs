@@ -7,6 +7,12 @@
 //!    So a block keeps its id when it is proposed again in a later round.
 //! 3. Every transaction of a block has one receipt, in the same order. The header commits to each receipt and to the
 //!    events of its transaction.
+//!
+//! The Borsh encodings of `Header` and `Receipt` are hashed, so their fields and the order of these cannot change.
+//!
+//! A network can give its blocks ids in Substrate's form instead: the hash of `Header::to_substrate`. Its headers show
+//! this by a fixed *mark*, which overwrites the first bytes of `evidence_root`. `marked` writes the mark, and
+//! `has_substrate_hash` looks for it (`extensions/substrate/extrinsic/header.rs`).
 
 use crate::{
     authority::{AuthorityId, AuthoritySet},

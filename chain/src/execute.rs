@@ -16,6 +16,11 @@
 //!
 //! A node checks each signature only once. [`build`] checks no signatures, because the mempool has already checked
 //! them. [`execute_with`] lets the caller say which signatures have already been checked.
+//!
+//! This file builds and checks headers, and fixes the order of the steps. `Run` (`execute/run.rs`) carries them out:
+//! `start` records a missed slot, `step` ends the era and runs the block step, and `finish` computes the state root.
+//! `build_observed`, `execute_with` and `run_replay` each list the steps, and must keep the same order. None of them
+//! stores anything: the caller applies the `Outcome` once the block is decided.
 
 mod run;
 mod space;
@@ -148,6 +153,7 @@ pub fn build_observed(
     // Run the block. Evidence and transactions that turn out to be invalid are dropped on the way.
     let mut run = Run::start(network, state, context(head, draft.proposer), timestamp_ms);
     let evidence = run.keep_evidence(draft.evidence);
+    // `epochs::run` is the normal computation of an epoch. Only replays pass another function.
     run.step_observed(&epochs::run, observer);
     let transactions = run.keep_transactions(draft.transactions, waiting);
     let outcome = run.finish(tree);
@@ -204,6 +210,8 @@ pub fn execute_with(
     check_header(network, head, &run.settings, header)?;
 
     // The lists in the block must be those that its header commits to.
+    // The *mark* is in the first bytes of `evidence_root`. It says that the block's id is a Substrate hash, and
+    // must match the network's setting.
     let ids = block.checked_ids().ok_or(Error::BlockLists)?;
     if !hooks::has_right_mark(state, header) {
         return Err(Error::BlockLists);

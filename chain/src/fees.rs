@@ -1,5 +1,12 @@
 //! Fees: what a transaction costs, and who pays it (peripherals.md section 5).
 //!
+//! Block execution takes a fee in four steps. `due` gives the base fee. `cost_of_entries` counts the state entries that
+//! the call will go through, `with_entries` adds their price, and `pay` takes the sum. `admit.rs` predicts the result
+//! with the same functions, and with `stake_that_can_pay` instead of `pay`.
+//!
+//! A *cost* is work, in units of about a microsecond, and `fee_per_cost` converts it to TAO. `Call::stake_taken` is
+//! `Some` for the calls that remove alpha from a stake, which are those whose fee a stake may pay.
+//!
 //! Rules:
 //! 1. A fee is paid in TAO to the author of the block, and is not refunded if the call fails. Under runtime 495,
 //!    fees and tips are recycled instead.

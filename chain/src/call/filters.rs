@@ -41,6 +41,8 @@ macro_rules! proxy_types {
     };
 }
 
+// A type's number is its position in this list. Calls and stored grants contain that number, so a new type goes at
+// the end. `Filter` has one bit for each type, so there can be at most 32.
 proxy_types! {
     Any Owner NonCritical NonTransfer Senate NonFungible Triumvirate Governance Staking Registration Transfer
     SmallTransfer RootWeights ChildKeys SudoUncheckedSetCode SwapHotkey SubnetLeaseBeneficiary RootClaim BasketTrading

@@ -2,6 +2,10 @@
 //!
 //! Some parameters have bounds with errors of their own. They are checked in the order of [`BOUNDS`], and before the
 //! parameter's range.
+//!
+//! `set_subnet` in `governance.rs` builds a `Change` and calls `Change::check`, after it has checked the caller's
+//! rights and before it stores anything. The *range* is `param.min..=param.max`, and may be narrower for a subnet's
+//! owner. A value outside it fails with `param.error`. The first failing row decides the error that the caller gets.
 
 use super::prelude::*;
 use crate::params::{Param, ParamId as Id, Scope, SubnetParams};
@@ -78,6 +82,7 @@ impl Change<'_> {
         // The result of the range check is held back, so that the more specific errors below take precedence.
         let range_check =
             ensure(if is_by_owner { param.allows_owner(value) } else { param.allows(value) }, param.error);
+        // Networks of revision 1 have no such bounds.
         if old_rules::setters::checks_only_range(state) {
             return range_check;
         }

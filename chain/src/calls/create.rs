@@ -1,5 +1,9 @@
 //! Creating subnets (registration.md sections 7 and 8).
 //!
+//! Start at `register_network`, which `dispatch.rs` calls. It may fail after it has written, because `dispatch` undoes
+//! a failed call. Before the call runs, `entries.rs` uses `check_creator` and `check_creation` to predict whether a
+//! subnet will be dissolved, and charges for that. The genesis creates its subnets with `create_subnet` alone.
+//!
 //! Rules:
 //! 1. The creator pays the *lock cost* into the subnet's account. The subnet's pool starts with this TAO, at the median
 //!    alpha price of all subnets.
@@ -80,6 +84,8 @@ pub(super) fn register_network(
     identity: Option<&SubnetIdentity>,
 ) -> CallResult {
     check_creator(state, now, origin, hotkey)?;
+    // Runtime 495 checks the identity this early. Under runtime 425, an invalid one fails only in `store_identity`
+    // below.
     if has_revised_checks(state) {
         ensure(identity.is_none_or(SubnetIdentity::is_valid), CallError::InvalidIdentity)?;
     }
@@ -90,7 +96,8 @@ pub(super) fn register_network(
         NewNetuid::Occupied(netuid) => prune(state, netuid, origin)?,
     };
 
-    // The new token starts at the median price of the existing subnets.
+    // The new token starts at the median price of the existing subnets. This comes after the pruning, so that the
+    // dissolved subnet's price does not count.
     let median = median_price(dissolve::live(state).into_iter().map(|(_, subnet)| subnet.pool.price()));
 
     // The creator pays the lock cost. Recording the payment raises the cost of the next subnet.
@@ -112,6 +119,7 @@ pub(super) fn register_network(
     let tao = cost.max(Tao::new(params::network(state).network_min_lock));
     let alpha = U64F64::from_int(tao.units()).div(median).to_u64();
     let values = params::new_subnet(state);
+    // Parameters are stored in two places: `SubnetParams`, and `added_params` for those that were introduced later.
     added_params::start_subnet(state, netuid);
     create_subnet(state, netuid, &subnet, &values, Pool::new(tao, Alpha::new(alpha)));
     issuance::stake(state, tao);
@@ -122,6 +130,7 @@ pub(super) fn register_network(
         events.extend(store_identity(state, netuid, identity)?);
     }
     events.extend(keys::lend_to_new_subnet(state, now, netuid, hotkey));
+    // In this event, mechanism 1 means that a pool sets the price. It is not the number of an incentive mechanism.
     events.push(Event::NetworkAdded { netuid, mechanism: 1 });
 
     Ok(events)

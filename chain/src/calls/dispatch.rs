@@ -1,4 +1,15 @@
 //! Routes each call to the function that executes it.
+//!
+//! Start at `dispatch_as`. Block execution calls it once the nonce is used and the fee is paid. Batches, proxies,
+//! contracts and governance proposals send each of their inner calls through it too. It runs the checks that many calls
+//! share, and then `execute`, which has an arm for each call.
+//!
+//! A call's function need not clean up after an error: `restrictions::within_limits` undoes all its writes. The order
+//! of its checks does matter, because the first error goes into the receipt, which the block's header commits to.
+//!
+//! An `Origin` is an account together with the limits on its rights: whether it may act as governance, and the types of
+//! the proxies that the call came through. Functions that can need these limits get `caller`. The others get `origin`,
+//! which is only the account.
 
 use super::{
     count_entries, create, dissolve,
@@ -50,7 +61,8 @@ pub(crate) fn dispatch_as(
     caller: Origin<'_>,
     call: &Call,
 ) -> CallResult {
-    // These checks apply to many kinds of call, so they come before the call's own.
+    // These checks apply to many kinds of call, so they come before the call's own. `check_call` covers proxy types,
+    // announced coldkey swaps and safe mode. `check_room` checks that a coldkey's list of hotkeys can still grow.
     check_development(state, call)?;
     restrictions::check_call(state, block.number, caller, call)?;
     weight_prechecks::check(state, block.number, caller.account, call)?;
@@ -58,10 +70,14 @@ pub(crate) fn dispatch_as(
 
     // The call runs as an attempt. If it fails, or exceeds a limit of its account, all its writes are undone.
     restrictions::within_limits(state, block.number, (caller, call), |state| {
+        // If the call can change a hotkey's root stake, its waiting root dividends must first go to the present
+        // stakers.
         let mut events = baskets::prepare(state, caller.account, call)?;
         let result = execute(state, block, caller, call);
         events.extend(result.map_err(|error| owner::name_missing_subnet(state, caller, call, error))?);
 
+        // A hotkey that has lost too much stake stops lending stake weight to its children. `review` finds the
+        // changed stakes in the events. Inner calls have been reviewed one by one.
         if call.inner_calls().is_none() {
             suspension::review(state, &events);
         }

@@ -1,5 +1,13 @@
 //! Dissolving a subnet: its pool's TAO is paid out, and its state is removed (registration.md section 9).
 //!
+//! Start at `dissolve`, which governance's call and `create.rs` use. It either ends in `dissolve_now`, or stores a
+//! `Dissolution`. The block step then calls `continue_dissolution` in every block, which ends in `dissolve_now` too.
+//!
+//! Each ledger module removes its own data: `forget_subnet` removes all of it, and `forget_some` one batch. A new table
+//! with data of a subnet must be cleared by one of the functions that `dissolve_now` calls, or the next subnet with
+//! this netuid inherits it. If the table can be long, it also needs a `forget_some`, and the mark `counted` in its
+//! `tables!` row, so that `count_entries` sees it. Extensions add their tables in `extensions/lifecycle.rs`.
+//!
 //! Rules, in this order:
 //! 1. Unclaimed root dividends of the subnet are lost. Baskets sell their holdings on the subnet.
 //! 2. The TAO of the pool is divided among the stakers and the *protocol* (the network itself), in proportion to their
@@ -89,6 +97,8 @@ pub fn subnet_slots(state: &dyn StateRead) -> Vec<SubnetSlot> {
 
 /// Adds the work of dissolving a subnet in this block to `meter`.
 pub(super) fn count(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
+    // Counting stops at the limit of a dissolution in one block. A larger one is charged only up to there, because
+    // later blocks do the rest for free.
     let mut at_once = CostMeter::new(meter.most.min(max_single_block_cost(state)));
     count_entries(state, netuid, &mut at_once);
     meter.include(&at_once);
@@ -108,6 +118,7 @@ fn is_too_large(state: &dyn StateRead, netuid: u16) -> bool {
 
 /// Adds the cost of removing all of a subnet's state entries to `meter`.
 fn count_entries(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
+    // The keys of a counted table begin with the netuid, in big endian.
     let [high, low] = netuid.to_be_bytes();
     for table in tables().filter(|table| table.is_counted) {
         let cost = if table.prefix == STAKE_SHARES_PREFIX { PER_HOLDER } else { PER_ENTRY };
@@ -123,6 +134,7 @@ pub(super) fn dissolve(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     emission::empty_reservoir(state, netuid);
     let is_too_large = is_too_large(state, netuid);
 
+    // Baskets sell their holdings now, while the pool still trades and before its TAO is divided.
     let mut events = lifecycle::leave_subnet(state, netuid);
     if is_too_large {
         start_dissolution(state, netuid);
@@ -231,7 +243,8 @@ fn pay(state: &mut Overlay<'_>, netuid: u16, to: &AccountId, amount: Tao) {
 
 /// Dissolves a subnet completely, in this block.
 fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
-    // Pay the stakers and the owner, and recycle the TAO that is left.
+    // Pay the stakers and the owner, and recycle the TAO that is left. The order matters: the refund is limited to what
+    // the stakers leave in the account, and both payments read data that is removed below.
     claims::forget_subnet(state, netuid);
     pay_holders(state, netuid);
     refund_lock(state, netuid);

@@ -1,5 +1,12 @@
 //! The additional cost of calls that read or move long lists of state entries.
 //!
+//! Start at `count_entries`. `fees.rs` calls it for a transaction, and precompiles and governance proposals for their
+//! calls. A batch calls it with a limit of 0, to refuse any call with an extra cost. It only predicts the work, so the
+//! counts must be kept in step with the code of each call. Extensions count in `restrictions::count_entries`.
+//!
+//! A call is counted only if `can_have_entries` is true of it, so a new kind of count needs its call listed there.
+//! `meter.add(cost, items)` adds `cost` for each item, and stops reading items once the sum is above the meter's limit.
+//!
 //! Rules:
 //! 1. An *entry* is a key-value pair of the state. Most lists of entries are short, and the fixed cost of a call covers
 //!    reading them. But some lists can be long. For example, a hotkey swap moves all stakers of the hotkey, and a
@@ -176,6 +183,7 @@ pub(crate) fn count_dividends(state: &dyn StateRead, hotkeys: Vec<AccountId>, me
 
 /// Counts the entries that `claim_root` reads. The fixed cost of that call covers the first hotkey with root stake.
 fn count_claim(state: &dyn StateRead, origin: &AccountId, subnets: &BTreeSet<u16>, meter: &mut CostMeter) {
+    // With too many subnets the call fails at once. Claims from baskets are counted by `baskets::count`.
     if subnets.len() > MAX_CLAIMED_SUBNETS || added_params::runtime(state).baskets {
         return;
     }

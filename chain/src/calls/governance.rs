@@ -1,5 +1,14 @@
 //! Setting parameters, and choosing authorities (hyperparameters.md).
 //!
+//! `dispatch.rs` calls these functions, and undoes their writes if they fail. For parameters, start at `set_param`,
+//! which leads to `set_network` or `set_subnet`. `bounds.rs` checks the new value of a subnet's parameter, and
+//! `extensions/choices` adjusts ranges and rights to the runtime and to Null consensus. Calls into `old_rules` matter
+//! only on networks of revision 1: elsewhere they return `None`, `false` or `Ok(())`.
+//!
+//! Parameters are stored in two places. Most are fields of one struct for the network and one for each subnet: its
+//! `set` changes only the copy in memory. Those that were introduced later are in `added_params`, whose `set` writes to
+//! the state at once. Both return false if they have no such parameter, or cannot take the value.
+//!
 //! Rules for parameters:
 //! 1. The registry of [`crate::params`] defines who can set what. Shortly before an epoch, many parameters are
 //!    *frozen*. The registry says whether a parameter is frozen for everybody or only for the subnet's owner. The
@@ -61,6 +70,8 @@ impl Setter<'_> {
 
         // Some parameters cannot be set by this call, even with the rights.
         match (param.who, self) {
+            // A `Constant` is built in. A `Fixed` parameter can change only through a development call. The parts
+            // of a subnet's split have calls of their own, which set them together.
             (WhoMaySet::Constant, _) | (WhoMaySet::Fixed, Setter::Account(_)) => Err(CallError::CallDisabled),
             _ if param.id == ParamId::runtime || SPLIT_PARAMS.contains(&param.id) => {
                 Err(CallError::CallDisabled)
@@ -189,6 +200,8 @@ fn set_subnet(
     ensure(is_set, param.error)?;
     old_rules::setters::check_consistent(state, netuid, param.id, &values, shared_uids)?;
     check_consistent(state, param, &values)?;
+    // `complete` handles side effects, such as a switch between Yuma and Null consensus, and may change `values`.
+    // It compares them with the stored parameters, so it must run before `put_subnet`.
     choices::complete(state, (netuid, param.id), &before, &mut values)?;
 
     // Store the parameters, together with the state that depends on them.

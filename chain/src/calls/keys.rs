@@ -4,6 +4,10 @@
 //! A *coldkey* holds funds and owns *hotkeys*, which mine and validate. A hotkey's *take* is the part of its dividends
 //! that its owner keeps; the rest goes to its stakers (*nominators*). A hotkey can lend stake weight to *child keys*.
 //!
+//! `dispatch.rs` calls most functions here for the call of the same name. It calls `check_room` before every call, so a
+//! new call that can add a hotkey to a coldkey's list must be known to `added_hotkey`. `ledger/children.rs` stores the
+//! child keys, and applies a scheduled change later. `stakes::own` does nothing if the hotkey has an owner already.
+//!
 //! Rules:
 //! 1. A coldkey can make itself the owner of an unowned hotkey with `try_associate_hotkey`. As in subtensor,
 //!    the hotkey does not have to agree. To get rid of an unwanted owner, the hotkey can sign `try_associate_hotkey`
@@ -113,6 +117,8 @@ fn uses_fewer(state: &dyn StateRead, coldkey: &AccountId, hotkey: &AccountId, mo
     let is_used = |hotkey: &&AccountId| {
         stakes::owner(state, hotkey) == Some(*coldkey)
             || stakes::netuids_of_stake(state, hotkey, coldkey).next().is_some()
+            // A negative watermark means that the coldkey has shares in the hotkey's basket even without root
+            // stake.
             || baskets::watermark(state, hotkey, coldkey) < 0
     };
 

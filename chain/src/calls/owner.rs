@@ -1,5 +1,13 @@
 //! The calls of subnet owners (registration.md sections 7 and 10, emission.md section 7, yuma.md sections 9 and 11).
 //!
+//! `dispatch.rs` calls these functions, and undoes their writes if they fail. So a function may restart a rate limit
+//! before its last check. `role_over` passes for the subnet's owner and for governance. For a missing subnet it fails
+//! with `SubnetDoesNotExist`, which `dispatch` then translates with `name_missing_subnet`.
+//!
+//! An owner's rate limits are stored by `ParamId`. `OWNER_HOTKEY`, `TRIM`, `TRIGGER` and `SPLIT` are ids that stand for
+//! actions instead of parameters. `has_revised_checks` is true under runtime 495. A subnet with Null consensus is
+//! trimmed by `extensions/null`, which shares `authorize_change` and `survivors`.
+//!
 //! Rules:
 //! 1. After `start_call`, a subnet's token can be traded, and its emission begins.
 //! 2. A *trim* lowers a subnet's number of UIDs. It removes the neurons that earned least in the last epoch. Among
@@ -205,6 +213,8 @@ pub(super) fn trim(
     let mut events = Vec::new();
     if neurons::count(state, netuid) > usize::from(max_n) {
         let kept = survivors(state, netuid, now, usize::from(max_n))?;
+        // `removals` only builds the events. It must run before `keep`, which removes the neurons and renumbers the
+        // rest.
         events = registration::removals(state, netuid, |uid| kept.binary_search(&uid).is_err(), None);
         registration::keep(state, netuid, &kept);
     }

@@ -1,6 +1,11 @@
 //! Registering neurons (registration.md sections 2 to 6). A *neuron* is a hotkey that holds a slot (a UID) on a subnet.
 //! A slot costs TAO or a proof of work. Slots on root go to the hotkeys with the most stake.
 //!
+//! `dispatch.rs` calls `burned_register`, `register_by_work` and `root_register`, and undoes their writes if they fail.
+//! Their checks are in subtensor's order, so that a call fails with the same error. `ledger/registration.rs` manages
+//! the slots: `choose_slot` only picks a free slot or the neuron to deregister, and `take_slot` makes the change.
+//! `has_revised_checks` is true under runtime 495. Calls into `old_rules` matter only on networks of revision 1.
+//!
 //! Rules:
 //! 1. The TAO that is paid for a registration buys alpha from the subnet's pool, and that alpha is destroyed. The
 //!    pool's fee stays in the subnet's account (matches subtensor).
@@ -56,7 +61,8 @@ pub(super) fn burned_register(
     }
     ensure(neurons::uid(state, netuid, hotkey).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
 
-    // A subnet can lock a part of the price as collateral. The rest is burned.
+    // A subnet can lock a part of the price as collateral. The rest is burned. `charge` is `None` if the runtime has no
+    // collateral, and `subnet.burn` is the current price of a registration.
     let now = block.number;
     let position = Position { coldkey: *origin, hotkey: *hotkey, netuid };
     let charge = collateral::charge(state, &position, subnet.burn);

@@ -4,6 +4,14 @@
 //! [`Position`] names one stake by its coldkey, hotkey and subnet. A *nominator* stakes to a hotkey that it does not
 //! own, and such a hotkey is a *delegate*.
 //!
+//! `dispatch.rs` calls these functions, and undoes their writes if they fail. This file has the checks. The trades are
+//! in `ledger/pools.rs`: `stake_into_subnet` and `unstake_from_subnet` move the TAO, change the pool and the stake, and
+//! keep the records of root dividends in step. They assume that the trade has been checked. A purchase never spends
+//! the existential deposit, so it can stake slightly less than the checked amount.
+//!
+//! A limit price is in RAO per whole alpha. `DEFAULT_BUY_LIMIT` and `DEFAULT_SELL_LIMIT` apply if a call names none.
+//! Root's pool is `Mechanism::Stable`, where one alpha is always one TAO. All other pools are `Mechanism::Dynamic`.
+//!
 //! Rules:
 //! 1. A trade is simulated before anything moves. Its checks run in the same order as in subtensor.
 //! 2. With a limit price, a call first computes how much it can trade within the limit. If that computation fails, its

@@ -1,5 +1,13 @@
 //! Moving stake to another hotkey, coldkey or subnet (staking.md section 5).
 //!
+//! `dispatch.rs` sends all six such calls to `move_stake`, and undoes its writes if it fails. So some checks can come
+//! after the stake has moved. `Call::stake_flow` says which stakes a call names. `check` has the checks in subtensor's
+//! order, and then `within_subnet` or `across_subnets` moves the stake.
+//!
+//! The trades of `ledger/pools.rs` keep the records of root dividends in step. `stakes::decrease` and
+//! `stakes::increase` do not, so `within_subnet` updates these records itself. The flag `exact_moves` is set under
+//! runtime 495.
+//!
 //! Rules:
 //! 1. The amount is capped at the current stake. Under runtime 495, only `Alpha::MAX` means "everything"; any other
 //!    amount above the stake is an error.
@@ -243,6 +251,7 @@ fn across_subnets(
     let is_from_root = from.netuid == ROOT;
     let sale = Terms { limit: DEFAULT_SELL_LIMIT, with_fee: !is_from_root };
     let (tao, removed) = pools::unstake_from_subnet(state, block, from, amount, sale)?;
+    // The sale has paid the origin's coldkey, and the purchase is paid by the destination's.
     accounts::transfer(state, &from.coldkey, &to.coldkey, tao)?;
 
     // If the proceeds are too small to stake, they stay in the free balance.

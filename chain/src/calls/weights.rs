@@ -1,6 +1,14 @@
 //! Setting weights, openly or by commit and reveal (yuma.md section 10). *Weights* are a validator's scores for the
 //! miners of a subnet. They decide the emissions of the next epoch.
 //!
+//! All weights are stored by `check_and_store_weights`: from `set_weights`, from a reveal, or when the block step opens
+//! a timelocked commit (`step/timelocks.rs`). Its callers undo the writes of a failure, so a reveal may remove its
+//! commit before the weights are checked.
+//!
+//! A subnet can run several incentive mechanisms. Weights and commits are stored under a mechanism's *storage index*,
+//! `netuid + 4096 * number`. `Mechanism::index` only computes it, and `epochs::existing` also checks that the mechanism
+//! exists.
+//!
 //! Rules for all weights:
 //! 1. Values are scaled so that the largest becomes 65,535. The *row* (a validator's list of weights) is stored in the
 //!    submitted order, zeros included.
@@ -333,6 +341,7 @@ pub(super) fn batch_reveal(
     Ok(events)
 }
 
+/// The hash that a validator must have committed for this reveal. Clients compute it too, so it cannot change.
 pub(crate) fn hash(hotkey: &AccountId, storage_index: u16, reveal: &Reveal) -> Hash {
     let Reveal { uids, values, salt, version_key } = reveal;
     let commitment =
@@ -344,7 +353,8 @@ fn submission(reveal: &Reveal) -> Submission<'_> {
     Submission { uids: &reveal.uids, values: &reveal.values, version_key: reveal.version_key }
 }
 
-/// The hash commits of one hotkey, oldest first, split into expired commits and open commits.
+/// The hash commits of one hotkey, oldest first, split into expired commits and open commits. This is a copy: callers
+/// store `open` again with `commits::put_by_hash`, which is how the expired commits get removed.
 struct Queue {
     /// The hashes of the oldest commits, which can no longer be revealed.
     expired: Vec<Hash>,

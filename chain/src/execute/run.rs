@@ -1,5 +1,12 @@
 //! A block while it is being executed.
 //!
+//! `execute.rs` drives a `Run`, always in this order: `start`, the evidence, the block step, the transactions, and
+//! `finish`. `admit::check` decides whether a transaction is valid, `fees.rs` prices it and takes the fee, and
+//! `hooks::dispatch` makes its call. `Overlay::attempt` undoes all writes of its closure if that returns an error.
+//!
+//! `state.record` adds a separator to the list of TAO movements, which only `execute::movements` asks for. It never
+//! changes the state.
+//!
 //! The proposer *keeps* the evidence and the transactions that are valid and fit ([`BlockSpace`]). A voter demands that
 //! *all* of them do. Both execute a transaction with the same function, `transaction`, which has three outcomes:
 //! 1. The call succeeds. The signer pays the fee and uses up the nonce.
@@ -46,6 +53,8 @@ pub(super) struct Run<'a> {
     space: BlockSpace,
     /// What the proposer has spent so far on checking whether stakes can pay fees.
     fee_checks: Cell<u64>,
+    /// Counts the calls without a fee that have failed and entered this block anyway. A few extrinsics (transactions in
+    /// Substrate's format) may do so, because Bittensor's tools expect to see such a failure in a block.
     failures: FreeFailures,
 }
 
@@ -259,6 +268,8 @@ impl<'a> Run<'a> {
             state.record([Movement::EndOfFee]);
 
             let mut result = dispatch(state, &block, transaction, entries, position);
+            // `take` returns true, and counts the failure, if the call has failed and the block may include it for
+            // free.
             if must_succeed && !self.failures.take(state, block.number, transaction, &result) {
                 result = require_success(state, block.number, body, entries, result)?;
             }

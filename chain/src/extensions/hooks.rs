@@ -1,5 +1,15 @@
 //! What the extensions add to admission, to the mempool, to the execution of a block, and to the block step.
 //!
+//! The core of the chain calls these functions, so that it need not know each extension:
+//! - Only the mempool asks `check_admission`, `check_for_pool`, `check_pool`, `contradicts`, `preempts` and `tag`.
+//! - `check_body` runs both in the mempool and in a block.
+//! - For each transaction of a block, `execute/run.rs` calls `check_transaction`, then `run`, and then `dispatch` if
+//!   `run` has returned `None`. A change to these changes which blocks are valid, or their results.
+//! - The functions from `end_epoch` on serve the block step, except that `fees.rs` asks `free_stake`.
+//!
+//! An *extrinsic* is a transaction in Substrate's format. Its *form* says whether it has the signed extension
+//! `CheckMetadataHash`, which networks of revision 1 lack.
+//!
 //! The order of the checks is fixed, and no extension can be compiled out, because every node must compute the same
 //! state. What the extensions forbid a signer is in `extensions/restrictions.rs`.
 

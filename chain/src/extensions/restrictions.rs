@@ -3,6 +3,16 @@
 //! Admission, fees, execution and `dispatch` ask their questions here. Each function asks the extensions in a fixed
 //! order. A new restriction on a signer is one more line in one of these functions. On a chain whose extensions nobody
 //! has used, every check passes and nothing is counted.
+//!
+//! For one transaction, the order is:
+//! 1. `admit.rs` calls `check_transaction`, in the mempool and again in the block. An error keeps it out of the block.
+//! 2. `fees.rs` prices it with `own_fee`, `count_entries` and `max_fee`, charges the `payer`, and calls `count_fee`.
+//! 3. `dispatch` calls `check_call` and `within_limits` for the call, and again for each call inside it. An error here
+//!    fails only the call.
+//! 4. If the call has no fee or `must_succeed` is true, `execute/run.rs` calls `check_outcome` and `count_failure`.
+//!
+//! A *guard* is a coldkey's own daily spending limit. *Entries* are the key-value pairs of the state that a call goes
+//! through, for which it pays extra. The *MEV shield* is mainnet's call that submits an encrypted transaction.
 
 use super::{protection, proxies};
 use crate::{

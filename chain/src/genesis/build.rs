@@ -1,5 +1,12 @@
 //! Builds the state of block 0 from a [`Genesis`], and checks each field on the way.
 //!
+//! Start at `Genesis::build`. Every node builds this state for itself, so the same genesis must always give the same
+//! state. Some steps are in other files: `check_runtime` and `add_emission` in `runtime.rs`, `add_neurons` in
+//! `neurons.rs`, `restore_params` and `restore` in `history.rs`, and `restore_fork` in `fork/restore.rs`.
+//!
+//! The maps of parameters also hold *extras*: data that is not a parameter, such as the revision and the record of a
+//! fork (`extras.rs`). A *dump* is a table of parameters that was pasted from the output of the SDK or `btcli`.
+//!
 //! Rules:
 //! 1. A hotkey belongs to the first coldkey that the genesis lists with it.
 //! 2. Each subnet's account holds the TAO of its pool. Root's account holds the TAO that is staked on root. Staked
@@ -79,12 +86,15 @@ impl Genesis {
         self.add_root_stakes(&mut state)?;
         self.start_null_consensus(&mut state);
 
-        // A fork copies the members of root.
+        // With baskets, only the members of root earn root dividends, so the hotkeys with the most root stake get its
+        // slots. A fork copies the members of root instead.
         if !extras::FORK.is_in(&self.params) {
             crate::ledger::baskets::seat_validators(&mut state);
         }
         crate::ledger::burned::start(&mut state);
 
+        // These come last. The record of a fork refers to the subnets and the root stakes, and an election counts
+        // root stakes.
         self.restore_fork(&mut state)?;
         let authorities = self.choose_authorities(&mut state, &listed)?;
 
@@ -295,6 +305,8 @@ impl GenesisSubnet {
         added_params::start_subnet(state, self.netuid);
         let place = Place::Subnet(self.netuid);
         let table = format!("{field}.params");
+        // A copied subnet may have values outside today's ranges. `restore_params` sets those, and returns the
+        // rest.
         let texts = self.restore_params(state, &mut values);
         set_params(state, place, &table, &texts, |id, value| values.set(id, value))?;
         if is_new && !dumps::is_dump(&self.params) {
@@ -326,6 +338,7 @@ impl GenesisSubnet {
         if is_new {
             set_owner(state, field, &self.owner_hotkey, &self.owner)?;
         }
+        // The order matters: the history needs the neurons, and must be restored before the stakes are added.
         self.add_neurons(state, field, values.max_allowed_uids, height)?;
         if let Some(history) = &self.history {
             self.restore(state, history, field)?;

@@ -7,6 +7,11 @@
 //! 2. The file of a fork begins with a comment that announces its last line. If that last line is missing, the file was
 //!    truncated.
 //! 3. State that the genesis's runtime does not have is not restored. So a fork can run under another runtime.
+//!
+//! `node/runtime/src/fork.rs` fills a `ForkRecord` and stores it with `set_fork`. `fork_to_toml` and `parse` convert
+//! between that entry and the readable table of the file. When the state is built, `fork/restore.rs` writes the record
+//! into it. The genesis hash covers the record's Borsh encoding, so adding or reordering a field of `records!` changes
+//! the identity of existing forks. The names of the fields are the keys of the file.
 
 mod restore;
 

@@ -2,6 +2,13 @@
 //!
 //! A basket is a fund that collects a root validator's dividends for its stakers. `tables.rs` explains how it works.
 //!
+//! `dispatch` runs `prepare` before every call, and `claim` and `stake_into` for their calls. Before that, the fee is
+//! computed with `count` and `count_sales`, through `extensions/restrictions.rs`. In this file, `baskets::` means
+//! `tables.rs`, which the ledger re-exports under that name.
+//!
+//! A basket's *holdings* are stakes of the keyless coldkey `ESCROW`. A dividend *waits* until it is *settled*: it then
+//! becomes a holding, and the hotkey's root stakers get shares for it in proportion to their stake at that time.
+//!
 //! Rules:
 //! 1. `claim_root` claims from all baskets in which the signer has shares, whatever subnets it names.
 //!    `claim_root_with_hotkey` claims from one.

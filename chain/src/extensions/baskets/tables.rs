@@ -1,5 +1,13 @@
 //! Baskets: the funds into which root dividends go under runtime 495 (baskets.md).
 //!
+//! The rest of the crate knows this module as `ledger::baskets`. `ledger/claims.rs` calls `credit` for each root
+//! dividend, `follow_stake` when a root stake changes, and `rename` in a hotkey swap. Any code that changes a root
+//! stake must reach `follow_stake`, or the staker gains or loses shares. `violations` checks that no more shares are
+//! owed than exist.
+//!
+//! In `tables!`, the number after `=` is the first byte of the table's keys. These numbers and the Borsh encoding of
+//! `Basket` are part of the state root, so they cannot change.
+//!
 //! Rules:
 //! 1. Each root validator has a basket. Its *holdings* are ordinary stakes with the validator's hotkey, which belong to
 //!    the keyless coldkey [`ESCROW`]. The holding on root is the basket's *cash*.

@@ -1,5 +1,13 @@
 //! Paying for a registration with collateral, and the calls of miners about it (miners.md section 2).
 //!
+//! Collateral is a part of a miner's own stake that stays locked until its earnings release it. An *entry* records it
+//! for one coldkey, hotkey and subnet (`tables.rs`, here called `collateral::`). The entry's *drain ratio* is the alpha
+//! that is released for each alpha earned. Its *floor*, `min_locked`, is the collateral that the miner wants to keep.
+//!
+//! `calls/register.rs` asks `charge` for the price of a registration, and then calls `pay`. A `Charge` has two parts in
+//! TAO: `burned`, and the *top-up* that buys collateral. `add` and `set_floor` are the calls `add_collateral` and
+//! `set_min_collateral`. `dispatch` undoes the writes of a call that fails.
+//!
 //! Rules:
 //! 1. Under runtime 495, one trade buys alpha with the whole charge of a registration, and the block's author gets its
 //!    fee. The top-up's share of the alpha is staked and locked. The rest is destroyed.

@@ -1,6 +1,11 @@
 //! Smart contracts: an Ethereum Virtual Machine with the rules of the Cancun fork. It uses the ledger's own balances
 //! and nonces.
 //!
+//! `hooks.rs` calls `check` when a transaction is admitted, and `transact` when a block executes it. `simulate` and
+//! `estimate_gas` run a message without keeping its changes. All three executions go through `machine::run`, which
+//! counts gas but charges no fee. `backend` gives the EVM access to the ledger, and `precompiles` has the built-in
+//! contracts.
+//!
 //! Rules:
 //! 1. Each Ethereum [`Address`] maps to an ordinary account. One RAO is 10^9 wei. Transferred amounts are rounded down
 //!    to whole RAO, and the receiving contract sees the rounded amount.

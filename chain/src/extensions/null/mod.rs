@@ -3,6 +3,11 @@
 //! Null consensus is the alternative to Yuma in which a single validator holds the permit to set weights. A *trim*
 //! lowers the number of a subnet's slots, and deregisters the neurons that no longer fit.
 //!
+//! `calls/weights.rs` asks the functions about weights on every subnet, and they have no effect under Yuma.
+//! `extensions/choices` calls `switch` and `check_mechanisms` when a parameter is set. `dispatch` calls the two trims,
+//! and undoes their writes if they fail. `owner::survivors` chooses the UIDs that stay, as it does under Yuma. In this
+//! file, `null::` means `tables.rs`, and an `index` is the storage key of one mechanism of a subnet.
+//!
 //! Rules:
 //! 1. The consensus cannot change while timelocked commits wait. The way back to Yuma removes no neuron: it is refused
 //!    until the neurons fit.
@@ -208,6 +213,8 @@ fn shrink(state: &mut Overlay<'_>, now: u64, netuid: u16, slots: u16) -> CallRes
     let mut events = Vec::new();
     if count(state, netuid) > slots {
         let kept = owner::survivors(state, netuid, now, usize::from(slots))?;
+        // `removals` only builds the events, so it runs before `keep`, which gives the neuron at position `i` of
+        // its list the UID `i`. UIDs have changed after that, so the holder of the permit is chosen again.
         events = registration::removals(state, netuid, |uid| kept.binary_search(&uid).is_err(), None);
         registration::keep(state, netuid, &fill_gaps(&kept));
         null::elect(state, netuid);

@@ -4,6 +4,11 @@
 //! is a key that can veto their proposals. The *block step* is the code that runs in every block before the
 //! transactions.
 //!
+//! `dispatch` runs the calls of this file, and the block step runs `end_phases`. A proposal goes from `propose` through
+//! `end_phase`, twice if it passes, to `enact`. Every proposal leaves through `end`. `tables.rs`, here called
+//! `proposals::`, stores proposals and adds up their votes. A *delegate* is a hotkey that votes with the stake that is
+//! locked for it. A proposal passes if its ayes exceed its nays, and reach the quorum of at least a fifth of all voice.
+//!
 //! Rules for a handover:
 //! 1. The current governing account names a successor, but keeps governing until the successor accepts. If the
 //!    successor is a key, it accepts by calling `accept_governance`. If the offer goes to the holders, they take over
@@ -123,6 +128,7 @@ pub(crate) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, cal
         status: ProposalStatus::Voting,
         vetoed: false,
         failure: None,
+        // The sums of the holders' own votes: nays, ayes and withdrawn votes.
         direct: [Tao::ZERO; 3],
         needed: proposals::needed_voice(state),
         delegates: proposals::delegates(state, now),

@@ -1,5 +1,13 @@
 //! Governance proposals and the votes on them. Mainnet has no such proposals.
 //!
+//! The rest of the crate knows this module as `ledger::proposals`. `proposals/mod.rs` has the calls and the phases.
+//! `ledger/locks.rs` calls `remember_lock` before it changes a lock on root. Coldkey swaps call `swap_coldkey`, and
+//! freezes call `take_back_votes`.
+//!
+//! The tally is kept up to date, and is never counted from the voters. A holder's voice is in one place at most: with
+//! its delegate, or in `Proposal::direct`. So `direct` must always equal the sums of the `Voter::Voted` records, which
+//! `violations` checks. The table numbers and the Borsh encodings here are part of the state root, and cannot change.
+//!
 //! Rules:
 //! 1. The *holders* are the coldkeys that have locked stake on root. A lock gains *conviction* over time. A holder's
 //!    voting power, called its *voice*, is the conviction of its lock when the proposal is opened. Later changes of the

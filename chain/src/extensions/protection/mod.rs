@@ -1,5 +1,10 @@
 //! Protections against stolen keys: safe mode, guards, and freezing a coldkey.
 //!
+//! `extensions/restrictions.rs` calls the checks in the first half of this file, for each transaction and each call.
+//! `within_guard` wraps every call, with or without a guard, and is what undoes the writes of a failed one. The
+//! functions from `set_guard` on are calls. `tables.rs`, here called `guards::`, stores guards and measures outflows.
+//! The flags `Safe` and `Governing` are set in the table of calls in `call.rs`.
+//!
 //! Rules for safe mode, an emergency pause of the network:
 //! 1. Only calls with the flag `Safe` are allowed. Governance can also make calls with the flag `Governing`. During one
 //!    safe mode, each account except governance can tip at most [`MAX_URGENT_TIP`] in total. That amount is enough to
@@ -58,6 +63,7 @@ pub(super) fn check_safe_mode(
 
 /// Checks the limit on an account's total tips during safe mode.
 pub(super) fn check_tip(state: &dyn StateRead, now: u64, body: &Body) -> Result<(), CallError> {
+    // `tips` returns the signer's earlier tips in this safe mode, or `None` if safe mode is off.
     if !body.tip.is_zero()
         && let Some(earlier) = tips(state, &body.signer, now)
         && ensure_sudo(state, Origin::key(&body.signer)).is_err()
@@ -82,6 +88,7 @@ pub(super) fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
 pub(super) fn max_fee(state: &dyn StateRead, now: u64, payer: &AccountId, body: &Body) -> Tao {
     let Some(allowance) = guards::guard(state, payer, now).allowance() else { return Tao::MAX };
 
+    // The MEV shield is mainnet's call that submits an encrypted transaction. Here it arrives as a remark.
     let is_shield = matches!(body.call, Call::Remark { .. });
     let is_exempt =
         is_urgent(state, body) || (!is_shield && swaps::announcement(state, &body.signer).is_some());

@@ -3,6 +3,12 @@
 //! The *real* account gives a *grant* to a *delegate*. The grant's type is a filter on the calls that the delegate can
 //! make. A *pure* account has no key, and acts only through its delegates.
 //!
+//! Start at `act`. Native calls reach it through `dispatch`, and extrinsics (transactions in Substrate's format)
+//! through `substrate/origins.rs`. `act` only adds the grant's type to the origin's `Filter`. The inner call is checked
+//! against it later, when `restrictions::check_call` calls `check_filter`. `Filter::OPEN` means that the call has come
+//! through no proxy, or only through proxies of the type `Any`. `call/filters.rs` says what each type allows, and
+//! `tables.rs`, here called `proxies::`, stores grants and announcements.
+//!
 //! Rules:
 //! 1. A call through a proxy uses the first grant of the real account to the delegate, or the first of the type that
 //!    the call names. If that grant has a delay, the call must have been announced.
@@ -42,7 +48,8 @@ pub(crate) fn dispatch(
 }
 
 /// Checks the grant and the announcement of the call `outer`. Then lets `make` make the inner call, whose hash is
-/// `call_hash`, with the real account as its origin.
+/// `call_hash`, with the real account as its origin. `make` must undo its own writes if it fails, because the outer
+/// call succeeds anyway.
 pub(super) fn act(
     state: &mut Overlay<'_>,
     now: u64,

@@ -1,5 +1,10 @@
 //! Extrinsics: transactions in the format of Substrate, as mainnet's wallets and tools sign them.
 //!
+//! A block stores an `Extrinsic` with the signer's own bytes, and everything else is derived from them again.
+//! `Parts::read` splits the bytes, and `verify` checks the signature. `transaction.rs` builds the transaction's body
+//! with `Parts::decode_call`, which uses the table in `calls`. Execution reads the call a second time, in `request`,
+//! to keep its origins. The *metadata* is the description of all calls and types that clients download from a node.
+//!
 //! Rules:
 //! 1. The format is version 4: `length | 0x84 | 0x00 account | scheme signature | era | nonce | tip | mode | call`,
 //!    with compact integers for length, nonce and tip. The scheme is ed25519 or sr25519.

@@ -1,5 +1,11 @@
 //! Extrinsics without a fee that fail in their block, as they do on mainnet.
 //!
+//! An *extrinsic* is a transaction in Substrate's format. A call without a fee normally enters a block only if it
+//! succeeds, and this file makes the exception. Start at `may_fail`. The mempool (the *pool*) asks it through
+//! `admit::predict_failure`, after `check_pool`. Block execution asks it through `FreeFailures::take`, for the proposer
+//! and for every voter. So `may_fail`, `check_call` and the limits decide which blocks are valid, and not only what a
+//! mempool keeps.
+//!
 //! Rules:
 //! 1. The mempool makes the same checks as subtensor's ([`check_pool`]). An extrinsic that passes them enters a block
 //!    even if its call fails, and uses its nonce. A native transaction does not: its sender is told the cause at once.
@@ -97,8 +103,10 @@ pub(crate) fn may_fail(state: &dyn StateRead, now: u64, transaction: &Transactio
         && is_free(state, &body.call)
         && !old_rules::extrinsics::refuses_free_failures(state)
         && !ALWAYS_REFUSED.contains(&error)
+        // If subtensor's pool makes all checks of a call, then a failing one never reaches a block there.
         && !is_checked_whole(state, &body.call)
         && (settings.dev || !neurons::registrations(state, &body.signer).is_empty())
+        // A transaction that exceeds the limits by itself could never enter a block.
         && FreeFailures::default().has_room(&settings.limits, transaction)
         && check_call(state, now, &body.signer, &body.call).is_ok()
 }

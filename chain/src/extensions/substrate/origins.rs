@@ -3,6 +3,11 @@
 //! In a native transaction, the sudo key has the rights of governance and those of an account at once. In an extrinsic,
 //! as on mainnet, rights follow the *origin*, which is either an account or root.
 //!
+//! Start at `dispatch_transaction`, which block execution calls as `hooks::dispatch`. `run` walks the extrinsic's
+//! `Request`, a tree of batches, proxies and `Sudo.sudo` (`extrinsic/request.rs`). Each leaf goes through `run_call` to
+//! `dispatch_as`, like a native call. `dispatch_as` undoes the writes of a failed call, and `attempt` those of a failed
+//! batch. A `Filter` has the types of the proxies around a call, and is `OPEN` if none of them restricts it.
+//!
 //! Rules:
 //! 1. An extrinsic's origin is the account that signed it. The sudo key is then an account like any other: as the owner
 //!    of a subnet, it has the owner's ranges, rate limits and freeze windows.
@@ -167,6 +172,8 @@ fn run_call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts:
         return restrictions::check_call(state, context.block.number, origin, call).and(Err(error));
     }
 
+    // `batch_item` also refuses a call that would cost extra for its state entries, because a batch's fee lacks
+    // that cost.
     let make = if context.is_in_batch { batch_item } else { dispatch_as };
     make(state, context.block, origin, call).map_err(|error| as_substrate_error(state, origin, call, error))
 }

@@ -1,5 +1,12 @@
 //! Swapping a coldkey (peripherals.md section 4).
 //!
+//! The usual path is `announce`, and later `swap_announced`. `check_successor` decides who may be the new coldkey, and
+//! `swap` moves everything. `dispatch` undoes the writes of a call that fails. `tables.rs`, here called `swaps::`,
+//! stores announcements and restricts the calls of a coldkey that has one.
+//!
+//! The mempool runs only `check_announced` instead of the whole swap, so that function must find the reasons why `swap`
+//! would fail. `count` prices the swap in advance, and must be kept in step with `move_stakes`.
+//!
 //! Rules:
 //! 1. The coldkey announces the hash of its *successor*, the new coldkey. The swap becomes possible
 //!    `coldkey_swap_delay` blocks later. After another `coldkey_swap_reannounce_delay` blocks, the coldkey can replace
@@ -243,6 +250,7 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
     // The locks move first, because this step can fail and the other steps may be expensive.
     locks::swap_coldkey(state, old, new, now)?;
 
+    // Open proposals keep counting the locks as they were, and the votes pass to the new coldkey.
     proposals::swap_coldkey(state, old, new);
     identities::move_identity(state, old, new);
     records::swap_coldkey(state, old, new);
@@ -253,6 +261,7 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
         }
     }
 
+    // Collateral follows the hotkeys that have changed their owner, so it moves after the stakes.
     let is_complete = move_stakes(state, old, new);
     crate::ledger::collateral::swap_coldkey(state, old, new);
 

@@ -1,5 +1,12 @@
 //! Swapping a hotkey (peripherals.md section 3).
 //!
+//! Start at `swap_hotkey`, which checks and pays, and then runs `swap_on` for each subnet. `dispatch` undoes its writes
+//! if it fails. New data that is keyed by hotkey must be moved by `swap_on`, or by one of the functions that it calls.
+//!
+//! Before the call runs, `count` prices the state entries that it will move, so the two must be kept in step. With
+//! `keep_stake`, the swap runs `count_without_stake` again to learn what must stay. So the costs in this file decide
+//! not only the fee, but also what moves.
+//!
 //! Rules:
 //! 1. The new hotkey takes over the old hotkey's slot (UID). It also gets the published addresses, the weight commits,
 //!    the child and parent links, the takes, the locks and the stake. If the old hotkey was a subnet's owner hotkey or
@@ -384,7 +391,8 @@ fn swap_on(
         subnets::put_subnet(state, netuid, &Subnet { owner_hotkey: Some(*new), ..subnet });
     }
 
-    // Finally the stake, with the dividends and the collateral that belong to it.
+    // Finally the stake, with the dividends and the collateral that belong to it. `move_claims` reads the stakers of
+    // both hotkeys, so it runs before the stakes move. Collateral moves only if its stake has, so it comes after them.
     if !keep_stake {
         if netuid == ROOT {
             move_claims(state, old, new, swap.netuid.is_none());

@@ -1,5 +1,13 @@
 //! The checks that come before each call about weights (yuma.md section 10.5). Subtensor calls them guards.
 //!
+//! `dispatch` calls `check` before the call's own checks in `calls/weights.rs`, so an error from here takes precedence.
+//! `substrate/free_failures.rs` calls `check_for_pool` for an *extrinsic*, a transaction in Substrate's format. If that
+//! fails, the mempool (the *pool*) rejects the extrinsic. If it passes, the extrinsic may enter a block even though its
+//! call then fails. Block execution asks the same question, so both functions affect which blocks are valid.
+//!
+//! A *row* is one validator's list of weights. A *round* is the block height at which a timelocked commit can be
+//! opened, and an `index` is the storage key of one mechanism of a subnet.
+//!
 //! Rules, in the order of the checks:
 //! 1. The lists of a batch have equal lengths. Under runtime 495 a batch has from one item to one for each subnet.
 //! 2. The hotkey needs the stake for weights on every subnet that the call names, and under Null the permit.

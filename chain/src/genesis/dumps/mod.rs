@@ -1,5 +1,12 @@
 //! Reads what the official SDK and `btcli` print of a subnet's hyperparameters.
 //!
+//! A pasted dump passes three stages. `as_toml` rewrites the text of the file. `usable` cleans each table of parameters
+//! of a network file while it is parsed, and so decides what the genesis contains. `settings` leaves out the redundant
+//! entries when the state is built from a genesis (`build.rs`). Stored genesis files pass through `settings` again, so
+//! it must keep its results for them. `remarks` only writes notes for the user.
+//!
+//! A table maps names to values as text. `names::own` turns the SDK's name of a parameter into taonet's.
+//!
 //! Rules:
 //! 1. A file may have a dump as these tools print it. [`as_toml`] makes TOML of it.
 //! 2. An entry that says what holds anyway is left out: a constant with its own value, `user_liquidity_enabled` with
@@ -119,7 +126,7 @@ fn fixed_value(name: &str, text: &str) -> Option<String> {
 }
 
 /// The notes on a table of parameters, each with the name that it is about. `tempo` is the subnet's, if its parameters
-/// do not decide it.
+/// do not decide it. `is_genesis` says that the table is in a genesis file, which gets only the note on the steepness.
 pub(crate) fn remarks(params: &ParamTexts, tempo: Option<i128>, is_genesis: bool) -> Vec<(&str, String)> {
     let is_dump = is_dump(params);
     let remark = |name: &str, text: &str| match name {

@@ -1,6 +1,14 @@
 //! Converts a dump of hyperparameters to TOML. A dump is what the official SDK or `btcli` prints, which a user has
 //! pasted into a table of parameters, such as `[subnet.params]`.
 //!
+//! Start at `as_toml`, which runs before a file is parsed, and then read `parameters`. That function makes three passes
+//! over one table. It first detects the format: `is_dump` if a name occurs that only dumps have (`max_weight_limit` or
+//! `user_liquidity_enabled`), `is_list` for the JSON of `btcli` 9, and `is_tight` for a table with single spaces. It
+//! then reads each line into a `Line`. Finally `surrounding_lines` picks the lines to drop.
+//!
+//! A line that may be a setting should stay and cause an error, because dropping it would silently lose a value.
+//! `unreadable` runs only after the TOML parser has failed, to give a better message.
+//!
 //! Rules:
 //! 1. *Entries* are `kappa=32767` or `"kappa": 32767`, as Python and JSON print them. A line may have many, between
 //!    commas and brackets. The JSON of `btcli` 9 has a parameter's name under `hyperparameter`, and then its `value`.
@@ -74,6 +82,7 @@ fn with_large_integers_quoted(text: &str) -> String {
 
 /// Why the result of [`as_toml`] is no TOML at the byte `at`, if something that was pasted is the cause.
 pub fn unreadable(text: &str, at: usize) -> Option<String> {
+    // `pasted` recognizes what a web page, a word processor or a narrow terminal has put into the line.
     if let Some(found) = pasted(text, at) {
         return Some(found.to_owned());
     }
@@ -180,6 +189,8 @@ fn parameters(written: &[&str]) -> String {
         } else if is_surrounding {
             toml += "\n";
         } else if let Some(entries) = &line.entries {
+            // TOML needs a line for each entry. `SAME_LINE` is a line break with a marker, which `line_at` does not
+            // count.
             toml += &entries.join(SAME_LINE);
             toml += "\n";
         } else {

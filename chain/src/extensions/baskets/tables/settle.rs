@@ -1,5 +1,9 @@
 //! How root dividends enter a basket (baskets.md section 3).
 //!
+//! A basket is a root validator's fund. Its *holdings* are stakes of the keyless coldkey `ESCROW`, and the holding on
+//! root is its *cash*. Its *rate* is the number of shares issued so far per unit of root stake, so raising the rate
+//! gives shares to all root stakers. The block step calls `settle_next`. Read `settle` first, and then `deposit`.
+//!
 //! Rules:
 //! 1. Each block settles the waiting dividends of one hotkey, in turn. A call that changes a hotkey's root stake or
 //!    basket settles them first, so a dividend goes to those whose stake earned it.
@@ -29,6 +33,8 @@ use taonet_subnets::{
 
 /// Settles the dividends of the next hotkey. After the last hotkey, one block settles nothing.
 pub(crate) fn settle_next(state: &mut Overlay<'_>) -> Option<Event> {
+    // `BASKET_TURN` has the hotkey that was settled last. The waiting dividends are sorted by hotkey and netuid, so
+    // the entry after `(last, u16::MAX)` belongs to the next hotkey.
     let next = match BASKET_TURN.get(state, &()) {
         Some(last) => BASKET_WAITING.iter_after(state, &(last, u16::MAX)).next(),
         None => Some(BASKET_WAITING.iter(state).next()?),
@@ -131,6 +137,7 @@ fn deposit(
 
 /// Recycles the dividends that wait on a subnet, and sells all holdings there, before the subnet is dissolved.
 pub(crate) fn leave_subnet(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
+    // This only asks whether the network has baskets.
     if !is_escrow(state, &ESCROW) {
         return Vec::new();
     }

@@ -1,5 +1,13 @@
 //! Claiming from a basket, and buying its shares (baskets.md sections 4 and 5).
 //!
+//! A basket is a root validator's fund. Its *holdings* are stakes of the keyless coldkey `ESCROW`, and the holding on
+//! root is its *cash*. A coldkey's shares are not stored: it is owed `rate * root_stake - watermark`. So raising its
+//! watermark takes shares away, and lowering it gives shares. `Basket::shares`, their total, must change with it.
+//!
+//! The calls in `baskets/mod.rs` use `claim` and `buy_shares`, and `dispatch` undoes their writes if they fail.
+//! `basket.part(value, shares)` is the part of `value` that these shares own. `scaled(a, b, c)` is `a * b / c`, rounded
+//! down. The *threshold* is root's parameter `root_claim_threshold`.
+//!
 //! Rules:
 //! 1. A claim first sells the holdings that are worth less than the threshold for cash.
 //! 2. A claim gives up all of the coldkey's shares, and sells their fraction of every holding. The coldkey gets that

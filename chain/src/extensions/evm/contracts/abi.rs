@@ -3,6 +3,9 @@
 //! Values are written as words of 32 bytes. A value whose length varies comes after the others, and an offset to it
 //! takes its place.
 //!
+//! The macro `functions!` in `precompiles.rs` reads each argument with `Arguments::read`, and passes a result to
+//! `encode`. The Rust type alone decides the layout: nothing compares it with the function's Solidity signature.
+//!
 //! A number that does not fit its type is an error. Arguments of type `Tao` or `Alpha` are an exception: they saturate
 //! at `u64::MAX`, as on mainnet. Contracts rely on this when they pass `type(uint256).max` to mean "all" or "any
 //! price".

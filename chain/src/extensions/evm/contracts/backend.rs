@@ -1,5 +1,12 @@
 //! Gives the engine (the crate `evm`) access to the ledger.
 //!
+//! `machine.rs` creates a `Backend` for each message, and calls `finish` at its end. In between, the engine calls the
+//! four traits at the end of this file. It calls `push_substate` when a call frame begins, and `pop_substate` when the
+//! frame returns or reverts. So anything that a revert must undo belongs in the state, in `temporary` or in `events`.
+//!
+//! A precompile's *number* is its address as an integer. The *first* precompiles are those of taonet 0.1.0. On a
+//! network that has only these, the higher addresses are ordinary accounts.
+//!
 //! Rules:
 //! 1. There is no copy of the state. Each call frame opens a nested storage transaction in the [`Overlay`]. So
 //!    reverting a frame also reverts the changes and events of the precompiles that the frame called.
@@ -40,6 +47,7 @@ const PRECOMPILE_CODE: [u8; 1] = [0xfe];
 pub(super) fn precompile_number(address: H160) -> Option<u16> {
     let (high, low) = address.0.split_last_chunk()?;
     let number = u16::from_be_bytes(*low);
+    // 1 to 10 are Ethereum's precompiles. The other two ranges are mainnet's.
     (high == [0; 18] && matches!(number, 1..=10 | 0x400..=0x403 | 0x800..=0x813)).then_some(number)
 }
 

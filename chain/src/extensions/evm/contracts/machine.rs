@@ -1,5 +1,13 @@
 //! Runs a message in the engine (the crate `evm`), and counts its gas.
 //!
+//! `contracts.rs` calls `run`, and charges the fee itself. `run` divides the gas, `run_with_rules` sets up the engine,
+//! `run_frames` keeps the call stack, and `Instructions::eval` prices and executes each instruction. The gas used goes
+//! into an event and into the fee, so changing any price changes the results of stored blocks.
+//!
+//! The *reservoir* is the part of a gas limit that exceeds a block's budget for execution. The engine never sees it:
+//! `Backend` keeps it, and it pays only for deployed code and new storage words. `rules.is_ethereum` is true only in
+//! Ethereum's state tests, which need Ethereum's exact prices.
+//!
 //! Rules:
 //! 1. An instruction costs the same gas as on Ethereum. For some instructions this price is too low for their running
 //!    time on this chain, so they have a surcharge ([`extra_gas`]).
@@ -306,6 +314,8 @@ impl Etable<Backend<'_, '_>> for Instructions {
 /// The gas that an instruction costs in addition to its Ethereum price. `cargo bench --bench calls` measures whether it
 /// is enough.
 fn extra_gas(machine: &Machine<'_>, backend: &Backend<'_, '_>, opcode: Opcode) -> u64 {
+    // An index counts from the top of the stack, so it is the position of the instruction's operand. `length` reads
+    // that operand as a number of bytes, and `code` gives the size of the code at that address.
     let operand = |index| machine.stack.peek(index).unwrap_or_default();
     let length = |index| u64::from(operand(index).try_into().unwrap_or(u32::MAX));
     let code = |index| backend.code_size(operand(index).to_h160()).low_u64();

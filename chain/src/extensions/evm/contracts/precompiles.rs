@@ -2,6 +2,14 @@
 //! give contracts access to the ledger. The ledger precompiles have the same addresses and function signatures as on
 //! mainnet.
 //!
+//! The engine calls `Precompiles::execute` for every call of an address, and runs the address's code if that returns
+//! `None`. For a ledger precompile, `call` looks the function up in `SELECTORS` and runs its `Body`. An error reverts
+//! the frame, which undoes the function's writes. A new module must be listed in `functions`.
+//!
+//! A row's signature only yields the selector. The arguments are decoded by their Rust types (`abi.rs`), and input that
+//! is left over is ignored. Gas is part of a block's results, and a read-only function pays for every read. So even an
+//! added or removed read in a ledger function that a precompile uses changes the results of stored blocks.
+//!
 //! Rules:
 //! 1. A function that changes the ledger dispatches a native [`Call`], with its direct caller as the origin. It rejects
 //!    `STATICCALL`, which must not change state. It also rejects `DELEGATECALL`, which would let a contract act in the
@@ -261,6 +269,8 @@ impl Metered<'_> {
 
 impl StateRead for Metered<'_> {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        // Reading the network's revision is free. So `old_rules` can be asked without changing the gas of stored
+        // blocks.
         if is_revision_key(key) {
             return self.state.get(key);
         }

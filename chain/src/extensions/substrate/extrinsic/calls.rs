@@ -10,6 +10,14 @@
 //! 3. This table translates `Sudo.sudo` into its inner call, which is all that admission and fees need. Execution reads
 //!    the origins from the extrinsic (`request.rs`).
 //! 4. Mainnet's other calls are in the table of `not_modelled`, and are refused by name.
+//!
+//! The names and types in a row go into the metadata as they are written. So even renaming an argument changes the
+//! metadata, and needs a new `SPEC_VERSION` and a new row of `METADATA_HASHES` in `extrinsic.rs`. `native.rs` has the
+//! reverse translation.
+//!
+//! A row's expression may refuse the call with `?`. A `MultiAddress` and an inner `RuntimeCall` each wrap a `Result`,
+//! so `dest.0?` is the account, or the reason why this network cannot accept that address. The `.0` of a `Compact` is
+//! just its number.
 
 mod arguments;
 pub(super) mod native;

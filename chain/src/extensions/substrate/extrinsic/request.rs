@@ -1,5 +1,9 @@
 //! What an extrinsic asks for, as a tree of calls that keeps its batches, its proxies and its `Sudo.sudo`.
 //!
+//! `substrate/origins.rs` executes a request. Its *origin* is the signing account, or *root* inside `Sudo.sudo`, and a
+//! call fails with `BadOrigin` if `Accepts` excludes that origin. An encoded call begins with two bytes, the numbers of
+//! its pallet and of itself. The numbers in this file must match the table in `calls.rs`, which decodes single calls.
+//!
 //! Rules:
 //! 1. The body of the transaction has the same calls without `Sudo.sudo`. Admission and fees read the body; execution
 //!    reads the [`Request`].
@@ -81,7 +85,8 @@ impl Extrinsic {
 }
 
 impl Request {
-    /// Decodes a call of mainnet; `None` if it is invalid, not modelled, or contains the call `unknown`.
+    /// Decodes a call of mainnet; `None` if it is invalid, not modelled, or contains the call `unknown`. Only the proxy
+    /// precompile passes an `unknown`, for a call that it could not decode under an old revision of the rules.
     pub(crate) fn decode(mut bytes: &[u8], unknown: Option<[u8; 2]>) -> Option<Request> {
         Request::read(&mut bytes, MAX_DEPTH, unknown)
     }

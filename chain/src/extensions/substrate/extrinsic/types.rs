@@ -3,6 +3,12 @@
 //! Tools find these types in the metadata by their path, and treat them specially: an `AccountId32` is shown as an
 //! address, and the variant of a `Data` is chosen by the length of its bytes.
 //!
+//! The *metadata* is the description of all calls and types that clients download from a node. Each type here has a
+//! SCALE encoding, and a handwritten `TypeInfo` that describes it. The two must agree, except that the description may
+//! list variants that the decoder refuses. Wallets can sign a hash of the metadata, so changing any name or path needs
+//! a new `SPEC_VERSION` and a new row of `METADATA_HASHES` in `extrinsic.rs`. `field_infos!` builds a list of
+//! `FieldInfo` from `{ name: Type }` or `(Type)`.
+//!
 //! The functions that describe types are `#[inline]`. So they are compiled only in the crate that writes the metadata.
 //! That crate is built without optimizations.
 

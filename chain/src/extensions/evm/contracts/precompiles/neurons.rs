@@ -1,6 +1,14 @@
 //! The precompile for neurons. The caller acts as the hotkey when it serves or sets weights, and otherwise as the
 //! coldkey. In a function that reads weights, bonds or commits, `index` is the netuid plus 4,096 for each mechanism
 //! after the first.
+//!
+//! A row of `functions!` is `kind "Solidity signature" (arguments) => result;`, below the precompile's address. A
+//! `write` builds the native call that is then made in the caller's name. A `read` returns its result, and pays gas for
+//! each read of `state`, so adding or removing a read changes the results of stored blocks.
+//!
+//! The signature only selects the row. The arguments are decoded in order by their Rust types, which are mostly
+//! inferred, and trailing ones may be left out. An `Option` takes two Solidity values, as an argument and as a result:
+//! a `bool`, and then the value. So `netuid` in `swapHotkey` stands for `bool,uint16`.
 
 use super::Metered;
 use crate::{

@@ -1,4 +1,10 @@
 //! The precompile for the pools in which subnets trade TAO for alpha. Prices are in wei per whole alpha.
+//!
+//! A row of `functions!` is `kind "Solidity signature" (arguments) => result;`, below the precompile's address. The
+//! arguments are decoded in order by their Rust types. A `write` builds the native call that is then made in the
+//! caller's name, and `set` builds a `SetParam`. A `read` returns its result, in which an `Option` is a `bool` followed
+//! by the value. It pays gas for each read of `state`, so adding or removing a read changes the results of stored
+//! blocks. `state.pay` charges extra gas for a computation.
 
 use super::{Metered, QUOTE_GAS, set};
 use crate::{

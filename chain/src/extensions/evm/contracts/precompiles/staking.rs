@@ -1,5 +1,15 @@
 //! The precompiles for staking. The caller acts as the coldkey. Amounts are in RAO or in base units of alpha, except in
 //! the older precompile (0x801), which counts in wei.
+//!
+//! A row of `functions!` is `kind "Solidity signature" (arguments) => result;`, below the precompile's address. A
+//! `write` builds the native call that is then made in the caller's name, and `value` is the TAO that the caller has
+//! attached. A `read` returns its result, and pays gas for each read of `state`, so adding or removing a read changes
+//! the results of stored blocks. `state.pay` charges extra gas for a listing or a computation.
+//!
+//! The signature only selects the row. The arguments are decoded in order by their Rust types, which are mostly
+//! inferred. A number that is too large is an error, except that a `Tao` or an `Alpha` saturates. That is why some
+//! limit prices are read as `Tao`. An `Option` takes two Solidity values, as an argument and as a result: a `bool`, and
+//! then the value. So `limit` in `addStakeBurn` stands for `bool,uint64`.
 
 use super::{LIST_GAS, MAX_HOTKEYS, Metered, QUOTE_GAS, distinct, pools::sell, set};
 use crate::{

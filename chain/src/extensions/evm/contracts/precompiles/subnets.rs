@@ -1,4 +1,13 @@
 //! The precompile that creates subnets, and reads and sets their parameters. The caller acts as the owner.
+//!
+//! A row of `functions!` is `kind "Solidity signature" (arguments) => result;`, below the precompile's address. A
+//! `write` builds the native call that is then made in the caller's name, and that call checks the caller's rights.
+//! `set` builds a `SetParam`. An `act` runs its own code instead. A `read` returns its result, and pays gas for each
+//! read of `state`. So even merging two equal reads changes the results of stored blocks.
+//!
+//! The signature only selects the row. The arguments are decoded in order by their Rust types, which are mostly
+//! inferred. `[String; 6]` takes six Solidity arguments. An `Option`, such as `split`, takes two: a `bool`, and then
+//! the value. Likewise, an array of numbers in a result stands for that many results.
 
 use super::{Metered, set};
 use crate::{

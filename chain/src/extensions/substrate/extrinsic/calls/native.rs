@@ -5,6 +5,12 @@
 //! 1. A call is shown as mainnet's call that is translated into it. `min_received` is left out, and so is the UID of
 //!    `dev_register_at`.
 //! 2. If there is no such call, or it cannot hold the arguments, the call belongs to the pallet `Taonet`.
+//!
+//! `shown.rs` calls `encode` and `transact`. The bytes are only displayed, and never executed. In a row of `shown!`,
+//! the name on the left is a constant with the two numbers of the call, which `calls.rs` or `not_modelled.rs`
+//! generates. The arguments are encoded in the order in which the row lists them. That order and their types must match
+//! the call's row in that other table, which the compiler does not check. A field's `encode` is SCALE's, or else that
+//! of `Arguments` below. `Id` wraps an account as a `MultiAddress`.
 
 use super::{
     AdminUtils, Balances, Commitments, Ethereum, Proxy, SafeMode, SubtensorModule, System, Taonet, Utility,

@@ -6,6 +6,10 @@
 //! 2. No signed extrinsic contains such a call. So its number and its arguments can follow mainnet when they change.
 //!    Blocks show some transactions that came in another format as such calls (`native.rs`).
 //! 3. To model a call, move its line to the table in [`calls`](super).
+//!
+//! The names and types in a row go into the metadata as they are written. So any change to the table needs a new
+//! `SPEC_VERSION` and a new row of `METADATA_HASHES` in `extrinsic.rs`. Each pallet here must also be declared in
+//! `calls.rs`, even if it has no calls there.
 
 use super::RuntimeCall;
 use crate::{

@@ -1,6 +1,10 @@
 //! Decodes `System.set_storage`, which writes raw keys and values of subtensor's storage. This chain stores its state
 //! differently, so each write is translated into the change that it stands for. Tests prepare their chains with it.
 //!
+//! `writes` runs twice. The decoder in `calls.rs` runs it through `stored`, to refuse an invalid call early.
+//! `substrate/storage.rs` runs it again when the call is executed, and applies the writes. A key is the hash of a
+//! pallet's name, the hash of an item's name, and for an item of a subnet its netuid. A value is encoded in SCALE.
+//!
 //! Rules:
 //! 1. The call can write the items that hold parameters, and the owner and the moving price of a subnet.
 //! 2. A write to the pallet `Drand` does nothing, because this chain is its own beacon.
@@ -130,6 +134,8 @@ impl Content {
 
 /// Decodes a parameter from the type in which subtensor stores it.
 fn integer(param: &Param, input: &mut &[u8]) -> Option<i128> {
+    // `kind` is the name of the parameter's Rust type here. Subtensor stores the three named parameters with
+    // another width.
     let value = match (param.id, param.kind) {
         (ParamId::coldkey_swap_delay | ParamId::coldkey_swap_reannounce_delay, _) | (_, "u32") => {
             u32::decode(input).map(i128::from)

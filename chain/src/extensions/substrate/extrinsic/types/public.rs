@@ -2,6 +2,10 @@
 //!
 //! Each line has the module of a type on mainnet, and its declaration. Tools recognize some types by their module. The
 //! variants of an enum are numbered by their position, unless `= number` follows.
+//!
+//! These types describe the arguments of calls in the metadata, which clients download from a node. Most belong to
+//! calls that this network only lists (`calls/not_modelled.rs`). The order of fields and variants is their encoding, so
+//! it must be mainnet's. Any change needs a new `SPEC_VERSION` and a new row of `METADATA_HASHES` in `extrinsic.rs`.
 
 use super::{BoundedVec, MultiSignature};
 use crate::crypto::{AccountId, Hash};
