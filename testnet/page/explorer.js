@@ -5,6 +5,12 @@
 // 2. A view has no markup. Each of its texts becomes a text node, a link or a button.
 // 3. A view stands still until the reader refreshes it, so that no link moves away from the pointer or the focus.
 // 4. Only the answer to the newest request is shown.
+//
+// The server appends this file to the page's other scripts, with which it shares one scope. Read `followAddress` first:
+// it runs for every change of the address, fetches the view with `api` of live.js, and hands it to `showView`.
+//
+// A view is `{path, title, sections, continued}`. A section is a table if it has `columns`, and otherwise a list of
+// labels and values. Each cell, label or value is a list of spans (see `span`).
 
 /* global $, api, closeStory, element, render, setAttributes, setText, showAnswer, source, state, wake */
 
@@ -22,6 +28,7 @@ function pathInAddress() {
 
 const capitalized = text => text.replace(/^./, letter => letter.toUpperCase());
 
+// A span is plain text, a link to another view, or a button that opens the dialog with a command's answer.
 function span({ text, link, why }) {
   if (link) return element('a', { href: source.href(link) }, text);
   if (!why) return text;
@@ -49,6 +56,8 @@ async function showView({ title, sections, continued }, request) {
   setText($('#explorer h2'), state.view = title);
   $('#view').replaceChildren(...sections.map(section), rest);
   render();
+
+  // `continued` is the path of a second view, whose sections replace the notice once they have loaded.
   if (!continued) return;
   const parts = await api('view', continued)
     .then(view => view.sections.map(section), error => [notice(error.message, 'failed')]);
@@ -61,22 +70,28 @@ async function followAddress({ known, keepsPlace } = {}) {
   for (const link of document.querySelectorAll('#places a')) {
     setAttributes(link, { href: source.href(link.dataset.path), 'aria-current': link.dataset.path === path });
   }
+
   $('#why').close();
   $('#result').hidden = true;
   setText($('#not-found'), '');
+
   document.body.classList.toggle('is-exploring', !!path);
   [$('#explorer').hidden, $('#plots').hidden] = [!path, !!path];
   state.view = path ? state.view ?? 'Loading …' : undefined;
   render();
+  // The plots are visible again, so poll the network now.
   if (!path) return wake();
+
   closeStory();
   setAttributes($('#view'), { 'aria-busy': true });
   const view = known ?? await api('view', path).catch(error => ({ error }));
   if (request !== newestRequest) return;
+
   setAttributes($('#view'), { 'aria-busy': false });
   showView(view.error ? { title: 'This cannot be shown', sections: [] } : view, request);
   if (view.error) $('#view').append(notice(view.error.message, 'failed'));
   else history.replaceState(null, '', source.href(view.path));
+
   if (keepsPlace) return;
   $('#explorer h2').focus({ preventScroll: true });
   scrollTo(0, 0);
@@ -87,10 +102,13 @@ $('#search').onsubmit = async event => {
   event.preventDefault();
   const field = $('#search input');
   setText($('#not-found'), '');
+
   const [before, text] = [newestRequest, field.value];
   const known = await api('view', `search/${text}`).catch(error => ({ error }));
+  // Drop the answer if the reader has navigated or typed meanwhile.
   if (before !== newestRequest || text !== field.value) return;
   if (known.error) return setText($('#not-found'), capitalized(known.error.message));
+
   field.value = '';
   history.pushState(null, '', source.href(known.path));
   followAddress({ known });

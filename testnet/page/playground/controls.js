@@ -4,11 +4,16 @@
 // 1. The state is the URL's `#view?name=value&…`. The server checks it, and knows the defaults and the limits.
 // 2. One request is under way at a time, so answers come in order. Only the newest state's answer moves the sliders.
 // 3. A slider enters the history when it is released, and once until another one moves.
+//
+// The server joins plots.js, figures.js, views.js and this file into one script. A change of the URL (`followUrl`) or
+// of a slider calls `load`, which asks the server, draws the answer with its function in `VIEWS`, and updates the
+// sliders from the answer's `inputs`.
 
 /* global $, COLOUR, VIEWS, element, number, setAttributes, setText */
 
 const ANSWER_TIME_MS = 30_000;
 const all = selector => [...document.querySelectorAll(selector)];
+// `state` is the newest `{view, query}`. Each change makes a new object, so `load` can compare by identity.
 let state, isLoading;
 
 /** Turns a `data-input` into a slider with a field. Returns the function that shows `{value, min, max}`. */
@@ -19,15 +24,19 @@ function slider(parent) {
   const range = element('input', { type: 'range', ariaLabel, step });
   parent.replaceChildren(element('span', {}, ariaLabel, limits), field, unit, range);
   parent.style.setProperty('--colour', `var(--${COLOUR[name.split('.')[0]] ?? 'accent'})`);
+
   const set = value => {
     const query = new URLSearchParams(state.query);
     query.set(name, field.value = range.value = value);
     load({ ...state, query });
   };
+
+  // A history entry has the name of the slider that made it, so further moves of that slider replace it.
   const remember = () => {
     const hash = `#${state.view}?${state.query}`;
     if (hash !== location.hash) history[history.state === name ? 'replaceState' : 'pushState'](name, '', hash);
   };
+
   // Browsers refuse as many changes of the URL as a held key would make.
   let isHeld;
   range.onkeydown = event => { isHeld = event.repeat && event.key !== 'Tab'; };
@@ -37,6 +46,9 @@ function slider(parent) {
   };
   range.oninput = () => set(range.value);
   range.onchange = () => isHeld || remember();
+
+  // An answer must not overwrite a number that is being typed. The first answer opens the folded section of a slider
+  // that the URL sets.
   let [isTyping, isFirst] = [false, true];
   field.oninput = () => { isTyping = true; };
   field.onchange = () => {
@@ -46,6 +58,7 @@ function slider(parent) {
     remember();
   };
   field.onblur = () => { isTyping = false; };
+
   return ({ value, min, max }) => {
     Object.assign(range, { min, max, value });
     if (!isTyping) Object.assign(field, { min, max, value });
@@ -73,12 +86,18 @@ async function ask({ view, query }) {
 
 async function load(next) {
   state = next;
+  // If a request is under way, its own call of `load` will pick up the new state afterwards.
   if (isLoading) return;
+
   isLoading = true;
   const answer = await ask(next);
   isLoading = false;
+
   if (!answer.problem) VIEWS.get(next.view)(answer);
+
+  // An outdated answer is still drawn, so that the figures follow a drag, but it must not move the sliders.
   if (state !== next) return load(state);
+
   setText($('#problem'), answer.problem ?? '');
   for (const view of all('article')) view.hidden = !!answer.problem || view.dataset.view !== state.view;
   for (const [name, input] of Object.entries(answer.inputs ?? {})) SLIDERS.get(name)(input);

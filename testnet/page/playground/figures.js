@@ -1,4 +1,8 @@
 // The playground's figures. Like those of plots.js, each returns the function that shows new data.
+//
+// `canvasPlot` of plots.js calls the given function with a pen to draw each new set of data. The function returns a
+// grid of targets for the pointer, the arrow keys and screen readers: `find` gives the `[column, row]` at a point,
+// `box` its rectangle, and `describe` its text. A colour is the name of a CSS variable.
 
 /* global canvasPlot, element, number, paintAxes, paintLabels, percent, setChildren, setText, smallest */
 /* exported curves, medians, stacks */
@@ -23,17 +27,22 @@ function stacks(parent) {
  */
 function curves(parent, title, unit) {
   return canvasPlot(parent, title, (pen, { series, range, top = 0, annotate }) => {
+    // The extra point only stretches the axis to `top`. The flags start the axis at zero, and leave no room for marks.
     const area = paintAxes(pen, [...series, { name: '', points: [[0, top]] }], ...range, true, false, unit);
     const place = ([across, up]) => [area.x(across), area.y(up)];
     series.forEach(line => pen.line(line.points.map(place), line.colour, pen.em / 6, line.dash));
+
     const last = line => line.points.at(-1)[1];
     paintLabels(pen, series.filter(line => line.name).sort((a, b) => last(b) - last(a)), area);
     annotate?.(pen, area);
+
+    // A row is a line, and a column is one of its points. Past the end of a line, its last point counts.
     const point = (column, row) => series[row].points[column] ?? series[row].points.at(-1);
     const describe = (column, row) => {
       const [across, up] = point(column, row).map(number);
       return `${series[row].name || title}: ${up} at ${unit === 'α' ? `${across} α` : `${unit} ${across}`}`;
     };
+
     return {
       columns: series[0].points.length,
       rows: series.length,
@@ -60,11 +69,15 @@ function medians(parent, title) {
     const [top, bottom, gap] = [em * 3.6, pen.height - em * 3, pen.width / 28];
     const width = (pen.width + gap) / miners.length - gap;
     const y = weight => bottom - weight * (bottom - top);
+
     const columns = miners.flatMap(({ name, consensus, votes }, index) => {
       const left = index * (width + gap);
       pen.use('well').fillRect(left, top, width, bottom - top);
       pen.text(`miner ${name}`, left + width / 2, em * .9, 'center', 'text');
       pen.text(`median ${percent(consensus).replace('.0', '')}`, left + width / 2, em * 2.3, 'center');
+
+      // Each vote is a bar as wide as the validator's share of the stake, and as high as its weight. The part that
+      // consensus clips is striped.
       let right = left;
       const painted = votes.toSorted((a, b) => b.weight - a.weight).map(vote => {
         const [x, wide] = [right + 1, Math.max(0, vote.stake * width - 2)];
@@ -76,12 +89,14 @@ function medians(parent, title) {
         const text = `${vote.name} gives ${name} ${percent(vote.weight)}, and ${percent(vote.kept)} counts`;
         return { box: [x, top, wide, bottom - top], right, text };
       });
+
       const middle = left + kappa * width;
       pen.line([[middle, top], [middle, bottom]], 'text', 1, [2, 4]);
       pen.line([[left, y(consensus)], [left + width, y(consensus)]], 'text', 1.5);
       pen.dot(middle, y(consensus), 'text');
       return painted;
     });
+
     pen.text(`Striped: clipped. Dotted: ${number(kappa * 100)} % of the stake.`, 0, pen.height - em * .6, 'left');
     return {
       columns: columns.length,

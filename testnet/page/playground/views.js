@@ -1,8 +1,14 @@
 // What each view shows of the server's answer. No rule of the chain is computed here.
+//
+// `yuma`, `dtao` and `supply` each create their figures once (see figures.js), and return the function that
+// controls.js calls with every answer. The answers come from the files of the same names in
+// testnet/src/cli/offline/playground. A function's name is also the view's name in the URL, in the server's path and in
+// `data-view` of index.html.
 
 /* global $, alpha, clamp, curves, largest, medians, number, percent, precise, setText, stacks, sum, tao */
 /* exported VIEWS */
 
+// The colours by participant, subnet or trade. A slider gets the colour of its name's first part.
 const COLOUR = { ann: 'series-4', ben: 'series-5', eve: 'series-3', pal: 'series-3' };
 Object.assign(COLOUR, { a: COLOUR.ann, b: COLOUR.ben, c: COLOUR.eve, buy: 'good', sell: 'series-0' });
 const twoPlaces = new Intl.NumberFormat('en', { minimumFractionDigits: 2, maximumFractionDigits: 2 }).format;
@@ -14,6 +20,9 @@ function yuma() {
   const showBonds = curves($('#bonds'), 'Bonds', 'epoch');
   const showDividends = curves($('#dividends'), 'Dividends', 'epoch');
   const showSweep = curves($('#sweep'), 'The cabal’s shares', 'α');
+
+  // In each epoch's matrices, a row is a validator and a column is a miner, in the order of the names above. `sweep`
+  // has the cabal's shares of the stake and of the rewards for each stake of eve.
   return ({ inputs, epochs, owner, cabal, wins, sweep, wins_at: winsAt }) => {
     const { stake, weights, consensus, clipped, vtrust, incentive, dividends } = epochs.at(-1);
     const votes = miner => validators.map((name, row) =>
@@ -25,6 +34,7 @@ function yuma() {
 
     const paid = (name, note, pay) => ({
       name, note, text: amount(pay, 'α'),
+      // A full bar stands for 41 α, or for the highest dividends if they are more.
       parts: [{ share: pay / largest([41, ...dividends]), colour: COLOUR[name] ?? 'muted' }],
     });
     showPaid([
@@ -32,6 +42,7 @@ function yuma() {
       ...validators.map((name, row) => paid(name, `dividends, vtrust ${twoPlaces(vtrust[row])}`, dividends[row])),
       paid('owner', 'of the subnet', owner),
     ]);
+
     $('#verdict').classList.toggle('failed', wins);
     setText($('#verdict'), `The cabal ${wins ? 'wins' : 'loses'}: with ${percent(cabal.stake)} of the stake, `
       + `it gets ${percent(cabal.pay)} of what miners and validators are paid.`
@@ -61,20 +72,25 @@ function yuma() {
 function dtao() {
   const showCurve = curves($('#curve'), 'TAO in the pool', 'α');
   const [showSlippage, showShares, showInjection] = ['#slippage', '#shares', '#injection'].map($).map(stacks);
+
+  // The answer has the same trades and subnets under each runtime. The trades are shown for the last one.
   return ({ curve, runtimes }) => {
     const { start, buy, sell, subnets } = runtimes.at(-1);
     const trades = [
       buy && { ...buy, from: start, name: 'Buy', colour: COLOUR.buy, gives: 'τ', gets: 'α' },
       sell && { ...sell, from: buy?.pool ?? start, name: 'Sell', colour: COLOUR.sell, gives: 'α', gets: 'τ' },
     ].filter(Boolean);
+
     showCurve({
       series: [{ name: '', colour: COLOUR.a, points: curve.map(pool => [pool.alpha, pool.tao]) }],
       range: [curve[0].alpha, curve.at(-1).alpha],
       annotate: (pen, area) => paintTrades(pen, area, start, trades),
     });
+
     const prices = trades.map(trade => tao(trade.pool.price)).join(', then to ');
     setText($('#moved'), `One alpha costs ${tao(start.price)}. `
       + (prices ? `You move the price to ${prices}.` : 'Buy or sell to move the price.'));
+
     showSlippage(trades.flatMap(({ name, colour, paid, gives, gets, got, slippage, at_old_price: hoped }) => [{
       name, note: `${number(paid)} ${gives} at the old price`, text: amount(hoped, gets),
       parts: [{ share: 1, colour: 'muted' }],
@@ -110,12 +126,14 @@ function paintTrades(pen, { x, y }, start, trades) {
     const corner = [before[0], after[1]];
     pen.line([before, corner, after], colour, 2);
     pen.dot(...after, colour);
+
     const text = `${number(paid)} ${gives} in, ${amount(got, gets)} out`;
     const left = clamp(isBuy ? after[0] + pen.em : corner[0], 0, pen.width - pen.measure([text]));
     const middle = Math.max(pen.em / 2, corner[1] + (isBuy ? -pen.em : pen.em));
     pen.use('card').fillRect(left, middle - pen.em * .6, pen.measure([text]), pen.em * 1.2);
     pen.text(text, left, middle, 'left', 'text');
   }
+
   pen.dot(...place(start), 'text');
   pen.text('start', x(start.alpha) + pen.em * .7, y(start.tao) - pen.em * .5, 'left');
 }
@@ -130,6 +148,9 @@ function supply() {
     const edge = [years, from + (to - from) * (years - fromYear) / (toYear - fromYear)];
     return [...points.slice(0, end), edge];
   };
+
+  // `without` and `with` list the halvings without and with recycling. Row 0 is the starting point, so row 1 is the
+  // next halving. `early` is the year in which a halving would come without recycling.
   return ({ cap, without, with: recycling, public: today }) => {
     const point = row => [row.year, 100 * row.issued / cap];
     const series = [
@@ -137,6 +158,7 @@ function supply() {
       { name: 'with', colour: 'accent', points: cut(recycling.map(point)) },
     ];
     const next = recycling.slice(1, 7).map((row, index) => ({ ...row, early: without[index + 1].year }));
+
     showIssuance({
       series, top: 100, range: [0, years],
       annotate(pen, { x, y }) {
@@ -152,9 +174,11 @@ function supply() {
         }
       },
     });
+
     setText($('#public span'), 'The public network had its first halving in December 2025. '
       + `By autumn 2026 it had issued ${number(today.issued)}\u00a0τ, `
       + `and it creates ${number(today.emission)}\u00a0τ a block.`);
+
     const [first, longest] = [next[0], next.at(-1).year];
     setText($('#delay'), `The next halving comes at ${number(Math.floor(first.issued))}\u00a0τ, after `
       + `${number(first.block)} blocks. Recycling delays it by ${amount(first.year - first.early, 'years')}.`);

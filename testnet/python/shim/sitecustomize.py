@@ -26,9 +26,13 @@ if notes := os.environ.get("TAONET_FAILURE_FILE"):
 
     taonet_failures.install(notes)
     taonet_sleeps.install(os.environ.get("TAONET_MAX_SLEEP_MS"), os.environ.get("TAONET_MAX_SLEEP_FILE"))
+
+# This is set for a neuron's program too, if the neuron has its own port at the node.
 if ports := os.environ.get("TAONET_SDK_PORTS"):
     import taonet_address
 
     taonet_address.install(ports)
+
+# This must follow the calls above, because it applies the patches that they have added.
 taonet_shim.install(os.environ.get("TAONET_SDK_URL"))
 run_hidden()

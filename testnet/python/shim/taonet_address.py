@@ -3,7 +3,9 @@
 The node counts the neuron's requests there, and applies its faults. The shim's own questions go the other way, to the
 common port, so that they are not counted and meet no fault.
 
-On the public network, SDK 11 repeats a read of a discarded state at an archive node. Here it gets the path `/archive`.
+On mainnet, SDK 11 repeats a read of a discarded state at an archive node. Here it gets the path `/archive`.
+
+The port is swapped in `socket.connect`, so no client library needs a patch of its own for that.
 """
 
 from __future__ import annotations
@@ -17,11 +19,12 @@ THIS_COMPUTER = ("127.0.0.1", "localhost", "0.0.0.0")
 
 
 def install(ports: str) -> None:
-    """`ports` has the common port and the neuron's own, as in `9944:40123`."""
+    """`ports` has the common port and the neuron's own, as in `9944:40123`. Call it before `taonet_shim.install`."""
     common, own = both = ports.split(":")
     thread, ask = threading.local(), taonet_shim.height_of
 
     def height_of(url: str) -> int | None:
+        # Tell `led` that the connections which this thread opens now are the shim's own.
         thread.is_shim = True
         try:
             return ask(url)

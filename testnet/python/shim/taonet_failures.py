@@ -10,6 +10,12 @@ Rules:
    no other worker has talked to the chain.
 4. The program is *alive* while that worker lives. If the worker never talked to the chain, one that did counts too.
 5. Otherwise the shim says nothing, and the wrapper has only the log.
+
+`sitecustomize.py` calls `install`, only in the program of a neuron. Read `install` first: its patches lead to
+`Program.talk` (rule 1) and `Program.fail` (rule 2), which run in the program's own threads. The first traceback starts
+one background thread, `Program.follow`, which writes the verdict of `Program.note` to a file for the wrapper.
+
+There is no lock. The background thread only reads what the others record, and iterates over a copy.
 """
 
 from __future__ import annotations
@@ -36,15 +42,21 @@ POLL_INTERVAL = 0.5
 #: How many workers with a traceback, and how many functions of workers, are remembered.
 MAX_FAILURES, MAX_JOBS = 64, 4_096
 
-# The shim's own calls must not count as those of the program.
+# The originals, taken before any patch. Through the patched ones, the shim's own calls would count as the program's.
 is_thread_alive, pause = threading.Thread.is_alive, time.sleep
 
 
 class Worker:
-    """What is known about a thread or a task. Python logs the error of a task when it frees it, so none is kept."""
+    """What is known about a thread or a task.
+
+    It refers to that only weakly: asyncio logs the error of a task when the task is freed, which must still happen.
+    """
 
     def __init__(self, runner: Any) -> None:
         self.runner = weakref.ref(runner)
+
+        # `job` identifies the function that the worker runs. If several workers run one function, as with a thread for
+        # each request, the end of one of them means nothing.
         if isinstance(runner, threading.Thread):
             target = getattr(runner, "_target", None) or runner.run
             self.job: object = getattr(target, "__code__", type(target))
@@ -52,8 +64,11 @@ class Worker:
         else:
             self.job = getattr(runner.get_coro(), "__qualname__", None)
             self.name = f"task {self.job}"
+
+        # Whether it has talked to the chain, and whether the program has called its `join` or `is_alive`.
         self.has_talked = self.is_watched = False
-        #: When its sleep ends.
+
+        #: When its current `time.sleep` ends, in Unix time. `taonet_sleeps` sets this.
         self.wakes_at: float | None = None
 
     def is_alive(self) -> bool:
@@ -62,24 +77,31 @@ class Worker:
 
 
 def worker_of(runner: Any) -> Worker:
+    """The `Worker` of a thread or a task. It is stored on that object."""
     if not hasattr(runner, "_taonet_worker"):
         runner._taonet_worker = Worker(runner)
     worker: Worker = runner._taonet_worker
     return worker
 
 
-#: The worker for which the event loop of a blocking client runs a coroutine.
+#: Overrides what `current` returns. `for_caller` and `on_uncaught` set it while code runs on behalf of another worker.
 CALLER: ContextVar[Worker | None] = ContextVar("taonet_caller", default=None)
 
 
 def current() -> Worker:
+    """The worker to which the running code belongs."""
     if caller := CALLER.get():
         return caller
+
+    # The errors mean that asyncio is not imported, that no loop runs in this thread, or that a task lacks the private
+    # attribute.
     with suppress(KeyError, AttributeError, RuntimeError):
         task = sys.modules["asyncio"].current_task()
-        # Whoever awaits a task gives it a callback.
+        # Whoever awaits a task gives it a callback. Such a task, like the main one of `asyncio.run`, is no worker of
+        # its own and counts as its thread.
         if task and not task._callbacks:
             return worker_of(task)
+
     return worker_of(threading.current_thread())
 
 
@@ -88,57 +110,73 @@ class Program:
 
     def __init__(self) -> None:
         self.file = ""
+
         #: How many workers have run each function and talked to the chain.
         self.jobs: dict[object, int] = {}
+
         #: Who has talked last, and who has sent the last transaction.
         self.talker: Worker | None = None
         self.sender: Worker | None = None
-        #: The last traceback of each worker, oldest first.
+
+        #: The last `TracebackException` of each worker, oldest first.
         self.failures: dict[Worker, Any] = {}
-        #: The process in which `follow` runs.
+
+        #: The id of the process in which `follow` runs. A forked child inherits no thread, so it must start its own.
         self.followed_in = 0
 
     def talk(self, sends: bool) -> None:
-        """Rule 1."""
+        """Records that the current worker talks to the chain. `sends` means that it submits a transaction."""
         self.talker = worker = current()
         if not worker.has_talked:
             worker.has_talked = True
             if worker.job in self.jobs or len(self.jobs) < MAX_JOBS:
                 self.jobs[worker.job] = self.jobs.get(worker.job, 0) + 1
+
         if sends:
             self.sender = worker
 
     def fail(self, worker: Worker, traceback: Any) -> None:
-        """Rule 2."""
+        """Records a worker's traceback, and starts `follow` if this process has not done so yet."""
+        # Remove the old entry first, so that the new one goes to the end.
         self.failures.pop(worker, None)
         self.failures[worker] = traceback
+
+        # Forget the oldest failures, but never that of a worker that has ended.
         for old in list(self.failures)[:-MAX_FAILURES]:
             if not self.has_ended(old):
                 self.failures.pop(old, None)
+
         if self.followed_in != os.getpid():
             self.followed_in = os.getpid()
-            # The program does not see such a thread. None can start while Python ends.
+            # A thread of `_thread` does not count in `threading.active_count`, and does not delay the program's exit.
+            # Starting one fails while Python shuts down.
             with suppress(RuntimeError):
                 _thread.start_new_thread(self.follow, ())
 
     def has_ended(self, worker: Worker) -> bool:
-        """Rule 3."""
+        """Whether a worker that talked to the chain is gone, with no sign that the program expects that (rule 3)."""
         return worker.has_talked and not (worker.is_alive() or worker.is_watched or self.jobs.get(worker.job, 0) > 1)
 
     def was_the_loop(self, worker: Worker) -> bool:
-        """Whether that is sure, by rule 3."""
+        """Whether it was surely the program's main loop: it sent the last transaction, or no other job has talked."""
         return worker is self.sender or len(self.jobs) <= 1
 
     def note(self) -> dict[str, Any] | None:
-        """What the wrapper is told, by rules 3 to 5."""
-        # The program's threads go on meanwhile.
+        """What the wrapper is told, or `None` for nothing. The keys must match `Note` in `programs/trouble.rs`.
+
+        A note with `ended` names a worker that has died (rule 3). One without says that the program is alive (rule 4).
+        """
+        # The program's threads may add failures meanwhile.
         failures = self.failures.copy()
+
         if ended := [worker for worker in failures if self.has_ended(worker)]:
             worker = next(filter(self.was_the_loop, ended), ended[0])
             lines = "".join(failures[worker].format()).splitlines()
             return {"ended": worker.name, "is_unsure": not self.was_the_loop(worker), "traceback": lines}
+
         if not failures:
             return None
+
         last = list(failures)[-1]
         talker = self.talker or last
         is_alive = last.is_alive() or (not last.has_talked and talker.is_alive())
@@ -151,14 +189,19 @@ class Program:
         written = None
         while True:
             pause(POLL_INTERVAL)
+
             # The neuron's folder may have been removed.
             with suppress(OSError):
                 if (note := self.note()) == written:
                     continue
                 written = note
+
                 if note is None:
                     os.remove(self.file)
                     continue
+
+                # Write and then rename, so that the wrapper never reads half a note. With the pid, it can ignore the
+                # note of a process that has ended.
                 with open(f"{self.file}.{os.getpid()}", "w", encoding="utf-8") as file:
                     json.dump({**note, "pid": os.getpid()}, file)
                 os.replace(file.name, self.file)
@@ -188,6 +231,7 @@ def on_request(*values: Any, **named: Any) -> None:
 
 
 def on_command(*values: Any, **named: Any) -> None:
+    """A call of `Popen`. Running the program `taonet` counts as talking to the chain."""
     command = named.get("args") or next((one for one in values if isinstance(one, (str, list, tuple))), "")
     words = command.split() if isinstance(command, str) else command if isinstance(command, (list, tuple)) else []
     if any(os.path.basename(str(word)) == "taonet" for word in words):
@@ -196,21 +240,25 @@ def on_command(*values: Any, **named: Any) -> None:
 
 
 def on_watch(thread: threading.Thread, *_: Any, **__: Any) -> None:
-    # The `repr` of a thread asks whether it is alive, too.
+    """A call of `Thread.join` or `Thread.is_alive`. A program that watches a thread can deal with its end itself."""
+    # Frame 0 is this function, frame 1 the wrapper of `before`, and frame 2 the caller. Calls from `threading` itself
+    # do not count, because the `repr` of a thread asks whether it is alive, too.
     worker_of(thread).is_watched |= sys._getframe(2).f_globals.get("__name__") != "threading"
 
 
 def on_uncaught(error: BaseException | None, runner: Any = None) -> None:
+    """Records an error that has ended a thread or a task. `runner` is that task, or `None` for the current thread."""
     import traceback
 
     if error and not isinstance(error, (SystemExit, KeyboardInterrupt)):
-        # This calls `with_traceback`.
+        # Building the `TracebackException` is enough: its patched constructor records it for the worker in `CALLER`.
         token = CALLER.set(worker_of(runner or threading.current_thread()))
         traceback.TracebackException.from_exception(error)
         CALLER.reset(token)
 
 
 def on_loop_error(_: Any, context: dict[str, Any]) -> None:
+    """An error that asyncio reports. It matters only if it comes from a task, and not from a plain future."""
     task = context.get("future")
     if hasattr(task, "get_coro"):
         on_uncaught(context.get("exception"), task)
@@ -228,6 +276,11 @@ def with_traceback(real: Function) -> Function:
 
 
 def for_caller(real: Function) -> Function:
+    """Wraps the call with which SDK 11's blocking client hands a coroutine to its event loop in another thread.
+
+    The coroutine inherits the context variables, so its requests count for the calling worker.
+    """
+
     def method(*values: Any, **named: Any) -> Any:
         token = CALLER.set(current())
         try:
@@ -239,6 +292,8 @@ def for_caller(real: Function) -> Function:
 
 
 def noted_coroutine(real: Function) -> Function:
+    """Like `before(on_request)` for an async method. It notes the request when it is awaited, in the task that does."""
+
     async def method(*values: Any, **named: Any) -> Any:
         on_request(*values, **named)
         return await real(*values, **named)
@@ -249,8 +304,10 @@ def noted_coroutine(real: Function) -> Function:
 def install(file: str) -> None:
     """Must be called before `taonet_shim.install`, which applies the patches."""
     PROGRAM.file = file
+
     on_pipe = before(lambda _, request, /, **__: PROGRAM.talk(request == "send"))
     patches = {
+        # Tracebacks: those that the program prints, and the errors that end its main thread, another thread or a task.
         "traceback": [methods("TracebackException", "__init__", with_traceback)],
         "sys": [imported("excepthook", before(lambda _, error, __: on_uncaught(error)))],
         "threading": [
@@ -258,6 +315,7 @@ def install(file: str) -> None:
             methods("Thread", "join is_alive", before(on_watch)),
         ],
         "asyncio.base_events": [methods("BaseEventLoop", "call_exception_handler", before(on_loop_error))],
+        # Talking to the chain through the program `taonet`, or through the package.
         "subprocess": [methods("Popen", "__init__", before(on_command))],
         "taonet._pipe": [methods("Pipe", "ask", on_pipe)],
         # SDK 9 and 10.
@@ -270,5 +328,6 @@ def install(file: str) -> None:
         "bittensor._transport.rpc": [methods("RpcSession", "request subscribe", noted_coroutine)],
         "bittensor.sync": [methods("_Loop", "call", for_caller)],
     }
+
     for module, own in patches.items():
         PATCHES.setdefault(module, []).extend(own)

@@ -7,6 +7,14 @@ Rules:
    if nobody could set the event, or if earlier waits for the event have all run out. To find that out, the first wait
    is given up to `FIRST_WAIT` seconds.
 4. No clock changes, because signed requests carry the time, and timeouts follow it.
+
+`sitecustomize.py` calls `install`, only in the program of a neuron. The last four methods of `Sleeps` wrap
+`time.sleep`, `asyncio.sleep`, `threading.Event.wait` and `asyncio.wait_for`, and all leave the decision to `shortened`.
+They run in the thread that sleeps, and share no lock.
+
+Each wrapper finds its caller with `sys._getframe(1)`, so no helper or second wrapper may come between the two. In a
+coroutine, that frame is the one that awaits it. A sleep that runs as a task of its own thus belongs to asyncio, and
+keeps its length.
 """
 
 from __future__ import annotations
@@ -26,7 +34,7 @@ from taonet_shim import PATCHES, imported, methods
 if TYPE_CHECKING:
     from taonet_shim import Function
 
-#: See rule 3.
+#: The first wait for an event that somebody could set is never cut below this many seconds (rule 3).
 FIRST_WAIT = 60
 
 STANDARD_LIBRARY = os.path.join(os.path.dirname(os.__file__), "")
@@ -37,33 +45,46 @@ def is_own(frame: FrameType) -> bool:
     file = frame.f_code.co_filename
     if not {"site-packages", "dist-packages"} & set(file.split(os.sep)):
         return not file.startswith((STANDARD_LIBRARY, "<frozen"))
+
+    # The code is in an installed package. Find the packages that Python was started for, by `-m` or by a script.
     main = sys.modules["__main__"]
     # The script that pip writes for a package imports one function, and calls it.
     is_script = os.path.dirname(getattr(main, "__file__", "")) == os.path.dirname(sys.executable)
     functions = [one for one in list(vars(main).values()) if is_script and callable(one)]
     started = [main.__package__ or "__main__", *(getattr(one, "__module__", "") or "" for one in functions)]
+
     name = frame.f_globals.get("__package__") or frame.f_globals.get("__name__", "")
     return name.split(".")[0] in {one.split(".")[0] for one in started}
 
 
 class Sleeps:
     def __init__(self, limit: float, file: str | None) -> None:
-        self.limit, self.file = limit, file
+        #: The longest sleep in seconds. It is infinite if the user has set none.
+        self.limit = limit
+
+        #: If there is a file, the limit applies only while it exists. taonet removes it to lift the limit.
+        self.file = file
+
         #: For each event that was waited for, whether it has ever ended a wait.
         self.answered: WeakKeyDictionary[Any, bool] = WeakKeyDictionary()
 
     def shortened(self, seconds: Any, caller: FrameType, least: float = 0) -> Any:
+        """How long to sleep in place of `seconds`. `least` raises the limit for this call."""
         limit = max(self.limit, least)
         try:
             # An endless sleep is meant to park a thread or a task.
             is_long = limit < seconds < math.inf
         except TypeError:
+            # It is `None` for no timeout, or a wrong argument that the real function will report.
             return seconds
+
         is_lifted = is_long and self.file and not os.path.exists(self.file)
         return limit if is_long and not is_lifted and is_own(caller) else seconds
 
     def of_event(self, event: Any, seconds: Any, caller: FrameType, is_alone: bool) -> Any:
-        """Rule 3."""
+        """The timeout for a wait for an event (rule 3). `is_alone` means that nobody else could set the event."""
+        # An unknown event gets time to be set. One whose waits have all run out is a sleep. One that has ever been set
+        # is a real signal, and keeps its timeout.
         least = {None: FIRST_WAIT, False: 0, True: math.inf}[self.answered.get(event)]
         return self.shortened(seconds, caller, 0 if is_alone else least)
 
@@ -73,10 +94,14 @@ class Sleeps:
     def blocking_sleep(self, real: Function) -> Function:
         sleeps = self
 
-        # Like the built-in function, and unlike one of Python, this does not become a method in a class.
+        # A program may store `time.sleep` as a class attribute. A Python function would then be bound and get `self`,
+        # which the built-in one does not. A callable object behaves like the built-in.
         class Sleep:
             def __call__(self, seconds: Any, /) -> None:
-                seconds, worker = sleeps.shortened(seconds, sys._getframe(1)), current()
+                seconds = sleeps.shortened(seconds, sys._getframe(1))
+
+                # `taonet_failures` reports when a program that sleeps after a traceback will wake up.
+                worker = current()
                 worker.wakes_at = time.time() + seconds if isinstance(seconds, (int, float)) else None
                 try:
                     real(seconds)
@@ -113,11 +138,14 @@ class Sleeps:
             asyncio = sys.modules["asyncio"]
             if getattr(fut, "cr_code", None) is not asyncio.Event.wait.__code__:
                 return await real(fut, timeout, **named)
-            # An event that only this wait refers to is freed with it.
+
+            # Find out whether anybody else holds the event: drop the coroutine, and see whether the event is freed
+            # with it. No strong reference may be left here. A new `event.wait()` then replaces the closed one.
             shared = ref(fut.cr_frame.f_locals["self"])
             fut.close()
             del fut
             is_alone, event = shared() is None, shared() or asyncio.Event()
+
             try:
                 return await real(event.wait(), self.of_event(event, timeout, sys._getframe(1), is_alone), **named)
             finally:
@@ -132,9 +160,11 @@ def install(milliseconds: str | None, file: str | None) -> None:
     A limit that is stored in a `file` applies only while that exists.
     """
     sleeps = Sleeps(int(milliseconds) / 1000 if milliseconds else math.inf, file)
+
     patches = {"time": [imported("sleep", sleeps.blocking_sleep)]}
     if milliseconds:
         patches["threading"] = [methods("Event", "wait", sleeps.blocking_wait)]
         patches["asyncio"] = [imported("sleep", sleeps.async_sleep), imported("wait_for", sleeps.async_wait)]
+
     for module, own in patches.items():
         PATCHES.setdefault(module, []).extend(own)

@@ -8,6 +8,9 @@ call of the SDK that says so: a transaction, a subscription, `wait_for_block`. N
 2. A loop reads the height until it changes. Reads in different lines must get no block, however far apart they are.
 
 Both are guesses, so each counts only after some seconds.
+
+`SdkBlocks` in the package `taonet` calls `waiting_call` from its own thread, to inspect the thread of the test.
+`taonet_shim.note_height` calls `Polls.is_waiting` in whichever thread has read the height.
 """
 
 from __future__ import annotations
@@ -26,6 +29,8 @@ GETTERS = ("block", "get_latest_round", "<lambda>")
 
 #: A line of code waits for a block if it has read the same height this often, and for this many seconds.
 POLLS, POLLING_TIME = 3, 3
+
+# As the start of a line's wait, this marks a line that is known to poll.
 LONG_AGO = float("-inf")
 
 
@@ -51,19 +56,24 @@ class Polls(threading.local):
 
     def is_waiting(self, height: int) -> bool:
         """Notes that the caller of the SDK has read this height, and says whether it waits for the next."""
+        # Skip the shim's wrappers and the SDK's getters, to reach the code that wants the height.
         frame = sys._getframe(1)
         while frame.f_back and (package_of(frame) == "taonet_shim" or frame.f_code.co_name in GETTERS):
             frame = frame.f_back
-        # The event loop of a blocking client runs the reads of all its callers.
+
+        # The event loop of a blocking client runs the reads of all its callers. They are noted in the caller's thread.
         if package_of(frame) == "asyncio":
             return False
+
         if frame is not self.caller:
             self.caller, self.lines = frame, {}
+
         now = time.monotonic()
         last, count, since = self.lines.get(frame.f_lineno, (height, 0, now))
         if height != last:
             # A loop that has waited before needs only one more read.
             count, since = (0, now) if since > LONG_AGO else (POLLS - 2, since)
+
         is_waiting = count + 1 >= POLLS and now >= since + POLLING_TIME
         self.lines[frame.f_lineno] = height, count + 1, LONG_AGO if is_waiting else since
         return is_waiting

@@ -1,4 +1,12 @@
-"""What a network of processes and a `Sim` have in common."""
+"""What a network of processes and a `Sim` have in common.
+
+Queries go through `_pipe` to the child process `taonet pipe`, whose `cli/pipe/reads.rs` answers for a node and for a
+simulated chain alike. Rows that are built with `*row` depend on the order of its lists. Transactions are the words of a
+`taonet` command, which `send` of the subclass runs.
+
+A method that takes a `netuid` passes it through `_netuid`. One that takes a name resolves it with `_coldkey`, `_hotkey`
+or `_signing_hotkey`. The public docstrings and the `#:` comments are published in `docs/book/python-reference.md`.
+"""
 
 from __future__ import annotations
 
@@ -34,6 +42,7 @@ def by_uid(scores: Mapping[Any, float], uids: Mapping[Any, int], who: str) -> li
     except (AttributeError, TypeError, ValueError):
         sentence = f"the scores of {who} are no numbers by name or UID: {scores!r:.200}"
         raise TaonetError("InvalidArgument", sentence, 'Use a dict such as {"smart": 0.9}.') from None
+
     for uid, score in pairs:
         if not 0 <= score < math.inf:
             raise TaonetError("InvalidArgument", f"{who} gives UID {uid} the score {score}", "Use 0 or more.")
@@ -57,6 +66,9 @@ class AnyNetwork(ABC):
         #: The timeout of every wait that has none of its own.
         self.timeout: Duration | None = None
         self._pipe = pipe
+
+        # The record of each neuron by name. `hotkey` is an address, and `uri` and `coldkey_uri` are the URIs of its
+        # keys. `sdk` and `sdk_coldkey` say whether these are keys of the official SDK.
         self._neurons: dict[str, Any] = {neuron["name"]: neuron for neuron in neurons}
         self._netuids: set[int] = {neuron["netuid"] for neuron in self._neurons.values()}
 
@@ -161,8 +173,10 @@ class AnyNetwork(ABC):
         if not callable(condition):
             remedy = 'Pass a function, as in until(lambda: net["one"].incentive > 0).'
             raise TaonetError("InvalidArgument", f"the condition is {condition!r:.80}, which cannot change", remedy)
+
         limit = seconds(self._pipe, self.timeout if timeout is None else timeout)
         wait = self._wait_for("the condition of `until`", UNTIL_SECONDS if limit is None else limit)
+
         while not (value := condition()):
             wait.left()
             self._follow()
@@ -182,6 +196,7 @@ class AnyNetwork(ABC):
         """A neuron of any subnet, as the chain has it now."""
         if name not in self._neurons:
             return self.metagraph()[name]
+
         neuron = self._neurons[name]
         metagraph = self.metagraph(neuron["netuid"])
         if neuron["hotkey"] not in metagraph:
@@ -235,6 +250,8 @@ class AnyNetwork(ABC):
     def history(self, netuid: int = 1, epochs: int | None = None) -> list[EpochRow]:
         """One row for each neuron after each of the last epochs, oldest first. A node keeps 1,000 blocks."""
         netuid = self._netuid(netuid)
+        # A row has the fields of `Neuron` in order: 0 to 2 are the UID, the name and the hotkey, and 7 to 12 go from
+        # `stake` to `validator_trust`. `paid` has the last three fields of `EpochRow` by hotkey.
         return [
             EpochRow(epoch, height, price, *row[:2], *row[7:13], *paid.get(row[2], ()))
             for (height, epoch, price, rows, _), paid in self._pipe.ask("get.history", netuid=netuid, epochs=epochs)
@@ -256,6 +273,7 @@ class AnyNetwork(ABC):
         for row in rows:
             if row.coldkey == coldkey:
                 return row
+
         names = ", ".join(row.name for row in rows)
         raise TaonetError("NotFound", f"{who} never had a neuron or stake on this subnet", f"There are {names:.500}.")
 
@@ -296,9 +314,12 @@ class AnyNetwork(ABC):
         """Sets a validator's weights from scores by name or UID. With commit-reveal, commits them."""
         netuid = self._netuid(netuid)
         pairs = by_uid(scores, uids_of(self.metagraph(netuid)), validator)
+
+        # The highest score becomes the weight 65,535, so a score below half of one step rounds to 0.
         half_step = max((score for _, score in pairs), default=0) / 131_070
         if lost := ", ".join(str(key) for key, (_, score) in zip(scores, pairs) if 0 < score < half_step):
             warnings.warn(f"the score of {lost} is rounded to 0, because a weight has 65,535 steps", stacklevel=2)
+
         self._set_weights(validator, pairs, netuid)
 
     def commit(self, neuron: str, data: str | bytes, netuid: int = 1, *, reveal_at: int | None = None) -> None:
@@ -310,13 +331,17 @@ class AnyNetwork(ABC):
         netuid = self._netuid(netuid)
         owner = self._coldkey(coldkey or name)
         record = self._record(name)
+
+        # A new name gets the hotkey `NAME//hot`. The pipe learns the names of both keys, to show them in later answers.
         if record is None:
             hotkey = f"{self._uri(name)}//hot"
             record = {"name": name, "uri": hotkey, "hotkey": self._pipe.name(name, hotkey), "coldkey_uri": owner}
             if owner.startswith("//") and coldkey not in self._neurons:
                 self._pipe.name(f"{owner[2:]}.cold" if owner == self._uri(name) else owner[2:], owner)
+
         if self.balance(coldkey or name) == 0:
             self.fund(coldkey or name, 1_000)
+
         self._register(owner, record["hotkey"], netuid)
         self._neurons.setdefault(name, record | {"netuid": netuid})
         return self.metagraph(netuid)[record["hotkey"]]
@@ -356,6 +381,7 @@ class AnyNetwork(ABC):
 
     def _matrix(self, kind: str, netuid: int, mechanism: int) -> dict[str, dict[str, float]]:
         netuid = self._netuid(netuid)
+        # There is one row for each UID, in order: its name, and pairs of a UID and a value of 16 bits.
         rows = self._pipe.ask(f"get.state.{kind}", netuid=netuid, mechanism=mechanism)
         return {
             name: {rows[uid][0]: value / 65_535 for uid, value in row if value and uid < len(rows)}
@@ -364,6 +390,7 @@ class AnyNetwork(ABC):
         }
 
     def _uri(self, name: str) -> str:
+        """The key URI that a name stands for, such as `//zoe`. Any other form of an account comes back unchanged."""
         return self._pipe.participant(name).coldkey
 
     def _record(self, name: str) -> Any:
@@ -374,15 +401,18 @@ class AnyNetwork(ABC):
         return next((one for one in self._neurons.values() if one["uri"] == hotkey), None)
 
     def _coldkey(self, name: str) -> str:
+        """The coldkey of a name, as a command takes it. The prefix `sdk:` selects the SDK's key for a URI."""
         name = name.removesuffix(".cold")
         if neuron := self._record(name):
             return ("sdk:" if neuron.get("sdk_coldkey") else "") + str(neuron["coldkey_uri"])
+
         key = self._uri(name)
         # The program knows which of its two keys the owner of an SDK neuron has.
         owns = any(one.get("sdk_coldkey") and one["coldkey_uri"] == key for one in self._neurons.values())
         return name if owns else key
 
     def _signing_hotkey(self, name: str) -> str:
+        """A hotkey in a form that can sign, whereas `_hotkey` may give only its address."""
         neuron = self._record(name) or {"uri": name}
         return ("sdk:" if neuron.get("sdk") else "") + str(neuron["uri"])
 

@@ -53,6 +53,7 @@ class NetworkWait(Wait):
             known = self._ask("timeout")
         except TaonetError as error:
             known = {"awaited": f"something that taonet cannot find out: {error.sentence}"}
+
         lines = [self._sentence(timeout, known["awaited"]), known.get("diagnosis"), known.get("logs")]
         remedy = f"{RAISE_TIMEOUT} Or: {known['remedy']}." if known.get("remedy") else RAISE_TIMEOUT
         return TaonetError("Timeout", "\n".join(filter(None, lines)), remedy)
@@ -62,6 +63,7 @@ class NetworkWait(Wait):
         return f"after {seconds:g} s, the network still waits for {awaited}"
 
     def _ask(self, request: str) -> Any:
+        """Asks `cli/pipe/programs.rs` what the network waits for. Each request gets a new child process."""
         for file in Path(self._env["TAONET_HOME"]).glob("*/network.json"):
             with closing(Pipe(self._env)) as pipe:
                 return pipe.ask("programs", dir=str(file.parent), ask=request)

@@ -5,6 +5,10 @@ Rules:
    those of its start, and threads that call at the same time get a child each.
 2. A command that a child refuses gets its own process.
 3. An interrupted command ends its child. An idle child has its own session, so that Ctrl-C misses it.
+
+`Commands.call` is the entry point. A request is one line with the command's words as a JSON list. The child answers
+with the command's usual output, a zero byte, and a line with `true` (success), `false` (failure) or `null` (refused).
+Its side is `cli/pipe/command_lines.rs`.
 """
 
 from __future__ import annotations
@@ -26,6 +30,7 @@ __tracebackhide__ = True
 
 
 def end(process: subprocess.Popen[bytes], requests: int, owner: int) -> None:
+    """Ends a child, unless this process is only a fork of the one that has started it."""
     if os.getpid() == owner:
         release(requests)
         process.kill()
@@ -41,22 +46,29 @@ def setting(env: Mapping[str, str]) -> object:
 class Child:
     def __init__(self, env: Mapping[str, str]) -> None:
         self.setting = setting(env)
+
         far_end, self._requests = os.pipe()
         # The child ends when its input closes, so no forked process may keep that open.
         HELD.add(self._requests)
+
         line, pipe = [program(), "pipe", "--commands"], subprocess.PIPE
         with open(far_end, "rb") as far:
             self.process = subprocess.Popen(line, env=env, stdin=far, stdout=pipe, stderr=pipe, start_new_session=True)
+
+        # `close` runs at most once: when it is called, when this object is freed, or when Python exits.
         self.close = weakref.finalize(self, end, self.process, self._requests, os.getpid())
 
     def run(self, words: list[str], wait: Wait) -> Finished | None:
         """`None` if the command is refused."""
         with suppress(BrokenPipeError), open(self._requests, "wb", closefd=False) as requests:
             requests.write(json.dumps(words).encode() + b"\n")
+
         stdout, stderr = self._read(wait)
         stdout, _, ending = stdout.partition("\0")
+        # Without the last line, the child has died during the command.
         if not ending:
             return Finished(self.process.wait() or 1, stdout, stderr)
+
         if (has_succeeded := json.loads(ending)) is None:
             return None
         return Finished(0 if has_succeeded else 1, stdout, stderr)
@@ -77,11 +89,14 @@ class Child:
         selector = selectors.PollSelector()
         selector.register(self.process.stdout, selectors.EVENT_READ, stdout)
         selector.register(self.process.stderr, selectors.EVENT_READ, stderr)
+
         while selector.get_map():
+            # The zero byte and the short line after it end the answer. Then only drain what is left in stderr.
             has_ended = stdout.endswith(b"\n") and b"\0" in stdout[-20:]
             ready = selector.select(0 if has_ended else wait.left())
             if has_ended and not ready:
                 break
+
             for key, _ in ready:
                 key.data.extend(part := os.read(key.fd, 65_536))
                 if not part:
@@ -91,6 +106,8 @@ class Child:
 
 class Commands:
     def __init__(self) -> None:
+        # The test and the thread of `SdkBlocks` share this list without a lock. A caller takes a child with one atomic
+        # `pop`, and has it to itself until it puts it back.
         self._idle: list[Child] = []
 
     def prepare(self, env: Mapping[str, str]) -> None:
@@ -115,6 +132,7 @@ class Commands:
                 child.interrupt()
             child.close()
             raise
+
         self._idle.append(child)
         return finished.result(check) if finished else call(line, env, check=check, wait=wait)
 
@@ -123,11 +141,13 @@ class Commands:
             self._idle.pop().close()
 
     def _take(self, env: Mapping[str, str]) -> Child:
+        """An idle child that fits `env`, or else a new one. Idle children that do not fit are closed on the way."""
         while True:
             try:
                 child = self._idle.pop()
             except IndexError:
                 return Child(env)
+
             if child.setting == setting(env) and child.process.poll() is None:
                 return child
             child.close()

@@ -21,11 +21,13 @@ class Loop:
         """The value itself, unless it must be awaited."""
         if not isawaitable(value):
             return value
+
         # At the top, these imports would slow down the start of every miner.
         import asyncio
         from concurrent.futures import ThreadPoolExecutor
 
         self._loop = self._loop or asyncio.new_event_loop()
+
         try:
             asyncio.get_running_loop()
         except RuntimeError:
@@ -34,6 +36,7 @@ class Loop:
             # In a notebook or an async test, this thread runs a loop already.
             with ThreadPoolExecutor(1) as thread:
                 return thread.submit(self._loop.run_until_complete, value).result()
+
         return self._loop.run_until_complete(value)
 
     def is_running(self) -> bool:

@@ -1,4 +1,8 @@
-"""The description of a network: a dict with the keys of a network file."""
+"""The description of a network: a dict with the keys of a network file.
+
+`Taonet.up` and `Sim` call `describe`, which reads a file or copies a dict, applies the overrides, and then sets the
+parameters. The program `taonet` validates the result later, so this module checks only what it needs to edit it.
+"""
 
 from __future__ import annotations
 
@@ -42,6 +46,7 @@ def plain(value: Any) -> Any:
     if isinstance(value, timedelta):
         return f"{value.total_seconds():f}s"
     if isinstance(value, Integral) and is_number(value):
+        # An integer of TOML has 64 bits and a sign.
         return int(value) if abs(int(value)) < 2**63 else str(value)
     if is_number(value):
         # A float keeps its point, because `1.0` and `1` may mean different things.
@@ -58,8 +63,12 @@ def describe(
     else:
         answer = pipe.ask("read", file=os.fspath(locate(folder, source).absolute()))
         description, folder = answer["description"], Path(answer["folder"])
+
     for path, value in overrides.items():
         override(description, path, plain(value))
+
+    # Sort the parameters into those of the network and those of every subnet. A dump of the SDK has only the latter,
+    # and already as the chain's integers.
     of_subnets, rows = {}, rows_of(params)
     is_raw = is_dump(rows)
     for name, value in rows.items():
@@ -68,13 +77,16 @@ def describe(
             description.setdefault("network", {}).setdefault("params", {})[name] = text
         else:
             of_subnets[name] = text
+
     for subnet in subnets(description, f"the parameter {next(iter(of_subnets))}") if of_subnets else []:
         # The description may have a parameter under another of its names.
         old, new = subnet.get("params", {}), pipe.ask("own_names", names=list(of_subnets))
         kept = (name for name, own in zip(old, pipe.ask("own_names", names=list(old))) if own not in new)
         subnet["params"] = {name: old[name] for name in kept} | of_subnets
+        # A subnet's own key `tempo` sets the same parameter.
         if "tempo" in of_subnets:
             subnet.pop("tempo", None)
+
     return description, folder
 
 
@@ -84,6 +96,7 @@ def rows_of(params: Any) -> dict[str, Any]:
         return {row["hyperparameter"]: row["value"] for row in params}
     if not isinstance(params, Mapping) and not is_dataclass(params):
         raise invalid(f"`params` is a {type(params).__name__}", 'Use a dict such as {"tempo": 20}.')
+
     rows = dict(params if isinstance(params, Mapping) else vars(params))
     # SDK 10 keeps newer parameters in this field, and has `None` for those that the chain no longer shows.
     rows |= rows.pop("hyperparameters", {})
@@ -116,6 +129,7 @@ def override(description: dict[str, Any], path: str, value: Any) -> None:
     """
     place: Any = description
     words = path.split(".")
+
     for depth, word in enumerate(words, 1):
         is_last, key = depth == len(words), word
         if isinstance(place, list):
@@ -127,6 +141,7 @@ def override(description: dict[str, Any], path: str, value: Any) -> None:
                 elif isinstance(value, dict):
                     place[at] = {"name": names[at], **value} if names[at] else value
                 else:
+                    # Replace the entry, or remove it.
                     place[at : at + 1] = [] if value is None else [value]
             elif is_last and isinstance(value, dict):
                 place.append({"name": word, **value})
@@ -136,6 +151,7 @@ def override(description: dict[str, Any], path: str, value: Any) -> None:
         elif not isinstance(place, dict):
             raise invalid(f"the override {path} goes below a single value", "Shorten its path.")
         elif not is_last:
+            # A missing step is created: as a list for these four keys of a network file, and as a table otherwise.
             place = place.setdefault(key, [] if key in ("subnet", "account", "validators", "miners") else {})
         elif value is not None:
             place[key] = value

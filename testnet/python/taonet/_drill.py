@@ -81,13 +81,18 @@ class Driller:
         words: list[object] = ["--json", "drill", "--setup", locate(self.folder, file)]
         for flag, rows in (("--only", only), ("--skip", skip)):
             words += [f"{flag}={row}" for row in ([rows] if isinstance(rows, str) else rows)]
+
         timeout = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
         words += [f"--{flag}={value}" for flag, value in (("jobs", jobs), ("timeout", timeout)) if value is not None]
         words += [] if validator is None else ["--", validator]
+
         variables = inherited(env)
         if timeout is not None:
             variables.setdefault("TAONET_NEURON_TIMEOUT", f"{timeout}{'s' if is_number(timeout) else ''}")
+
         with temporary_home(variables) as own:
+            # A drill that does not pass ends with an error code, but still prints its verdict.
             verdict = json.loads(call(words, own, check=False))
+
         found = [DrillRow(*(row[one.name] for one in fields(DrillRow))) for row in verdict["rows"]]
         return Drill(verdict["passed"], found, verdict["text"])

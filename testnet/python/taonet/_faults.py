@@ -91,6 +91,7 @@ class NeuronFaults(ABC):
         values: dict[str, object] = {"latency": time(latency), "jitter": time(jitter), "per": time(per)}
         values |= {"limit": limit, "keep-states": keep_states, "fail-next": fail_next}
         values["loss"] = None if loss is None else f"{decimal(loss) * 100:f}%"
+
         flags = [f"--{flag}" for flag, is_on in switches.items() if is_on]
         flags += [f"--{flag}={value}" for flag, value in values.items() if value is not None]
         self._query("net", "link", name, *flags)
@@ -105,6 +106,7 @@ class NeuronFaults(ABC):
         for row in rows:
             if row["name"] == name:
                 return traffic_of(row)
+
         counted = " ".join(row["name"] for row in rows) or "none"
         remedy = f"Name a neuron that has a program or has had a fault. The nodes count for: {counted}"
         raise TaonetError("NotFound", f"the requests of {name} are not counted", remedy)

@@ -24,6 +24,8 @@ from pathlib import Path
 from ._program import TaonetError, call, program
 
 # $0 is the program, and $1 the temporary folder. The janitor's output has its errors, and closes at its end.
+# The subshell runs in the background and the shell itself ends at once, so the janitor is no child of this process.
+# A background job gets no stdin, so the pipe is passed to it as descriptor 3.
 JANITOR = """
 trap '' HUP INT PIPE TERM
 exec 3<&0
@@ -56,12 +58,15 @@ def inherited(added: Mapping[str, str] | None) -> dict[str, str]:
     """The variables for a network of this process."""
     # Variables of the user's shell could name another network.
     own = {key: value for key, value in os.environ.items() if key in PASSED_ON or not key.startswith("TAONET_")}
+
     # The network's own home is temporary.
     home = Path(os.environ.get("TAONET_HOME") or os.path.expanduser("~/.taonet"))
     own["TAONET_KEPT_LOGS"] = str(home.absolute() / "logs")
+
     # The programs get a copy of the user's home, unless the test gives them a home itself.
     if "HOME" not in (added or {}):
         own["TAONET_PRIVATE_HOME"] = "1"
+
     # `python3` in a command is the Python of this test, also if its environment is not activated.
     own["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
     return own | dict(added or {})
@@ -72,12 +77,16 @@ def temporary_home(env: Mapping[str, str]) -> Iterator[dict[str, str]]:
     """Yields `env` with the variables of a new home. Other files of the network can go beside that home."""
     folder, owner = Path(tempfile.mkdtemp(prefix="taonet-")), os.getpid()
     env = {**env, "TAONET_HOME": str(folder / "home")}
+
     lock = os.open(folder / "lock", os.O_CREAT | os.O_WRONLY, 0o600)
     far_end, lifeline = os.pipe()
     HELD.update((lock, lifeline))
+
     janitor = None
     try:
         fcntl.flock(lock, fcntl.LOCK_EX)
+
+        # Start the janitor. `wait` waits only for the shell that puts it into the background.
         line = ["/bin/sh", "-c", JANITOR, program(), str(folder)]
         # The programs of the test may have a search path without `rm`.
         own = env | {"PATH": os.pathsep.join([*os.get_exec_path(env), os.defpath])}
@@ -85,6 +94,7 @@ def temporary_home(env: Mapping[str, str]) -> Iterator[dict[str, str]]:
             line, env=own, stdin=far_end, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, start_new_session=True
         )
         janitor.wait()
+
         yield env | {"TAONET_SUPERVISOR": str(folder / "lock")}
     finally:
         if os.getpid() == owner:
@@ -92,7 +102,10 @@ def temporary_home(env: Mapping[str, str]) -> Iterator[dict[str, str]]:
             os.write(lifeline, b"\n")
             os.close(far_end)
             release(lifeline, lock)
+
+            # The janitor's output closes when it has stopped the network and removed the folder.
             errors = janitor.communicate()[0].decode(errors="replace") if janitor else ""
+
             # If the folder is still there, somebody has killed the janitor.
             try:
                 for record in folder.glob("home/*/network.json"):
@@ -101,5 +114,6 @@ def temporary_home(env: Mapping[str, str]) -> Iterator[dict[str, str]]:
                     shutil.rmtree(folder)
             except (OSError, TaonetError) as error:
                 errors += str(error)
+
             if errors:
                 warnings.warn(f"processes or files of the network in {folder} may be left: {errors}", stacklevel=1)

@@ -60,11 +60,13 @@ def patient(function: Function) -> Function:
             return then(given, lambda one: unwrapped(one)[0])
         return given.answer if kind is Late else given
 
+    # `within` needs the function that still returns `Late`, and finds it in this attribute.
     vars(ask)["with_time"] = function
     return ask
 
 
 def within(limit: float, ask: Function, arguments: tuple[Any, ...], keywords: dict[str, Any]) -> Any:
+    """Implements `Miner.ask_within`. For an async miner, it returns a coroutine that gives the `Reply`."""
     if not is_number(limit) or not limit > 0:
         raise invalid(f"cannot wait {limit!r:.80} seconds for an answer", "Pass the seconds first, then the question.")
 

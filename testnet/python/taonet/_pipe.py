@@ -1,4 +1,8 @@
-"""One child process, `taonet pipe`, that answers many requests."""
+"""One child process, `taonet pipe`, that answers many requests.
+
+A request is one line of JSON, and so is its answer, which has either `result` or `error`. The child's side, with the
+list of requests, is `testnet/src/cli/pipe.rs`.
+"""
 
 from __future__ import annotations
 
@@ -47,17 +51,24 @@ class Pipe:
     def __init__(self, env: Mapping[str, str] | None = None, *, is_sim: bool = False) -> None:
         self._env, self._is_sim, self._has_ended = env, is_sim, False
         self._child: subprocess.Popen[bytes] | None = None
+
+        # The lock keeps a request and its answer together if several threads ask. It is reentrant because `_start` asks
+        # too, from inside `ask`.
         self._lock = threading.RLock()
+
+        # The address of each name and URI that the child was told. `_start` tells them to a new child again.
         self._names: dict[tuple[str, str], str] = {}
         self._participants: dict[str, Participant] = {}
 
     def ask(self, request: str, /, **arguments: object) -> Any:
         """Sends a request such as `get.state.weights`, and returns its result."""
+        # `get.state.weights` becomes `{"get": {"state": {"weights": arguments}}}`.
         message: object = arguments
         for word in reversed(request.split(".")):
             message = {word: message}
         text = json.dumps(message, allow_nan=False, check_circular=False, separators=(",", ":"), default=number)
         line = text.encode() + b"\n"
+
         with self._lock:
             child, reply = self._child or self._start(), b""
             assert child.stdin and child.stdout
@@ -69,9 +80,11 @@ class Pipe:
             finally:
                 if not reply.endswith(b"\n"):
                     self.close()
+
         if not reply.endswith(b"\n"):
             remedy = "Read its error above. The package and the program `taonet` must have the same version."
             raise TaonetError("CommandFailed", f"`{program()} pipe` has ended", remedy)
+
         answer = json.loads(reply)
         if error := answer.get("error"):
             raise TaonetError(error["name"], error["sentence"], error["remedy"])
@@ -96,11 +109,14 @@ class Pipe:
     def _start(self) -> subprocess.Popen[bytes]:
         if self._is_sim and self._has_ended:
             raise TaonetError("NetworkDown", "this Sim has ended, or a call to it was interrupted", "Start a new one.")
+
         line = [program(), "--json", "--quiet", "pipe"]
         self._child = child = subprocess.Popen(line, env=self._env, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self._end = weakref.finalize(self, end, child)
         # The child ends when its input closes. A forked process must not end the child of its parent.
         self._end.atexit = False
+
+        # A new child knows none of the names that the last one was told.
         for name, uri in self._names:
             self.ask("name", name=name, uri=uri)
         return child

@@ -22,6 +22,7 @@ class ProgramFiles:
         self._network = network
         # No node or neuron can have this name.
         self._snapshot = network / ".program-files"
+
         for name in (COMMON_HOME, *neurons):
             (self._snapshot / name).mkdir(parents=True)
             for entry in self._entries(network, name):

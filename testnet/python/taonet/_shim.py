@@ -12,8 +12,10 @@ from importlib import import_module
 @contextmanager
 def shim_for(environment: Mapping[str, str]) -> Iterator[None]:
     """Loads the shim that `taonet run` names. It is active, and can be imported, only inside the `with` block."""
+    # taonet writes the shim's files into the network's folder, and puts them first on the path of its programs.
     folder = environment["PYTHONPATH"].split(os.pathsep)[0]
     sys.path.append(folder)
+
     try:
         with import_module("taonet_shim").installed(environment["TAONET_SDK_URL"]):
             yield

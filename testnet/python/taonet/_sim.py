@@ -1,4 +1,12 @@
-"""The real chain without nodes, sockets or sleeping. Its miners and validators are Python functions."""
+"""The real chain without nodes, sockets or sleeping. Its miners and validators are Python functions.
+
+The chain runs in the child process `taonet pipe` (`cli/pipe/sim.rs`), which also signs for the neurons and decides when
+a validator is due. This side holds only the functions. Read `Sim._advance` first: every block is made there. When the
+child needs scores, `_validate` calls the validator's function, which reaches the miners' functions through `_ask`.
+
+A transaction goes through `_execute`, which submits it, makes one block and fetches the receipt. The queries are
+inherited from `AnyNetwork`.
+"""
 
 from __future__ import annotations
 
@@ -104,26 +112,43 @@ class Sim(AnyNetwork):
         # With this home, no name comes from the networks or keys of the user.
         env = {key: value for key, value in os.environ.items() if not key.startswith("TAONET_")}
         pipe = Pipe(env | {"TAONET_HOME": os.devnull}, is_sim=True)
+
+        # A checkpoint has the Python side of the neurons, and their records. The child saves the chain under the same
+        # name.
         self._now, self._checkpoints = Neurons(), dict[str, tuple[Neurons, dict[str, Any]]]()
-        # By netuid: the neurons as validators last saw them, and the views that follow from that.
+
+        # By netuid: the metagraph's neurons as the child last sent them. It sends them again only after a change.
         self._seen: dict[int, list[Neuron]] = {}
+
+        # A cache by netuid: the miners that validators see, each with its `ask`; the UID for each name, hotkey and UID;
+        # and the names in the order of their UIDs. `_ask` builds in a miner's function and whether it is stopped or may
+        # crash, so whatever changes one of these must clear the cache.
         self._views: dict[int, tuple[list[tuple[Neuron, Function]], dict[str | int, int], list[str]]] = {}
+
         # By netuid: the miners of this block.
         self._miners: dict[int, list[Miner]] = {}
+
         # By netuid: the function of its first validator. Subnets without functions are missing.
         self._judges: dict[int, Function | None] = {}
+
+        # `_is_asking` is set while a validator's function runs, which must not make blocks.
         self._is_asking, self._loop = False, Loop()
+
         try:
             description, _ = describe(pipe, Path(folder), source, params or {}, with_market(overrides, market))
             enlisted = take_functions(description, functions or {})
             neurons = pipe.ask("simulate", description=description)
             super().__init__(pipe, neurons)
+
+            # Find each subnet's first validator before enlisting anybody, because the others may borrow its function.
             for neuron, how in zip(neurons, enlisted):
                 if how and not self._judges.get(neuron["netuid"]):
                     self._judges[neuron["netuid"]] = how[0] if neuron["role"] == "validator" else None
+
             for neuron, how in zip(neurons, enlisted):
                 if how:
                     self._enlist(neuron["name"], neuron["netuid"], *how)
+
             self.blocks(1, wait=False)
         except BaseException:
             pipe.close()
@@ -272,9 +297,12 @@ class Sim(AnyNetwork):
         self._views.clear()
 
     def _enlist(self, name: str, netuid: int, function: Function | None, policy: str | None) -> None:
+        """Tells the child that a neuron is played from Python. `policy` is `None` for a miner."""
         if name in self._now.stopped:
             self._stop([name], False)
         self._views.clear()
+
+        # A validator needs no function if its policy uses no scores.
         needs_function = self._pipe.ask("sim.enlist", name=name, netuid=netuid, policy=policy)
         if function and not needs_function:
             raise invalid(f"with the policy {policy}, {name} never calls its function", "Leave out one of the two.")
@@ -301,14 +329,21 @@ class Sim(AnyNetwork):
             raise invalid("a neuron's function cannot make blocks", "Send transactions from the test.")
 
     def _advance(self, until: object, ask: bool, timeout: Duration | None) -> None:
+        """Makes blocks up to a height or an epoch. With `ask`, validators that are due get to score the miners.
+
+        The child stops whenever it needs scores, and the next request brings them. It answers `None` at the goal.
+        """
         self._check_not_asking()
         started, limit = time.monotonic(), seconds(self._pipe, self.timeout if timeout is None else timeout)
         scores: list[tuple[int, list[tuple[int, float]]]] | None = None
+
         while answer := self._pipe.ask("sim.advance", until=until, ask=ask, scores=scores):
+            # `asked` has a number, a name and a netuid for each validator. The scores go back under that number.
             asked, metagraphs, block, stakes = answer
             for netuid, metagraph in metagraphs.items():
                 self._seen[int(netuid)] = from_rows(metagraph).neurons
                 self._views.pop(int(netuid), None)
+
             scores, self._miners = [], {}
             for number, name, netuid in asked:
                 if (own := self._validate(name, netuid, block, stakes[str(netuid)])) is not None:
@@ -318,25 +353,32 @@ class Sim(AnyNetwork):
                     raise TaonetError("Timeout", sentence, "Make its function faster, or raise the timeout.")
 
     def _validate(self, name: str, netuid: int, block: int, stakes: Stakes) -> list[tuple[int, float]] | None:
+        """Calls a validator's function. Returns its scores by UID, or `None` if it sets no weights."""
         if name in self._now.stopped:
             return None
+
         if netuid not in self._views:
             neurons = self._seen[netuid]
+            # A validator sees every neuron with an axon, and also miners that have only made a commitment.
             visible = (one for one in neurons if one.axon or one.commitment and not self._is_validator(one.name))
             listed = [(one, patient(self._ask(one.name))) for one in visible]
             self._views[netuid] = listed, uids_of(neurons), [one.name for one in neurons]
             self._miners.pop(netuid, None)
+
         listed, uids, names = self._views[netuid]
         if netuid not in self._miners:
             self._miners[netuid] = [miner_of(one, ask, block, stakes) for one, ask in listed]
         miners = self._miners[netuid]
+
         self._is_asking = True
         try:
             result = self._guarded(name, lambda: self._loop.result(self._now.validators[name](list(miners))))()
         finally:
             self._is_asking = False
+
         if result is None:
             return None
+
         scores = by_uid(result, uids, name)
         self._now.scores[netuid, name] = names, scores
         return scores
@@ -345,6 +387,7 @@ class Sim(AnyNetwork):
         return name in self._now.validators or self._neurons.get(name, {}).get("role") == "validator"
 
     def _ask(self, name: str) -> Function:
+        """The function through which validators reach a miner. It gives `None` if the miner is stopped."""
         function = self._now.miners.get(name)
         ask = no_answer if function is None or name in self._now.stopped else self._guarded(name, function)
         if not iscoroutinefunction(function):
@@ -394,15 +437,20 @@ def take_functions(
 
     Returns one item for each neuron: its function and, for a validator, its policy. The item is `None` if the neuron is
     built in or has no program. In a subnet with a function, no neuron works on a built-in task.
+
+    The items must be in the order in which the child lists the neurons: by subnet, and validators before miners.
     """
     enlisted: list[tuple[Function | None, str | None] | None] = []
     unused = set(functions)
     for subnet in description.get("subnet", []):
+        # An entry with a `count` stands for several neurons. A function for one of them wins over one for the entry's
+        # name, and that over the entry's own.
         found: list[tuple[str, dict[str, Any], str, Function | None]] = []
         for role, entry in entries(subnet):
             common = functions.get(entry.get("name", ""), entry.pop("function", None))
             found += [(role, entry, name, functions.get(name, common)) for name in names_of(entry)]
             unused -= {entry.get("name"), *names_of(entry)}
+
         has_functions = any(function for *_, function in found)
         for role, entry, name, function in found:
             command, policy = entry.get("command"), entry.get("policy")
@@ -413,10 +461,14 @@ def take_functions(
                 raise invalid(f"{name} needs a function, because a Sim runs no programs", remedy)
             if function and role == "miner" and policy:
                 raise invalid(f"the miner {name} has a function and a policy", "Put the behavior into the function.")
+
             is_enlisted = has_functions and (function or command is None)
             enlisted.append((function, (policy or "honest") if role == "validator" else None) if is_enlisted else None)
+
+        # `False` tells the child that the neuron has no program, and is not built in either.
         for _, entry, *_ in found if has_functions else []:
             entry["command"] = False
+
     if unused:
         raise invalid(f"there is no neuron for the function of {', '.join(sorted(unused))}", "Correct the name.")
     return enlisted

@@ -1,4 +1,12 @@
-"""Starts the networks of a test, and ends them."""
+"""Starts the networks of a test, and ends them.
+
+The pytest fixtures in `plugin.py` each yield a `Taonet`. Its methods `audit` and `drill` come from its base classes.
+`up` turns its arguments into one `taonet up --detach` in a temporary home, and wraps the result in a `Network`.
+
+Whatever must be ended goes on the stack `_cleanup` as soon as it exists, so a start that fails halfway is cleaned up
+too. The stack unwinds in reverse. The home is entered first because leaving it stops the network, which must come
+after the end of the shim, of the thread that makes blocks for the SDK, and of the helper processes.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +34,7 @@ from ._units import Duration, Value, seconds
 
 __tracebackhide__ = True
 
-# The paths of overrides that only a new chain can follow.
+# The paths of overrides that change the genesis, and so have no effect on a saved network.
 OF_GENESIS = re.compile(
     r"(network|account)\b|subnet\.[^.]+\.(params|tempo|tao|alpha|owner|started|shares_per_unit|.+\.(stake|root)$)"
 )
@@ -44,8 +52,11 @@ class Taonet(Auditor, Driller):
         self.folder = Path(folder).absolute()
         #: The networks that `up` has started.
         self.networks: list[Network] = []
+
+        # `_reset` has made a checkpoint of the first `_saved_sims` of these.
         self._sims: list[Sim] = []
         self._saved_sims = 0
+
         self._cleanup = ExitStack()
 
     def __enter__(self) -> Taonet:
@@ -91,17 +102,30 @@ class Taonet(Auditor, Driller):
             check_saved(params, with_runtime(overrides, runtime))
         if file is None and (params or overrides):
             raise invalid("the built-in network has no description to change", "Pass a file or a dict.")
+
+        # `own` is the environment of every process of this network. `pipe` is a helper process that answers queries,
+        # and that also parses durations and network files before the network exists.
         own = self._cleanup.enter_context(temporary_home(inherited(env)))
         pipe = self._cleanup.enter_context(closing(Pipe(own)))
         if max_sleep is not None:
             own["TAONET_MAX_SLEEP"] = f"{(seconds(pipe, max_sleep) or 0) * 1000:.0f}ms"
+
+        # Start the helper process for later commands now, so that it is ready when the network is. It is reused only
+        # for the same variables, so these must match the ones that `Network` starts with.
         commands = self._cleanup.enter_context(closing(Commands()))
         commands.prepare(for_waiting(own, None, []))
+
+        # Port 0 picks a free port, so that tests can run in parallel.
         words: list[object] = ["--json", "up", "--detach", "--sdk-port", 0, "--blocks", blocks, *options]
         words += [] if sync or "--no-sync" in options else ["--no-sync"]
         words += [] if state is None else ["--state", locate(self.folder, state)]
-        folder, may_crash = self.folder, listed(may_crash)
+        folder = self.folder
+        may_crash = listed(may_crash)
         limit = seconds(pipe, timeout)
+
+        # A dict, or a file with changes, is written to a new file beside the home, and `runtime` goes into that file.
+        # Otherwise the program reads the user's file itself. Either way, `folder` becomes the folder in which the
+        # commands of neurons start.
         if file is not None and (params or overrides or isinstance(file, Mapping)):
             description, folder = describe(pipe, folder, file, params or {}, with_runtime(overrides, runtime))
             drop_functions(description)
@@ -113,14 +137,22 @@ class Taonet(Auditor, Driller):
             if isinstance(file, (str, os.PathLike)):
                 words += ["--setup", locate(folder, file)]
                 folder = locate(folder, file).parent
+
+        # This returns once all programs work. `NetworkWait` reports what is missing meanwhile, and enforces the limit.
         record = json.loads(call(words, for_waiting(own, limit, may_crash), wait=NetworkWait(own, limit)))["network"]
+
         # A scenario's programs start beside the network file that it names.
         folders = (Path(one["workdir"]) for one in record["neurons"] if one["program"] and file is not None)
         network = Network(record, own, next(folders, folder))
+        # The network's own helpers have started no process yet. Replace them with these, which `_cleanup` closes.
         network._pipe, network._commands = pipe, commands
         self.networks.append(network)
+
+        # Let the official SDK work in this process: a thread makes the blocks that it waits for, and the shim patches
+        # it.
         self._cleanup.enter_context(network._sdk_blocks.running())
         self._cleanup.enter_context(shim_for(network.environment()))
+
         network.may_crash(*may_crash)
         return network
 
@@ -143,9 +175,10 @@ class Taonet(Auditor, Driller):
         return sim
 
     def _reset(self) -> None:
-        """Saves the networks that are new, and restores the others."""
+        """Saves the networks that are new, and restores the others. Runs before each test that uses `taonet_module`."""
         for network in self.networks:
             network._reset()
+
         for number, sim in enumerate(self._sims):
             (sim.revert if number < self._saved_sims else sim.checkpoint)(SHARED)
         self._saved_sims = len(self._sims)
@@ -155,6 +188,7 @@ def check_saved(params: Mapping[str, Value] | None, overrides: Mapping[str, Any]
     """Refuses or points out the arguments that would change the genesis of a saved network."""
     if params:
         raise invalid("a saved network has its parameters already", "Change them with `set_param` after the start.")
+
     for path in overrides:
         if rules := re.fullmatch(r"(?:network\.(?:params\.)?)?(runtime|revision)", path):
             raise invalid(f"a saved network has its {rules[1]} already", "Leave it out, or start without `state`.")
@@ -163,6 +197,7 @@ def check_saved(params: Mapping[str, Value] | None, overrides: Mapping[str, Any]
 
 
 def listed(names: Iterable[str]) -> list[str]:
+    """The names as a list. A single string is one name, and not a sequence of letters."""
     return [names] if isinstance(names, str) else list(names)
 
 

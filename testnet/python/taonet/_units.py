@@ -39,23 +39,32 @@ def amount(value: Amount) -> str:
 
 
 def seconds(pipe: Pipe, value: Duration | None) -> float | None:
+    """A duration in seconds. A text such as `2min` is parsed by the program."""
     if value is None:
         return None
+
     number = value.total_seconds() if isinstance(value, timedelta) else value
     number = float(number) if is_number(number) else pipe.ask("millis", text=str(value)) / 1000
+
     if not 0 <= number <= 10**6:
         raise TaonetError("InvalidArgument", f"cannot wait for {value} s", "Use 0 to 1,000,000, or None.")
     return float(number)
 
 
 def from_chain(unit: str, one: int | None, text: str) -> Value:
-    """`one` is the integer that means 1, if the unit is an amount or a ratio."""
+    """A parameter's value in Python's units, from the text in which the chain has it.
+
+    `one` is the integer that means 1, if the unit is an amount or a ratio. A unit that starts with `part` is a fraction
+    from 0 to 1, and one that starts with `fixed` is a decimal number.
+    """
     if one and unit.startswith("part"):
         # The shortest fraction that is read as this integer: 32,767 is 0.5.
         for scale in (10**digits for digits in range(15)):
+            # Negating twice makes the division round up.
             numerator = -(-int(text) * scale // one)
             if numerator * one // scale == int(text):
                 return float(numerator / scale)
+
     if one:
         return int(text) / one
     if unit == "flag":
@@ -70,9 +79,11 @@ def to_chain(pipe: Pipe, name: str, value: Value) -> tuple[str, bool]:
     unit, one, of_network = pipe.ask("unit", name=name)
     if not is_number(value):
         return str(value), of_network
+
     if unit.startswith("part") and not 0 <= float(value) <= 1:
         remedy = f'Use a fraction, or write the chain\'s integer as a string: "{value} raw".'
         raise TaonetError("InvalidArgument", f"{name} is a fraction from 0 to 1, not {value}", remedy)
+
     text = amount(value) if unit in ("rao", "alpha") else f"{decimal(value):f}"
     # Without a point, the number would be the chain's own integer.
     is_scaled = one is not None or unit.startswith("fixed")

@@ -1,4 +1,12 @@
-"""Which rows an audit has: the attacks that it always runs, and those that the author adds or leaves out."""
+"""Which rows an audit has: the attacks that it always runs, and those that the author adds or leaves out.
+
+`steps.py` builds a `Vocabulary` and a `Plan` once the honest run has been surveyed, and calls `Plan.choose` with the
+author's arguments. The audit then plays `Plan.entries`. The search uses the same vocabulary for its own combinations.
+
+An attack's name is a small language: steps joined by ` + `, each the name of a trick from `tricks.py`, optionally
+followed by the name of a condition. `Vocabulary.entry` parses it, so every name in the lists below must be made of
+names that `tricks.py` defines for every design. The first step is the outermost: its `Turn.work` calls the next one.
+"""
 
 from __future__ import annotations
 
@@ -80,6 +88,7 @@ class Vocabulary:
     def entry(self, given: Attack | Part | str) -> Entry:
         """Combines the parts of an attack, which may be functions or names such as `adds noise + copies`."""
         steps = self._steps(given)
+        # Adding attacks chains their parts, and merges their resources, such as UIDs and stake.
         attack = reduce(add, (played(*step) for step in steps))
         attack = replace(attack, name=given.name) if isinstance(given, Attack) else attack
 
@@ -88,6 +97,7 @@ class Vocabulary:
             raise invalid(f"the attack {attack.name!r} runs the miner {attack.miner!r}", f"Use 0 to {count - 1}.")
 
         tried = [flaw_of(trick, condition, attack) for trick, condition in steps] + flaws_of_resources(attack)
+        # A step with an empty `does` only brings resources. A trick that acts but has no flaw is the author's own code.
         acts = [(trick, condition) for trick, condition in steps if trick.does]
         entry = Entry(
             attack,
@@ -101,6 +111,7 @@ class Vocabulary:
             is_blind=all(condition.is_blind if condition else trick.is_blind for trick, condition in acts),
         )
 
+        # The attacker only mines honestly on several UIDs.
         if entry.flaws == (Flaw.SPLITTING,) and not attack.parts and not attack._validates:
             # Earning more for more work is no flaw of the scoring function.
             level = range(count)[-1 if attack.miner is None else attack.miner]
@@ -110,11 +121,13 @@ class Vocabulary:
     def _steps(self, given: Attack | Part | str) -> list[tuple[Trick, Condition | None]]:
         """Splits an attack into tricks with their conditions. The author's own functions become tricks too."""
         if isinstance(given, Attack):
+            # The first step has the attack's resources without its parts, each of which becomes a step of its own.
             resources = Trick(replace(given, parts=()), Kind.ROW, None, "sets your weights" if given.weights else "")
             return [(resources, None), *(step for part in given.parts for step in self._steps(part))]
         if callable(given):
             return [(Trick(Attack(name_of(given), [given]), Kind.ROW, None, f"answers with {name_of(given)}"), None)]
 
+        # Try the whole text as one name first, because the name of a field or a miner in it may contain a plus sign.
         names = [str(given)] if self.read(str(given)) else [name.strip() for name in str(given).split("+")]
         if unknown := [name for name in names if not self.read(name)]:
             hint = f"Pass a function, or combine these: {'; '.join(self.tricks)}."
@@ -315,6 +328,8 @@ class Plan:
         only = only and list(map(current_name, only))
         skip = list(map(current_name, skip))
 
+        # `groups` has the group of each built-in row. A misspelled name is an error, because it would silently change
+        # what is tested.
         groups = dict.fromkeys(self.checks, "checks")
         groups |= {entry.name: "validators" if entry.attack._validates else "miners" for entry in self.entries}
         attacks = list(dict.fromkeys([*(entry.name for entry in self.entries), *self._vocabulary.tricks]))
@@ -350,6 +365,7 @@ class Plan:
 
     def _add(self, entry: Entry) -> None:
         """An author's attack takes the place of a built-in row with its name."""
+        # Each built-in name can be taken once. A second attack of the author with that name is an error.
         others = [one for one in self.entries if one.name != entry.name]
         if entry.name in self.checks or (len(others) < len(self.entries) and entry.name not in self._built_in):
             raise invalid(f"two rows would be called {entry.name!r}", 'Name yours: Attack("name", [function]).')

@@ -2,6 +2,16 @@
 
 A *leaf* is a value that contains no others. Its *field* is the nearest key of a dict, attribute of an object, or
 position in a short tuple. A value of an unknown type is a leaf that stays as it is.
+
+The file has three parts: walking through an answer, the changes from which `tricks.py` builds its attacks, and the
+`Survey`, which `honest.py` makes from a run without an attacker.
+
+Read `each_child` first. It decides what counts as a container and how its children's fields are named, and the
+order of its cases matters: JSON text, dict, record, list, other object. `each_leaf` and `each_list` recurse through
+it. Field names appear in the names of attacks, such as `inflates seconds`, so changing them renames rows.
+
+A walk builds a copy and must not alter its input, because the survey's answers are used again. It must visit leaves
+in the same order each time, because `noisy` and `stretched` collect values in one walk and put them back in a second.
 """
 
 from __future__ import annotations
@@ -95,6 +105,7 @@ def items_of(value: Any) -> list[Any]:
 def decoded(value: str | bytes) -> Any:
     """The list, dict or float that a text holds as JSON, or `None`."""
     first = value[:1]
+    # Skip the parser for what can be no JSON list, dict or number, which is most prose.
     if not first or not first.isascii() or first.isalpha():
         return None
 
@@ -190,6 +201,8 @@ def each_named_list(value: Any, change: Callable[[list[Any], str], list[Any]], f
     """Like `each_list`, but `change` also gets the field that holds the list."""
     if is_array(value) or isinstance(value, SEQUENCES) and not is_record(value):
         return like(value, change(items_of(value), field)) if len(value) else value
+    # A dict with three or more values of one type is taken for a collection, whose items are its key-value pairs. Any
+    # other dict is a record.
     if isinstance(value, dict) and len(value) > 2 and len({type(item) for item in value.values()}) == 1:
         return dict(change(list(value.items()), field))
 
@@ -259,6 +272,8 @@ def invented(leaf: Any) -> Any:
 
 def invented_items(items: list[Any], count: int) -> list[Any]:
     """New items, which differ from real ones in the fields that vary most, such as an id."""
+    # Count the distinct values of each field in the first items. Only the fields with the most are invented, and those
+    # that were not seen there.
     values: dict[str, set[str]] = {}
     for field, leaf in (pair for item in items[:32] for pair in leaves(item)):
         values.setdefault(field, set()).add(repr(leaf))
@@ -462,12 +477,14 @@ class Survey:
         """`miner_epochs` is the number of the miners times that of the epochs."""
         self.answers_per_epoch = len(exchanges) / miner_epochs
 
-        # Whether the honest miners use random numbers.
+        # Whether the honest miners use random numbers. `honest.py` finds that out, and overwrites this default.
         self.miners_use_rng = True
 
         # The share of the miners that are asked in an epoch.
         self.share_asked = len({(exchange.round, exchange.miner) for exchange in exchanges}) / miner_epochs
 
+        # The exchanges by the number of their question, and the answers by level and number. A level is an index into
+        # the design's honest miners.
         self._by_number: dict[int, list[Exchange]] = {}
         self._answers: dict[tuple[int, int], list[Any]] = {}
         for exchange in exchanges:
