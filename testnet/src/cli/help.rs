@@ -6,6 +6,10 @@
 //!    describes all, with their other spellings.
 //! 3. A suggestion is near in spelling ([`nearest`]) or in meaning ([`TIPS`]), or there is none. Nothing runs on a
 //!    guess.
+//!
+//! `cli/mod.rs` calls `add_to` last when it builds the full grammar, and passes clap's errors to `tip` and
+//! `without_far_suggestion`. The tables below name commands by plain text, and a name that matches no command is
+//! silently skipped. The book's page of commands is generated from the same tables, by a test in `reference.rs`.
 
 #[cfg(test)]
 mod reference;

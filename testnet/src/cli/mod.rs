@@ -5,6 +5,13 @@
 //!
 //! The exit code is 0 on success, 1 on failure, 2 for wrong usage, and 130 after Ctrl-C. `taonet node` has additional
 //! exit codes, which its help lists.
+//!
+//! `run` is the entry point. It rewrites old spellings in the arguments, parses them, and calls `execute`. The grammar
+//! has two sources: the enum `Command`, and the `ChainCommand`s that `chain/commands.rs` adds at run time.
+//!
+//! The parsers of netuid arguments share the command's `Names`, so that they accept the name of a subnet. Resolving one
+//! needs the network, which the same command line chooses. So the first parse yields a placeholder for such a name, and
+//! only the global options may be used before the second parse.
 
 mod chain;
 mod help;
@@ -194,11 +201,13 @@ fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Na
     let typed = commands::typed(commands, matches);
     let is_query = typed.is_some_and(|(command, _)| matches!(command.action, commands::Action::Query(_)));
     if is_query || matches.subcommand_name() == Some("explain") {
+        // A command that changes nothing may read ambiguous hex digits as a seed.
         names.only_reads();
     }
 
     match typed {
         Some((command, arguments)) => {
+            // If blocks are made manually, a transaction of `taonet dev`, such as `dev fund`, mines its own block.
             let makes_blocks = matches.subcommand_name() == Some("dev");
             command.run(arguments, names, makes_blocks)
         }

@@ -1,8 +1,17 @@
 //! A simulated network: a clock, a queue of events, nodes, and the links between them.
 //!
 //! This file advances the time, passes events to nodes, carries out the nodes' actions, and answers queries about the
-//! nodes. `world/faults.rs` injects faults into nodes and links. Methods that run a node return a [`Violation`] if a
-//! check fails.
+//! nodes. Methods that run a node return a [`Violation`] if a check fails.
+//!
+//! The main path is a loop. `run_until` takes the next event from the queue, `step` passes it to the node's `Replica`
+//! (the real consensus code, on a simulated disk), and `apply` turns the replica's actions into new events. Along the
+//! way, `Checks` is told of the messages sent and the blocks decided, and reports any breach of safety.
+//!
+//! The submodules add more methods to `World`: `crashes` stops and starts nodes, `faults` damages disks, clocks and
+//! links, `mining` imitates `taonet dev mine`, and `reverts` begins new branches of the chain.
+//!
+//! A node is identified by its index, because two nodes may share a key and thus an `AccountId`. A run depends only on
+//! its options, its seed and the calls made to it, so the order of events and of random draws must stay deterministic.
 
 mod crashes;
 mod faults;
@@ -71,7 +80,7 @@ pub struct World {
     gossiped: u64,
     random: Random,
     checks: Checks,
-    /// The checks of the branches before the latest.
+    /// The checks of the branches before the latest, indexed by branch. `checks_of` finds those of a node's branch.
     earlier: Vec<Checks>,
     trace: VecDeque<Line>,
     digest: u64,
@@ -244,6 +253,8 @@ impl World {
             self.checks_of(node).decided(node, &block, head.clone())?;
         }
 
+        // An empty log proves that the key has signed nothing only on a node's first start, or if the operator says
+        // so.
         let trust_empty = mem::take(&mut self.nodes[node].never_signed);
         let config = Config { trust_empty, ..self.config(node) };
         let disk = Disk::new(store, self.nodes[node].crash_point.clone());
@@ -282,7 +293,8 @@ impl World {
         self.added += 1;
     }
 
-    /// Includes an event in the digest.
+    /// Includes an event in the digest. `what` tells events apart: 1 for a message, 2 for a timer, the height of a
+    /// restored snapshot, or the first bytes of a committed block's ID.
     fn digest_event(&mut self, node: usize, what: u64) {
         for part in [self.now, node as u64, what] {
             self.digest = Random::new(self.digest ^ part).bits();

@@ -1,4 +1,11 @@
 //! `taonet ask` buys answers from miners, and `taonet gateway` lets other programs buy answers over HTTP.
+//!
+//! Both commands begin with `Buyer::connect`, which yields a `Market` from the node crate. The market chooses the
+//! miners, makes deposits into their payment channels, pays with signed vouchers, and returns a `Purchase` for each.
+//! The gateway only wraps it in a server. `Ask::run` buys the answers (`Ask::buy`), finds out what the payments do to
+//! each subnet (`SubnetSpending::measure`), and prints the `Report`, whose fields are the keys of the JSON output.
+//!
+//! A voucher is no transaction. The TAO moves, and buys alpha, only when the miner collects it on the chain.
 
 use super::signing;
 use crate::{
@@ -352,6 +359,7 @@ impl SubnetSpending {
             .iter()
             .filter(|purchase| purchase.netuid == netuid && !purchase.price.is_zero())
             .collect();
+        // This channel is made up: only the `fee` in the answer is of interest.
         let fee = client.channel(&Channel { payer, payee: payer, netuid }).await?.fee;
 
         self.paid = paid.iter().map(|purchase| purchase.price.units()).sum();

@@ -1,6 +1,10 @@
 //! `taonet calls`: what an account has sent, and what became of it.
 //!
 //! The name of a neuron means its hotkey and its coldkey. If the network is on this computer, all its nodes are asked.
+//!
+//! `network::calls` does the search, and returns the newest calls with the oldest of them first. A `Row` can also be a
+//! call that is in no block, such as one that a node refused. Only that node knows of it, which is why all are asked.
+//! `is_cut` means that the list has left out older calls. `taonet explain neuron` uses `first_refusal`.
 
 use super::session::Session;
 use crate::{

@@ -7,6 +7,12 @@
 //!    commands also have a second name: for example, `taonet tx add-stake` is also `taonet stake add`.
 //! 3. Every name is also accepted with `_` instead of `-`.
 //! 4. Every query about the state takes `--block`.
+//!
+//! A declaration calls one of five constructors: `local`, `query`, `stream`, `tx` or `plan_tx` (`query_part` is a
+//! variant of `query`). The type of the arguments that its closure takes is a clap struct, and defines the options.
+//! `cli/mod.rs` then passes all declarations to `add_to` to build the grammar, finds the parsed command with `typed`,
+//! and calls `ChainCommand::run`. For a transaction, `Session::sign` in `signing.rs` chooses the key, calls back
+//! `ChainCommand::plan` for the call, and does everything from the dry run to the receipt.
 
 use super::{
     effects::successor::Swap,
@@ -177,6 +183,7 @@ impl ChainCommand {
     }
 
     /// Runs the command. After Ctrl-C, a query exits with code 0, and any other command exits with code 130.
+    /// `makes_blocks` lets a transaction mine its own block if blocks are made manually; `taonet dev …` sets it.
     pub(crate) fn run(&self, matches: &ArgMatches, names: &Names, makes_blocks: bool) -> CommandResult {
         let global = names.global();
         let output = Output::from(global);
@@ -308,6 +315,8 @@ pub(crate) fn read<T: Args>(matches: &ArgMatches) -> Result<T, ApiError> {
 
 /// Adds the groups and their commands to the command line.
 pub(crate) fn add_to(mut line: Command, commands: &[ChainCommand], names: &Names) -> Command {
+    // `insert` silently drops a command whose group does not exist. So the groups come first, and in `GROUPS` a
+    // group must come before its subgroups.
     for (name, about) in GROUPS {
         let group = Command::new("").about(about).subcommand_required(true).arg_required_else_help(true);
         line = insert(line, name, &group);

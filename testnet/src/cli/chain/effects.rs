@@ -4,6 +4,11 @@
 //! stderr and never change the command's result: if a state cannot be read, its remarks are left out.
 //!
 //! The dry run of a hotkey swap also prints remarks. It derives them from a copy of the state.
+//!
+//! `signing.rs` calls `print` after the receipt, and `foresee` after a dry run. `remark_finders` decides which finders
+//! see which call. Some finders take their last match arm for the one remaining call, so a call that is added there
+//! needs an arm in its finder too. The two states are those around the whole block, and so include the effects of its
+//! other transactions.
 
 mod keys;
 mod stakes;
@@ -40,6 +45,8 @@ type RemarkFinder = fn(&dyn StateRead, &ExecutedCall) -> Vec<String>;
 /// Selects the finders for a call: one for the state before its block, and one for the state after it.
 fn remark_finders(call: &Call) -> [Option<RemarkFinder>; 2] {
     use Call::*;
+    // `stake_flow` describes any call that buys, sells, moves or destroys stake. Its `amount` is the alpha that
+    // leaves a stake, and is `None` if the call names no such amount.
     let flow = call.stake_flow();
     let (before, after): (Option<RemarkFinder>, Option<RemarkFinder>) = match call {
         _ if flow.is_some_and(|flow| flow.amount.is_some()) => (Some(stakes::before), Some(stakes::after)),

@@ -1,6 +1,16 @@
 //! `taonet explain`: explains payments, prices and other results, using the state of the chain.
 //!
 //! The data comes from a node's public API; [`taonet_simulator::explain`] computes the explanation.
+//!
+//! `Explain::run` maps each topic to a method of `Node`. Such a method fetches the data, lets the simulator's `explain`
+//! module analyze it, and prints the result as JSON or through `screen`. The chain does not store an epoch's
+//! intermediate values, so `execute` runs the epoch's block again in this process and traces it.
+//!
+//! The submodules add more methods to `Node`: `causes` finds *shortfalls* (rewards that a participant did not get, and
+//! why), `past` reads earlier blocks, `market` explains prices and stakers, and `first_epoch` waits for an epoch.
+//!
+//! A `PastState` (from `state_after`) fetches its entries from the node as they are read. A failed request looks like a
+//! missing entry, and is reported only by `finish`. So call `finish` after the last read and before using the result.
 
 mod causes;
 mod first_epoch;
@@ -331,7 +341,8 @@ impl Node {
         Ok(state.finish().map(|()| value)?)
     }
 
-    /// Resolves the arguments to a netuid and a hotkey.
+    /// Resolves the arguments to a netuid and a hotkey. The hotkey is `None` only if `neuron` is. The netuid is `None`
+    /// if none was given and `neuron` does not imply one; `Names::netuid` then supplies the default subnet.
     fn find(
         &self,
         netuid: Option<u16>,

@@ -6,6 +6,9 @@
 //! 2. The history of a neuron follows its hotkey, not its UID. Epochs in which the hotkey had no UID are left out.
 //! 3. JSON output gives amounts in base units. CSV output gives them in TAO and alpha, without rounding.
 //! 4. Both also say how much alpha became stake (`received`), and how much of `mined` did not (`withheld`).
+//!
+//! The node keeps no series. For each epoch, `epoch` reads the metagraph as of the block in which the epoch ran, and
+//! finds the previous epoch in the state before that block. The names of a `Row` are the JSON keys and the CSV titles.
 
 use super::{
     market_note::{self, MarketNote},
@@ -201,6 +204,7 @@ async fn received_and_withheld(
     block: u64,
     hotkey: Option<&str>,
 ) -> Result<Row, ApiError> {
+    // The payments are computed from the state before the epoch's block. `None` means that no epoch runs in it.
     let payout =
         session.read_at(Some(block - 1), move |state, height| Payout::of_next_block(state, height, netuid));
     let payout = payout.await?.unwrap_or_default();

@@ -1,4 +1,15 @@
 //! Declares the queries and their arguments.
+//!
+//! The constructors are in `commands.rs`:
+//! - `query(name, text, fetch)` awaits `fetch`, and prints the answer with `text`, or as it is with `--json`.
+//! - `query_part(name, text, json, fetch)` does the same, but builds the JSON with `json`.
+//! - `stream(name, run)` leaves the printing to `run`.
+//!
+//! The second parameter of `fetch` or `run` is the clap struct with the command's arguments, or `()` for none. A name
+//! without a space goes into the group `query`, `|` separates aliases, and `also` adds full names in other groups.
+//!
+//! Every query gets `--block` unless it is declared `without_block`. That option pins the `Client` to a height, but not
+//! `Session::read`. So a query that also reads the raw state passes the height of the client's answer to `read_at`.
 
 use super::{
     calls,

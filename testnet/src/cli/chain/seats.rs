@@ -1,5 +1,9 @@
 //! Warns, before a transaction is signed, of what it will do to the authorities (the accounts that make blocks). The
 //! most important warning is that the chain will stop.
+//!
+//! `Session::send` in `signing.rs` calls `foresee` for every transaction, and on a development network asks "Sign
+//! anyway?" if it returns `true`. A *seat* is a place in the authority set. A *guest* is a node that somebody else has
+//! joined to a shared network. The comparison uses the set on which the elections will settle, not the next era's.
 
 use super::{effects::acting, session::Session};
 use crate::{
@@ -130,6 +134,7 @@ async fn warn_of_guests(
 ) -> bool {
     // A network that is not shared has no team.
     let Ok(team) = session.client.team(GetTeamRequest::default()).await else { return false };
+    // The network's own nodes are the members that have an API port.
     let is_own =
         |account: &str| team.members.iter().any(|member| member.api_port != 0 && member.account == account);
 

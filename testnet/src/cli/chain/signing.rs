@@ -8,6 +8,15 @@
 //! 3. A command that waits for a block warns the user if blocks are made only on request.
 //! 4. Other traders can move a price after the user has seen it. So a trade needs a price limit, except on development
 //!    networks.
+//!
+//! Every transaction command ends in `Session::sign`, and passes through three stages:
+//! - `sign` chooses the key, gets the call from the command, wraps it in a proxy call for `--proxy-for`, refuses unsafe
+//!   input, and makes the dry run (`forecast`).
+//! - `send` prints the warnings, ends there with `--dry-run`, and otherwise asks for confirmation.
+//! - `submit` stores the secret of a commit, submits the call, waits for the receipt, and prints it with its remarks.
+//!
+//! `proxied::innermost` unwraps proxy calls, so that a check sees the real call and the account that makes it. The
+//! wrappers from `stalled` say what a slow step is waiting for, and notice a transaction that the node has lost.
 
 use super::{
     effects, omitted, proxied, screens, seats,
@@ -150,8 +159,8 @@ impl Session {
             None => plan(origin).await?,
         };
 
-        // Checks before anything is signed. A trade needs a limit, because others can move the price after the user
-        // saw it.
+        // Checks before anything is sent. `require_trusted` must come after `plan`, because it judges the names that
+        // have been resolved so far. A trade needs a limit, because others can move the price after the user saw it.
         self.names.require_trusted(&status)?;
         let needs_limit = !status.dev && !signing.dry_run;
         if needs_limit && let Some(option) = missing_limit(&plan.call) {
@@ -413,6 +422,7 @@ impl Session {
         submitted: Submitted,
         sent: Option<stalled::Sent<'_>>,
     ) -> Result<ExecutedTransaction, ApiError> {
+        // `ChainCommand::run` reads this to tell the user the transaction's ID after Ctrl-C or an error.
         let _ = self.submitted.set(submitted.id);
         let receipt = self.client.wait_for_transaction(&submitted.id, submitted.wait_until);
         let what = "a block with the transaction; `taonet status` says if blocks come";

@@ -10,6 +10,11 @@
 //!    for another reason than a partition.
 //! 4. If `--rpc` names a node that has not started yet, the command waits for the node. This wait counts toward
 //!    `--timeout`.
+//!
+//! `Wait::run` is one loop, which asks the node whether the goal is reached (`Goal::reached`) after every block and
+//! every `POLL_INTERVAL`. The checks of the neurons' processes only end the wait early. They need the network's record
+//! (`network.json`), so they are skipped for a network on another computer. `keys::of_neuron()` is `Some` if a neuron's
+//! program has started this command.
 
 use crate::{
     cli::{
@@ -147,6 +152,7 @@ impl Wait {
                     return Err(self.timeout_error(&client, record.as_ref()).await);
                 }
                 let left = self.timeout.saturating_sub(started.elapsed());
+                // `is_lost` holds if the program is silent after a traceback, or will sleep beyond the timeout.
                 if let Some(neuron) = awaited
                     && is_lost(neuron, &Facts { may_crash: false, ..Facts::of(neuron) }, left)
                 {

@@ -1,6 +1,10 @@
 //! Generates the book's pages on commands, variables, policies and facts, and checks that they are current.
 //!
 //! With `TAONET_WRITE_PAGES=1`, the tests write the pages instead.
+//!
+//! This module is compiled only for tests. Each of the three tests builds one page of `docs/book`, and passes it to
+//! `assert_is_current`. The pages come from clap's grammar, from the tables below, and from the table in the module
+//! comment of `subnets/src/neurons/policy.rs`. After a change to any of those, the pages must be written again.
 
 use super::{groups, repeats};
 use crate::cli::{

@@ -1,4 +1,12 @@
 //! Finds the network that a command refers to. The user can give a network id, a node's address, or a network file.
+//!
+//! Each network on this computer has a folder in taonet's home with a *record* (`network.json`), which lists its nodes
+//! and neurons. There are three ways to look a network up:
+//! - `find` and `find_only` return a record or fail, for commands that manage the network's processes.
+//! - `address` returns a node to talk to, which may be on another computer.
+//! - `record` returns the record if there is one, for commands that only use it to say more.
+//!
+//! The second half of the file reads network files and scenarios (`Source`).
 
 use super::{last_started, questions};
 use crate::{
@@ -103,6 +111,7 @@ pub(crate) fn address(global: &Global) -> Result<String, ApiError> {
     }
 
     match &global.network {
+        // `--network` takes either a network's id or a node's address, and the colon tells them apart.
         Some(address) if address.contains(':') => Ok(address.clone()),
         name => address_in(&find(name.as_deref())?),
     }
@@ -184,6 +193,7 @@ impl Source {
             return Ok(Source::new(&name, &text));
         }
 
+        // Replace the keys of earlier releases. The remarks and the caller then see only today's keys.
         let text = super::old_forms::file(&name, &text);
 
         // A pipe has no folder of its own.

@@ -21,6 +21,14 @@
 //!    points to.
 //! 7. The name of a development account means that account in any case: `bob` is `//Bob`, even if `//bob` is known.
 //! 8. A URI has an ed25519 account and an sr25519 account ([`two_accounts`]).
+//!
+//! `cli::run` creates one `Names` for a command, and calls `use_network` after the first parse of the command line.
+//! Until then no account has a name. `account`, `signing_key`, `subnet`, `uid` and `neuron` resolve input, and `of`,
+//! `show` and `get` name accounts in output. `known` loads the names, and `digits` and `two_accounts` add the `check_`
+//! methods, which catch input that could mean another key.
+//!
+//! Resolving input has side effects. It may print a remark, and an untrusted name is recorded without an error. So a
+//! command that signs must call `require_trusted` after it has resolved all its arguments.
 
 mod digits;
 pub(crate) mod known;

@@ -1,6 +1,11 @@
 //! What the command line of earlier releases had: flags, values and JSON keys. The help shows none of them.
 //!
 //! An old spelling works as before, and one line on stderr names the new one.
+//!
+//! Each function is a hook for one place. `cli/mod.rs` calls `arguments` and `add_to` before it parses the command
+//! line, and `note_flags` afterwards. `lookup.rs` passes network files and scenarios through `file`. Commands whose
+//! JSON had other keys call `with_keys` or `with_binary`, which print no note. `init_offline` is all that
+//! `taonet init --offline` does.
 
 use crate::init::{self, Dependency, File, Name};
 use clap::{Arg, ArgAction, ArgMatches, Command};

@@ -9,6 +9,10 @@
 //! 4. An empty environment variable is the same as none.
 //! 5. Where a value could have been meant otherwise, a [`output::remark`] on stderr says how it was read.
 //! 6. A negative number is a value and no flag, so that the argument's parser can say what is wrong with it.
+//!
+//! `commands::add_to` applies this to the whole grammar, so an argument's declaration does not mention it. `lenient`
+//! goes by the type of the argument's value and by its `value_name`: `MS`, `PERCENT`, `BLOCKS` and `ALPHA` allow that
+//! unit after the number. Changing such a name therefore changes what the argument accepts.
 
 use crate::cli::output;
 use clap::{

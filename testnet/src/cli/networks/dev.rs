@@ -8,6 +8,13 @@
 //! A halving happens when enough TAO has been issued. In a young network, that takes millions of blocks. As a shortcut,
 //! `--until-halving` mints most of the missing TAO for the account [`HOLDER`], and mines only the last [`LAST`] blocks.
 //! `--no-mint` turns the shortcut off.
+//!
+//! `Dev::run` takes the network's *turn*, a lock that keeps other changing commands out, and calls `Dev::execute`. The
+//! work on the nodes is done by `TimeControl` (in `network::time`). Its `hold` stops all nodes at the same block, and
+//! must be followed by `release` even after an error, which `while_paused` and `restoring_mode` take care of. Its
+//! `mine` makes blocks on the first node only, so `wait_for_all` then waits until the others have them.
+//!
+//! `signing.rs` calls `make_block` to get a transaction of `taonet dev` executed if blocks are made manually.
 
 use super::stalled::naming_paused_nodes;
 use crate::{
@@ -240,6 +247,8 @@ async fn restoring_mode<T>(
     time_control: &TimeControl,
     work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
 ) -> Result<T, CliError> {
+    // Listening replaces the default effect of the signals, so from here on they stop only work that uses
+    // `or_signal`.
     let mut signals = Signals::listen()?;
     let holding = time_control.will_restore().await?;
 

@@ -6,6 +6,10 @@
 //!    would find another network through them, or one that was stopped on purpose.
 //! 2. In a terminal, the command asks before it deletes an old network, or a running one by a part of its name.
 //! 3. The result says whether the network was deleted.
+//!
+//! `Down::run` works with two names. `chosen` selects the network, and may come from the environment. `typed` is only
+//! what the command line has, and decides whether a stopped network that was kept may be deleted. A network is *kept*
+//! if it is marked to outlive its processes. An *unfinished* folder is one that a killed command has left behind.
 
 use crate::{
     cli::{
@@ -136,6 +140,7 @@ fn stop_and_keep(record: &mut NetworkRecord) -> Result<(), CliError> {
     }
 
     let _turn = stop(record)?;
+    // The nodes may have run without waiting for the disk (`--no-sync`, or a temporary network).
     syncs::set(&record.dir, Syncs::On)
         .map_err(|error| output::system("the network cannot be synced to the disk", &error))?;
 

@@ -1,5 +1,10 @@
 //! `taonet drill` injects faults around a validator's program, and prints a verdict for each. Each fault is called a
 //! *row*, because it becomes one row of the report. Every row runs on a new network.
+//!
+//! This file is only the command line. `DrillCommand::subject` turns the network file into a `Subject`, `watch` runs
+//! `crate::drill::Drill` on it and shows the progress, and `report` formats the `Finding` of each row. The faults and
+//! their verdicts are defined in `crate::drill`. The exit code is 1 if a row has failed, and otherwise
+//! `EXIT_NOT_TRIED` if a row could not be tried.
 
 use crate::{
     cli::{
@@ -128,6 +133,7 @@ impl DrillCommand {
         // All faults affect a single connection, so more nodes would only use up processor time.
         setup.network.authorities = 1;
 
+        // Several networks run at once, so each takes any free port for the SDK.
         let options = Options { folder: source.folder.clone(), sdk_port: 0, ..Options::of(setup) };
         let neurons = options.check_processes().and_then(|()| options.neurons());
         let neurons = neurons.map_err(|what| wrong(what, "Correct the file and run it again."))?;

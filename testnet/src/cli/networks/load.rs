@@ -5,6 +5,10 @@
 //! taonet load --tps 500 --mix transfer=80,stake=15,weights=5
 //! taonet load --flood 100000                    # all at once: do blocks still come on time?
 //! ```
+//!
+//! This file is only the command line of `crate::load`, whose `Load` is called `Engine` here. `Engine::prepare_on`
+//! funds the sending accounts, and `Engine::run` sends transactions as a `Plan` says, reports each new block as an
+//! `Arrival`, and returns the measurement as a `Round`.
 
 use crate::{
     cli::{
@@ -82,6 +86,7 @@ impl Load {
         let round = runtime.block_on(async {
             // Send the load, but give up if the first node shows that no blocks can come.
             let (address, access) = target.nodes.first().cloned().unwrap_or_default();
+            // The extra `Ok` keeps the engine's own error apart from the `ApiError` of a stalled network.
             let sent = async { Ok(self.send(target, netuid, &mut screen).await) };
             super::stalled::awaiting_blocks(global, &access.lazy(&address)?, sent).await?
         });

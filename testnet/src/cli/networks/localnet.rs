@@ -1,5 +1,9 @@
 //! `taonet localnet`: the entry point of the container image that replaces `subtensor-localnet`. It accepts that
 //! image's arguments, and prints the log line that test suites wait for.
+//!
+//! `cli::run` calls `mark_ignored` before it parses the command line, which turns every word that the image would
+//! ignore into a value of the hidden option `--ignored`. `network::remote::localnet` starts the node, and `follow` then
+//! prints the line `Imported #N` for each block.
 
 mod words;
 

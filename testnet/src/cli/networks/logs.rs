@@ -4,6 +4,11 @@
 //! 1. Stdout has only lines that processes wrote. Whatever is left out gets a note on stderr.
 //! 2. With `--follow`, members that are added, restarted or removed are followed too, each from its first line to its
 //!    last. The command ends when nothing runs any more.
+//!
+//! A *member* is a node or a neuron, and the network's record lists each with its log file. `LogPrinter` has one
+//! `Reader` for each log. A reader deals with rotation, and holds back a line until it is complete, so every reader
+//! must end in `LogPrinter::finish`, which prints that last line. While following, `find_members` and `find_restarted`
+//! update the record with what other commands have changed.
 
 mod reader;
 

@@ -7,6 +7,10 @@
 //!    from every shard, and all lines must come from the same command.
 //! 3. `join` ignores other lines and duplicate shards, because its input may be Kubernetes logs. Such logs contain
 //!    other output, and Kubernetes may run a pod twice.
+//!
+//! The three commands are independent of each other. `Start` lets `network::hosts` (or `remote::joining` for `--join`)
+//! prepare one node or neuron, and then replaces this process with it. `Export` prints what `network::kubernetes`
+//! generates. `Join` reads the lines, each of which is a `ShardResult` from `offline/sim.rs`.
 
 use crate::{
     cli::{

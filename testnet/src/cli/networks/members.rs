@@ -1,4 +1,8 @@
 //! `taonet net add` and `taonet net remove`: change the nodes and neurons of a running network.
+//!
+//! `net.rs` calls `Members::run`. The changes themselves are methods of `NetworkRecord` (`add_node`, `set_authority`,
+//! `add_neuron` and `remove`), which also update the record. This file adds the warnings, the progress and the result.
+//! `will_stop` and `will_depend` forecast the quorum after a change. They only warn, and never prevent the change.
 
 use super::{stalled::naming_paused_nodes, status::why_no_blocks, up::listen};
 use crate::{
@@ -79,6 +83,7 @@ pub(crate) struct Add {
 
 impl Members {
     pub(crate) async fn run(self, mut record: NetworkRecord, output: Output) -> Result<(), CliError> {
+        // The work borrows the record mutably, so the watch for paused nodes gets a copy.
         let before = record.clone();
         match self {
             Members::Add(add) => naming_paused_nodes(&before, output, add.run(&mut record, output)).await,

@@ -6,6 +6,15 @@
 //!    blocks.
 //! 3. `heal` waits until all running nodes agree on a new block. If blocks are made only on request, there might be
 //!    no new block, so `heal` waits for agreement on the latest block.
+//!
+//! `Net::execute` runs one command, and then reports the state of the network. This file handles the links between
+//! nodes. `processes` kills, pauses and restarts, `neuron_faults` handles the links of neurons, and `members.rs` adds
+//! and removes nodes and neurons.
+//!
+//! The faults of all links between nodes are one value, `Faults`, which is stored in `links.toml` and names nodes by
+//! their index in the record. A change takes the network's *turn* (a lock, which also reloads the record), reads the
+//! faults, edits them, and calls `apply`. Names must be resolved to indices only after the turn is taken, because
+//! another command may have added or removed a node meanwhile.
 
 mod neuron_faults;
 mod processes;

@@ -11,6 +11,10 @@
 //!
 //! [`read`] collects the data, and [`commands`] runs the commands behind the buttons. [`top`] uses both modules to show
 //! the page in a terminal. [`explorer`] makes the views of blocks, transactions, accounts, neurons and subnets.
+//!
+//! `taonet page` and `taonet up` call `address`. If no server runs, it binds a port and starts `taonet page --serve` in
+//! the background, which runs `serve`. `taonet_node::page::serve` does the HTTP, and gets the token that clients must
+//! present. It passes each request of the API to `answer`, which blocks and therefore runs outside the async tasks.
 
 mod commands;
 mod explorer;
@@ -99,6 +103,7 @@ pub(crate) fn address(record: &NetworkRecord) -> Result<String, ApiError> {
         // If a server is already running, return the address that it was given.
         let log = folder.join("log");
         let file = folder.join("url");
+        // The server counts as running as long as a process has its log open for writing.
         if log.exists() && Writers::any_in(&folder) {
             return files::read_own(&file);
         }

@@ -1,4 +1,9 @@
 //! `taonet run`: starts a program of the user in the environment of a running network.
+//!
+//! The environment makes a program that uses the official SDK talk to this network. Its parts come from
+//! `network::programs`: `sdk` gives the SDK's own variables for the endpoint and a neuron's wallet, and `shim` adds the
+//! Python code that makes the SDK's timelocks work on this chain. A neuron is *idle* if it has a wallet and no program,
+//! so that the user can run one for it with `--neuron`.
 
 use crate::{
     cli::{
@@ -94,6 +99,7 @@ impl Run {
             .map_err(|error| system("cannot set the limit of open files", &error))?;
 
         // `exec` returns only if it fails.
+        // A later value replaces an earlier one, so the neuron's home has the last word on `HOME`.
         let error = Command::new(program)
             .args(arguments)
             .envs(variables)

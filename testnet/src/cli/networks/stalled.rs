@@ -1,5 +1,11 @@
 //! Wrappers for slow work. They tell the user what a command is waiting for. If the network is on this computer, they
 //! also end the wait for a block that can never come.
+//!
+//! Each wrapper takes the work as a future and passes its result on, so they can be nested. `waiting_for` and the two
+//! `naming_` functions only print. `needing_blocks`, `awaiting_blocks` and `unless_lost` can also fail, and then drop
+//! the unfinished work. `health::lasting` gives up only after it has found a problem several times without a new block.
+//!
+//! `keys::of_neuron()` is `Some` if a neuron's program has started this command.
 
 use crate::{
     cli::{

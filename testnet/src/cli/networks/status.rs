@@ -1,4 +1,10 @@
 //! The commands that show the networks on this computer: `taonet ls`, `status` and `accounts`.
+//!
+//! `ls` and `accounts` work from the networks' records (`network.json`), and ask no node. `Status::show` asks the
+//! nodes through `Health`, whose lists have one entry for each node of the record, in the same order. Its submodules
+//! supply the rest: `verdict` repeats the health check until the result is certain and gives the exit code, `members`
+//! adds notes on single nodes and neurons, and `processor` finds out whether the CPU delays the blocks. `remote` shows
+//! a network that has no record here.
 
 mod members;
 mod processor;
@@ -164,6 +170,7 @@ impl Status {
         let quorum = health.quorum();
         let productions = Productions(health.modes());
         let states = health.states();
+        // Go on with the record that the last check has read, because `statuses` is in the order of its nodes.
         let Health { record, statuses, .. } = health;
         let members = block_on(async { Ok(Members::of(&record, &statuses).await) })?;
         let processor = block_on(async { Ok(Processor::of(&record, &statuses, &productions).await) })?;

@@ -4,6 +4,16 @@
 //! the error names the node and the check that failed. By default, the command watches the network until Ctrl-C, and
 //! then removes the network. With `--detach`, the network keeps running after the command ends. With `--until-epoch`,
 //! the command ends with a report on the economy. A network with a name is kept, and `existing.rs` resumes it.
+//!
+//! `cli/mod.rs` calls `Up::typed` (in `existing.rs`) to complete the arguments, and then `Up::run`. `Up::start` chooses
+//! between `create`, `resume` and `restore`, and each of them normally ends in `Up::present`. The submodules add more
+//! methods to `Up`. `Up::options` turns the flags into `plan::Options`, from which `Running` starts the processes.
+//!
+//! Cleanup is done by dropping `Running`, which stops the processes and removes the network's folder. So an early
+//! return or a signal leaves nothing behind, unless `detach`, `keep_folder` or (with a name) `remember` came before.
+//!
+//! A new flag that affects the genesis must also be added to `FIXED` and `Up::values` in `existing.rs`. Otherwise it is
+//! silently ignored when a network is resumed.
 
 mod existing;
 mod introduction;
@@ -271,6 +281,7 @@ impl Up {
             }
         };
 
+        // A network with a name stores the options that decided its genesis, to compare them when it is resumed.
         let origin = self.origin(None)?;
         let production = self.production().unwrap_or(Production::Interval);
         let name = self.named(&origin);

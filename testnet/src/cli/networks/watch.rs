@@ -1,5 +1,9 @@
 //! Shows the progress of a network while `taonet up` runs. The output has a status line, a line for each epoch, and a
 //! line whenever a process ends or restarts.
+//!
+//! `Up::present` calls `until_all_end`, which follows the node with the highest block, and chooses again whenever
+//! `Watch::follow` returns. The watch only reports, and restarts nothing. Other commands may add, remove and restart
+//! processes meanwhile. `find_members` and `find_restarted` bring those changes into the record.
 
 use crate::{
     cli::{
@@ -97,6 +101,7 @@ impl Watch<'_> {
     /// Prints which processes have ended or restarted since the last call.
     fn report_processes(&mut self) {
         if self.record.find_members() {
+            // The indices may refer to other nodes now.
             self.ended.clear();
             let nodes = self.record.nodes.len();
             let neurons = self.record.neurons.len();

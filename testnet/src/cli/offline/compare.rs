@@ -1,5 +1,9 @@
 //! `taonet compare` runs a scenario or a fork twice, under two runtimes or with changed parameters, and prints who
 //! gains and who loses. The exit code is 0 whatever the result is.
+//!
+//! This file is only the command line. `Compare::run` decides whether the argument is a fork or a scenario, and
+//! `Compare::variants` turns the options into the two runs. `taonet_simulator::compare` executes both and returns a
+//! `Comparison`, which is also the JSON output. `text` formats it for the terminal.
 
 use super::{
     fork::{self, bar},
@@ -106,6 +110,7 @@ impl Compare {
     /// The runtime and the parameters of each of the two runs. `own` is the runtime of the scenario or the fork.
     fn variants(&self, own: &'static Runtime) -> Result<[Variant; 2], CliError> {
         let before_latest = Runtime::ALL.iter().nth_back(1).unwrap_or(Runtime::FIRST);
+        // The second value says that there is no `--set`. Parameters are changed only in the second run.
         let (before, after) = match (self.runtime.as_slice(), self.set.is_empty()) {
             ([], true) => (before_latest, Runtime::LATEST),
             ([], false) => (own, own),

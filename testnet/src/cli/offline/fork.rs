@@ -2,6 +2,11 @@
 //! `taonet fork --check` compares an epoch of the fork with the source's instead ([`check`]).
 //!
 //! Whenever a fork is made or opened, a warning says what is known to differ from its source.
+//!
+//! A *fork* is a genesis that holds a copy of one subnet of another network, its *source*. `read` gets it from a node:
+//! `Download` (in `taonet_runtime`) fetches the source's storage page by page and builds the genesis, and
+//! `saved::Pages` appends each page to a file, so that an interrupted download can be resumed. `of_file` reads a fork
+//! that was saved earlier. `Genesis::fork` is the genesis's record of its source, on which `warnings` is based.
 
 mod check;
 mod saved;

@@ -6,6 +6,14 @@
 //! gets one turn as proposer, and the current height must be decided within those turns. A fixed number of rounds would
 //! not work. Nodes that are locked on a block may reject all proposals until the node with the most recent lock becomes
 //! the proposer.
+//!
+//! Start reading at `Run::run`. The `Plan` (drawn in the parent module) fixes what holds for the whole storm, such as
+//! the powers and the Byzantine nodes. The `World` runs the nodes and checks safety after every step, so any `?` on it
+//! can end the storm. This file adds the checks of progress. `accidents` injects reverts, mining and the loss of most
+//! disks, `operator` repairs what nodes cannot repair themselves, and `authorities` changes the authority set.
+//!
+//! A storm is reproduced from its seed alone. Adding, removing or reordering a random draw therefore changes the run
+//! of every seed from that draw on.
 
 mod accidents;
 mod authorities;
@@ -108,6 +116,7 @@ impl Run {
         let byzantine = plan.byzantine.len() as u64;
         let report = Report { runs: 1, twins, byzantine, ..Report::default() };
         let faults = Faults {
+            // The duplicate-key nodes come after all nodes with distinct keys, in the order of `plan.duplicated`.
             duplicates: (plan.distinct_keys()..).zip(plan.duplicated.iter().copied()).collect(),
             ..Faults::default()
         };
@@ -222,7 +231,7 @@ impl Faults {
     }
 }
 
-/// Whether a node runs, and knows what it has signed.
+/// Whether a node runs and knows what it has signed, so that its double-sign guard lets it vote.
 fn votes(world: &World, node: usize) -> bool {
     world.replica(node).is_some_and(|replica| replica.guard().is_open())
 }
@@ -250,6 +259,7 @@ fn inject(run: &mut Run) -> Result<(), Violation> {
         return restart(run, node);
     }
 
+    // The width of each arm is its probability in sixteenths. The remaining numbers inject nothing.
     match random.below(16) {
         0 => {
             world.crash(node);
@@ -303,7 +313,9 @@ fn lose_disk(run: &mut Run, node: usize) {
     run.report.wiped += 1;
 }
 
-/// Whether `node` may lose its disk. Beside Byzantine nodes, all faulty nodes must have less than a third of the power.
+/// Whether `node` may lose its disk. A node without its disk may contradict what it signed, so it counts as faulty:
+/// together with the Byzantine nodes and the other wiped nodes, it must have less than a third of the power. A storm
+/// with accidents has no such limit, because its operator repairs the network.
 fn may_wipe(run: &mut Run, node: usize) -> bool {
     let Run { world, plan, faults, .. } = run;
     let wiped = faults.wiped(world);

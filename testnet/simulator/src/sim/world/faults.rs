@@ -1,4 +1,12 @@
 //! Faults of a running network: failing and lost disks, Byzantine nodes, wrong clocks, and slow or cut links.
+//!
+//! Tests and storms call these methods of `World` between periods of simulated time. Most only set a field that takes
+//! effect later: `Links::arrivals` is asked for each message sent, a Byzantine filter rewrites each outgoing message,
+//! and `surroundings` is read when a node starts. Changing a cut also runs the affected nodes, to tell them of lost and
+//! new connections, so those methods can return a `Violation`.
+//!
+//! A node's disk is its store with the blocks and the write-ahead log. `last_signed` and `has_lost_blocks` stand for
+//! what a real node knows besides its database, by which it notices that the database was lost or is out of date.
 
 use super::{
     super::{
@@ -32,6 +40,7 @@ impl World {
     /// for no longer arrive, but delayed votes do.
     pub fn wipe(&mut self, node: usize) {
         self.nodes[node].has_lost_blocks |= self.height(node) > self.options.genesis.height;
+        // The node can no longer take its empty log as proof that it has signed nothing.
         self.nodes[node].never_signed = false;
 
         // Sometimes only the database is lost, and sometimes the files beside it too.

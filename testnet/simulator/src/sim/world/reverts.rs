@@ -5,6 +5,11 @@
 //! 2. A message of another branch is dropped. If it is a status, the replica is told, and decides whether the node
 //!    follows.
 //! 3. A guest node takes no commands. It follows as soon as a node of the owner sends a status on a later branch.
+//!
+//! A *branch* is a numbered continuation of the chain. Signatures are bound to it, so a height that was decided on one
+//! branch can be decided differently on the next. A *guest* is a node that has joined a shared network, and all other
+//! nodes belong to the network's *owner*. A node that is down during a revert stays on its old branch until it hears
+//! of the new one in `on_other_branch`. It then starts over with an empty store.
 
 use super::{
     super::{
@@ -55,8 +60,10 @@ impl World {
         checks.snapshots = self.checks.snapshots;
 
         self.network = network;
+        // `checks_of` indexes `earlier` by branch, so exactly one entry is added for each new branch.
         self.earlier.push(mem::replace(&mut self.checks, checks));
 
+        // `Joined` in the log lets a node vote at once. Nothing has been signed on the new branch yet.
         nodes.iter().try_for_each(|node| {
             self.record(*node, event.clone());
             self.reopen(*node, network.branch, store.clone(), &[WalEntry::Joined])
@@ -93,7 +100,8 @@ impl World {
         self.earlier.get_mut(self.nodes[node].branch as usize).unwrap_or(&mut self.checks)
     }
 
-    /// Rules 2 and 3.
+    /// Handles a message whose sender is on another branch than `node`. Only a status has an effect: the node moves to
+    /// another branch if its replica decides to, or if it is a guest and a node of the owner is on a later branch.
     pub(super) fn on_other_branch(
         &mut self,
         from: usize,
@@ -118,6 +126,7 @@ impl World {
         self.reopen(node, branch, empty_store(&self.options), &log)
     }
 
+    /// Replaces a node's replica by a new one on `branch`, with `store` as its disk and `log` appended to its log.
     fn reopen(
         &mut self,
         node: usize,
@@ -130,6 +139,7 @@ impl World {
         }
         store.sync_wal();
         self.nodes[node].branch = branch;
+        // Counting a restart cancels the timers of the old replica.
         self.nodes[node].restarts += 1;
         self.open(node, store)
     }
@@ -143,6 +153,7 @@ fn checkpoint(mut store: MemoryStore, blocks: u64) -> Option<MemoryStore> {
             break;
         }
     }
+    // The snapshot may be of a reverted block. Beginning it anew drops its chunks.
     if let Some(snapshot) = store.snapshot() {
         store.begin_snapshot(&snapshot.manifest);
     }

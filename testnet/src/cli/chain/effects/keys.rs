@@ -1,4 +1,8 @@
 //! Remarks about swaps of keys: what a swap ends, and what stays with the old key.
+//!
+//! `remark_finders` in `effects.rs` routes the calls here. `before` gets only swaps of hotkeys and coldkeys. `after`
+//! also gets `AnnounceColdkeySwap` and `TryAssociateHotkey`. Both treat whatever they do not name as the remaining call
+//! of that list. They also run for the dry run of a hotkey swap, in which `executed` has only a height and no events.
 
 use super::ExecutedCall;
 use crate::cli::output::{amount, grouped};

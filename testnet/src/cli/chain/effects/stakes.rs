@@ -1,4 +1,11 @@
 //! Remarks about trades, and about stake that was added, moved or removed.
+//!
+//! `effects::print` calls `of_trade` for every successful transaction, `before` for a call that takes a given amount
+//! of alpha from a stake, and `after` for any call with a stake flow except a purchase that is burned.
+//!
+//! A `StakeFlow` is the chain's common description of such calls. `from` and `to` are the hotkey and the netuid of the
+//! stake that shrinks and of the one that grows. `amount` is the alpha that leaves `from`, or `None` for all of it.
+//! Events are read from their JSON by name, so a misspelled event or field gives a sum of 0 and no error.
 
 use super::ExecutedCall;
 use crate::cli::{chain::screens, output::amount};

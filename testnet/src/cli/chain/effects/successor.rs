@@ -7,6 +7,10 @@
 //! - If the swap fails even with consent, the announcement is refused.
 //! - It is also refused if the new coldkey cannot pay the fee for its consent, because the old coldkey could no longer
 //!   send it any TAO.
+//!
+//! `ChainCommand::plan` runs three steps before anything is signed: `Swap::of` recognizes the announcement,
+//! `Swap::forecast` simulates the swap on the node's latest state, and `Swap::check` turns the result into a warning or
+//! an error.
 
 use crate::cli::{
     input::names::Names,
@@ -45,6 +49,8 @@ impl Swap {
     /// The swap that `call` announces, if any. The call has only a hash, so the new coldkey is read from `arguments`.
     pub(crate) fn of(call: &Call, arguments: &ArgMatches, old: AccountId, names: &Names) -> Option<Swap> {
         let Call::AnnounceColdkeySwap { .. } = call else { return None };
+        // The id is that of the field `NewColdkey::new_coldkey` in `transactions/accounts.rs`. If the two differ,
+        // the check is silently skipped.
         let new = names.account(arguments.try_get_one::<String>("new_coldkey").ok()??).ok()?;
         Some(Swap { old, new })
     }

@@ -1,4 +1,11 @@
 //! The parts of `taonet explain` that need earlier blocks: hotkey swaps, deregistrations, and the previous epoch.
+//!
+//! These are methods of `Node` from `explain.rs`. The topics about one neuron use `uid_in` and `find_in_epoch`, because
+//! the last epoch names the hotkeys of its own time, which may have been swapped or deregistered since.
+//!
+//! `past_events` searches the blocks that the node still has, up to the explained height, and returns the oldest event
+//! first. `execute` runs a block again, and returns the state before it with a trace. Such a state is fetched as it is
+//! read, and reports a failed request only in `finish`.
 
 use super::{NeuronOptions, Node, disagreement, execute, wait_for_epoch};
 use crate::cli::output::{CliError, wrap};
@@ -216,6 +223,8 @@ impl Node {
         let netuid = later.netuid;
         let names = self.names.all();
         let (before, trace) = execute(&self.client, later.block)?;
+        // `since` is the first block whose emission an epoch pays out, so the block before it ran the previous
+        // epoch.
         let (old_state, old_trace) = execute(&self.client, later.since.saturating_sub(1))?;
 
         // The earlier epoch may have had fewer mechanisms.

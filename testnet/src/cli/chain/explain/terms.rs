@@ -7,6 +7,9 @@
 //! 2. They spell a term word by word: `explain validator trust`.
 //! 3. They are only a topic, such as `explain epoch`, and no network is running or named. With `--json` this stays an
 //!    error, because a program expects the topic's document.
+//!
+//! There are two ways in. `cli::run` calls `instead_of_topic` before it parses the command line, to catch these three
+//! cases. Words that are no topic reach `Explain::run`, which tries `topic_of_name` and then falls back to `explain`.
 
 use super::{EpochOptions, Node, Topic};
 use crate::{
@@ -55,6 +58,8 @@ struct GlossaryEntry {
 
 /// Parses the Markdown tables of the glossary, without their headers.
 fn words() -> impl Iterator<Item = GlossaryEntry> {
+    // A row is `| spellings, with commas | meaning | command |`. The command is optional, and no cell may contain
+    // `|`.
     let rows = GLOSSARY.lines().filter_map(|line| line.strip_prefix("| ")?.strip_suffix('|'));
     rows.filter(|row| !row.starts_with("word |")).filter_map(|row| {
         let mut cells = row.split('|').map(str::trim);

@@ -1,4 +1,7 @@
 //! Formats accounts: their balances, stakes, locks, claims and commits, and the settings of coldkeys and hotkeys.
+//!
+//! `queries.rs` calls these functions with a node's answer, in which amounts are in base units and an empty string
+//! stands for a missing account. `Fields` builds lines of a label and a value, and its `.0` is the finished text.
 
 use crate::cli::{
     input::names::Names,

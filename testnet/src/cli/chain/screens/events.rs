@@ -1,5 +1,12 @@
 //! Formats events. Accounts are shown by name, and amounts in τ (TAO) and α (alpha). Events that move money or reassign
 //! UIDs are written as sentences.
+//!
+//! A node sends an event as its name and its fields in JSON, without their types. So everything here goes by name: an
+//! event or a field that is renamed in the chain crate must be renamed in `SENTENCES` and in `unit` too.
+//!
+//! `event` (for the terminal) and `sentence` (for the explorer) both call `describe`, which fills the event's template
+//! or else lists its fields. `text` formats each value. Callers run `add_hotkeys` on the events first, because it adds
+//! the field `hotkey` that the template of `WeightsSet` needs.
 
 use crate::cli::{
     input::names::Names,
@@ -182,6 +189,7 @@ fn unit_of_type(kind: &str) -> Option<char> {
 pub(crate) fn unit(event: &str, field: &str) -> Option<char> {
     // The fields of calls declare their types. Those of events are listed by hand below.
     let declared = if field == "limit_price" { "limit" } else { field };
+    // Each row of `Call::FIELDS` begins with the names of a call and of its field, and ends with the field's type.
     if let Some([.., kind]) = Call::FIELDS.iter().find(|row| row[..2] == [event, declared]) {
         return unit_of_type(kind);
     }

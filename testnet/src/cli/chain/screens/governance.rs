@@ -1,4 +1,8 @@
 //! Formats governance, proposals, safe mode and guards.
+//!
+//! Governance belongs either to one account or to the *holders*, who vote with their *voice* (voting power, in TAO).
+//! The *guardian* is a key that can veto proposals and enter safe mode. A *guard* is unrelated to it, and protects one
+//! coldkey against theft. `Fields` builds lines of a label and a value, and its `.0` is the finished text.
 
 use super::events::{event, events};
 use crate::cli::{

@@ -1,4 +1,8 @@
 //! Formats the answers of nodes as text. With `--json`, commands print JSON and do not use this module's formats.
+//!
+//! Most functions have the shape `fn(&Answer, &Names) -> String`, so that `queries.rs` can name them in a command's
+//! declaration. `Names` replaces addresses by the names that the user knows. Amounts arrive in base units. `Fields`
+//! builds lines of a label and a value, and its `.0` is the finished text.
 
 mod accounts;
 mod events;

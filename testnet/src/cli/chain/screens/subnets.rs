@@ -1,4 +1,10 @@
 //! Formats subnets: their pools, neurons, weights and parameters.
+//!
+//! `queries.rs` calls the functions that take a node's answer, and `taonet explain` those that take validators' scores.
+//! `incentive`, `is_withheld` and `validates` are shared with other views, such as the explorer, so that all agree.
+//!
+//! Amounts are in base units, prices in RAO per alpha, and shares in 65,535ths. A subnet has two switches for its
+//! emission: `emits` says whether it emits alpha, and `emission_enabled` whether it also gets a share of the new TAO.
 
 use crate::cli::{
     chain::market_note::MarketNote,
@@ -256,6 +262,8 @@ pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String
 
 /// Why a miner's last answers scored 0.
 fn zero_score_reason(score: &MinerScore) -> String {
+    // `why` is the validator's free text about the last answer, so this depends on the wording of the scoring
+    // function.
     if score.why.contains("baseline") {
         "its answers were no better than those of the subnet's simplest method".into()
     } else {

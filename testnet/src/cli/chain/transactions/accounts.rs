@@ -1,5 +1,9 @@
 //! Transactions that publish data about an account, swap keys, or use payment channels. Key swaps are specified in
 //! `peripherals.md`.
+//!
+//! In `tx(name, |arguments, signer, names| …)`, the closure builds the call, and `signing.rs` signs and sends it. The
+//! type of `arguments` is the clap struct with the command's options. `names` resolves the names of accounts. The
+//! command is `taonet tx NAME`, `|` separates aliases, and `also` adds full names in other groups.
 
 use super::arguments::Subnet;
 use crate::cli::chain::commands::{ChainCommand, tx};
@@ -257,6 +261,7 @@ struct SwapHotkey {
     keep_stake: bool,
 }
 
+// `effects/successor.rs` looks this argument up by the id `new_coldkey`, to check a swap before it is announced.
 #[derive(Args)]
 struct NewColdkey {
     /// The new coldkey

@@ -1,4 +1,11 @@
 //! Transactions for parameters, authorities, governance, safe mode, guards and development networks.
+//!
+//! In `tx(name, |arguments, signer, names| …)`, the closure builds the call, and `signing.rs` signs and sends it. The
+//! type of `arguments` is the clap struct with the command's options. `plan_tx` is for a command that must query the
+//! node first. The command is `taonet tx NAME`, `|` separates aliases, and `also` adds full names in other groups.
+//!
+//! `propose`, `dev impersonate` and two commands in `proxies.rs` take another transaction after `--`. `inner_plan`
+//! parses those words with the grammar of `taonet tx`, so every transaction command can be wrapped.
 
 use super::arguments::Hotkey;
 use crate::cli::{
@@ -246,6 +253,7 @@ pub(super) fn inner_line(
         let matches = typed(commands, &line).map(|(_, matches)| matches);
         matches.is_some_and(|matches| matches.value_source(id) == Some(ValueSource::CommandLine))
     };
+    // These are the ids of the arguments of `Signing` in `signing.rs`, and the list must follow that struct.
     match ["key", "proxy_for", "tip", "dry_run", "no_wait", "wait"].iter().find(|id| given(id)) {
         Some(option) => {
             let sentence = format!("`--{}` belongs to the outer command", option.replace('_', "-"));

@@ -1,5 +1,12 @@
 //! The commands for proxies. A proxy (the *delegate*) is a key that may make some calls for another account (the *real*
 //! account). A *pure* account has no key, and acts only through its proxies.
+//!
+//! These commands manage proxies. Making a call as a proxy is the option `--proxy-for` of every transaction, which
+//! `signing.rs` handles: it passes the real account to a command as its signer, and wraps the resulting call.
+//!
+//! `tx` declares a command whose closure builds a call from the arguments, the signer and the known names. `plan_tx`
+//! may query the node first, `stream` declares a query, and `local` needs no node. A *grant* is one permission: a
+//! delegate, a proxy type and a delay.
 
 use super::{arguments::account_or, governance::inner_plan};
 use crate::cli::{
@@ -180,6 +187,7 @@ struct Announced {
     call_hash: Hash,
 }
 
+/// Announces only the hash of the inner call. So `execute` must later build exactly the same call from its words.
 async fn announce(session: &Session, arguments: ForReal, _: AccountId) -> Plan {
     let real = session.names.account(&arguments.real)?;
     let call = inner_plan(session, &arguments.words, real).await?.call;

@@ -1,5 +1,9 @@
 //! The commands that show and set a subnet's emission split: how its new alpha is divided between burning, recycling,
 //! the owner, the validators and the miners. `emission.md` specifies it.
+//!
+//! A split has five parts that add up to `WHOLE`. `Split::parts` lists them in the order burn, recycle, owner,
+//! validators, miners, and the call identifies each part by its position in that list. The chain's parameters hold only
+//! the first four, and the miners get the rest. The call sets all five, so `plan` reads the current split first.
 
 use super::arguments::Subnet;
 use crate::cli::{

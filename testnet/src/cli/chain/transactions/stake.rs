@@ -1,4 +1,12 @@
 //! Transactions for stake, locks and delegation. `staking.md` specifies them, and `emission.md` the root dividends.
+//!
+//! In `tx(name, |arguments, signer, names| …)`, the closure builds the call, and `signing.rs` signs and sends it. The
+//! type of `arguments` is the clap struct with the command's options. The command is `taonet tx NAME`, `|` separates
+//! aliases, and `also` adds full names in other groups. `hotkey.or(signer, names)` is the account of `-H`, or else the
+//! signer.
+//!
+//! Limits on prices and on ratios of prices are parsed as `Tao`, only to get the scale of 10^9 that the calls use. They
+//! are optional here, but `signing.rs` refuses a trade without a limit unless the network is a development network.
 
 use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, Switch, account_or};
 use crate::cli::{

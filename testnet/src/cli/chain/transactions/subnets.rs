@@ -6,6 +6,12 @@
 //!    Switching loses no work, because every nonce has the same chance of being a solution.
 //! 2. A node knows the final hash of a block only once the next block is decided. So `register-pow` waits for the next
 //!    block before it submits a solution. `register --pow`, the proof of runtime 495, need not wait.
+//!
+//! The search is `solve` in `work.rs`, and `miners.rs` builds the call for `register --pow`.
+//!
+//! In `tx(name, |arguments, signer, names| …)`, the closure builds the call, and `signing.rs` signs and sends it. The
+//! type of `arguments` is the clap struct with the command's options. `plan_tx` is for a command that must query the
+//! node first. The command is `taonet tx NAME`, `|` separates aliases, and `also` adds full names in other groups.
 
 use super::{
     arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, account_or, divide},

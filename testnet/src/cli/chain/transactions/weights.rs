@@ -13,6 +13,11 @@
 //! 5. The command `weights reveal` skips invalid commits, and reveals the newest valid commit that is due. The chain
 //!    then drops the older commits.
 //! 6. If a subnet requires commit-reveal, `weights set` commits the weights with a time lock, as the official SDK does.
+//!
+//! Each command is a function that returns a `PlannedCall`, which `signing.rs` signs and sends. That module also
+//! handles the files: it writes `PlannedCall::secret` before it submits the call, and removes the files in
+//! `PlannedCall::revealed` once the call has succeeded. A time-locked commit needs no file, because the chain reveals
+//! it.
 
 use super::arguments::Subnet;
 use crate::{
@@ -146,6 +151,7 @@ impl Weights {
             CallError::NotEnoughStakeToSetWeights,
         ];
 
+        // The chain's check for a reveal is run on the weights alone, so no salt is needed yet.
         match Secret::new(self, signer, Vec::new())?.refusal(session, signer).await? {
             None => Ok(()),
             Some(error) if may_pass.iter().any(|known| known.name() == error.name) => {
@@ -167,6 +173,7 @@ impl Weights {
         })
     }
 
+    /// The UIDs as numbers. Names must have been replaced by `find_uids` before.
     fn uids(&self) -> Result<Vec<u16>, ApiError> {
         self.uids
             .iter()
@@ -198,7 +205,7 @@ pub(super) fn score(text: &str) -> Result<f64, &'static str> {
 /// The contents of a secret's file: the committed weights and their salt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Secret {
-    /// The committed hash.
+    /// The committed hash. It is the file's name and not part of its contents, so `Secret::find` leaves it unset.
     #[serde(skip)]
     pub(super) hash: Hash,
     hotkey: String,

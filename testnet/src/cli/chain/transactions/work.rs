@@ -1,4 +1,8 @@
 //! Searches for a proof of work, on several threads.
+//!
+//! The registration commands in `subnets.rs` and `miners.rs` call `solve`. It starts the threads on the node's last
+//! block, switches them to each new block, and returns the first solution for one of the two newest blocks. The hash
+//! that a nonce gives is its *seal*. The hashing itself is in `taonet_subnets::registration`.
 
 use crate::cli::{chain::session::Session, input::keys};
 use std::{

@@ -1,4 +1,11 @@
 //! Collects the names of accounts: from the user's keys, the network, and the command line.
+//!
+//! `Names` in the parent module keeps one `Known`, and calls `Known::read` when a search finds nothing. Names are
+//! passed around as text in the line format of `Named`: 64 hex digits of the public key, the name, a tab, and the
+//! key's URI, which may be empty.
+//!
+//! The order of the entries is their priority. An account is shown under its first name, and a name belongs to the
+//! first account that has it. `Known::find` and `table` must agree on that.
 
 use crate::{
     cli::input::{

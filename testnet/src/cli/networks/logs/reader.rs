@@ -5,6 +5,11 @@
 //!
 //! A line is emitted when it is complete, however many writes it took. Bytes that are not UTF-8 become escapes, such as
 //! `\xff`. A note is emitted wherever bytes are missing, and for a line that stays incomplete.
+//!
+//! `logs.rs` opens a `Reader`, may call `skip_to_last`, and then calls `read` repeatedly. All bytes come through
+//! `next_bytes`. A rotation leaves the log file in place, with the same inode, and moves only its contents to the old
+//! log. `log_file::start` then says how many bytes of the stream come before the log file. So a position below `start`
+//! is in the old log or deleted, and any other is at the offset `position - start` of the log file.
 
 use crate::network::process::wait_until;
 use std::{

@@ -1,4 +1,8 @@
 //! `taonet net link`, `heal` and `show` for the faults of single neurons.
+//!
+//! `net.rs` calls these functions, and prints the lines that they return. The nodes can tell a neuron's requests from
+//! others only if the neuron connects to ports of its own (`ports::OwnLink`). They apply the faults and count the
+//! traffic there. `network::faults::neuron_links` changes the faults, and collects the counts as `Traffic`.
 
 use crate::{
     cli::output::{CliError, Output, table::Table},

@@ -5,6 +5,9 @@
 //! 2. `all` selects only the processes that the action would change. The other processes are listed as unchanged.
 //! 3. If the action fails for one process, the command continues with the others.
 //! 4. `restart` starts all neurons before it waits for any of them, because a validator only works once its miners run.
+//!
+//! `net.rs` calls `Action::run`. A process is identified by its index in `record.members()`, which lists the nodes and
+//! then the neurons. The indices are sorted, so nodes are restarted before the neurons that need them.
 
 use super::{named, select_of, split};
 use crate::{
@@ -115,6 +118,7 @@ impl Action {
         }
         drop(turn);
 
+        // Wait until the restarted nodes have rejoined the network. This fails if no node has a block any more.
         if self == Action::Restart && done.iter().any(|index| *index < record.nodes.len()) {
             without_database.retain(|index| done.contains(index));
             failed = failed.or(Box::pin(after_restart(record, &without_database, screen)).await.err());

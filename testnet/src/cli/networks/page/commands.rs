@@ -8,6 +8,10 @@
 //!    another node, or a stored key.
 //! 3. The commands in [`CHANGES`] run only on a development network.
 //! 4. A command may begin with [`AS_JSON`], for a caller that puts the result into its own words.
+//!
+//! `POST /api/command` and `top.rs` call `run`. The command lines are composed elsewhere: in the page's scripts, in
+//! `top.rs` and `frame.rs`, in the marks of `read.rs`, and in the explorer's "Why?" buttons. A line that is changed or
+//! added there needs a pattern here, with the same words in the same order.
 
 use super::read::Live;
 use crate::{

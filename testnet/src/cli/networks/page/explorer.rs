@@ -6,6 +6,11 @@
 //! 2. A view asks the node what `taonet query` and `taonet calls` ask, and writes amounts and events as they do.
 //! 3. No view reads the whole chain. The search for an account's calls has the node's limits, and is a view of its own.
 //! 4. A name is only looked up. Unlike the argument of a command, it is never a file or a secret.
+//!
+//! `POST /api/view` calls `view` with a path. `Explorer::at` routes it to a method in one of the submodules, and this
+//! file has the helpers that they share. The browser gets a `View` as JSON: a list of `Section`s (tables), whose cells
+//! are `Text`s. A `Text` is plain text, links and buttons joined with `+`. It has no markup, so text from the chain
+//! needs no escaping here. A table's title, in lowercase, is also its key in the query of a path.
 
 mod accounts;
 mod blocks;

@@ -7,6 +7,13 @@
 //!    screen, new epochs are not added to the view.
 //! 4. Each selectable row stores a command. Pressing Enter runs that command.
 //! 5. Color is never the only signal: each state also has a symbol or a word.
+//!
+//! `top.rs` owns one `View`. It passes each polled `Overview` to `View::update`, changes the view for each key, and
+//! prints `View::screen` after either. Nothing is cached: a function in `TABS` renders the whole tab as `Line`s each
+//! time, and `View::lines` scrolls them and cuts them to the terminal.
+//!
+//! A row's command must match a pattern in `commands.rs`, or Enter is refused. The keys in `KEYS` and `HELP` are
+//! handled in `top.rs`, which also assumes that there are eight tabs.
 
 use super::read::{Network, Proposal, Subnet};
 use crate::{
@@ -133,6 +140,8 @@ impl View {
             return;
         };
 
+        // A step begins with the name of the panel that shows its numbers on the live page. Choose the matching
+        // tab.
         let name = match story.steps.get(step) {
             None => return self.go_live(),
             Some(("weights", ..)) => "Weights",
@@ -446,6 +455,8 @@ impl Overview {
     /// A neuron is a validator if it has weights in the epoch, or if the network started it as one. For a neuron that
     /// the network did not start, its permit decides.
     fn is_validator(&self, epoch: &EpochRecord, neuron: &NeuronRecord) -> bool {
+        // `cells` has an entry for each weight. It begins with the validator's UID, by which the entries must be
+        // sorted.
         let has_weights = epoch.cells.binary_search_by_key(&neuron.uid, |cell| cell.0).is_ok();
         if has_weights {
             return true;

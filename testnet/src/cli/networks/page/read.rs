@@ -4,6 +4,13 @@
 //! 1. The chain is read from the node with the highest block.
 //! 2. No request can cause an unbounded amount of work.
 //! 3. Amounts are in TAO and alpha, not in base units. Scenario reports use the same units.
+//!
+//! `page.rs` maps each `GET` path to a method of `Live`, and `top.rs` calls the same methods directly. The methods
+//! block, and connect to the nodes anew each time, so they must not be called from an async task. `Live::network` is
+//! polled for the present state, and `blocks` and `epoch` read the past.
+//!
+//! The structs that derive `Serialize` are the JSON of the page's API. Their field names are used by the scripts in
+//! `testnet/page`, and described in `docs/book/page-api.md`.
 
 use crate::{
     cli::{
@@ -280,6 +287,7 @@ impl Live {
         // mark.
         let regular = (from..=to).filter(|height| height % PRICE_STEP == 0).chain([to]);
         let marked = all.marks.iter().flat_map(|mark| [mark.block - 1, mark.block]);
+        // A height whose state the node no longer has yields no price, and is left out.
         let price = |height| {
             let pool = subnets::state_of(&client.state_after(height), netuid)?.pool;
             Some((height, whole(Price::from(pool.price()).rao)))

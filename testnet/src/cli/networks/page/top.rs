@@ -6,6 +6,11 @@
 //! 2. Some keys trigger a command that is destructive or needs a value. Such a key only writes its command into the
 //!    prompt, and the user confirms with Enter.
 //! 3. Without a terminal, or with `--json`, `taonet top` prints the current state once and exits.
+//!
+//! `interact` is the main loop: it receives each `Update`, applies it to the `View` (in `frame.rs`), and redraws.
+//! `poll` reads the network through `Live` (in `read.rs`). The polling thread keeps the history in an `Overview` of its
+//! own, and sends copies of it. `press` handles a key. A command line that it returns is run by `commands::run`, which
+//! refuses any line that matches none of its patterns. `HELP` in `frame.rs` lists the keys for the user.
 
 use super::{
     commands,

@@ -5,6 +5,9 @@
 //! 2. Otherwise the nodes are watched for a second. A node is *busy* if, at least half of that time, one of its threads
 //!    for consensus runs or waits for a processor. A node that waits for its peers, a timeout or the disk is not busy.
 //! 3. The states of threads come from `/proc`. On other systems the answer is unknown.
+//!
+//! `taonet status` calls `Processor::of`. The threads are found by the names that `node/src/driver.rs` and
+//! `p2p/src/network.rs` give them, so `THREADS` must follow those.
 
 use crate::network::{
     record::{NetworkRecord, NodeRecord},

@@ -4,6 +4,13 @@
 //! 1. An option either has its effect, or says what is true already, or is refused. So the command that created a
 //!    network also resumes it.
 //! 2. A network with a name stores the options that decided its genesis, to compare them when it is resumed.
+//!
+//! These are methods of `Up`. `Up::start` in `up.rs` calls `resume` for a `--name` that exists, and `restore` for
+//! `--state`. `create` uses `origin`, `named`, `remember` and `remark` from here too.
+//!
+//! Options are named by clap's ids, which are the field names of `Up`, such as `sdk_port`. `Up::has` tells an option
+//! that was typed from one that has its default. The result of `Up::values` is stored in the network's folder, so
+//! changing the form of one of its values makes existing networks refuse the option that created them.
 
 use super::{CORRECT, Pace, Start, Up};
 use crate::{

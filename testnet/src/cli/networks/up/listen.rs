@@ -1,5 +1,10 @@
 //! `taonet up --listen` shares a network with other computers. This module checks that the user accepts the risk and
 //! that the ports are free, and prints the addresses for others.
+//!
+//! `Up::run` calls `check_consent` first. A new or restored network then goes through `check_ports` and `opening`, and
+//! a resumed one through `share_again`. An `Opening` says how a network is shared. `network::remote::visitors` stores
+//! it in the network's folder, and it takes effect when the nodes next start. The clients on other computers are called
+//! *visitors* there.
 
 use super::Up;
 use crate::{

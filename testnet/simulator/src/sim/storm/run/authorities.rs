@@ -9,6 +9,11 @@
 //!
 //! The storm may compute a call from an outdated ledger, but such a call cannot break these rules. If the sender has
 //! changed its stake in the meantime, the call's nonce is outdated too, and the chain rejects the call.
+//!
+//! `Run::new` calls `elect_by_stake` to prepare the genesis, and the storm calls `change_authorities` after each
+//! injected fault. The `Plan` numbers the nodes: first the genesis authorities, then the observers, which end at
+//! `distinct_keys()`, and then the duplicate-key nodes. The plan also chooses `may_leave`, the one genesis authority
+//! whose withdrawal keeps the Byzantine nodes below a third of the power.
 
 use super::{
     super::{Plan, replace_authorities, submit},
@@ -158,6 +163,7 @@ fn candidate_call(
         return jail_term(ledger, &hotkey).map(|_| Call::UnjailAuthority { authority: hotkey });
     }
 
+    // An observer has no entry in `powers`, and stakes as much as an authority with power 1.
     let genesis_stake = Alpha::whole(STAKE_PER_POWER * plan.powers.get(node).copied().unwrap_or(1)).units();
     let stake = stakes::stake(ledger, ROOT, &hotkey, &hotkey).units();
     let is_candidate = candidates(ledger).iter().any(|(candidate, _)| *candidate == hotkey);

@@ -1,4 +1,9 @@
 //! The views of an account, and of the calls that it has sent.
+//!
+//! `Explorer::at` calls `account` for the path `account/ADDRESS`, and `calls` for `calls/ADDRESS`. The search for calls
+//! can be slow, so the account's view only names that path in `continued`, and the browser loads it separately.
+//! `?calls=HEIGHT` gives the last block of the list. Adding a `Why` to a text appends a button. Without an `answer`,
+//! the button runs its command, which must match a pattern in `page/commands.rs`.
 
 use super::{
     Explorer,
@@ -82,6 +87,7 @@ impl Explorer<'_> {
         let calls = wanted.in_network(&self.record).await?;
         let path = format!("calls/{}", addresses.join(","));
 
+        // The search returns the oldest call first, and the view shows the newest first.
         let mut rows = Vec::new();
         for row in calls.calls.iter().rev() {
             rows.push(self.call(row).await?);

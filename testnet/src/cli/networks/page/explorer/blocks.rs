@@ -1,4 +1,8 @@
 //! The views of the newest blocks, of one block, and of one transaction.
+//!
+//! `Explorer::at` calls them for the paths `blocks`, `block/HEIGHT` (or a hash) and `transaction/HASH`. In the list,
+//! `?blocks=HEIGHT` gives the newest block of the page. `found` turns a block that the node no longer has into `None`.
+//! `Section::fields` leaves out a label whose value is `None`. `accounts.rs` shares `result` and `balance_before`.
 
 use super::{
     Explorer, MAX_SENTENCE, found, to_block, to_subnet, to_transaction,

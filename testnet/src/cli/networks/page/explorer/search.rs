@@ -4,6 +4,9 @@
 //! 1. The text is treated as a prefix only if nothing has exactly this height, hash, name or address.
 //! 2. One result is opened. Several results are listed, so that nothing is guessed.
 //! 3. A hotkey with a UID on exactly one subnet leads to that neuron, because its own account is usually empty.
+//!
+//! `explorer::view` calls `Explorer::search` for a path `search/TEXT`. To open a single result, it passes that result's
+//! path to `Explorer::at`, so the returned view has the path of the result and not that of the search.
 
 use super::{
     Explorer, MAX_ROWS, found,
@@ -46,6 +49,7 @@ impl Match {
 
     fn row(&self) -> Vec<Text> {
         vec![match self {
+            // The link is a search for the address, so that it also leads from a hotkey to its neuron.
             Match::Account(name, account) => link(name, format!("search/{account}")),
             Match::View(label, path) => link(label, path.clone()),
         }]
@@ -112,6 +116,8 @@ impl Explorer<'_> {
             Err(error) => missing = Some(error),
         }
 
+        // Each form that the text fits replaces `missing`, so the error is about the most specific reading of the
+        // text.
         if let Ok(height) = count(wanted) {
             missing = self.client.block_at(height).await.err();
             if missing.is_none() {

@@ -1,4 +1,8 @@
 //! The views of all subnets, of one subnet, and of one neuron.
+//!
+//! `Explorer::at` calls them for the paths `subnets`, `subnet/NETUID` and `neuron/NETUID/UID`. `Section::fields` leaves
+//! out a label whose value is `None`, and `Explorer::table` splits a long table into pages. Adding a `Why` to a text
+//! appends a button that runs its command, which must match a pattern in `page/commands.rs`.
 
 use super::{
     Explorer, to_block, to_neuron, to_subnet,
