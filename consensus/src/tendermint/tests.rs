@@ -181,6 +181,19 @@ fn l23_a_locked_authority_refuses_another_new_block() {
 }
 
 #[test]
+fn an_authority_that_joins_late_keeps_the_lock_that_it_may_have_had() {
+    // We have lost our log, and may have locked on some block in round 1.
+    let joined = || {
+        let observer = Node { agreement: Agreement::new(None, Hash::ZERO, HEIGHT, set()), me: 3 };
+        observer.given([Input::Start, Input::Join { me: id(3), round: 2, locked: Some(1) }])
+    };
+
+    assert_eq!(joined().when(new(2, B)), [prevoted(2, None)]);
+    assert_eq!(joined().when(again(2, B, 0)), [prevoted(2, None)]);
+    assert_eq!(joined().when(again(2, B, 1)), [prevoted(2, Some(B))]);
+}
+
+#[test]
 fn l28_prevotes_when_lock_is_older() {
     // We locked on A in round 0. B had a polka in round 1, but we did not see that polka.
     let mut node = locked_on_a().given([timeout(1, Step::Precommit)]);
