@@ -51,7 +51,7 @@ locks are not inherited%$joining%if locked > self.locked_round() {%if false {
 an inherited lock makes a witness%$signing%{ locked: Some(_), .. } => Some(SigningState::InheritedLock)%{ locked: Some(_), .. } => Some(SigningState::Voting)
 a shortened log goes unnoticed%$wal%if !self.reaches_last_signed(.wal) {%if false {
 every later branch is new%$signing%map_or(is_new_by_log, |last| branch > last.branch)%map_or(true, |_| is_new_by_log || branch > 0)
-lost nodes mine%consensus/src/replica/control.rs%self.signing_key().is_none() || %
+lost nodes mine%consensus/src/replica/control.rs%!self.may_sign_mined_blocks() || %
 mining ignores a lost quorum%consensus/src/replica/control.rs% || self.has_lost_quorum()%
 mined blocks are served unsynced%consensus/src/replica/sync.rs%self.must_sync |= self.has_unsynced_blocks;%
 one peer makes a node drop its chain%$surroundings%if self.is_quorum(.settled) {%if !settled.is_empty() {

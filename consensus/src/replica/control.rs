@@ -143,7 +143,7 @@ impl<S: Store> Replica<S> {
         }
 
         // Mining signs for a whole quorum, so neither this node nor a quorum may have forgotten what it has signed.
-        if self.signing_key().is_none() || self.has_lost_quorum() {
+        if !self.may_sign_mined_blocks() || self.has_lost_quorum() {
             return Err(Error::NoQuorum);
         }
 

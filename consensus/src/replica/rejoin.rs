@@ -117,10 +117,9 @@ impl<S: Store> Replica<S> {
 
     /// Whether the node cannot have signed anything that it has forgotten (rule 5).
     fn has_signed_nothing(&self) -> bool {
-        let was_further = self.last_signed().is_some_and(|last| last.height > self.height());
         let begins_alone = self.chain.is_new()
             && !self.surroundings.had_blocks
-            && !was_further
+            && !self.was_further()
             && self.is_quorum([&self.me])
             && self.configured_peers().all(|peer| self.level_answer(&peer).is_some());
 
@@ -128,6 +127,26 @@ impl<S: Store> Replica<S> {
         let joins_branch = self.signing == SigningState::NewToBranch && has_caught_up;
 
         self.config.trust_empty || begins_alone || joins_branch
+    }
+
+    /// Whether this node may sign mined blocks in the name of the development authorities.
+    #[doc(hidden)]
+    pub fn may_sign_mined_blocks(&self) -> bool {
+        if self.signing_key().is_some() {
+            return true;
+        }
+
+        // A node that is no authority has no votes to forget, and on an idle network no block would end its observing.
+        // It is enough that it has as many blocks as witnesses with a quorum.
+        let level = self.recall.witnesses.iter().filter(|(_, height)| **height <= self.height());
+        self.power_of(&self.me) == 0
+            && !self.was_further()
+            && self.is_quorum(level.map(|(witness, _)| witness))
+    }
+
+    /// Whether the note outside the database says that this node has signed at a later height.
+    fn was_further(&self) -> bool {
+        self.last_signed().is_some_and(|last| last.height > self.height())
     }
 
     /// Whether a quorum can do without all witnesses, and so may have decided blocks of which they know nothing.

@@ -101,7 +101,7 @@ impl LogChecksum {
 }
 
 impl<S: Store> Replica<S> {
-    /// The key, if this node may sign with it. Every vote, proposal and mined block depends on this check.
+    /// The key, if this node may sign with it. Every vote, proposal and mined block of an authority needs it.
     pub(super) fn signing_key(&self) -> Option<&Keypair> {
         self.signing.may_sign().then_some(&self.config.key)
     }

@@ -117,14 +117,15 @@ impl Driver {
 
     /// Explains why the replica would refuse to mine after a lost database.
     pub(super) fn check_may_mine(&self) -> Result<(), ApiError> {
-        let (name, why) = if self.replica.is_blank() {
+        let may_sign = self.replica.may_sign_mined_blocks();
+        let (name, why) = if self.replica.is_blank() && !may_sign {
             ("ChainIsGone", "the node has lost its chain, and would begin another one")
         } else if self.replica.has_lost_quorum() {
             (
                 "QuorumLost",
                 "too many authorities have lost their databases, so another node may have more blocks",
             )
-        } else if !self.replica.guard().is_open() {
+        } else if !may_sign {
             ("Observing", "the node has lost its database, and does not know yet what its key has signed")
         } else {
             return Ok(());

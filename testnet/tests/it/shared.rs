@@ -195,13 +195,14 @@ fn neither_the_owner_nor_a_colleague_takes_the_blocks_that_a_visitor_has_mined()
     let mine = |blocks| {
         with_client(&rpc, async |client| {
             client.produce(Production::Manual, 0).await.expect("held");
-            let mut reports = client.mine(Until::Blocks(blocks), &[]).await.expect("it mines");
+            let Ok(mut reports) = client.mine(Until::Blocks(blocks), &[]).await else { return false };
             while !reports.message().await.expect("a report").expect("a last report").done {}
-        });
+            true
+        })
     };
     // Its peers have heard of the first blocks by the time that the last ones are mined.
-    mine(10);
-    mine(500);
+    until("the visitor mines, once the owner has told it where the chain ends", || mine(10));
+    assert!(mine(500));
     let executed = run(&home, "dev fund //Zed 1");
     assert_eq!(number(&executed, "height"), number(&before, "height") + 1);
     level(&home, &their_rpc);

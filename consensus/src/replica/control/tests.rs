@@ -644,6 +644,35 @@ fn a_node_mines_neither_without_its_own_log_nor_for_a_quorum_without_theirs() {
 }
 
 #[test]
+fn a_new_follower_mines_once_a_quorum_has_no_more_blocks_than_it() {
+    let mut node = SingleNode::new(4);
+    let config = Config { key: key("//follower"), trust_empty: false, ..node.replica.config.clone() };
+    let (head, changes) = node.genesis.build().expect("a preset");
+    let store = MemoryStore::new(head, &changes, 100);
+    node.replica = Replica::open(config, store, NOW, &mut Vec::new()).expect("the store is valid");
+    node.hold();
+    let authorities: Vec<NodeId> = node.keys.iter().map(|uri| key(uri).account()).collect();
+
+    // The first authority is a block ahead, so it takes the other three.
+    for (from, height) in authorities.into_iter().zip([2, 1, 1, 1]) {
+        assert_eq!(node.mine(), Err(Error::NoQuorum));
+        let answer = crate::message::Recollection {
+            asked: node.replica.recall.asked,
+            height,
+            remembers: true,
+            round: None,
+            unreached_round: 1,
+            locked_round: None,
+            settings: None,
+        };
+        node.step(Incoming::Connected(from));
+        node.step(Incoming::Received { from, message: Message::Recollection(answer) });
+    }
+
+    assert_eq!(node.mine(), Ok(()));
+}
+
+#[test]
 fn mined_blocks_are_durable_before_a_peer_gets_them() {
     let mut node = SingleNode::new(4);
     let from = key(&node.keys[1]).account();
