@@ -155,7 +155,12 @@ fn common(line: &Command) -> [&Arg; 3] {
 /// The page's section on one command. `others` are its other spellings.
 fn section(line: &Command, name: &str, others: &[&str]) -> String {
     let command = find(line, name);
-    let about = plain(&command.get_long_about().or(command.get_about()).unwrap_or_default().to_string());
+    let about = command.get_long_about().or(command.get_about()).unwrap_or_default().to_string();
+    // The first paragraph of a help text has no full stop.
+    let about = match about.split_once("\n\n") {
+        Some((summary, rest)) => plain(&format!("{}. {rest}", summary.trim_end_matches('.'))),
+        None => plain(&about),
+    };
     let level = if name.contains(' ') { "####" } else { "###" };
     let mut text = format!("\n{level} taonet {name}\n\n{}.", about.trim_end_matches('.'));
 
