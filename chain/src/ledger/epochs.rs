@@ -405,7 +405,7 @@ pub(crate) fn set_mechanism_count(state: &mut Overlay<'_>, netuid: u16, count: u
     }
 }
 
-/// Grants or revokes a validator permit; only the genesis uses this.
+/// Grants or revokes a validator permit.
 #[cfg(test)]
 pub(crate) fn set_permit(state: &mut Overlay<'_>, netuid: u16, uid: u16, permit: bool) {
     set_slot(&PERMITS, state, netuid, uid, permit);

@@ -71,7 +71,7 @@ pub fn owned_hotkeys(state: &dyn StateRead, coldkey: &AccountId) -> Vec<AccountI
     OWNED.iter_from(state, coldkey).map(|((_, hotkey), ())| hotkey).collect()
 }
 
-/// All hotkeys to which a coldkey ever staked, in the order of the first stake.
+/// The hotkeys that a coldkey owns or has staked to, in the order in which they were added.
 pub fn staking_hotkeys(state: &dyn StateRead, coldkey: &AccountId) -> Vec<AccountId> {
     let mut hotkeys: Vec<_> =
         STAKING.iter_from(state, coldkey).map(|((_, hotkey), number)| (number, hotkey)).collect();

@@ -100,7 +100,7 @@ fn passage(file: &str, functions: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_reading_path_quotes_the_code_and_has_about_3000_lines() {
+fn the_reading_path_quotes_the_code_and_has_about_3500_lines() {
     let (path, mut length) = (rows("ARCHITECTURE.md", "A reading path"), 0);
     assert_eq!(path.len(), 18);
     for row in path {
@@ -113,7 +113,7 @@ fn the_reading_path_quotes_the_code_and_has_about_3000_lines() {
         }
         length += lines.len();
     }
-    assert!((2_700..=3_300).contains(&length), "the reading path has {length} lines");
+    assert!((3_200..=3_800).contains(&length), "the reading path has {length} lines");
 }
 
 /// The names in the imports of a file, and the modules in its paths. Comments and tests do not count.
