@@ -57,7 +57,9 @@ fn main() -> ExitCode {
         eprintln!("no Cancun tests: set FIXTURES to BlockchainTests/GeneralStateTests of ethereum/tests");
         return ExitCode::FAILURE;
     }
-    counts.iter().for_each(|(result, count)| println!("{count:6} {result}"));
+    for (result, count) in &counts {
+        println!("{count:6} {result}");
+    }
     println!("{failed:6} failed");
     ExitCode::from(u8::from(failed > 0))
 }
