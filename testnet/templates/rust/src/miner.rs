@@ -13,7 +13,7 @@ impl Miner<Change> for Greedy {
         let mut coins = challenge.coins.clone();
         coins.sort_unstable();
         let mut answer = Answer::new();
-let mut left = challenge.amount;
+        let mut left = challenge.amount;
         for coin in coins.into_iter().rev() {
             answer.extend(std::iter::repeat_n(coin, left / coin));
             left %= coin;
@@ -40,7 +40,7 @@ impl Miner<Change> for Thorough {
             fewest.push(best.expect("the coin of 1 always fits"));
         }
         let mut answer = Answer::new();
-let mut left = challenge.amount;
+        let mut left = challenge.amount;
         while left > 0 {
             let (_, coin) = fewest[left];
             answer.push(coin);
