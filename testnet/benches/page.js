@@ -47,6 +47,7 @@ async function open(browser, name, url) {
   const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   await page.goto(url);
   await page.waitForSelector('#panel-miners button');
+  await page.$$eval('.group', groups => groups.forEach(group => group.open = true));
   print(`${name}: a block without and with an open page`, `${without}, ${blockTime()}`);
   return page;
 }

@@ -28,8 +28,9 @@ function pathInAddress() {
 
 const capitalized = text => text.replace(/^./, letter => letter.toUpperCase());
 
-// A span is plain text, a link to another view, or a button that opens the dialog with a command's answer.
-function span({ text, link, why }) {
+// A span is plain text, a link to another view, folded raw data, or a button that opens a command's answer.
+function span({ text, link, why, raw }) {
+  if (raw) return element('details', {}, element('summary', {}, text), element('pre', {}, raw));
   if (link) return element('a', { href: source.href(link) }, text);
   if (!why) return text;
   const onclick = () => showAnswer(why.title, why.command, why.answer ? Promise.resolve(why.answer) : undefined);
@@ -38,7 +39,7 @@ function span({ text, link, why }) {
 
 function section({ title, columns, rows, footer }) {
   const field = ([label, value]) => [element('dt', {}, ...label.map(span)), element('dd', {}, ...value.map(span))];
-  // On a phone, each cell stands in a line of its own, after the name of its column.
+  // On a phone, a table has no header, so each cell is labelled with the name of its column.
   const cell = (spans, column) => setAttributes(element('td', {}, element('span', {}, ...spans.map(span))),
     { 'data-label': columns[column], class: spans.length ? '' : 'blank' });
   const table = () => element('table', {},
@@ -88,7 +89,7 @@ async function followAddress({ known, keepsPlace } = {}) {
   if (request !== newestRequest) return;
 
   setAttributes($('#view'), { 'aria-busy': false });
-  showView(view.error ? { title: 'This cannot be shown', sections: [] } : view, request);
+  showView(view.error ? { title: 'Cannot open this view', sections: [] } : view, request);
   if (view.error) $('#view').append(notice(view.error.message, 'failed'));
   else history.replaceState(null, '', source.href(view.path));
 

@@ -35,7 +35,7 @@ const describe = ({ sentence, remedy }) => `${sentence.replace(/\.$/, '')}. ${re
 async function api(path, body) {
   const headers = { authorization: `Bearer ${token()}` };
   const response = await fetch(`api/${path}`, { method: body ? 'POST' : 'GET', headers, body }).catch(() => {
-    throw new Error('The network does not answer. If it still runs, `taonet page` prints its address.');
+    throw new Error('The network is not responding. If it is still running, `taonet page` prints its address.');
   });
   const answer = await response.json();
   if (response.ok) return answer;
@@ -67,14 +67,14 @@ async function act(command) {
 async function trade(command) {
   const say = (textContent, className) => Object.assign($('#traded'), { textContent, className });
   const [{ trader }, { netuid, name }] = [state.network, shownSubnet()];
-  say('Waiting for the block with this trade …', 'hint').scrollIntoView({ block: 'nearest' });
+  say('Waiting for the trade to be included in a block …', 'hint').scrollIntoView({ block: 'nearest' });
   follow();
   const { ok, text, json } = await api('command', `--json ${command}`).catch(error => ({ text: error.message }));
   wake();
   if (!ok) return say(json?.error ? describe(json.error) : text, 'failed');
   const { fields } = json.events.findLast(event => ['StakeAdded', 'StakeRemoved'].includes(event.name));
   const [size, cost] = [fields.alpha_out ?? fields.alpha_in, fields.tao_in ?? fields.tao_out].map(units => units / 1e9);
-  const pause = state.network.production === 'interval' ? '' : ' The shares change only when more blocks are made.';
+  const pause = state.network.production === 'interval' ? '' : ' The shares change only as more blocks are produced.';
   say(`${trader} ${'tao_in' in fields ? 'bought' : 'sold'} ${number(size)}\u00a0α of subnet ${netuid} ${name} for `
     + `${number(cost)}\u00a0τ in block ${number(json.height)}, at ${tao(cost / size)} each.${pause}`, '');
 }
@@ -132,7 +132,7 @@ async function catchUp(wanted, height) {
 /** The first problem of a network that is not well, with its remedy. */
 function verdict({ problems: [first, ...others] }) {
   const more = others.length > 0 ? ` (and ${others.length} more: see taonet status)` : '';
-  return first && `not well: ${first.sentence}${more}. Try: ${first.remedy}`;
+  return first && `unhealthy: ${first.sentence}${more}. Try: ${first.remedy}`;
 }
 
 /** The last items. Marks of contract calls and transfers are dropped first. */
@@ -211,13 +211,13 @@ function buttons() {
     pause: production === 'interval' ? ['Pause', 'dev blocks manual'] : ['Resume', 'dev blocks interval'],
     mine: ['Mine a block', 'dev mine 1'],
     warp: ['Next epoch', shownSubnet() && `dev warp --epochs 1 -u ${netuid}`],
-    partition: ['Cut in two', half && `net partition ${half}`],
+    partition: ['Partition', half && `net partition ${half}`],
     heal: ['Heal links', 'net heal'],
     buy: ['Buy with τ', order('add')],
     sell: ['Sell α', order('remove')],
     set: ['Set', value && `dev set-param ${netuid} ${parameter} ${value}`],
     checkpoint: ['Save', `dev checkpoint c${free}`],
-    revert: ['Go back', saved && `dev revert ${saved}`],
+    revert: ['Revert', saved && `dev revert ${saved}`],
   };
 }
 
@@ -232,11 +232,26 @@ function showControls() {
     const [button, code] = $(`#${id}`).children;
     setText(button, label);
     button.disabled = !command;
-    setText(code, command ? `taonet ${command}` : '');
+    setCommand(code, command);
   }
 }
 
 const inBlocks = count => `${number(count)} block${count === 1 ? '' : 's'}`;
+
+/** @returns {string} Who earned the most in the epoch on the screen. */
+function headline() {
+  const epoch = shownEpoch();
+  if (state.network.height && !shownSubnet()) return 'This network has no subnet yet';
+  if (!epoch) return state.isLoading ? 'Loading …' : 'Rewards start with the next epoch';
+
+  const paid = minersOf(epoch).filter(miner => miner.mined > 0 && !miner.withheld);
+  if (!paid.length) return `No miner earned a reward in epoch ${epoch.index}`;
+
+  const reward = alpha(paid[0].mined);
+  const best = paid.filter(miner => alpha(miner.mined) === reward);
+  if (best.length > 1) return `${best.length} miners tied for the top reward in epoch ${epoch.index}: ${reward} each`;
+  return `${best[0].name} was the top miner in epoch ${epoch.index}, earning ${reward}`;
+}
 
 function showStatus() {
   const [{ height, production, slot_ms: slot, problem }, subnet] = [state.network, shownSubnet()];
@@ -245,8 +260,9 @@ function showStatus() {
   const time = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} min`;
   const wait = production === 'interval' && !problem ? time : inBlocks(left);
   const question = subnet?.question ? `“${subnet.question}”` : 'questions.';
-  setText($('#about'), height && !subnet ? 'This network has no subnet yet. `taonet subnets create` makes one.'
-    : `Miners answer ${question} Validators rate them, and each epoch pays in alpha (α).`);
+  setText($('#about'), height && !subnet ? 'Create one with “taonet subnets create”.'
+    : `Miners answer ${question} Validators score them, and higher weights earn more alpha (α).`);
+  setText($('#headline'), headline());
   setText($('#market-note'), subnet?.note ?? '');
   $('#market-note').hidden = !subnet?.note;
   setText($('#next-epoch'), left === undefined ? '–' : `in ${wait}`);
@@ -276,7 +292,7 @@ async function watch() {
 }
 
 PANELS.governance = {
-  title: 'Governance', hint: 'Who changes the rules, and what stops a theft.', plot: bars,
+  title: 'Governance', hint: 'Who can change the rules, and the safeguards against theft.', plot: bars,
   needs: () => [state.network],
   data() {
     const { holders_govern: byHolders, safe_mode_until: until, proposals } = state.network;
@@ -302,7 +318,27 @@ source = {
   },
 };
 
-[...USUAL_PANELS, 'events', 'governance'].forEach(name => addPanel(name));
+/**
+ * Adds panels that the reader can fold away together.
+ * @param {string} title
+ * @param {string} contents What the reader finds inside.
+ * @param {string[]} panels
+ * @returns {HTMLDetailsElement}
+ */
+function addGroup(title, contents, panels) {
+  const summary = element('summary', {}, element('b', {}, title), ' ', element('small', {}, contents));
+  const cards = element('div', { className: 'cards' });
+  const group = $('#panels').appendChild(element('details', { className: 'group' }, summary, cards));
+  panels.forEach(name => addPanel(name, cards));
+  return group;
+}
+
+addPanel('miners');
+addPanel('weights');
+addGroup('Dynamic TAO', 'How prices steer emissions', ['subnets', 'alpha_price']).open = true;
+addGroup('Rewards', 'Over time and by recipient', ['earnings', 'payments']);
+addGroup('Validators', 'Stake, vtrust, bonds and dividends', ['validators', 'validator_trust', 'bonds', 'dividends']);
+addGroup('Activity', 'Events and governance', ['events', 'governance']);
 $('#panel-subnets .remark').before($('#trading').content);
 for (const form of document.querySelectorAll('.controls form')) {
   const code = element('code', { id: `${form.id}-command` });

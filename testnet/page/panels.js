@@ -66,37 +66,24 @@ function choose(change) {
 async function showAnswer(title, command, answer = source.run(command), links = []) {
   const link = ([label, path]) => element('a', { href: source.href(path) }, label);
   $('#why-links').replaceChildren(...source.href ? links.map(link) : []);
-  const text = new Text('Asking the chain …');
+  const waiting = element('p', { className: 'hint' }, 'Loading …');
   setText($('#why h2'), title);
-  setText($('#why code'), source.run ? `taonet ${command}` : '');
-  $('#why pre').replaceChildren(text);
+  setCommand($('#why-command'), command);
+  $('#answer').replaceChildren(waiting);
   $('#why').showModal();
-  text.data = await answer.catch(error => error.message);
-  if ($('#why pre').scrollWidth > $('#why pre').clientWidth) text.replaceWith(...reflowed(text.data));
+  waiting.replaceWith(...formatAnswer(await answer.catch(error => error.message)));
 }
 
-/** A text of 100 columns for a narrow screen: labels become headings, sentences wrap, and only tables scroll. */
-function reflowed(text) {
-  const parts = [];
-  let table, indent, previous = '';
-  for (const line of text.split('\n')) {
-    const [start, words] = [line.search(/\S/), line.trim()];
-    if (!words.includes('  ') || start < indent) table = undefined;
-    if (!table && /^[^a-z]*[A-Z)]  +[A-Z][^a-z]*$/.test(line)) {
-      [table, indent] = [element('span', { className: 'table', tabIndex: 0 }), words[0] === '#' ? 0 : start];
-      parts.push(table);
-    }
-    const label = start < 2 && /^( \d .{10} |.{12}  )(?=\S)/.exec(line)?.[0];
-    const isWrapped = words && previous.length + words.split(/ (?![%ατ])/)[0].length >= 100
-      // A line that begins with a name and its value is a step of its own, however long the line before is.
-      && !/^[a-z]+ \d\.\d{4}[: ]/.test(words);
-    if (table) table.append(`${line.slice(indent)}\n`);
-    else if (label) parts.push(element('b', {}, label.trim()), element('span', {}, line.slice(label.length)));
-    else if (isWrapped && previous) parts.at(-1).append(` ${words}`);
-    else parts.push(element('span', {}, words));
-    previous = table ? '' : line;
-  }
-  return parts;
+/**
+ * Shows a command that wraps only between its words. A browser would also break a line after a hyphen.
+ * @param {HTMLElement} code
+ * @param {string} [command] Without the leading `taonet`.
+ */
+function setCommand(code, command) {
+  const text = command ? `taonet ${command}` : '';
+  if (code.textContent === text) return;
+  code.classList.add('command');
+  code.replaceChildren(...text.split(/( )/).map(word => word.trim() ? element('span', {}, word) : word));
 }
 
 /**
@@ -120,7 +107,7 @@ const explain = (epoch, topic, title, neurons = []) => epoch && showAnswer(title
 const explainNeuron = (epoch, neuron) =>
   neuron && explain(epoch, `neuron ${neuron.uid}`, `Why ${neuron.name} earns this`, [neuron]);
 const explainEmission = block =>
-  showAnswer(`What block ${block} emitted`, `explain emission --block ${block}`, undefined, [toBlock(block)]);
+  showAnswer(`Emissions of block ${block}`, `explain emission --block ${block}`, undefined, [toBlock(block)]);
 const explainSubnet = (title, topic) =>
   showAnswer(title, `explain ${topic} --netuid ${state.netuid}`, undefined, [toSubnet()]);
 
@@ -142,7 +129,7 @@ function aboutShares() {
     && paid.every(subnet => subnet.moving_price < 1.001);
   const cap = isCapped ? 'A price above 1\u00a0τ counts as 1\u00a0τ. ' : '';
   if (!areEqual('emission') || !areEqual('moving_price')) return cap;
-  return 'The shares are equal because the moving prices are. A moving price is a slow average of the price. '
+  return 'The shares are equal because all subnets have the same moving price, a slow average of the price. '
     + `${cap}To see a purchase move the shares, start a network with “taonet up --dtao”.`;
 }
 
@@ -206,38 +193,40 @@ const YUMA_PANELS = ['bonds', 'validator_trust', 'consensus'];
 
 /** The panels by their names in scenario files. `data()` feeds the plot whenever a value of `needs()` has changed. */
 const PANELS = {
-  miners: ofEpoch('Miners', 'What each earned in this epoch. Choose one to see why.', bars, epoch =>
-    minersOf(epoch).map((miner, _, [best]) => ({
-      ...neuronRow(epoch, miner), text: alpha(miner.mined), share: miner.mined / best.mined,
-      note: miner.withheld ? 'withheld: a hotkey of the owner' : methodOf(miner) && `method: ${methodOf(miner)}`,
-    }))),
-  earnings: overEpochs('Earnings', 'Alpha for each miner, epoch by epoch.', 'mined', isMiner),
+  miners: ofEpoch('Miners', 'Rewards in this epoch. Select a miner to see why.', bars, epoch => {
+    const miners = minersOf(epoch);
+    const total = sum(miners.map(miner => miner.mined));
+    return miners.map(miner => ({
+      ...neuronRow(epoch, miner), text: alpha(miner.mined), share: miner.mined / total,
+      note: miner.withheld ? 'withheld: the subnet owner’s hotkey' : methodOf(miner) && `method: ${methodOf(miner)}`,
+    }));
+  }),
+  earnings: overEpochs('Miner rewards', 'Alpha paid to each miner per epoch.', 'mined', isMiner),
   weights: {
-    ...matrix('weight', 'Weights', 'How validators rate miners. The striped part does not count.',
+    ...matrix('weight', 'Weights', 'How validators score miners. Consensus clips the striped part.',
       cell => [cell.weight, cell.clipped],
       (from, to, cell) => `${from} gives ${to} ${cell.weight.toFixed(4)}, of which ${cell.clipped.toFixed(4)} counts`),
-    why: () => explainSubnet('What the validators see now', 'scores'),
+    why: () => explainSubnet('The scores behind the weights', 'scores'),
   },
-  bonds: matrix('bond', 'Bonds', 'Each validator’s share in a miner. Dividends follow bonds.',
+  bonds: matrix('bond', 'Bonds', 'Each validator’s share of a miner’s bonds, which determine dividends.',
     cell => [cell.bond, cell.bond], (from, to, cell) => `${from} has ${percent(cell.bond)} of the bonds with ${to}`),
-  validators: ofEpoch('Validators', 'Their votes follow stake. Vtrust falls when weights are clipped.', bars, epoch =>
+  validators: ofEpoch('Validators', 'Share of the voting stake. Clipped weights lower vtrust.', bars, epoch =>
     validatorsOf(epoch).map(validator => ({
-      ...neuronRow(epoch, validator), note: trustOf(epoch, validator),
-      text: `${percent(validator.vote)} of the vote`, share: validator.vote,
+      ...neuronRow(epoch, validator), note: trustOf(epoch, validator), share: validator.vote,
     }))),
   payments: {
-    ...ofEpoch('Payments', 'Where the alpha of this epoch went.', bars, epoch => {
+    ...ofEpoch('Emission split', 'Who received this epoch’s alpha.', bars, epoch => {
       const total = sum(epoch?.paid.map(part => part[1]) ?? []);
       return epoch?.paid.map(([name, amount, kind]) => ({
-        name, note: percent(amount / total || 0), text: alpha(amount), share: amount / total,
-        click: () => explain(epoch, `payment ${kind}`, `Payment: ${name}`),
+        name, note: '', text: alpha(amount), share: amount / total,
+        click: () => explain(epoch, `payment ${kind}`, `Emission split: ${name}`),
       })) ?? [];
     }),
-    why: () => explain(shownEpoch(), 'epoch', 'How this epoch paid'),
+    why: () => explain(shownEpoch(), 'epoch', 'How this epoch’s emissions were distributed'),
     isWhyRecorded: true,
   },
   alpha_price: {
-    ...overBlocks('Price', 'TAO for one alpha. ▲\u00a0purchase, ▼\u00a0sale. The chain trades too.',
+    ...overBlocks('Alpha price', 'In TAO. ▲\u00a0purchase, ▼\u00a0sale. The chain’s own trades also move it.',
       () => [{ name: 'price', colour: 'accent', points: state.prices }], () => [state.prices],
       () => ({
         trades: state.marks.filter(isTrade),
@@ -246,31 +235,32 @@ const PANELS = {
     why: () => explainSubnet('Why the price moves', 'price'),
   },
   subnets: {
-    title: 'Emission by subnet', hint: 'The new TAO of a block. By default, moving prices share it.', plot: bars,
+    title: 'Emission by subnet', plot: bars,
+    hint: 'New TAO per block, by default split by moving average price.',
     remark: () => source.run ? aboutShares() : '',
     needs: () => [state.network, state.netuid],
     data() {
-      const most = largest(state.network.subnets.map(subnet => subnet.emission));
+      const total = sum(state.network.subnets.map(subnet => subnet.emission));
       return state.network.subnets.map(({ netuid, name, price, moving_price: moving, emission }) => ({
-        name: `${netuid} ${name}`, text: tao(emission), share: emission / most,
-        note: `α costs ${tao(price)}${moving === undefined ? '' : `, moving ${tao(moving)}`}`,
+        name: `${netuid} ${name}`, text: tao(emission), share: emission / total,
+        note: `price ${tao(price)}${moving === undefined ? '' : `, average ${tao(moving)}`}`,
         isCurrent: netuid === state.netuid, click: () => chooseSubnet(netuid),
       }));
     },
     why: () => explainEmission(state.network.height),
   },
   events: {
-    title: 'Events', hint: 'Trades, transfers, contracts and changes. Choose one for more.', plot: bars,
+    title: 'Events', hint: 'Trades, transfers and other changes. Select one for details.', plot: bars,
     needs: () => [state.marks],
     data: () => (state.range ? state.marks : state.marks.toReversed())
       .map(mark => ({ name: `Block ${number(mark.block)}`, note: mark.text, click: () => openMark(mark) })),
   },
-  dividends: overEpochs('Dividends', 'Each validator’s share of what validators earn.', 'dividends', isValidator),
+  dividends: overEpochs('Dividends', 'Each validator’s share of validator emissions.', 'dividends', isValidator),
   validator_trust: overEpochs('Vtrust', 'The part of each validator’s weights that was not clipped.',
     'validator_trust', isValidator),
-  incentive: overEpochs('Incentive', 'Each miner’s share of what miners earn.', 'incentive', isMiner),
-  consensus: overEpochs('Consensus', 'The highest weight that enough stake supports.', 'consensus', isMiner),
-  emission_by_uid: overEpochs('Emission by neuron', 'Alpha in each epoch.', 'emission', () => true),
+  incentive: overEpochs('Incentive', 'Each miner’s share of miner emissions.', 'incentive', isMiner),
+  consensus: overEpochs('Consensus', 'For each miner, the highest weight that enough stake supports.', 'consensus', isMiner),
+  emission_by_uid: overEpochs('Emission by neuron', 'Alpha paid to each neuron per epoch.', 'emission', () => true),
 };
 
 const USUAL_PANELS = ['miners', 'weights', 'subnets', 'alpha_price', 'earnings', 'payments', 'validators',
@@ -342,6 +332,7 @@ function svg(tag, attributes, ...children) {
 function showNodes() {
   const { nodes, links, dev } = state.network;
   $('#network').hidden = !nodes.length;
+  setAttributes($('#nodes'), { viewBox: nodes.length === 1 ? '0 58 300 64' : '0 0 300 180' });
   const place = name => {
     const angle = (nodes.findIndex(node => node.name === name) - .5) / nodes.length * 2 * Math.PI;
     const radius = nodes.length === 1 ? 0 : nodes.length === 4 ? 84 : 64;
@@ -366,7 +357,7 @@ function showNodes() {
     };
   };
   const parts = [...links.map(ofLink), ...nodes.map(ofNode)];
-  let hint = dev ? 'Choose a link to cut it, or a node to kill it.' : '';
+  let hint = dev ? 'Select a link to cut it, or a node to kill it.' : '';
   if (dev) parts.forEach(part => part.click = () => act(part.command));
   setButtons($('#nodes'), parts, part => part.create(), (group, { status, label, note, command }) => {
     if (dev) label += `. Runs: taonet ${command}`;

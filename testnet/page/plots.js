@@ -65,16 +65,17 @@ function setOptions(select, options) {
   });
 }
 
-/** Shows rows of `{name, note, text, share, colour, isCurrent, click}`. A row without a share has no bar. */
+/** Shows rows of `{name, note, text, share, colour, isCurrent, click}`. A full bar is 100 %; no share, no bar. */
 function bars(parent) {
   const list = parent.appendChild(element('div', { className: 'rows' }));
   const create = () => element('button', {}, element('b'), element('small'), element('span', { className: 'value' }),
-    element('span', { className: 'bar' }, element('i')));
+    element('span', { className: 'share' }, element('span', { className: 'bar' }, element('i')), element('span')));
   return rows => setButtons(list, rows, create, (button, row) => {
     [row.name, row.note, row.text ?? ''].forEach((text, index) => setText(button.children[index], text));
     setAttributes(button, { 'aria-current': !!row.isCurrent });
     button.lastChild.hidden = row.share === undefined;
-    const { style } = button.lastChild.firstChild;
+    setText(button.lastChild.lastChild, row.share === undefined ? '' : percent(row.share || 0));
+    const { style } = button.querySelector('i');
     style.transform = `scaleX(${(row.share || 0).toFixed(3)})`;
     style.background = `var(--${row.colour ?? 'accent'})`;
   });
@@ -358,11 +359,11 @@ function paintCells(pen, cells, highest, box) {
     context.fillRect(x + solid, y, width - solid, height);
     if (width < em * 2.6 || height < em * 1.3) return;
     const [middle, centre] = [x + width / 2, y + height / 2];
-    const hasRoom = width > em * 7 && height > em * 3;
+    const hasRoom = width > em * 5.5 && height > em * 3;
     const texts = [value ? value.toFixed(hasRoom ? 3 : 2) : '0'];
-    if (hasRoom && isClipped) texts.push(`${kept.toFixed(3)} counts`);
+    if (hasRoom && isClipped) texts.push(`→ ${kept.toFixed(3)}`);
     const [side, half] = [pen.measure(texts) / 2 + 2, texts.length * em * .65];
-    if (solid < width / 2 + side - 6) pen.use('card').fillRect(middle - side, centre - half, 2 * side, 2 * half);
+    if (isClipped && solid < width / 2 + side) pen.use('card').fillRect(middle - side, centre - half, 2 * side, 2 * half);
     texts.forEach((text, line) =>
       pen.text(text, middle, centre - half + (line + .5) * em * 1.3, 'center', value ? 'text' : 'muted'));
   }));

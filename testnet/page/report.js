@@ -31,7 +31,7 @@ const nodeLines = field => nodeNames.map(name => {
   return { name, colour: colourOfName(name), points };
 });
 const heights = nodeLines('height');
-PANELS.height = overBlocks('Height of each node', 'Its last block, which is final.', () => heights);
+PANELS.height = overBlocks('Height of each node', 'The last block that each node has finalized.', () => heights);
 PANELS.lag = overBlocks('Lag of each node', 'Blocks behind the highest node.', () => nodeLines('behind'));
 
 /** The names of the panels for the facts of the assertions. Constants and truths tell least, and come last. */
@@ -46,7 +46,7 @@ function factPanels() {
     if (fact in PANEL_OF_FACT) return PANEL_OF_FACT[fact];
     const series = facts.filter(line => line.fact === fact);
     series.forEach(line => line.colour = colourOfName(line.name));
-    const note = fact === 'wealth' ? ' on paper; a sale brings less' : '';
+    const note = fact === 'wealth' ? ' on paper, before slippage' : '';
     const title = fact[0].toUpperCase() + fact.slice(1).replaceAll('_', ' ') + note;
     PANELS[`fact-${fact}`] = overBlocks(title, series.map(line => line.call).join(', '), () => series);
     return `fact-${fact}`;
@@ -77,7 +77,7 @@ source = {
     const texts = recording.subnets[state.netuid].explanations[epoch.block] ?? {};
     const [, validator, miner] = topic.split(' ');
     const wider = texts[miner ? `neuron ${validator}` : 'epoch'] ?? '';
-    return texts[topic] ?? `This report has no room for a text about this number alone.\n\n${wider}`;
+    return texts[topic] ?? `To stay small, this report leaves out the explanation of this number.\n\n${wider}`;
   },
   changed() {
     const { epochs = [], price: prices = [] } = recording.subnets[state.netuid] ?? {};

@@ -20,8 +20,8 @@ function question(epoch, best) {
 }
 
 const NO_STORY = [['miners', 'No miner earns more than another yet',
-  ['This story needs an epoch that paid two miners differently. Start it again after such an epoch.']]];
-const NOT_LOADED = [['miners', 'Loading …', ['The epochs are still being read. Start the story again in a moment.']]];
+  ['This walkthrough compares two miners with different rewards. Try again after the next epoch.']]];
+const NOT_LOADED = [['miners', 'Loading …', ['The epochs are still loading. Try again in a moment.']]];
 
 function startStory() {
   closeStory();
@@ -47,6 +47,7 @@ function showStep(index) {
   (isLast ? heading : $('#story-next')).focus({ preventScroll: true });
   $('.told')?.classList.remove('told');
   $(`#panel-${panel}`)?.classList.add('told');
+  $('.told')?.closest('details')?.setAttribute('open', '');
   $('.told')?.scrollIntoView();
   if (story.epoch) choose({ cursor: story.epoch.block });
 }

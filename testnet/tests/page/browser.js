@@ -49,9 +49,13 @@ async function trade(name, verb) {
   await shows('#traded', `//Alice ${verb}`);
 }
 
-/** Checks the text of the dialog, and closes it. */
-async function explains(text) {
-  await shows('#why[open] pre', text);
+/** Checks that the dialog matches a pattern, or shows exactly the words of a command's output. Then closes it. */
+async function explains(expected) {
+  await shows('#why[open] #answer > :not(.hint)');
+  const shown = await page.innerText('#answer');
+  const words = text => text.replaceAll('`', '').trim().split(/\s+/);
+  if (expected instanceof RegExp) assert.match(shown, expected);
+  else assert.deepEqual(words(shown), words(expected));
   await page.keyboard.press('Escape');
 }
 
@@ -144,6 +148,70 @@ describe('the page', () => {
     fs.rmSync(home, { recursive: true });
   });
 
+  it('leads with who earns, has one scrollbar, and folds the rest away', async () => {
+    const { neurons } = json('query metagraph 1');
+    await shows('#headline', `m1 was the top miner in epoch 2, earning ${(neurons[3].emission / 1e9).toFixed(4)} α`);
+    assert.deepEqual(await page.locator('#panels h2:visible').allTextContents(),
+      ['Miners', 'Weights', 'Emission by subnet', 'Alpha price']);
+
+    await button('Who earns').click();
+    await page.click('#story-next');
+    assert.ok(await page.isVisible('#panel-validators'), 'the story unfolds the panel that it talks about');
+    await page.click('#story-close');
+
+    // The other tests need every panel.
+    const folded = page.locator('details:not([open]) > summary');
+    while (await folded.count()) await folded.first().press('Enter');
+    const scrolling = await page.$$eval('main *', all => all
+      .filter(one => getComputedStyle(one).overflowY === 'auto' && one.scrollHeight > one.clientHeight)
+      .map(one => one.id || one.className));
+    assert.deepEqual(scrolling, []);
+  });
+
+  it('draws every bar as a share of the whole', async () => {
+    for (const panel of ['miners', 'subnets', 'payments', 'validators']) {
+      await shows(`#panel-${panel} .bar`);
+      const lengths = await page.$$eval(`#panel-${panel} .bar i`,
+        bars => bars.map(bar => bar.getBoundingClientRect().width / bar.parentNode.getBoundingClientRect().width));
+      assert.equal(lengths.reduce((a, b) => a + b).toFixed(2), '1.00', panel);
+    }
+  });
+
+  it('keeps the header within a sixth of a phone’s screen', async context => {
+    context.after(() => page.setViewportSize({ width: 1280, height: 720 }));
+    for (const [width, height] of [[390, 844], [360, 667]]) {
+      await page.setViewportSize({ width, height });
+      const top = await page.$eval('#plots', plots => plots.offsetTop);
+      assert.ok(top <= height / 6, `the header takes ${top} of ${height} pixels`);
+    }
+  });
+
+  it('formats an explanation as headings, steps and tables', async () => {
+    const long = 'word '.repeat(17).trim();
+    const output = [
+      'Epoch 1',
+      ` 1 stake      ${long}`,
+      '              continued',
+      '              VOTER   SO FAR       RANK',
+      '              val a   0.2622        0.1',
+      '              val-b  10.6434  ≥ κ   0.2',
+      ' 2 paid       m1 0.4  m2 0.6',
+      '',
+      `Run \`taonet top\` ${HOSTILE}`,
+    ].join('\n');
+    await page.evaluate(output => showAnswer('Example', 'explain epoch', Promise.resolve(output)), output);
+
+    const texts = selector => page.locator(`#answer ${selector}`).allTextContents();
+    assert.deepEqual(await texts('h3'), ['Epoch 1']);
+    assert.deepEqual(await texts('dt'), ['1 stake', '2 paid']);
+    assert.deepEqual(await texts('dd p'), [`${long} continued`]);
+    assert.deepEqual(await texts('dd th'), ['VOTER', 'SO FAR', 'RANK']);
+    assert.deepEqual(await texts('tbody td'), ['val a', '0.2622', '', '0.1', 'val-b', '10.6434', '≥ κ', '0.2']);
+    assert.deepEqual(await texts('li'), ['m1 0.4 ', 'm2 0.6 ']);
+    assert.deepEqual(await texts('code'), ['taonet top']);
+    await explains(output);
+  });
+
   it('shows the numbers of the chain, and names as text', async () => {
     const { subnet, neurons } = json('query metagraph 1');
     await shows('#moment', `paid in block ${subnet.last_epoch_block}`);
@@ -187,7 +255,7 @@ describe('the page', () => {
     await explains(taonet('explain neuron m2'));
     await button(/^Owner/).click();
     await explains(taonet('explain payment owner'));
-    await button('Payments: why?').click();
+    await button('Emission split: why?').click();
     await explains(taonet('explain epoch'));
     await page.click('#panel-bonds canvas', { position: { x: 60, y: 30 } });
     await explains(taonet('explain bond val-a m1'));
@@ -202,18 +270,18 @@ describe('the page', () => {
     const tree = await accessibilityTree();
     assert.deepEqual(tree.filter(node => node.focusable && node.line.endsWith(': ')), []);
     for (const line of [
-      /^main:/, /^heading: Miners$/, /^region: Bonds$/, /^slider: Block$/, /^button: m1 \d\.\d{4} α$/,
-      /^gridcell: Earnings. Latest: m1 \d/, /^button: Link n0 to n1: open. Runs: taonet net link n0 n1 --cut$/,
+      /^main:/, /^heading: Miners$/, /^region: Bonds$/, /^slider: Block$/, /^button: m1 \d\.\d{4} α 75\.0 %$/,
+      /^gridcell: Miner rewards. Latest: m1 \d/, /^button: Link n0 to n1: open. Runs: taonet net link n0 n1 --cut$/,
     ]) assert.ok(tree.some(node => line.test(node.line)), `${line}`);
     assert.ok(!tree.some(node => node.line.startsWith('progressbar')), 'its every change would be spoken');
     assert.equal(tree.find(node => node.line === 'button: Mine a block').description, 'taonet dev mine 1');
     const announced = tree.filter(node => node.live).map(node => node.content()).filter(Boolean);
     assert.deepEqual(announced, ['val-c gives m5 0.5000, of which 0.0000 counts']);
     await button(/^m2/).press('Enter');
-    await shows('#why pre', 'm2 mined');
+    await shows('#answer dl');
     const dialog = await accessibilityTree();
     assert.equal(dialog.find(node => node.modal).line, 'dialog: Why m2 earns this');
-    assert.match(dialog.find(node => node.live).content(), /m2 mined/);
+    assert.match(dialog.find(node => node.live).content(), /^m2 .*\d α/);
     await page.keyboard.press('Escape');
     assert.match((await accessibilityTree()).findLast(node => node.focused).line, /^button: m2/);
   });
@@ -248,10 +316,10 @@ describe('the page', () => {
     await button('rated it higher').click();
     await shows('#story .held', 'Yes');
     await button('Show every number').click();
-    await shows('#why .table', 'VOTER');
-    const [text, fits] = await page.$eval('#why pre', pre => [pre.innerText, pre.scrollWidth <= pre.clientWidth]);
-    assert.deepEqual([text.trim().split(/\s+/), fits], [taonet('explain neuron m1').split(/\s+/), true]);
-    await page.keyboard.press('Escape');
+    await shows('#answer dd table', 'val-a');
+    await isReadable(360, 'dark');
+    assert.ok(await page.$eval('#why', dialog => dialog.scrollWidth <= dialog.clientWidth), 'the explanation fits');
+    await explains(taonet('explain neuron m1'));
     await isReadable(2560, 'light');
     await page.keyboard.press('Escape');
     await page.setViewportSize({ width: 1280, height: 900 });
@@ -274,7 +342,7 @@ describe('the page', () => {
     await press('Next epoch');
     for (const text of ['buys for 100.00 τ', 'sells for', 'kappa = 61 %']) await shows('#panel-events', text);
     await shows('#moment', `paid in block ${height + 20}`);
-    await press('Go back');
+    await press('Revert');
     await shows('#moment', `paid in block ${height}`);
     await button('kappa = 61 %').waitFor({ state: 'detached' });
     await press('Resume');
@@ -474,7 +542,7 @@ describe('the page', () => {
     await button(/^best/).click();
     await explains(/UID \d: best/);
     await page.press('#panel-weights canvas', 'Enter');
-    await explains('the validators that gave more');
+    await explains(/the validators that gave more/);
     await page.goBack();
     await page.getByRole('link', { name: 'minority-partition' }).click();
     await shows('.first h2', 'Height of each node');

@@ -78,6 +78,7 @@ describe('the explorer', () => {
     assert.deepEqual(await page.locator('#hotkey option').allTextContents(), ['val-a', 'val-b', 'val-c']);
     taonet('weights set -k val-a -u 1 --uids 3,4 --weights 3,1');
     taonet('dev warp --epochs 1');
+    await page.click('summary:has-text("Validators")');
     await shows('#panel-validators button:nth-child(3)');
     assert.deepEqual(await page.locator('#panel-miners b').allTextContents(), ['m1', 'm2', 'm3', 'm4', 'm5']);
   });
@@ -87,6 +88,7 @@ describe('the explorer', () => {
   });
 
   it('leads from an event to a transaction, a block, an account, a subnet and a neuron, by keyboard', async () => {
+    await page.press('summary:has-text("Activity")', 'Enter');
     await page.getByRole('button', { name: '//Alice sends 12.50 τ to //zoe' }).press('Enter');
     await follow(link('Transaction', page.locator('#why')), 'Transaction: transfer');
     assert.equal(page.url(), `${url}/transaction/${transfer.id}`);
@@ -100,7 +102,7 @@ describe('the explorer', () => {
     await follow(link('subnet 1', part('Stakes')), 'Subnet 1 tour');
     await follow(link('UID 3'), 'Neuron m1, UID 3');
     await page.getByRole('button', { name: 'Why m1 earns this' }).press('Enter');
-    await shows('#why pre', 'm1 mined');
+    await shows('#answer', /^m1 .*\d\sα/);
     await page.keyboard.press('Escape');
     await follow(link('m1'), 'Account m1');
     await follow(link('UID 3', part('Neurons')), 'Neuron m1, UID 3');
@@ -126,7 +128,7 @@ describe('the explorer', () => {
     await shows('#view dd', `${balance / 1e9} τ`);
     await shows('#view td', `${(stake.alpha / 1e9).toFixed(4)} α`);
     await page.getByRole('button', { name: 'What these stakes earn' }).click();
-    await shows('#why pre', 'Stake of //zoe');
+    await shows('#answer', 'Stake of //zoe');
     await page.keyboard.press('Escape');
     assert.equal(page.url(), `${url}/account/${zoe}`);
     assert.deepEqual(calls.map(call => call.result), ['executed', 'failed', 'refused']);
@@ -135,15 +137,15 @@ describe('the explorer', () => {
       assert.match(await row.textContent(), new RegExp(`${call}${result}${error ? `: ${error.name} Why` : '[^:]'}`));
       if (!error) continue;
       await row.getByRole('button').click();
-      await shows('#why pre', error.sentence);
-      await shows('#why pre', error.remedy);
-      const command = (await page.textContent('#why code')).replace('taonet ', '');
+      await shows('#answer', error.sentence);
+      await shows('#answer', error.remedy.replaceAll('`', ''));
+      const command = (await page.textContent('#why-command')).replace('taonet ', '');
       assert.ok(taonet(command).calls.some(one => one.error?.name === error.name), command);
       await page.keyboard.press('Escape');
     }
     await follow(link('add_stake'), 'Transaction: add_stake');
     await page.getByRole('button', { name: 'Why add_stake did not succeed' }).click();
-    await shows('#why pre', calls[1].error.remedy);
+    await shows('#answer', calls[1].error.remedy.replaceAll('`', ''));
     await page.keyboard.press('Escape');
   });
 
@@ -201,7 +203,7 @@ describe('the explorer', () => {
     for (const path of ['account/zoe', `transaction/${failed.transaction}`]) {
       await open(path);
       await page.getByRole('button', { name: 'Why add_stake did not succeed' }).click();
-      await shows('#why pre', `Before block ${failed.block}, //zoe had ${balance / 1e9} τ.`);
+      await shows('#answer', `Before block ${failed.block}, //zoe had ${balance / 1e9} τ.`);
     }
     await page.keyboard.press('Escape');
   });

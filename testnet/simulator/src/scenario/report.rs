@@ -24,6 +24,7 @@ pub const STYLE: &str = include_str!("../../page/page.css");
 pub const SCRIPT: &str = concat!(
     "'use strict';\n",
     include_str!("../../page/plots.js"),
+    include_str!("../../page/answer.js"),
     include_str!("../../page/panels.js"),
     include_str!("../../page/story.js"),
 );
