@@ -9,8 +9,10 @@
 
 /** The column at which the program wraps its output for a pipe. */
 const OUTPUT_WIDTH = 100;
-/** Column titles are in capitals, with at least two spaces between them. */
-const TABLE_HEADER = /^ *[A-Z#][^a-z]* {2}[A-Z][^a-z]*$/;
+/** Column titles are in capitals. */
+const TABLE_HEADER = /^ *(#|[A-Z]{2})[^a-z]* [A-Z]{2}[^a-z]*$/;
+/** Some titles have two words, so a table may have fewer columns than its header has words, down to this share. */
+const MIN_COLUMNS_PER_WORD = 0.6;
 /** A short label and the gap after it. A numbered label that fills its column is followed by a single space. */
 const STEP_LABEL = /^(?: ?\S(?:\S| (?! )){0,19} {2,}| \d .{10} )(?=\S)/;
 
@@ -104,31 +106,45 @@ function takeParagraph(lines, start) {
 const withCode = text => text.split(/`([^`]+)`/).map((part, index) => index % 2 ? element('code', {}, part) : part);
 
 /**
- * Splits lines into cells, wherever all of them have a gap of two spaces. Cells may be empty or contain spaces.
- * @param {string[]} lines
+ * Splits a table into cells, wherever all its lines have a gap. Cells may be empty or contain spaces.
+ * @param {string[]} lines The header and the rows.
  * @returns {string[][]}
  */
 function splitColumns(lines) {
   const rows = lines.map(line => [...line]);
   const length = Math.max(...rows.map(row => row.length));
   const used = Array.from({ length }, (_, at) => rows.some(row => row[at]?.trim()) ? 'x' : ' ').join('');
+  const cell = (row, { start, end }) => row.slice(start, end).join('').trim();
 
-  const columns = [...used.matchAll(/x+( x+)*/g)].map(match => [match.index, match.index + match[0].length]);
-  return rows.map(row => columns.map(([start, end]) => row.slice(start, end).join('').trim()));
+  // Indented tables have two spaces between columns. The others have one, which can also be a space inside a phrase
+  // that lines up in every row.
+  const isSameColumn = (left, right) => {
+    if (right.start - left.end > 1) return false;
+    const isPhrase = rows.slice(1).every(row => cell(row, left).includes(' ') && row[right.start]?.trim());
+    return !used.startsWith('x') || !cell(rows[0], right) || (isPhrase && !!rows[0][left.end - 1]?.trim());
+  };
+
+  const columns = [];
+  for (const match of used.matchAll(/x+/g)) {
+    const column = { start: match.index, end: match.index + match[0].length };
+    if (columns.length && isSameColumn(columns.at(-1), column)) columns.at(-1).end = column.end;
+    else columns.push(column);
+  }
+  return rows.map(row => columns.map(column => cell(row, column)));
 }
 
 /**
- * Whether a line is a row of the table with this header: it has several cells, and none spans two titles.
- * @param {string} header
+ * Whether a line is the next row of a table: it has several cells, and keeps the gaps between the titles open.
+ * @param {string[]} table The header and the rows so far.
  * @param {string} line
  * @returns {boolean}
  */
-function isRowOf(header, line) {
-  const isNextStep = indentOf(header) > 2 && STEP_LABEL.test(line);
-  if (isNextStep || !line.trim().includes('  ')) return false;
+function isRowOf([header, ...rows], line) {
+  if (indentOf(header) > 2 && STEP_LABEL.test(line)) return false;
 
-  const [titles] = splitColumns([header, line]);
-  return titles.every(title => !title.includes('  '));
+  const [titles, cells] = splitColumns([header, line, ...rows.slice(0, 1)]).map(row => row.filter(Boolean));
+  if (cells.length < 2 || titles.some(title => title.includes('  '))) return false;
+  return line.trim().includes('  ') || titles.length >= MIN_COLUMNS_PER_WORD * header.match(/\S+/g).length;
 }
 
 /**
@@ -138,7 +154,7 @@ function isRowOf(header, line) {
  */
 function takeTable(lines) {
   const own = [lines.shift()];
-  while (lines.length && isRowOf(own[0], lines[0])) own.push(lines.shift());
+  while (lines.length && isRowOf(own, lines[0])) own.push(lines.shift());
   const [titles, ...rows] = splitColumns(own);
 
   const classes = titles.map((_, column) => rows.some(row => /[a-z]{2}|^[a-z]/i.test(row[column])) ? '' : 'number');

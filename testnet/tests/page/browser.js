@@ -210,6 +210,18 @@ describe('the page', () => {
     assert.deepEqual(await texts('li'), ['m1 0.4 ', 'm2 0.6 ']);
     assert.deepEqual(await texts('code'), ['taonet top']);
     await explains(output);
+
+    const compact = [
+      'MINER  ROUNDS  SCORE LAST ANSWER',
+      'text-1     15 0.0000 5 of 16 right, loss 1.010',
+      'text-2     15 0.0988 9 of 16 right, loss 0.633',
+      'SCORE is an average over the rounds.',
+    ].join('\n');
+    await page.evaluate(output => showAnswer('Example', 'explain scores', Promise.resolve(output)), compact);
+    assert.deepEqual(await texts('th'), ['MINER', 'ROUNDS', 'SCORE', 'LAST ANSWER']);
+    assert.deepEqual(await texts('tr:nth-child(2) td'), ['text-2', '15', '0.0988', '9 of 16 right, loss 0.633']);
+    assert.deepEqual(await texts('p'), ['SCORE is an average over the rounds.']);
+    await explains(compact);
   });
 
   it('shows the numbers of the chain, and names as text', async () => {
