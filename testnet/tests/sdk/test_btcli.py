@@ -1,21 +1,8 @@
 """What subnet owners, miners and holders do with btcli."""
 
-COMMANDS = """\
-btcli wallet create --uri Alice --wallet-name alice --no-use-password
-btcli wallet create --uri Bob --wallet-name bob --no-use-password
-btcli subnets create --subnet-name mine --wallet-name alice --network local --no-prompt
-taonet dev mine 4
-btcli subnets start --netuid 2 --wallet-name alice --network local --no-prompt
-btcli subnets register --netuid 2 --wallet-name bob --network local --no-prompt
-btcli stake add --netuid 2 --amount 1 --wallet-name bob --hotkey default --network local --no-prompt
-taonet dev set-param network admin_freeze_window 0
-btcli sudo set --netuid 2 --param immunity_period --value 10 --wallet-name alice --network local --no-prompt
-btcli stake list --wallet-name bob --network local --no-prompt
-"""
-
 
 def test_a_subnet_from_its_creation_to_a_stake(localnet):
-    shown = localnet.run_code("sh", COMMANDS)
+    shown = localnet.run_page("localnet.md", "## Use btcli")
     # btcli ends with exit code 0 also when a transaction fails.
     assert "❌" not in shown, shown
     owner, bob = localnet.taonet("query metagraph 2")["neurons"]
