@@ -46,6 +46,6 @@ def compare(taonet: Taonet) -> dict[str, Result]:
 if __name__ == "__main__":
     embedding.load()
     with Taonet() as started:
-        print("MINER    RIGHT ANSWERS  PAY(α)  SHARE OF PAY  EPOCHS WON")
+        print("MINER    RIGHT ANSWERS  REWARDS(α)  SHARE  EPOCHS WON")
         for miner, one in compare(started).items():
-            print(f"{miner:8} {one.quality:13.0%} {one.alpha:7.1f} {one.share:13.0%} {one.wins:11}")
+            print(f"{miner:8} {one.quality:13.0%} {one.alpha:11.1f} {one.share:6.0%} {one.wins:11}")

@@ -163,14 +163,14 @@ def overview() -> Figure:
     figure.text((253, 277), "answers", "grey")
     figure.arrow((366, 262), (366, 220), "grey")
     figure.text((359, 243), "weights", "grey", "end")
-    figure.text((245, 344), "pay, as stake", "orange")
+    figure.text((245, 344), "rewards", "orange")
     figure.arrow((36, 270), (36, 170), "blue")
     figure.arrow((36, 270), (36, 368), "blue")
     figure.text((44, 344), "trade", "blue", "start")
     figure.card((10, 368), (330, 412), "grey", "coldkeys", "own the hotkeys, the stake and the TAO")
     figure.arrow((36, 412), (36, 460), "blue")
     figure.text((44, 434), "stake TAO", "blue", "start")
-    figure.card((10, 460), (390, 504), "blue", "root (subnet 0)", "its stakers share validators' pay on all subnets")
+    figure.card((10, 460), (390, 504), "blue", "root (subnet 0)", "its stakers earn dividends from all subnets")
     figure.arrow((366, 460), (366, 308), "grey")
     figure.text((359, 436), "adds to validators' stake", "grey", "end")
     return figure
@@ -245,7 +245,7 @@ def emission() -> Figure:
     with network("pool"):
         run("dev mine 1")
         block = ask("explain emission --block 1")
-    figure = Figure("The way of one block's TAO", 290)
+    figure = Figure("The path of one block's TAO", 290)
     figure.box((80, 40), (320, 70), "grey")
     figure.text((200, 55), f"the block creates {block['minted'] / UNIT:g} τ")
     left = 80.0
@@ -308,7 +308,7 @@ def supply() -> Figure:
     today = ((10.5e6 + 2 * (public - 10.5e6)) / BLOCKS_A_YEAR, public / 1e6)
     plot.line([today, (8, 7.5)], "ink", 1)
     plot.mark(today, "ink")
-    plot.text((8.2, 7.5), "the public network,", anchor="start")
+    plot.text((8.2, 7.5), "mainnet,", anchor="start")
     plot.text((8.2, 7.5), f"{date}: {public / 1e6:.1f} million", anchor="start", shift=(0, 16))
     plot.line([(0, 21), (20, 21)], "orange", 1.5, "4")
     plot.text((0.3, 19.7), "the limit", "orange", "start")
@@ -318,10 +318,10 @@ def supply() -> Figure:
 def cabal() -> Figure:
     result = ask(commands("gaming", "lab")[0])
     title = "Half of the stake is a cliff"
-    x, y = "the cabal's stake, in %", "the honest side's pay, in %"
+    x, y = "the cabal's stake, in %", "the honest side's rewards, in %"
     plot = Plot(title, x=x, xs=range(0, 71, 10), y=y, ys=[0, 50, 100])
     plot.line([(0, 100), (70, 30)], "grey", 1.5, "4")
-    plot.text((70, 56), "pay = stake", "grey", "end")
+    plot.text((70, 56), "fair share", "grey", "end")
     rows = dict(zip(result["question"]["agreements"], result["maps"][0]["kept"]))
     for agreement, colour in ((60, "orange"), (100, "blue")):
         points = [(stake, kept / 10_000) for stake, kept in zip(result["question"]["cabals"], rows[agreement])]
