@@ -72,7 +72,7 @@ impl Run {
         if network.is_localnet_command() && !self.command.is_empty() {
             if block_on(async { Ok(network.accept_loopback().await?) })? {
                 Output::from(global)
-                    .note("the localnet now accepts axons at 127.0.0.1; the public network does not");
+                    .note("the localnet now accepts axons at 127.0.0.1; mainnet does not");
             }
         } else if network.is_localnet_command() || network.preset == Preset::Mainnet.name() {
             let address = std::env::var_os(EXTERNAL_IP).unwrap_or_else(|| "127.0.0.2".into());

@@ -128,7 +128,7 @@ impl Init {
         ));
         if !self.sdk {
             output.note(
-                "these programs are for local use; those of --python --sdk also run on the public network",
+                "these programs are for local use; add --sdk for programs that also run on mainnet",
             );
         }
 
