@@ -31,12 +31,7 @@ const epochAt = block => state.epochs.findLast(epoch => epoch.block <= block);
 const shownEpoch = () => epochAt(shownBlock());
 const shownSubnet = () => state.network.subnets.find(subnet => subnet.netuid === state.netuid);
 const methodOf = neuron => state.network.participants[neuron.name]?.method ?? '';
-const hasMined = ({ uid, hotkey }) =>
-  state.epochs.some(({ neurons }) => neurons[uid]?.hotkey === hotkey && neurons[uid].mined > 0);
-/** For a neuron that the network does not run. Earned stake can bring a miner a permit too. */
-const roleByPermit = neuron => neuron.permit && neuron.stake > 0 && !hasMined(neuron) ? 'validator' : 'miner';
-const isValidator = neuron =>
-  neuron.rates || (state.network.participants[neuron.name]?.role ?? roleByPermit(neuron)) === 'validator';
+const isValidator = neuron => neuron.validates;
 const isMiner = neuron => neuron.rated || neuron.mined > 0 || !isValidator(neuron);
 const minersOf = epoch => epoch?.neurons.filter(isMiner).sort((a, b) => b.mined - a.mined) ?? [];
 const validatorsOf = epoch => epoch?.neurons.filter(isValidator).sort((a, b) => b.vote - a.vote) ?? [];
@@ -45,13 +40,16 @@ const isTrade = mark => ['buy', 'sell'].includes(mark.kind);
 const NO_CELL = { weight: 0, clipped: 0, bond: 0 };
 const cellOf = (validator, miner) => validator.cells?.[miner.uid] ?? NO_CELL;
 
-/** Moves the cells of an epoch to their validators, and gives each neuron the colour of its UID. */
+/** Moves the cells of an epoch to their validators, and gives each neuron its role and the colour of its UID. */
 function indexed({ cells, ...epoch }) {
   for (const [from, to, weight, clipped, bond] of cells) {
     (epoch.neurons[from].cells ??= [])[to] = { weight, clipped, bond };
-    epoch.neurons[from].rates = epoch.neurons[to].rated = true;
+    epoch.neurons[to].rated = true;
   }
-  epoch.neurons.forEach(neuron => neuron.colour = colourOf(neuron.uid));
+  for (const neuron of epoch.neurons) {
+    neuron.colour = colourOf(neuron.uid);
+    neuron.validates = epoch.validators.includes(neuron.hotkey);
+  }
   return epoch;
 }
 

@@ -2,7 +2,8 @@
 //
 // Rule: the plots of the facts that the assertions name come first, unless the scenario lists its plots.
 
-const { about, note, plots, participants, report, recording, netuid: forked } = JSON.parse($('#recording').textContent);
+const { about, note, plots, participants, report, recording, validators, netuid: forked } =
+  JSON.parse($('#recording').textContent);
 
 /** The panels that show a fact for everybody. Any other fact gets a panel of its own. */
 const PANEL_OF_FACT = {
@@ -19,7 +20,7 @@ function colourOfName(name) {
 
 for (const [netuid, subnet] of Object.entries(recording.subnets)) {
   subnet.netuid = Number(netuid);
-  subnet.epochs = subnet.epochs.map(indexed);
+  subnet.epochs = subnet.epochs.map(epoch => indexed({ ...epoch, validators: validators[netuid] }));
   subnet.epochs.flatMap(epoch => epoch.neurons).forEach(neuron => neuron.colour = colourOfName(neuron.name));
 }
 const subnets = Object.values(recording.subnets);

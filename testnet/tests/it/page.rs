@@ -113,7 +113,11 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
     let (top, chain) = (home.json(&["top", "--json"]), home.json(&["query", "metagraph", "1", "--json"]));
     let block = number(&chain["subnet"], "last_epoch_block");
     let epoch = server.json(&format!("GET /api/epoch?netuid=1&block={block}"), "");
-    assert_eq!(top["epochs"].as_array().and_then(|all| all.last()), Some(&epoch));
+    let mut of_top = top["epochs"].as_array().and_then(|all| all.last()).expect("an epoch").clone();
+    let mut hotkeys = [0, 1, 2].map(|uid| chain["neurons"][uid]["hotkey"].as_str());
+    hotkeys.sort_unstable();
+    of_top["validators"] = serde_json::json!(hotkeys);
+    assert_eq!(of_top, epoch);
     assert_eq!(epoch["neurons"][0]["emission"], number(&chain["neurons"][0], "emission") as f64 / 1e9);
     let blocks = server.json("GET /api/blocks?netuid=1&from=1&to=20", "");
     let (validators, view) =

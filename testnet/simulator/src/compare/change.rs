@@ -114,7 +114,7 @@ impl Variant {
     fn check(&self) -> Result<(), HarnessError> {
         let mut params = self.settings.iter().filter_map(|setting| Param::by_name(&setting.name));
         match params.find(|param| self.runtime.has_retired(param.id)) {
-            Some(param) => Err(HarnessError::Backend(format!("{param} has given way to split_owner"))),
+            Some(param) => Err(HarnessError::Backend(format!("{param} has been replaced by split_owner"))),
             None => Ok(()),
         }
     }

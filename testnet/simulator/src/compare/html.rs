@@ -44,13 +44,12 @@ pub fn html(comparison: &Comparison, has_reports: bool) -> String {
     page += "</section>\n";
 
     // One table of coldkeys, and two for each subnet.
-    let hint =
-        "What each coldkey gained during a run, in τ. Alpha counts at its last price; a sale brings less.";
+    let hint = "What each coldkey gained during a run, in τ. Alpha is valued at its final price; selling it brings less.";
     page += &table("Who gains, who loses", hint, "Coldkey", coldkeys);
     for subnet in subnets {
         let title = subnet.title();
         page +=
-            &table(&title, "The TAO that it got, and the alpha that its epochs paid.", "", &subnet.totals());
+            &table(&title, "Its TAO emissions, and the alpha that its epochs paid.", "", &subnet.totals());
         let hint = "What each neuron earned, in α. A validator shares this with its stakers.";
         page += &table(&format!("{title}: neurons"), hint, "UID and name", &subnet.neurons);
     }

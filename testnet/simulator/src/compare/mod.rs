@@ -29,6 +29,7 @@ use crate::{
         run::run_to_end,
     },
 };
+use std::collections::BTreeMap;
 use tally::Tally;
 use taonet_chain::{
     Genesis, Hash,
@@ -80,7 +81,7 @@ pub fn scenario(
         || backend == BackendKind::Cluster && !revision.has(Correction::SeededDraws)
     {
         comparison.notes.push(format!(
-            "On the backend {backend}, validators ask other questions in each run. Small changes can be luck."
+            "On the backend {backend}, validators ask different questions in each run. Small changes may be luck."
         ));
     }
     if before.takes_all || after.takes_all {
@@ -120,7 +121,16 @@ fn run_scenario(
     let view = backend.view()?;
     let names =
         setup.participants().into_iter().filter_map(|name| Some((view.account(name).ok()?, name.to_owned())));
-    let mut tally = Tally::new(view.state(), names.collect());
+
+    let mut listed = BTreeMap::new();
+    for (netuid, subnet) in setup.numbered() {
+        let validators = subnet.validators.iter().map(|validator| (&validator.name, true));
+        let miners = subnet.miners.iter().map(|miner| (&miner.name, false));
+        for (name, is_validator) in validators.chain(miners) {
+            listed.insert((netuid, view.account(&format!("{name}.hot"))?.to_string()), is_validator);
+        }
+    }
+    let mut tally = Tally::new(view.state(), names.collect(), listed);
 
     // The closure runs after every block.
     let report = run_to_end(checked, &mut *backend, &mut |backend| {
@@ -134,6 +144,8 @@ fn run_scenario(
             tally.add_block(&subnet);
             if subnet.epochs.last_block == height {
                 tally.add_epoch(&backend.epoch(&described.name)?);
+                // A neuron may be deregistered before the run ends.
+                tally.add_roles_on(state, netuid);
             }
         }
 

@@ -130,11 +130,30 @@ fn ranked(rows: impl Iterator<Item = Row>) -> Vec<Row> {
     rows
 }
 
+/// A neuron has one role in all tables. It is a validator if it was one in either run.
+fn neuron_role(key: &(u16, String), runs: [&Tally; 2]) -> &'static str {
+    if runs.iter().any(|run| run.validators.contains(key)) { "validator" } else { "miner" }
+}
+
+/// The roles of a coldkey in either run, such as `owner, validator`.
+fn coldkey_roles(coldkey: [&tally::Coldkey; 2], runs: [&Tally; 2]) -> String {
+    let neurons = coldkey.iter().flat_map(|in_run| &in_run.neurons);
+    let mut roles: BTreeSet<&str> = neurons.map(|key| neuron_role(key, runs)).collect();
+
+    if coldkey.iter().any(|in_run| in_run.owns_subnet) {
+        roles.insert("owner");
+    }
+    if roles.is_empty() && coldkey.iter().any(|in_run| in_run.has_stake) {
+        roles.insert("staker");
+    }
+    Vec::from_iter(roles).join(", ")
+}
+
 impl Comparison {
     pub(super) fn new(name: &str, [before, after]: &[Variant; 2], runs: [&Tally; 2]) -> Comparison {
         let coldkeys = runs[0].coldkeys.iter().filter_map(|(key, first)| {
             let second = runs[1].coldkeys.get(key)?;
-            let role = Vec::from_iter(first.roles.union(&second.roles).copied()).join(", ");
+            let role = coldkey_roles([first, second], runs);
             let row = Row {
                 role,
                 address: Some(key.to_string()),
@@ -180,7 +199,7 @@ impl Comparison {
             let tao = amount(change.unsigned_abs());
             match rows.len() {
                 1 => format!("Only {name} {verb}s: {tao} τ."),
-                count => format!("{count} coldkeys {verb}, {name} most: {tao} τ."),
+                count => format!("{count} coldkeys {verb}; {name} {verb}s most: {tao} τ."),
             }
         };
 
@@ -220,8 +239,7 @@ impl SubnetOutcome {
             let earned = both.map(|neuron| {
                 neuron.map_or(0, |neuron| i128::from(neuron.mined) + i128::from(neuron.validated))
             });
-            let validates = both.iter().flatten().any(|neuron| neuron.validates());
-            let role = if validates { "validator" } else { "miner" }.to_owned();
+            let role = neuron_role(key, runs).to_owned();
             let neuron = both[0].or(both[1])?;
             Some(Row {
                 role,

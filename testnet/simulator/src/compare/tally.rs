@@ -7,11 +7,11 @@
 //! subnet, and `add_epoch` if that subnet ran an epoch. It calls `finish` exactly once, and only then are the gains
 //! valid. `outcome.rs` compares two finished tallies.
 
-use crate::explain::{Names, epoch::Epoch, screen::PAYMENT_KINDS, worth};
+use crate::explain::{Names, epoch::Epoch, roles, screen::PAYMENT_KINDS, worth};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId,
-    ledger::{baskets, epochs, neurons, stakes, subnets},
+    ledger::{baskets, neurons, stakes, subnets},
     query::{self, SubnetInfo},
     state::StateRead,
 };
@@ -25,6 +25,10 @@ pub(super) struct Tally {
     /// By netuid and the address of the hotkey.
     pub(super) neurons: BTreeMap<(u16, String), Neuron>,
     pub(super) subnets: BTreeMap<u16, Subnet>,
+    /// Whether the scenario lists a neuron as a validator, by netuid and the address of the hotkey.
+    listed: BTreeMap<(u16, String), bool>,
+    /// The neurons that were validators when they were last seen.
+    pub(super) validators: BTreeSet<(u16, String)>,
     /// Whether a validator that voted became inactive.
     pub(super) fell_silent: bool,
     /// Whether one subnet got all TAO of the last block.
@@ -35,8 +39,10 @@ pub(super) struct Tally {
 #[derive(Debug, Default)]
 pub(super) struct Coldkey {
     pub(super) name: String,
-    /// What it does: `owner`, `validator`, `miner` or `staker`.
-    pub(super) roles: BTreeSet<&'static str>,
+    pub(super) owns_subnet: bool,
+    pub(super) has_stake: bool,
+    /// The neurons that it has owned, by netuid and the address of the hotkey.
+    pub(super) neurons: BTreeSet<(u16, String)>,
     /// Its wealth at the end minus its wealth at the start. Until [`Tally::finish`], only the second term is in it.
     pub(super) gain: i128,
 }
@@ -52,15 +58,6 @@ pub(super) struct Neuron {
     pub(super) validated: u64,
     /// Whether an epoch counted both its stake and its weights.
     has_voted: bool,
-    /// Whether an epoch counted its stake, and gave it no incentive.
-    could_only_vote: bool,
-}
-
-impl Neuron {
-    /// Whether it is a validator. Miners can have permits too, so its rewards decide, if it has any.
-    pub(super) fn validates(&self) -> bool {
-        self.validated > self.mined || self.mined == 0 && self.could_only_vote
-    }
 }
 
 /// What a subnet has received and paid in a run.
@@ -77,9 +74,14 @@ pub(super) struct Subnet {
 
 impl Tally {
     /// Starts to count for these coldkeys, each with its name.
-    pub(super) fn new(state: &dyn StateRead, names: BTreeMap<AccountId, String>) -> Tally {
-        let start = |(key, name)| (key, Coldkey { name, gain: -wealth(state, &key), roles: BTreeSet::new() });
-        let mut tally = Tally { coldkeys: names.into_iter().map(start).collect(), ..Tally::default() };
+    pub(super) fn new(
+        state: &dyn StateRead,
+        names: BTreeMap<AccountId, String>,
+        listed: BTreeMap<(u16, String), bool>,
+    ) -> Tally {
+        let start = |(key, name)| (key, Coldkey { name, gain: -wealth(state, &key), ..Coldkey::default() });
+        let mut tally =
+            Tally { coldkeys: names.into_iter().map(start).collect(), listed, ..Tally::default() };
         tally.add_roles(state);
         tally
     }
@@ -106,29 +108,35 @@ impl Tally {
                 _ => (key, address),
             }
         };
-        Tally::new(state, coldkeys.map(named).collect())
+        Tally::new(state, coldkeys.map(named).collect(), BTreeMap::new())
     }
 
-    /// Notes which coldkeys own a subnet, a validator or a miner in this state.
+    /// Notes which neurons are validators in this state, and who owns the subnets and the neurons.
     fn add_roles(&mut self, state: &dyn StateRead) {
-        let mut add = |coldkey: Option<AccountId>, role| {
-            if let Some(coldkey) = coldkey.and_then(|coldkey| self.coldkeys.get_mut(&coldkey)) {
-                coldkey.roles.insert(role);
-            }
-        };
-
         for netuid in subnets::netuids(state).into_iter().filter(|netuid| *netuid != subnets::ROOT) {
-            add(subnets::subnet(state, netuid).and_then(|subnet| subnet.owner), "owner");
+            self.add_roles_on(state, netuid);
+        }
+    }
 
-            let vectors = epochs::vectors(state, netuid);
-            for (uid, neuron) in (0..).zip(neurons::neurons(state, netuid)) {
-                let has_permit = vectors.permits.get(usize::from(uid)) == Some(&true);
-                // Miners get permits too, if there are enough. A new validator has a permit and no weights yet.
-                let is_new = vectors.emission.iter().all(|emission| *emission == 0);
-                let earns = vectors.dividends.get(usize::from(uid)).is_some_and(|share| *share > 0);
-                let validates =
-                    has_permit && (is_new || earns || !epochs::weights(state, netuid, uid).is_empty());
-                add(stakes::owner(state, &neuron.hotkey), if validates { "validator" } else { "miner" });
+    /// Like [`Tally::add_roles`], for one subnet.
+    pub(super) fn add_roles_on(&mut self, state: &dyn StateRead, netuid: u16) {
+        let owner = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner);
+        if let Some(coldkey) = owner.and_then(|owner| self.coldkeys.get_mut(&owner)) {
+            coldkey.owns_subnet = true;
+        }
+
+        for (hotkey, mut facts) in roles::facts_in_state(state, netuid) {
+            let key = (netuid, hotkey.to_string());
+            let owner = stakes::owner(state, &hotkey);
+            if let Some(coldkey) = owner.and_then(|owner| self.coldkeys.get_mut(&owner)) {
+                coldkey.neurons.insert(key.clone());
+            }
+
+            facts.listed_as_validator = self.listed.get(&key).copied();
+            if facts.is_validator() {
+                self.validators.insert(key);
+            } else {
+                self.validators.remove(&key);
             }
         }
     }
@@ -157,7 +165,6 @@ impl Tally {
             neuron.validated = neuron.validated.saturating_add(result.validated);
 
             neuron.has_voted |= result.vote > 0.0 && !result.weights.is_empty();
-            neuron.could_only_vote |= result.vote > 0.0 && result.mined == 0;
             self.fell_silent |= neuron.has_voted && !result.active;
         }
     }
@@ -171,9 +178,7 @@ impl Tally {
         self.add_roles(state);
         for (key, coldkey) in &mut self.coldkeys {
             coldkey.gain += wealth(state, key);
-            if coldkey.roles.is_empty() && !stakes::staking_hotkeys(state, key).is_empty() {
-                coldkey.roles.insert("staker");
-            }
+            coldkey.has_stake = !stakes::staking_hotkeys(state, key).is_empty();
         }
     }
 }

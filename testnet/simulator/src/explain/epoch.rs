@@ -2,8 +2,10 @@
 //!
 //! Amounts are in billionths of an alpha, and the field names are the keys of the JSON output. `compute` fills in the
 //! numbers, using `replay` to run the epoch again. `reasons` then adds each neuron's `ignored`, `notes` and `summary`.
-//! `causes` and `pay` explain low rewards, and `change` compares two epochs. `explain::screen` formats the results.
+//! `causes`, `averages` and `pay` explain low rewards, and `change` compares two epochs. `explain::screen` formats the
+//! results.
 
+mod averages;
 mod causes;
 #[doc(hidden)]
 pub mod change;
@@ -20,6 +22,7 @@ mod tests;
 
 pub use compute::epoch;
 
+use super::roles::RoleFacts;
 use serde::Serialize;
 
 /// An epoch. Amounts are in units of alpha.
@@ -218,15 +221,23 @@ impl Neuron {
         self.last_update > self.registered_at
     }
 
-    /// Whether the neuron has little stake and never set weights, as is usual for a miner.
+    /// What the epoch shows about the neuron's role.
+    fn role_facts(&self) -> RoleFacts {
+        RoleFacts {
+            has_set_weights: !self.weights.is_empty() || !self.ignored.is_empty() || self.has_sent_weights(),
+            has_vtrust: self.validator_trust > 0.0,
+            has_incentive: self.mined > 0,
+            stake_share: self.stake_share,
+            ..RoleFacts::default()
+        }
+    }
+
+    /// Whether the neuron is a miner that has never set weights.
     pub(super) fn only_mines(&self) -> bool {
-        let has_weights = !self.weights.is_empty() || !self.ignored.is_empty();
-        !has_weights && !self.has_sent_weights() && self.stake_share < VALIDATOR_STAKE
+        let facts = self.role_facts();
+        !facts.has_set_weights && !facts.is_validator()
     }
 }
-
-/// A neuron without weights is described as a validator only if it has at least this share of the stake.
-const VALIDATOR_STAKE: f64 = 0.1;
 
 /// A stored weight that did not count.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -250,7 +261,7 @@ pub(super) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
     } else if neuron.stake == 0 {
         "it has no stake weight".into()
     } else if neuron.stake_share == 0.0 {
-        "its stake weight is below stake_threshold, or next to nothing".into()
+        "its stake weight is below stake_threshold, or too small to count".into()
     } else if !neuron.permit {
         "it has no validator permit".into()
     } else {

@@ -22,6 +22,8 @@ pub mod error;
 pub mod payout;
 pub mod price;
 pub mod removal;
+#[doc(hidden)]
+pub mod roles;
 pub mod screen;
 pub mod stake;
 pub mod stakers;

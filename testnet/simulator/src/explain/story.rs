@@ -100,9 +100,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
 /// Chooses two miners to compare: the best miner, and a miner that earned less. If possible, the second miner is the
 /// one with the lowest incentive above 1 %.
 fn compared_miners(epoch: &Epoch) -> Option<(&Neuron, &Neuron)> {
-    let is_miner = |neuron: &&Neuron| {
-        (neuron.support > 0.0 || !neuron.rates_anybody()) && !epoch.is_withheld(neuron.uid)
-    };
+    let is_miner =
+        |neuron: &&Neuron| (neuron.support > 0.0 || neuron.only_mines()) && !epoch.is_withheld(neuron.uid);
     let mut miners: Vec<_> = epoch.neurons.iter().filter(is_miner).collect();
     miners.sort_by(|a, b| b.incentive.total_cmp(&a.incentive).then(a.stake.cmp(&b.stake)));
 
@@ -122,11 +121,11 @@ fn clipping(epoch: &Epoch, voters: &[&Neuron]) -> Option<Vec<String>> {
     let rule = format!(
         "A miner’s consensus is the highest weight that at least {} of the vote supports. A validator supports \
          every weight up to the one it gave. Any weight above the consensus is clipped: the excess does not count. \
-         So less stake than that cannot overpay a friend.",
+         Validators with less stake than that cannot overpay a friend.",
         percent(epoch.rules.kappa)
     );
     let example = if cell.weight - cell.clipped < VISIBLE {
-        "The validators agreed in this epoch, and next to nothing was clipped.".to_owned()
+        "The validators agreed in this epoch, and almost nothing was clipped.".to_owned()
     } else {
         format!(
             "{from} gave {:.3} to {to}, but only the consensus of {:.3} counts.",

@@ -403,7 +403,7 @@ fn unearned_alpha_is_explained() {
     let explained = first_epoch(MemoryChain::new(&genesis).expect("the genesis is valid"));
     let [root] = explained.unearned.as_slice() else { panic!("{:?}", explained.unearned) };
     assert!(root.because.contains("root") && root.amount == explained.pending.root && root.amount > 0);
-    let text = screen::epoch(&explained, false);
+    let text = screen::epoch(&explained, true);
     assert!(text.contains("nobody got") && text.contains("+ unearned + dust"), "{text}");
     fits(&text);
 }

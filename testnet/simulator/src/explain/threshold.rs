@@ -30,7 +30,7 @@ pub(super) fn for_weights(state: &dyn StateRead, netuid: u16, hotkey: &AccountId
     let lends = if children::counted_children(state, netuid, hotkey).is_empty() {
         ""
     } else {
-        " What the hotkey lends to its children does not count, also of new stake."
+        " The part that the hotkey lends to its child keys does not count, and that goes for new stake too."
     };
 
     format!(

@@ -7,8 +7,8 @@ use taonet_chain::{
 use taonet_subnets::{amount::Alpha, pool::DEFAULT_SELL_LIMIT};
 
 /// The warning that is shown beside amounts of TAO if one subnet gets all new TAO.
-pub const TAKES_ALL: &str = "One subnet takes all new TAO here, so amounts in TAO are far too good for the public \
-                             network. `market = true` in a network file places it among others.";
+pub const TAKES_ALL: &str = "One subnet takes all new TAO here, so amounts in TAO are far higher than on \
+                             mainnet. To add competing subnets, set `market = true` in a network file.";
 
 /// A subnet with more than this share of the new TAO has no rival.
 const NEARLY_ALL: f64 = 0.99;

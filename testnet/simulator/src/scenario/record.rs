@@ -18,6 +18,7 @@ use super::file::{Action, AlphaAction};
 use crate::{
     explain::{
         epoch::{Epoch, Neuron},
+        roles::RoleFacts,
         screen::{self, PAYMENT_KINDS},
         story::{Story, story},
         whole,
@@ -25,7 +26,7 @@ use crate::{
     harness::{NetworkSpec, Sim},
 };
 use serde::{Serialize, Serializer};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId, Event,
     ledger::governance::HOLDERS,
@@ -233,6 +234,37 @@ impl Recording {
         if let Some(old) = epochs.iter_mut().nth_back(MAX_EXPLAINED_EPOCHS) {
             old.story = None;
         }
+    }
+
+    /// The hotkeys that a report calls validators, by netuid. Each neuron is judged by the last epoch in which it took
+    /// part. `role_of` gives the role under which a name is listed in the scenario or the network file.
+    #[doc(hidden)]
+    pub fn validators<'r>(
+        &self,
+        role_of: impl Fn(&String) -> Option<&'r str>,
+    ) -> BTreeMap<u16, BTreeSet<String>> {
+        let of_subnet = |subnet: &SubnetRecord| {
+            let mut all = BTreeMap::<&String, RoleFacts>::new();
+            for epoch in &subnet.epochs {
+                let total_stake: f64 = epoch.neurons.iter().map(|neuron| neuron.stake).sum();
+                let with_weights: BTreeSet<usize> = epoch.cells.iter().map(|cell| cell.0).collect();
+
+                for neuron in &epoch.neurons {
+                    let facts = all.entry(&neuron.hotkey).or_default();
+                    facts.listed_as_validator = role_of(&neuron.name).map(|role| role == "validator");
+                    facts.has_set_weights |= with_weights.contains(&neuron.uid);
+                    facts.has_vtrust = neuron.validator_trust > 0.0;
+                    facts.has_incentive = neuron.incentive > 0.0;
+                    // Axons are not recorded, so assume that a neuron has one once it has mined.
+                    facts.has_axon |= neuron.mined > 0.0;
+                    facts.stake_share = neuron.stake / total_stake.max(f64::MIN_POSITIVE);
+                }
+            }
+
+            all.retain(|_, facts| facts.is_validator());
+            all.into_keys().cloned().collect()
+        };
+        self.subnets.iter().map(|(netuid, subnet)| (*netuid, of_subnet(subnet))).collect()
     }
 
     /// Records the value of a fact after a block.

@@ -13,7 +13,10 @@ use super::{
 };
 use crate::explain::worth;
 use serde::Serialize;
-use std::{collections::BTreeMap, fmt::Write};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Write,
+};
 use taonet_chain::text::{is_control, printable_lines};
 
 /// The markup of the page, for running networks and for reports.
@@ -58,6 +61,7 @@ pub struct Page<'a> {
     note: Option<&'static str>,
     plots: Vec<&'a String>,
     participants: BTreeMap<&'a String, Participant>,
+    validators: BTreeMap<u16, BTreeSet<String>>,
     report: &'a Report,
     recording: &'a Recording,
 }
@@ -82,7 +86,17 @@ impl<'a> Page<'a> {
 
         let plots = scenario.report.plots.iter().map(toml::Spanned::get_ref).collect();
         let note = note(&report.recording);
-        Page { about: &scenario.about, note, plots, participants, report, recording: &report.recording }
+        let validators =
+            report.recording.validators(|name| participants.get(name).map(|listed| listed.role.as_str()));
+        Page {
+            about: &scenario.about,
+            note,
+            plots,
+            participants,
+            validators,
+            report,
+            recording: &report.recording,
+        }
     }
 }
 

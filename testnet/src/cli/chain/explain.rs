@@ -16,6 +16,7 @@ mod causes;
 mod first_epoch;
 mod market;
 mod past;
+pub(crate) mod roles;
 pub(crate) mod terms;
 
 use super::{calls, screens, signing::print_executed};
@@ -67,7 +68,7 @@ pub(crate) struct Explain {
 
 #[derive(Debug, Subcommand)]
 enum Topic {
-    /// Explain a miner's or validator's pay in the last epoch, and show the validators' scores
+    /// Explain a miner's or validator's rewards in the last epoch, and show the validators' scores
     #[command(visible_aliases = ["miner", "validator"])]
     Neuron {
         /// The name or UID of the neuron
@@ -75,7 +76,7 @@ enum Topic {
         #[command(flatten)]
         epoch: EpochOptions,
     },
-    /// The payments of the last epoch: stake, weights, consensus, bonds, dividends
+    /// How the last epoch divided its emissions: stake, weights, consensus, bonds, dividends
     Epoch {
         /// Only this neuron, by its name or UID
         #[arg(long, value_name = "NEURON")]
@@ -109,11 +110,12 @@ enum Topic {
         /// The validator's hotkey
         hotkey: String,
     },
-    /// Which neuron and which subnet will be removed next, and the reasons for past removals
+    /// Which neuron and which subnet will be deregistered next, and why earlier ones were
+    #[command(visible_alias = "deregistration")]
     Removal(NeuronOptions),
     /// The TAO and alpha that a block emitted, subnet by subnet
     Emission {
-        /// Show the formulas too
+        /// Also show the formulas, exact amounts and checks
         #[arg(long)]
         formulas: bool,
     },
@@ -143,7 +145,7 @@ struct EpochOptions {
     /// The mechanism of the subnet
     #[arg(long, default_value_t = 0)]
     mechanism: usize,
-    /// Show the formulas too
+    /// Also show the formulas, exact amounts and checks
     #[arg(long)]
     formulas: bool,
 }

@@ -140,7 +140,7 @@ impl Compare {
     fn cannot_run(&self, error: &HarnessError) -> CliError {
         let hint = match error {
             HarnessError::TooLarge(_) => "Run fewer epochs, with --epochs.",
-            _ => "Check that both runtimes have what the file and --set use.",
+            _ => "Check that both runtimes support the features and parameters that the file and --set use.",
         };
         CliError::usage(format!("{} cannot be compared: {error}", self.what), hint)
     }
@@ -165,7 +165,10 @@ impl Compare {
         }
 
         let Ok([source]) = <[_; 1]>::try_from(sources(std::slice::from_ref(&self.what))?) else {
-            return Err(CliError::usage(format!("{} has several scenarios", self.what), "Name one file."));
+            return Err(CliError::usage(
+                format!("{} contains several scenarios", self.what),
+                "Name one file.",
+            ));
         };
 
         let mut checked = read(&source.text).map_err(|error| source.invalid(&error))?;
@@ -219,7 +222,7 @@ fn text(comparison: &Comparison) -> String {
         text += &wrap("", 2, &format!("An assertion {verdict}: {expr}"));
     }
 
-    text += "\nWhat each coldkey gained during a run, in τ, with alpha at its last price\n";
+    text += "\nWhat each coldkey gained during a run, in τ (alpha at its final price)\n";
     text += &largest_changes("COLDKEY", coldkeys);
     for subnet in subnets {
         let _ = write!(text, "\n{}\n{}", printable(&subnet.title()), table("TOTAL", &subnet.totals()));

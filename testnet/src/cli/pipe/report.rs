@@ -67,13 +67,19 @@ pub(super) fn of_node(client: &BlockingClient, names: &Names, about: String) -> 
         }
     }
 
+    let neurons = lookup::record(global).map(|record| record.neurons).unwrap_or_default();
+    let validators = recording.validators(|name| {
+        neurons.iter().find(|neuron| neuron.name == *name).map(|neuron| neuron.role.as_str())
+    });
+
     let root = Hash::from_hex(&status.state_root).unwrap_or_default();
     let run = Run { layer: BackendKind::Processes, height: status.height, root, recording };
     let text = run.page(about, &NetworkSpec::default()).map_err(of_harness)?;
     let mut page: Value = serde_json::from_str(&text).map_err(HarnessError::backend).map_err(of_harness)?;
 
     // Add what only the local record knows: the roles and methods of the neurons, and the forked subnet.
-    for neuron in lookup::record(global).into_iter().flat_map(|record| record.neurons) {
+    page["validators"] = json!(validators);
+    for neuron in neurons {
         page["participants"][&neuron.name] = json!(Participant { role: neuron.role, method: neuron.method });
     }
     page["netuid"] = lookup::record(global).and_then(|record| record.forked_netuid()).into();

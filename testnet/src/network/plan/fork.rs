@@ -28,9 +28,12 @@ use taonet_chain::{
     },
     params::names,
 };
-use taonet_simulator::harness::{
-    NetworkSpec, SubnetSpec,
-    keys::{self, KeyName},
+use taonet_simulator::{
+    explain::roles::RoleFacts,
+    harness::{
+        NetworkSpec, SubnetSpec,
+        keys::{self, KeyName},
+    },
 };
 use taonet_subnets::amount::Tao;
 
@@ -136,7 +139,7 @@ impl Fork {
             }
 
             let uri = |which| keys::uri(name, which).ok_or_else(|| format!("invalid name `{name}`"));
-            let role = if original.permit { VALIDATOR } else { MINER };
+            let role = if can_validate(original) { VALIDATOR } else { MINER };
             all.push(neuron(name, (uri(KeyName::Hot)?, uri(KeyName::Cold)?), self.netuid, role)?);
         }
         Ok(all)
@@ -226,6 +229,23 @@ impl Fork {
         }
         Ok(genesis)
     }
+}
+
+/// Whether a copied neuron is a validator, and has the permit that a program in its place needs.
+fn can_validate(neuron: &GenesisNeuron) -> bool {
+    // Without a history, the permit comes from the genesis, and not from stake that a miner has earned.
+    let Some(history) = &neuron.history else { return neuron.permit };
+
+    let facts = RoleFacts {
+        has_set_weights: history.last_update > history.registered_at,
+        has_vtrust: history.validator_trust > 0,
+        has_incentive: history.incentive > 0,
+        stake_share: f64::from(history.stake_weight) / f64::from(u16::MAX),
+        ..RoleFacts::default()
+    };
+    // Before the first epoch, stake weights are 0 and only validators have permits.
+    let is_new = history.stake_weight == 0 && !facts.has_incentive;
+    neuron.permit && (is_new || facts.is_validator())
 }
 
 /// The subnet of a network file, if it has one. Fails if it has several, or a simulated market.

@@ -26,7 +26,7 @@ fn a_validator_needs_stake_then_a_permit_then_weights_then_bonds() {
     net.explains("new", "is below the stake_threshold of 100.0000 α");
     net.run("dev set-param stake_threshold 0");
     net.epoch();
-    net.explains("new", "only epochs give permits, and it gets one now");
+    net.explains("new", "permits are granted at each epoch, and it gets one now");
     net.epoch();
     net.explains("new", "earned no dividends: it never set weights");
     net.run("weights set -u 1 -k //new --uids m2 --weights 1");
@@ -39,7 +39,7 @@ fn a_validator_needs_stake_then_a_permit_then_weights_then_bonds() {
     net.explains("new", "no bond can grow");
     net.set("max_allowed_validators 2");
     net.run("dev warp --epochs 2");
-    net.explains("val-c", "only the 2 largest stakes get one (max_allowed_validators), and it is in place 3");
+    net.explains("val-c", "only the 2 largest stakes get one (max_allowed_validators), and it ranks #3");
 }
 
 #[test]
@@ -49,8 +49,8 @@ fn a_parent_earns_through_its_child() {
     net.run("root register -k //Bob -H //new");
     net.all_vote("--uids m1 --weights 1");
     net.run("dev warp --epochs 3");
-    net.explains("new", "it lends 100.00 % of its stake weight to val-a, and earns through that");
-    net.says("explain neuron new -u 1", &["without the stake that it lends"]);
+    net.explains("new", "it lends 100.00 % of its stake weight to val-a, which earns these dividends");
+    net.says("explain neuron new -u 1", &["excludes the stake that it lends"]);
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn a_subnet_without_emission_is_the_first_cause() {
     net.refuses("explain neuron m1", &["pay nothing", "registration is off"]);
     net.all_vote("--uids m1 --weights 1");
     net.epoch();
-    net.explains("m1", "mined less than usual: the subnet emits no alpha");
+    net.explains("m1", "mined less than it would with full emissions: the subnet emits no alpha");
     net.epoch();
     net.explains("m1", "mined nothing: the subnet emits no alpha, because registration is off");
     for screen in ["neuron m1", "emission", "epoch", "payment owner", "stake //Alice", "removal m1"] {
@@ -159,9 +159,9 @@ fn a_swapped_hotkey_has_taken_over_a_uid() {
     net.explains("//next", "took over the UID of m1 by a swap in block 21");
     net.says("explain weight val-a //next -u 1", &["took over the UID of m1"]);
     let old = net.says("explain neuron m1 -u 1", &["m1 was swapped for", "m1 mined"]);
-    assert!(!old.contains("lost its UID"), "{old}");
+    assert!(!old.contains("deregistered"), "{old}");
     net.epoch();
-    net.says("explain neuron //next -u 1", &["is the same as in the epoch before"]);
+    net.says("explain neuron //next -u 1", &["is the same as in the previous epoch"]);
     net.refuses("explain neuron m1 -u 1", &["m1 was swapped for", "in block 21"]);
     net.says("explain removal m1 -u 1", &["m1 was swapped for"]);
 }

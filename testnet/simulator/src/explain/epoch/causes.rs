@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. If there are no rewards, the causes that concern the whole role come first, and then the participant's own, which
 //!    the module `reasons` finds.
-//! 2. Rewards are *low* below [`USUAL`] of the usual share. For a role, that is its part by the default split. For a
-//!    miner, it is the mean of the paid miners, and for stake it is the mean yield of the paid stake.
+//! 2. Rewards are *low* below [`LOW`] of a [`Baseline`]. A whole role is compared with full emissions and the default
+//!    split. One participant is compared with the others in the same epoch, which the module `averages` does.
 //! 3. Each cause of low rewards comes with the fraction of the rewards that it leaves. The cause with the smallest
 //!    fraction is listed first.
 //!
@@ -17,13 +17,15 @@
 //! selected by their `reason`, whose texts come from `kind` in `compute.rs`.
 
 use super::{
-    ABOVE_HALF, EarnedBy, Epoch, IDLE_MECHANISM, Neuron, Paid, VALIDATOR_STAKE,
-    shortfall::{Participant, Role, Shortfall, why_no_alpha},
+    ABOVE_HALF, Epoch, IDLE_MECHANISM, Neuron, Paid,
+    shortfall::{Baseline, Participant, Role, Shortfall, why_no_alpha},
 };
 use crate::explain::{
     BlockTrace, Names, amount,
     emission::{alpha_per_block, moving_prices},
     grouped, percent, ratio,
+    roles::RoleFacts,
+    share_of_u16,
     trace::EpochRun,
     wide_decimal,
 };
@@ -38,22 +40,27 @@ use taonet_chain::{
 };
 use taonet_subnets::emission::split::{Split, WHOLE};
 
-/// Rewards below this fraction of the usual share are low.
-const USUAL: f64 = 0.9;
+/// Rewards below this fraction of a baseline are low.
+pub(super) const LOW: f64 = 0.9;
 
 /// A participant's own cause is named if it leaves less than this fraction. Several small ones can add up.
 const NOTABLE: f64 = 0.98;
 
 /// A cause of low rewards.
-struct Loss {
+pub(super) struct Loss {
     /// The fraction of the rewards that this cause leaves: 0.7 means a loss of 30 %.
-    left: f64,
-    cause: String,
+    pub(super) left: f64,
+    pub(super) cause: String,
 }
 
 impl Loss {
-    fn new(left: f64, cause: impl Into<String>) -> Loss {
+    pub(super) fn new(left: f64, cause: impl Into<String>) -> Loss {
         Loss { left, cause: cause.into() }
+    }
+
+    /// The same cause, if it affects only this fraction of the rewards.
+    pub(super) fn on_part(self, part: f64) -> Loss {
+        Loss { left: 1.0 - part * (1.0 - self.left), ..self }
     }
 }
 
@@ -88,10 +95,14 @@ impl<'e> Causes<'e> {
         Some(Causes { epoch, ran, trace, before, names, blocks, scored: None })
     }
 
-    /// Why a participant got nothing, or less than usual.
+    /// Why a participant got no rewards, or low rewards.
     pub(super) fn shortfall(&self, who: Participant) -> Option<Shortfall> {
         let is_unpaid = self.paid(who) == 0;
-        let causes = if is_unpaid { self.why_nothing(who) } else { self.why_little(who) };
+        let (baselines, causes) = if is_unpaid {
+            (Vec::new(), self.why_nothing(who))
+        } else {
+            self.why_little(who).into_iter().map(|(baseline, loss)| (baseline, loss.cause)).unzip()
+        };
         if causes.is_empty() {
             return None;
         }
@@ -102,6 +113,7 @@ impl<'e> Causes<'e> {
             name: self.names.of(&who.hotkey),
             is_unpaid,
             causes,
+            baselines,
             since: Vec::new(),
         })
     }
@@ -114,13 +126,14 @@ impl<'e> Causes<'e> {
         self.epoch.neurons.get(self.ran.earnings.iter().position(|earned| earned.hotkey == hotkey)?)
     }
 
-    /// The roles of a neuron. One that has done nothing may be a miner, or a validator whose weights the chain refuses.
+    /// The ways in which a neuron can expect to earn. One that has done nothing may be a miner, or a validator whose
+    /// weights the chain refuses.
     fn roles(&self, neuron: &Neuron) -> impl Iterator<Item = Role> + use<> {
         let hotkey = self.hotkey(neuron);
-        let mines = self.serves_since(neuron).is_some() || neuron.support > 0.0 || neuron.mined > 0;
-        let has_voted = !neuron.weights.is_empty() || !neuron.ignored.is_empty() || neuron.has_sent_weights();
-        let validates =
-            has_voted || self.lending(hotkey).is_some() || !mines && neuron.stake_share >= VALIDATOR_STAKE;
+        let facts = RoleFacts { has_axon: self.serves_since(neuron).is_some(), ..neuron.role_facts() };
+        let mines = facts.has_axon || facts.has_incentive || neuron.support > 0.0;
+        // A miner that sets weights or lends stake also wants to know what that earned.
+        let validates = facts.is_validator() || facts.has_set_weights || self.lending(hotkey).is_some();
         let can_earn_dividends = validates || neuron.validated > 0;
 
         let roles = [
@@ -180,7 +193,7 @@ impl<'e> Causes<'e> {
                 let part = percent(ratio(paid, epoch.neurons.iter().map(|other| other.mined).sum()));
                 let paid = amount(paid);
                 sentences.push(format!(
-                    "{name} mined {paid} α: {part} of the miners' pay. It is in place {place}."
+                    "{name} mined {paid} α: {part} of the miners' emissions. It ranks #{place}."
                 ));
             } else if paid > 0 && role == Role::Validator {
                 sentences.push(format!(
@@ -214,7 +227,7 @@ impl<'e> Causes<'e> {
     }
 
     /// The alpha that a participant has received. For a staker, it is that of all stakers of its hotkey.
-    fn paid(&self, who: Participant) -> u64 {
+    pub(super) fn paid(&self, who: Participant) -> u64 {
         let epoch = self.epoch;
         let neuron = self.neuron(who.hotkey);
         let sum = |reasons: &[&str]| {
@@ -237,7 +250,10 @@ impl<'e> Causes<'e> {
     /// Why a participant got nothing. The result is never empty.
     fn why_nothing(&self, who: Participant) -> Vec<String> {
         if self.staked_after_epoch(who) {
-            return vec![format!("the stake came after the epoch in block {}", grouped(self.epoch.block))];
+            return vec![format!(
+                "the stake was added after the epoch in block {}",
+                grouped(self.epoch.block)
+            )];
         }
 
         // First the causes that concern the whole role.
@@ -294,7 +310,7 @@ impl<'e> Causes<'e> {
 
         // If the validator has earned something, its take may have left nothing of that.
         if self.paid(Role::Validator.with(hotkey)) > 0 {
-            let Loss { left, cause } = self.loss_by_take(hotkey)?;
+            let Loss { left, cause } = self.loss_by_take(hotkey, 1.0)?;
             return (left == 0.0).then_some(cause);
         }
 
@@ -364,50 +380,58 @@ impl<'e> Causes<'e> {
     }
 
     /// The cause, if a hotkey gets no root dividends because it has no UID on root.
-    fn off_root(&self, hotkey: AccountId) -> Option<String> {
+    pub(super) fn off_root(&self, hotkey: AccountId) -> Option<String> {
         let is_off =
             added_params::runtime(self.before).baskets && neurons::uid(self.before, ROOT, &hotkey).is_none();
         is_off.then(|| format!("{} has no UID on root, which root dividends need", self.names.of(&hotkey)))
     }
 
-    /// What a hotkey's take leaves to its stakers, compared with the default take.
-    fn loss_by_take(&self, hotkey: AccountId) -> Option<Loss> {
-        let take = stakes::take(self.before, &hotkey)?;
-        let left = ratio((u16::MAX - take).into(), (u16::MAX - stakes::DEFAULT_TAKE).into());
-        let take = percent(ratio(take.into(), u16::MAX.into()));
-        Some(Loss::new(left, format!("{} keeps a take of {take}", self.names.of(&hotkey))))
+    /// What a hotkey's take leaves to its stakers, compared with a take that leaves the fraction `left_by_other`.
+    pub(super) fn loss_by_take(&self, hotkey: AccountId, left_by_other: f64) -> Option<Loss> {
+        let take = share_of_u16(stakes::take(self.before, &hotkey).unwrap_or(stakes::DEFAULT_TAKE));
+        let cause = || format!("{} keeps a take of {}", self.names.of(&hotkey), percent(take));
+        (take > 0.0).then(|| Loss::new((1.0 - take) / left_by_other, cause()))
     }
 
-    /// Why a participant got less than usual, the largest loss first. It is empty if the rewards are not low.
-    fn why_little(&self, who: Participant) -> Vec<String> {
+    /// Why a participant's rewards are low, the largest loss first. It is empty if they are not low.
+    fn why_little(&self, who: Participant) -> Vec<(Baseline, Loss)> {
         let mut losses = self.losses_of_role(who.role);
         if matches!(who.role, Role::Staker | Role::RootStaker) {
-            losses.extend(self.loss_by_take(who.hotkey));
+            let by_take = self.loss_by_take(who.hotkey, 1.0 - share_of_u16(stakes::DEFAULT_TAKE));
+            losses.extend(by_take.map(|loss| (Baseline::DefaultTake, loss)));
         }
-        losses.retain(|loss| loss.left < USUAL);
+        losses.retain(|(_, loss)| loss.left < LOW);
 
         // Add the causes for which the participant got less than others in the same role.
-        let own = match who.role {
-            // Here `None` means that the rewards are not low compared with others. An empty list means that they
-            // are low, for no known cause.
-            Role::Miner => self.neuron(who.hotkey).and_then(|neuron| self.losses_of_miner(neuron)),
-            Role::Owner => None,
-            _ => self.losses_of_stake(who),
-        };
-        if let Some(mut own) = own {
-            own.retain(|loss| loss.left < NOTABLE);
+        if let Some((baseline, mut own)) = self.losses_against_others(who) {
+            // If all causes are small, name the largest.
+            let smallest_left = own.iter().map(|loss| loss.left).fold(1.0, f64::min);
+            own.retain(|loss| loss.left < 1.0 && loss.left <= NOTABLE.max(smallest_left));
             if own.is_empty() {
-                own.push(Loss::new(USUAL, "the cause is unknown"));
+                own.push(Loss::new(LOW, "the cause is unknown"));
             }
-            losses.append(&mut own);
+
+            // A high take can be a loss against two baselines. Name it once.
+            losses.retain(|(_, loss)| own.iter().all(|other| other.cause != loss.cause));
+            losses.extend(own.into_iter().map(|loss| (baseline, loss)));
         }
 
-        losses.sort_by(|a, b| a.left.total_cmp(&b.left));
-        losses.into_iter().map(|loss| loss.cause).collect()
+        losses.sort_by(|(_, a), (_, b)| a.left.total_cmp(&b.left));
+        losses
+    }
+
+    /// What a participant loses against the others in its role; `None` if its rewards are not low compared with theirs.
+    fn losses_against_others(&self, who: Participant) -> Option<(Baseline, Vec<Loss>)> {
+        match who.role {
+            Role::Miner => Some((Baseline::AverageMiner, self.losses_of_miner(self.neuron(who.hotkey)?)?)),
+            Role::Validator => Some((Baseline::AverageValidator, self.losses_of_stake(who)?)),
+            Role::Staker | Role::RootStaker => Some((Baseline::AverageStake, self.losses_of_stake(who)?)),
+            Role::Owner => None,
+        }
     }
 
     /// The losses that everybody in a role has. A fraction that is NaN passes no comparison, and so is left out later.
-    fn losses_of_role(&self, role: Role) -> Vec<Loss> {
+    fn losses_of_role(&self, role: Role) -> Vec<(Baseline, Loss)> {
         let epoch = self.epoch;
         let split = emission::split(self.before, self.epoch.netuid);
         let (whom, part) = part_of(role, split);
@@ -420,146 +444,34 @@ impl<'e> Causes<'e> {
             Role::Owner => epoch.pending.owner as f64 / (emitted * part),
             _ => epoch.pending.miners as f64 / (emitted * part_of(Role::Miner, split).1),
         };
-        let partly = "in some of the epoch's blocks, the subnet emitted no alpha or had another split";
-        let mut losses = vec![Loss::new(filled, self.stopped().unwrap_or(partly.into()))];
+        let partly = "in some of the epoch's blocks, the subnet emitted no alpha or had a different split";
+        let mut losses =
+            vec![(Baseline::FullEmissions, Loss::new(filled, self.stopped().unwrap_or(partly.into())))];
 
         // An owner's split does not change root's part, so it is no cause for stakers on root.
         if role != Role::RootStaker || !added_params::runtime(self.before).owner_split {
             let [now, default] = [part, usual].map(percent);
             let cause = format!("the subnet's split gives {whom} {now} instead of {default}");
-            losses.push(Loss::new(part / usual, cause));
+            losses.push((Baseline::DefaultSplit, Loss::new(part / usual, cause)));
         }
 
         if role == Role::RootStaker {
-            losses.extend(self.low_prices().map(|cause| Loss::new(0.0, cause)));
+            losses.extend(self.low_prices().map(|cause| (Baseline::FullEmissions, Loss::new(0.0, cause))));
         }
         if role == Role::Miner {
+            let left = ratio(epoch.sums.miners, epoch.neurons.iter().map(|neuron| neuron.mined).sum());
+            let withheld = format!(
+                "the owner's hotkeys have {} of the incentive, which is withheld",
+                percent(1.0 - left)
+            );
+            losses.push((Baseline::FullEmissions, Loss::new(left, withheld)));
+
             for unearned in &epoch.unearned {
                 if [ABOVE_HALF, IDLE_MECHANISM].contains(&unearned.because) {
                     let left = 1.0 - ratio(unearned.amount, epoch.pending.miners);
-                    losses.push(Loss::new(left, unearned.because));
+                    losses.push((Baseline::FullEmissions, Loss::new(left, unearned.because)));
                 }
             }
-        }
-        losses
-    }
-
-    /// What a miner loses against the best one; `None` if its rewards are not low.
-    fn losses_of_miner(&self, miner: &Neuron) -> Option<Vec<Loss>> {
-        let epoch = self.epoch;
-        let paid = epoch.neurons.iter().filter(|neuron| neuron.mined > 0);
-        let mean = paid.clone().map(|neuron| neuron.mined as f64).sum::<f64>() / paid.clone().count() as f64;
-        let best = paid.max_by_key(|neuron| neuron.mined)?;
-        let is_low = (miner.mined as f64) < USUAL * mean;
-        if !is_low {
-            return None;
-        }
-
-        // `given` is the stake-weighted sum of a miner's weights before clipping, and `rank` is that sum after it.
-        let given = |rated: &Neuron| -> f64 {
-            epoch.neurons.iter().map(|voter| voter.vote * voter.weight_for(rated.uid).weight).sum()
-        };
-        let by_weights = given(miner) / given(best);
-        let by_clipping = miner.rank / given(miner) / (best.rank / given(best));
-
-        let elsewhere =
-            |neuron: &Neuron| neuron.mined as f64 - neuron.mined_by_mechanism[epoch.mechanism] as f64;
-        let by_other_mechanisms = 1.0 - (elsewhere(best) - elsewhere(miner)) / best.mined as f64;
-
-        let name = &best.name;
-        Some(vec![
-            Loss::new(by_weights, format!("the validators give it less weight than {name}")),
-            Loss::new(by_clipping, "its highest weights are clipped, as too little stake supports them"),
-            Loss::new(
-                by_other_mechanisms,
-                format!("it mines less than {name} in other mechanisms (--mechanism)"),
-            ),
-        ])
-    }
-
-    /// What the stake with a hotkey loses against that with the best validator; `None` if its yield is not low.
-    fn losses_of_stake(&self, who: Participant) -> Option<Vec<Loss>> {
-        let epoch = self.epoch;
-        let address = who.hotkey.to_string();
-        let own = epoch.earned.iter().find(|earned| earned.hotkey == address)?;
-
-        // `of` picks the dividends and the stake, either on the subnet or on root. The result is what this hotkey got,
-        // and what it would have got at the mean yield of all paid stake.
-        let got_and_usual = |of: fn(&EarnedBy) -> (f64, u64)| {
-            let paid = epoch.earned.iter().map(of).filter(|(alpha, _)| *alpha > 0.0);
-            let (all_alpha, all_stake) =
-                paid.fold((0.0, 0.0), |sum, (alpha, stake)| (sum.0 + alpha, sum.1 + stake as f64));
-            let (got, stake) = of(own);
-            (got, stake as f64 * all_alpha / f64::max(all_stake, 1.0))
-        };
-        let (got_here, usual_here) = got_and_usual(|earned| (earned.for_alpha, earned.alpha_stake));
-        let (got_on_root, usual_on_root) = got_and_usual(|earned| (earned.for_root, earned.root_stake));
-        let (got, usual) = match who.role {
-            Role::Staker => (got_here, usual_here),
-            Role::RootStaker => (got_on_root, usual_on_root),
-            _ => (got_here + got_on_root, usual_here + usual_on_root),
-        };
-
-        // Rounding can take a millionth of the whole.
-        if got + (1 + (epoch.pending.total() >> 20)) as f64 >= USUAL * usual {
-            return None;
-        }
-
-        let mut losses = Vec::new();
-        if who.role == Role::Validator
-            && let Some(cause) = self.off_root(who.hotkey)
-        {
-            losses.push(Loss::new(1.0 - usual_on_root / usual, cause));
-        }
-        if let Some(lends) = self.lending(who.hotkey) {
-            losses.push(Loss::new(USUAL, format!("{} {lends}", own.name)));
-        }
-        if let Some(neuron) = self.neuron(who.hotkey)
-            && neuron.stake > 0
-            && !epoch.is_null()
-        {
-            losses.extend(self.losses_of_votes(neuron));
-        }
-        Some(losses)
-    }
-
-    /// What a validator loses through its weights and bonds, against the validator with the best yield.
-    fn losses_of_votes(&self, neuron: &Neuron) -> Vec<Loss> {
-        let epoch = self.epoch;
-        let name = &neuron.name;
-        let best_by = |value: &dyn Fn(&Neuron) -> f64| {
-            let all = epoch.neurons.iter().filter(|other| other.stake_share > 1e-6);
-            all.max_by(|a, b| value(a).total_cmp(&value(b))).unwrap_or(neuron)
-        };
-
-        // The yield of a validator's stake in this mechanism, and in all mechanisms together.
-        let yield_here = |other: &Neuron| other.dividends / other.stake_share;
-        let yield_overall = |other: &Neuron| ratio(other.validated, other.stake);
-        let best = best_by(&yield_here);
-        let left = yield_here(neuron) / yield_here(best);
-
-        let mut losses = Vec::new();
-        if let Some(cause) = self.why_silent(neuron) {
-            // Without a share of the stake, the yield is not defined.
-            let left = if neuron.stake_share > 0.0 { left } else { USUAL };
-            losses.push(Loss::new(left, format!("no weight of {name} counts, because {cause}")));
-        } else {
-            // Clipping explains one part of the loss. The rest is put down to the bonds.
-            let by_clipping = neuron.validator_trust / best.validator_trust;
-            let by_bonds = left / by_clipping.min(1.0);
-            let trust = percent(neuron.validator_trust);
-            losses.push(Loss::new(by_clipping, format!("clipping leaves {trust} of the weights of {name}")));
-            losses.push(Loss::new(
-                by_bonds,
-                format!("the bonds of {name} earn less than those of {}", best.name),
-            ));
-        }
-
-        // What this mechanism does not explain of the overall loss comes from the others.
-        if epoch.mechanisms.len() > 1 {
-            let overall = yield_overall(neuron) / yield_overall(best_by(&yield_overall));
-            let elsewhere = overall / if left > 0.0 { left } else { 1.0 };
-            losses.push(Loss::new(elsewhere, format!("{name} earns less in other mechanisms (--mechanism)")));
         }
         losses
     }

@@ -88,7 +88,7 @@ fn when_due(
     let stored = commits::timelocked(before, index, commit.epoch);
     let stored = stored.iter().find(|other| (other.hotkey, other.block) == (commit.hotkey, commit.block))?;
     Some(match Ciphertext::read(&commits::sealed(before, index, commit.epoch, stored)) {
-        Some(_) => "waits for a later block, because this one has opened as many commits as it may".into(),
+        Some(_) => "waits for a later block, because this one has reached its limit of reveals".into(),
         None => "was dropped: it did not contain valid weights".into(),
     })
 }

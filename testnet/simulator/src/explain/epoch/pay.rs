@@ -1,4 +1,4 @@
-//! Why a participant of a subnet got nothing, or less than usual. Every screen asks [`Pay::shortfall`].
+//! Why a participant of a subnet got no rewards, or low rewards. Every screen asks [`Pay::shortfall`].
 //!
 //! Rules:
 //! 1. The causes are those of the last epoch, the deciding one first. `causes` finds them.
@@ -107,7 +107,7 @@ impl<'s> Pay<'s> {
         self
     }
 
-    /// Why a participant got nothing or less than usual in the last epoch; `None` if it got its usual share.
+    /// Why a participant got no rewards or low rewards in the last epoch; `None` if nothing was missing.
     pub fn shortfall(&self, who: Participant) -> Option<Shortfall> {
         let mut found = match &self.last {
             Some(last) => last.shortfall(who)?,
@@ -117,6 +117,7 @@ impl<'s> Pay<'s> {
                 name: self.names.of(&who.hotkey),
                 is_unpaid: true,
                 causes: vec!["the subnet has had no epoch yet".into()],
+                baselines: Vec::new(),
                 since: Vec::new(),
             },
         };
@@ -200,7 +201,7 @@ impl<'s> Pay<'s> {
             let new =
                 next.epoch.neurons.iter().filter(|voter| voter.counts_for(neuron.uid) && !counted(voter));
             if who.role == Role::Miner && new.count() > 0 {
-                sentences.push(format!("Weights for it have come since, and count in block {block}."));
+                sentences.push(format!("It has since received weights, which will count in block {block}."));
             }
         }
 
@@ -211,10 +212,10 @@ impl<'s> Pay<'s> {
             // `gist` is whether the participant is unpaid, and the deciding cause without its numbers.
             Some(coming) if coming.gist() == found.gist() => None,
             Some(coming) if coming.is_unpaid || !found.is_unpaid => {
-                Some(format!("As {pays} {}: {}.", coming.how_much(), coming.causes.join("; ")))
+                Some(format!("As {pays} {}{}", coming.how_much(), coming.comparison_and_causes()))
             }
             _ if found.is_unpaid => Some(format!("{fixed} {pays} it.")),
-            _ => Some(format!("{fixed} {pays} the usual share.")),
+            _ => Some(format!("{fixed} things stand, its rewards in block {block} are no longer low.")),
         });
         sentences
     }

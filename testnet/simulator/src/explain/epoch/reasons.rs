@@ -87,7 +87,7 @@ pub(super) fn add(
 const NO_WEIGHTS: &str = "never set weights";
 
 /// Explains a weight of 0. The chain does not know the score behind it, which may just have been rounded down.
-const ROUNDING: &str = "That stands for a score of 0, or of less than 1/131,070 of the validator's highest";
+const ROUNDING: &str = "The score was 0, or small enough to be rounded to 0";
 
 /// The most hotkeys of a line of swaps that are searched for stake.
 const MAX_LINEAGE: usize = 64;
@@ -115,8 +115,10 @@ impl Causes<'_> {
 
         let lends = if is_parent { self.lending(self.hotkey(neuron)) } else { None };
         let because = match lends {
-            Some(lends) if neuron.validated > 0 => format!(": it {lends}, and earns a part through that"),
-            Some(lends) => format!(": it {lends}, and earns through that"),
+            Some(lends) if neuron.validated > 0 => {
+                format!(": it {lends}, which earns part of these dividends")
+            }
+            Some(lends) => format!(": it {lends}, which earns these dividends"),
             None if is_by_stake => ": no weights had a consensus, so validators are paid by stake".into(),
             None => String::new(),
         };
@@ -194,7 +196,7 @@ impl Causes<'_> {
         } else if neuron.stake_share == 0.0 {
             format!("its stake weight of {stake} α is too small a share to count")
         } else if neuron.new_permit {
-            return Some(format!("{lack} yet: only epochs give permits, and it gets one now"));
+            return Some(format!("{lack} yet: permits are granted at each epoch, and it gets one now"));
         } else {
             let ahead = self
                 .epoch
@@ -204,7 +206,7 @@ impl Causes<'_> {
             let seats = self.epoch.rules.seats;
             let place = ahead.count() + 1;
             format!(
-                "{lack}: only the {seats} largest stakes get one (max_allowed_validators), and it is in place {place}"
+                "{lack}: only the {seats} largest stakes get one (max_allowed_validators), and it ranks #{place}"
             )
         };
 
@@ -254,7 +256,7 @@ impl Causes<'_> {
     }
 
     /// Why a neuron's own weights and stake earn no share of the dividends.
-    fn why_no_share(&self, neuron: &Neuron) -> Option<String> {
+    pub(super) fn why_no_share(&self, neuron: &Neuron) -> Option<String> {
         let epoch = self.epoch;
         if neuron.dividends > 0.0 || neuron.validated > 0 {
             return None;
@@ -393,8 +395,7 @@ impl Causes<'_> {
         if self.serves_since(miner).is_none() && !has_commitment() {
             "it has published no axon and no commitment, and the validators gave it no weight".into()
         } else if self.epoch.neurons.iter().any(is_hiding) {
-            "the validators' revealed weights have none for it, and their newer commits are still hidden"
-                .into()
+            "the validators' revealed weights leave it out, and their newer commits are still hidden".into()
         } else {
             "the validators gave it no weight".into()
         }

@@ -33,6 +33,31 @@ impl Role {
     }
 }
 
+/// What low rewards are compared with.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Baseline {
+    AverageMiner,
+    AverageValidator,
+    AverageStake,
+    DefaultSplit,
+    DefaultTake,
+    FullEmissions,
+}
+
+impl Baseline {
+    /// The words that follow "less than".
+    const fn words(self) -> &'static str {
+        match self {
+            Baseline::AverageMiner => "the average paid miner",
+            Baseline::AverageValidator => "the average paid validator",
+            Baseline::AverageStake => "it would with the average paid validator",
+            Baseline::DefaultSplit => "it would with the default split",
+            Baseline::DefaultTake => "it would with the default take",
+            Baseline::FullEmissions => "it would with full emissions",
+        }
+    }
+}
+
 /// Missing or low rewards, with their causes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Shortfall {
@@ -46,6 +71,9 @@ pub struct Shortfall {
     pub is_unpaid: bool,
     /// The causes, the deciding one first.
     pub causes: Vec<String>,
+    /// For each cause of low rewards, what it is measured against. Empty if there were no rewards at all.
+    #[serde(skip)]
+    pub(super) baselines: Vec<Baseline>,
     /// Sentences about what has changed since the epoch.
     pub since: Vec<String>,
 }
@@ -64,7 +92,7 @@ impl Shortfall {
             (Role::Owner, _) => format!("The subnet's owner got {how}"),
         };
 
-        let mut text = format!("{what}: {}.", self.causes.join("; "));
+        let mut text = what + &self.comparison_and_causes();
         for sentence in &self.since {
             text.push(' ');
             text.push_str(sentence);
@@ -73,7 +101,27 @@ impl Shortfall {
     }
 
     pub(super) const fn how_much(&self) -> &'static str {
-        if self.is_unpaid { "nothing" } else { "less than usual" }
+        if self.is_unpaid { "nothing" } else { "less" }
+    }
+
+    /// The text that follows "nothing" or "less". Each baseline gets a sentence with its own causes.
+    pub(super) fn comparison_and_causes(&self) -> String {
+        if self.is_unpaid {
+            return format!(": {}.", self.causes.join("; "));
+        }
+
+        let mut groups: Vec<(Baseline, Vec<&str>)> = Vec::new();
+        for (baseline, cause) in self.baselines.iter().zip(&self.causes) {
+            match groups.iter_mut().find(|(other, _)| other == baseline) {
+                Some((_, causes)) => causes.push(cause),
+                None => groups.push((*baseline, vec![cause])),
+            }
+        }
+
+        let sentences = groups
+            .iter()
+            .map(|(baseline, causes)| format!(" than {}: {}.", baseline.words(), causes.join("; ")));
+        Vec::from_iter(sentences).join(" It also gets less")
     }
 
     /// The deciding cause without its numbers, which drift from epoch to epoch.

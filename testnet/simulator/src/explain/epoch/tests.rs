@@ -284,7 +284,7 @@ fn check_removal(net: &Net) {
         for hotkey in net.hotkeys() {
             let text = screen::removal(&explained, (1, height), Some((hotkey, "it")));
             assert_eq!(
-                text.starts_with("it is removed next"),
+                text.starts_with("it will be deregistered next"),
                 neurons::uid(&state, NETUID, &hotkey).is_none(),
                 "{text}"
             );

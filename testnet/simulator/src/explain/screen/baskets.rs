@@ -1,6 +1,6 @@
 //! The texts for baskets. `name` gives the name of an account.
 
-use super::{Page, exact};
+use super::{Page, rounded};
 use crate::explain::{
     amount,
     baskets::{Basket, Holding, Shares},
@@ -38,13 +38,15 @@ pub fn shares(all: &[Shares], name: &dyn Fn(&AccountId) -> String) -> String {
 
         let command = format!("taonet root claim --hotkey {}", name(&held.basket.hotkey));
         match held.claim {
-            0 => step!(page, " a claim", "pays nothing until the part is worth {} τ", exact(held.threshold)),
+            0 => {
+                step!(page, " a claim", "pays nothing until the part is worth {} τ", rounded(held.threshold))
+            }
             claim => {
                 step!(page, " a claim", "sells that part for {} τ of root stake: {command}", amount(claim));
             }
         }
         if held.claim > 0 && held.forfeited > 0 {
-            step!(page, "", "it leaves {} τ in tiny holdings to the other holders", exact(held.forfeited));
+            step!(page, "", "it leaves {} τ in tiny holdings to the other holders", rounded(held.forfeited));
         }
     }
     page.finish()

@@ -13,9 +13,9 @@ pub fn change(change: &Change) -> String {
     let pay = amount(change.pay);
     let earlier = amount(change.earlier_pay);
     page.line(&if pay == earlier {
-        format!("Its pay of {pay} α is the same as in the epoch before, in block {block}")
+        format!("Its reward of {pay} α is the same as in the previous epoch, in block {block}")
     } else {
-        format!("Its pay went from {earlier} α in the epoch of block {block} to {pay} α")
+        format!("Its reward went from {earlier} α in the epoch of block {block} to {pay} α")
     });
 
     for cause in change.causes.iter().filter(|cause| cause.effect.unsigned_abs() >= VISIBLE) {

@@ -26,7 +26,7 @@ pub fn collateral(all: &[Locked]) -> String {
             step!(page, " floor", "{floor} α stay locked until `taonet collateral set-min` lowers the floor");
         }
 
-        step!(page, " earned", "{earned} α since the collateral exists");
+        step!(page, " earned", "{earned} α since the collateral was locked");
         if collateral.to_earn > 0 {
             step!(
                 page,

@@ -1,6 +1,6 @@
 //! Formats why a price moved.
 
-use super::{Page, amount, grouped, percent};
+use super::{Page, amount, grouped, percent, rounded_price};
 use crate::explain::drift::Drift;
 
 /// The text about the movement of a price.
@@ -24,7 +24,9 @@ pub fn drift(drift: &Drift) -> String {
     step!(
         page,
         " 1 price",
-        "from {old:.6} τ to {new:.6} τ. TAO that buys alpha raises it, and a sale lowers it"
+        "from {} τ to {} τ. Buying alpha raises the price, and selling lowers it",
+        rounded_price(*old),
+        rounded_price(*new)
     );
 
     // Say who has traded, and in which direction on balance.
@@ -49,11 +51,7 @@ pub fn drift(drift: &Drift) -> String {
 
     step!(page, " chain buys", "the chain {} with new TAO", net(drift.chain_buys));
     let injected = amount(drift.injected.unsigned_abs());
-    step!(
-        page,
-        " liquidity",
-        "{injected} τ entered together with new alpha, which leaves the price as it is"
-    );
+    step!(page, " liquidity", "{injected} τ entered together with new alpha, which does not move the price");
 
     page.line(&format!("What a trade would do: taonet explain price -u {netuid} --buy 100"));
     page.finish()

@@ -1,10 +1,11 @@
 //! Formats what the gate, the split and the reservoir did to the emission of a block.
 
-use super::{Page, exact, grouped, percent, title};
+use super::{Page, grouped, percent, title};
 use crate::explain::emission::{Emission, GateEffect, Gated, SplitEffect, Waiting};
 
 /// Adds the emission gate's threshold (the *bar*), and what each subnet gains or loses at the gate.
 pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
+    let tokens = page.amounts();
     let bar = percent(gate.bar);
     let next = grouped(gate.next_bar_in_block);
     let chosen = match gate.rank {
@@ -27,14 +28,14 @@ pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
 
     let row = |(subnet, gated): (_, &Gated)| {
         let sign = if gated.gain < 0 { '−' } else { '+' };
-        let gain = format!("{sign}{}", exact(gated.gain.unsigned_abs()));
+        let gain = format!("{sign}{}", tokens(gated.gain.unsigned_abs()));
         [title(subnet), percent(gated.before), percent(gated.kept), percent(gated.after), gain]
     };
     let rows: Vec<_> = emission.subnets.iter().zip(&gate.subnets).map(row).collect();
     page.table(2, ["SUBNET", "BEFORE", "KEPT", "SHARE", "GAIN(τ)"], &rows);
 
     if gate.subnets.iter().any(|subnet| subnet.before > gate.bar && subnet.kept < 0.25) {
-        let why = "← far above the bar, the chain's power overflows and a subnet keeps nothing, as in subtensor. To \
+        let why = "← far above the bar, the calculation overflows and a subnet keeps nothing, as in subtensor. To \
                    raise the bar: taonet dev set-param emission_bar_rank 1";
         page.step("", why);
     }
@@ -59,7 +60,8 @@ pub(super) fn split(page: &mut Page, split: &SplitEffect) {
 
 /// The liquidity that has not entered a pool yet.
 pub(super) fn reservoir(page: &mut Page, waiting: &Waiting) {
-    let tao = exact(waiting.tao);
-    let alpha = exact(waiting.alpha);
+    let tokens = page.amounts();
+    let tao = tokens(waiting.tao);
+    let alpha = tokens(waiting.alpha);
     step!(page, "", "← {tao} τ and {alpha} α wait in the reservoir: the pool's weights cannot take more");
 }

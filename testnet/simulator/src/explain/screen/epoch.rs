@@ -5,15 +5,15 @@
 //! writes. `part.rs` reuses `header`, `not_counted` and `as_miner`.
 //!
 //! Text goes into a `Page` from the parent module. `step!(page, label, ...)` formats and wraps a paragraph, and an
-//! empty label continues the step before. `page.formula` prints only with `--formulas`. `exact` shows base units with
-//! nine decimals, and `share` shows a fraction with four.
+//! empty label continues the step before. `page.formula` prints only with `--formulas`. `page.amounts()` formats base
+//! units with four decimals, or with nine under `--formulas`. `share` shows a fraction with four.
 //!
 //! Payments are selected by their `reason`, whose texts come from `kind` in `explain/epoch/compute.rs`. A
 //! `bond_formula` of 2 means Yuma 3, and 1 means the original formula.
 
 mod null;
 
-use super::{INDENT, MAX_ENTRIES, Page, exact, grouped, percent, share};
+use super::{INDENT, MAX_ENTRIES, Page, grouped, percent, share};
 use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Paid, ROOT_RECYCLED, Weight, no_vote};
 use std::cmp::Reverse;
 
@@ -52,35 +52,41 @@ pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
 
 /// Adds the line that names the epoch, and the mechanism if there are several.
 pub(super) fn header(page: &mut Page, epoch: &Epoch) {
+    let tokens = page.amounts();
     let Epoch { index, netuid, name, mechanism, mechanisms, .. } = epoch;
     let since = grouped(epoch.since);
     let block = grouped(epoch.block);
-    let total = exact(epoch.pending.total());
+    let total = tokens(epoch.pending.total());
     let subnet = crate::explain::numbered(netuid, name);
-    page.line(&format!("Epoch {index} of subnet {subnet} (blocks {since}–{block}), {total} α to pay"));
+    page.line(&format!("Epoch {index} of subnet {subnet} (blocks {since}–{block}), {total} α of emissions"));
 
     if mechanisms.len() > 1 {
         let count = mechanisms.len();
-        let part = exact(mechanisms.get(*mechanism).copied().unwrap_or_default());
+        let part = tokens(mechanisms.get(*mechanism).copied().unwrap_or_default());
         page.line(&format!(
             "Weights and shares are shown for mechanism {mechanism} of {count} (--mechanism), which pays {part} α"
         ));
     }
 }
 
-/// Adds what was checked against the chain.
+/// Adds where to find more. With formulas, adds what was checked against the chain instead.
 fn footer(page: &mut Page, epoch: &Epoch) {
+    page.line("");
+    if !page.formulas {
+        return page.line("Add --formulas for the formulas and exact amounts, or --json for all the data.");
+    }
+
+    let tokens = page.amounts();
     let block = grouped(epoch.block);
     let entries = grouped(epoch.entries_checked as u64);
-    page.line("");
     page.line(&format!(
         "✔ block {block} executed again: {entries} state entries and {} events and receipts match the chain's",
         epoch.events_checked
     ));
     let unearned = if epoch.sums.unearned > 0 { " + unearned" } else { "" };
     page.line(&format!(
-        "  paid + withheld{unearned} + dust = {} α, the total to pay. More: --uid NAME, --formulas, --json",
-        exact(epoch.pending.total())
+        "  paid + withheld{unearned} + dust = {} α, the epoch's emissions",
+        tokens(epoch.pending.total())
     ));
 }
 
@@ -119,7 +125,7 @@ fn stake(page: &mut Page, epoch: &Epoch) {
     let seats = rules.seats;
     let cutoff = rules.activity_cutoff;
     page.formula(&format!(
-        "a voter needs one of {seats} permits, and weights that are at most {cutoff} blocks old"
+        "a validator needs one of {seats} permits, and weights that are at most {cutoff} blocks old"
     ));
 }
 
@@ -144,7 +150,7 @@ fn rows(page: &mut Page, label: &str, epoch: &Epoch, value: impl Fn(&Weight) -> 
     let mut lines: Vec<String> = voters().take(12).map(row).collect();
     let more = voters().count().saturating_sub(12);
     if more > 0 {
-        lines.push(format!("… {more} more validators (--json has all)"));
+        lines.push(format!("… {more} more validators (see --json)"));
     }
     if lines.is_empty() {
         lines.push("none".into());
@@ -211,12 +217,12 @@ pub(super) fn new_bond(cell: &Weight) -> f64 {
 }
 
 /// Where the dividends of a child key went.
-fn shared(shared: &ChildDividends) -> String {
+fn shared(shared: &ChildDividends, tokens: fn(u64) -> String) -> String {
     let parents: Vec<String> =
-        shared.parents.iter().map(|(name, part)| format!("{} α to {name}", exact(*part))).collect();
-    let recycled = (shared.recycled > 0).then(|| format!("; ck_burn recycles {} α", exact(shared.recycled)));
+        shared.parents.iter().map(|(name, part)| format!("{} α to {name}", tokens(*part))).collect();
+    let recycled = (shared.recycled > 0).then(|| format!("; ck_burn recycles {} α", tokens(shared.recycled)));
     let name = &shared.name;
-    let kept = exact(shared.kept);
+    let kept = tokens(shared.kept);
     let recycled = recycled.unwrap_or_default();
     format!(
         "{name} votes with lent stake, so it passes on dividends: {}; it keeps {kept} α (the dividends for its own \
@@ -227,6 +233,7 @@ fn shared(shared: &ChildDividends) -> String {
 
 /// Lists the alpha that these neurons mined in each mechanism. Adds nothing if the subnet has only one mechanism.
 fn by_mechanism(page: &mut Page, epoch: &Epoch, neurons: &[Neuron]) {
+    let tokens = page.amounts();
     if epoch.mechanisms.len() <= 1 {
         return;
     }
@@ -236,7 +243,7 @@ fn by_mechanism(page: &mut Page, epoch: &Epoch, neurons: &[Neuron]) {
             .iter()
             .filter_map(|neuron| Some((&neuron.name, *neuron.mined_by_mechanism.get(mechanism)?)));
         let entries =
-            mined.filter(|(_, mined)| *mined > 0).map(|(name, mined)| format!("{name} {} α", exact(mined)));
+            mined.filter(|(_, mined)| *mined > 0).map(|(name, mined)| format!("{name} {} α", tokens(mined)));
         page.list_or(&format!("  mechanism {mechanism}"), entries, "nothing mined");
     }
 }
@@ -282,23 +289,25 @@ fn incentive(page: &mut Page, epoch: &Epoch) {
 /// The bonds, and the dividends that follow from them.
 fn bonds(page: &mut Page, epoch: &Epoch) {
     let rules = &epoch.rules;
+    page.step(" 6 bonds", "each validator's share of the bonds with each miner:");
+    rows(page, "", epoch, |weight| weight.bond);
+
     let rate = if rules.liquid {
         "each with its own rate (liquid alpha)".to_owned()
     } else {
         format!("moving average rate {}", share(rules.bond_rate))
     };
-    let kind = if rules.bond_formula == 2 { "absolute" } else { "relative" };
-    step!(page, " 6 bonds", "{kind} bonds, {rate}; each validator's share of a neuron's bonds:");
-    rows(page, "", epoch, |weight| weight.bond);
+    let kind = if rules.bond_formula == 2 { "Yuma 3" } else { "original Yuma" };
+    page.formula(&format!("{kind} bonds, {rate}"));
     let penalty = percent(rules.bond_penalty);
     page.formula(&format!("bond = rate × (weight − {penalty} of its clipped part) + (1 − rate) × old bond"));
 
     let earning = epoch.neurons.iter().filter(|neuron| neuron.dividends > 0.0);
     let entries = earning.map(|neuron| entry(neuron, neuron.dividends));
     let none = if epoch.neurons.iter().any(|neuron| neuron.incentive > 0.0) {
-        "nobody has a bond in a neuron that earned, so this mechanism pays no dividends"
+        "nobody has a bond with a miner that earned, so this mechanism pays no dividends"
     } else {
-        "nobody has a bond in a neuron that earned, so validators are paid by stake"
+        "nobody has a bond with a miner that earned, so validators are paid by stake"
     };
     page.list_or(" 7 dividends", entries, none);
     page.formula(match rules.bond_formula {
@@ -309,6 +318,7 @@ fn bonds(page: &mut Page, epoch: &Epoch) {
 
 /// Adds the sums of the payments, with notes on alpha that went an unusual way.
 fn paid(page: &mut Page, epoch: &Epoch) {
+    let tokens = page.amounts();
     let sums = epoch.sums;
     // `sums.withheld` includes root's recycled part, which gets a line of its own.
     let recycled =
@@ -324,11 +334,12 @@ fn paid(page: &mut Page, epoch: &Epoch) {
     ];
 
     let shown = parts.iter().filter(|(name, amount)| *amount > 0 || !name.starts_with("withheld"));
-    let shown: Vec<String> = shown.map(|(name, amount)| format!("{name} {} α", exact(*amount))).collect();
+    let shown = shown.filter(|(name, _)| page.formulas || *name != "dust");
+    let shown: Vec<String> = shown.map(|(name, amount)| format!("{name} {} α", tokens(*amount))).collect();
     page.list(if epoch.is_null() { " 5 paid" } else { " 8 paid" }, &shown);
 
     if !epoch.is_null() && epoch.mined_beyond() > epoch.pending.total() / 10_000 {
-        let beyond = exact(epoch.mined_beyond());
+        let beyond = tokens(epoch.mined_beyond());
         step!(
             page,
             "",
@@ -340,23 +351,23 @@ fn paid(page: &mut Page, epoch: &Epoch) {
             page,
             "",
             "← root's {} α was recycled: no hotkey with a UID on root earned root dividends",
-            exact(recycled)
+            tokens(recycled)
         );
     }
     for unearned in &epoch.unearned {
-        step!(page, "", "nobody got {} α: {}", exact(unearned.amount), unearned.because);
+        step!(page, "", "nobody got {} α: {}", tokens(unearned.amount), unearned.because);
     }
 
     by_mechanism(page, epoch, &epoch.neurons);
     for child in epoch.shared.iter().take(MAX_ENTRIES) {
-        step!(page, "", "← {}", shared(child));
+        step!(page, "", "← {}", shared(child, tokens));
     }
     if sums.recycled_beside > 0 {
         step!(
             page,
             "",
             "in addition, {} α was recycled when dividends were shared",
-            exact(sums.recycled_beside)
+            tokens(sums.recycled_beside)
         );
     }
 
@@ -369,6 +380,7 @@ fn paid(page: &mut Page, epoch: &Epoch) {
 
 /// The payments, with one line for each hotkey.
 fn payments(page: &mut Page, epoch: &Epoch) {
+    let tokens = page.amounts();
     // The first payment of each hotkey, by UID.
     let mut firsts: Vec<&Paid> = Vec::new();
     for paid in &epoch.payments {
@@ -384,7 +396,7 @@ fn payments(page: &mut Page, epoch: &Epoch) {
             let own = epoch.payments.iter().filter(|paid| paid.hotkey == *hotkey);
             match own.filter(|paid| reasons.contains(&paid.reason)).map(|paid| paid.amount).sum::<u64>() {
                 0 => "·".to_owned(),
-                amount => exact(amount),
+                amount => tokens(amount),
             }
         };
         let row = [
@@ -410,13 +422,14 @@ fn payments(page: &mut Page, epoch: &Epoch) {
 pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     let neuron = epoch.neurons.get(uid)?;
     let mut page = Page::new(formulas);
+    let tokens = page.amounts();
     page.line(&neuron.summary);
     page.line("");
     header(&mut page, epoch);
     page.line(&format!("UID {uid}: {} ({})", neuron.name, neuron.hotkey));
 
     stake_of(&mut page, epoch, neuron);
-    as_miner(&mut page, " 2 as miner", epoch, neuron);
+    as_miner(&mut page, " 2 mining", epoch, neuron);
 
     // Leave out neurons with a tiny stake and no weights, such as other miners: they do not affect the result.
     let others = epoch
@@ -428,11 +441,11 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     as_validator(&mut page, epoch, neuron);
 
     let own = || epoch.payments.iter().filter(|paid| paid.uid == Some(uid) && paid.amount > 0);
-    let rows: Vec<_> = own().map(|paid| [paid.reason.to_owned(), exact(paid.amount)]).collect();
+    let rows: Vec<_> = own().map(|paid| [paid.reason.to_owned(), tokens(paid.amount)]).collect();
     if rows.is_empty() {
         page.step(" 4 paid", "nothing");
     } else {
-        step!(page, " 4 paid", "{} α in all:", exact(own().map(|paid| paid.amount).sum()));
+        step!(page, " 4 paid", "{} α in total:", tokens(own().map(|paid| paid.amount).sum()));
         page.table(INDENT, ["FOR", "ALPHA"], &rows);
     }
 
@@ -444,9 +457,9 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
         step!(
             page,
             "",
-            "the metagraph has {} α as its dividends: its part of the whole. What is paid differs, because the alpha \
+            "the metagraph shows {} α as its dividends. The amount paid differs, because the alpha \
              for root and for the subnet's stakers is divided separately{}",
-            exact(neuron.validated),
+            tokens(neuron.validated),
             if epoch.shared.is_empty() { "" } else { ", and children share with parents" }
         );
     }
@@ -454,7 +467,7 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     by_mechanism(&mut page, epoch, std::slice::from_ref(neuron));
     for child in &epoch.shared {
         if child.uid == Some(uid) || child.parents.iter().any(|(name, _)| *name == neuron.name) {
-            step!(page, "", "← {}", shared(child));
+            step!(page, "", "← {}", shared(child, tokens));
         }
     }
 
@@ -464,14 +477,15 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
 
 /// Adds a neuron's stake weight, and whether it votes.
 fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
-    let alpha = exact(neuron.alpha_stake);
-    let tao = exact(neuron.tao_stake);
-    let stake = exact(neuron.stake);
+    let tokens = page.amounts();
+    let alpha = tokens(neuron.alpha_stake);
+    let tao = tokens(neuron.tao_stake);
+    let stake = tokens(neuron.stake);
     let part = percent(neuron.stake_share);
     step!(page, " 1 stake", "{alpha} α here and {tao} τ on root count as {stake} α: {part} of all stake");
     page.formula(&format!("stake = α + {:.4} × τ on root", epoch.rules.tao_weight));
     if epoch.shared.iter().flat_map(|child| &child.parents).any(|(parent, _)| *parent == neuron.name) {
-        page.step("", "that is without the stake that it lends to child keys");
+        page.step("", "this excludes the stake that it lends to child keys");
     }
 
     if neuron.only_mines() && !epoch.is_null() {
@@ -484,7 +498,7 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     };
     let next = match (neuron.permit, neuron.new_permit) {
         (true, false) => "; it loses its permit now",
-        (false, true) => "; it gets a permit from now on",
+        (false, true) => "; it has a permit from now on",
         _ => "",
     };
     step!(page, "", "{votes}{next}");
@@ -528,7 +542,7 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
             share(voter.vote * weight.clipped),
         ]);
     }
-    page.table(INDENT, ["VOTER", "WEIGHT", "STAKE", "SO FAR", "", "CLIPPED", "RANK"], &rows);
+    page.table(INDENT, ["VALIDATOR", "WEIGHT", "STAKE", "SO FAR", "", "CLIPPED", "RANK"], &rows);
 
     let consensus = share(neuron.consensus);
     let kappa = percent(kappa);
@@ -549,12 +563,12 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     if neuron.weights.is_empty() || neuron.vote == 0.0 {
         let none =
             if neuron.only_mines() { "it has never set weights" } else { "it set no weights that count" };
-        page.step(" 3 as voter", none);
+        page.step(" 3 validating", none);
         not_counted(page, epoch, [neuron].into_iter(), None);
         return;
     }
 
-    page.step(" 3 as voter", "the weights that it set, and what they earn:");
+    page.step(" 3 validating", "the weights that it set, and what they earn:");
     let mut weights = neuron.weights.clone();
     weights.sort_by(|a, b| b.weight.total_cmp(&a.weight));
     let rated = |weight: &Weight| epoch.neurons.get(weight.uid);
@@ -574,7 +588,7 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     };
     let rows: Vec<_> = weights.iter().take(24).map(row).collect();
     let titles =
-        ["RATED", "WEIGHT", "CONSENSUS", "CLIPPED", "OLD BOND", "BOND", "SHARE", "INCENTIVE", "EARNS"];
+        ["MINER", "WEIGHT", "CONSENSUS", "CLIPPED", "OLD BOND", "BOND", "SHARE", "INCENTIVE", "EARNS"];
     page.table(INDENT, titles, &rows);
     page.more(INDENT, weights.len(), 24);
     not_counted(page, epoch, [neuron].into_iter(), None);

@@ -63,6 +63,16 @@ impl Page {
         Page { text: String::new(), formulas }
     }
 
+    /// The function that formats amounts. A page with formulas shows all decimals, so that its sums can be checked.
+    fn amounts(&self) -> fn(u64) -> String {
+        if self.formulas { exact } else { rounded }
+    }
+
+    /// The function that formats prices.
+    fn prices(&self) -> fn(f64) -> String {
+        if self.formulas { |price| format!("{price:.6}") } else { rounded_price }
+    }
+
     /// Adds a text that begins in the first column.
     fn line(&mut self, text: &str) {
         self.paragraph("", 0, text);
@@ -78,7 +88,7 @@ impl Page {
         let shown = entries.iter().take(MAX_ENTRIES).map(|entry| entry.replace(' ', "\u{a0}"));
         let mut words: Vec<String> = shown.collect();
         if entries.len() > MAX_ENTRIES {
-            words.push(format!("… and {} more (--json has all)", entries.len() - MAX_ENTRIES));
+            words.push(format!("… and {} more (see --json)", entries.len() - MAX_ENTRIES));
         }
         self.step(label, &words.join("  "));
     }
@@ -99,7 +109,7 @@ impl Page {
     /// Says how many entries were left out, if there are more than `shown`.
     fn more(&mut self, indent: usize, all: usize, shown: usize) {
         if all > shown {
-            self.paragraph("", indent, &format!("… {} more (--json has all)", all - shown));
+            self.paragraph("", indent, &format!("… {} more (see --json)", all - shown));
         }
     }
 
@@ -171,6 +181,17 @@ fn exact(units: u64) -> String {
     format!("{}.{:09}", grouped(units / 1_000_000_000), units % 1_000_000_000)
 }
 
+/// An amount with four decimals. A tiny amount is not shown as 0, because it may be the reason for what follows.
+fn rounded(units: u64) -> String {
+    let text = amount(units);
+    if units > 0 && text == amount(0) { "<0.0001".to_owned() } else { text }
+}
+
+/// A price in TAO with four decimals, or with six if four would leave fewer than three significant digits.
+fn rounded_price(price: f64) -> String {
+    if price > 0.0 && price < 0.01 { format!("{price:.6}") } else { format!("{price:.4}") }
+}
+
 /// Why a young subnet gets little TAO, and what to do about it.
 pub const SLOW_MOVING_PRICE: &str = "by default, a subnet's share of the TAO depends on its moving price, which takes \
     weeks to reach the pool's price (after `subnets create`, it starts at 0). To speed that up: \
@@ -201,17 +222,19 @@ pub fn emission(emission: &Emission, formulas: bool) -> String {
 /// Like [`emission`], and also shows the gate, the splits and the reservoirs.
 pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) -> String {
     let mut page = Page::new(formulas);
-    let minted = exact(emission.minted);
+    let tokens = page.amounts();
+    let minted = tokens(emission.minted);
     page.line(&format!("Emission of block {}: {minted} τ minted", grouped(emission.block)));
 
     // What became of the minted TAO.
-    step!(page, " became", "{} τ liquidity in pools", exact(emission.tao_in));
-    step!(page, "", "{} τ that bought alpha for the chain", exact(emission.spent));
+    step!(page, " became", "{} τ liquidity in pools", tokens(emission.tao_in));
+    step!(page, "", "{} τ that bought alpha for the chain", tokens(emission.spent));
     if emission.refused > 0 {
-        step!(page, "", "{} τ kept on subnet accounts: a pool refused the trade", exact(emission.refused));
+        step!(page, "", "{} τ kept on subnet accounts: a pool refused the trade", tokens(emission.refused));
     }
-    let destroyed = exact(emission.destroyed);
-    step!(page, "", "{destroyed} τ recycled: the remainder that went to no subnet");
+    if formulas || amount(emission.destroyed) != amount(0) {
+        step!(page, "", "{} τ recycled: the remainder that went to no subnet", tokens(emission.destroyed));
+    }
 
     let verdict = match (emission.root_sells, emission.subnets.iter().any(|subnet| subnet.set_aside.root > 0))
     {
@@ -221,7 +244,7 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
         }
         (false, _) => "not above 1, so stakers on root get no dividends",
     };
-    step!(page, " root", "the moving prices sum to {:.6}, {verdict}", emission.price_sum);
+    step!(page, " root", "the moving prices sum to {}, {verdict}", page.prices()(emission.price_sum));
 
     page.line("");
     page.line(&format!("1 Shares of the TAO: {}", emission.share_rule));
@@ -233,11 +256,11 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     let row = |subnet: &SubnetEmission| {
         [
             title(subnet),
-            format!("{:.6}", subnet.moving_price),
+            page.prices()(subnet.moving_price),
             percent(subnet.price_share),
             percent(subnet.miner_burned),
             percent(subnet.share),
-            if subnet.enabled { format!("{:.9}", subnet.offered / 1e9) } else { "switched off".into() },
+            if subnet.enabled { tokens(subnet.offered.round() as u64) } else { "switched off".into() },
         ]
     };
     let rows: Vec<_> = emission.subnets.iter().map(row).collect();
@@ -267,24 +290,27 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     }
     claims(&mut page, emission);
 
-    page.line("");
-    page.line(&format!(
-        "✔ every part adds up, and {} changed state entries match the chain's state",
-        grouped(emission.entries_checked as u64)
-    ));
+    if formulas {
+        let entries = grouped(emission.entries_checked as u64);
+        page.line("");
+        page.line(&format!(
+            "✔ every part adds up, and {entries} changed state entries match the chain's state"
+        ));
+    }
     page.finish()
 }
 
 /// The claimed root dividends. Coldkeys with nothing to claim are left out.
 fn claims(page: &mut Page, emission: &Emission) {
+    let tokens = page.amounts();
     let mut rows = Vec::new();
     for claim in &emission.claims {
         for dividend in &claim.paid {
             let became = match dividend.sold_for {
-                Some(tao) => format!("{} τ of root stake", exact(tao)),
+                Some(tao) => format!("{} τ of root stake", tokens(tao)),
                 None => "stake on the subnet".to_owned(),
             };
-            rows.push([claim.name.clone(), dividend.netuid.to_string(), exact(dividend.alpha), became]);
+            rows.push([claim.name.clone(), dividend.netuid.to_string(), tokens(dividend.alpha), became]);
         }
     }
 
@@ -301,6 +327,7 @@ fn title(subnet: &SubnetEmission) -> String {
 
 /// Adds what became of one subnet's TAO and alpha. `rule` is the description of the injection rule.
 fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &NewerRules) {
+    let tokens = page.amounts();
     page.line("");
     page.line(&format!("Subnet {}", title(subnet)));
 
@@ -308,10 +335,10 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
     step!(
         page,
         " 2 liquidity",
-        "to keep the price at {:.6} τ, the subnet's TAO must be paired with {:.9} α. The chain may add {:.9} α{}",
-        subnet.price,
-        subnet.wanted_alpha / 1e9,
-        subnet.alpha_allowed / 1e9,
+        "to keep the price at {} τ, the subnet's TAO must be paired with {} α. The chain may add {} α{}",
+        page.prices()(subnet.price),
+        tokens(subnet.wanted_alpha.round() as u64),
+        tokens(subnet.alpha_allowed.round() as u64),
         if is_capped {
             ", and buys alpha with the remaining TAO"
         } else {
@@ -320,15 +347,21 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
     );
     step!(page, "", "({rule}; the root proportion is {})", percent(subnet.root_proportion));
     page.formula("added α = min(the subnet's τ / price, limit); added τ = added α × price");
-    step!(page, "", "{} τ and {} α into the pool", exact(subnet.tao_in), exact(subnet.alpha_in));
+    step!(page, "", "{} τ and {} α into the pool", tokens(subnet.tao_in), tokens(subnet.alpha_in));
     for waiting in rules.reservoirs.iter().filter(|waiting| waiting.netuid == subnet.netuid) {
         emission_effects::reservoir(page, waiting);
     }
 
     let fate = if rule == BY_BLOCK_EMISSION { "recycled" } else { "kept" };
-    step!(page, " 3 bought", "{} α for {} τ, {fate} by the chain", exact(subnet.bought), exact(subnet.spent));
+    step!(
+        page,
+        " 3 bought",
+        "{} α for {} τ, {fate} by the chain",
+        tokens(subnet.bought),
+        tokens(subnet.spent)
+    );
 
-    let alpha_out = exact(subnet.alpha_out);
+    let alpha_out = tokens(subnet.alpha_out);
     step!(page, " 4 alpha", "{alpha_out} α for its participants, which the next epoch pays:");
     let split = rules.split(subnet.netuid);
     match split {
@@ -349,11 +382,15 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
         ("dust", aside.dust),
     ];
 
-    let shown =
-        parts.into_iter().filter(|(name, amount)| *amount > 0 || !["burned", "recycled"].contains(name));
+    let shown = parts.into_iter().filter(|(name, amount)| match *name {
+        "dust" => page.formulas,
+        "burned" | "recycled" => *amount > 0,
+        _ => true,
+    });
     let all = subnet.alpha_out.max(1) as f64;
-    let row = |(name, amount): (&str, u64)| [name.to_owned(), exact(amount), share(amount as f64 / all)];
-    page.table(16, ["FOR", "ALPHA", "PART"], &shown.map(row).collect::<Vec<_>>());
+    let row = |(name, amount): (&str, u64)| [name.to_owned(), tokens(amount), share(amount as f64 / all)];
+    let rows: Vec<_> = shown.map(row).collect();
+    page.table(16, ["FOR", "ALPHA", "PART"], &rows);
 }
 
 /// The text about a trade.
@@ -363,17 +400,22 @@ pub fn price(price: &Price) -> String {
     let (give, get) = if is_buy { ("τ", "α") } else { ("α", "τ") };
 
     let mut page = Page::new(false);
-    let amount = exact(price.amount);
+    let amount = rounded(price.amount);
     let height = grouped(price.height);
     let subnet = format!("subnet {}", crate::explain::numbered(price.netuid, &price.name));
-    page.line(&format!("{verb} {amount} {give} on {subnet}, on the state after block {height}"));
+    page.line(&format!("{verb} {amount} {give} on {subnet}, after block {height}"));
 
     if price.fixed {
         page.step(" 1 price", "this subnet has no market: 1 α is 1 τ, without fee or slippage");
     } else {
-        step!(page, " 1 pool", "{} τ and {} α", exact(price.tao), exact(price.alpha));
-        step!(page, " 2 weights", "{:.6} for τ, {:.6} for α", price.tao_weight, 1.0 - price.tao_weight);
-        step!(page, " 3 price", "{:.9} τ = (α's weight / τ's weight) × (τ reserve / α reserve)", price.price);
+        step!(page, " 1 pool", "{} τ and {} α", rounded(price.tao), rounded(price.alpha));
+        step!(page, " 2 weights", "{:.4} for τ, {:.4} for α", price.tao_weight, 1.0 - price.tao_weight);
+        step!(
+            page,
+            " 3 price",
+            "{} τ = (α's weight / τ's weight) × (τ reserve / α reserve)",
+            rounded_price(price.price)
+        );
     }
 
     if let Some(trade) = &price.trade {
@@ -387,10 +429,10 @@ pub fn price(price: &Price) -> String {
     }
 
     if !price.fixed {
-        let most = price.most.map_or_else(|| "nothing".into(), |most| format!("{} {give}", exact(most)));
+        let most = price.most.map_or_else(|| "nothing".into(), |most| format!("{} {give}", rounded(most)));
         step!(page, " limits", "{most} can be traded until the price is {} τ", price.limit);
-        let largest = exact(price.largest);
-        let min_stake = exact(price.min_stake);
+        let largest = rounded(price.largest);
+        let min_stake = rounded(price.min_stake);
         step!(
             page,
             "",
@@ -402,16 +444,16 @@ pub fn price(price: &Price) -> String {
 
 /// Adds the steps of a trade. `give` and `get` are the symbols of the tokens that the trader pays and receives.
 fn trade_steps(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str) {
-    let fee = exact(trade.fee);
+    let fee = rounded(trade.fee);
     let fee_rate = percent(price.fee_rate);
     step!(page, " 4 fee", "{fee} {give} ({fee_rate}) for the author of the block");
-    step!(page, " 5 in", "{} {give}: {} of the reserve", exact(trade.paid_in), percent(trade.input_share));
+    step!(page, " 5 in", "{} {give}: {} of the reserve", rounded(trade.paid_in), percent(trade.input_share));
 
-    let out = exact(trade.paid_out);
+    let out = rounded(trade.paid_out);
     if price.fixed {
         step!(page, " 6 out", "{out} {get}");
     } else {
-        let at_old_price = exact(trade.at_old_price);
+        let at_old_price = rounded(trade.at_old_price);
         let lost = percent(trade.slippage);
         step!(
             page,
@@ -422,12 +464,17 @@ fn trade_steps(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &
     }
 
     let change = if price.price > 0.0 { (trade.price_after / price.price - 1.0) * 100.0 } else { 0.0 };
-    let reserves = format!("{} τ and {} α", exact(trade.tao_after), exact(trade.alpha_after));
-    step!(page, " 7 after", "price {:.9} τ ({change:+.4} %), reserves {reserves}", trade.price_after);
+    let reserves = format!("{} τ and {} α", rounded(trade.tao_after), rounded(trade.alpha_after));
+    step!(
+        page,
+        " 7 after",
+        "price {} τ ({change:+.4} %), reserves {reserves}",
+        rounded_price(trade.price_after)
+    );
     let label = if price.side == "buy" { " 8 you pay" } else { " 8 you get" };
-    step!(page, label, "{:.9} τ for 1 α on average, fee included", trade.average);
+    step!(page, label, "{} τ for 1 α on average, fee included", rounded_price(trade.average));
     if trade.left > 0 {
-        let left = exact(trade.left);
+        let left = rounded(trade.left);
         step!(page, " 9 left", "{left} {give} are not traded: the price reaches the limit first");
     }
 }

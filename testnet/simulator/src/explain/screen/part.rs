@@ -13,7 +13,7 @@
 use super::{
     INDENT, MAX_ENTRIES, Page, amount,
     epoch::{VISIBLE, as_miner, header, new_bond, not_counted},
-    exact, percent, share,
+    percent, rounded, share,
 };
 use crate::explain::{
     epoch::{
@@ -262,7 +262,7 @@ pub fn payment(epoch: &Epoch, kind: &PaymentKind) -> String {
     let mut page = begin(
         epoch,
         false,
-        &format!("{}: {} α, which is {part} of this epoch's alpha.", kind.title, amount(sum)),
+        &format!("{}: {} α, which is {part} of this epoch's emissions.", kind.title, amount(sum)),
     );
 
     let parts = [
@@ -277,12 +277,12 @@ pub fn payment(epoch: &Epoch, kind: &PaymentKind) -> String {
         page.step("", "← no miner earned anything, so validators get the miners' part too");
     }
     for unearned in &epoch.unearned {
-        step!(page, "", "← nobody got {} α: {}", exact(unearned.amount), unearned.because);
+        step!(page, "", "← nobody got {} α: {}", rounded(unearned.amount), unearned.because);
     }
 
-    step!(page, " 3 in all", "{} α", exact(sum));
+    step!(page, " 3 total", "{} α", rounded(sum));
     let row = |paid: &&Paid| {
-        [paid.name.clone(), percent(ratio(paid.amount, sum)), exact(paid.amount), paid.reason.to_owned()]
+        [paid.name.clone(), percent(ratio(paid.amount, sum)), rounded(paid.amount), paid.reason.to_owned()]
     };
     let payments = kind.payments(epoch);
     if !payments.is_empty() {

@@ -1,11 +1,12 @@
 //! Formats the explanations of three risks: a stake loses value, a neuron or subnet is deregistered, and a halving
 //! lowers the emission.
 
-use super::{INDENT, MAX_ENTRIES, Page, amount, exact, grouped};
+use super::{INDENT, MAX_ENTRIES, Page, amount, grouped, rounded, rounded_price};
 use crate::explain::{
     emission::{AlphaHalving, Emission, Halving, SubnetEmission},
     removal::{Candidate, Ranking, Removal, Removed},
     stake::{Kind, Position, Stake, StakeChange},
+    whole,
 };
 use taonet_chain::{AccountId, ledger::subnets::ROOT};
 
@@ -81,7 +82,7 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
         step!(
             page,
             " result",
-            "{} τ from claimed root dividends{older} (the others: taonet root claims)",
+            "{} τ from claimed root dividends{older} (for unclaimed ones: taonet root claims)",
             signed(held.gain)
         );
         page.step(" risk", "none from prices: stake on root stays TAO");
@@ -90,7 +91,7 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
 
     let hidden = held.trades.len().saturating_sub(MAX_PAST);
     if hidden > 0 {
-        step!(page, "", "… {hidden} earlier trades (--json has all)");
+        step!(page, "", "… {hidden} earlier trades (see --json)");
     }
     for change in held.trades.iter().skip(hidden) {
         page.step("", &trade(change));
@@ -125,10 +126,7 @@ fn position(page: &mut Page, held: &Position, known_from: Option<u64>) {
         for change in &held.largest {
             page.step("", &trade(change));
         }
-        page.step(
-            "",
-            "the chain trades too: it buys with new TAO, and sells root dividends (taonet explain price)",
-        );
+        page.step("", "the chain trades too: `taonet explain price` shows how much");
     }
 
     if !held.hotkeys.is_empty() {
@@ -154,9 +152,9 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
     let (neurons, subnets): (Vec<_>, Vec<_>) = removal.removed.iter().partition(|past| past.hotkey.is_some());
     let past = |page: &mut Page, all: Vec<&Removed>| {
         if all.is_empty() {
-            step!(page, " removed", "none since block {}", grouped(blocks.0));
+            step!(page, " replaced", "none since block {}", grouped(blocks.0));
         }
-        page.lines(" removed", all.iter().rev().take(MAX_PAST).map(|past| removed(past, netuid)));
+        page.lines(" replaced", all.iter().rev().take(MAX_PAST).map(|past| removed(past, netuid)));
     };
 
     if let Some(all) = &removal.neurons {
@@ -181,7 +179,7 @@ pub fn removal(removal: &Removal, blocks: (u64, u64), of: Option<(AccountId, &st
     }
 
     page.line("");
-    page.line("Subnets: when one is removed, all its neurons lose their UIDs");
+    page.line("Subnets: when one is deregistered, all its neurons lose their UIDs");
     let rule = "in a full network, a new subnet replaces the one with the lowest moving price. In a tie, the oldest \
                 is replaced. New subnets are immune.";
     order(&mut page, &removal.subnets, ["NETUID", "MOVING PRICE(τ)"], rule);
@@ -208,11 +206,11 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
 
     let standing = match (candidate.protected_by, free, place) {
         (Some(protection), ..) => format!("is safe for now: {protection} protects it"),
-        (None, 0, 1) => "is removed next: the subnet is full".to_owned(),
-        (None, 0, _) => format!("is number {place} in the order of removal, and the subnet is full"),
+        (None, 0, 1) => "will be deregistered next: the subnet is full".to_owned(),
+        (None, 0, _) => format!("is number {place} in line for deregistration, and the subnet is full"),
         (None, ..) => format!(
-            "is safe for now: nobody is removed until the subnet is full (free slots: {free}). It would then be number \
-             {place} in the order of removal"
+            "is safe for now: nobody is deregistered until the subnet is full (free slots: {free}). It would then be number \
+             {place} in line for deregistration"
         ),
     };
     let score = match removal.netuid {
@@ -233,16 +231,18 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
 fn removed(past: &Removed, netuid: u16) -> String {
     let Removed { number, name, .. } = past;
     let block = grouped(past.block);
-    let score = exact(past.score);
+    let score = rounded(past.score);
     let own = if netuid == ROOT { format!("stake of {score} τ") } else { format!("emission of {score} α") };
     match (past.hotkey, &past.replaced_by) {
         (Some(_), Some(by)) => format!(
             "{name} lost UID {number} to {by} in block {block}: the subnet was full, and its {own} was the lowest of \
              all unprotected neurons"
         ),
-        (Some(_), None) => format!("{name} lost UID {number} by a trim in block {block}; it had {own}"),
+        (Some(_), None) => {
+            format!("{name} lost UID {number} when the subnet was trimmed in block {block}, with its {own}")
+        }
         (None, Some(by)) => format!(
-            "subnet {number} ({name}) was removed when {by} created a subnet in block {block}: \
+            "subnet {number} ({name}) was deregistered when {by} created a subnet in block {block}: \
              its moving price of {score} τ was the lowest of all subnets without immunity"
         ),
         (None, None) => format!("subnet {number} was dissolved by governance in block {block}"),
@@ -255,11 +255,9 @@ fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &st
     let slots = order.slots;
     let next = match order.candidates.first().filter(|first| first.protected_by.is_none()) {
         _ if taken < slots => {
-            format!(
-                "none: only {taken} of {slots} slots are taken. With today's numbers, the order would be:"
-            )
+            format!("none: only {taken} of {slots} slots are taken. At current values, the order would be:")
         }
-        Some(first) => format!("a registration would remove {}: all {slots} slots are taken", first.name),
+        Some(first) => format!("a registration would deregister {}: all {slots} slots are taken", first.name),
         None => format!("none: all {slots} slots are taken and protected, so a registration fails"),
     };
 
@@ -271,7 +269,12 @@ fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &st
             candidate.name.clone(),
             if candidate.protected_by.is_none() { place.to_string() } else { "–".into() },
             candidate.number.to_string(),
-            exact(candidate.score),
+            // A subnet's score is its moving price.
+            if candidate.hotkey.is_some() {
+                rounded(candidate.score)
+            } else {
+                rounded_price(whole(candidate.score))
+            },
             format!("block {}", grouped(candidate.registered_at)),
             if candidate.immunity_left > 0 {
                 format!("{} blocks", grouped(candidate.immunity_left))
@@ -316,7 +319,7 @@ pub fn halving(halving: &Halving) -> String {
     page.table(INDENT, ["ALL SUBNETS", "NOW", "AFTER"], &rows);
 
     page.step(
-        " so",
+        " result",
         "everybody is paid as much alpha as before: each subnet's alpha has its own halving schedule. Balances and \
          prices do not jump. But less new TAO enters the pools, so over time sales lower the prices more.",
     );
@@ -327,7 +330,7 @@ pub fn halving(halving: &Halving) -> String {
 pub fn alpha_halvings(subnets: &[AlphaHalving]) -> String {
     let mut page = Page::new(false);
     page.line(
-        "The next halving of each subnet's alpha: it halves the pay of miners, validators and the owner",
+        "The next halving of each subnet's alpha: it halves the rewards of miners, validators and the owner",
     );
 
     let mut all = Vec::from_iter(subnets);
@@ -339,8 +342,8 @@ pub fn alpha_halvings(subnets: &[AlphaHalving]) -> String {
         [crate::explain::numbered(subnet.netuid, &subnet.name), emission, issuance, threshold, blocks]
     };
     let rows = Vec::from_iter(all.iter().take(MAX_ENTRIES).map(row));
-    page.table(2, ["SUBNET", "α A BLOCK", "ISSUED(α)", "HALVES AT(α)", "IN BLOCKS"], &rows);
+    page.table(2, ["SUBNET", "α PER BLOCK", "ISSUED(α)", "HALVES AT(α)", "IN BLOCKS"], &rows);
     page.more(2, all.len(), MAX_ENTRIES);
-    page.line("  The blocks are counted as if each issued as much alpha as the next one.");
+    page.line("  These estimates assume that alpha is issued at the current rate.");
     page.finish()
 }

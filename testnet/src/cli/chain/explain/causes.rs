@@ -66,7 +66,7 @@ impl Node {
             Ok(shortfalls) => MissingRewards { sentences: screen::told(&shortfalls), shortfalls },
             Err(CliError { error, .. }) => {
                 let sentence =
-                    format!("Whether pay is missing on subnet {netuid} is unknown: {}", error.sentence);
+                    format!("Could not check for missing rewards on subnet {netuid}: {}", error.sentence);
                 MissingRewards { shortfalls: Vec::new(), sentences: vec![sentence] }
             }
         }

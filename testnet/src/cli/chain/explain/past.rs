@@ -115,8 +115,9 @@ impl Node {
         if let Some((swap, command)) = swapped {
             self.output.note(format!("note: {swap}, after this epoch: {command}"));
         } else if current_uid.is_err() {
-            self.output
-                .note(format!("the neuron has lost its UID since this epoch: taonet explain removal {name}"));
+            self.output.note(format!(
+                "the neuron has been deregistered since this epoch: taonet explain deregistration {name}"
+            ));
         }
 
         Ok((uid, taken_over))

@@ -32,6 +32,23 @@ use taonet_simulator::{
 /// Two tables: the book's glossary, and the rarer words.
 const GLOSSARY: &str = concat!(include_str!("glossary.txt"), include_str!("terms.txt"));
 
+/// The words that the glossary has gained since 0.5.0. A neuron, an account or a subnet with such a name could already
+/// be explained then, so its name comes before the word.
+const NAMES_FIRST: [&str; 12] = [
+    "//Alice",
+    "authorities",
+    "development account",
+    "finney",
+    "incentive mechanism",
+    "localnet",
+    "mainnet",
+    "pay",
+    "reward",
+    "scoring",
+    "scoring function",
+    "testnet",
+];
+
 /// One meaning of a term.
 #[derive(Debug, Serialize)]
 struct Meaning {
@@ -46,6 +63,15 @@ struct Meaning {
 /// A term without the differences of case, spacing and apostrophes.
 fn normalized(term: &str) -> String {
     term.to_lowercase().replace(['_', '-', ' ', '\'', '’'], "")
+}
+
+/// Whether `typed` is this word or its plural.
+fn spells(typed: &str, word: &str) -> bool {
+    let typed = normalized(typed);
+    let word = normalized(word);
+    typed == word
+        || typed == format!("{word}s")
+        || word.strip_suffix('y').is_some_and(|stem| typed == format!("{stem}ies"))
 }
 
 /// A row of the glossary.
@@ -74,7 +100,7 @@ fn words() -> impl Iterator<Item = GlossaryEntry> {
 /// Looks a term up in the glossary, the parameters and the errors. The plural of a name matches too.
 fn meanings(term: &str) -> Vec<Meaning> {
     let wanted = normalized(term);
-    let is_wanted = |name: &str| normalized(name) == wanted || normalized(name) + "s" == wanted;
+    let is_wanted = |name: &str| spells(term, name);
 
     let mut found = Vec::new();
     let mut add = |term: &str, kind, meaning: String, see: Option<String>| {
@@ -136,20 +162,31 @@ pub(crate) fn instead_of_topic(arguments: &[OsString]) -> Option<ExitCode> {
     meanings(&term).iter().find(|meaning| meaning.term.split(", ").any(is_spelled))?;
 
     // A topic that is a complete command by itself remains a command, unless there is no network to ask.
-    if words.len() == 1 && topics().try_get_matches_from(&words).is_ok() {
-        let is_named = global.network.is_some() || !global.rpc.is_empty();
-        if global.json || is_named || Home::find().records().iter().any(NetworkRecord::is_running) {
+    let is_command = topics().try_get_matches_from(&words).is_ok();
+    // This word was a term before it became an alias of a topic, so programs expect its definition.
+    let is_released_term = global.json && term == "deregistration";
+    if words.len() == 1 && is_command && !is_released_term {
+        if global.json || has_network(&global) {
             return None;
         }
-        output.note("note: no network runs, so this is only the meaning; `taonet up -d` starts one");
+        output.note("note: no network is running, so this is only the definition; `taonet up -d` starts one");
     }
 
     Some(explain(&term, output).unwrap_or_else(|error| output.error(&error)))
 }
 
+/// Whether a network is running, or the command line names one.
+fn has_network(global: &Global) -> bool {
+    global.network.is_some()
+        || !global.rpc.is_empty()
+        || Home::find().records().iter().any(NetworkRecord::is_running)
+}
+
 /// The topic for the name of a neuron, an account or a subnet. A term with the same spelling comes first.
 pub(super) fn topic_of_name(name: &str, names: &Names) -> Result<Option<Topic>, CliError> {
-    if !meanings(name).is_empty() || !name.contains(char::is_alphabetic) {
+    let may_be_name = NAMES_FIRST.iter().any(|word| spells(name, word)) && has_network(names.global());
+    let is_term = !may_be_name && !meanings(name).is_empty();
+    if is_term || !name.contains(char::is_alphabetic) {
         return Ok(None);
     }
 
@@ -178,7 +215,10 @@ pub(super) fn explain(term: &str, output: Output) -> CommandResult {
             similar.map(|name| format!("Did you mean `taonet explain {name}`? ")).unwrap_or_default();
         let hint =
             format!("{similar}`taonet explain --help` lists the topics, and `taonet status` the neurons.");
-        return Err(CliError::usage(format!("`{term}` is no topic, word or name that taonet knows"), &hint));
+        return Err(CliError::usage(
+            format!("`{term}` is not a topic, word or name that taonet knows"),
+            &hint,
+        ));
     }
 
     let text = |meaning: &Meaning| {

@@ -14,7 +14,7 @@ pub(crate) use events::{add_hotkeys, event, fields, is_empty_claim, sentence, tr
 pub(crate) use governance::{governance, guard, proposal, safe_mode, safe_mode_notice};
 pub(crate) use subnets::{
     incentive, is_withheld, lock_cost, mechanisms, metagraph, parameter_value, parameters, price, rating,
-    scores, subnet, subnet_identity, subnets, validates, weights, why_no_emission, why_zero, withheld,
+    scores, subnet, subnet_identity, subnets, weights, why_no_emission, why_zero, withheld,
 };
 
 use crate::cli::{

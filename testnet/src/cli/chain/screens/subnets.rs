@@ -1,7 +1,7 @@
 //! Formats subnets: their pools, neurons, weights and parameters.
 //!
 //! `queries.rs` calls the functions that take a node's answer, and `taonet explain` those that take validators' scores.
-//! `incentive`, `is_withheld` and `validates` are shared with other views, such as the explorer, so that all agree.
+//! `incentive` and `is_withheld` are shared with other views, such as the explorer, so that all agree.
 //!
 //! Amounts are in base units, prices in RAO per alpha, and shares in 65,535ths. A subnet has two switches for its
 //! emission: `emits` says whether it emits alpha, and `emission_enabled` whether it also gets a share of the new TAO.
@@ -164,7 +164,7 @@ pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
         .address("HOTKEY", names, |neuron| &neuron.hotkey)
         .address("COLDKEY", names, |neuron| &neuron.coldkey)
         .number(stake, |neuron| compact(neuron.stake))
-        .text("VAL", |neuron| if validates(neuron) { "*" } else { "" })
+        .text("VAL", |neuron| if neuron.validator_permit { "*" } else { "" })
         .number("VTRUST", |neuron| share(neuron.validator_trust))
         .number("CONSENSUS", |neuron| share(neuron.consensus))
         .number("INCENTIVE", |neuron| share(incentive(neuron, split)))
@@ -396,10 +396,4 @@ pub(crate) fn subnet_identity(subnet: &proto::Subnet, names: &Names) -> String {
         Some(json) => lines.add_texts(json).0,
         None => lines.add("identity", "not set").0,
     }
-}
-
-/// Whether a neuron acts as a validator. A miner can get a validator permit just from the stake that it has earned, so
-/// the permit alone is not enough.
-pub(crate) fn validates(neuron: &proto::Neuron) -> bool {
-    neuron.validator_permit && (neuron.validator_trust > 0 || neuron.incentive == 0)
 }

@@ -24,7 +24,10 @@ use crate::{
     screen::wrapping::{rewrapped, wrapped},
 };
 use serde::Serialize;
-use std::{collections::BTreeMap, fmt::Write};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Write,
+};
 use taonet_simulator::{
     explain::story::Story,
     scenario::record::{EpochRecord, Mark, NeuronRecord},
@@ -115,6 +118,7 @@ impl View {
             (old.netuid, old.network.branch) == (self.overview.netuid, self.overview.network.branch);
         if is_same && old.chosen.is_some() {
             self.overview.epochs = old.epochs;
+            self.overview.validator_hotkeys = old.validator_hotkeys;
             self.overview.chosen = old.chosen;
         } else {
             self.story_progress = None;
@@ -381,6 +385,9 @@ pub(super) struct Overview {
     pub(super) network: Network,
     pub(super) netuid: u16,
     pub(super) epochs: Vec<EpochRecord>,
+    /// The validators of each epoch, by its block.
+    #[serde(skip)]
+    pub(super) validator_hotkeys: BTreeMap<u64, BTreeSet<String>>,
     pub(super) prices: Vec<(u64, f64)>,
     pub(super) marks: Vec<Mark>,
     /// The index in `epochs` of the epoch on the screen. If this is `None`, the screen always shows the newest epoch.
@@ -452,24 +459,8 @@ impl Overview {
         epoch.neurons.iter().filter(|neuron| is_wanted(neuron, self.is_validator(epoch, neuron))).collect()
     }
 
-    /// A neuron is a validator if it has weights in the epoch, or if the network started it as one. For a neuron that
-    /// the network did not start, its permit decides.
     fn is_validator(&self, epoch: &EpochRecord, neuron: &NeuronRecord) -> bool {
-        // `cells` has an entry for each weight. It begins with the validator's UID, by which the entries must be
-        // sorted.
-        let has_weights = epoch.cells.binary_search_by_key(&neuron.uid, |cell| cell.0).is_ok();
-        if has_weights {
-            return true;
-        }
-        if let Some(participant) = self.network.participants.get(&neuron.name) {
-            return participant.role == "validator";
-        }
-
-        // A miner can get a permit too, from the stake that it has earned.
-        let has_mined = |earlier: &EpochRecord| {
-            earlier.neurons.get(neuron.uid).is_some_and(|old| old.hotkey == neuron.hotkey && old.mined > 0.0)
-        };
-        neuron.permit && neuron.stake > 0.0 && !self.epochs.iter().any(has_mined)
+        self.validator_hotkeys.get(&epoch.block).is_some_and(|hotkeys| hotkeys.contains(&neuron.hotkey))
     }
 
     /// A selectable row that begins with the neuron's name, and explains the neuron.
@@ -722,7 +713,9 @@ pub(super) mod tests {
     pub(crate) fn view() -> View {
         let neuron =
             |uid| NeuronRecord { uid, name: format!("m{uid}"), mined: uid as f64, ..Default::default() };
-        let neurons = (0..256).map(neuron).collect();
+        let mut neurons: Vec<_> = (0..256).map(neuron).collect();
+        neurons[0].hotkey = "5Validator".into();
+        let validator_hotkeys = [(20, [neurons[0].hotkey.clone()].into())].into();
         let cells = vec![(0, 255, 1.0, 0.25, 0.5)];
         let network = Network {
             subnets: vec![Subnet { netuid: 1, name: "\x1b]0;x\x07\u{9b}2J".into(), ..Subnet::default() }],
@@ -731,7 +724,7 @@ pub(super) mod tests {
         };
         let epochs = vec![EpochRecord { block: 20, neurons, cells, ..EpochRecord::default() }];
         View {
-            overview: Overview { network, netuid: 1, epochs, ..Overview::default() },
+            overview: Overview { network, netuid: 1, epochs, validator_hotkeys, ..Overview::default() },
             width: 80,
             height: 24,
             ..View::default()

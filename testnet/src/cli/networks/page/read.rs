@@ -15,9 +15,8 @@
 use crate::{
     cli::{
         chain::{
-            explain::{disagreement, execute},
+            explain::{disagreement, execute, roles},
             market_note::MarketNote,
-            screens::validates,
         },
         input::names::known,
         output::{block_on, system},
@@ -152,6 +151,14 @@ struct Block {
     height: u64,
     transactions: usize,
     epoch: bool,
+}
+
+/// The results of an epoch, and the hotkeys of its validators.
+#[derive(Debug, Serialize)]
+pub(super) struct EpochWithRoles {
+    #[serde(flatten)]
+    pub(super) epoch: EpochRecord,
+    pub(super) validators: BTreeSet<String>,
 }
 
 /// A neuron to which the buttons can stake.
@@ -298,7 +305,7 @@ impl Live {
     }
 
     /// Explains the epoch that ran in `block`, as `taonet explain epoch` does.
-    pub(super) fn epoch(&self, netuid: u16, block: u64) -> Result<EpochRecord, ApiError> {
+    pub(super) fn epoch(&self, netuid: u16, block: u64) -> Result<EpochWithRoles, ApiError> {
         let client = self.client()?;
         let (before, trace) = execute(&client, block).map_err(|error| error.error)?;
         let explained = epoch(&trace, &before, netuid, 0, &self.names());
@@ -309,19 +316,23 @@ impl Live {
             HarnessError::NoEpochInBlock(..) => ApiError::not_found(error, remedy),
             _ => disagreement(error).error,
         };
-        Ok((&explained.map_err(failed)?).into())
+        let epoch = EpochRecord::from(&explained.map_err(failed)?);
+
+        let neurons = client.ask(async |client| client.at(block).metagraph(netuid).await)?.neurons;
+        Ok(EpochWithRoles { epoch, validators: roles::validators(&self.record(), netuid, &neurons) })
     }
 
     pub(super) fn parameters(&self, netuid: u16) -> Result<proto::Parameters, ApiError> {
         self.client()?.ask(|client| client.parameters(Some(netuid)))
     }
 
-    /// The neurons that have a permit, or all neurons while none has one.
+    /// The validators of a subnet, or all its neurons while it has no validator.
     pub(super) fn validators(&self, netuid: u16) -> Result<Vec<Validator>, ApiError> {
         let mut neurons = self.client()?.ask(|client| client.metagraph(netuid))?.neurons;
         let names = self.names();
-        if neurons.iter().any(validates) {
-            neurons.retain(validates);
+        let validators = roles::validators(&self.record(), netuid, &neurons);
+        if !validators.is_empty() {
+            neurons.retain(|neuron| validators.contains(&neuron.hotkey));
         }
 
         let named = |neuron: proto::Neuron| {

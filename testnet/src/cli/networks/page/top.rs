@@ -132,14 +132,17 @@ fn poll(live: &Live, overview: &mut Overview) -> Result<(), ApiError> {
     let mut block = subnet.last_epoch;
     let mut new = Vec::new();
     while block > overview.epochs.last().map_or(0, |epoch| epoch.block) && new.len() < KEPT_EPOCHS {
-        match live.epoch(netuid, block) {
+        let found = match live.epoch(netuid, block) {
             Err(error) if error.code == Code::NotFound => break,
-            epoch => new.insert(0, epoch?),
-        }
+            found => found?,
+        };
+        overview.validator_hotkeys.insert(block, found.validators);
+        new.insert(0, found.epoch);
         block = new[0].previous;
     }
 
     append(&mut overview.epochs, new, KEPT_EPOCHS);
+    overview.validator_hotkeys.retain(|block, _| overview.epochs.iter().any(|epoch| epoch.block == *block));
     Ok(())
 }
 
@@ -398,6 +401,9 @@ mod tests {
         let mut view = view();
         let newer = view.overview.clone();
         view.overview.epochs.clone_from(&recording.subnets[&1].epochs);
+        let validators = &recording.validators(|_| None)[&1];
+        view.overview.validator_hotkeys =
+            view.overview.epochs.iter().map(|epoch| (epoch.block, validators.clone())).collect();
         for (pressed, texts) in [
             (",,,,,,,,,,,,", ["epoch 1, not live", "[1:Neurons]"]),
             (".i", ["In epoch 2,", "[2:Weights]"]),

@@ -30,7 +30,7 @@ impl Pair<'_> {
         let Pair { earlier, later, .. } = *self;
         let (neuron, Some(old)) = (&later.epoch.neurons[uid], self.before(uid)) else {
             return format!(
-                "it registered in block {}, after the epoch before",
+                "it registered in block {}, after the previous epoch",
                 later.epoch.neurons[uid].registered_at
             );
         };
@@ -51,13 +51,13 @@ impl Pair<'_> {
             Kind::Bonds => "the bonds have changed: they follow the weights with a delay".into(),
             Kind::Stakes => with_detail("stakes or permits have changed", self.stakes(neuron, old)),
             Kind::Parameters => self.parameters(),
-            Kind::Neurons if self.has_same_neurons() => "the epochs differ in a way that is unknown".into(),
+            Kind::Neurons if self.has_same_neurons() => "the epochs differ for an unknown reason".into(),
             Kind::Neurons => "neurons have joined or left the subnet".into(),
             Kind::Owner => {
                 "the subnet's owner or its hotkey has changed. The owner gets a cut, and cannot mine".into()
             }
             Kind::Sharing if shares(&earlier.epoch, old) || shares(&later.epoch, neuron) => {
-                "child keys share other amounts with their parents, or root gets another part".into()
+                "child keys share different amounts with their parents, or root gets a different part".into()
             }
             Kind::Sharing if earlier.epoch.mechanisms.len().max(later.epoch.mechanisms.len()) > 1 => {
                 "the dividends are divided differently between the mechanisms, or between the subnet and root"
@@ -100,7 +100,7 @@ impl Pair<'_> {
         if later.recycles_root && !earlier.recycles_root {
             known.push("the moving prices sum to at most 1 now, so root's part is recycled".to_owned());
         } else if earlier.recycles_root && !later.recycles_root && later.epoch.pending.root > 0 {
-            known.push("root's part is not recycled now, as it was in the epoch before".to_owned());
+            known.push("root's part is not recycled now, but it was in the previous epoch".to_owned());
         }
         if !known.is_empty() {
             return known.join("; ");
@@ -113,7 +113,7 @@ impl Pair<'_> {
             [pending.total(), pending.root].map(|alpha| amount(alpha / blocks))
         });
         format!(
-            "a block has set aside {} α on average, with {} α for root. Before, these were {} α and {} α (taonet \
+            "each block set aside {} α on average, with {} α for root. Before, these were {} α and {} α (taonet \
              explain emission)",
             new[0], new[1], old[0], old[1]
         )
@@ -175,7 +175,7 @@ impl Pair<'_> {
         let share = percent(now.stake_share);
         let old_share = percent(was.stake_share);
         Some(match (was.permit, now.permit) {
-            (false, true) => format!("{name} has got a permit"),
+            (false, true) => format!("{name} has gained a permit"),
             (true, false) => format!("{name} has lost its permit"),
             _ if share == old_share => return None,
             _ => format!("{name} has {share} of the stake instead of {old_share}"),

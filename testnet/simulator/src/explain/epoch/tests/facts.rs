@@ -118,9 +118,7 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
         epochs::indices(&facts.after, NETUID).any(is_idle)
     }),
     ("in other mechanisms", |facts, _| facts.params().mechanism_count > 1),
-    ("give it less weight than", |facts, uid| {
-        facts.uids().any(|other| facts.given(other) > facts.given(uid))
-    }),
+    ("give it less weight", |facts, uid| facts.uids().any(|other| facts.given(other) > facts.given(uid))),
     ("its highest weights are clipped", |facts, uid| {
         let consensus = f64::from(facts.stored.consensus[uid]) / 65_535.0;
         facts.params().mechanism_count > 1 || facts.uids().any(|voter| facts.part(voter, uid) > consensus)
@@ -128,7 +126,15 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
     ("clipping leaves", |facts, uid| {
         facts.params().mechanism_count > 1 || facts.stored.validator_trust[uid] < u16::MAX
     }),
-    ("earn less than those of", |facts, uid| !facts.is_null() && facts.votes(uid)),
+    ("has smaller bonds", |facts, uid| !facts.is_null() && facts.votes(uid)),
+    ("keeps a take of", |facts, uid| {
+        let take = |hotkey: &AccountId| stakes::take(&facts.before, hotkey).unwrap_or(stakes::DEFAULT_TAKE);
+        stakes::takes(&facts.before).iter().any(|(_, other)| *other < take(&facts.hotkeys[uid]))
+    }),
+    ("whose dividends are above average", |facts, _| !facts.is_null()),
+    ("of the incentive, which is withheld", |facts, _| {
+        facts.uids().any(|uid| facts.belongs_to_owner(uid) && facts.stored.emission[uid] > 0)
+    }),
     ("no bond can grow", |facts, _| facts.params().bonds_moving_average == 1_000_000),
     ("are too small to count", |facts, uid| facts.stored.dividends[uid] == 0),
     ("split gives miners no alpha", |facts, _| emission::split(&facts.before, NETUID).miner == 0),
@@ -148,7 +154,8 @@ pub(super) const REASONS: &[(&str, Holds)] = &[
 ];
 
 /// The reasons that the random networks need not show, because they are rare.
-pub(super) const RARE: [&str; 7] = [
+pub(super) const RARE: [&str; 8] = [
+    "whose dividends are above average",
     "no block of this epoch",
     "root's recycled part is missing",
     "root's part takes all",
@@ -364,7 +371,14 @@ impl Facts {
     pub(super) fn check_summary(&self, uid: usize, summary: &str) -> Result<Vec<&'static str>, String> {
         let mut clauses = Vec::new();
         for sentence in summary.split(". ") {
-            if let Some((start, _)) = sentence.split_once(" is missing: it has no UID") {
+            if let Some((own, rest)) = sentence.split_once(" the child key ") {
+                // The cause that follows is about the child. `shortfalls::check` passes any further ones on their own.
+                let (name, causes) = rest.split_once(", and ").expect("a child and its cause");
+                let cause = causes.split("; ").next().unwrap_or_default();
+                assert_eq!(self.uid(name).is_none(), cause.contains("no UID on this subnet"), "{summary}");
+                clauses.push((Some(uid), own));
+                clauses.extend(self.uid(name).map(|child| (Some(child), cause)));
+            } else if let Some((start, _)) = sentence.split_once(" is missing: it has no UID") {
                 assert_eq!(start.rsplit(' ').next().and_then(|name| self.uid(name)), None, "{summary}");
             } else if let Some(rest) =
                 sentence.strip_prefix("The vote of ").or(sentence.strip_prefix("The share of "))
@@ -373,7 +387,7 @@ impl Facts {
             } else if let Some((own, rest)) = sentence.split_once("did not count (") {
                 clauses.push((Some(uid), &sentence[..own.len() + "did not count".len()]));
                 clauses.extend(rest.split_once(": ").map(|(name, cause)| (self.uid(name), cause)));
-            } else if !sentence.contains("of the miners' pay")
+            } else if !sentence.contains("of the miners' emissions")
                 && (sentence.contains(": ") || sentence.contains(" no"))
             {
                 clauses.push((Some(uid), sentence));

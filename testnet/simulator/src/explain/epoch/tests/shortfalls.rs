@@ -1,4 +1,4 @@
-//! Whoever got nothing, or clearly less than usual, must find a cause on its screen. Who that is follows from the
+//! Whoever got nothing, or clearly low rewards, must find a cause on its screen. Who that is follows from the
 //! chain's payments and state alone.
 
 use super::{NETUID, Ran, facts::Facts};
@@ -15,7 +15,7 @@ use taonet_chain::{
     step::{Payment, StepEvent},
 };
 
-/// Pay below this fraction of the usual share is clearly low.
+/// Rewards below this fraction of their baseline are clearly low.
 const LOW: f64 = 0.7;
 
 impl Ran {
@@ -74,7 +74,7 @@ impl Ran {
         all
     }
 
-    /// Whether a participant that was paid got clearly less than usual.
+    /// Whether a participant that was paid got clearly low rewards.
     fn is_low(&self, who: Participant, all: &[Participant]) -> bool {
         let Facts { before, block, .. } = &self.facts;
         let blocks = block - subnets::state_of(before, NETUID).expect("a subnet").clock.last_step_block;

@@ -64,7 +64,7 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
 
 pub(super) fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let part = percent(neuron.dividends);
-    step!(page, " 3 as staker", "it has {part} of all stake, and so gets {part} of the dividends");
+    step!(page, " 3 dividends", "it has {part} of all stake, and so gets {part} of the dividends");
     not_counted(page, epoch, [neuron].into_iter(), None);
 }
 

@@ -9,9 +9,10 @@ use super::{
     view::{Section, Text, View, Why, link, text},
 };
 use crate::cli::{
-    chain::screens,
+    chain::{explain::roles, screens},
     output::{amount, grouped, share},
 };
+use std::collections::BTreeSet;
 use taonet_chain::Code;
 use taonet_node::{ApiError, proto};
 
@@ -94,6 +95,7 @@ impl Explorer<'_> {
             ("As of block", Some(to_block(subnet.height))),
         ]);
 
+        let validators = roles::validators(&self.record, netuid, &neurons);
         let columns =
             &["Neuron", "Hotkey", "Coldkey", "Role", "Stake", "Incentive", "Dividends", "Last epoch’s pay"];
         let table = self.table(&path, "Neurons", columns, &neurons, |neuron| {
@@ -101,7 +103,7 @@ impl Explorer<'_> {
                 to_neuron(subnet.netuid, neuron.uid),
                 link(self.name(&neuron.hotkey), format!("neuron/{netuid}/{}", neuron.uid)),
                 self.to_account(&neuron.coldkey),
-                role(&subnet, neuron),
+                role(&validators, neuron),
                 alpha(&subnet, neuron.stake),
                 text(share(screens::incentive(neuron, &subnet.mechanism_split))),
                 text(share(neuron.dividends)),
@@ -127,13 +129,14 @@ impl Explorer<'_> {
         let why = Why { title: format!("Why {name} earns this"), command, answer: None };
         let note =
             if screens::is_withheld(&metagraph, neuron) { " (withheld: a hotkey of the owner)" } else { "" };
+        let validators = roles::validators(&self.record, netuid, &metagraph.neurons);
         let was_in_epoch = has_had_epoch(subnet) && neuron.registered_at < last;
 
         let fields = Section::fields([
             ("Subnet", Some(to_subnet(netuid) + " " + subnet.name.as_str())),
             ("Hotkey", Some(self.to_account(&neuron.hotkey))),
             ("Coldkey", Some(self.to_account(&neuron.coldkey))),
-            ("Role", Some(role(subnet, neuron))),
+            ("Role", Some(role(&validators, neuron))),
             ("Stake", Some(alpha(subnet, neuron.stake))),
             ("Emission of the last epoch", was_in_epoch.then(|| alpha(subnet, neuron.emission) + note + why)),
             ("Incentive", Some(text(share(screens::incentive(neuron, &subnet.mechanism_split))))),
@@ -152,7 +155,7 @@ impl Explorer<'_> {
     }
 }
 
-/// Whether a neuron is a validator or a miner. Root has only validators.
-fn role(subnet: &proto::Subnet, neuron: &proto::Neuron) -> Text {
-    text(if subnet.netuid == 0 || screens::validates(neuron) { "validator" } else { "miner" })
+/// Whether a neuron is a validator or a miner.
+fn role(validators: &BTreeSet<String>, neuron: &proto::Neuron) -> Text {
+    text(if validators.contains(&neuron.hotkey) { "validator" } else { "miner" })
 }
