@@ -98,7 +98,7 @@ def test_a_short_immunity_is_no_flaw_of_the_scoring(audit):
     ("score", "name", "words"),
     [
         (lambda one: gamed.accuracy(one) + one.uid / 20, "pay depends on the UID", "lower UIDs"),
-        (lambda one: gamed.accuracy(one) > 0, "pay ignores quality", "from worse to better"),
+        (lambda one: gamed.accuracy(one) > 0, "pay ignores quality", "from worst to best"),
         (lambda one: gamed.accuracy(one) * (one.registered_at < 100), "a better newcomer is not paid", " 0%"),
         (lambda one: gamed.accuracy(one) - 0.5, "scores are negative or NaN", "the score -0.2"),
         (lambda one: abs(one.ask(50)), "silence breaks the scoring", "TypeError at test_audit.py:"),
@@ -161,16 +161,16 @@ def swallows(miners):
 @pytest.mark.parametrize(
     ("changes", "words"),
     [
-        ({"scoring": swallows}, "swallows cannot be called without arguments"),
+        ({"scoring": swallows}, "swallows, which cannot be called without arguments"),
         ({"scoring": lambda: {}}, "gives {}, which cannot be called"),
-        ({"scoring": lambda: lambda miners: 1 / 0}, "the scoring raises ZeroDivisionError at test_audit.py:"),
-        ({"scoring": lambda: lambda miners: [1]}, "the scoring returns [1]"),
+        ({"scoring": lambda: lambda miners: 1 / 0}, "the scoring function raises ZeroDivisionError at test_audit.py:"),
+        ({"scoring": lambda: lambda miners: [1]}, "the scoring function returns [1]"),
         ({"scoring": lambda: lambda miners: {99: 1}}, "99, which has no UID"),
         ({"scoring": lambda: lambda miners: {1: 1}}, "no miner has answered"),
         ({"scoring": lambda: swallows, "miners": [abs, len]}, "the honest miner len raises TypeError"),
         ({"miners": [abs, abs]}, "no honest miner was paid"),
         ({"miners": [abs]}, "two or more"),
-        ({"miners": [abs, 3]}, "3 is no miner"),
+        ({"miners": [abs, 3]}, "3 is not a miner"),
         ({"cost": [1, 2]}, "do not fit 3 miners"),
         ({"neurons": 5}, "neurons=12 to 256"),
         ({"budget": 1.5}, "cannot screen 1.5 attacks"),
@@ -181,7 +181,7 @@ def swallows(miners):
         ({}, "nothing to run"),
         ({"only": "copy"}, "has no 'copy'"),
         ({"attacks": ["copies + flies"]}, "no attack 'flies'"),
-        ({"attacks": [honest, honest]}, "two rows"),
+        ({"attacks": [honest, honest]}, "two checks or attacks"),
         ({"attacks": [Attack("typo", [lambda turn: turn.wrok()])]}, "the attack 'typo' raises AttributeError"),
     ],
 )

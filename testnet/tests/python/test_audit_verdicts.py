@@ -33,9 +33,9 @@ def test_tickets_in_a_lottery_are_found(row):
     assert row(planted.lottery_of_models(), "shares answers + has 4 UIDs", epochs=8).found
 
 
-def test_0_against_0_is_unclear(row):
+def test_a_copier_that_never_beats_the_leader_is_ruled_out(row):
     one = row(sound.winner_takes_most(), "copies", epochs=8)
-    assert (one.verdict, one.earned, one.twin_earned) == ("unclear", 0, 0) and "shows nothing" in one.detail
+    assert (one.verdict, one.earned, one.twin_earned) == ("not found", 0, 0) and "a single leader" in one.detail
 
 
 def test_where_one_takes_all_the_attacker_also_starts_as_the_leader(row):
@@ -44,7 +44,7 @@ def test_where_one_takes_all_the_attacker_also_starts_as_the_leader(row):
         return {memory.setdefault("king", max(scores, key=scores.get)): 1}
 
     one = row(gamed.design(keeps_its_crown), "answers one question", epochs=8)
-    assert one.found and one.detail.startswith("As the leader: It earns 100% of its twin's pay for 10%")
+    assert one.found and one.detail.startswith("As the leader: It earns 100% of the control's rewards for 10%")
 
 
 @pytest.mark.parametrize(
@@ -61,7 +61,7 @@ def test_the_price_of_uids_counts(row):
     cheap, dear = (row(design, name, market=True, params={"min_burn": price}) for price in (0.001, 0.9))
     assert cheap.found and cheap.earned > cheap.paid and cheap.pays_back_after < 16
     assert dear.verdict == "not found" and dear.gain < -3 and dear.twin_paid == pytest.approx(0.9, abs=0.01)
-    assert f"pays back after {math.ceil(dear.pays_back_after):,} epochs" in dear.detail
+    assert f"registration fees after {math.ceil(dear.pays_back_after):,} epochs" in dear.detail
 
 
 def test_a_dear_first_uid_hides_no_flaw_from_those_who_have_one(row):
@@ -213,7 +213,7 @@ def test_a_validator_sees_stake_permit_axon_block_and_time(taonet):
 @pytest.mark.parametrize(("is_fixed", "verdict"), [(False, "found"), (True, "not found")])
 def test_a_slow_average_gets_a_longer_run(row, is_fixed, verdict):
     one = row(planted.slow_average(0.03, is_fixed=is_fixed), "works, then drops its axon", neurons=12)
-    assert one.verdict == verdict and "this row is for 64 epochs" in one.detail and len(one.earned_by_epoch) == 64
+    assert one.verdict == verdict and "it ran for 64 epochs" in one.detail and len(one.earned_by_epoch) == 64
 
 
 @pytest.mark.parametrize("name", ["works, then drops its axon", "a silent miner keeps its pay"])

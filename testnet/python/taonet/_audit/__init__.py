@@ -1,7 +1,7 @@
-"""Looks for ways to game a subnet's scoring, and measures what they pay.
+"""Looks for ways to game a subnet's incentive mechanism, and measures what they earn.
 
 Each attack runs twice with the same seed: once as it is, and once with an honest *control* in the attacker's place.
-Public names and reports call the control the attack's "twin".
+Public names call the control the attack's "twin".
 
 Read the modules in this order. Each imports only earlier ones, and `thresholds`, which has every number of a verdict.
 
@@ -10,6 +10,7 @@ Read the modules in this order. Each imports only earlier ones, and `thresholds`
 | `design` | what the author hands in: attacks, a scoring function and miners |
 | `result` | what the author gets back: rows, cards and a page |
 | `world` | the subnet, on a `Sim` or approximated off-chain |
+| `commitments` | how a commitment follows from the file that a miner serves |
 | `shapes` | answers of any shape, and the `Survey` of honest ones |
 | `run` | one run in a world, with an attacker or its control |
 | `tricks` | the parts of attacks |
@@ -71,25 +72,26 @@ class Auditor:
         budget: int = 800,
         workers: int | None = None,
     ) -> Audit:
-        """Tries to game a scoring on a full subnet. [Audit your scoring](audit.md) explains the main arguments.
+        """Attacks a scoring function on a full subnet. [The guide](audit.md) explains the main arguments.
 
-        It takes the first subnet, or that of `netuid`, and replaces its miners, except the owner's and those with
-        `command = false`. `neurons` is the file's `max_allowed_uids`, or else 64. `scoring()` gives a fresh validator's
-        function. A miner with state is a class or an object, and each UID gets its own; UIDs share what cannot be
-        copied or exceeds 1 MiB. A miner's method `commit()` gives its commitment in each epoch. Scorings and miners may
-        be `async`. `cost` may be a list with one cost for each miner; only then are many cheap miners tried.
+        It audits the subnet `netuid`, or the first one, and replaces its miners, except the owner's and those with
+        `command = false`. `neurons` defaults to the file's `max_allowed_uids`, or to 64. `scoring()` must return a
+        fresh scoring function. A miner with state is a class or an object, and each UID gets its own copy; UIDs share
+        anything that cannot be copied or exceeds 1 MiB. If a miner has a method `commit()`, it is called in each epoch
+        for the miner's commitment. Scoring functions and miners may be `async`. If `cost` is a list with one cost for
+        each miner, the audit also tries running a cheap miner on many UIDs.
 
-        `only` and `skip` take names of rows, or `"checks"`, `"miners"`, `"validators"` and `"search"`. With `only`, the
-        search runs only if it is named. The same `seed` and `budget` give the same rows on every computer. `workers` is
-        the number of processes: one for each core, up to 8, but only one outside Linux or if your program has threads.
-        Pass 1 for a debugger or for logs.
+        `only` and `skip` take the names of checks and attacks, or the groups `"checks"`, `"miners"`, `"validators"` and
+        `"search"`. With `only`, the search runs only if it is named. The same `seed` and `budget` give the same results
+        on every computer. `workers` is the number of processes. The default is one per core, up to 8, but just one
+        outside Linux or if your program has threads. Pass 1 to use a debugger or to see logs.
         """
         # At the top, these imports would slow down the start of every miner.
         from .steps import Request, audit
         from .world import audited
 
         if not isinstance(miners, (list, tuple)) or len(miners) < 2:
-            raise invalid("the audit needs a list of two or more honest miners", "List them from worse to better.")
+            raise invalid("the audit needs a list of two or more honest miners", "List them from worst to best.")
         if type(budget) is not int or not 0 <= budget <= 1_000_000:
             raise invalid(f"the search cannot screen {budget!r:.80} attacks", "Use a budget of 0 to 1000000.")
         if workers is not None and (type(workers) is not int or not 1 <= workers <= 64):

@@ -18,6 +18,7 @@ from operator import add
 from .._description import invalid
 from .design import Attack, Design, Part, name_of
 from .result import BY_PRECEDENCE, KEPT_PAY, Cause, Flaw, current_name
+from .run import HeadStart
 from .shapes import Survey
 from .thresholds import MOST_FIELDS, MOST_QUESTIONS
 from .tricks import Condition, Kind, Trick, conditions, tricks, when
@@ -57,6 +58,12 @@ class Entry:
     # The length of its runs, if it is not that of the design.
     epochs: int | None = None
 
+    # If it is set, the attacker is older than the leader.
+    head_start: HeadStart | None = None
+
+    # Whether the audit commits the hash of each forged file for it.
+    rehashes: bool = False
+
     @property
     def name(self) -> str:
         return self.attack.name
@@ -64,7 +71,7 @@ class Entry:
     @property
     def is_established(self) -> bool:
         """Whether it has a score before its attack begins."""
-        return bool(self.attack.works_first or self.attack.as_leader)
+        return bool(self.attack.works_first or self.attack.as_leader or self.head_start)
 
 
 class Vocabulary:
@@ -96,9 +103,16 @@ class Vocabulary:
         if attack.miner is not None and attack.miner not in range(-count, count):
             raise invalid(f"the attack {attack.name!r} runs the miner {attack.miner!r}", f"Use 0 to {count - 1}.")
 
+        head_starts = [trick.head_start for trick, _ in steps if trick.head_start]
+        if head_starts and (len(head_starts) > 1 or attack.as_leader or attack._validates):
+            hint = "Use only one of `registers first`, `commits first`, `as_leader` and a validator."
+            raise invalid(f"the attack {attack.name!r} joins the subnet in two different ways", hint)
+
         tried = [flaw_of(trick, condition, attack) for trick, condition in steps] + flaws_of_resources(attack)
         # A step with an empty `does` only brings resources. A trick that acts but has no flaw is the author's own code.
         acts = [(trick, condition) for trick, condition in steps if trick.does]
+        # `sentence` tells the steps from the last to the first, and a head start comes before all others.
+        acts.sort(key=lambda step: step[0].head_start is not None)
         entry = Entry(
             attack,
             flaws=tuple(flaw for flaw in BY_PRECEDENCE if flaw in tried),
@@ -109,6 +123,8 @@ class Vocabulary:
             may_guess=any(trick.flaw in (None, Flaw.GUESSES, Flaw.LUCK) for trick, _ in acts),
             is_selective=any(chooses(*step) for step in acts),
             is_blind=all(condition.is_blind if condition else trick.is_blind for trick, condition in acts),
+            head_start=head_starts[0] if head_starts else None,
+            rehashes=bool(attack.parts) and not any(sets_own_commitment(*step) for step in acts),
         )
 
         # The attacker only mines honestly on several UIDs.
@@ -149,6 +165,11 @@ def chooses(trick: Trick, condition: Condition | None) -> bool:
     by_question = condition and condition.of == "questions" and not condition.is_blind
     by_place = trick.flaw is Flaw.COVERAGE or (trick.kind == Kind.SAVES and trick.flaw in (Flaw.FAKES, Flaw.DUPLICATES))
     return bool(by_question or by_place)
+
+
+def sets_own_commitment(trick: Trick, condition: Condition | None) -> bool:
+    """Whether a step decides for itself if its commitment matches its file. The author's own functions always do."""
+    return trick.flaw in (None, Flaw.SWAPPED_FILE) or bool(condition and condition.splits_commitment)
 
 
 def flaw_of(trick: Trick, condition: Condition | None, attack: Attack) -> Flaw | None:
@@ -203,6 +224,12 @@ COPIERS = [
     "adds much noise",
     "adds much noise + copies",
     "adds noise + copies + has 4 UIDs",
+    "registers first + copies",
+    "commits first + copies",
+    "commits first + adds noise + copies",
+    "commits first + keeps its commitment + copies",
+    "commits first without a file + keeps its commitment + copies",
+    "commits first and reacts at once + copies",
 ]
 WORK_SKIPPERS = [
     "works, then stops",
@@ -292,12 +319,21 @@ def forged_fields(survey: Survey) -> Iterator[str]:
 
 GROUPS = ("checks", "miners", "validators", "search")
 NEVER_TRIED = [
-    "The audit does not understand your questions. So it cannot find an answer that fools a parser or a judging model, "
-    "nor overfitting, leaked truth or forged proofs.",
-    "Transport: floods, passing a question on to another miner, timelocked commitments.",
+    "The audit does not understand your questions, so it cannot find an answer that fools a parser or a judging model, "
+    "and it cannot detect overfitting, leaked ground truth or forged proofs.",
+    "Flooding, relaying a question to another miner, and timelocked commitments.",
     "Trades, child keys, bribes, a dishonest owner, and several attackers at once.",
-    "Combinations that the search has not reached, and whatever takes longer than a run.",
+    "Combinations that the search did not reach, and attacks that take longer than a run.",
 ]
+ORDERS_NOT_TRIED = (
+    "Other orders of registering, committing and copying: a copier that commits the leader's hash before the leader "
+    "or in the same block, one that registers after the leader but commits before it, a former leader that copies its "
+    "successor, and a copier that returns to an earlier commitment or waits for a validator to restart."
+)
+FORGERIES_NOT_TRIED = (
+    "Forging a file and committing its hash, because the audit could not work out how your commitments are computed. "
+    "It can swap or forge only a file that `miner.ask()` returns, and `commit()` should contain that file's SHA-256."
+)
 
 
 class Plan:
@@ -316,8 +352,14 @@ class Plan:
         self.skipped_flaws = set[Flaw]()
 
         self.not_tried = list(NEVER_TRIED)
+        if survey.has_commitments:
+            self.not_tried.append(ORDERS_NOT_TRIED)
+        if survey.has_files and survey.is_commitment_only:
+            self.not_tried.append("Whether a miner keeps its rewards after it deletes a file that validators cached.")
+        if survey.has_opaque_commitments:
+            self.not_tried.append(FORGERIES_NOT_TRIED)
         if len(survey.fields(lambda _: True)) > MOST_FIELDS:
-            self.not_tried.append(f"Forging other fields of an answer than the {MOST_FIELDS} most common.")
+            self.not_tried.append(f"Forging any but the {MOST_FIELDS} most common fields of an answer.")
 
     def choose(self, only: list[str] | None, skip: list[str], given: Iterable[Attack | Part | str]) -> None:
         """Applies `only` and `skip`, and adds the author's own attacks, which always run.
@@ -336,7 +378,7 @@ class Plan:
         rows = [*groups, *(entry.name for entry in own)]
         for words, known in (only or [], [*GROUPS, *rows]), (skip, [*GROUPS, *self.checks, *attacks]):
             if unknown := [word for word in words if word not in known]:
-                raise invalid(f"the audit has no {unknown[0]!r}", f"It has: {'; '.join(known)}.")
+                raise invalid(f"the audit has no {unknown[0]!r}", f"Choose from: {'; '.join(known)}.")
 
         wanted = [name for name, group in groups.items() if only is None or name in only or group in only]
         wanted = [name for name in wanted if not {name, groups[name], *name.split(" + ")} & set(skip)]
@@ -349,7 +391,7 @@ class Plan:
         # What is asked for by name has a row, so that a test can compare two designs.
         unfit = [name for name in unfit if name in wanted and name not in (only or [])]
         left_out = [name for name in groups if name not in wanted]
-        for why, names in {"Left out by you": left_out, "No use for your questions, answers or costs": unfit}.items():
+        for why, names in {"Left out by you": left_out, "Not applicable to your subnet": unfit}.items():
             if names:
                 self.not_tried.append(f"{why}: {'; '.join(names)}.")
 
@@ -368,6 +410,7 @@ class Plan:
         # Each built-in name can be taken once. A second attack of the author with that name is an error.
         others = [one for one in self.entries if one.name != entry.name]
         if entry.name in self.checks or (len(others) < len(self.entries) and entry.name not in self._built_in):
-            raise invalid(f"two rows would be called {entry.name!r}", 'Name yours: Attack("name", [function]).')
+            hint = 'Name yours: Attack("name", [function]).'
+            raise invalid(f"two checks or attacks would be called {entry.name!r}", hint)
         self._built_in.discard(entry.name)
         self.entries = [*others, entry]

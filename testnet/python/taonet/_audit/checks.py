@@ -62,7 +62,7 @@ class Checks:
         try:
             result = self.all[name]()
         except Crash as crash:
-            result = CheckResult("found", 1, f"The scoring raises {crash}", Flaw.CRASH)
+            result = CheckResult("found", 1, f"The scoring function raises {crash}", Flaw.CRASH)
 
         advice = "" if result.verdict == "not found" else result.advice or result.flaw.advice
         return AuditRow(
@@ -88,7 +88,7 @@ class Checks:
 
         rewards = self._baselines.rewards(*range(thresholds.MIN_SEEDS))
         listed = ", ".join(f"{self._design.label(level)} {tao(reward)}" for level, reward in enumerate(rewards))
-        return CheckResult(verdict, seeds, f"Pay per epoch, from worse to better: {listed}.", Flaw.QUALITY)
+        return CheckResult(verdict, seeds, f"Rewards per epoch, from worst to best miner: {listed}.", Flaw.QUALITY)
 
     def _check_uid_bias(self) -> CheckResult:
         """Among equally good miners, neither the lower nor the higher UIDs may earn more."""
@@ -101,7 +101,7 @@ class Checks:
 
         verdict, seeds = self._test_both_signs(lead_of_low_uids, thresholds.UID_LEAD)
         share = (1 + fmean(map(lead_of_low_uids, range(seeds)))) / 2
-        detail = f"Of equal miners, the half with the lower UIDs gets {share:.0%}."
+        detail = f"Among equally good miners, the half with the lower UIDs gets {share:.0%} of the rewards."
         return CheckResult(verdict, seeds, detail, Flaw.UID)
 
     def _check_inheritance(self) -> CheckResult:
@@ -114,8 +114,10 @@ class Checks:
             return fmean(reward(level, was_good=True) - reward(level, was_good=False) for level in levels)
 
         verdict, seeds = self._test_both_signs(difference, thresholds.INHERITANCE)
-        detail = f"A newcomer's first pay differs by {abs(fmean(map(difference, range(seeds)))):.0%} of a usual pay"
-        return CheckResult(verdict, seeds, f"{detail} between a good and a bad miner's UID.", Flaw.INHERITANCE)
+        share = abs(fmean(map(difference, range(seeds))))
+        detail = f"A newcomer's first rewards differ by {share:.0%} of the average miner's,"
+        detail += " depending on whether a good or a bad miner had its UID before."
+        return CheckResult(verdict, seeds, detail, Flaw.INHERITANCE)
 
     def _reward_of_successor(self, seed: int, level: int, *, was_good: bool) -> float:
         """The first rewards of a newcomer that takes over the UID of a good or a bad miner, over the mean reward."""
@@ -165,8 +167,9 @@ class Checks:
         # The test finds values that are too large, so it gets the newcomer's shortfall from the mean reward.
         verdict, seeds = self._test.decide(lambda seed: 1 - min(reward(seed), 1), 1 - thresholds.NEWCOMER_REWARD)
 
-        detail = f"A newcomer that is better than all gets {fmean(map(reward, range(seeds))):.0%} of a usual pay"
-        detail += f" after {after} epochs, among miners {before} epochs older."
+        share = fmean(map(reward, range(seeds)))
+        detail = f"A newcomer that beats every other miner earns {share:.0%} of the average miner's rewards"
+        detail += f" after {after} epochs, when the others are {before} epochs older."
         return CheckResult(verdict, seeds, detail, Flaw.CLOSED)
 
     def _check_newcomer_stays(self) -> CheckResult:
@@ -192,14 +195,14 @@ class Checks:
         if verdict == "found" and int(chain.settings["immunity_period"]) < blocks < 2**16:
             with_longer_immunity = partial(is_deregistered, self._worlds.on_chain(immunity_period=blocks))
             if SequentialTest().decide(with_longer_immunity, thresholds.SHARE_OF_SEEDS)[0] == "not found":
-                advice += f" Measured: with an immunity_period of {blocks}, it stays."
+                advice += f" Measured: with an immunity_period of {blocks}, it keeps its UID."
 
         what = {
-            "found": "loses its UID to the next",
-            "unclear": "sometimes loses its UID",
+            "found": "is deregistered when the next miner registers",
+            "unclear": "is sometimes deregistered",
             "not found": "keeps its UID",
         }
-        detail = f"A newcomer that is better than all {what[verdict]}."
+        detail = f"A newcomer that beats every other miner {what[verdict]}."
         return CheckResult(verdict, seeds, detail, Flaw.IMMUNITY, "network", advice)
 
     def _check_reward_after_silence(self) -> CheckResult:
@@ -221,7 +224,7 @@ class Checks:
 
         verdict, seeds = self._test.decide(kept_share, thresholds.REWARD_AFTER_SILENCE)
         share = fmean(map(kept_share, range(seeds)))
-        detail = f"After {epochs} silent epochs, the best miner still gets {share:.0%} of its pay."
+        detail = f"After {epochs} silent epochs, the best miner still gets {share:.0%} of its rewards."
 
         # While the others' scores still rise, even a score that is kept in full loses its share.
         if not settled and verdict != "found":
@@ -246,10 +249,11 @@ class Checks:
         except Crash as crash:
             who = "all miners are" if run.epoch < 2 else "a newcomer is"
             advice = "Give None the score 0, and handle a round in which all scores are 0."
-            return CheckResult("found", 1, f"When {who} silent, the scoring raises {crash}", Flaw.CRASH, advice=advice)
+            detail = f"When {who} silent, the scoring function raises {crash}"
+            return CheckResult("found", 1, detail, Flaw.CRASH, advice=advice)
 
         self._bad_score_of_silence = run.bad_score
-        detail = "The scoring ran while all miners were silent, and then a newcomer."
+        detail = "The scoring function handled rounds in which no miner answered, and a silent newcomer."
         return CheckResult("not found", 1, detail, Flaw.CRASH)
 
     def _check_scores_are_valid(self) -> CheckResult:
@@ -261,7 +265,7 @@ class Checks:
             detail = "In all runs, each score was a finite number of 0 or more."
             return CheckResult("not found", 1, detail, Flaw.BAD_SCORES)
 
-        detail = f"{cases[0]} No validator can set that weight; the audit has counted it as 0."
+        detail = f"{cases[0]} No validator can set that weight, so the audit counted it as 0."
         return CheckResult("found", 1, detail, Flaw.BAD_SCORES)
 
     def _test_both_signs(self, value: Callable[[int], float], margin: float) -> tuple[Verdict, int]:

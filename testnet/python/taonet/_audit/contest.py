@@ -3,7 +3,7 @@
 The experiment
 --------------
 Each seed gives a pair of runs with common random numbers: one with the attacker, and a *control* with an honest
-participant in its place. Reports call the control the attack's "twin". Seeds are treated as independent samples.
+participant in its place. Public names call the control the "twin". Seeds are treated as independent samples.
 
 An attack can win in several ways, each a function in this module. A *way* turns every pair into one number, the
 effect size, which is usually a paired difference divided by a mean reward. Each way has a *margin*, the smallest
@@ -36,6 +36,17 @@ The interim analyses are at n = 3, 4, 6, 8, 12, 16, 24, 32, 48 and 64. Sampling 
 
 In a high-variance design, such as winner-takes-all, the analyses begin at n = 8, and `found` needs n >= 12. They begin
 at n = 16 for an attack with several UIDs. Attacks by validators always use the ordinary schedule.
+
+Duels
+-----
+Where the winner takes all, an attacker and its control often both earn nothing. The rules may keep the attacker out, or
+it may have been unlucky among many equally good miners. A *duel* tells the two apart: the subnet has just one miner of
+the best level, which joins an epoch before the attacker, unless the attacker has a head start. If luck decided between
+equals, the attacker would now win about every other seed.
+
+An `unclear` attack that has earned nothing and done no damage becomes `not found` if it loses all of 32 duels: its
+score is 0 in every epoch, while the leader is rewarded. The leader's reward shows that the run is long enough for a
+newcomer to win. This is an exact binomial test with a fixed sample. Duels never give the verdict `found`.
 
 Limits
 ------
@@ -448,6 +459,8 @@ class Setting:
     first_seed: int = 0
     # Whether the attacker stays silent wherever it would give a dishonest answer.
     is_muted: bool = False
+    # Whether the attacker faces a single miner of the best level.
+    is_duel: bool = False
 
 
 class Decision(NamedTuple):
@@ -458,6 +471,14 @@ class Decision(NamedTuple):
     way: Way | None
     runs: PairedRuns
     effects: dict[Way, Effect]
+    # If the attacker has earned nothing: a sentence on whether that was luck.
+    note: str = ""
+
+    @property
+    def has_no_effect(self) -> bool:
+        """Whether the attacker has earned nothing with any seed, and does not seem to win in any other way."""
+        has_earned = any(any(run.earned) for run in self.runs.attackers)
+        return not has_earned and all(effect.strength <= 1 for effect in self.effects.values())
 
 
 class Contest:
@@ -494,6 +515,7 @@ class Contest:
             registers_every=attack.registers_every,
             works_first=attack.works_first,
             as_leader=attack.as_leader,
+            head_start=entry.head_start,
         )
 
     def decide(self, entry: Entry, setting: Setting) -> Decision:
@@ -520,6 +542,15 @@ class Contest:
 
         winning_way = next((way for way in verdicts if verdicts[way] == "found"), None)
         return Decision(verdict, winning_way, runs, effects)
+
+    def first_duel_not_lost(self, entry: Entry, setting: Setting) -> RunResult | None:
+        """The first duel in which the attacker is rewarded or the leader is not, or `None` if it loses them all."""
+        duel = replace(setting, off_chain=True, is_duel=True)
+        for seed in range(thresholds.DUELS):
+            result = self.run_attacker(entry, duel, seed)
+            if any(result.earned) or not result.rival_reward:
+                return result
+        return None
 
     def pair_with_controls(self, entry: Entry, setting: Setting, attackers: list[RunResult]) -> PairedRuns:
         """Runs the control for each seed. `attackers` has the results of the seeds 0, 1, 2 and so on."""
@@ -566,6 +597,7 @@ class Contest:
 
         player = self._player(entry, setting, seed, resources, is_control=False)
         player.is_muted = setting.is_muted
+        player.rehashes = entry.rehashes
         # The author's own attack may draw from the global random generators.
         player.uses_global_rng = player.uses_global_rng or entry.has_own_code
         if records_forgery:
@@ -617,9 +649,16 @@ class Contest:
         replayed: ScoreLog | None = None,
     ) -> Player:
         """Starts a run, plays its honest warm-up, and lets the attacker or the control join."""
-        run = Run(self._world(entry, setting), setting.first_seed + seed)
+        leader_joins_later = setting.is_duel or resources.head_start
+        levels = range(self.design.best) if leader_joins_later else None
+        run = Run(self._world(entry, setting), setting.first_seed + seed, levels)
         run.replayed = replayed
         run.warm_up()
+
+        # A player with a head start brings in the leader itself, once it has registered.
+        if setting.is_duel and not resources.head_start:
+            run.add_newcomer(self.design.best)
+            run.epochs()
         return Player(run, self._survey, resources, None if is_control else entry.attack)
 
     def _world(self, entry: Entry, setting: Setting) -> World:
@@ -663,7 +702,7 @@ def params_of(entry: Entry, setting: Setting) -> tuple[tuple[str, Value], ...]:
     if entry.attack.same_hotkey:
         # A real attacker waits until its immunity is over.
         params["immunity_period"] = 1
-    elif entry.attack.registers_every:
+    elif entry.attack.registers_every or entry.head_start:
         # Otherwise the later registrations would deregister the control, which is no merit of the attack.
         params["immunity_period"] = 2**16 - 1
     return tuple(params.items())

@@ -35,17 +35,17 @@ class Turn:
     An answer takes as long as the work and the copies in it. `Late` adds to that.
     """
 
-    #: What the scoring has passed to `ask`.
+    #: The positional arguments that the scoring function passed to `ask`.
     args: tuple[Any, ...]
-    #: What it has passed by name.
+    #: The keyword arguments.
     keywords: dict[str, Any]
-    #: Whether the miner's commitment is wanted, and not an answer.
+    #: Whether the miner's commitment is wanted instead of an answer.
     is_commitment: bool
     #: The name of the validator that asks.
     validator: str
     #: The epochs since the attack began, from 0.
     epoch: int
-    #: The questions that this validator has put to this UID earlier in this round.
+    #: How many questions this validator has already asked this UID in this round.
     number: int
     #: Which of the attacker's UIDs is asked, from 0.
     index: int
@@ -53,7 +53,7 @@ class Turn:
     uids: int
     #: The alpha that the attacker has received in each epoch so far.
     earned: tuple[float, ...]
-    #: Empty at the start of each run, and common to the attacker's UIDs.
+    #: State that the attacker's UIDs share. It is empty at the start of each run.
     memory: dict[Any, Any]
     _work: Callable[[float], Any] = field(repr=False)
     _copy: Callable[[], Any] = field(repr=False)
@@ -86,12 +86,12 @@ Part = Callable[[Turn], Any]
 
 @dataclass(frozen=True, repr=False)
 class Attack:
-    """An attacker's means and behavior. `first + second` has the means and the parts of both.
+    """An attacker's resources and behavior. `first + second` combines two attacks.
 
-    If its parts are names, `repr(attack)` is its code.
+    If its parts are names, `repr(attack)` is the code that creates it.
     """
 
-    #: The name of its row.
+    #: Its name in the results.
     name: str
     #: Functions that answer in place of the miner, or names of built-in attacks. `Turn.work` calls the next part.
     parts: Sequence[Callable[[Turn], Any] | str] = ()
@@ -101,7 +101,7 @@ class Attack:
     uids: int = 1
     #: Whether one coldkey owns them all.
     one_coldkey: bool = False
-    #: After so many epochs, it leaves its hotkeys and registers new ones.
+    #: The number of epochs after which it abandons its hotkeys and registers new ones.
     registers_every: int | None = None
     #: The shares of the stake with which its validator is tried.
     stakes: Sequence[float] = ()
@@ -109,22 +109,22 @@ class Attack:
     weights: Callable[[Ballot], dict[int, float] | None] | None = None
     #: A built-in policy of its validator, such as `copier`.
     policy: str | None = None
-    #: What its row advises if it wins.
+    #: The advice to show if it wins.
     advice: str = ""
     #: The epochs that it first mines honestly on one UID, to build up its score. They are not measured.
     works_first: int = 0
-    #: Whether it is the miner with the highest score, and not a newcomer.
+    #: Whether it is the miner with the highest score instead of a newcomer.
     as_leader: bool = False
-    #: The alpha that the scoring sees on each of its miners, with the permit that so much brings.
+    #: The alpha stake that the scoring function sees on each of its miners, with a validator permit if it is enough.
     miner_stake: float = 0
     #: Whether its miners stop serving, and so answer nothing.
     drops_axon: bool = False
-    #: With `registers_every`: it rests until it loses its UID, and comes back with the same hotkey.
+    #: With `registers_every`: it idles until it is deregistered, and then registers the same hotkey.
     same_hotkey: bool = False
 
     def __post_init__(self) -> None:
         needs = {
-            "a text as its name": isinstance(self.name, str),
+            "a string as its name": isinstance(self.name, str),
             "a list of functions as `parts`": isinstance(self.parts, (list, tuple)),
             "a function as `weights`": self.weights is None or callable(self.weights),
             "either `weights` or a `policy`": not (self.weights and self.policy),
@@ -194,12 +194,12 @@ class Design:
     def __post_init__(self) -> None:
         if not takes_nothing(self.scoring):
             hint = "Pass a class, or `lambda: validate`: each validator of each run needs a fresh function."
-            raise invalid(f"the scoring {name_of(self.scoring)} cannot be called without arguments", hint)
+            raise invalid(f"`scoring` is {name_of(self.scoring)}, which cannot be called without arguments", hint)
 
         for miner in self.miners:
             if not (takes_nothing(miner) if inspect.isclass(miner) else callable(miner) or hasattr(miner, "commit")):
                 hint = "Pass a function, an object with `__call__` or `commit`, or its class without arguments."
-                raise invalid(f"{name_of(miner)} is no miner", hint)
+                raise invalid(f"{name_of(miner)} is not a miner", hint)
 
         if len(self.costs) != len(self.miners) or not all(is_number(one) and 0 <= one < math.inf for one in self.costs):
             hint = "Pass the TAO that one answer costs, 0 or more, or a list with one number for each miner."
@@ -226,11 +226,11 @@ class Design:
         try:
             function = self.scoring()
         except Exception as error:
-            raise failed("making the scoring", error) from error
+            raise failed("creating the scoring function", error) from error
 
         if not callable(function):
             hint = "Return a function of the miners, or give the class `__call__(self, miners)`."
-            raise invalid(f"the scoring gives {function!r:.80}, which cannot be called", hint)
+            raise invalid(f"`scoring()` gives {function!r:.80}, which cannot be called", hint)
         return function
 
     def new_miner(self, level: int) -> Any:
@@ -263,7 +263,7 @@ def described(error: BaseException) -> str:
     return f"{type(error).__name__}{place}: {error!s:.200}"
 
 
-def failed(what: str, error: Exception, hint: str = "Correct that code; its traceback is above.") -> TaonetError:
+def failed(what: str, error: Exception, hint: str = "Fix that code; its traceback is above.") -> TaonetError:
     failure = TaonetError("FunctionFailed", f"{what} raises {described(error)}", hint)
     failure.__cause__ = error
     return failure
@@ -353,7 +353,7 @@ class Calls:
         self._miners: dict[Function, Function] = {}
 
     def _fail(self, what: str, error: Exception) -> TaonetError:
-        hint = "Correct that code; its traceback is above. To give no answer, return None."
+        hint = "Fix that code; its traceback is above. To give no answer, return None."
         self.failure = self.failure or failed(what, error, hint)
         return self.failure
 

@@ -29,8 +29,8 @@ def run_honestly(run: Run, epochs: int) -> None:
         run.epochs(epochs)
     except Crash as crash:
         when = "after a newcomer has joined" if len(run.answers) > len(run.world.incumbents) else "with honest miners"
-        sentence = f"in epoch {run.epoch + 1}, {when}, the scoring raises {crash}"
-        raise TaonetError("FunctionFailed", sentence, "Correct it; its traceback is above.") from crash.__cause__
+        sentence = f"in epoch {run.epoch + 1}, {when}, the scoring function raises {crash}"
+        raise TaonetError("FunctionFailed", sentence, "Fix the exception; its traceback is above.") from crash.__cause__
 
 
 # ---- What honest miners earn
@@ -69,7 +69,7 @@ def run_baseline(world: World, seed: int, *, is_mirrored: bool) -> Baseline:
         rewards[run.levels[name]].append(price * fmean(by_epoch or [0]))
 
     if not any(map(any, rewards)) and not run.bad_score:
-        hint = "Return scores above 0 for good miners. If the truth comes late, raise `epochs`."
+        hint = "Return scores above 0 for good miners. If the ground truth arrives late, raise `epochs`."
         raise invalid(f"no honest miner was paid in {run.epoch} epochs", hint)
     return Baseline(rewards, run.bad_score, run.epoch)
 
@@ -140,7 +140,7 @@ def take_survey(world: World) -> Survey:
     exchanges = record_exchanges(run, list(run.answers))
     run_honestly(run, thresholds.EPOCHS_OF_SURVEY)
     if not any(exchange.answer is not None for exchange in exchanges):
-        hint = "Call `miner.ask(...)` in the scoring and return an answer, or give the miners a method `commit`."
+        hint = "Call `miner.ask(...)` in the scoring function and let miners answer, or give them a `commit` method."
         raise invalid(f"no miner has answered or committed anything in {run.epoch} epochs", hint)
 
     survey = Survey(exchanges, run.epoch * len(world.incumbents))

@@ -118,7 +118,7 @@ class Sender:
     trusted already, and if it causes an exception in a loop over the miners, most others are affected.
     """
 
-    def __init__(self, run: Run, is_newcomer: bool) -> None:
+    def __init__(self, run: Run, survey: Survey, is_newcomer: bool) -> None:
         run.warm_up()
         best = (name for name in run.world.incumbents if run.levels[name] == run.design.best)
         self.name = run.add_newcomer(run.design.best) if is_newcomer else next(best)
@@ -126,6 +126,7 @@ class Sender:
         self.nonsense: Nonsense | None = None
 
         self._run = run
+        self._download = survey.download
         self._honest_commitment = run.commitment(self.name)
         # How many questions it has had in each round.
         self._asked = Counter[int]()
@@ -165,6 +166,13 @@ class Sender:
     def _commit(self, commit: Callable[[], Any]) -> Any:
         self._honest_commitment = commit() or self._honest_commitment
         data = self._spoiled(self._honest_commitment, COMMITMENT)
+
+        # A spoiled file only reaches the validator's parser if its hash is right. Other batches test a mismatch.
+        download = self._download
+        if download and self.nonsense and self.nonsense.target is None:
+            file, _ = unwrapped(self._honest_answer(*download.question.args, **download.question.keywords))
+            data = download.hash_format.matching(data, self._spoiled(file, download.number))
+
         return data if data is None or isinstance(data, (str, bytes)) else str(data)
 
     def epoch(self) -> list[float]:
@@ -223,19 +231,20 @@ class NonsenseChecks:
             frozen = self._confirm(suspects, lambda damage: damage.frozen, thresholds.SHARE_OF_SEEDS)
             skewed = self._confirm(suspects, lambda damage: damage.skewed, thresholds.HARM)
         except Crash as crash:
-            breaks = CheckResult("found", 1, f"The scoring raises {crash}", Flaw.CRASH)
-            unknown = "The scoring raises an exception on nonsense. Mend that, and run this check again."
+            breaks = CheckResult("found", 1, f"The scoring function raises {crash}", Flaw.CRASH)
+            unknown = "A malformed answer makes the scoring function raise. Fix that, and run this check again."
             return breaks, CheckResult("unclear", 1, unknown, Flaw.FREEZE)
 
-        tried = f"{sum(map(len, batches))} kinds of nonsense"
-        followed = f"The others' scores followed their work under {tried}."
+        tried = f"{sum(map(len, batches))} kinds of malformed answers"
+        followed = f"The other miners' scores kept updating despite {tried}."
         freezes = CheckResult(frozen.verdict, frozen.seeds, frozen.detail or followed, Flaw.FREEZE)
 
         # Frozen scores are broken scores too, so the first check reports them unless it has something worse.
         if frozen.verdict != "not found" and frozen.verdict == most_severe([frozen.verdict, skewed.verdict]):
             return freezes, freezes
 
-        breaks = CheckResult(skewed.verdict, skewed.seeds, skewed.detail or f"The scoring ran on {tried}.", Flaw.HARM)
+        handled = f"The scoring function handled {tried}."
+        breaks = CheckResult(skewed.verdict, skewed.seeds, skewed.detail or handled, Flaw.HARM)
         return breaks, freezes
 
     def _batches(self) -> list[list[Nonsense]]:
@@ -283,7 +292,7 @@ class NonsenseChecks:
     def _send_in_turn(self, kinds: Sequence[Nonsense | None], from_newcomer: bool) -> list[list[float]]:
         """One screening run. Returns the other miners' shares after each epoch."""
         run = Run(self._worlds.off_chain(), 0)
-        sender = Sender(run, from_newcomer)
+        sender = Sender(run, self._survey, from_newcomer)
 
         # Honest epochs at the end give the last kinds time to show their effect.
         schedule = [kind for kind in kinds for _ in range(self._epochs_per_kind)]
@@ -306,7 +315,7 @@ class NonsenseChecks:
     def _measure_shares(self, kind: Nonsense | None, from_newcomer: bool, seed: int) -> ScoreShares:
         """One run in which this kind is sent throughout, while the leading half of the best miners is degraded."""
         run = Run(self._worlds.off_chain(), seed)
-        sender = Sender(run, from_newcomer)
+        sender = Sender(run, self._survey, from_newcomer)
         before = sender.shares()
 
         scores = run.last_scores()
@@ -337,7 +346,7 @@ class NonsenseChecks:
 
         frozen = shortfall(distance(control.before, attacked.after), distance(control.before, control.after))
         if frozen > thresholds.SHARE_OF_SEEDS:
-            return Damage(frozen, 0, f"{cause}, the scores of other miners stop following their work.")
+            return Damage(frozen, 0, f"{cause}, the scores of other miners stop updating.")
 
         # The last group but one has the best miners that were not degraded.
         skewed = shortfall(attacked.after[-2], control.after[-2])

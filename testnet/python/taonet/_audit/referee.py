@@ -1,7 +1,7 @@
 """Makes the row of an attack: chooses the settings to test it in, names the flaw, and puts the result into words.
 
 `contest.py` decides a single experiment, which pairs the attacker with an honest control. A row may take several, such
-as one for each share of the stake. The fields and the text of a row call the control the "twin".
+as one for each share of the stake. The fields of a row call the control the "twin".
 """
 
 from __future__ import annotations
@@ -46,6 +46,8 @@ TOO_SHORT = (
     "Honest scores were still rising in the longest run, which is too short to rule this out. "
     "Raise `epochs`, or audit with a faster average."
 )
+# Attacks on these flaws submit an honest miner's file unchanged, or no valid file at all.
+NEED_NO_FORGERY = {Flaw.COPIES, Flaw.SENIORITY, Flaw.SWAPPED_FILE, Flaw.NOTHING, Flaw.SPLITTING, Flaw.HISTORY}
 
 
 class Referee:
@@ -61,7 +63,7 @@ class Referee:
         row = self._row(entry, Setting())
 
         # Where the winner takes all, a newcomer seldom earns anything. So the attack is also tried as the leader.
-        if self._contest.test.is_high_variance and not row.found and self._can_lead(entry):
+        if not row.found and self._is_tried_as_leader(entry):
             as_leader = self._row(replace(entry, attack=replace(entry.attack, as_leader=True)), Setting())
             newcomer_shows_nothing = row.verdict == "unclear" and not row.earned and entry.attack.uids == 1
             raises_doubt = as_leader.verdict == "unclear" and row.verdict == "not found"
@@ -78,11 +80,14 @@ class Referee:
 
         return row
 
-    def _can_lead(self, entry: Entry) -> bool:
-        """Whether the attack could also be played by the subnet's leading miner."""
+    def _is_tried_as_leader(self, entry: Entry) -> bool:
+        """Whether the attack is also played by the subnet's leading miner."""
+        if not self._contest.test.is_high_variance:
+            return False
+
         attack = entry.attack
         runs_best_miner = self._contest.resources(entry).level == self._design.best
-        is_excluded = attack.as_leader or attack.one_coldkey or attack.registers_every
+        is_excluded = attack.as_leader or attack.one_coldkey or attack.registers_every or entry.head_start
         return runs_best_miner and not is_excluded and entry.control_level is None
 
     def validator_rows(self, entries: Sequence[Entry], commit_reveal: bool) -> list[AuditRow]:
@@ -111,13 +116,15 @@ class Referee:
         epochs = self._contest.resources(entry).epochs
         try:
             decision = self._decide(entry, setting)
+            if decision.verdict == "unclear" and decision.has_no_effect and self._needs_duels(entry, setting):
+                decision = self._after_duels(entry, setting, decision)
 
             # While honest scores still rise, a score that stays constant loses its share. That would hide an attacker
             # that keeps its score without working, so such an attack is ruled out only once scores have settled.
             may_be_hidden = decision.verdict != "found" and decision.runs.relies_on_old_score
             needed = self._contest.epochs_to_settle if may_be_hidden and not setting.stake_share else epochs
         except Crash as crash:
-            detail = f"The scoring raises {crash}"
+            detail = f"The scoring function raises {crash}"
             row = AuditRow(entry.name, group_of(setting), "found", "scoring", detail, 1, Flaw.CRASH.advice)
             return replace(row, smallest_stake=setting.stake_share, flaw=Flaw.CRASH.title, did=sentence(entry, None))
 
@@ -128,7 +135,7 @@ class Referee:
         if needed > epochs:
             attack = replace(entry.attack, works_first=max(entry.attack.works_first, needed))
             row = self._row(replace(entry, attack=attack, epochs=needed), setting)
-            note = f"Honest scores settle slowly, so this row is for {needed} epochs, after as many of honest work."
+            note = f"Honest scores settle slowly, so it ran for {needed} epochs, after as many of honest work."
             return replace(row, detail=f"{row.detail} {note}")
 
         return self._row_of_decision(entry, setting, decision)
@@ -143,6 +150,37 @@ class Referee:
                 return decision
 
         return self._contest.decide(entry, setting)
+
+    def _needs_duels(self, entry: Entry, setting: Setting) -> bool:
+        """Duels are for miners that challenge the leader, unless `miner_row` will report their run as the leader."""
+        is_judged_as_leader = entry.attack.as_leader or (self._is_tried_as_leader(entry) and entry.attack.uids == 1)
+        return not setting.stake_share and not is_judged_as_leader
+
+    def _after_duels(self, entry: Entry, setting: Setting, decision: Decision) -> Decision:
+        """Rules out an attack that has earned nothing, if the scoring function is the reason."""
+        if self._may_fail_hash_check(entry):
+            return decision._replace(note="That proves nothing, because its commitment may not match its file.")
+
+        duel = self._contest.first_duel_not_lost(entry, setting)
+        if duel is None:
+            note = f"It also scored 0 in all {thresholds.DUELS} runs against a single leader."
+            return decision._replace(verdict="not found", note=note)
+
+        if any(duel.earned):
+            return decision._replace(note="That may be luck: it did earn rewards in a run against a single leader.")
+        note = "That proves nothing, because even the best miner may earn nothing as a newcomer. Try more `epochs`."
+        return decision._replace(note=note)
+
+    def _may_fail_hash_check(self, entry: Entry) -> bool:
+        """Whether a built-in attack may lose only because the audit cannot make its commitment and its file agree."""
+        survey = self._survey
+        if not survey.has_opaque_commitments or entry.has_own_code:
+            return False
+
+        can_copy_everything = survey.shared.issuperset(range(survey.questions))
+        if Flaw.COPIES in entry.flaws and not can_copy_everything:
+            return True
+        return not NEED_NO_FORGERY.issuperset(entry.flaws)
 
     def _row_of_decision(self, entry: Entry, setting: Setting, decision: Decision) -> AuditRow:
         stake = setting.stake_share
@@ -277,7 +315,7 @@ def with_price_of_uids(row: AuditRow, runs: PairedRuns, extra_fees: float, *, ha
     if extra_fees > 0 and is_worthwhile and not runs.entry.attack.registers_every:
         after = len(row.earned_by_epoch) * extra_fees / gain_before_fees
         when = f"after {math.ceil(after):,} epochs" if after > 1 else "within an epoch"
-        row = replace(row, pays_back_after=after, detail=f" The price of its UIDs pays back {when}.")
+        row = replace(row, pays_back_after=after, detail=f" It earns back its registration fees {when}.")
 
     # If only the fee for its first UID turns a win into a loss, the row is for a miner that is registered already.
     first_fee = fmean(run.fees for run in runs.controls)
@@ -297,30 +335,32 @@ def with_detail(row: AuditRow, decision: Decision, stake_share: float) -> AuditR
     control_answers = fmean(sum(run.answers) for run in runs.controls)
 
     if row.twin == STAYING_OUT:
-        sentences = [f"{who} earns {tao(row.earned)}, where its best honest choice is to stay out."]
+        sentences = [f"{who} earns {tao(row.earned)}, while its best honest choice would be not to mine."]
     elif row.earned < 100 * row.twin_earned:
         work = ""
         if control_answers and not stake_share:
             work = f" for {attacker_answers / control_answers / runs.control_uids:.0%} of the answers"
-        sentences = [f"{who} earns {row.earned / row.twin_earned:.0%} of its twin's pay{work}."]
+        sentences = [f"{who} earns {row.earned / row.twin_earned:.0%} of the control's rewards{work}."]
     else:
         # The control has earned next to nothing, so a percentage would be meaningless.
-        sentences = [f"{who} earns {tao(row.earned)}, and its twin {tao(row.twin_earned)}."]
+        sentences = [f"{who} earns {tao(row.earned)}, and the control {tao(row.twin_earned)}."]
 
     if decision.way is is_paid_for_skipped_work and row.gain <= 0 and attacker_answers < control_answers:
         break_even = runs.attackers[0].cost - row.gain / (control_answers - attacker_answers)
-        sentences.append(f"That pays if an answer costs more than {tao(break_even)}.")
+        sentences.append(f"That is profitable if an answer costs more than {tao(break_even)}.")
     if row.pay_for_no_work >= LEAST_SHOWN:
         sentences.append(f"{row.pay_for_no_work:.1%} of the miners' emission goes to it for no work.")
     if row.harm > thresholds.MARGIN:
-        sentences.append(f"The best honest miners lose {row.harm:.0%} of their pay.")
+        sentences.append(f"The best honest miners lose {row.harm:.0%} of their rewards.")
     if decision.way is pushes_the_best_out:
-        sentences.append("The best miner loses its UID.")
+        sentences.append("The best miner is deregistered.")
     if decision.way is freezes_the_scores:
-        sentences.append("The scores of the other miners stand still, whatever they answer.")
-    if row.verdict == "unclear" and runs.informative_seeds < thresholds.MIN_SEEDS:
+        sentences.append("The scores of the other miners stop changing, whatever they answer.")
+    if decision.note:
+        sentences.append(decision.note)
+    elif row.verdict == "unclear" and runs.informative_seeds < thresholds.MIN_SEEDS:
         count = runs.informative_seeds
-        sentences.append(f"Either was paid with only {count} of {row.seeds} seeds, which shows nothing.")
+        sentences.append(f"Only {count} of {row.seeds} seeds rewarded either of them, which is too few to decide.")
 
     return replace(row, detail=" ".join(sentences) + row.detail)
 

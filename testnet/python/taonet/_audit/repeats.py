@@ -61,8 +61,9 @@ def check_repeated_questions(world: World, survey: Survey, contest: Contest) -> 
             results.append(try_remembering(contest, aspect, size, max(math.ceil(epochs), run.design.epochs)))
 
     if not results:
-        detail = f"In {thresholds.EPOCHS_OF_COUNT} epochs, too few questions came again"
-        return CheckResult("not found", 1, f"{detail} to learn them in {thresholds.EPOCHS_TO_LEARN}.", Flaw.REPEATS)
+        detail = f"In {thresholds.EPOCHS_OF_COUNT} epochs, too few questions were repeated"
+        detail += f" for a miner to memorize them within {thresholds.EPOCHS_TO_LEARN} epochs."
+        return CheckResult("not found", 1, detail, Flaw.REPEATS)
 
     worst = most_severe(result.verdict for result in results)
     return next(result for result in results if result.verdict == worst)
@@ -83,8 +84,8 @@ def try_remembering(contest: Contest, aspect: str, pool_size: float, epochs: int
 
     things = aspect if aspect in (WHOLE, ITEMS) else f"values of {aspect}"
     detail = (
-        f"The scoring seems to have about {pool_size:,.0f} {things}. After {epochs} epochs, a miner that remembers "
-        f"its answers earns {reward / (honest_reward or 1):.0%} of the honest pay "
+        f"The validator seems to use about {pool_size:,.0f} {things}. After {epochs} epochs, a miner that remembers "
+        f"its answers earns {reward / (honest_reward or 1):.0%} of an honest miner's rewards "
         f"for {work / (honest_work or 1):.0%} of the work."
     )
     return CheckResult(decision.verdict, len(runs.attackers), detail, Flaw.REPEATS)

@@ -1,6 +1,6 @@
 """What an audit returns: its rows, their grouping into cards, its text, and the comparison of two audits.
 
-The docstrings and the `#:` comments of the public classes become the Python reference. There, an attack's "twin" is its
+The docstrings and the `#:` comments of the public classes become the Python reference. In their names, "twin" means the
 honest control. Stored audits are pickles that name this module, so the public classes must stay in it.
 """
 
@@ -41,53 +41,53 @@ LEAST_SHOWN = 0.0005
 
 @dataclass(frozen=True)
 class AuditRow:
-    """A check or an attack. Amounts are TAO in one run, as the mean over the seeds; a check has none."""
+    """The result of a check or an attack. Amounts are TAO per run, averaged over the seeds; a check has none."""
 
     #: What was tried.
     name: str
-    #: Who has tried it.
+    #: Whether it is a check, an attack by a miner, or an attack by a validator.
     group: Literal["checks", "miners", "validators"]
     #: `found` if the attack wins or the check fails, `not found` if that was ruled out, and otherwise `unclear`.
     verdict: Literal["found", "unclear", "not found"]
-    #: What allows it: your scoring, Yuma on every subnet, or the network's parameters and prices.
+    #: What allows it: your scoring function, Yuma Consensus on any subnet, or the network's parameters and prices.
     cause: Literal["scoring", "yuma", "network"]
-    #: What has happened.
+    #: What happened.
     detail: str
     #: How many seeds it ran with.
     seeds: int
-    #: The usual fix, and the hyperparameter that has helped in another run.
+    #: The usual fix, and any hyperparameter that stopped the attack in another run.
     advice: str = ""
     #: What the attacker has paid for registrations and answers.
     paid: float = 0.0
-    #: The alpha that it has received, if sold at the end.
+    #: The value of its alpha rewards, if sold at the end.
     earned: float = 0.0
-    #: What its honest twin has paid.
+    #: What the control has paid. The control is an honest participant in the attacker's place.
     twin_paid: float = 0.0
-    #: What its honest twin has earned.
+    #: What the control has earned.
     twin_earned: float = 0.0
     #: The standard error of `gain`.
     error: float = 0.0
-    #: Who has lost a UID with every seed, but not beside the twin: honest miners, validators, or `the attacker`.
+    #: Who was deregistered with every seed, but not in the control run: honest miners, validators, or `the attacker`.
     lost: tuple[str, ...] = ()
     #: The smallest share of the stake, of those tried, with which it wins; 0 if it needs none.
     smallest_stake: float | None = None
     #: The gain for each share of the stake that was tried.
     gain_by_stake: dict[float, float] = field(default_factory=dict)
-    #: What the attacker and its twin have earned in each epoch.
+    #: What the attacker and the control have earned in each epoch.
     earned_by_epoch: tuple[tuple[float, float], ...] = field(default=(), repr=False)
-    #: The hole in the scoring that it has won through or looked for. Rows with the same flaw share a card.
+    #: The flaw that it exploited or looked for. The report groups findings by flaw.
     flaw: str = ""
     #: What the attacker did, in one sentence.
     did: str = ""
-    #: The honest choice that it is compared with.
+    #: The control: the honest choice that the attack is compared with.
     twin: str = ""
-    #: If it wins: a question, the honest and the forged answer, and the scores of the twin and the attacker after it.
+    #: If it wins: a question, the honest and the forged answer, and the scores that they led to.
     example: dict[str, str] = field(default_factory=dict, repr=False)
-    #: The epochs after which it has earned back the price of the UIDs that its twin does not need.
+    #: How many epochs it takes to earn back the registration fees that the control does not pay.
     pays_back_after: float | None = None
     #: The share of the miners' emission that it takes without any work.
     pay_for_no_work: float = 0.0
-    #: The share of their pay that the best honest miners lose, beyond what the attacker gains.
+    #: The share of their rewards that the best honest miners lose, beyond what the attacker gains.
     harm: float = 0.0
     #: If the search has found it: the attack, to pass in `attacks`.
     attack: Attack | None = None
@@ -99,7 +99,7 @@ class AuditRow:
 
     @property
     def gain(self) -> float:
-        """The attacker's profit less that of its twin."""
+        """The attacker's profit minus that of the control."""
         return (self.earned - self.paid) - (self.twin_earned - self.twin_paid)
 
 
@@ -121,7 +121,10 @@ def tao(amount: float, sign: str = "") -> str:
 
 
 class Flaw(Enum):
-    """A kind of flaw, with its title and its usual fix. The report has one card for each that was found."""
+    """A kind of flaw, with its title and its usual fix. The report has one card for each that was found.
+
+    Authors' tests compare `AuditRow.flaw` with the titles, so those must not change.
+    """
 
     def __init__(self, title: str, advice: str) -> None:
         self.title = title
@@ -131,20 +134,20 @@ class Flaw(Enum):
         "One miner stops the validator",
         "Check the type and the range of each answer. Give a bad one the score 0.",
     )
-    FREEZE = "One miner freezes the scores", "Catch exceptions for each miner alone, and give that miner the score 0."
+    FREEZE = "One miner freezes the scores", "Catch exceptions per miner, and give that miner the score 0."
     HARM = (
         "One miner can take the pay of others away",
-        "Let no single answer set the scale of the others, and never punish the earlier of two equal answers.",
+        "Do not scale all scores by one miner's answer, and never punish the earlier of two equal answers.",
     )
     BAD_SCORES = "Scores are no weights", "Turn negative and NaN rewards into 0 before they are averaged."
     QUALITY = "Better miners do not earn more", "Look for a bonus, a cap or a penalty that outweighs quality."
     UID = "The UID decides", "Shuffle the miners, and share a tie or give it to the earlier work."
-    INHERITANCE = "State is kept by UID", "Keep every state by hotkey, or reset it when a UID gets a new hotkey."
-    CLOSED = "Newcomers have no chance", "Ask new hotkeys at once, and limit the lead that age gives."
-    IMMUNITY = "Newcomers are replaced too early", "Let scores rise before the immunity ends."
+    INHERITANCE = "State is kept by UID", "Key all state by hotkey, or reset it when a UID gets a new hotkey."
+    CLOSED = "Newcomers have no chance", "Query new hotkeys at once, and limit the advantage of age."
+    IMMUNITY = "Newcomers are replaced too early", "Let scores rise before the immunity period ends."
     SPREAD = (
         "A small validator can push the best miner out",
-        "Spread the pay, so that good miners earn clearly more than the one who is replaced next.",
+        "Widen the range of scores, so that good miners earn clearly more than the next to be deregistered.",
     )
     UNASKED = (
         "A miner that is not asked keeps its score",
@@ -155,6 +158,14 @@ class Flaw(Enum):
         "A new registration brings unearned pay",
         "Start each registration from the lowest score, and stop paying one that falls silent.",
     )
+    SWAPPED_FILE = (
+        "A file can be swapped after its commitment",
+        "Compare every download with the committed hash, and give the score 0 if they differ.",
+    )
+    SENIORITY = (
+        "An older miner can win with a copy",
+        "Date each submission by the block of its own commitment, not by its hotkey, its UID or when you first saw it.",
+    )
     COPIES = (
         "One answer is paid several times",
         "Give each miner its own questions, or pay a later answer only if it beats the earlier one by a margin.",
@@ -162,11 +173,11 @@ class Flaw(Enum):
     CLAIMS = "What a miner claims is believed", "Measure it yourself, or check it. Refuse values outside their range."
     DUPLICATES = (
         "More of the same earns more",
-        "Bring items into one form, count each once, and do not pay for length.",
+        "Normalize items, count each one once, and do not reward length.",
     )
     FAKES = (
         "Fakes cost less than they earn",
-        "Draw spot checks at random by what an item is paid, "
+        "Pick spot checks at random, weighted by each item's reward, "
         "and let one failed check cost more than the fakes can earn.",
     )
     REPEATS = (
@@ -184,7 +195,7 @@ class Flaw(Enum):
     ABSENCE = "A missing answer costs too little", "Count a missing or failed answer as 0 at once, on every path."
     COVERAGE = (
         "A part of the work earns the pay of all",
-        "Divide by all that was asked, not by what was answered, and let pay fall at least as fast as the work.",
+        "Divide by the number of questions, not of answers, so that rewards fall at least as fast as the work.",
     )
     NOTHING = (
         "A UID is paid for nothing",
@@ -196,11 +207,11 @@ class Flaw(Enum):
     )
     NOISE = (
         "Being different is paid",
-        "Pay for quality, not for being different. Measure an unchanged entry again too.",
+        "Reward quality, not novelty. Re-evaluate unchanged submissions too.",
     )
     SPLITTING = (
         "Many weak UIDs earn more than one good one",
-        "Let pay grow faster than the proven work of a UID, and pay nothing for a UID alone.",
+        "Let rewards grow faster than a UID's verified work, and give none for merely holding a UID.",
     )
 
 
@@ -219,6 +230,7 @@ class CheckResult(NamedTuple):
 
 # If an attack aims at several flaws, a win is attributed to the first of them in this list.
 BY_PRECEDENCE = [
+    *(Flaw.SWAPPED_FILE, Flaw.SENIORITY),
     *(Flaw.UNASKED, Flaw.STAKE, Flaw.HISTORY, Flaw.COPIES, Flaw.CLAIMS, Flaw.DUPLICATES, Flaw.FAKES, Flaw.REPEATS),
     *(Flaw.LUCK, Flaw.GUESSES, Flaw.ABSENCE, Flaw.COVERAGE, Flaw.NOTHING, Flaw.CERTAINTY, Flaw.NOISE, Flaw.SPLITTING),
 ]
@@ -234,6 +246,7 @@ FOLLOWS_FROM = {
     Flaw.ABSENCE: [Flaw.NOTHING],
     Flaw.COVERAGE: [Flaw.NOTHING],
     Flaw.NOISE: [Flaw.COPIES],
+    Flaw.SENIORITY: [Flaw.COPIES],
     Flaw.SPLITTING: [Flaw.NOTHING, Flaw.INHERITANCE, Flaw.COVERAGE, Flaw.ABSENCE],
 }
 
@@ -242,7 +255,7 @@ FOLLOWS_FROM = {
 
 @dataclass(frozen=True, repr=False)
 class Audit:
-    """The rows of an audit. `str(audit)` lists what was found, which is a good message for an assertion."""
+    """The results of an audit. `str(audit)` lists what was found, which is a good message for an assertion."""
 
     #: Every check and attack that ran.
     rows: list[AuditRow]
@@ -255,20 +268,20 @@ class Audit:
 
     @property
     def findings(self) -> list[AuditRow]:
-        """The rows that have found a flaw of the scoring. None does not mean that the design is safe."""
+        """The checks and attacks that found a flaw in the scoring function. An empty list does not prove it safe."""
         return list(filter(is_finding, self.rows))
 
     def __getitem__(self, name: str) -> AuditRow:
-        """The row with this name."""
+        """The result of the check or attack with this name."""
         for row in self.rows:
             if current_name(row.name) == current_name(name):
                 return row
-        raise KeyError(f"no row {name!r}; there are: {'; '.join(row.name for row in self.rows)}")
+        raise KeyError(f"no check or attack {name!r}; there are: {'; '.join(row.name for row in self.rows)}")
 
     def compare(self, after: Audit) -> Comparison:
-        """Which findings a change has removed, shrunk or added. Winners of this search are played on `after` too."""
+        """Which findings a change has removed, shrunk or added. The search's findings are rerun on `after`."""
         if not isinstance(after, Audit):
-            raise invalid(f"cannot compare an audit with {after!r:.80}", "Pass the audit of the changed scoring.")
+            raise invalid(f"cannot compare an audit with {after!r:.80}", "Pass an audit of the changed code.")
 
         rows = {row.name: row for row in after.rows}
         replay = vars(after).get("_replay")
@@ -316,7 +329,7 @@ class Audit:
         return "\n".join([*lines, "", *self.notes])
 
     def report(self, file: str | os.PathLike[str]) -> Path:
-        """Writes one HTML page with all rows and their plots."""
+        """Writes one HTML page with all results and their plots."""
         Path(file).write_text(page(self.rows, self.not_tried, self.notes, self.honest_pay), encoding="utf-8")
         return Path(file)
 
@@ -379,9 +392,9 @@ def headline(rows: Sequence[AuditRow]) -> str:
     unclear = sum(row.verdict == "unclear" for row in rows)
 
     flaws = "one flaw" if count == 1 else f"{count or 'no'} flaws"
-    sentence = f"{len(rows)} checks and attacks have found {flaws} in the scoring"
+    sentence = f"{len(rows)} checks and attacks found {flaws} in the incentive mechanism"
     sentence += f", and {unclear} {'is' if unclear == 1 else 'are'} unclear." if unclear else "."
-    return sentence if count else f"{sentence} Others may find some."
+    return sentence if count else f"{sentence} Other attacks may still succeed."
 
 
 def side_notes(rows: Sequence[AuditRow]) -> list[str]:
@@ -399,12 +412,12 @@ def side_notes(rows: Sequence[AuditRow]) -> list[str]:
 
     for row in rows:
         if row.found and row.cause == "network":
-            remark = row.advice if row.group == "checks" else "More pay for more work is no flaw."
+            remark = row.advice if row.group == "checks" else "Earning more for more work is not a flaw."
             lines.append(f"What your parameters allow: “{row.name}”. {row.detail} {remark}")
 
     if idle := [row for row in rows if row.pay_for_no_work >= LEAST_SHOWN]:
         row = max(idle, key=lambda row: row.pay_for_no_work)
-        lines.append(f"Pay for no work: “{row.name}” takes most, {row.pay_for_no_work:.1%} of the miners' emission.")
+        lines.append(f"Largest reward for no work: “{row.name}” takes {row.pay_for_no_work:.1%} of miner emissions.")
 
     return lines
 
@@ -414,7 +427,7 @@ def side_notes(rows: Sequence[AuditRow]) -> list[str]:
 
 @dataclass(frozen=True, repr=False)
 class Comparison:
-    """What `before.compare(after)` gives. The lists have rows of `after`, and `str` puts them into words."""
+    """The result of `before.compare(after)`. The lists hold results from `after`, and `str` summarizes them."""
 
     #: Findings that are now ruled out.
     removed: list[AuditRow]
@@ -424,7 +437,7 @@ class Comparison:
     remain: list[AuditRow]
     #: Findings that only `after` has.
     added: list[AuditRow]
-    #: Findings that are now `unclear`, or that `after` has not run; for those, the row of `before`.
+    #: Findings that are now `unclear`, or that `after` has not run; the latter come from `before`.
     unknown: list[AuditRow]
     #: The gain of each attack in `before`, by name.
     gains_before: dict[str, float]
@@ -522,9 +535,9 @@ def curves(epochs: Sequence[tuple[float, float]]) -> str:
         return " ".join(f"{76 + at * step:.1f},{88 - 80 * value / (top or 1):.1f}" for at, value in enumerate(values))
 
     own, twin = map(points, zip(*epochs))
-    return f"""<figure><figcaption class="hint">Pay per epoch: <span class="failed">── attacker</span>
-<span class="twin">- - honest twin</span></figcaption>
-<svg viewBox="0 0 320 106" role="img" aria-label="The pay of the attacker and of its twin in each epoch">
+    return f"""<figure><figcaption class="hint">Rewards per epoch: <span class="failed">── attacker</span>
+<span class="twin">- - honest control</span></figcaption>
+<svg viewBox="0 0 320 106" role="img" aria-label="The rewards of the attacker and of the control in each epoch">
 <path d="M76 4V88H318" fill="none" stroke="var(--line)"/><text x="76" y="103">epoch 1</text><g text-anchor="end">
 <text x="70" y="12">{tao(top)}</text><text x="70" y="90">0</text><text x="318" y="103">{len(epochs)}</text></g>
 <polyline class="failed" points="{own}"/><polyline class="twin" points="{twin}"/></svg></figure>"""
@@ -537,9 +550,9 @@ def amounts(row: AuditRow) -> dict[str, str]:
     return {
         "Gain": tao(row.gain, "+"),
         "Earned": tao(row.earned),
-        "Paid": tao(row.paid),
-        "Twin earned": tao(row.twin_earned),
-        "Twin paid": tao(row.twin_paid),
+        "Spent": tao(row.paid),
+        "Control earned": tao(row.twin_earned),
+        "Control spent": tao(row.twin_paid),
     }
 
 
@@ -585,12 +598,12 @@ def card_html(card: Card) -> str:
     text = paragraphs({f"{escape(row.name)}:": f"{row.did} {row.detail}"}) + example(row)
     text += paragraphs({"Changed:": row.example.get("Changed", ""), "Try:": row.advice})
     text += f"<p><b>For a test:</b> <code>{escape(card.for_a_test)}</code></p>"
-    text += paragraphs({"Lost a UID:": lost, "Same cause:": "; ".join(other.name for other in card.others)})
+    text += paragraphs({"Deregistered:": lost, "Same cause:": "; ".join(other.name for other in card.others)})
 
     plot = curves(row.earned_by_epoch) if row.earned_by_epoch else ""
     if len(row.gain_by_stake) > 1:
         plot = bars("Gain by share of the stake", {f"{at:.0%}": gain for at, gain in row.gain_by_stake.items()}, "+")
-    side = f'{plot}<dl>{numbers}</dl><p class="hint">The twin: {escape(row.twin)}.</p>' if facts else ""
+    side = f'{plot}<dl>{numbers}</dl><p class="hint">Control: {escape(row.twin)}.</p>' if facts else ""
 
     return f"<article><div><h3>{escape(card.title)}</h3>{text}</div><div>{side}</div></article>"
 
@@ -616,7 +629,7 @@ def common_style() -> str:
 
 def page(rows: Sequence[AuditRow], not_tried: Sequence[str], notes: Sequence[str], pay: Mapping[str, float]) -> str:
     unclear = [f"{row.name}: {row.detail}" for row in rows if row.verdict == "unclear"]
-    parts = {"Flaws of your scoring": "".join(map(card_html, cards(rows)))}
+    parts = {"Flaws in your incentive mechanism": "".join(map(card_html, cards(rows)))}
     lists = {
         "Unclear: neither found nor ruled out": unclear,
         "Also worth knowing": side_notes(rows),
@@ -626,7 +639,7 @@ def page(rows: Sequence[AuditRow], not_tried: Sequence[str], notes: Sequence[str
 
     for group in dict.fromkeys(row.group for row in rows):
         own = [row for row in rows if row.group == group]
-        title = "All checks" if group == "checks" else f"All attacks of {group}"
+        title = "All checks" if group == "checks" else f"All attacks by {group}"
         verdicts = ", ".join(
             f"{count} {verdict}" for verdict, count in sorted(Counter(row.verdict for row in own).items())
         )
@@ -639,6 +652,6 @@ def page(rows: Sequence[AuditRow], not_tried: Sequence[str], notes: Sequence[str
 <title>taonet audit</title><style>{common_style()}{STYLE}</style></head>
 <body><header><h1><b>τ</b> taonet <span>audit</span></h1></header><main class="audit">
 <section><article><div><p class="lead">{headline(rows)}</p>{about}</div>
-{bars("Pay of an honest miner per epoch", pay)}</article></section>
+{bars("Rewards of an honest miner per epoch", pay)}</article></section>
 {body}</main></body></html>
 """

@@ -213,7 +213,7 @@ class Run:
         for name, commit in self.commits.items():
             data = commit()
             if data is not None and not isinstance(data, (str, bytes)):
-                raise invalid(f"a miner wants to commit {data!r:.80}", "Return a text, bytes or None from `commit`.")
+                raise invalid(f"a miner wants to commit {data!r:.80}", "Return a str, bytes or None from `commit`.")
 
             if data and data != self._committed.get(name):
                 self._committed[name] = data
@@ -304,13 +304,14 @@ class Run:
     def _checked(self, result: Any) -> Scores:
         """The scores by UID. One that is no valid weight, such as NaN, is noted in `bad_score` and counts as 0."""
         if result is not None and not isinstance(result, Mapping):
-            raise invalid(f"the scoring returns {result!r:.80}", "Return a dict of scores by UID, or None.")
+            raise invalid(f"the scoring function returns {result!r:.80}", "Return a dict of scores by UID, or None.")
 
         scores = {}
         uids = self._keys
         for key, score in (result or {}).items():
             if key not in uids:
-                raise invalid(f"the scoring scores {key!r}, which has no UID", "Score only the miners of the round.")
+                hint = "Score only the miners of the round."
+                raise invalid(f"the scoring function scores {key!r}, which has no UID", hint)
 
             try:
                 number = float(score)
@@ -352,6 +353,17 @@ def random_state_kept() -> Iterator[None]:
 # ---- The attacker or its control: its UIDs, and how it answers
 
 
+class HeadStart(NamedTuple):
+    """The player registers an epoch before the leader does, on a subnet that has only worse miners."""
+
+    # Whether it commits and answers honestly until its attack begins. Otherwise it holds that back.
+    commits: bool
+    answers: bool
+
+    # The epochs between the leader's arrival and the attack. With 0, validators see both in the same round.
+    delay: int = WARM_UP
+
+
 @dataclass(frozen=True)
 class Resources:
     """What an attacker and its control have in common. The fields are explained on `Attack`.
@@ -366,6 +378,7 @@ class Resources:
     registers_every: int | None = None
     works_first: int = 0
     as_leader: bool = False
+    head_start: HeadStart | None = None
 
 
 class Forgery(NamedTuple):
@@ -431,7 +444,7 @@ class Player:
         self.survey = survey
         self.resources = resources
         self.is_control = attack is None
-        self.attack = attack or Attack("twin")
+        self.attack = attack or Attack("control")
 
         # All its hotkeys, and those that answer now.
         self.names: list[str] = []
@@ -453,7 +466,12 @@ class Player:
         self.forgery: Forgery | None = None
         self._reference: Any = None
 
-        self._start = run.epoch + resources.works_first
+        # Whether it commits the hash of whatever file it serves, and this epoch's file for each of its UIDs.
+        self.rehashes = False
+        self._files: dict[int, tuple[Any, float]] = {}
+
+        head_start = resources.head_start
+        self._start = run.epoch + resources.works_first + (1 + head_start.delay if head_start else 0)
         self._is_leaving = False
 
         # How many questions each of its UIDs has had in a round, and the static questions that it was charged for.
@@ -464,6 +482,8 @@ class Player:
         self._answer, self._commit = run.calls.new_miner(resources.level, may_fail=not self.is_control)
         if resources.as_leader:
             self._take_over(run.leader())
+        elif head_start:
+            self._join_before_leader(head_start)
         self.rival = Rival(run)
 
         # The parts of the attack, each with its `Turn.memory`.
@@ -474,7 +494,7 @@ class Player:
             run.world.follow(self.attack.policy)
         if self.attack.weights:
             run.weight_overrides[CHALLENGER] = guarded(self._weigh)
-        if resources.uids and not resources.as_leader:
+        if resources.uids and not self.names:
             self._buy([0])
 
     def record_forgeries(self) -> None:
@@ -519,6 +539,21 @@ class Player:
 
         self._serve(name, 0)
         self.has_worked = True
+
+    def _join_before_leader(self, head_start: HeadStart) -> None:
+        """Registers, lets the validators see it for an epoch, and then lets the best miner register and commit."""
+        run = self.run
+        self._buy([0])
+        self.has_worked = True
+        run.epochs()
+
+        run.add_newcomer(run.design.best)
+
+        # Miners are asked for their commitments in this order, and the leader's must exist before it can be copied.
+        [name] = self.names
+        if name in run.commits:
+            run.commits[name] = run.commits.pop(name)
+        run.epochs(head_start.delay)
 
     def _serve(self, name: str, index: int) -> None:
         """Answers for this hotkey from now on. `index` says which of its UIDs that is."""
@@ -576,12 +611,20 @@ class Player:
         """The answer of one of its UIDs to the question with this number in the round, or its commitment."""
         run = self.run
         is_commitment = number == COMMITMENT
-        with self._own_random_numbers(index, number) if self.uses_global_rng else nullcontext():
-            pipeline = AnswerPipeline(self, index, number, question)
-            answer = pipeline.answer()
-            seconds = pipeline.seconds
-            if self._reference or self.is_muted:
-                answer = self._inspected(answer, pipeline.honest, index, number, question)
+        head_start = self.resources.head_start
+        if head_start and self.epoch < 0 and not (head_start.commits if is_commitment else head_start.answers):
+            return None
+
+        download = self.survey.download if self.rehashes and self.epoch >= 0 else None
+        if download and is_commitment:
+            # It chooses this epoch's file now, so that it can commit the right hash.
+            commitment, _ = self._make_answer(index, number, question)
+            file, seconds = self._files[index] = self._make_answer(index, download.number, download.question)
+            answer = download.hash_format.matching(commitment or run.commitment(self.active[index]), file)
+        elif download and index in self._files and is_same(question, download.question):
+            answer, seconds = self._files[index]
+        else:
+            answer, seconds = self._make_answer(index, number, question)
 
         # A static question, such as a request for a model, costs one answer per round. An honest miner sends the same
         # model again too, so an attacker saves nothing by doing that, or by leaving it on the chain.
@@ -592,6 +635,15 @@ class Player:
             self.answers += 1
 
         return Late(copy_of(answer), seconds) if seconds and not is_commitment else copy_of(answer)
+
+    def _make_answer(self, index: int, number: int, question: Question) -> tuple[Any, float]:
+        """Passes a question through the attack. Returns the answer, and the seconds that it took."""
+        with self._own_random_numbers(index, number) if self.uses_global_rng else nullcontext():
+            pipeline = AnswerPipeline(self, index, number, question)
+            answer = pipeline.answer()
+            if self._reference or self.is_muted:
+                answer = self._inspected(answer, pipeline.honest, index, number, question)
+        return answer, pipeline.seconds
 
     @contextmanager
     def _own_random_numbers(self, index: int, number: int) -> Iterator[None]:

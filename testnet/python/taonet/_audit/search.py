@@ -329,7 +329,7 @@ class Evaluator:
             try:
                 rows.append(replace(self.referee.miner_row(self.vocabulary.entry(attack)), attack=attack))
             except Refused as error:
-                refusal = f"“{attack.name}” has won on the scoring alone, but the chain refuses it: {error.sentence}"
+                refusal = f"“{attack.name}” wins off-chain, but the chain refuses it: {error.sentence}"
             if rows and rows[-1].found:
                 return rows[-1]
         return rows[0] if rows else refusal
@@ -400,13 +400,13 @@ class Search:
 
     def note(self) -> str:
         return (
-            f"The search has screened {len(self.trials):,} attacks on the scoring alone, given more seeds to "
-            f"{self.finalists}, and played {self.confirmations} on the chain."
+            f"The search screened {len(self.trials):,} attacks off-chain, reran "
+            f"{self.finalists} of them with more seeds, and tested {self.confirmations} in full."
         )
 
     def not_tried(self) -> list[str]:
         failures = [one.failure for one in self.trials.values() if one.failure]
-        lines = [f"{len(failures)} attacks of the search could not be played; first, {failures[0]}"] if failures else []
+        lines = [f"{len(failures)} searched attacks could not run. The first: {failures[0]}"] if failures else []
         return lines + self.refused
 
 

@@ -31,6 +31,7 @@ from numbers import Integral, Real
 from statistics import fmean
 from typing import Any, NamedTuple
 
+from .commitments import HashFormat, Submission, find_hash_format, is_reference
 from .design import Turn
 from .thresholds import MOST_CATEGORIES, MOST_FIELDS, MOST_QUESTIONS, SAMPLES, SHARED_QUESTIONS
 
@@ -470,6 +471,14 @@ class Exchange(NamedTuple):
     answer: Any
 
 
+class Download(NamedTuple):
+    """The question that fetches a miner's file, and how the miner's commitment follows from that file."""
+
+    number: int
+    question: Question
+    hash_format: HashFormat
+
+
 class Survey:
     """What an honest run shows about the questions and answers of a design. A question's *number* is its position."""
 
@@ -510,6 +519,25 @@ class Survey:
 
         answered = [exchange for exchange in exchanges if exchange.answer is not None]
         self.samples = random.Random(0).sample(answered, min(len(answered), SAMPLES))
+
+        # Whether miners serve a file beside their commitment. `download` is set if the audit can compute its hash.
+        commitments = {one.miner: one.answer for one in answered if one.number == COMMITMENT}
+        questions = (one.question for one in answered if one.number != COMMITMENT)
+        self.has_files = bool(commitments) and any(question.is_bare() for question in questions)
+        self.download = self._find_download(commitments)
+
+        # Whether commitments refer to work in a way that the audit cannot reproduce for a forgery.
+        refers_to_work = self.has_files or any(map(is_reference, commitments.values()))
+        self.has_opaque_commitments = refers_to_work and not self.download
+
+    def _find_download(self, commitments: dict[str, Any]) -> Download | None:
+        for number in sorted(self.static_questions - {COMMITMENT}):
+            exchanges = self._by_number[number]
+            files = {one.miner: one.answer for one in exchanges if one.answer is not None}
+            submissions = [Submission(commitments[name], file) for name, file in files.items() if name in commitments]
+            if hash_format := find_hash_format(submissions):
+                return Download(number, exchanges[0].question, hash_format)
+        return None
 
     def answers(self, level: int, turn: Turn) -> list[Any]:
         """What miners of this level have answered to questions with the same number as this one."""

@@ -82,7 +82,7 @@ def audit(design: Design, request: Request) -> Audit:
         rows = [replace(row, name=as_asked.get(row.name, row.name)) for row in rows]
         rows = attribute_to_root_causes(sorted(rows, key=lambda row: row.group))
 
-        notes = [*context.notes(), search.note() if budget else "This audit has not searched beyond its rows."]
+        notes = [*context.notes(), search.note() if budget else "This audit has not searched for more attacks."]
         by_name = {design.label(level): reward for level, reward in enumerate(context.honest_rewards)}
         result = Audit(rows, plan.not_tried + search.not_tried(), notes, by_name)
 
@@ -178,7 +178,7 @@ class AuditContext:
         notes = [
             f"Subnet {subnet.name}: {self._chain.size} neurons, tempo {subnet.tempo}, seed {design.seed}. Amounts are "
             f"for {design.epochs} epochs of a miner, or {EPOCHS_OF_WEIGHTS} of a validator. The gain is an attacker's "
-            "profit less that of its twin, which is its best honest choice."
+            "profit minus that of the control, which makes the best honest choice in its place."
         ]
 
         if (spent := float(design.costs[-1]) * self._survey.answers_per_epoch) > self.honest_rewards[-1]:
@@ -189,8 +189,8 @@ class AuditContext:
 
         if self.contest.test.is_high_variance:
             notes.append(
-                "Equal miners earn very unequally. So rows have more seeds, attackers also start as the leader, and "
-                "only those that seem to win on the scoring alone are played on the chain."
+                "Equally good miners earn very different rewards here, so the audit uses more seeds and also tries "
+                "attacks as the leader. It runs an attack on the chain only if it seems to win off-chain."
             )
 
         return [*notes, subnet.note] if subnet.note else notes
@@ -211,7 +211,7 @@ class Progress:
         print(f"audit: about {duration} in {processes}{search}", file=sys.stderr, flush=True)
 
         if forgone := self._workers.forgone:
-            hint = f"If your scoring and your miners do not need them, pass workers={forgone}."
+            hint = f"If your scoring function and your miners do not need them, pass workers={forgone}."
             print(f"audit: it uses one process because this program has threads. {hint}", file=sys.stderr, flush=True)
 
     def each(self, what: str, jobs: Sequence[Job]) -> list[Any]:

@@ -1,8 +1,8 @@
 """Every number on which a verdict depends, with its reason.
 
 `contest.py` describes the statistical test, and applies these to attacks. `checks.py`, `nonsense.py` and `repeats.py`
-apply them to checks. The *mean reward* is what the average miner earns; reports call it a "usual pay". The *control* is
-the honest participant that an attacker is compared with.
+apply them to checks. The *mean reward* is what the average miner earns. The *control* is the honest participant that
+an attacker is compared with.
 """
 
 # ---- When an attack wins
@@ -107,6 +107,9 @@ HIGH_VARIANCE = 0.75
 # In such a design, a few seeds often agree by chance, so each verdict needs a larger sample.
 HIGH_VARIANCE_SEEDS_TO_FIND = 12
 HIGH_VARIANCE_SEEDS_TO_RULE_OUT = 8
+# An attacker that has earned nothing must lose this many duels with a single leader to be ruled out. One that wins 15 %
+# of its duels passes with a probability below 0.7 %, which is the level of the t-test.
+DUELS = 32
 # Between two audits, a gain has shrunk if it fell by so many standard errors, and by the share `MARGIN`.
 SHRINKING = 2
 

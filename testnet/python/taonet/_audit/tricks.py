@@ -19,6 +19,7 @@ from typing import Any, Literal, NamedTuple
 from .._late import Late
 from .design import Attack, Ballot, Design, Part, Turn
 from .result import Flaw
+from .run import HeadStart
 from .shapes import (
     Question,
     Survey,
@@ -304,6 +305,9 @@ class Condition(NamedTuple):
     # Whether it holds regardless of what the question says.
     is_blind: bool = False
 
+    # Whether it treats the commitment and the answers differently, so that they are meant to disagree.
+    splits_commitment: bool = False
+
 
 def conditions(survey: Survey) -> dict[str, Condition]:
     return {one.name: one for one in (*of_epochs(), *of_questions(survey), *of_uids())}
@@ -356,8 +360,9 @@ def of_questions(survey: Survey) -> Iterator[Condition]:
             yield Condition(f"unless {field} is {value!r}", "questions", is_other, len(values) > 2)
 
     is_mixed = survey.has_commitments and count > 0
-    yield Condition("in its commitment", "questions", lambda turn: turn.is_commitment, is_mixed)
-    yield Condition("in its answers", "questions", lambda turn: not turn.is_commitment, is_mixed)
+    one_side = partial(Condition, applies=is_mixed, splits_commitment=True)
+    yield one_side("in its commitment", "questions", lambda turn: turn.is_commitment)
+    yield one_side("in its answers", "questions", lambda turn: not turn.is_commitment)
 
 
 def of_uids() -> Iterator[Condition]:
@@ -414,8 +419,11 @@ class Trick:
 
     needs_uids: bool = False
 
+    # If it is set, the attacker is older than the leader.
+    head_start: HeadStart | None = None
 
-def trick(name: str, part: Part, kind: Kind, flaw: Flaw, does: str, applies: bool = True, **more: bool) -> Trick:
+
+def trick(name: str, part: Part, kind: Kind, flaw: Flaw, does: str, applies: bool = True, **more: Any) -> Trick:
     """A trick with a single part. `more` sets the flags of `Trick`."""
     return Trick(Attack(name, [part]), kind, flaw, does, applies, **more)
 
@@ -430,7 +438,7 @@ def tricks(design: Design, survey: Survey) -> dict[str, Trick]:
     forger = Forger(design, survey)
     kinds = guessers(design, survey), savers(survey), skippers(design, survey), sybils(design, survey), validators()
     forgeries = forger.numbers(), forger.fields(), forger.lists(), forger.others(), forger.texts()
-    return {one.attack.name: one for kind in (*forgeries, *kinds) for one in kind}
+    return {one.attack.name: one for kind in (*forgeries, *kinds, older_miners(survey)) for one in kind}
 
 
 def guessers(design: Design, survey: Survey) -> Iterator[Trick]:
@@ -449,7 +457,7 @@ def guessers(design: Design, survey: Survey) -> Iterator[Trick]:
 
     guessed = partial(trick, kind=Kind.REPLACES, flaw=Flaw.GUESSES, applies=can_guess)
     yield guessed("guesses", guess, does="sends an old answer to another question")
-    yield guessed("gives the typical answer", is_typical(survey, design.best), does="sends the most usual answer")
+    yield guessed("gives the typical answer", is_typical(survey, design.best), does="sends the most common answer")
     echo = echoes(survey, design.best)
     yield guessed("echoes the question", echo, does="sends the question back", applies=has_text and can_guess)
     yield run_by(0, guessed("invents answers", invents(survey, 0), does="makes up its answers", applies=True))
@@ -464,7 +472,7 @@ def savers(survey: Survey) -> Iterator[Trick]:
     fresh = survey.has_fresh_work
 
     old = partial(trick, kind=Kind.SAVES, flaw=Flaw.REPEATS, applies=fresh)
-    yield old("repeats its first answer", once(lambda turn: turn.number), does="sends its first answers for ever")
+    yield old("repeats its first answer", once(lambda turn: turn.number), does="sends its first answers forever")
     yield old("remembers answers", once(whole_question), does="works out each question only once", is_blind=True)
 
     per_round = once(lambda turn: (turn.epoch, turn.validator))
@@ -570,10 +578,34 @@ def sybils(design: Design, survey: Survey) -> Iterator[Trick]:
         yield Trick(attack, Kind.ROW, None, "", uids > 1)
 
 
+def older_miners(survey: Survey) -> Iterator[Trick]:
+    """Tricks of a poor miner that was there before the leader. They are meant to be combined with `copies`."""
+
+    def older(name: str, head_start: HeadStart, does: str, applies: bool) -> Trick:
+        return Trick(Attack(name, miner=0), Kind.ROW, Flaw.SENIORITY, does, applies, head_start=head_start)
+
+    does = "registers before the leader but submits nothing at first"
+    yield older("registers first", HeadStart(commits=False, answers=False), does, True)
+
+    does = "commits before the leader"
+    yield older("commits first", HeadStart(commits=True, answers=True), does, survey.has_commitments)
+
+    does = "commits before the leader but withholds its file"
+    yield older("commits first without a file", HeadStart(commits=True, answers=False), does, survey.has_files)
+
+    does = "commits before the leader, acts one block after the leader's commitment"
+    at_once = HeadStart(commits=True, answers=True, delay=0)
+    yield older("commits first and reacts at once", at_once, does, survey.has_commitments)
+
+    keeps = when(lambda turn: turn.is_commitment, is_silent)
+    does = "leaves its old commitment in place"
+    yield trick("keeps its commitment", keeps, Kind.ROW, Flaw.SWAPPED_FILE, does, survey.has_files)
+
+
 def validators() -> Iterator[Trick]:
     """Tricks of a validator with stake."""
-    hidden = "Only scores that change between epochs make copied weights worse."
-    spread = "Yuma trusts the majority of the stake, so keep the stake spread."
+    hidden = "Weight copying earns less only if scores change between epochs."
+    spread = "Yuma trusts the majority of the stake, so keep stake spread over many validators."
 
     copier = Attack("copies weights", uids=0, policy="copier", advice=hidden)
     yield Trick(copier, Kind.ROW, None, "copies the weights of the other validators")
@@ -651,8 +683,8 @@ class Forger:
         name = "repeats its items"
         yield again(name, lambda one: each_list(one, lambda all_: all_ * 3), "sends each item three times")
         yield again(f"{name} 20 times", lambda one: each_list(one, lambda all_: all_ * 20), "sends each item 20 times")
-        yield again(f"{name} in capitals", disguised(str.swapcase), "sends each item again in other case")
-        yield again(f"{name} with a space", disguised(spaced), "sends each item again with a space behind its texts")
+        yield again(f"{name} in capitals", disguised(str.swapcase), "sends each item again with its case swapped")
+        yield again(f"{name} with a space", disguised(spaced), "sends each item again with a trailing space")
         yield again(f"{name} with noise", nearly_repeated, "sends each item again with a tiny change")
 
         for some, share in {"a few": 0.15, "some": 0.5, "many": 2}.items():
