@@ -104,10 +104,17 @@ impl Survey {
 
     /// Whether the lost quorum is certain, and the operator's nodes have all the blocks that they can get.
     fn is_settled(&self) -> bool {
-        // A node that is stopped or paused will not answer, however long the command waits.
-        let has_all_answers = self.snapshot.copies().missing.is_empty() || !self.all_members_run();
+        let expects_answer = self.snapshot.copies().missing.iter().any(|name| self.may_still_answer(name));
 
-        self.snapshot.has_lost_quorum() && has_all_answers && self.have_caught_up()
+        self.snapshot.has_lost_quorum() && !expects_answer && self.have_caught_up()
+    }
+
+    /// A local node that is stopped or paused will not answer, however long the command waits. Any other node may,
+    /// such as a guest that has not reconnected yet.
+    fn may_still_answer(&self, name: &str) -> bool {
+        let member = self.snapshot.recorded.members.iter().find(|member| member.name == name);
+
+        member.is_none_or(|member| member.process == Process::Running)
     }
 
     fn all_members_run(&self) -> bool {

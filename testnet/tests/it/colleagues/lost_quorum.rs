@@ -108,6 +108,7 @@ fn nothing_is_signed_or_mined_while_a_guest_may_have_more_blocks() {
 fn the_longer_chain_of_a_guest_wins_over_that_of_an_authority() {
     let net = Shared::up(123, 4);
     let guest = net.join();
+    wait_until_noted(&net, 1);
     net.run("net kill n3");
     let height = number(&net.run("dev fund //Zed 7"), "height");
     until("the guest has the block", || shared::status(&net.home, &guest.rpc)["height"] == height);
