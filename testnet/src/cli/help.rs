@@ -239,8 +239,15 @@ fn examples_text(name: &str) -> String {
     format!("Examples:{}", rows.collect::<String>())
 }
 
-/// The error for an unknown command, with a suggestion if one is close. `None` for any other error.
+/// The error for an unknown command, with a suggestion if one is close. `None` if clap's error is clear.
 pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error) -> Option<CliError> {
+    if is_bare_start(error) {
+        let sentence =
+            "`taonet start` runs one member of a network on several computers, and needs --hosts or --join";
+        let hint =
+            "To start a network on this computer, use `taonet up`. Otherwise, see `taonet start --help`.";
+        return Some(CliError::usage(sentence, hint));
+    }
     if error.kind() != ErrorKind::InvalidSubcommand {
         return None;
     }
@@ -280,6 +287,15 @@ pub(super) fn tip(line: &Command, commands: &[ChainCommand], error: &clap::Error
     };
 
     Some(CliError::usage(format!("there is no command `{path}{word}`"), &hint))
+}
+
+/// Whether the error is about `taonet start` without --hosts or --join. Most people who type that mean `taonet up`.
+fn is_bare_start(error: &clap::Error) -> bool {
+    let mentions = |kind, text| error.get(kind).is_some_and(|value| value.to_string().contains(text));
+
+    error.kind() == ErrorKind::MissingRequiredArgument
+        && mentions(ContextKind::Usage, " start ")
+        && mentions(ContextKind::InvalidArg, "--hosts")
 }
 
 fn spellings(command: &Command) -> impl Iterator<Item = &str> {

@@ -1,10 +1,11 @@
-//! Keeps a command from paying for a transaction that fails only because an optional argument was left out.
+//! Keeps a command from paying for a transaction that fails only because an optional argument was left out, or
+//! because there is no stake to sell.
 //!
 //! Any other failed dry run does not stop a command, because pending transactions may change the state.
 
 use super::session::Session;
 use clap::{ArgMatches, Command};
-use taonet_chain::{AccountId, Call, CallError};
+use taonet_chain::{AccountId, Call, CallError, ledger::stakes};
 use taonet_node::ApiError;
 
 /// The ids of the arguments that name a hotkey and default to the signer, each with its flag.
@@ -51,10 +52,10 @@ pub(super) async fn explain(
         }));
     }
 
-    let Some(flag) = hotkey_flag else { return Ok(None) };
+    let Some(flag) = hotkey_flag else { return missing_stake(session, actor, call, error).await };
     let is_about_hotkey = HOTKEY_ERRORS.iter().any(|known| error.name == known.name());
     if !is_about_hotkey || may_be_hotkey(session, &actor).await? {
-        return Ok(None);
+        return missing_stake(session, actor, call, error).await;
     }
 
     let name = session.names.show(&actor);
@@ -63,6 +64,37 @@ pub(super) async fn explain(
         remedy: format!(
             "Name the hotkey with {flag}. `taonet subnets show SUBNET` lists a subnet's hotkeys."
         ),
+        ..error.clone()
+    }))
+}
+
+/// The error to report if `call` takes from a stake that `actor` does not have. The chain would blame the amount.
+async fn missing_stake(
+    session: &Session,
+    actor: AccountId,
+    call: &Call,
+    error: &ApiError,
+) -> Result<Option<ApiError>, ApiError> {
+    let Some((&hotkey, netuid)) = call.stake_flow().and_then(|flow| flow.from) else { return Ok(None) };
+    let errors = [CallError::AmountTooLow, CallError::NotEnoughStakeToWithdraw];
+    if !errors.iter().any(|known| error.name == known.name()) {
+        return Ok(None);
+    }
+
+    // Anybody's pending transaction may still bring the stake, for example by a transfer.
+    if session.client.status().await?.mempool > 0 {
+        return Ok(None);
+    }
+    let stake = session.read(move |state, _| stakes::stake(state, netuid, &hotkey, &actor)).await?;
+    if !stake.is_zero() {
+        return Ok(None);
+    }
+
+    let name = session.names.show(&actor);
+    let hotkey = session.names.show(&hotkey);
+    Ok(Some(ApiError {
+        sentence: format!("{name} has no stake with {hotkey} on subnet {netuid}; nothing was sent"),
+        remedy: format!("Check --key and the hotkey. `taonet stake list {name}` shows its stakes."),
         ..error.clone()
     }))
 }

@@ -49,6 +49,17 @@ const DEFAULT_KEY: &str = "//Alice";
 /// The user is warned if a trade loses more than this share of its value to price impact and the pool's fee.
 const NOTABLE_LOSS: f64 = 0.03;
 
+/// The errors that more TAO would fix.
+const LACK_OF_TAO: [&str; 7] = [
+    "CannotPayFee",
+    CallError::InsufficientBalance.name(),
+    CallError::InsufficientTaoBalance.name(),
+    CallError::NotEnoughBalanceToStake.name(),
+    CallError::CannotAffordLockCost.name(),
+    CallError::NotEnoughBalanceToPaySwapHotKey.name(),
+    CallError::NotEnoughBalanceToPaySwapColdKey.name(),
+];
+
 /// How a transaction is signed and sent.
 #[derive(Clone, Debug, Default, Args)]
 #[command(next_help_heading = "Signing")]
@@ -188,10 +199,14 @@ impl Session {
             self.send(&signer, plan, forecast, &signing, &status).await
         };
 
-        match sent {
-            Err(error) => Err(self.with_advice(error, origin, call).await),
-            done => done,
+        let Err(error) = sent else { return Ok(()) };
+        let mut error = self.with_advice(error, origin, call).await;
+
+        if status.dev && LACK_OF_TAO.contains(&error.name.as_str()) {
+            let payer = self.names.show(if error.name == "CannotPayFee" { &origin } else { &actor });
+            error.remedy += &format!(" On this network, `taonet dev fund {payer} AMOUNT` creates TAO.");
         }
+        Err(error)
     }
 
     /// Makes a dry run. Fails if the call would fail, also behind a proxy.

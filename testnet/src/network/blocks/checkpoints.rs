@@ -71,10 +71,18 @@ impl TimeControl {
         self.need_all()?;
 
         let known = self.checkpoints().await?;
-        let target = known.into_iter().find(|checkpoint| checkpoint.name == name).ok_or_else(|| {
-            let sentence = format!("not every node has a checkpoint `{name}`");
-            ApiError::not_found(sentence, "List the usable checkpoints with `taonet dev checkpoints`.")
-        })?;
+        let Some(target) = known.into_iter().find(|checkpoint| checkpoint.name == name) else {
+            let lists = self.ask_all(|node| async move { node.client.checkpoints().await }).await?;
+            let sentence = if lists.iter().flatten().any(|checkpoint| checkpoint.name == name) {
+                format!("not every node has a checkpoint `{name}`")
+            } else {
+                format!("there is no checkpoint `{name}`")
+            };
+            return Err(ApiError::not_found(
+                sentence,
+                "List the usable checkpoints with `taonet dev checkpoints`.",
+            ));
+        };
 
         // The new branch needs a number that no node has seen.
         let branches = self.controls().await?.into_iter().map(|(_, control)| control.branch);

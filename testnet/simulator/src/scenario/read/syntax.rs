@@ -27,9 +27,25 @@ fn unreadable(text: &str, span: Option<std::ops::Range<usize>>, message: &str) -
         return HarnessError::at(text, at, sentence);
     }
 
+    if let Some(key) = misplaced_key(text, at, message) {
+        let sentence = format!(
+            "`{key}` applies to the whole file, but here it is inside a table; move it above the first table"
+        );
+        return HarnessError::at(text, at, sentence);
+    }
+
     let hinted = hint(text, at, message.trim_end())
         .map(|hint| format!("{}; {hint}", message.trim_end().replace('\n', "; ")));
     HarnessError::at(text, at, hinted.unwrap_or_else(|| with_nearest(message)))
+}
+
+/// The top-level key that the parser has found inside a table. In TOML, a key that is appended to a file belongs to
+/// the file's last table.
+fn misplaced_key<'m>(text: &str, at: usize, message: &'m str) -> Option<&'m str> {
+    let key = message.strip_prefix("unknown field `")?.split('`').next()?;
+    let is_below_header = text.get(..at)?.lines().any(|line| line.trim_start().starts_with('['));
+
+    (is_below_header && ["runtime", "revision", "seed", "schema"].contains(&key)).then_some(key)
 }
 
 /// If the TOML parser's message is about an unknown name, appends the most similar expected name as a suggestion.
