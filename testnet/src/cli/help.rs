@@ -40,7 +40,7 @@ const MAIN: &str =
     "up down status logs page explain playground ask wallet stake subnets weights dev net init drill";
 
 const MORE: &str = "\
-`taonet help` lists all other commands, and the options that all have.
+`taonet help` lists all other commands, and the global options.
 `taonet COMMAND --help` shows the options of a command, and examples.";
 
 /// The commands at the top, in groups. One that is missing here is shown in the last group.
@@ -88,14 +88,14 @@ const EXAMPLES: [(&str, &str); 11] = [
     (
         "up",
         "up  four nodes and three subnets, until Ctrl-C
-        up -d --dtao --runtime latest  the network of the guide, in the background
-        up --setup subnet.toml  the network of a file, with your own programs
+        up -d --dtao --runtime latest  the guide's network, in the background
+        up --setup subnet.toml  your own programs, from a network file
         up --bare --nodes 1 --blocks instant  one node that makes a block for each transaction
         up --until-epoch 2 --json  run two epochs, check them, and report",
     ),
     (
         "init",
-        "init --python --sdk mine  a subnet for the official SDK, which can go public
+        "init --python --sdk mine  an SDK subnet that also runs on mainnet
         init --python mine  a local subnet in Python; then: cd mine && pytest
         init mine  a subnet in Rust; then: cd mine && cargo test",
     ),
@@ -108,10 +108,10 @@ const EXAMPLES: [(&str, &str); 11] = [
     ),
     (
         "net",
-        "net partition n0,n1 / n2,n3  split the network; no half can make blocks
-        net heal  join it again
-        net link n0 --latency 200ms  make all links of a node slow
-        kill n3  end a node or a neuron; also: pause, resume, restart",
+        "net partition n0,n1 / n2,n3  split the network; neither half can make blocks
+        net heal  reconnect the nodes
+        net link n0 --latency 200ms  slow down all of a node's links
+        kill n3  kill a node or a neuron; also: pause, resume, restart",
     ),
     (
         "explain",
@@ -123,7 +123,7 @@ const EXAMPLES: [(&str, &str); 11] = [
     (
         "scenario",
         "scenario run clipping  run a bundled scenario
-        scenario run clipping --broken  with the change that must make it fail
+        scenario run clipping --broken  run its control, which must fail
         scenario new mine  write mine.toml, to start your own",
     ),
     (
@@ -145,7 +145,7 @@ const EXAMPLES: [(&str, &str); 11] = [
     (
         "subnets",
         "subnets list  all subnets, with their prices
-        subnets metagraph -u text  the neurons of one",
+        subnets metagraph -u text  one subnet's neurons",
     ),
     (
         "completions",

@@ -101,7 +101,7 @@ pub struct NetworkSpec {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NetworkSettings {
-    /// The parameters and the timing to start from; by default `dev`.
+    /// The base set of parameters and block timing; by default `dev`.
     pub preset: Preset,
     /// The number of nodes, `n0`, `n1`, …; by default 4. Up to 64 run as processes, and up to 128 in a simulation.
     pub authorities: u16,
@@ -110,7 +110,7 @@ pub struct NetworkSettings {
     pub slot_ms: Option<u64>,
     /// Parameters of the network, by name: `{ era_length = 40 }`.
     pub params: ParamTexts,
-    /// Parameters with which all subnets start, by name.
+    /// Initial parameters for all subnets, by name.
     #[serde(deserialize_with = "tables::params")]
     pub new_subnet: ParamTexts,
     /// The faults of every link between nodes: `latency_ms`, `jitter_ms` and `loss_percent`. Only a scenario or a

@@ -148,7 +148,7 @@ const FACTS: &[Fact] = &[
         "the TAO that its shares in baskets are worth",
         Read::Account(|state, coldkey| with_all_hotkeys(state, coldkey, baskets::worth)),
     ),
-    fact("price", "TAO for one alpha", Read::Subnet(|subnet| whole(subnet.pool.price.rao))),
+    fact("price", "the alpha price, in TAO", Read::Subnet(|subnet| whole(subnet.pool.price.rao))),
     fact("pool_tao", "the TAO in the pool", Read::Subnet(|subnet| whole(subnet.pool.tao.units()))),
     fact("pool_alpha", "the alpha in the pool", Read::Subnet(|subnet| whole(subnet.pool.alpha.units()))),
     fact("neurons", "the number of neurons", Read::Subnet(|subnet| f64::from(subnet.neurons))),
@@ -192,7 +192,7 @@ const FACTS: &[Fact] = &[
     ),
     fact(
         "finalized_spread",
-        "the distance between the highest and the lowest node",
+        "how many blocks the slowest node is behind the fastest",
         Read::Network(|current| {
             let heights: Vec<u64> = current.backend.nodes().into_iter().map(|(_, height)| height).collect();
             Some((heights.iter().max()? - heights.iter().min()?) as f64)

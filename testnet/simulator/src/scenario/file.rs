@@ -320,8 +320,8 @@ impl fmt::Display for BackendKind {
 /// Maps the name of each sender to its requests, in sending order.
 pub type Requests = BTreeMap<String, Vec<Request>>;
 
-/// A call that a participant sends, in the notation of scenario files. The book's chapter on scenarios describes each
-/// request.
+/// A call that a participant sends, in the notation of scenario files. Section 6 of `docs/spec/networks.md` describes
+/// each request.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[allow(missing_docs)]

@@ -75,7 +75,7 @@ pub(crate) struct Signing {
         hide_env_values = true
     )]
     pub(crate) key: Option<String>,
-    /// Make the call in the name of this account, whose proxy the signer is
+    /// Make the call on behalf of this account; the signer must be its proxy
     #[arg(long, alias = "proxy", value_name = "ACCOUNT")]
     proxy_for: Option<String>,
     /// Pay this amount in addition to the fee, so that the transaction goes ahead of other pending transactions

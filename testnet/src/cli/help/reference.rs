@@ -29,17 +29,17 @@ const COMMON: [(&str, &str); 3] =
 
 /// The variables that are no option's. The book has the others from the options.
 const VARIABLES: &str = "\
-| `TAONET_HOME` | the folder with the networks and keys of this computer |
-| `TAONET_LOG` | the filter of the logs, such as `debug` or `info,libp2p=warn` |
+| `TAONET_HOME` | the folder where networks and keys are stored |
+| `TAONET_LOG` | the log filter, such as `debug` or `info,libp2p=warn` |
 | `TAONET_SETUP` | the network file of a network on [several hosts](many-machines.md) |
-| `TAONET_SCORES_FILE` | set for a validator's program: where it may report its scores |
-| `TAONET_SDK_URL` | set for a program of the official SDK: the network for which it makes timelocks |
-| `TAONET_SDK_PORTS` | set for a neuron's program: the common port for the SDK, and its own |
+| `TAONET_SCORES_FILE` | passed to a validator: the file in which it can report its scores |
+| `TAONET_SDK_URL` | passed to a program that uses the official SDK: the network that its timelocks are for |
+| `TAONET_SDK_PORTS` | passed to a neuron: the network's shared SDK port, and the neuron's own |
 | `TAONET_NEURON_TIMEOUT` | how long a command [waits for a program](own-programs.md), such as `5min` |
 | `TAONET_MAX_SLEEP` | the [longest sleep](own-programs.md) of Python programs, such as `1s` |
-| `TAONET_MAY_CRASH` | the neurons whose end is no failure, with commas between them |
-| `TAONET_MODEL_FIELDS` | a JSON object with [fields for each request](market.md) of a miner that asks a model |
-| `OPENAI_BASE_URL`, `OPENAI_API_KEY` | the server and the key of a miner that asks a model |
+| `TAONET_MAY_CRASH` | a comma-separated list of neurons that are allowed to exit |
+| `TAONET_MODEL_FIELDS` | a JSON object with [fields for each request](market.md) that a miner sends to its model |
+| `OPENAI_BASE_URL`, `OPENAI_API_KEY` | the URL and API key of a miner's model server |
 | `BT_DEFAULT_TOKEN_WALLET` | an address that [`taonet localnet`](localnet.md) funds |
 | `ROCKSDB_LIB_DIR`, `ROCKSDB_STATIC`, `ROCKSDB_FROM_SOURCE` | [which RocksDB a build uses](install.md#rocksdb) |
 | `NO_COLOR` | turns colors off |
@@ -63,8 +63,8 @@ const EXIT_CODES: [(u8, &str); 8] = [
     (0, "success; also Ctrl-C in a command that only reads"),
     (EXIT_FAILED, "a call, a query or a command failed, or an assertion did not hold"),
     (EXIT_USAGE, "the arguments or a file are invalid, or a scenario could not be run"),
-    (EXIT_NOT_TRIED, "drill: no row failed, but one was not tried"),
-    (EXIT_STORAGE, "node, miner, validator: the database failed or is damaged, or the node cannot go on"),
+    (EXIT_NOT_TRIED, "drill: no check failed, but at least one could not be run"),
+    (EXIT_STORAGE, "node, miner, validator: the database failed or is damaged, or the node cannot continue"),
     (EXIT_IN_USE, "node, miner, validator: a port or a folder is in use"),
     (EXIT_CONFIG, "node, miner, validator: the settings, the genesis or the folder are wrong"),
     (EXIT_INTERRUPTED, "Ctrl-C or another signal ended the command"),
@@ -202,7 +202,7 @@ fn the_page_of_commands_is_current() {
     let repeats: Vec<&str> = repeats(&commands).collect();
 
     let mut page =
-        "# Commands\n\n`taonet COMMAND --help` prints the same. [Values](values.md) has the forms of \
+        "# Commands\n\n`taonet COMMAND --help` prints the same text. [Values](values.md) shows how to write \
                     accounts, amounts and times.\n\n| group | commands |\n|---|---|\n"
             .to_owned();
     for (title, group) in groups(&line) {
@@ -217,7 +217,7 @@ fn the_page_of_commands_is_current() {
     }
 
     page += &format!(
-        "\n## Common options\n\nWhere a command only names an option, its group explains it, or this list:\n{}",
+        "\n## Common options\n\nOptions with no description are explained here or under the parent command:\n{}",
         items(common(&line).into_iter())
     );
 
@@ -269,14 +269,14 @@ fn the_page_of_variables_and_exit_codes_is_current_and_has_every_variable() {
         });
     }
 
-    let mut page = "# Variables and exit codes\n\n## Variables in the place of options\n\n\
-                    [The option](commands.md) wins. \
+    let mut page = "# Variables and exit codes\n\n## Variables that set options\n\n\
+                    An [option on the command line](commands.md) overrides its variable. \
                     [Your own programs](own-programs.md) get several of these from their network.\n\n\
                     | variable | option | commands |\n|---|---|---|\n"
         .to_owned();
 
     for (variable, (option, users)) in options {
-        let users = if users.len() > 3 { "all that have it".to_owned() } else { users.join(", ") };
+        let users = if users.len() > 3 { "all with this option".to_owned() } else { users.join(", ") };
         page += &format!("| `{variable}` | `{option}` | {users} |\n");
     }
 

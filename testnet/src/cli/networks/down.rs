@@ -34,8 +34,8 @@ const WORTH_KEEPING: Duration = Duration::from_secs(600);
 
 #[derive(Debug, Args)]
 pub(crate) struct Down {
-    /// The network's id or a prefix of the id; optional for the only network, and for the last one that was
-    /// started in this folder without a name. To delete a network that is stopped and kept, give its whole name
+    /// The network's id or a prefix of the id. Defaults to the only network, or to the last unnamed one started in this
+    /// folder. To delete a stopped network, give its full name
     id: Option<String>,
     /// Only stop the network and delete nothing, so that `taonet up --name` resumes it
     #[arg(long)]

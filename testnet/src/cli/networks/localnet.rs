@@ -27,7 +27,7 @@ pub(crate) struct Localnet {
     /// True for a block every 250 ms and short waiting times, False for a block every 12 s. Other words are ignored
     #[arg(value_name = "FAST", default_value = "True", value_parser = ["True", "False"])]
     fast: String,
-    /// Continue the chain of the last start
+    /// Keep the chain from the previous run
     #[arg(long)]
     no_purge: bool,
     /// Listen on all addresses, for all web pages. The keys are public, so whoever reaches a port controls the network

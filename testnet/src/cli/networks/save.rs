@@ -12,7 +12,7 @@ use taonet_node::cli::Global;
 
 #[derive(Debug, Args)]
 pub(crate) struct Save {
-    /// The file to write. It gets the chain and the development keys, but no command and none of your own keys
+    /// The file to write. It contains the chain and the development keys, but not your commands or your own keys
     file: PathBuf,
 }
 

@@ -36,8 +36,8 @@ const EPOCHS: u64 = 5;
 pub(crate) struct Compare {
     /// A scenario (its file, or the name of a bundled one), a file from `taonet fork`, or a node's URL with --netuid
     what: String,
-    /// Two runtimes to compare, such as 425,495. One runtime is compared with the one that the scenario or the fork
-    /// has; with --set, both runs follow it [default without --set: the newest runtime and the one before]
+    /// Two runtimes to compare, such as 425,495. A single runtime is compared with the scenario's or fork's own; with
+    /// --set, both runs use it [default without --set: the newest runtime and the one before]
     #[arg(long, value_name = "N[,N]", value_delimiter = ',', value_parser = Runtime::parse)]
     runtime: Vec<&'static Runtime>,
     /// Change a parameter in the second run, such as kappa=60%, or tour.kappa=60% for one subnet; repeatable
@@ -46,7 +46,7 @@ pub(crate) struct Compare {
     /// The subnet of a fork [default: the subnet in the file]
     #[arg(long, short = 'u', value_name = "N")]
     netuid: Option<u16>,
-    /// How many epochs to run [default: 5 of a fork; a scenario runs to its end]
+    /// How many epochs to run [default: 5 for a fork; a scenario runs to its end]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     epochs: Option<u64>,
     /// Override the backend of a scenario: sim, cluster or processes

@@ -17,7 +17,7 @@ use taonet_simulator::lab::{self, Question, answer, kappa};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Lab {
-    /// Run Monte Carlo trials: how much emission does an honest majority keep if a cabal rates only itself?
+    /// Estimate, by Monte Carlo trials, the emissions that an honest majority keeps against a cabal
     ConsensusMap(ConsensusMap),
 }
 
@@ -37,7 +37,7 @@ pub(crate) struct ConsensusMap {
     #[arg(long, default_value_t = Question::default().epochs)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=10_000))]
     epochs: u32,
-    /// The number of validators; there are equally many miners
+    /// The number of validators; the number of miners is the same
     #[arg(long, default_value_t = Question::default().validators)]
     #[arg(value_parser = clap::value_parser!(u16).range(2..=1_024))]
     validators: u16,

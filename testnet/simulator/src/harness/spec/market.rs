@@ -93,12 +93,12 @@ impl FromStr for Market {
 pub(super) struct MarketTable {
     /// The subnet's share of a block's 0.5 TAO, from 0.001 % to 50 %; by default 0.21 %.
     share: Option<ParamText>,
-    /// The TAO for one alpha, from 0.0001 to 1; by default 0.0073. The subnet's own `tao` and `alpha` work too.
+    /// The alpha price in TAO, from 0.0001 to 1; by default 0.0073. The subnet's own `tao` and `alpha` work too.
     price: Option<ParamText>,
     /// The TAO in the subnet's pool; by default 9,000.
     tao: Option<ParamText>,
-    /// The part of its pay that a miner's coldkey sells after an epoch, once that is worth 0.02 TAO. The default of 50
-    /// % is an assumption.
+    /// The share of its rewards that a miner sells after each epoch, once the amount is worth 0.02 TAO. The default of
+    /// 50 % is an assumption.
     miners_sell: Option<ParamText>,
     /// The same for validators.
     validators_sell: Option<ParamText>,

@@ -40,8 +40,8 @@ pub(super) struct SubnetTable {
     /// `true` or a table places it among other subnets, so that it gets only a small share of the new TAO.
     #[serde(default, deserialize_with = "market::read")]
     market: Option<MarketTable>,
-    /// The number of shares for each base unit of a validator's stake; by default 1. More imitates shares that rounding
-    /// has inflated. The moving price and the price of a registration then start at their minimum.
+    /// The number of shares for each base unit of a validator's stake; by default 1. A higher value simulates share
+    /// inflation caused by rounding. The moving price and the price of a registration then start at their minimum.
     shares_per_unit: Option<u64>,
     /// Whether it trades and emits from block 1; by default `true`.
     started: Option<bool>,
@@ -51,7 +51,7 @@ pub(super) struct SubnetTable {
     /// How long built-in validators wait for an answer, in milliseconds; by default 750.
     #[serde(alias = "patience_ms")]
     timeout_ms: Option<u64>,
-    /// A time such as `"1s"`, to which longer sleeps of your Python programs are cut.
+    /// The longest that your Python programs may sleep, such as `"1s"`. Longer sleeps are shortened.
     #[serde(default, deserialize_with = "max_sleep")]
     max_sleep: Option<Duration>,
     /// Its validators.
@@ -121,7 +121,7 @@ struct MinerTable {
     command: Option<String>,
     /// As for a validator.
     sdk: Option<bool>,
-    /// Whether the start of the network waits for its program's first transaction; by default `true`.
+    /// Whether network startup waits for this miner's first transaction; by default `true`.
     wait: Option<bool>,
 }
 

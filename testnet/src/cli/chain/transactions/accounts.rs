@@ -126,7 +126,7 @@ struct Commitment {
     /// The hash of data that is published elsewhere; can be repeated
     #[arg(long, value_name = "HASH", value_parser = hash)]
     hash: Vec<Hash>,
-    /// Timelock the texts and bytes until this block. They are no secret: the key is public
+    /// Timelock the texts and bytes until this block. They are not secret: the key is public
     #[arg(long, value_name = "BLOCK", conflicts_with = "hash")]
     reveal_at: Option<u64>,
     /// Clear all bonds to this miner, if the subnet allows it
@@ -206,7 +206,7 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
                 })
             },
         )
-        .about("Replace one of the signer's hotkeys by another one")
+        .about("Replace one of the signer's hotkeys with another")
         .also("wallet swap-hotkey"),
         tx("announce-coldkey-swap", |NewColdkey { new_coldkey }, _, names| {
             Ok(Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&names.account(&new_coldkey)?) })
@@ -221,7 +221,7 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         tx("swap-coldkey-announced", |NewColdkey { new_coldkey }, _, names| {
             Ok(Call::SwapColdkeyAnnounced { new_coldkey: names.account(&new_coldkey)? })
         })
-        .about("Replace the signer by the announced coldkey")
+        .about("Replace the signer with the announced coldkey")
         .also("wallet swap-coldkey execute"),
         tx("dispute-coldkey-swap", |(), _, _| Ok(Call::DisputeColdkeySwap))
             .about("Dispute a coldkey swap you did not announce; this freezes the signer's account")

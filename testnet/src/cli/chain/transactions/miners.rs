@@ -28,7 +28,7 @@ use taonet_subnets::{
 pub(super) fn commands() -> Vec<ChainCommand> {
     vec![
         plan_tx("add-collateral", add_collateral)
-            .about("Lock more of a hotkey's alpha as collateral; free stake first, then bought alpha")
+            .about("Lock more of a hotkey's alpha as collateral; uses free stake, then buys the rest")
             .also("collateral add"),
         tx("set-min-collateral", |Floor { on, amount }, signer, names| {
             Ok(Call::SetMinCollateral {
@@ -37,7 +37,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
                 min_locked: amount,
             })
         })
-        .about("Set the floor that a hotkey's earnings keep its collateral at")
+        .about("Set a hotkey's minimum collateral, which its rewards maintain")
         .also("collateral set-min"),
         plan_tx("pow-register", async |session: &Session, ByWork { on, threads }, signer| {
             register_by_work(session, &on, threads, signer).await
@@ -46,9 +46,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         tx("trim-null|sudo-trim-null-uids-batch", |Trim { subnet, target }, _, _| {
             Ok(Call::TrimNullUids { netuid: subnet.netuid(), target })
         })
-        .about(
-            "Remove up to 64 neurons of a subnet with Null consensus; repeat it until the target is reached",
-        )
+        .about("Deregister up to 64 neurons under Null consensus; repeat until the target is reached")
         .also("subnets trim-null"),
     ]
 }
@@ -60,7 +58,7 @@ struct Add {
     /// The alpha to lock
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
-    /// The highest price of one bought alpha, in TAO [default: 5 % above the current price]
+    /// The highest price to pay, in TAO per alpha [default: 5 % above the current price]
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     limit: Option<Tao>,
 }
@@ -83,7 +81,7 @@ async fn add_collateral(session: &Session, Add { on, amount, limit }: Add, signe
 struct Floor {
     #[command(flatten)]
     on: HotkeyOnSubnet,
-    /// The floor, in alpha; 0 removes it
+    /// The minimum, in alpha; 0 removes it
     #[arg(long, value_name = "ALPHA")]
     amount: Alpha,
 }
@@ -92,7 +90,7 @@ struct Floor {
 struct Trim {
     #[command(flatten)]
     subnet: Subnet,
-    /// The number of UIDs at which the trim ends
+    /// The number of UIDs to trim down to
     #[arg(long, value_name = "COUNT")]
     target: u16,
 }

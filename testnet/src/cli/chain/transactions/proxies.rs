@@ -46,10 +46,10 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         .about("Let another key make calls of one type for the signer; reserves a deposit")
         .also("proxy add"),
         stream("proxies", list)
-            .about("The proxies of an account, the accounts that it acts for, and announced calls")
+            .about("List an account's proxies, the accounts that it acts for, and announced calls")
             .without_block()
             .also("proxy list"),
-        local("proxy types", types).about("The types of proxies, and the calls that each may make"),
+        local("proxy types", types).about("List the proxy types and the calls that each may make"),
         plan_tx("remove-proxy", remove).about("Remove a proxy, and free its deposit").also("proxy remove"),
         tx("remove-proxies", |(), _, _| Ok(Call::RemoveProxies))
             .about("Remove all proxies of the signer")
@@ -63,7 +63,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
             .about("Announce a transaction; a proxy with a delay must do so")
             .also("proxy announce"),
         plan_tx("proxy-announced", execute)
-            .about("Make an announced transaction after the delay; anybody can sign")
+            .about("Execute an announced transaction after the delay; anybody can sign")
             .also("proxy execute"),
         tx("remove-announcement", |Announced { other, call_hash }, _, names| {
             Ok(Call::RemoveAnnouncement { real: names.account(&other)?, call_hash })
@@ -81,10 +81,10 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         .about("Create an account without a key, with the signer as its proxy")
         .also("proxy create-pure"),
         plan_tx("kill-pure", kill)
-            .about("Give up the pure account that --proxy-for names, and free its deposit")
+            .about("Remove the pure account given by --proxy-for, and free its deposit")
             .also("proxy kill-pure"),
         tx("poke-deposit", |(), _, _| Ok(Call::PokeDeposit))
-            .about("Bring the signer's deposits up to date; their rates never change here"),
+            .about("Recalculate the signer's deposits; deposit rates never change on taonet"),
     ]
 }
 
@@ -205,7 +205,7 @@ async fn execute(session: &Session, arguments: Execute, signer: AccountId) -> Pl
 
 #[derive(Args)]
 struct Create {
-    /// What the signer may do for the new account; with any other type, it can never be given up
+    /// What the signer may do for the new account; only the type `any` can remove that account later
     #[arg(long = "type", alias = "proxy-type", value_name = "TYPE", value_parser = parse_type, default_value = "any")]
     proxy_type: ProxyType,
     /// How long in advance the signer must announce each call
@@ -233,7 +233,7 @@ struct Kill {
     /// The `disambiguation_index` of that event
     #[arg(long, value_name = "N", default_value_t = 0)]
     index: u16,
-    /// Go on even if the account holds TAO or stake, which is then lost
+    /// Continue even if the account holds TAO or stake, which is then lost
     #[arg(long)]
     abandon_funds: bool,
 }

@@ -38,16 +38,16 @@ pub(super) fn commands() -> Vec<ChainCommand> {
 pub(super) struct SetSplit {
     #[command(flatten)]
     subnet: Subnet,
-    /// The part that is burned, such as 5%; with --recycle at most 33% [default: as it is]
+    /// The share to burn, such as 5%; with --recycle at most 33% [default: unchanged]
     #[arg(long, value_name = "PERCENT", value_parser = part)]
     burn: Option<u64>,
-    /// The part that is recycled, so that it can be emitted again [default: as it is]
+    /// The share to recycle, so that it can be emitted again [default: unchanged]
     #[arg(long, value_name = "PERCENT", value_parser = part)]
     recycle: Option<u64>,
-    /// The owner's part, at most 33% [default: as it is]
+    /// The owner's share, at most 33% [default: unchanged]
     #[arg(long, value_name = "PERCENT", value_parser = part)]
     owner: Option<u64>,
-    /// The part of validators and root, at most 50% [default: as it is]
+    /// The share for validators and root, at most 50% [default: unchanged]
     #[arg(long, alias = "validator", value_name = "PERCENT", value_parser = part)]
     validators: Option<u64>,
 }

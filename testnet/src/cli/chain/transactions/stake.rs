@@ -98,7 +98,7 @@ pub(super) fn moves() -> Vec<ChainCommand> {
         .about("Move stake to another hotkey, another subnet, or both")
         .also("stake move"),
         tx("move-stake-limit", move_stake_limit)
-            .about("Move stake to another hotkey and subnet, down to a limit on the ratio of their prices")
+            .about("Move stake to another hotkey and subnet, with a limit on the price ratio")
             .also("stake move-limit"),
         tx("transfer-stake|transfer-stake-and-hotkey", transfer_stake)
             .about("Transfer stake to another coldkey")
@@ -287,7 +287,7 @@ struct TransferStake {
     /// The new owner of the stake
     #[arg(long = "dest-coldkey", visible_aliases = ["destination-coldkey", "dest"], value_name = "KEY")]
     destination_coldkey: String,
-    /// The hotkey with which the new owner has the stake [default: the same hotkey]
+    /// The hotkey that receives the stake [default: the same hotkey]
     #[arg(long = "dest-hotkey", visible_alias = "destination-hotkey", value_name = "ACCOUNT")]
     destination_hotkey: Option<String>,
     #[command(flatten)]
@@ -505,7 +505,7 @@ pub(super) fn delegation() -> Vec<ChainCommand> {
         tx("set-auto-stake|set-coldkey-auto-stake-hotkey", |AutoStake { subnet, hotkey }, _, names| {
             Ok(Call::SetColdkeyAutoStakeHotkey { netuid: subnet.netuid(), hotkey: names.account(&hotkey)? })
         })
-        .about("Choose the hotkey to which the earnings of the signer's miners are staked")
+        .about("Choose the hotkey to which the signer's mining rewards are staked")
         .also("stake set-auto"),
         tx("set-root-claim-type", set_claim_type)
             .about("Choose what happens to root dividends")

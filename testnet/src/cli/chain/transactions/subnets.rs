@@ -87,7 +87,7 @@ pub(super) fn administration() -> Vec<ChainCommand> {
         tx("trim-subnet|sudo-trim-to-max-allowed-uids", |Trim { subnet, max_n }, _, _| {
             Ok(Call::TrimSubnet { netuid: subnet.netuid(), max_n })
         })
-        .about("Remove the lowest-earning neurons of a subnet; its owner signs")
+        .about("Deregister the lowest-earning neurons of a subnet; its owner signs")
         .also("subnets trim"),
         tx("trigger-epoch", |subnet: Subnet, _, _| Ok(Call::TriggerEpoch { netuid: subnet.netuid() }))
             .about("Request an early epoch; the subnet's owner signs")
@@ -148,7 +148,7 @@ struct IdentityArgs {
     /// Source code
     #[arg(long, default_value = "", hide_default_value = true, value_name = "URL")]
     github_repo: String,
-    /// Contact of the owner
+    /// The owner's contact details
     #[arg(long, default_value = "", hide_default_value = true, value_name = "TEXT")]
     subnet_contact: String,
     /// Website
