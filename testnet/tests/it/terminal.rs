@@ -152,6 +152,41 @@ fn a_proxy_is_used_for_other_hosts_only() {
 }
 
 #[test]
+fn a_fork_that_cannot_connect_says_that_it_ignores_the_proxy() {
+    let home = Home::new();
+    let network = home.up(&["--bare"]);
+    // The gRPC port accepts no WebSocket.
+    let address = text(&network["nodes"][0], "rpc").trim_start_matches("http://");
+
+    let mut fork = taonet(&home, &format!("fork ws://{address} --netuid 1"));
+    fork.env("HTTPS_PROXY", format!("http://me:secret@{address}"));
+    let error = crate::home::said(&fork.output().expect("taonet runs"));
+    assert!(error.contains("does not use the proxy in HTTPS_PROXY") && !error.contains("secret"), "{error}");
+}
+
+#[test]
+fn a_password_prompt_fails_instead_of_stopping_the_program() {
+    require_python();
+    let home = Home::new();
+    let start = up(&home, "python3 -c 'import getpass; getpass.getpass()'");
+
+    let in_terminal = "import os, pty, sys
+child, terminal = pty.fork()
+if child == 0:
+    os.execv(sys.argv[1], sys.argv[1:])
+try:
+    while printed := os.read(terminal, 4096):
+        sys.stdout.buffer.write(printed)
+except OSError:
+    pass  # Linux reports a closed terminal as an error.
+os.waitpid(child, 0)";
+    let mut python = Command::new("python3");
+    python.args(["-c", in_terminal, TAONET]).args(start.get_args());
+    let printed = succeed(python.env("TAONET_HOME", home.0.path()).current_dir(home.0.path()));
+    assert!(printed.contains("EOFError"), "{printed}");
+}
+
+#[test]
 fn a_miner_keeps_its_port_under_the_public_serving_limit() {
     let home = Home::new();
     let subnet = "[[subnet]]\nname = \"tour\"\nminers = [{ name = \"one\", policy = \"two-opt\" }]";

@@ -133,7 +133,20 @@ async fn download<T>(
 
     let result = work(&mut download, progress, save).await;
     screen.end_status();
-    Ok((result.map_err(|error| pages.explain(&download, error))?, download))
+    Ok((result.map_err(|error| pages.explain(&download, with_proxy_hint(error)))?, download))
+}
+
+/// If only a proxy leads to the internet, the usual advice to try another node would not help.
+fn with_proxy_hint(mut error: ApiError) -> ApiError {
+    if error.name == "Unreachable"
+        && let Some(variable) = crate::network::programs::proxy::variable()
+    {
+        error.remedy += &format!(
+            " taonet connects directly, and does not use the proxy in {variable}. If this computer needs the proxy, \
+             run `taonet fork` on another one and copy the file."
+        );
+    }
+    error
 }
 
 /// Downloads a subnet from the node at `url`, as it was after `block` or else after the last final block.

@@ -8,11 +8,12 @@
 //! 3. After a shell that succeeds, the program has the exit status of the process that ends last. One that SIGTERM ends
 //!    does not count, because scripts stop their helpers in that way.
 
+use super::session;
 use crate::network::process::Process;
 use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, test_kill_process_group, wait};
 use std::{
     io,
-    os::unix::process::{CommandExt, ExitStatusExt},
+    os::unix::process::ExitStatusExt,
     process::{Command, ExitStatus},
     time::Duration,
 };
@@ -49,7 +50,7 @@ impl Family {
         let adopts = false;
 
         let child_ended = unix::signal(SignalKind::child())?;
-        let shell = Pid::from_child(&shell.process_group(0).spawn()?);
+        let shell = session::spawn(shell)?;
         Ok(Family { shell, status: None, has_failed: false, has_lost_group: false, adopts, child_ended })
     }
 

@@ -11,6 +11,7 @@ pub(crate) mod home_copy;
 mod imports;
 pub(crate) mod proxy;
 pub(crate) mod sdk;
+mod session;
 pub(crate) mod shim;
 pub(crate) mod sleeps;
 mod traceback;

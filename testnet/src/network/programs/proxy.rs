@@ -7,16 +7,23 @@ use std::{env, ffi::OsString};
 const EXCEPTIONS: [&str; 2] = ["no_proxy", "NO_PROXY"];
 
 /// The addresses at which programs find nodes and miners on this computer.
-const LOCAL: [&str; 3] = ["localhost", "127.0.0.1", "127.0.0.2"];
+const LOCAL: [&str; 5] = ["localhost", "127.0.0.1", "127.0.0.2", "0.0.0.0", "::1"];
+
+fn given(name: &str) -> Option<String> {
+    env::var(name).ok().filter(|value| !value.is_empty())
+}
+
+/// The name of a variable with which the user has set a proxy. Its value may contain a password.
+pub(crate) fn variable() -> Option<String> {
+    let names =
+        ["https", "http", "wss", "ws", "socks", "grpc", "all"].map(|scheme| format!("{scheme}_proxy"));
+    names.into_iter().flat_map(|name| [name.to_uppercase(), name]).find(|name| given(name).is_some())
+}
 
 /// The user's exceptions from the proxy, followed by the network's addresses. Without a proxy variable there are none,
 /// because on macOS they would make Python ignore the proxy of the system.
 pub(crate) fn environment(network: &NetworkRecord) -> Vec<(&'static str, OsString)> {
-    let given = |name: &str| env::var(name).ok().filter(|value| !value.is_empty());
-
-    let proxies =
-        ["http", "https", "ws", "wss", "socks", "grpc", "all"].map(|scheme| format!("{scheme}_proxy"));
-    if proxies.iter().all(|name| given(name).or_else(|| given(&name.to_uppercase())).is_none()) {
+    if variable().is_none() {
         return Vec::new();
     }
 

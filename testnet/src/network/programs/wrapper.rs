@@ -6,7 +6,7 @@
 //!
 //! Rules:
 //! 1. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. The program
-//!    is the shell and all processes that it starts ([`Family`]).
+//!    is the shell and all processes that it starts ([`Family`]). It has no terminal ([`session`]).
 //! 2. If the shell fails, or the wrapper is stopped, or its supervisor ends
 //!    ([`crate::network::process::follow_supervisor`]), the whole program gets SIGTERM. SIGKILL follows after
 //!    [`STOP_TIMEOUT`]. The wrapper ends last, and returns the program's exit code.
@@ -15,7 +15,7 @@
 //! 4. The wrapper gives the program its home ([`user_home`]), watches its wallet ([`Watch`]) and its tracebacks
 //!    ([`trouble`]), and marks the neuron as finished if the program exits with code 0.
 
-use super::{family::Family, hangup, sleeps, trouble, user_home, wallet::Watch};
+use super::{family::Family, hangup, session, sleeps, trouble, user_home, wallet::Watch};
 use crate::network::{
     process::{Process, notes::OrphanMark, open_files},
     stored::record::FINISHED,
@@ -27,7 +27,7 @@ use std::{
     future::pending,
     io,
     path::{Path, PathBuf},
-    process::{Command, ExitCode, ExitStatus, Stdio},
+    process::{ExitCode, ExitStatus},
     time::Duration,
 };
 use taonet_node::{
@@ -57,6 +57,11 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// `taonet wrap`: runs `command` in `folder` until it ends or the wrapper is stopped.
 pub fn wrap(folder: &Path, command: &str) -> ExitCode {
+    if session::is_launcher() {
+        let Err(error) = open_files::restore().and_then(|()| session::launch(command));
+        return cannot_run(folder, command, &error);
+    }
+
     telemetry::keep_short();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let dir = env::var_os(DIR_VARIABLE).map(PathBuf::from);
@@ -84,14 +89,16 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
             let code = status.code().and_then(|code| u8::try_from(code).ok());
             ExitCode::from(code.unwrap_or(u8::MAX))
         }
-        Err(error) => {
-            let folder = folder.display();
-            eprintln!(
-                "error: cannot run `{command}` in {folder}: {error}\ntry:   check that the folder and sh exist"
-            );
-            ExitCode::FAILURE
-        }
+        Err(error) => cannot_run(folder, command, &error),
     }
+}
+
+fn cannot_run(folder: &Path, command: &str, error: &io::Error) -> ExitCode {
+    let folder = folder.display();
+    eprintln!(
+        "error: cannot run `{command}` in {folder}: {error}\ntry:   check that the folder and sh exist"
+    );
+    ExitCode::FAILURE
 }
 
 /// Runs the program, and forwards signals to it. Returns its exit status, or `None` if the wrapper was stopped first.
@@ -117,16 +124,14 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
     let home = dir.map(user_home::of).filter(|home| home.is_dir());
     let mut troubles = Box::pin(trouble::watch(dir));
 
-    let mut shell = Command::new("sh");
+    let mut shell = session::shell(command);
     shell
         .envs(dir.map(|dir| (trouble::NOTE_VARIABLE, dir.join(trouble::NOTE))))
         .envs(dir.map(sleeps::environment).transpose()?.unwrap_or_default())
         .envs(home.iter().map(|home| ("HOME", home)))
         .env_remove(DIR_VARIABLE)
         .env_remove(open_files::VARIABLE)
-        .args(["-c", command])
-        .current_dir(folder)
-        .stdin(Stdio::null());
+        .current_dir(folder);
 
     // This file tells other commands that processes of the program may outlive a killed wrapper.
     let orphan_mark = match env::var_os(telemetry::LOG_FILE_VARIABLE) {
