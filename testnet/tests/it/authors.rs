@@ -5,6 +5,7 @@
 //! unchanged files are not rewritten, so only the first run needs a full build. Cargo downloads nothing, because taonet
 //! already uses all of the crate's dependencies.
 
+mod restarts;
 mod vendoring;
 
 use crate::home::{Home, TAONET, number, require_python, runs, text, until};

@@ -1,5 +1,6 @@
 //! The commands that start, show, change and stop networks of processes.
 
+mod applied_setup;
 pub(crate) mod dev;
 pub(crate) mod down;
 pub(crate) mod drill;

@@ -178,6 +178,14 @@ impl Processes {
             Processes::Restart(names) => (Action::Restart, names),
         };
 
+        if action == Action::Restart {
+            // The neurons follow the nodes among the members.
+            let (chosen, _) = action.choose(record, &names.names, with_neurons)?;
+            if chosen.iter().any(|index| *index >= record.nodes.len()) {
+                super::applied_setup::warn_if_edited(record, output);
+            }
+        }
+
         let done = action.run(record, &names.names, with_neurons, &mut output.screen()).await;
         if action == Action::Resume {
             // Send the link settings again, because a paused node has missed any changes.

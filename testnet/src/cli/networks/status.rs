@@ -164,7 +164,7 @@ impl Status {
             let mut health = Health::of(&record).await;
             Ok((health.judge().await, health))
         };
-        let (verdict, health) =
+        let (mut verdict, health) =
             block_on(verdict::settled(check_health, |health| &health.snapshot, Output::from(global)))?;
 
         let quorum = health.quorum();
@@ -173,6 +173,7 @@ impl Status {
         // Go on with the record that the last check has read, because `statuses` is in the order of its nodes.
         let Health { record, statuses, .. } = health;
         let members = block_on(async { Ok(Members::of(&record, &statuses).await) })?;
+        verdict.notes.extend(members.deregistration_notes(&record));
         let processor = block_on(async { Ok(Processor::of(&record, &statuses, &productions).await) })?;
 
         let mut nodes = Vec::new();

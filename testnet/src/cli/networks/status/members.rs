@@ -1,9 +1,11 @@
-//! What `taonet status` says about nodes and neurons beyond their processes: seats, subnets, and why they have ended.
+//! What `taonet status` says about nodes and neurons beyond their processes: seats, UIDs, and why they have ended.
 
 use crate::{
     cli::output::wrap,
     network::record::{NetworkRecord, NeuronRecord, NodeRecord},
 };
+use std::collections::{BTreeMap, BTreeSet};
+use taonet_chain::CallError;
 use taonet_node::{
     health::Verdict,
     proto::{Status, Subnet},
@@ -14,6 +16,8 @@ pub(super) struct Members {
     /// The accounts of the authorities; `None` if no node answers.
     authorities: Option<Vec<String>>,
     subnets: Vec<Subnet>,
+    /// The registered hotkeys by netuid. A subnet is missing if the node did not answer.
+    registered: BTreeMap<u16, BTreeSet<String>>,
 }
 
 impl Members {
@@ -21,14 +25,47 @@ impl Members {
         let answered =
             record.nodes.iter().zip(statuses).filter_map(|(node, status)| Some((node, status.as_ref()?)));
         let Some((node, status)) = answered.max_by_key(|(_, status)| status.height) else {
-            return Members { authorities: None, subnets: Vec::new() };
+            return Members { authorities: None, subnets: Vec::new(), registered: BTreeMap::new() };
         };
+
+        let mut registered = BTreeMap::new();
+        for netuid in record.netuids() {
+            let neurons = match node.ask(|client| async move { client.metagraph(netuid).await }).await {
+                Ok(metagraph) => metagraph.neurons,
+                Err(error) if error.name == CallError::SubnetNotExists.name() => Vec::new(),
+                // The health check reports a node that does not answer.
+                Err(_) => break,
+            };
+            registered.insert(netuid, neurons.into_iter().map(|neuron| neuron.hotkey).collect());
+        }
 
         let subnets = node.ask(|client| async move { client.subnets().await }).await;
         Members {
             authorities: Some(status.authorities.iter().map(|seat| seat.account.clone()).collect()),
             subnets: subnets.unwrap_or_default().subnets,
+            registered,
         }
+    }
+
+    /// A note for each subnet on which some of the network's neurons have no UID. Their programs may still be running.
+    pub(super) fn deregistration_notes(&self, record: &NetworkRecord) -> Vec<String> {
+        let mut notes = Vec::new();
+        for (netuid, hotkeys) in &self.registered {
+            let of_subnet = record.neurons.iter().filter(|neuron| neuron.netuid == *netuid);
+            let without_uid = of_subnet.filter(|neuron| !hotkeys.contains(&neuron.hotkey));
+            let names = Vec::from_iter(without_uid.map(|neuron| neuron.name.as_str()));
+
+            let subject = match names[..] {
+                [] => continue,
+                [name] => format!("{name} has"),
+                _ => format!("{} have", names.join(", ")),
+            };
+            notes.push(format!(
+                "{subject} no UID on subnet {netuid} and cannot earn there. \
+                 To see past deregistrations, run: taonet explain removal -u {netuid}"
+            ));
+        }
+        notes
     }
 
     pub(super) fn is_authority(&self, node: &NodeRecord) -> Option<bool> {

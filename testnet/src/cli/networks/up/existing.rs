@@ -16,7 +16,7 @@ use super::{CORRECT, Pace, Start, Up};
 use crate::{
     cli::{
         input::lookup::Source,
-        networks::status::substrate,
+        networks::{applied_setup, status::substrate},
         output::{CliError, CommandResult, Output, system},
     },
     network::{
@@ -154,9 +154,21 @@ impl Up {
         self.name.as_deref().map(|name| Named { name, origin })
     }
 
-    /// Keeps a network that has started, if it has a name.
+    /// Notes the file of `--setup`, so that a later restart can tell whether it has been edited.
+    fn remember_setup(&self, record: &NetworkRecord) -> Result<(), CliError> {
+        if let Some(source) = &self.source
+            && !self.bare
+        {
+            applied_setup::store(record, source, self.workdir.as_deref(), &self.run)
+                .map_err(|error| system("the network's folder cannot be written", &error))?;
+        }
+        Ok(())
+    }
+
+    /// Notes where a new network comes from, and keeps the network if it has a name.
     pub(super) fn remember(&self, record: &NetworkRecord) -> Result<(), CliError> {
         self.dir.get_or_init(|| record.dir.clone());
+        self.remember_setup(record)?;
 
         if self.name.is_none() {
             return Ok(());
@@ -292,8 +304,20 @@ impl Up {
         self.dir.get_or_init(|| record.dir.clone());
         crate::network::title(&record, screen);
 
+        // Warn before the start, which may fail because of the old commands.
+        let applies_file = options.setup.is_some() && !was_running;
+        if !applies_file {
+            applied_setup::warn_if_edited(&record, output);
+        }
+
         let sdk_port = self.has("sdk_port").then_some(self.sdk_port);
-        let network = Running::resume_showing(record, &options, sdk_port, self.syncs(), screen).await?;
+        let before = record.clone();
+        let resumed = Running::resume_showing(record, &options, sdk_port, self.syncs(), screen).await;
+        // A start that fails may still have stored the file's commands.
+        if applies_file && (resumed.is_ok() || has_new_commands(&before)) {
+            self.remember_setup(&before)?;
+        }
+        let network = resumed?;
 
         // Apply the block production mode of `--blocks`, if it differs.
         if let Some(wanted) = self.production() {
@@ -379,4 +403,10 @@ impl Up {
         let start = Start { netuid, subnets: &[], ready_s: screen.seconds(), production, resumed };
         self.present(network, &start, screen, output).await
     }
+}
+
+/// Whether the stored commands of a network differ from those in this earlier record.
+fn has_new_commands(before: &NetworkRecord) -> bool {
+    let Ok(now) = NetworkRecord::read(&before.dir) else { return false };
+    before.neurons.iter().zip(&now.neurons).any(|(old, new)| old.program != new.program)
 }

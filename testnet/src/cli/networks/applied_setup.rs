@@ -1,0 +1,103 @@
+//! Remembers the network file that a network's neurons come from, in order to warn when it has been edited.
+//!
+//! Only `up --setup` applies a file. `restart`, and `up` without `--setup`, run the stored commands. Without a warning,
+//! an author who has changed a command would go on measuring the old one.
+
+use crate::{
+    cli::{
+        input::lookup::Source,
+        output::{Output, wrap},
+    },
+    network::record::NetworkRecord,
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    io,
+    path::{self, Path},
+};
+use taonet_chain::{Domain, Hash, text::quoted};
+use taonet_node::files;
+
+/// The file in the network's folder that holds an [`AppliedSetup`]. Networks of earlier releases have none.
+const FILE: &str = "applied-setup.json";
+
+/// The options with which `up` last applied a network file.
+#[derive(Serialize, Deserialize)]
+struct AppliedSetup {
+    file: String,
+    workdir: Option<String>,
+    /// The values of `--run`, which take precedence over the file.
+    programs: Vec<(String, String)>,
+    fingerprint: String,
+}
+
+/// A hash of the file's values, including its questions. Comments and spacing do not count.
+fn fingerprint(source: &Source) -> String {
+    let values = source.text.parse::<toml::Table>().map(|table| table.to_string());
+    Hash::of_value(Domain::SEED, &values.ok()).to_string()
+}
+
+fn absolute(path: &Path) -> io::Result<String> {
+    Ok(path::absolute(path)?.display().to_string())
+}
+
+/// Notes that the network's neurons now run what `source` describes.
+pub(super) fn store(
+    record: &NetworkRecord,
+    source: &Source,
+    workdir: Option<&Path>,
+    programs: &[(String, String)],
+) -> io::Result<()> {
+    let applied = AppliedSetup {
+        file: absolute(source.name.as_ref())?,
+        workdir: workdir.map(absolute).transpose()?,
+        programs: programs.to_vec(),
+        fingerprint: fingerprint(source),
+    };
+    files::replace(&record.dir.join(FILE), &serde_json::to_vec(&applied)?)
+}
+
+/// Warns if the network file differs from the one that was applied, and says how to apply it.
+pub(super) fn warn_if_edited(record: &NetworkRecord, output: Output) {
+    let Ok(stored) = files::read_own(&record.dir.join(FILE)) else { return };
+    let Ok(applied) = serde_json::from_str::<AppliedSetup>(&stored) else { return };
+    if !applied.is_edited() {
+        return;
+    }
+
+    let warning = format!(
+        "{} has changed, but the neurons still run with their old commands and settings. To apply the file, run:",
+        applied.file
+    );
+    let id = quoted(&record.id);
+    output.warn(format!(
+        "{}  taonet down --keep {id}\n  taonet up -d --name {id} {}",
+        wrap("warning: ", 9, &warning),
+        applied.options()
+    ));
+}
+
+impl AppliedSetup {
+    fn is_edited(&self) -> bool {
+        // A pipe or a deleted file has nothing to apply, and a descriptor means another file in each process.
+        let file = Path::new(&self.file);
+        let is_descriptor = ["/dev/stdin", "/dev/fd", "/proc"].iter().any(|prefix| file.starts_with(prefix));
+        if is_descriptor || !file.is_file() {
+            return false;
+        }
+
+        !Source::read(file).is_ok_and(|source| fingerprint(&source) == self.fingerprint)
+    }
+
+    /// The options of `up` that apply the file again, quoted for a shell.
+    fn options(&self) -> String {
+        let mut options = format!("--setup {}", quoted(&self.file));
+        if let Some(workdir) = &self.workdir {
+            options += &format!(" --workdir {}", quoted(workdir));
+        }
+        for (name, command) in &self.programs {
+            options += &format!(" --run {}", quoted(&format!("{name}={command}")));
+        }
+        options
+    }
+}
