@@ -33,6 +33,12 @@ if ports := os.environ.get("TAONET_SDK_PORTS"):
 
     taonet_address.install(ports)
 
+# This is set in a test whose network makes blocks on request.
+if slot_ms := os.environ.get("TAONET_TIMELOCK_SLOT_MS"):
+    import taonet_durations
+
+    taonet_durations.install(os.environ.get("TAONET_SDK_URL"), slot_ms)
+
 # This must follow the calls above, because it applies the patches that they have added.
 taonet_shim.install(os.environ.get("TAONET_SDK_URL"))
 run_hidden()

@@ -5,11 +5,16 @@ use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId,
     call::Field,
+    drand::Due,
     extrinsic::codec::DecodeAll,
-    ledger::{collateral, identities, stakes, timelocks},
+    ledger::{collateral, identities, params, stakes, timelocks},
     state::StateRead,
 };
-use taonet_simulator::explain::{collateral::to_earn, whole};
+use taonet_node::ApiError;
+use taonet_simulator::{
+    explain::{collateral::to_earn, whole},
+    harness::Sim,
+};
 
 /// The extras of a subnet's neurons, by hotkey. Most neurons have no entry.
 pub(super) type Extras = BTreeMap<AccountId, Extra>;
@@ -28,16 +33,47 @@ pub(super) struct Extra {
 pub(super) struct Commitment {
     block: u64,
     data: String,
-    /// The round at which its last timelocked field opens, if it still has one.
+    /// The block in which its last timelocked field opens, if it still has one.
     sealed_until: Option<u64>,
     /// The payloads that the chain has revealed, each with its block.
     revealed: Vec<(u64, String)>,
 }
 
+/// The block after which a state is read.
+pub(super) trait LastBlock {
+    fn height(&self) -> u64;
+
+    /// This may cost a request to the node, and only a timelock that waits for a time needs it.
+    fn timestamp_ms(&self) -> Result<u64, ApiError>;
+}
+
+impl LastBlock for Sim {
+    fn height(&self) -> u64 {
+        Sim::height(self)
+    }
+
+    fn timestamp_ms(&self) -> Result<u64, ApiError> {
+        Ok(self.time())
+    }
+}
+
+/// The block in which a timelock opens. Blocks that are made on request are exactly one slot apart. Others may be
+/// further apart, and then reach a given time at a lower height.
+fn opening_block(due: Due, state: &dyn StateRead, last: &dyn LastBlock) -> Result<u64, ApiError> {
+    let blocks_left = match due {
+        Due::Height(height) => height.saturating_sub(last.height()),
+        Due::Time(time_ms) => {
+            let slot_ms = params::settings(state).slot_ms.max(1);
+            time_ms.saturating_sub(last.timestamp_ms()?).div_ceil(slot_ms)
+        }
+    };
+    Ok(last.height().saturating_add(blocks_left.max(1)))
+}
+
 /// The commitments and the collateral of a subnet.
-pub(super) fn read(state: &dyn StateRead, netuid: u16) -> Extras {
+pub(super) fn read(state: &dyn StateRead, last: &dyn LastBlock, netuid: u16) -> Result<Extras, ApiError> {
     let mut all = Extras::new();
-    for (hotkey, commitment) in commitments(state, netuid) {
+    for (hotkey, commitment) in commitments(state, last, netuid)? {
         all.entry(hotkey).or_default().commitment = Some(commitment);
     }
 
@@ -50,12 +86,16 @@ pub(super) fn read(state: &dyn StateRead, netuid: u16) -> Extras {
         }
     }
 
-    all
+    Ok(all)
 }
 
 /// The commitments of a subnet, by hotkey. The chain removes a timelocked field when it reveals it, and stores the
 /// payload elsewhere. This function merges the two again.
-pub(super) fn commitments(state: &dyn StateRead, netuid: u16) -> BTreeMap<AccountId, Commitment> {
+pub(super) fn commitments(
+    state: &dyn StateRead,
+    last: &dyn LastBlock,
+    netuid: u16,
+) -> Result<BTreeMap<AccountId, Commitment>, ApiError> {
     let mut all = BTreeMap::<AccountId, Commitment>::new();
 
     for (hotkey, opened) in timelocks::all_revealed(state, netuid) {
@@ -77,7 +117,10 @@ pub(super) fn commitments(state: &dyn StateRead, netuid: u16) -> BTreeMap<Accoun
                 Field::Hash(hash) | Field::Sha256(hash) | Field::Keccak256(hash) | Field::Sha3(hash) => {
                     data += &hex::encode(hash.0);
                 }
-                Field::Timelocked { round, .. } => shown.sealed_until = shown.sealed_until.max(Some(*round)),
+                Field::Timelocked { round, .. } => {
+                    let block = opening_block(Due::of(*round, stored.block), state, last)?;
+                    shown.sealed_until = shown.sealed_until.max(Some(block));
+                }
                 _ => {}
             }
         }
@@ -90,5 +133,5 @@ pub(super) fn commitments(state: &dyn StateRead, netuid: u16) -> BTreeMap<Accoun
         shown.data = data;
     }
 
-    all
+    Ok(all)
 }

@@ -208,13 +208,29 @@ fn mined(client: &BlockingClient, subnet: &proto::Subnet, neuron: &proto::Neuron
     Ok(exact.map_or(whole(neuron.emission) * part, |alpha| whole(alpha.units())))
 }
 
+/// A block whose header is fetched only if it is needed.
+struct RemoteBlock<'a> {
+    client: &'a BlockingClient,
+    height: u64,
+}
+
+impl extras::LastBlock for RemoteBlock<'_> {
+    fn height(&self) -> u64 {
+        self.height
+    }
+
+    fn timestamp_ms(&self) -> Result<u64, ApiError> {
+        Ok(self.client.raw_block(self.height)?.committed.block.header.timestamp_ms)
+    }
+}
+
 impl Chain for BlockingClient {
     fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError> {
         let answer = self.ask(|client| client.metagraph(netuid))?;
         let subnet = answer.subnet.clone().unwrap_or_default();
 
         let state = self.state_after(subnet.height);
-        let mut extras = extras::read(&state, netuid);
+        let extras = extras::read(&state, &RemoteBlock { client: self, height: subnet.height }, netuid);
         if let Err(error) = state.finish() {
             // A revert may have taken that block back, or fast mining may have left it behind.
             let has_moved = self.ask(Client::status)?.height != subnet.height;
@@ -225,6 +241,7 @@ impl Chain for BlockingClient {
             };
         }
 
+        let mut extras = extras?;
         for neuron in answer.neurons.iter().filter(|neuron| screens::is_withheld(&answer, neuron)) {
             let hotkey = neuron.hotkey.parse().unwrap_or_default();
             let withheld = mined(self, &subnet, neuron)?;

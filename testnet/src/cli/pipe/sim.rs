@@ -437,7 +437,8 @@ impl Simulation {
             let serves = |neuron: &query::NeuronInfo| neuron.axon.as_ref().and_then(roles::address).is_some();
             let neurons =
                 all.iter().map(|neuron| (neuron.hotkey, neuron.registered_at, serves(neuron))).collect();
-            let known = KnownNeurons { neurons, commitments: extras::commitments(now.sim.state(), netuid) };
+            let commitments = extras::commitments(now.sim.state(), &now.sim, netuid)?;
+            let known = KnownNeurons { neurons, commitments };
             if self.known.get(&netuid) != Some(&known) {
                 changed.insert(netuid, now.metagraph(netuid)?.json(&self.names));
                 self.known.insert(netuid, known);
@@ -588,7 +589,7 @@ impl World {
     fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError> {
         let now = Snapshot::read(self.sim.state(), self.sim.height(), netuid);
         let mut metagraph = now.ok_or(CallError::SubnetNotExists)?.metagraph();
-        metagraph.extras = extras::read(self.sim.state(), netuid);
+        metagraph.extras = extras::read(self.sim.state(), &self.sim, netuid)?;
 
         // Add what the last epoch has withheld from each hotkey.
         if let Some((_, payout)) = self.epochs_of(netuid).next() {

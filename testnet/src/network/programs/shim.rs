@@ -11,12 +11,13 @@ use std::{
 use taonet_node::files;
 
 /// The files of the shim. Python runs the last one, and each imports those before it.
-const FILES: [(&str, &str); 6] = [
+const FILES: [(&str, &str); 7] = [
     ("taonet_stacks.py", include_str!("../../../python/shim/taonet_stacks.py")),
     ("taonet_shim.py", include_str!("../../../python/shim/taonet_shim.py")),
     ("taonet_failures.py", include_str!("../../../python/shim/taonet_failures.py")),
     ("taonet_sleeps.py", include_str!("../../../python/shim/taonet_sleeps.py")),
     ("taonet_address.py", include_str!("../../../python/shim/taonet_address.py")),
+    ("taonet_durations.py", include_str!("../../../python/shim/taonet_durations.py")),
     ("sitecustomize.py", include_str!("../../../python/shim/sitecustomize.py")),
 ];
 
@@ -54,6 +55,11 @@ pub(crate) fn environment(network: &NetworkRecord) -> io::Result<Vec<(&'static s
     let mut variables = vec![("PYTHONPATH", python_path)];
     if let Some(url) = network.nodes.iter().find_map(|node| node.substrate.clone()) {
         variables.push((URL, url.into()));
+    }
+
+    // The Python package sets this for a network that makes blocks on request (`taonet_durations.py`).
+    if env::var_os("TAONET_TIMELOCKS_IN_BLOCKS").is_some() {
+        variables.push(("TAONET_TIMELOCK_SLOT_MS", network.slot_ms.to_string().into()));
     }
     Ok(variables)
 }
