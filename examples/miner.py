@@ -1,4 +1,4 @@
-"""A miner in Python, in the place of a built-in one. From the root of the repository:
+"""A Python miner that replaces a built-in one. From the root of the repository:
 
     taonet up --run m1='python3 examples/miner.py'
 

@@ -1,4 +1,4 @@
-"""A subnet that finds the chapter of the book for a query, with the full-text search of SQLite. See search.toml.
+"""A subnet that finds the book chapter matching a query, using SQLite's full-text search. See search.toml.
 
     search.py questions     prints the validator's test set: in each line a chapter, and a query that should find it
     search.py TOKENIZER     runs a miner: a chat-completions server, and `taonet miner` in front of it

@@ -1,4 +1,4 @@
-"""Prints each miner's quality beside its pay. The epochs run on a Sim: the real chain, without nodes."""
+"""Prints each miner's accuracy and rewards. The epochs run on a Sim: the real chain, without nodes."""
 
 import random
 from dataclasses import dataclass

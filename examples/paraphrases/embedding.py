@@ -1,6 +1,6 @@
 """A miner with a pretrained model. It takes the paraphrase whose embedding is nearest to that of the sentence.
 
-The variable EMBEDDING_MODEL names the model: a repository of Hugging Face, or a folder with the same two files.
+The variable EMBEDDING_MODEL names the model: a Hugging Face repository, or a folder with the same two files.
 """
 
 import os

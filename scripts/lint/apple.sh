@@ -31,6 +31,6 @@ trap 'rm -f "$log"' EXIT
 trap 'exit 130' INT TERM
 say "checking the workspace for $target (some minutes the first time)"
 cargo check --quiet --locked --workspace --all-targets --keep-going --target $target "$@" 2>"$log" ||
-    { cat "$log" >&2; die "the workspace does not compile for macOS" "mend the errors above"; }
+    { cat "$log" >&2; die "the workspace does not compile for macOS" "fix the errors above"; }
 ! grep -q '^ *--> ' "$log" || { cat "$log" >&2; die "the compiler warns on macOS" "mend the warnings above"; }
 say "the workspace compiles for $target"

@@ -262,7 +262,7 @@ impl Health {
 
     /// The error for a network that waits for the operator to resume its chain.
     pub(crate) fn lost_quorum(&self) -> Option<ApiError> {
-        let sentence = "too many authorities have lost their databases, so no block comes";
+        let sentence = "too many authorities have lost their databases, so no blocks can be made";
         let remedy =
             format!("{} shows who has how many blocks, and what to do.", self.snapshot.command("status"));
 

@@ -206,7 +206,7 @@ impl Chain {
     async fn of(record: &NetworkRecord) -> Result<Chain, ApiError> {
         let Some(node) = record.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running)
         else {
-            let sentence = format!("no node of {} runs", record.id);
+            let sentence = format!("no node of {} is running", record.id);
             return Err(ApiError::new(Code::NotFound, "NetworkDown", sentence, &record.how_to_resume()));
         };
 
@@ -307,6 +307,6 @@ impl Chain {
         }
 
         let quorum = Health::of(&self.record).await.quorum();
-        Err(failure("the network", format!("no block came in {limit:?}: {quorum}")))
+        Err(failure("the network", format!("no block was made in {limit:?}: {quorum}")))
     }
 }

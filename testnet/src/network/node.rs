@@ -126,7 +126,7 @@ impl NodeRecord {
             "SIGKILL" => "The system may have run out of memory: free some, and run the command again.",
             "SIGSEGV" | "SIGBUS" => {
                 "A RocksDB that is linked with jemalloc crashes in this way: unset LD_LIBRARY_PATH, or build taonet \
-                 again, which tries the library."
+                 again, which tests the library."
             }
             _ => return failure,
         };
@@ -366,7 +366,7 @@ pub fn not_running(name: &str, log: &Path) -> ApiError {
 /// The error for a process that does not end even after SIGKILL.
 pub(super) fn stuck(name: &str, log: &Path) -> ApiError {
     let remedy = "check whether an unresponsive disk or a debugger is blocking the process";
-    ApiError { remedy: remedy.into(), ..failure_with_log(name, "its process does not end", log) }
+    ApiError { remedy: remedy.into(), ..failure_with_log(name, "its process does not exit", log) }
 }
 
 fn process(node: &NodeRecord) -> Result<Process, ApiError> {
@@ -392,7 +392,7 @@ pub fn kill(node: &NodeRecord) -> Result<(), ApiError> {
 /// Fails if the node is not running.
 pub fn pause(node: &NodeRecord) -> Result<(), ApiError> {
     let paused = process(node)?.pause();
-    if paused { Ok(()) } else { Err(node.failure("it ended before it could be paused")) }
+    if paused { Ok(()) } else { Err(node.failure("it exited before it could be paused")) }
 }
 
 /// Resumes a paused node (SIGCONT), and waits until it answers.

@@ -164,7 +164,7 @@ fn a_partition_is_named_although_a_colleague_hears_both_sides() {
 
 #[test]
 fn the_owner_is_warned_of_seats_that_can_stop_the_chain_and_has_a_way_out() {
-    const WARNING: &str = "colleagues have 33 % of the voting power";
+    const WARNING: &str = "guest nodes have 33 % of the voting power";
     let net = Shared::up(74, 2);
     let colleague = net.join();
     let seat = |power: u32| {
@@ -198,7 +198,7 @@ fn removing_a_node_warns_if_that_lets_a_colleague_stop_the_chain() {
     let own = "--authority //Bob --authority //Charlie --authority //Dave";
     net.run(&format!("authorities set {own} --authority {}", colleague.account));
     let talk = net.talk("net remove n2");
-    assert!(talk.contains("colleagues have 33 %") && talk.contains("dev revert before-seats-"), "{talk}");
+    assert!(talk.contains("guest nodes have 33 %") && talk.contains("dev revert before-seats-"), "{talk}");
 }
 
 #[test]
@@ -214,7 +214,7 @@ fn colleagues_have_different_names_and_one_that_sleeps_is_a_note() {
         assert!(names.to_string().contains(&format!("guest-{}", &colleague.account[..8])), "{names}");
     }
     let again = format!("start --join {}", net.address);
-    refused(&colleagues[0].home, &again, "this node runs already");
+    refused(&colleagues[0].home, &again, "this node is already running");
 
     signal(&colleagues[0].node, Signal::STOP);
     net.run("dev mine 5");

@@ -108,7 +108,7 @@ fn a_count_above_its_limit_is_refused() {
         ),
         (subnets(1_000, "{ name = \"m\", count = 256 }"), "256000 neurons, and the limit is 65536"),
         (subnets(1_000, "{ name = \"m\", uid = 255 }"), "256000 neurons, and the limit is 65536"),
-        (subnets(100, "{ name = \"m#\", count = 256 }"), "all TAO is enough for 21000"),
+        (subnets(100, "{ name = \"m#\", count = 256 }"), "the supply covers only 21000"),
         (subnets(1, "{ name = \"m\", count = 257 }"), "up to 256, or to 2500 with Null consensus"),
     ];
     for (text, says) in table {

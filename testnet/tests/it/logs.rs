@@ -75,5 +75,5 @@ fn a_follower_sees_every_member_from_its_first_line_to_its_last() {
     printed(&home, &["down"]);
     until("the follower ends", || follower.try_wait().expect("a child").is_some());
     assert!(follower.wait().expect("it has ended").success());
-    comes(&notes, "no more lines come", 1);
+    comes(&notes, "no more lines will appear", 1);
 }

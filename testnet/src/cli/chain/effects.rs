@@ -134,8 +134,8 @@ fn print_remarks(session: &Session, remarks: &[String]) {
 /// The remark that applies to every call of this kind, whatever the state is.
 fn fixed_remark(call: &Call) -> Option<&'static str> {
     Some(match call {
-        Call::LockStake { .. } => "no call ends a lock: the alpha becomes free only as the lock decays",
-        Call::TrimSubnet { .. } => "the remaining neurons were numbered anew, so their UIDs may have changed",
+        Call::LockStake { .. } => "a lock cannot be cancelled: the alpha is released only as the lock decays",
+        Call::TrimSubnet { .. } => "the remaining neurons were renumbered, so their UIDs may have changed",
         Call::TrimNullUids { .. } => {
             "the last neurons took the free UIDs, and all waiting commits were cancelled"
         }
@@ -143,7 +143,7 @@ fn fixed_remark(call: &Call) -> Option<&'static str> {
             "the subnet has no trades and no emission until its owner runs `taonet subnets start`"
         }
         Call::SetParam { param, .. } | Call::DevSetParam { param, .. } => match *param {
-            ParamId::tempo => "the count of blocks to the next epoch has begun again",
+            ParamId::tempo => "the countdown to the next epoch has restarted",
             ParamId::mechanism_count => "if the number changed, all mechanisms now have equal shares",
             _ => return None,
         },
@@ -176,7 +176,7 @@ fn transfers(state: &dyn StateRead, ExecutedCall { actor, call, names, .. }: &Ex
         }
     } else if accounts::balance(state, actor).is_zero() {
         remarks.push(format!(
-            "{} is empty now; a rest below the existential deposit is destroyed",
+            "{} is empty now; any remainder below the existential deposit is destroyed",
             names.show(actor)
         ));
     }

@@ -44,7 +44,8 @@ pub(super) async fn explain(
     let is_claim_without_subnets = matches!(call, Call::ClaimRoot { subnets } if subnets.is_empty());
     if is_claim_without_subnets && error.name == CallError::InvalidSubnetNumber.name() {
         return Ok(Some(ApiError {
-            sentence: "this network needs the subnets whose dividends to claim; nothing was sent".into(),
+            sentence: "on this network you must say which subnets to claim dividends from; nothing was sent"
+                .into(),
             remedy:
                 "Name up to five with -u, as in `-u 1,2`. `taonet root claims ACCOUNT` lists the dividends."
                     .into(),

@@ -440,7 +440,7 @@ impl Session {
         // `ChainCommand::run` reads this to tell the user the transaction's ID after Ctrl-C or an error.
         let _ = self.submitted.set(submitted.id);
         let receipt = self.client.wait_for_transaction(&submitted.id, submitted.wait_until);
-        let what = "a block with the transaction; `taonet status` says if blocks come";
+        let what = "a block with the transaction; `taonet status` shows whether blocks are being made";
         let executed = stalled::waiting_for(self.output, what, receipt);
 
         let Some(sent) = sent else { return executed.await };

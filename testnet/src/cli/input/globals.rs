@@ -100,7 +100,7 @@ fn select_by_address(
         }
 
         let message =
-            format!("`taonet {name}` works on a network of this computer, and none has the node {address}");
+            format!("`taonet {name}` works only on local networks, and none has the node {address}");
         let remedy = "Name one from `taonet ls` with --network. `taonet status` and `taonet query status` work with \
                       any node.";
         return Err(CliError::usage(message, remedy));

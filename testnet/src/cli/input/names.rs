@@ -211,7 +211,7 @@ impl Names {
 
         let known = development_uri(own).map(str::to_owned).or_else(of_network);
         if let Some(known) = known.as_deref().and_then(root).filter(|known| *known != own) {
-            remark(&format!("//{own} is not //{known}: in a URI, another case gives another key"));
+            remark(&format!("//{own} is not //{known}: key URIs are case-sensitive"));
         }
     }
 
@@ -281,7 +281,7 @@ impl Names {
     /// Resolves the name of a key to the path of its file or to its URI.
     pub(crate) fn locate(&self, text: &str) -> Result<String, ApiError> {
         if text.is_empty() {
-            let hint = "Look for a comma too many in a list, or for a variable that is not set.";
+            let hint = "Look for an extra comma in a list, or for a variable that is not set.";
             return Err(ApiError::new(Code::NotFound, "UnknownKey", "a key or an account is empty", hint));
         }
 
@@ -393,7 +393,7 @@ impl Names {
         let cause = if known::is_only_of_tour(self.global(), name) {
             format!("{name} is a miner of `taonet up --subnets tour`, and does not run on this network")
         } else {
-            format!("Register it, or check whether it was removed: `taonet explain removal {name}`")
+            format!("Register it, or check whether it was deregistered: `taonet explain removal {name}`")
         };
         let remedy = format!("{cause}. `taonet subnets show -u {netuid}` lists the subnet's neurons.");
         ApiError { sentence, remedy, ..CallError::HotKeyNotRegisteredInSubNet.into() }

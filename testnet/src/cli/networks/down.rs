@@ -52,7 +52,7 @@ impl Down {
             && let Some(id) = remove_unfinished(chosen, typed)?
         {
             let value = json!({ "id": id, "stopped": 0, "kept": false });
-            output.result(&value, || format!("{id}: removed the folder that a killed command had left"));
+            output.result(&value, || format!("{id}: removed the folder left by a killed command"));
             return Ok(ExitCode::SUCCESS);
         }
 
@@ -114,7 +114,7 @@ fn check_deletion(record: &NetworkRecord, typed: Option<&str>, global: &Global) 
     let must_be_named = kept::has_name(&record.dir) || record.is_localnet_command();
 
     if must_be_named && !is_named && !record.is_running() {
-        let sentence = format!("{id} is stopped already, and nothing was deleted");
+        let sentence = format!("{id} is already stopped, and nothing was deleted");
         let remedy = format!("To delete it, name it: `taonet down {id}`. {}", record.how_to_resume());
         return Err(ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, &remedy).into());
     }

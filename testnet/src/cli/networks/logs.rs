@@ -160,7 +160,7 @@ impl LogPrinter<'_> {
         let mut last_seen = record.is_running().then(Instant::now);
         while self.is_open {
             if last_seen.is_none_or(|time| time.elapsed() > RESTART_TIME) || !record.dir.exists() {
-                self.output.warn(format!("note: nothing of {} runs, so no more lines come", record.id));
+                self.output.warn(format!("note: {} is not running, so no more lines will appear", record.id));
                 break;
             }
 

@@ -83,7 +83,7 @@ pub(crate) async fn needing_blocks<T>(
 
     if keys::of_neuron().is_none() {
         Output::from(global)
-            .warn("still waiting for a block; `taonet status` says whether the network is well");
+            .warn("still waiting for a block; `taonet status` says whether the network is healthy");
     }
     work.await
 }
@@ -199,7 +199,7 @@ pub(crate) async fn with_fate(mut error: ApiError, client: &Client, id: Option<&
         error.sentence = format!("{what}; the transaction may have been executed");
         let check = id.map_or("check the state".to_owned(), |id| format!("run `taonet query tx {id}`"));
         error.remedy =
-            format!("`taonet status` says why a node has ended. Before you send it again, {check}.");
+            format!("`taonet status` says why a node has exited. Before you send it again, {check}.");
     } else if let Some(id) = id
         && [health::NO_QUORUM, "StillHeld"].contains(&error.name.as_str())
     {

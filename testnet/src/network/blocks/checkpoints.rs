@@ -163,7 +163,7 @@ async fn reverted(node: &Node, branch: u32, height: u64) -> Result<Control, ApiE
             _ => {
                 let name = &node.record.name;
                 let log = node.record.log.display();
-                let sentence = format!("{name} ended during the revert");
+                let sentence = format!("{name} exited during the revert");
                 let remedy =
                     format!("Read {log}, run `taonet net restart {name}`, and revert all nodes again.");
                 return Err(ApiError::new(Code::Internal, "NodeEnded", sentence, &remedy));

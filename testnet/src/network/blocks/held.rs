@@ -47,7 +47,7 @@ impl Drop for Holding {
 
         let abandoned = Held { by: None, ..held };
         if let Err(error) = files::replace(&self.dir.join(FILE), abandoned.line().as_bytes()) {
-            let _ = writeln!(io::stderr(), "warning: {}; the network stays held", unwritable(error));
+            let _ = writeln!(io::stderr(), "warning: {}; block production stays paused", unwritable(error));
         }
     }
 }

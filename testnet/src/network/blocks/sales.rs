@@ -138,7 +138,7 @@ fn sold_by(call: &Call) -> Option<(AccountId, u64)> {
 }
 
 fn failed(error: io::Error) -> ApiError {
-    system_failure("the sellers of the market cannot use their folder", &error)
+    system_failure("the market's sellers cannot use their folder", &error)
 }
 
 /// Starts the process, if the network or its description has sellers.

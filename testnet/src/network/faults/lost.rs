@@ -101,7 +101,7 @@ async fn wait_for_chain(record: &NetworkRecord, node: &NodeRecord, screen: &mut 
             before = now;
             last_progress = Instant::now();
         }
-        screen.long_progress(&format!(" {name} has no database, and fetches the chain"));
+        screen.long_progress(&format!(" {name} has no database, and is fetching the chain"));
         sleep(POLL_INTERVAL).await;
     }
 

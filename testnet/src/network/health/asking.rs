@@ -33,7 +33,7 @@ pub(crate) fn announce_waits(is_on: bool) {
 }
 
 fn silent(name: &str, why: &str) -> ApiError {
-    let remedy = "If the node does not come back, restart it. `taonet status` says what a node of this computer needs.";
+    let remedy = "If the node does not come back, restart it. `taonet status` says how to fix a node on this computer.";
     ApiError::new(Code::Unknown, SILENT, format!("{name}: {why}"), remedy)
 }
 

@@ -138,7 +138,7 @@ pub(crate) async fn command_with(
     }
 
     // Others can reach the axon at the address from which this computer reaches the nodes.
-    screen.line(format!("{name} waits for a node at {}", hosts.join(", ")));
+    screen.line(format!("{name} is waiting for a node at {}", hosts.join(", ")));
     let ip = own_address(hosts).await;
     let mut command = neurons::command(&record, index)?;
     command.env("TAONET_LISTEN", SocketAddr::new(ip, port).to_string());
@@ -161,7 +161,7 @@ pub(super) fn folder(home: &Home, id: &str) -> io::Result<PathBuf> {
 pub(super) fn check_stopped(dir: &Path) -> io::Result<()> {
     let lock = fs::File::open(dir.join(DATABASE_NAME).with_extension("lock"));
     if lock.is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(fs::TryLockError::WouldBlock))) {
-        return Err(invalid(format!("this node runs already, in {}", dir.display())));
+        return Err(invalid(format!("this node is already running, in {}", dir.display())));
     }
     Ok(())
 }
@@ -290,7 +290,7 @@ async fn node_command(
     // Without data, the node may have voted before and forgotten it. It may vote at once only if the chain is new.
     if !node.dir.join(KEY).exists() {
         let listener = TcpListener::bind((settings::own_ip(&hosts[index]), P2P_PORT)).await?;
-        screen.line(format!("{} has no data yet, and waits for the other nodes", node.name));
+        screen.line(format!("{} has no data yet, and is waiting for the other nodes", node.name));
         // Meanwhile, tell other new nodes that this one has no blocks either.
         let tell = async {
             let words = [&NO_BLOCKS[..], record.genesis.as_bytes()].concat();

@@ -63,12 +63,12 @@ pub(crate) async fn prepare(
         Err(error) if matches!(error.code, Code::NotAuthorized | Code::PolicyViolation) => return Err(error),
         Err(error) => {
             // If this node has joined before, it can go on with the peers that it knows.
-            let remedy = "Use the address that `taonet up --listen` printed. Check that the network runs, and that \
-                          no firewall closes its ports.";
+            let remedy = "Use the address that `taonet up --listen` printed. Check that the network is running, \
+                          and that no firewall blocks its ports.";
             let dir = earlier(home, name, &url);
             let dir = dir.ok_or_else(|| ApiError { remedy: remedy.to_owned(), ..error.clone() })?;
             check_stopped(&dir)?;
-            screen.line(format!(" {}; going on with the nodes of the last start", error.sentence));
+            screen.line(format!(" {}; continuing with the nodes from the last run", error.sentence));
             dir
         }
     };
@@ -112,7 +112,7 @@ async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> 
     let genesis =
         genesis.map_err(|error| differs(format!("the genesis of {url} cannot be read: {error}")))?;
     if genesis.hash().to_string() != answer.genesis {
-        return Err(differs(format!("the genesis of {url} does not have the hash that its node names")));
+        return Err(differs(format!("the genesis of {url} does not have the hash that its node reports")));
     }
 
     let Access { token, ca, insecure } = access.clone();

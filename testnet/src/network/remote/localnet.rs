@@ -69,7 +69,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
     // Continue the kept chain or create a new one. `unfinished` is the lock of a folder that was just created.
     let (mut record, unfinished) = match home.records().into_iter().find(|record| record.id == ID) {
         Some(last) if last.is_running() => {
-            return refuse("the localnet is running already", "Stop it with: taonet down --keep localnet");
+            return refuse("the localnet is already running", "Stop it with: taonet down --keep localnet");
         }
         // Only a network that `taonet up` has made under a name has the file `CREATED`.
         Some(last) if !choices.continues && last.dir.join(CREATED).exists() => {
@@ -80,14 +80,14 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
         }
         Some(last) if choices.continues && last.slot_ms != slot_ms => {
             return refuse(
-                "the kept chain has another block time",
+                "the stored chain has a different block time",
                 "Swap True and False, or leave out --no-purge.",
             );
         }
         Some(last)
             if choices.continues && choices.runtime.is_some_and(|named| last.runtime() != Some(named)) =>
         {
-            return refuse("the kept chain has another runtime", "Leave out --runtime or --no-purge.");
+            return refuse("the stored chain has a different runtime", "Leave out --runtime or --no-purge.");
         }
         Some(last) if choices.continues => (last, None),
         last => {

@@ -19,7 +19,7 @@ const COPY_ATTEMPTS: usize = 200;
 /// Checks the name of a node or a neuron, which is also the name of its folder.
 pub(crate) fn check_name(name: &str) -> Result<(), String> {
     if RESERVED.eq_ignore_ascii_case(name) {
-        return Err(format!("the name `{name}` has another meaning"));
+        return Err(format!("the name `{name}` is reserved"));
     }
 
     let rule = || format!("invalid name `{}`: use up to 64 letters, digits, - and _", name.escape_debug());

@@ -48,7 +48,7 @@ impl NetworkRecord {
         let nodes = Vec::from_iter(self.nodes.iter().filter(|node| among(node)));
         let found = furthest(nodes).await.map(|(_, node)| node.clone());
         let sentence = format!("no node of {} has a database that can be read", self.id);
-        found.ok_or_else(|| ApiError::not_found(sentence, "`taonet logs` shows why its nodes have ended."))
+        found.ok_or_else(|| ApiError::not_found(sentence, "`taonet logs` shows why its nodes exited."))
     }
 
     /// Calls `read` with a copy of a node's database.

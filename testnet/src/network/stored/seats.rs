@@ -26,7 +26,7 @@ pub(crate) fn dependence(set: &AuthoritySet, is_own: impl Fn(&str) -> bool) -> O
     }
 
     let percent = u128::from(own.all_power - own.power) * 100 / u128::from(own.all_power);
-    Some(format!("colleagues have {percent} % of the voting power, so no block comes without their nodes"))
+    Some(format!("guest nodes have {percent} % of the voting power, so no blocks can be made without them"))
 }
 
 /// A seat with a development key and without a node.

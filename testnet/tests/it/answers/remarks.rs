@@ -45,7 +45,7 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
     );
     net.run("wallet associate-hotkey -k //Bob -H //idle");
     net.says("stake add -u 1 -k //Bob -H //idle --amount 1", &["this stake earns nothing", "has no UID"]);
-    net.says("lock add -u 1 -k //Bob -H val-c --amount 5", &["no call ends a lock"]);
+    net.says("lock add -u 1 -k //Bob -H val-c --amount 5", &["a lock cannot be cancelled"]);
     net.says("root claim -k //Bob --netuids 1", &["nothing was paid"]);
 
     net.has_no_note("wallet transfer --to //Dave --amount 1");

@@ -34,7 +34,7 @@ fn a_stopped_network_is_deleted_only_by_its_whole_name() {
     for line in
         ["down --yes", "down lab", "down -n lab", &format!("down --rpc {rpc}"), &format!("down -n {rpc}")]
     {
-        refused(&home, line, "lab2 is stopped already, and nothing was deleted");
+        refused(&home, line, "lab2 is already stopped, and nothing was deleted");
     }
 
     let mut by_variable = Command::new(TAONET);

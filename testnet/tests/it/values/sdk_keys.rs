@@ -64,7 +64,7 @@ fn the_names_of_a_neuron_with_the_keys_of_the_sdk_mean_those_keys() {
     assert_eq!(balance(&home, text(ann, "hotkey")), 2_000_000_000);
     says(&home, "stake remove -k ann.cold -H ann -u 1 --amount 1", true, &[]);
     says(&home, "weights set -k ann -u 1 --uids 0 --weights 1", true, &["by ann"]);
-    says(&home, "weights set -k ann -u 1 --uids 0, --weights 1", false, &["a comma too many"]);
+    says(&home, "weights set -k ann -u 1 --uids 0, --weights 1", false, &["an extra comma"]);
 }
 
 #[test]

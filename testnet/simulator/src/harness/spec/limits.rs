@@ -61,7 +61,7 @@ impl NetworkSpec {
         match self.participants().difference(&listed).count() {
             0..=MAX_FUNDED => Ok(()),
             funded => Err(HarnessError::TooLarge(format!(
-                "{funded} participants would get 1,000 TAO each, but all TAO is enough for {MAX_FUNDED}; use fewer \
+                "{funded} participants would get 1,000 TAO each, but the supply covers only {MAX_FUNDED}; use fewer \
                  neurons, or the same names in several subnets"
             ))),
         }

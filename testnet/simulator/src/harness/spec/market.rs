@@ -82,7 +82,7 @@ impl FromStr for Market {
             {
                 Ok(Market { share, miners_sell, validators_sell })
             }
-            _ => Err("a market is no parameter"),
+            _ => Err("`market` is not a parameter"),
         }
     }
 }
@@ -172,7 +172,7 @@ impl MarketTable {
         if MARKET.is_in(&subnet.params) {
             return wrong(
                 "params.market",
-                "a market is no parameter; remove `market` from the subnet's `params`",
+                "`market` is not a parameter; remove `market` from the subnet's `params`",
             );
         }
         MARKET.write(&mut subnet.params, market);
@@ -482,7 +482,7 @@ mod tests {
             ["params.market = true", "params.market = '0 0 0'", "params.market = true\nmarket = true"]
         {
             let error = read_setup(&format!("[[subnet]]\nname = 's'\n{lines}")).expect_err(lines).to_string();
-            assert!(error.contains("a market is no parameter"), "{error}");
+            assert!(error.contains("`market` is not a parameter"), "{error}");
         }
     }
 }

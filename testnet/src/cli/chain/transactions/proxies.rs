@@ -252,7 +252,7 @@ async fn kill(session: &Session, kill: Kill, pure: AccountId) -> Plan {
     let held = session.client.account(&pure).await?;
     if !abandon_funds && (held.balance > EXISTENTIAL_DEPOSIT.units() || !held.stakes.is_empty()) {
         let sentence = "the pure account still holds TAO or stake, and nobody could reach it afterwards";
-        return Err(ApiError::invalid(sentence, "Move it away first, or add --abandon-funds."));
+        return Err(ApiError::invalid(sentence, "Transfer the funds first, or add --abandon-funds."));
     }
 
     Ok(Call::KillPure { spawner, proxy_type, index, height, ext_index }.into())

@@ -131,7 +131,7 @@ impl Weights {
         if !lost.is_empty() {
             session.output.warn(format!(
                 "note: the score of {} is rounded to 0: a weight has 65,535 steps, and this is less than half a step \
-                 beside the highest score",
+                 relative to the highest score",
                 lost.join(", ")
             ));
         }

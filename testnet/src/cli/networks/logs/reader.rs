@@ -128,7 +128,7 @@ impl Reader {
                     }
                     if !is_whole {
                         emit(Item::Note(format!(
-                            "this line is longer than {} MiB, and goes on",
+                            "this line is longer than {} MiB, and continues",
                             LONGEST_LINE >> 20
                         )));
                     }
@@ -213,7 +213,7 @@ impl Reader {
                 let lost = first - self.position;
                 self.skip_gap(
                     first,
-                    format!("{lost} bytes are deleted here, because a log keeps only its end"),
+                    format!("{lost} bytes are deleted here, because a log keeps only its newest lines"),
                     notes,
                 );
             }

@@ -62,7 +62,7 @@ async fn recover(
 
     if survey.furthest().is_some() && !survey.snapshot.waits_for_recovery() {
         output.result(&json!({ "resumed": false }), || {
-            "nothing to recover: the chain does not wait for an authority that has lost its database\n"
+            "nothing to recover: the chain is not waiting for an authority that has lost its database\n"
                 .to_owned()
         });
         return Ok(());

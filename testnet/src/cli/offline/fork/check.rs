@@ -119,7 +119,7 @@ fn text(netuid: u16, check: &Check, verdict: Verdict) -> String {
         Verdict::Equal => format!("All {count} values that were compared are equal."),
         Verdict::Different => format!("The fork differs from its source in {differing} of {count} values."),
         Verdict::Unknown => {
-            "Whether the fork pays what its source pays is unknown. Check another epoch with --block, or another \
+            "Whether the fork's emissions match its source is unknown. Check another epoch with --block, or another \
              subnet."
                 .to_owned()
         }
