@@ -486,7 +486,7 @@ fn computers_that_share_only_the_file_make_one_network() {
     fails(&homes[0], &(line("n2") + " --insecure"), &["only n0 n1 m"]);
     let start = |(name, home)| Background::start(home, &(line(name) + " --insecure"));
     let mut members = vec![start(("n0", &homes[0]))];
-    members[0].says("waits for the other nodes");
+    members[0].says("waiting for the other nodes");
     let alone = std::net::TcpStream::connect((first.as_str(), 30_333)).and_then(read_to_string);
     assert!(
         alone.expect("text").starts_with("no blocks\n"),

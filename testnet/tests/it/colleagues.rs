@@ -174,7 +174,7 @@ fn the_owner_is_warned_of_seats_that_can_stop_the_chain_and_has_a_way_out() {
         )
     };
     let (harmless, harmful) = (seat(2), seat(1));
-    assert!(!net.talk(&harmless).contains("colleagues"));
+    assert!(!net.talk(&harmless).contains("guest nodes"));
     assert!(net.talk(&format!("{harmful} --dry-run")).contains(WARNING));
     assert_eq!(net.run("dev checkpoints"), json!([]));
     net.run("dev fund //Zed 7");
@@ -188,7 +188,7 @@ fn the_owner_is_warned_of_seats_that_can_stop_the_chain_and_has_a_way_out() {
     net.run(way_out);
     net.run("dev fund //Zed 1");
     assert_eq!(net.run("wallet balance //Zed")["balance"], 8_000_000_000_u64);
-    assert!(!net.talk(&save).contains("colleagues"));
+    assert!(!net.talk(&save).contains("guest nodes"));
 }
 
 #[test]

@@ -51,7 +51,7 @@ use taonet_subnets::values;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Net {
-    /// Show the nodes, the requests of programs, and every fault
+    /// Show the nodes, each program's request counts, and all active faults
     Show,
     #[command(flatten)]
     Members(Members),
@@ -65,22 +65,22 @@ pub(crate) enum Net {
         #[arg(required = true, value_name = "NODES [/ NODES]...")]
         groups: Vec<String>,
     },
-    /// Open every cut or muted link, end the faults of the neurons' links, and wait until all nodes agree again
+    /// Reopen every cut or muted link, clear the neurons' faults, and wait until all nodes agree again
     Heal {
-        /// Take back only the faults of these neurons, and give them their UIDs back
+        /// Clear the faults of only these neurons, and restore their UIDs
         #[arg(value_name = "NEURONS", value_delimiter = ',')]
         names: Vec<String>,
         /// Also remove latency, jitter and loss between nodes, and give replaced neurons their UIDs back
         #[arg(long, conflicts_with = "names")]
         all: bool,
     },
-    /// Make the link between two nodes, or that of a neuron to all nodes, slow, lossy, cut or faulty
+    /// Inject a fault, such as latency or a cut, between two nodes or between a neuron and the nodes
     Link(LinkArgs),
     /// Resume the chain after too many authorities have lost their databases
     ///
-    /// The nodes go on from the longest chain that any of them has, on a new branch. If a known node does not answer,
-    /// or no node has a block, the command asks first; --yes skips the question. For nodes on other computers, name
-    /// the authorities with --rpc.
+    /// The nodes continue from the longest chain that any of them has, on a new branch. If a known node does not
+    /// answer, or no node has a block, the command asks first; --yes skips the question. For nodes on other computers,
+    /// name the authorities with --rpc.
     Recover,
 }
 
@@ -379,10 +379,7 @@ async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> R
                 "Leave out the second name, --one-way and --seed: taonet net link {} --cut",
                 args.from
             );
-            return Err(CliError::new(
-                "the faults of a neuron hold for all nodes and both directions",
-                &hint,
-            ));
+            return Err(CliError::new("a neuron's faults apply to all nodes and both directions", &hint));
         }
         return neuron_faults::change(record, &args.from, change, args.of_neuron, output).await;
     }
@@ -392,7 +389,7 @@ async fn change(record: &mut NetworkRecord, args: LinkArgs, output: Output) -> R
     // Only check the name here, so that the error for an unknown one lists the neurons too.
     select_of(record, std::slice::from_ref(&args.from), record.members().count(), 0)?;
     if args.of_neuron != NeuronArgs::default() {
-        let message = "--stall, --limit, --keep-states, --fail-next and --upgrade are faults of one neuron";
+        let message = "--stall, --limit, --keep-states, --fail-next and --upgrade apply only to neurons";
         return Err(CliError::new(message, "Name a miner or a validator from `taonet status`."));
     }
     if change == Change::default() && args.seed.is_none() {

@@ -47,7 +47,7 @@ pub(crate) fn list(output: Output) -> CommandResult {
         let _ = write!(io::stderr(), "{}", CliError::new(error, "Remove the folder if it is yours."));
     }
     for id in home.unfinished() {
-        output.warn(format!("a killed command has left the folder {id}; `taonet down {id}` removes it"));
+        output.warn(format!("a killed command left the folder {id}; `taonet down {id}` removes it"));
     }
 
     let state = |record: &NetworkRecord| {
@@ -98,7 +98,7 @@ pub(crate) struct Accounts {
 fn accounts_heading(record: &NetworkRecord) -> &'static str {
     if record.preset == Preset::Localnet.name() {
         return "Accounts (sr25519, as in btcli and the SDK; development only, never reuse)\n  \
-                In commands of taonet, write them as sdk://Alice, sdk://Bob and so on.";
+                In taonet commands, write them as sdk://Alice, sdk://Bob and so on.";
     }
     "Accounts (ed25519, development only, never reuse)\n  \
      btcli and the SDK use sr25519 keys, so their addresses differ."

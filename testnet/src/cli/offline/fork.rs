@@ -53,8 +53,9 @@ pub(crate) struct ForkCommand {
     /// Copy the subnet as it was after this block; an old one needs an archive node [default: the last final block]
     #[arg(long, value_name = "HEIGHT")]
     block: Option<u64>,
-    /// Print no genesis, but run the subnet's last epoch in a fork, and compare the results with the source's. With
-    /// --block, check the last epoch up to that block. The exit code is 1 if they differ, or cannot be compared
+    /// Instead of printing a genesis, replay the subnet's last epoch in a fork and compare the results with the source
+    /// network. With --block, check the last epoch up to that block. The exit code is 1 if they differ, or cannot be
+    /// compared
     #[arg(long)]
     check: bool,
 }
@@ -171,7 +172,7 @@ async fn read(
             );
         }
         (None, false) if was_interrupted => {
-            output.warn("note: began anew, because this node cannot continue the interrupted download.");
+            output.warn("note: started over, because this node cannot continue the interrupted download.");
         }
         _ => {}
     }
@@ -281,7 +282,7 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
         let newer =
             if is_newer { format!(", and the newest that taonet has is {latest}") } else { String::new() };
         sentences.push(format!(
-            "The source ran runtime {source}{newer}. The fork follows runtime {own}, so it can pay other amounts."
+            "The source ran runtime {source}{newer}. The fork follows runtime {own}, so its emissions may differ."
         ));
     }
 

@@ -109,7 +109,7 @@ impl Up {
 
         let Some(setup) = &options.setup else { return };
         if self.workdir.is_some() && (self.bare || !setup.has_programs()) {
-            screen.line(" --workdir has no effect: it is for the programs of the file, and none runs");
+            screen.line(" --workdir has no effect: it applies to the file's programs, and none is started");
         }
         if setup.network.link != taonet_simulator::sim::Link::default() {
             screen.line(" the file's `link` applies to scenarios only; here, use `taonet net link`");
@@ -225,7 +225,7 @@ impl Up {
             && wanted.contains_key("setup")
             && !self.describes(hash)?
         {
-            return refuse("and the file of --setup now describes another genesis".to_owned());
+            return refuse("and the file of --setup now describes a different genesis".to_owned());
         }
 
         if self.until_epoch.is_some() {
@@ -334,12 +334,9 @@ impl Up {
         }
 
         if self.setup.is_some() && !is_from_file {
-            screen.line(" the chain exists already, so only the programs of the file apply");
+            screen.line(" the chain already exists, so only the file's programs are used");
         }
-        screen.done(
-            "resumed",
-            if was_running { "it was running already, and goes on" } else { "where it had stopped" },
-        );
+        screen.done("resumed", if was_running { "it was already running" } else { "where it had stopped" });
         self.remark(&network.record, &options, screen);
         self.present_again(network, true, screen, output).await
     }
