@@ -61,8 +61,7 @@ impl Members {
                 _ => format!("{} have", names.join(", ")),
             };
             notes.push(format!(
-                "{subject} no UID on subnet {netuid} and cannot earn there. \
-                 To see past deregistrations, run: taonet explain removal -u {netuid}"
+                "{subject} no UID on subnet {netuid}; see: taonet explain removal -u {netuid}"
             ));
         }
         notes
