@@ -59,7 +59,7 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
     9)
         install sdk-9 bittensor==9.12.2 async-substrate-interface==1.6.4 bittensor-wallet==4.1.1 bt-decode==0.8.0 \
             scalecodec==1.2.12 websockets==17.4 pytest==8.3.5
-        run sdk-9 test_sdk_9_10.py test_proxies.py test_in_a_test.py test_calls.py test_dumps.py
+        run sdk-9 test_sdk_9_10.py test_proxies.py test_in_a_test.py test_calls.py test_dumps.py test_own_process.py
         run sdk-9 test_faults.py -k "knows or old_states or next_call or runtime"
         run sdk-9 test_timelocks.py -k "_open or without or leaves" ;;
     10)
@@ -68,14 +68,15 @@ for tool in 9 10 11 btcli turbobt older subxt javascript; do
         run sdk-10 test_sdk_9_10.py test_wire.py test_port.py test_origins.py test_reads_10.py test_events.py \
             test_subnet.py test_faults.py
         run sdk-10 test_timelocks.py
-        run sdk-10 test_proxies.py test_localnet_10.py test_in_a_test.py test_calls.py test_dumps.py ;;
+        run sdk-10 test_proxies.py test_localnet_10.py test_in_a_test.py test_calls.py test_dumps.py \
+            test_own_process.py ;;
     11)
         install_newest
         run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
             test_fork.py test_fork_extremes.py test_subnet.py test_miners.py test_baskets_11.py test_faults.py
         run sdk-11 test_timelocks.py
         run sdk-11 test_proxies_11.py test_split.py test_checks_11.py test_extrinsics_11.py test_in_a_test.py \
-            test_calls.py test_fork_check.py test_dumps.py ;;
+            test_calls.py test_fork_check.py test_dumps.py test_own_process.py ;;
     btcli)
         install btcli bittensor-cli==9.23.2 async-substrate-interface==2.2.1 bittensor-wallet==4.1.0 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5

@@ -7,6 +7,7 @@ import sys
 from importlib.machinery import PathFinder
 from importlib.util import module_from_spec
 
+import taonet_durations
 import taonet_shim
 
 
@@ -33,11 +34,8 @@ if ports := os.environ.get("TAONET_SDK_PORTS"):
 
     taonet_address.install(ports)
 
-# This is set in a test whose network makes blocks on request.
-if slot_ms := os.environ.get("TAONET_TIMELOCK_SLOT_MS"):
-    import taonet_durations
-
-    taonet_durations.install(os.environ.get("TAONET_SDK_URL"), slot_ms)
+# The patch is needed even without a block time, because this process may start a test's network later.
+taonet_durations.install(os.environ.get("TAONET_SDK_URL"), os.environ.get("TAONET_TIMELOCK_SLOT_MS"))
 
 # This must follow the calls above, because it applies the patches that they have added.
 taonet_shim.install(os.environ.get("TAONET_SDK_URL"))

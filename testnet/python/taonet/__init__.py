@@ -1,4 +1,4 @@
-"""Tests and runs subnets on taonet. Everything here calls the program `taonet`, and reads its JSON.
+"""Tests and runs subnets on taonet. The package calls the `taonet` program and reads its JSON output.
 
 - In a test, the pytest fixture `taonet` is a `Taonet`. It starts a `Network` of processes, or a `Sim` of functions.
 - In a miner or a validator, `Chain` is the network that started the program.

@@ -40,7 +40,7 @@ def by_uid(scores: Mapping[Any, float], uids: Mapping[Any, int], who: str) -> li
     except KeyError as key:
         raise TaonetError("InvalidArgument", f"{who} scores {key}, which has no UID", "Use a name or a UID.") from None
     except (AttributeError, TypeError, ValueError):
-        sentence = f"the scores of {who} are no numbers by name or UID: {scores!r:.200}"
+        sentence = f"the scores of {who} are not numbers by name or UID: {scores!r:.200}"
         raise TaonetError("InvalidArgument", sentence, 'Use a dict such as {"smart": 0.9}.') from None
 
     for uid, score in pairs:
@@ -56,14 +56,14 @@ def uids_of(neurons: Iterable[Neuron]) -> dict[str | int, int]:
 class AnyNetwork(ABC):
     """A `Network` or a `Sim`. Amounts are in TAO and alpha, and proportions are from 0 to 1.
 
-    A name means its coldkey where money moves, and its hotkey where a neuron is meant. Each transaction makes a block.
+    A name stands for its coldkey when funds move, and otherwise for its hotkey. Each transaction makes a block.
     In a fork, the default `netuid` means the forked subnet. If there is no subnet 1, and only one subnet has neurons,
     it means that subnet. A new name, such as `"zoe"`, is the key `//zoe`. Rows are dataclasses, so `pandas.DataFrame`
-    takes a list of them. `send` and `run` answer in base units.
+    takes a list of them. `send` and `run` return amounts in base units.
     """
 
     def __init__(self, pipe: Pipe, neurons: Iterable[Any]) -> None:
-        #: The timeout of every wait that has none of its own.
+        #: The default timeout for methods that wait.
         self.timeout: Duration | None = None
         self._pipe = pipe
 
@@ -74,11 +74,11 @@ class AnyNetwork(ABC):
 
     @abstractmethod
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
-        """Makes blocks. Without `wait`, your validators get no time to act."""
+        """Makes blocks. With `wait=False`, your validators get no time to act."""
 
     @abstractmethod
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
-        """Makes blocks until this many epochs have run. Without `wait`, no epoch waits for weights."""
+        """Makes blocks until this many epochs have run. With `wait=False`, epochs do not wait for weights."""
 
     @abstractmethod
     def send(self, *words: object) -> Any:
@@ -90,11 +90,11 @@ class AnyNetwork(ABC):
 
     @abstractmethod
     def revert(self, name: str) -> None:
-        """Puts the chain back to a checkpoint. Your neurons keep their memory."""
+        """Reverts the chain to a checkpoint. Your neurons keep their own state."""
 
     @abstractmethod
     def explain(self, netuid: int = 1) -> str:
-        """Where every number of the last epoch comes from; a good message for an assertion."""
+        """Explains how the last epoch's numbers were computed. Use it as the message of an assertion."""
 
     @abstractmethod
     def kill(self, *names: str) -> None:
@@ -102,15 +102,15 @@ class AnyNetwork(ABC):
 
     @abstractmethod
     def restart(self, *names: str, timeout: Duration | None = None) -> None:
-        """Starts neurons again."""
+        """Restarts neurons."""
 
     @abstractmethod
     def pause(self, *names: str) -> None:
-        """Halts neurons until `resume`."""
+        """Pauses neurons until `resume`."""
 
     @abstractmethod
     def resume(self, *names: str) -> None:
-        """Lets paused neurons continue."""
+        """Resumes paused neurons."""
 
     @abstractmethod
     def add_miner(
@@ -124,9 +124,9 @@ class AnyNetwork(ABC):
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
-        """Registers a miner, starts it, and waits until it has an axon. On a full subnet, it replaces another neuron.
+        """Registers a miner, starts it, and waits until it is ready. On a full subnet, another neuron is deregistered.
 
-        A `Network` runs the `command`, or without one a built-in miner; `sdk` says that the program uses the official
+        A `Network` runs the `command`, or by default a built-in miner; `sdk` says that the program uses the official
         SDK. A `Sim` calls the `function`. `coldkey` names the owner. A removed miner can be added again.
         """
 
@@ -145,16 +145,16 @@ class AnyNetwork(ABC):
     ) -> Neuron:
         """Registers a validator, which stakes newly minted `tao` to itself. The next epoch gives it a permit.
 
-        Without a `command`, a `function` and a `policy`, it runs the code of the subnet's first validator.
+        Without a `command`, a `function` or a `policy`, it runs the code of the subnet's first validator.
         """
 
     @abstractmethod
     def remove(self, *names: str) -> None:
-        """Ends neurons. As on every network, a UID stays until a newcomer takes it."""
+        """Stops and removes neurons. As on mainnet, each stays registered until a newcomer takes its UID."""
 
     @abstractmethod
     def may_crash(self, *names: str) -> None:
-        """From now on, a crash of these neurons stops only them. Otherwise it fails the test at once."""
+        """Allows these neurons to crash. By default, a crash fails the test at once."""
 
     @abstractmethod
     def crashed(self) -> list[str]:
@@ -162,13 +162,13 @@ class AnyNetwork(ABC):
 
     @abstractmethod
     def scores(self, netuid: int = 1) -> list[Score]:
-        """The scores that the validators have reported last."""
+        """The latest scores that the validators reported."""
 
     def until(self, condition: Callable[[], T], *, timeout: Duration | None = None) -> T:
         """Makes one block after another until `condition()` is true, and returns its value.
 
-        No block waits for weights, so a validator may sleep, count blocks or be rate limited. Without a timeout here or
-        in `timeout`, it fails after two minutes.
+        Blocks do not wait for weights, so a validator may sleep, count blocks or be rate limited. The timeout defaults
+        to the network's `timeout`, or else to two minutes.
         """
         if not callable(condition):
             remedy = 'Pass a function, as in until(lambda: net["one"].incentive > 0).'
@@ -184,7 +184,7 @@ class AnyNetwork(ABC):
 
     @property
     def height(self) -> int:
-        """The last block."""
+        """The number of the latest block."""
         return int(self._pipe.ask("get.state.height"))
 
     def metagraph(self, netuid: int = 1) -> Metagraph:
@@ -193,7 +193,7 @@ class AnyNetwork(ABC):
         return from_rows(self._pipe.ask("get.metagraph", netuid=netuid))
 
     def __getitem__(self, name: str) -> Neuron:
-        """A neuron of any subnet, as the chain has it now."""
+        """The current state of a neuron, on any subnet."""
         if name not in self._neurons:
             return self.metagraph()[name]
 
@@ -204,23 +204,23 @@ class AnyNetwork(ABC):
         return metagraph[neuron["hotkey"]]
 
     def __contains__(self, name: str) -> bool:
-        """Whether a neuron has a UID now."""
+        """Whether a neuron is currently registered."""
         neuron = self._neurons.get(name)
         return neuron["hotkey"] in self.metagraph(neuron["netuid"]) if neuron else name in self.metagraph()
 
     def subnet(self, netuid: int = 1) -> Subnet:
-        """The price, the pool, the epochs and the cost of a registration."""
+        """A subnet's alpha price, pool, epochs and registration cost."""
         netuid = self._netuid(netuid)
         return Subnet(**self._pipe.ask("get.state.subnet", netuid=netuid))
 
     def weights(self, netuid: int = 1, mechanism: int = 0) -> dict[str, dict[str, float]]:
-        """`weights["judge"]["smart"]`. A validator's weights add up to 1; a weight of 0 is left out."""
+        """Weights by name, as in `weights()["judge"]["smart"]`. Each validator's add up to 1; zeros are left out."""
         rows = self._matrix("weights", netuid, mechanism)
         sums = {name: sum(row.values()) for name, row in rows.items()}
         return {name: {to: value / sums[name] for to, value in row.items()} for name, row in rows.items()}
 
     def bonds(self, netuid: int = 1, mechanism: int = 0) -> dict[str, dict[str, float]]:
-        """`bonds["judge"]["smart"]` as the chain stores it, from 0 to 1. A bond of 0 is left out."""
+        """The stored bonds by name, as in `bonds()["judge"]["smart"]`. They range from 0 to 1; zeros are left out."""
         return self._matrix("bonds", netuid, mechanism)
 
     def balance(self, who: str) -> float:
@@ -244,7 +244,7 @@ class AnyNetwork(ABC):
         return {name: from_chain(*value) for name, *value in self._pipe.ask("get.state.params", netuid=netuid)}
 
     def events(self, name: str | None = None, since: int | None = None) -> list[Event]:
-        """The events with this name, or all, from the block `since` on."""
+        """The events from block `since` onwards, optionally only those with this name."""
         return [Event(*row) for row in self._pipe.ask("get.events", name=name, since=since)]
 
     def history(self, netuid: int = 1, epochs: int | None = None) -> list[EpochRow]:
@@ -259,7 +259,7 @@ class AnyNetwork(ABC):
         ]
 
     def payments(self, netuid: int = 1, epochs: int | None = None) -> list[Payment]:
-        """All payments of the last epochs, oldest first. Those that were received add up to the growth of all stake."""
+        """The rewards of the last epochs, oldest first. Those marked `received` add up to the growth in total stake."""
         return [Payment(*row) for row in self._pipe.ask("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
 
     def results(self, netuid: int = 1) -> list[Result]:
@@ -278,7 +278,7 @@ class AnyNetwork(ABC):
         raise TaonetError("NotFound", f"{who} never had a neuron or stake on this subnet", f"There are {names:.500}.")
 
     def report(self, file: str | os.PathLike[str], about: str = "") -> Path:
-        """Writes one HTML page with plots and explanations: of a `Sim`'s last 500 epochs, or a node's 1,000 blocks."""
+        """Writes an HTML page that plots and explains a `Sim`'s last 500 epochs, or a node's last 1,000 blocks."""
         Path(file).write_text(self._pipe.ask("report", about=about), encoding="utf-8")
         return Path(file)
 
@@ -292,7 +292,7 @@ class AnyNetwork(ABC):
         self.send("tx", "transfer", *route, "--amount", amount(tao))
 
     def add_stake(self, who: str, neuron: str, tao: Amount, netuid: int = 1) -> None:
-        """Buys alpha for TAO, and stakes it to a neuron."""
+        """Buys alpha with TAO and stakes it to a neuron."""
         self._trade("add", who, netuid, tao, "-H", self._hotkey(neuron))
 
     def remove_stake(self, who: str, neuron: str, alpha: Amount, netuid: int = 1) -> None:
@@ -323,11 +323,11 @@ class AnyNetwork(ABC):
         self._set_weights(validator, pairs, netuid)
 
     def commit(self, neuron: str, data: str | bytes, netuid: int = 1, *, reveal_at: int | None = None) -> None:
-        """Publishes a neuron's commitment. It has up to 512 bytes, or 778 if timelocked until `reveal_at`."""
+        """Publishes a neuron's commitment of up to 512 bytes, or 778 if it is timelocked until block `reveal_at`."""
         self.send(*commit_command(self._netuid(netuid), data, reveal_at), "-k", self._signing_hotkey(neuron))
 
     def register(self, name: str, coldkey: str | None = None, netuid: int = 1) -> Neuron:
-        """Buys a UID at the current price, and starts nothing. A coldkey without TAO gets 1,000 first."""
+        """Registers a hotkey at the current cost, without starting a neuron. An empty coldkey first gets 1,000 TAO."""
         netuid = self._netuid(netuid)
         owner = self._coldkey(coldkey or name)
         record = self._record(name)

@@ -10,11 +10,12 @@ from ._faults import Traffic, traffic_of
 
 @dataclass(frozen=True)
 class Call:
-    """A call in the name of `account`. A batch or a proxy has a row for each call in it, and `within` names them.
+    """A call on behalf of `account`. Each call inside a batch or a proxy has a row; `within` lists those wrappers.
 
-    `block` has the call, or was next when it was refused or dropped. Retries with the same error are one row, with
-    their `count` and `last_block`. `error` is the name of the error, and `why` its sentence. `counted_in` is the block
-    in which its weights were set. A timelocked commit has a `reveal_block`, and then its weights in `arguments`.
+    `block` is the block that contains the call, or the upcoming block if it was refused or dropped. Retries with the
+    same error share a row, with a `count` and a `last_block`. `error` is the error's name, and `why` is its message.
+    `counted_in` is the block in which the call's weights were set. A timelocked commit has a `reveal_block`, after
+    which its weights appear in `arguments`.
     """
 
     block: int
@@ -45,7 +46,7 @@ class Call:
 
 
 class Calls(list[Call]):
-    """A list of calls, oldest first, that says where it begins."""
+    """A list of calls, oldest first, with attributes that say how complete it is."""
 
     def __init__(self, answer: Any) -> None:
         super().__init__(_row(one, answer["names"]) for one in answer["calls"])

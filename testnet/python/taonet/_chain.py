@@ -34,8 +34,8 @@ NO_SUCH_UID = {"UidVecContainInvalidOne", "UidsLengthExceedUidsInSubNet"}
 class Neuron:
     """A row of the metagraph. Shares are from 0 to 1; `stake` and `emission` are in whole alpha.
 
-    Of `emission`, the chain has `withheld` what the subnet's owner mined. `collateral` is alpha that its coldkey cannot
-    sell until the neuron has earned `collateral_to_earn` more.
+    `withheld` is the part of `emission` that was not paid out because the subnet's owner mined it. `collateral` is
+    alpha that the coldkey cannot sell until the neuron has earned `collateral_to_earn` more.
     """
 
     uid: int
@@ -118,7 +118,7 @@ def _own_ip() -> str:
 
 
 class Chain(GovernanceQueries):
-    """The network that started this program. It signs as this neuron, and continues after a node has restarted.
+    """The network that started this program. It signs as this neuron, and survives node restarts.
 
     It keeps one connection to a node, which tells it about blocks.
     """
@@ -137,7 +137,7 @@ class Chain(GovernanceQueries):
         # For each hotkey: how often it was scored, and how often above 0.
         self._rounds: dict[str | None, tuple[int, int]] = {}
         ip, _, port = (os.environ.get("TAONET_LISTEN") or f"{_own_ip()}:0").rpartition(":")
-        #: Where a miner should listen. Port 0 is any free one.
+        #: Where a miner should listen. Port 0 means any free port.
         self.listen = (ip.strip("[]"), int(port))
 
     def metagraph(self) -> Metagraph:
@@ -145,7 +145,7 @@ class Chain(GovernanceQueries):
         return self._next(None)
 
     def blocks(self) -> Iterator[Metagraph]:
-        """The subnet now, and after each new block. A slow program skips blocks; after a revert, the height falls."""
+        """Yields the metagraph now and after each block. A slow program skips blocks; a revert lowers the height."""
         height = None
         while True:
             metagraph = self._next(height)
@@ -164,8 +164,8 @@ class Chain(GovernanceQueries):
     def set_weights(self, scores: Mapping[int, float]) -> bool:
         """Sets this validator's weights from scores by UID, and waits for the block.
 
-        `False` if it is too early: for the subnet's rate limit, or for a new validator, whose permit needs an epoch.
-        Also `False` without any score, and if a revert has taken back one of the UIDs since the last metagraph.
+        Returns `False` if the subnet's rate limit applies, or if a new validator must wait an epoch for its permit.
+        Also returns `False` if there are no scores, or if a revert has removed a UID since the last metagraph.
         """
         scores = {uid: checked_score(uid, score) for uid, score in scores.items()}
         if not scores:
@@ -182,7 +182,7 @@ class Chain(GovernanceQueries):
         return True
 
     def report_scores(self, scores: Mapping[int, float], reasons: Mapping[int, str] | None = None) -> None:
-        """Shows this validator's scores by UID in `taonet explain scores` and on the page. They are not sent."""
+        """Shows this validator's scores by UID in `taonet explain scores` and on the page. Sets no weights."""
         hotkeys = {neuron.uid: neuron.hotkey for neuron in self._last or self.metagraph()}
         rows = []
         for uid, score in scores.items():

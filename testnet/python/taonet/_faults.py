@@ -17,9 +17,9 @@ __tracebackhide__ = True
 class Hits:
     """How often each fault has hit a neuron.
 
-    `cut` counts connections, `muted` and `delayed` pieces of bytes, `limited` requests, and `discarded` reads of old
-    states. Of its calls, `failed` were refused by `fail_next`, and `outdated` for their runtime version. `announced`
-    answers had the new version.
+    `cut` counts connections, `muted` and `delayed` count chunks of data, `limited` counts requests, and `discarded`
+    counts reads of old states. `failed` counts calls refused by `fail_next`, and `outdated` those refused for their
+    runtime version. `announced` counts responses that carried the new version.
     """
 
     cut: int
@@ -34,7 +34,7 @@ class Hits:
 
 @dataclass(frozen=True)
 class Traffic:
-    """A neuron's connections and requests in the last `seconds`, since it got its address, and its present `faults`.
+    """A neuron's connections and requests in the `seconds` since it got its address, and its current `faults`.
 
     `calls` are transactions. If `is_partial`, counts are missing, because a node has restarted or does not answer.
     """
@@ -97,11 +97,11 @@ class NeuronFaults(ABC):
         self._query("net", "link", name, *flags)
 
     def heal(self, *names: str) -> None:
-        """Takes back the faults of these neurons, and gives them their UIDs back. Without names, heals everything."""
+        """Clears these neurons' faults and restores their UIDs. Without names, clears all faults."""
         self._query("net", "heal", *names or ["--all"])
 
     def traffic(self, name: str) -> Traffic:
-        """What the nodes have counted for a program, and how often its faults have hit it."""
+        """A program's connections and requests, and how often its faults have hit it."""
         rows = self._query("net", "show")["neurons"]
         for row in rows:
             if row["name"] == name:

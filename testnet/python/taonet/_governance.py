@@ -11,7 +11,10 @@ AMOUNTS = {"allowance", "ayes", "daily", "nays", "needed_voice", "quorum", "voic
 
 @dataclass(frozen=True)
 class Governance:
-    """`safe_mode_until` is the first block after safe mode, or `None` if it is off. `proposals` has each status."""
+    """The state of governance. `proposals` maps each proposal's number to its status.
+
+    `safe_mode_until` is the first block after safe mode, or `None` if safe mode is off.
+    """
 
     account: str
     holders_govern: bool
@@ -25,9 +28,10 @@ class Governance:
 
 @dataclass(frozen=True)
 class Proposal:
-    """`calls` has names and arguments. `changes` has each value before and after, if it were executed now.
+    """A governance proposal. `calls` lists the name and the arguments of each call.
 
-    `error` names the error with which it has failed, or would fail now.
+    `changes` shows each value before and after, as if the proposal were executed now. `error` names the error with
+    which it failed, or would fail now.
     """
 
     proposer: str
@@ -44,7 +48,7 @@ class Proposal:
 
 @dataclass(frozen=True)
 class Guard:
-    """`allowance` is what can still leave the coldkey. Looser terms hold from the block `pending_from`."""
+    """A coldkey's spending limit. `allowance` is what remains of it. Looser terms apply from block `pending_from`."""
 
     daily: float | None = None
     allowance: float | None = None
@@ -66,7 +70,7 @@ class GovernanceQueries(ABC):
     def _query(self, *words: object) -> Any: ...
 
     def governance(self) -> Governance:
-        """Who governs, whether safe mode is on, and the open and the last ended proposals."""
+        """Who governs, whether safe mode is on, and which proposals are open or have recently ended."""
         answer = self._query("governance", "list")
         proposals = {one["number"]: one["status"] for one in answer["proposals"]}
         return Governance(**pick(Governance, answer | {"proposals": proposals}))

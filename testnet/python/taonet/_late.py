@@ -19,7 +19,7 @@ LEAST_SECONDS = 0.001
 
 @dataclass(frozen=True)
 class Late:
-    """What a miner's function returns for an answer that takes time: `return Late(42, seconds=3)`."""
+    """An answer that takes simulated time. In a miner's function, write `return Late(42, seconds=3)`."""
 
     answer: Any
     seconds: float
@@ -31,7 +31,7 @@ class Late:
 
 @dataclass(frozen=True)
 class Reply:
-    """What `Miner.ask_within` gives. After a timeout, `answer` is `None` and `seconds` is the limit.
+    """The result of `Miner.ask_within`. After a timeout, `answer` is `None` and `seconds` is the limit.
 
     An answer that is not `Late` takes a millisecond, and so does the `None` of a miner that is down.
     """

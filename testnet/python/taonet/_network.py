@@ -9,6 +9,7 @@ import warnings
 from collections.abc import Iterable, Mapping
 from contextlib import closing
 from dataclasses import dataclass
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -59,10 +60,10 @@ class Saved:
 class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     """A network of real processes. Every method raises `TaonetError` if its command fails.
 
-    Blocks are made on request. Code that uses the official SDK on `sdk_url` gets the blocks that it waits for. A wait
-    in another thread, or a program with `environment()`, gets them when the test has waited two seconds in one call,
-    but never during `time.sleep`. Other clients, also Ethereum's, need `blocks="instant"`. Other waits, as for a change
-    of storage, need `blocks="250ms"`.
+    Blocks are made on request. When the test uses the official SDK on `sdk_url`, the blocks that it waits for are made
+    automatically. Another thread, or a program started with `environment()`, gets its blocks once the test has been
+    blocked in one call for two seconds, but never during `time.sleep`. Other clients, including Ethereum clients, need
+    `blocks="instant"`. Other kinds of waiting, such as for a storage change, need `blocks="250ms"`.
     """
 
     def __init__(self, record: Any, env: Mapping[str, str], folder: str | os.PathLike[str] = ".") -> None:
@@ -94,13 +95,13 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         return f"<Network {self.id}>"
 
     def environment(self) -> dict[str, str]:
-        """The variables with which a program that the test starts finds this network, and gets the shim."""
+        """Environment variables for a program that the test starts. They select this network and load the shim."""
         return {**self._env, **self.run("run")["environment"], **self._sdk_blocks.variables}
 
     def run(self, *words: object) -> Any:
-        """Runs any command of `taonet` on this network, and returns its JSON result.
+        """Runs any `taonet` command on this network and returns its JSON result.
 
-        `status` also returns its result if the network is not well.
+        `status` returns its result even if the network is unhealthy.
         """
         if words[:1] == ("status",):
             return json.loads(self._commands.call(["--json", *words], self._command_env, check=False))
@@ -136,7 +137,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         self.run("dev", "checkpoint", name)
 
     def revert(self, name: str) -> None:
-        """Puts the chain back to a checkpoint. Programs run on and keep their memory; `restart` clears it."""
+        """Reverts the chain to a checkpoint. Programs keep running with their state in memory; `restart` clears it."""
         self.run("dev", "revert", name)
 
     def save(self, file: str | os.PathLike[str]) -> Path:
@@ -182,7 +183,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         self.run("resume", *names)
 
     def restart(self, *names: str, timeout: Duration | None = None) -> None:
-        """Starts nodes or neurons again, with the code that their files have now, and waits until miners serve."""
+        """Restarts nodes or neurons, and waits until miners serve. Edits to code apply; edits to `command` do not."""
         self._killed -= self._killed if "all" in names else set(names)
         self._wait(["restart", *names], timeout, f"{', '.join(names)} to work again")
 
@@ -228,7 +229,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     def replace(
         self, name: str, newcomer: str, *, command: str = "", sdk: bool = False, timeout: Duration | None = None
     ) -> Neuron:
-        """Gives the UID of a neuron to a new miner, which runs no program unless it has a `command`."""
+        """Deregisters a neuron and gives its UID to a new miner, which runs a program only if it has a `command`."""
         netuid = self._neurons[self._known(name)]["netuid"]
         options = ["--miner", "--replace", name, *self._program(newcomer, command, None, sdk)]
         hotkey = self._add(newcomer, netuid, options, timeout)
@@ -246,7 +247,7 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
             self._read_members()
 
     def remove(self, *names: str) -> None:
-        """Ends nodes or neurons, and takes them out of the network. A UID stays until a newcomer takes it."""
+        """Stops and removes nodes or neurons. A neuron stays registered until a newcomer takes its UID."""
         # The next test of the module needs these again.
         shared = [name for name in names if self._saved and name in self._saved.states]
         if nodes := [name for name in shared if name in self._nodes]:
@@ -269,22 +270,41 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         return ended + [name for name, _ in self._ask("troubles")["dead"]]
 
     def folder(self, name: str) -> Path:
-        """The folder of a node or a neuron. A neuron's has its log, its wallet, and its program's `HOME` as `home`."""
+        """The folder of a node or a neuron. A neuron's contains its log, its wallet, and `home`, its `HOME`."""
         return self._dir / (name if name in self._nodes else self._known(name))
 
+    def wallet(self, name: str) -> Any:
+        """A neuron's `bittensor.Wallet`, for SDK 9, 10 or 11. The neuron needs a `command`, which may be `False`.
+
+        Its hotkey is called `default`, and its keys have no password.
+        """
+        if self._neurons[self._known(name)].get("program") is None:
+            hint = f'Give it `command = false` in the network file, or use add_miner("{name}", command="", sdk=True).'
+            raise invalid(f"{name} has no wallet, because it has no `command`", hint)
+        if not (self._dir / name / "coldkey").exists():
+            raise invalid(f"the wallet of {name} was removed with the neuron", "Use `kill` instead of `remove`.")
+
+        try:
+            sdk = import_module("bittensor")
+        except ModuleNotFoundError as error:
+            if error.name != "bittensor":
+                raise
+            raise TaonetError("NotFound", "a wallet needs the official SDK", "pip install bittensor") from None
+        return sdk.Wallet(name=name, hotkey="default", path=str(self._dir))
+
     def logs(self, *names: str, lines: int = 20) -> str:
-        """The last lines of these processes, or of all."""
+        """The last log lines of these processes, or of all processes."""
         return self._call(["logs", *names, "--lines", lines])
 
     def check(self) -> None:
-        """Fails if a neuron has crashed, unless it may. The plugin calls this after each test."""
+        """Fails if a neuron has crashed, unless `may_crash` allows it. The plugin calls this after each test."""
         crashed = self.crashed()
         troubles = {"dead": [], "warnings": []} if self._is_down else self._ask("troubles")
         for name in crashed:
             if name not in self._may_crash | self._killed:
                 death = dict(troubles["dead"]).get(name)
                 sentence = death["sentence"] if death else f"{name}: its program has ended\n{self.logs(name)}"
-                remedy = f'Correct the program. If the test expects this, call may_crash("{name}") first.'
+                remedy = f'Fix the program. If the test expects this, call may_crash("{name}") first.'
                 raise TaonetError("CommandFailed", sentence, remedy)
         for warning in troubles["warnings"]:
             warnings.warn(warning, stacklevel=2)

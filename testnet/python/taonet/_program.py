@@ -33,7 +33,7 @@ class TaonetError(Exception):
         super().__init__(name, sentence, remedy)
         #: The name of the error.
         self.name = name
-        #: What has happened.
+        #: What went wrong.
         self.sentence = sentence
         #: What to do about it.
         self.remedy = remedy

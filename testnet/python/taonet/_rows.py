@@ -14,7 +14,7 @@ from typing import Any
 class Subnet:
     """A subnet after the block `height`. Prices are TAO per alpha. `last_epoch` and `next_epoch` are blocks.
 
-    `share` is its part of the last block's new TAO. `note` is empty, or says why its TAO are not realistic.
+    `share` is its share of the last block's TAO emission. If its TAO amounts are unrealistic, `note` says why.
     """
 
     netuid: int
@@ -37,9 +37,9 @@ class Subnet:
 
 @dataclass(frozen=True)
 class Stake:
-    """The alpha that `owner` has staked to `neuron`, of which `collateral` cannot leave yet.
+    """The alpha that `owner` has staked to `neuron`, of which `collateral` is still locked.
 
-    `tao` is that alpha times the price, and `worth` what its sale would bring. `note` is that of the `Subnet`.
+    `tao` is that alpha times the price, and `worth` is what selling it would yield. For `note`, see `Subnet`.
     """
 
     owner: str
@@ -53,7 +53,7 @@ class Stake:
 
 @dataclass(frozen=True)
 class Event:
-    """An event of a block. In `fields`, accounts have their names."""
+    """An event in a block. `fields` shows accounts by name."""
 
     height: int
     name: str
@@ -86,10 +86,10 @@ class EpochRow:
 
 @dataclass(frozen=True)
 class Payment:
-    """Alpha that an epoch paid for a hotkey, which need not have a UID. If `received`, it became stake.
+    """A reward in alpha that an epoch assigned to a hotkey, which need not have a UID. If `received`, it became stake.
 
-    Received kinds: `incentive`, `take`, `dividends`, `owner_cut`. Others: `burned`, `recycled`, and `root_dividends`,
-    which wait for a claim.
+    The kinds `incentive`, `take`, `dividends` and `owner_cut` are received. `burned` and `recycled` are not, and
+    `root_dividends` must be claimed first.
     """
 
     epoch: int
@@ -102,11 +102,12 @@ class Payment:
 
 @dataclass(frozen=True)
 class Result:
-    """A coldkey on a subnet since the genesis. `note` is that of the `Subnet`.
+    """A coldkey's profit and loss on a subnet since genesis. For `note`, see `Subnet`.
 
-    In alpha: it has `earned` so much, and holds `alpha`, with its `collateral`. In TAO: it has `paid` for registrations
-    and all its fees, `staked`, and `sold`. It `brought` stake from the genesis or by transfers. One sale of `earned`
-    would now bring `earned_worth`, and one of `alpha` its `worth`. `gain` is `worth + sold - paid - staked - brought`.
+    Three fields are in alpha: the rewards it has `earned`, the `alpha` it holds, and the `collateral` within that.
+    The others are in TAO: what it `paid` for registrations and all its fees, what it `staked` and `sold`, and the stake
+    it `brought` from genesis or through transfers. `earned_worth` and `worth` are what selling `earned` or `alpha` in
+    one trade would yield now. `gain` is `worth + sold - paid - staked - brought`.
     """
 
     name: str
@@ -126,9 +127,10 @@ class Result:
 
 @dataclass(frozen=True)
 class Commitment:
-    """What a hotkey published last, in `block`. Timelocked `data` is missing before the block `sealed_until`.
+    """A hotkey's latest commitment, published in `block`. Timelocked `data` appears in block `sealed_until`.
 
-    `revealed` has its last ten timelocked payloads, oldest first, each after the block that revealed it.
+    For a timelock that names a point in time, `sealed_until` assumes that no block is late, so it may open earlier
+    unless blocks are manual. `revealed` lists the last ten revealed payloads as `(block, data)`, oldest first.
     """
 
     block: int

@@ -17,6 +17,8 @@ def shim_for(environment: Mapping[str, str]) -> Iterator[None]:
     sys.path.append(folder)
 
     try:
+        slot_ms = environment.get("TAONET_TIMELOCK_SLOT_MS")
+        import_module("taonet_durations").install(environment["TAONET_SDK_URL"], slot_ms)
         with import_module("taonet_shim").installed(environment["TAONET_SDK_URL"]):
             yield
     finally:

@@ -14,19 +14,20 @@ import os
 import time
 import traceback
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from inspect import iscoroutinefunction
 from pathlib import Path
 from typing import Any
 
 from ._api import AnyNetwork, by_uid, uids_of
-from ._chain import Neuron, from_rows
+from ._chain import Neuron, commit_command, from_rows
+from ._committers import Committer, SentCommitment, SupportsCommit, commit_method, committing
 from ._coroutines import Loop
 from ._description import Function, Market, Source, describe, entries, invalid, names_of, with_market
 from ._late import patient, within
 from ._pipe import Pipe
 from ._program import TaonetError
-from ._rows import Commitment, Score
+from ._rows import Commitment, Score, Subnet
 from ._units import Amount, Duration, Value, seconds
 
 __tracebackhide__ = True
@@ -34,9 +35,9 @@ __tracebackhide__ = True
 
 @dataclass(frozen=True)
 class Miner:
-    """A miner as a validator's function sees it. `ask` calls the miner's function, or gives `None` if it is down.
+    """A miner as a scoring function sees it. `ask` calls the miner's function, or returns `None` if it is down.
 
-    `stake` and `validator_permit` are those of the metagraph, `serves` says whether it has an axon, and `block` is the
+    `stake` and `validator_permit` come from the metagraph, `serves` says whether it has an axon, and `block` is the
     block of this round.
     """
 
@@ -53,7 +54,7 @@ class Miner:
     block: int = field(default=0, compare=False)
 
     def ask_within(self, seconds: float, /, *arguments: object, **keywords: object) -> Any:
-        """Like `ask`, but gives a `Reply`, which has no answer if the miner is `Late` by more than these seconds."""
+        """Like `ask`, but returns a `Reply`. A `Late` answer that takes longer than `seconds` times out."""
         return within(seconds, self.ask, arguments, keywords)
 
 
@@ -77,6 +78,8 @@ class Neurons:
     crashed: dict[str, Exception] = field(default_factory=dict)
     # By netuid and validator: the names of the UIDs at that time, and the scores.
     scores: dict[tuple[int, str], tuple[list[str], list[tuple[int, float]]]] = field(default_factory=dict)
+    # By netuid and name: the miners that have a method `commit`.
+    committers: dict[tuple[int, str], Committer] = field(default_factory=dict)
 
     def copy(self) -> Neurons:
         return Neurons(**{name: value.copy() for name, value in vars(self).items()})
@@ -87,13 +90,16 @@ def no_answer(*_: object, **__: object) -> None:
 
 
 class Sim(AnyNetwork):
-    """A network in one child process. `taonet.sim` in a test, or `with Sim("subnet.toml", ...) as sim:`.
+    """A simulated network. Start one with `taonet.sim` in a test, or write `with Sim("subnet.toml", ...) as sim:`.
 
     Once per epoch, a validator's function gets the list of `Miner`s, and returns their scores by name or UID. These
     become its weights; `None` sets no weights. A miner's function gets whatever the validator passes to `ask`.
 
+    A miner may also be an object with a method `commit()`, which returns text, bytes or `None`. It is called at the
+    start of each epoch, and a new result becomes the miner's commitment. An object that is not callable has no axon.
+
     A validator may be `async def`. A function may read the `Sim`, but not make blocks. A validator without a function
-    uses the first one of its subnet, and a [policy](policies.md) such as `late:1` changes what that returns. If a
+    uses that of its subnet's first validator, and a [policy](policies.md) such as `late:1` changes the result. If a
     subnet has functions, each miner needs one, or `command = false`. A subnet without any runs the built-in neurons.
     The same description and the same answers give the same blocks, up to block 1,000,000.
     """
@@ -102,13 +108,13 @@ class Sim(AnyNetwork):
         self,
         source: Source,
         *,
-        functions: Mapping[str, Function] | None = None,
+        functions: Mapping[str, Function | SupportsCommit] | None = None,
         params: Mapping[str, Value] | None = None,
         overrides: Mapping[str, Any] | None = None,
         market: Market | None = None,
         folder: str | os.PathLike[str] = ".",
     ) -> None:
-        """`functions` replace programs, by name. The other arguments are those of `Taonet.up`."""
+        """`functions` maps neuron names to functions. For the other arguments, see `Taonet.up`."""
         # With this home, no name comes from the networks or keys of the user.
         env = {key: value for key, value in os.environ.items() if not key.startswith("TAONET_")}
         pipe = Pipe(env | {"TAONET_HOME": os.devnull}, is_sim=True)
@@ -165,7 +171,7 @@ class Sim(AnyNetwork):
         self._loop.close()
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
-        """Makes blocks. Without `wait`, validators that are functions set no weights."""
+        """Makes blocks. With `wait=False`, your functions are not called, so they set no weights and commit nothing."""
         self._advance({"height": self.height + positive(count)}, wait, timeout)
 
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
@@ -178,12 +184,12 @@ class Sim(AnyNetwork):
         return self._execute("send", words=list(map(str, words)))
 
     def checkpoint(self, name: str) -> None:
-        """Saves the chain, the neurons and who is stopped."""
+        """Saves the chain, the neurons, and which of them are stopped."""
         self._pipe.ask("sim.checkpoint", name=name)
         self._checkpoints[name] = self._now.copy(), dict(self._neurons)
 
     def revert(self, name: str) -> None:
-        """Goes back to a checkpoint. Your functions keep their memory."""
+        """Restores a checkpoint. Your functions keep their own state."""
         self._pipe.ask("sim.revert", name=name)
         now, neurons = self._checkpoints[name]
         self._now, self._neurons = now.copy(), dict(neurons)
@@ -194,7 +200,7 @@ class Sim(AnyNetwork):
         return str(self._pipe.ask("sim.explain", netuid=netuid))
 
     def scores(self, netuid: int = 1) -> list[Score]:
-        """What each validator's function has returned last."""
+        """The latest scores that each validator's function returned."""
         netuid = self._netuid(netuid)
         return [
             Score(validator, names[uid], score, "")
@@ -208,7 +214,7 @@ class Sim(AnyNetwork):
         self._stop(names, True)
 
     def restart(self, *names: str, timeout: Duration | None = None) -> None:
-        """Lets stopped or crashed neurons work again."""
+        """Restarts stopped or crashed neurons."""
         self._stop(names, False)
 
     def pause(self, *names: str) -> None:
@@ -230,14 +236,14 @@ class Sim(AnyNetwork):
         name: str,
         *,
         command: str | None = None,
-        function: Function | None = None,
+        function: Function | SupportsCommit | None = None,
         coldkey: str | None = None,
         netuid: int = 1,
         sdk: bool = False,
         timeout: Duration | None = None,
     ) -> Neuron:
         netuid = self._netuid(netuid)
-        if not callable(function):
+        if not callable(function) and not commit_method(function):
             raise invalid(f"{name} needs a function, because a Sim runs no programs", "Pass function=....")
         self._join(name, coldkey, netuid)
         self._enlist(name, netuid, function, None)
@@ -296,11 +302,19 @@ class Sim(AnyNetwork):
                 self._now.crashed.pop(name, None)
         self._views.clear()
 
-    def _enlist(self, name: str, netuid: int, function: Function | None, policy: str | None) -> None:
+    def _enlist(self, name: str, netuid: int, function: Any, policy: str | None) -> None:
         """Tells the child that a neuron is played from Python. `policy` is `None` for a miner."""
         if name in self._now.stopped:
             self._stop([name], False)
         self._views.clear()
+
+        self._now.committers.pop((netuid, name), None)
+        if policy is None and (commit := commit_method(function)):
+            self._now.committers[netuid, name] = Committer(commit)
+            # The child would publish an axon for it.
+            if not callable(function):
+                self._now.miners.pop(name, None)
+                return
 
         # A validator needs no function if its policy uses no scores.
         needs_function = self._pipe.ask("sim.enlist", name=name, netuid=netuid, policy=policy)
@@ -328,13 +342,89 @@ class Sim(AnyNetwork):
         if self._is_asking:
             raise invalid("a neuron's function cannot make blocks", "Send transactions from the test.")
 
-    def _advance(self, until: object, ask: bool, timeout: Duration | None) -> None:
-        """Makes blocks up to a height or an epoch. With `ask`, validators that are due get to score the miners.
-
-        The child stops whenever it needs scores, and the next request brings them. It answers `None` at the goal.
-        """
+    def _advance(self, until: dict[str, Any], ask: bool, timeout: Duration | None) -> None:
+        """Makes blocks up to a height or an epoch. With `ask`, miners commit and validators score when they are due."""
         self._check_not_asking()
         started, limit = time.monotonic(), seconds(self._pipe, self.timeout if timeout is None else timeout)
+
+        # Stop after each epoch of a subnet whose miners commit. Their commitments go into the next block.
+        while ask and self._now.committers and (stop := self._next_stop(until)):
+            if sent := self._send_commitments():
+                self._make_blocks({"height": self.height + 1}, ask, started, limit)
+                self._confirm_commitments(sent)
+            else:
+                self._make_blocks({"height": stop}, ask, started, limit)
+
+        self._make_blocks(until, ask, started, limit)
+
+    def _next_stop(self, until: dict[str, Any]) -> int | None:
+        """The next block that ends an epoch or reaches the goal. `None` at the goal, or if it can never be reached."""
+        goal: int | None = until.get("height")
+        if goal is None:
+            netuid, epochs = until["epoch"]
+            subnet = self.subnet(netuid)
+            if subnet.epochs >= epochs or subnet.next_epoch is None:
+                return None
+            goal = subnet.next_epoch
+        elif goal <= self.height:
+            return None
+
+        stops = [subnet.next_epoch or goal for subnet in self._committing_subnets()]
+        return max(min([goal, *stops]), self.height + 1)
+
+    def _committing_subnets(self) -> list[Subnet]:
+        """The subnets whose miners commit, except those that have been dissolved."""
+        subnets = []
+        for netuid in {netuid for netuid, _ in self._now.committers}:
+            try:
+                subnets.append(self.subnet(netuid))
+            except TaonetError as error:
+                if error.name != "SubnetNotExists":
+                    raise
+        return subnets
+
+    def _send_commitments(self) -> list[SentCommitment]:
+        """Calls each `commit` that this epoch has not called yet, and submits the results that are new."""
+        metagraphs = {subnet.netuid: self.metagraph(subnet.netuid) for subnet in self._committing_subnets()}
+        sent = []
+        for (netuid, name), miner in self._now.committers.items():
+            metagraph = metagraphs.get(netuid)
+            if metagraph is None or miner.asked_after == metagraph.epochs:
+                continue
+            if name in self._now.stopped or name not in metagraph:
+                continue
+
+            self._now.committers[netuid, name] = replace(miner, asked_after=metagraph.epochs)
+            data = self._call_neuron(name, miner.commit)
+            if data not in (None, "", b"", miner.published):
+                with committing(name):
+                    words = [*commit_command(netuid, data, None), "-k", self._signing_hotkey(name)]
+                    transaction = self._pipe.ask("send", words=list(map(str, words)))
+                self._now.committers[netuid, name] = Committer(miner.commit, metagraph.epochs, data)
+                sent.append(SentCommitment(netuid, name, transaction))
+        return sent
+
+    def _confirm_commitments(self, sent: list[SentCommitment]) -> None:
+        """Raises the error of a commitment that the chain has refused."""
+        for commitment in sent:
+            try:
+                with committing(commitment.name):
+                    self._pipe.ask("sim.receipt", id=commitment.transaction)
+            except TaonetError:
+                key = commitment.netuid, commitment.name
+                self._now.committers[key] = replace(self._now.committers[key], published=None)
+                raise
+
+    def _call_neuron(self, name: str, function: Function, *arguments: object) -> Any:
+        """Calls a neuron's function, which may be async, and must not make blocks."""
+        self._is_asking = True
+        try:
+            return self._guarded(name, lambda: self._loop.result(function(*arguments)))()
+        finally:
+            self._is_asking = False
+
+    def _make_blocks(self, until: object, ask: bool, started: float, limit: float | None) -> None:
+        """The child stops whenever it needs scores, and the next request brings them. It answers `None` at the goal."""
         scores: list[tuple[int, list[tuple[int, float]]]] | None = None
 
         while answer := self._pipe.ask("sim.advance", until=until, ask=ask, scores=scores):
@@ -370,12 +460,7 @@ class Sim(AnyNetwork):
             self._miners[netuid] = [miner_of(one, ask, block, stakes) for one, ask in listed]
         miners = self._miners[netuid]
 
-        self._is_asking = True
-        try:
-            result = self._guarded(name, lambda: self._loop.result(self._now.validators[name](list(miners))))()
-        finally:
-            self._is_asking = False
-
+        result = self._call_neuron(name, self._now.validators[name], list(miners))
         if result is None:
             return None
 
@@ -431,7 +516,7 @@ def positive(count: int) -> int:
 
 
 def take_functions(
-    description: Mapping[str, Any], functions: Mapping[str, Function]
+    description: Mapping[str, Any], functions: Mapping[str, Any]
 ) -> list[tuple[Function | None, str | None] | None]:
     """Takes programs and functions out of a description.
 
@@ -454,7 +539,8 @@ def take_functions(
         has_functions = any(function for *_, function in found)
         for role, entry, name, function in found:
             command, policy = entry.get("command"), entry.get("policy")
-            if function is not None and not callable(function):
+            commits = role == "miner" and commit_method(function)
+            if function is not None and not callable(function) and not commits:
                 raise invalid(f"the function of {name} is {function!r:.80}", "Pass the function itself.")
             if not function and (command or has_functions and role == "miner" and command is None):
                 remedy = f'Pass functions={{"{name}": ...}}, or set its command to False.'

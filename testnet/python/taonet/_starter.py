@@ -22,12 +22,14 @@ from typing import Any
 from ._audit import Auditor
 from ._awaited import NetworkWait
 from ._commands import Commands
+from ._committers import SupportsCommit
 from ._description import Function, Market, Source, describe, drop_functions, invalid, locate, with_market
 from ._drill import Driller
 from ._home import inherited, temporary_home
 from ._network import SHARED, Network, for_waiting
 from ._pipe import Pipe
 from ._program import call
+from ._proxy import bypassing_proxy
 from ._shim import shim_for
 from ._sim import Sim
 from ._units import Duration, Value, seconds
@@ -41,14 +43,14 @@ OF_GENESIS = re.compile(
 
 
 class Taonet(Auditor, Driller):
-    """Starts networks, each with its own folder and ports. They end with the `with` block, or with the test.
+    """Starts networks, each with its own folder and ports. They stop when the test or the `with` block ends.
 
-    They also end, within seconds, if this process is killed.
+    They also stop within seconds if this process is killed.
     """
 
     def __init__(self, folder: str | os.PathLike[str] = ".") -> None:
         """Outside pytest, write `with Taonet() as taonet:`."""
-        #: Where files are looked up, and where the commands of a dict start. In pytest, the folder of the test.
+        #: Where files are looked up, and where programs run if the network is a dict. In pytest, the test's folder.
         self.folder = Path(folder).absolute()
         #: The networks that `up` has started.
         self.networks: list[Network] = []
@@ -81,21 +83,22 @@ class Taonet(Auditor, Driller):
         sync: bool = False,
         max_sleep: Duration | None = None,
     ) -> Network:
-        """Starts the network of a file or a dict, or the built-in one, and waits until all its programs work.
+        """Starts a network from a file or a dict, or the built-in one, and waits until its programs are ready.
 
-        `file` is looked up in `folder`, and then in the current folder. `options` and `blocks` are those of
-        `taonet up`. `env` adds variables for the programs. `runtime` is a number such as 495, or `"latest"`.
+        `file` is looked up in `folder`, and then in the current folder. `options` and `blocks` are passed to
+        `taonet up`. `env` adds environment variables for the programs. `runtime` is a number such as 495, or
+        `"latest"`.
 
         `params` sets parameters of the network and of all subnets, in the units of `AnyNetwork.params`. It may also be
         a subnet's hyperparameters as the SDK returns them, or as `btcli` prints them in JSON. `overrides`
-        changes the description by paths such as `subnet.0.miners.lazy.command`; `None` removes a key or an entry.
-        `market` places the first subnet among others: `True`, or a dict such as `{"share": 0.01}`.
+        changes values at paths such as `subnet.0.miners.lazy.command`; `None` removes a key or an entry.
+        `market` makes the first subnet share emissions with others: pass `True`, or a dict such as `{"share": 0.01}`.
 
-        `state` is a file of `Network.save`. The chain then continues from there, and `file` gives only the programs,
-        and `market` the sellers. `params` and `runtime` are refused.
-        `may_crash` is that of `AnyNetwork`, for neurons that may crash already during the start.
-        With `sync`, nodes wait for the disk, as those of a network that must survive a power cut do.
-        `max_sleep` shortens the longer sleeps of your Python programs to this time.
+        `state` is a file written by `Network.save`. The chain then continues from that state: `file` supplies only the
+        programs, `market` supplies only the sellers, and `params` and `runtime` are refused.
+        `may_crash` names neurons that are allowed to crash, even during startup.
+        With `sync`, nodes flush their writes to disk, as they must to survive a power cut.
+        `max_sleep` limits each sleep of your Python programs to this duration.
         """
         overrides = with_market(overrides, market)
         if state is not None or any(str(option).partition("=")[0] == "--state" for option in options):
@@ -107,6 +110,8 @@ class Taonet(Auditor, Driller):
         # and that also parses durations and network files before the network exists.
         own = self._cleanup.enter_context(temporary_home(inherited(env)))
         pipe = self._cleanup.enter_context(closing(Pipe(own)))
+        if blocks in ("manual", "instant"):
+            own["TAONET_TIMELOCKS_IN_BLOCKS"] = "1"
         if max_sleep is not None:
             own["TAONET_MAX_SLEEP"] = f"{(seconds(pipe, max_sleep) or 0) * 1000:.0f}ms"
 
@@ -151,7 +156,9 @@ class Taonet(Auditor, Driller):
         # Let the official SDK work in this process: a thread makes the blocks that it waits for, and the shim patches
         # it.
         self._cleanup.enter_context(network._sdk_blocks.running())
-        self._cleanup.enter_context(shim_for(network.environment()))
+        variables = network.run("run")["environment"]
+        self._cleanup.enter_context(shim_for(variables))
+        self._cleanup.enter_context(bypassing_proxy(variables))
 
         network.may_crash(*may_crash)
         return network
@@ -160,7 +167,7 @@ class Taonet(Auditor, Driller):
         self,
         file: Source,
         *,
-        functions: Mapping[str, Function] | None = None,
+        functions: Mapping[str, Function | SupportsCommit] | None = None,
         params: Mapping[str, Value] | None = None,
         overrides: Mapping[str, Any] | None = None,
         runtime: int | str | None = None,

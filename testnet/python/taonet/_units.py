@@ -16,11 +16,11 @@ from ._program import TaonetError
 
 __tracebackhide__ = True
 
-#: The value of a parameter: a number in TAO, alpha, blocks or as a fraction, or a text such as `"50%"`.
+#: The value of a parameter: a number in TAO, alpha, blocks or as a fraction, or a string such as `"50%"`.
 Value = Union[bool, int, float, str]
-#: A number of TAO or alpha, or a text such as `"100 TAO"` or `"500 RAO"`.
+#: A number of TAO or alpha, or a string such as `"100 TAO"` or `"500 RAO"`.
 Amount = Union[float, Decimal, str]
-#: A number of seconds, or a text such as `"1.5s"` or `"2min"`.
+#: A number of seconds, or a string such as `"1.5s"` or `"2min"`.
 Duration = Union[float, timedelta, str]
 
 

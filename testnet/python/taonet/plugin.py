@@ -57,11 +57,11 @@ def taonet(request: pytest.FixtureRequest) -> Iterator[Taonet]:
 
 @pytest.fixture(scope="module")
 def taonet_module(request: pytest.FixtureRequest) -> Iterator[Taonet]:
-    """Starts networks for a module's fixtures. Each test finds them as the first test found them.
+    """Starts networks that a module's tests share, and resets them before each test.
 
-    The chain is reverted, faults are healed, and added nodes and neurons are removed. Programs that use the official
-    SDK are restarted, with the files that they had saved by then. Other programs and functions keep their memory and
-    their files.
+    A reset reverts the chain, clears faults, and removes added nodes and neurons. Programs that use the official SDK
+    are restarted with the files that they had before the first test. Other programs and functions keep their state and
+    their files. See [the example](python-recipes.md#one-network-for-several-tests).
     """
     with _starter(request) as starter:
         yield starter

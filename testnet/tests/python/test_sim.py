@@ -138,7 +138,7 @@ def test_the_report_has_every_epoch_and_calls_no_function(taonet, tmp_path):
         ({"params": {"kappa": 40000}}, "a fraction from 0 to 1"),
         ({"params": {"min_allowed_weights": 3}}, "the weights of judge"),
         ({"functions": {"judge": lambda _: {"nobody": 1}}}, "judge scores 'nobody', which has no UID"),
-        ({"functions": {"judge": lambda _: [1, 2]}}, "no numbers by name or UID"),
+        ({"functions": {"judge": lambda _: [1, 2]}}, "not numbers by name or UID"),
         ({"functions": {"judge": lambda _: {"good": float("nan")}}}, "gives UID 1 the score nan"),
     ],
 )
