@@ -59,7 +59,7 @@ if __name__ == "__main__":
     threading.Thread(target=server.serve_forever, args=[None], daemon=True).start()
     ip, port = server.server_address
     for metagraph in chain.blocks():
-        # A miner has no UID before it registers, and after it has been replaced.
+        # A miner has no UID before it registers, or after it is deregistered.
         if chain.hotkey in metagraph and metagraph[chain.hotkey].axon != f"{ip}:{port}":
             try:
                 chain.serve(ip, port)

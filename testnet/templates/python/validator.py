@@ -57,7 +57,7 @@ def ask(miner, sentences):
 
 
 def remote(neuron):
-    """A miner as a Sim shows it. Nothing that it sends may end the validator, but a bug in `score` does."""
+    """Wraps a neuron as a `Miner`. Its answers cannot crash the validator, but a bug in `score` can."""
 
     def answer(sentences):
         try:
@@ -74,7 +74,7 @@ def remote(neuron):
 
 
 def validate(miners, each=map):
-    """A round, in this program and on a Sim. Returns the scores by UID."""
+    """Runs one round, in this program or on a Sim. Returns the scores by UID."""
     sentences, truths = challenge()
     answers = each(lambda miner: miner.ask(sentences), miners)
     return {miner.uid: score(answer, truths) for miner, answer in zip(miners, answers)}

@@ -1,4 +1,4 @@
-"""What the miner and the validator share: their options, and a connection that outlasts errors of the chain."""
+"""What the miner and the validator share: their options, and a connection that recovers from chain errors."""
 
 import logging
 import os
@@ -17,7 +17,7 @@ MAX_BODY = 32 * 1024
 # A public node allows about one request a second. There, these blocks take one minute and five minutes.
 STEP_BLOCKS = 5
 LONGEST_PAUSE_BLOCKS = 25
-# After this time without an answer or a new block, the program connects anew.
+# After this time without an answer or a new block, the program reconnects.
 STALL_SECONDS = 180
 
 T = TypeVar("T")
@@ -26,14 +26,14 @@ log = logging.getLogger("my-subnet")
 
 
 def option(parser: ArgumentParser, flags: str, variable: str, default: object = None, **how: Any) -> None:
-    """Adds an option that a variable can also give. Without a default, one of the two is required."""
+    """Adds an option that an environment variable can also set. Without a default, one of the two is required."""
     default = os.environ.get(variable) or default
     how["help"] = f"{how['help']} [env: {variable}]"
     parser.add_argument(*flags.split(), default=default, required=default is None, **how)
 
 
 def options(description: str) -> ArgumentParser:
-    """The flags of btcli and of older SDKs. The network has no default, because the SDK's is the public one."""
+    """The flags of btcli and of older SDKs. The network has no default, because the SDK's default is mainnet."""
     parser = ArgumentParser(description=description, allow_abbrev=False)
     option(parser, "--network -n --subtensor.network", "BT_NETWORK", help="local, test, finney, or a ws:// address")
     option(parser, "--netuid", "BT_NETUID", type=int, help="the subnet")
@@ -44,7 +44,7 @@ def options(description: str) -> ArgumentParser:
 
 
 class Retry(Exception):
-    """The chain has refused something, or cannot be reached. A node may say for how many seconds to stay away."""
+    """The chain has refused something, or cannot be reached. A node may say how long to wait before a retry."""
 
     def __init__(self, reason: str, seconds: float = 0) -> None:
         super().__init__(reason)
@@ -52,7 +52,7 @@ class Retry(Exception):
 
 
 def within(seconds: float, work: Callable[[], T]) -> T:
-    """The result of `work`, which is left behind in its thread if it takes longer."""
+    """Returns the result of `work`. After a timeout, its thread is abandoned."""
     result: Future[T] = Future()
 
     def run() -> None:
@@ -77,7 +77,7 @@ class Chain:
         self.last_height, self.last_change = 0, time.monotonic()
 
     def ask(self, request: Callable[[bt.Subtensor], T]) -> T:
-        """Turns each failure into `Retry`, after which the next request connects anew."""
+        """Turns each failure into `Retry`, after which the next request reconnects."""
         try:
             # The SDK would wait for ever for a transaction to become final.
             return within(STALL_SECONDS, partial(request, self.client))
@@ -112,7 +112,7 @@ class Chain:
         log.info("done: %s", intent.summary())
 
     def follow(self, step: Callable[[], None]) -> NoReturn:
-        """Calls `step` every few blocks, and ever more rarely while it raises `Retry`. Other errors end the program."""
+        """Calls `step` every few blocks, and backs off while it raises `Retry`. Other errors end the program."""
         block_time, failures = 3.0, 0
         while True:
             try:

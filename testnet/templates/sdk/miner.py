@@ -87,9 +87,9 @@ def main() -> None:
     parser = options("The miner of my-subnet.")
     option(parser, "--ip --axon.ip", "BT_AXON_IP", "0.0.0.0", help="the address to listen on")
     option(parser, "--port --axon.port", "BT_AXON_PORT", 8091, type=int, help="the port to listen on")
-    option(parser, "--external-ip --axon.external_ip", "BT_AXON_EXTERNAL_IP", type=IPv4Address, help="to publish")
+    option(parser, "--external-ip --axon.external_ip", "BT_AXON_EXTERNAL_IP", type=IPv4Address, help="the public IP")
     option(parser, "--external-port --axon.external_port", "BT_AXON_EXTERNAL_PORT", 0, type=int, help="if not --port")
-    parser.add_argument("--key-type", default="sr25519", choices=["sr25519", "ed25519"], help="that of validators")
+    parser.add_argument("--key-type", default="sr25519", choices=["sr25519", "ed25519"], help="of validators' keys")
     parser.add_argument("--min-stake", type=float, default=1000, help="the stake weight that a validator needs")
     parser.add_argument("--lazy", action="store_true", help="answer with `lazy`, for tests")
     args = parser.parse_args()
@@ -100,7 +100,7 @@ def main() -> None:
 
     def step() -> None:
         metagraph, me = chain.read()
-        # While permits are left, any stake gets one, also that of a rival who wants its own questions answered.
+        # While permits are available, any stake gets one, so a rival miner could have its own questions answered.
         staked = {one.hotkey for one in metagraph.validators if one.total_stake.rao >= args.min_stake * 1e9}
         axon.validators = staked | {metagraph.owner_hotkey}
         # After a restart, requests wait until the validators are known.

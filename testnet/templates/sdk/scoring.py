@@ -1,4 +1,4 @@
-"""The task and its rewards, without any chain. The validator, the Sim and the audit all run this code.
+"""The incentive mechanism, with no chain code. The validator, the Sim and the audit all run this code.
 
 Replace `challenge` and `score`. Here, miners predict the next number of some series.
 """
@@ -22,7 +22,7 @@ class Miner(Protocol):
     registered_at: int
 
     def ask(self, question: Any) -> object:
-        """Any JSON value that the miner likes, or `None` if it fails."""
+        """The miner's answer, which can be any JSON value, or `None` if the request fails."""
 
 
 def challenge(random_bits: Callable[[int], int]) -> tuple[list[list[int]], list[int]]:
@@ -56,7 +56,7 @@ class Scoring:
     each: Callable[..., Iterable[float]] = map
 
     def __call__(self, miners: Sequence[Miner]) -> dict[int, float]:
-        """The round of one epoch. Silence scores 0, so a miner cannot rest on its average."""
+        """Runs one round per epoch. A missing answer scores 0, so an idle miner's average decays."""
         self.averages = {
             miner.hotkey: (1 - ALPHA) * self.averages.get(miner.hotkey, 0) + ALPHA * result
             for miner, result in zip(miners, self.each(self.examine, miners))
@@ -64,10 +64,10 @@ class Scoring:
         return self.weights(miners)
 
     def examine(self, miner: Miner) -> float:
-        """Each miner gets a question of its own, so the answer of another is worth nothing."""
+        """Each miner gets its own question, so copying another miner's answer gains nothing."""
         question, truths = challenge(self.random_bits)
         return score(miner.ask(question), truths)
 
     def weights(self, miners: Sequence[Miner]) -> dict[int, float]:
-        """By UID. With the square, one good miner earns more than two that are half as good."""
+        """The weights by UID. Squaring makes one good miner earn more than two that are half as good."""
         return {miner.uid: round(self.averages.get(miner.hotkey, 0) ** 2, 6) for miner in miners}

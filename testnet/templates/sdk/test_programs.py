@@ -2,7 +2,6 @@
 
 from pathlib import Path
 
-import bittensor as bt
 from taonet import Taonet
 
 from chain import Chain
@@ -18,8 +17,7 @@ def test_the_programs_earn(taonet: Taonet):
 
 def test_one_step_of_the_validator(taonet: Taonet, tmp_path: Path):
     net = taonet.up("subnet.toml", overrides={"subnet.0.validators.judge.command": False})
-    wallets = net.run("run", "--neuron", "judge")["environment"]["BT_WALLET_PATH"]
-    chain = Chain(net.sdk_url, 1, bt.Wallet("judge", path=wallets))
+    chain = Chain(net.sdk_url, 1, net.wallet("judge"))
     with chain.client:
         Validator(chain, tmp_path / "state.json", allow_private=True).step()
     net.epochs(2)

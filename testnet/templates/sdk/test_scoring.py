@@ -1,4 +1,4 @@
-"""The design, on a Sim: the real chain without nodes, where neurons are functions."""
+"""Tests the incentive mechanism on a Sim: the real chain without nodes, where neurons are functions."""
 
 import pytest
 from taonet import Sim, Taonet
@@ -18,7 +18,7 @@ def test_twice_as_good_earns_four_times_as_much(sim: Sim):
     assert sim.stake("smart") > sim.stake("lazy") > 0
 
 
-def test_a_miner_that_stops_loses_its_pay(sim: Sim):
+def test_a_miner_that_stops_loses_its_rewards(sim: Sim):
     sim.epochs(10)
     sim.kill("smart")
     sim.epochs(15)

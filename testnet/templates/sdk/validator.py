@@ -20,7 +20,7 @@ from scoring import Scoring
 
 TIMEOUT_SECONDS = 10
 PARALLEL_REQUESTS = 64
-# Raise it with each change of the scoring. The owner then sets `weights_version`, and older validators stop.
+# Raise this when the scoring function changes. The owner then sets `weights_version`, and older validators stop.
 VERSION = 1
 
 
@@ -69,7 +69,7 @@ class RemoteMiner:
         try:
             return post(self._axon, body, headers, self._allow_private)
         except Exception as error:
-            # Nothing that a miner sends may end the validator.
+            # Nothing that a miner sends may crash the validator.
             log.info("no answer from UID %d at %s: %.200r", self.uid, self._axon, error)
             return None
 
@@ -101,7 +101,7 @@ class Validator:
             self.set_weights(metagraph, me)
 
     def set_weights(self, metagraph: bt.Metagraph, me: bt.MetagraphNeuron) -> None:
-        # The chain would take the commit, and drop it in silence at its reveal.
+        # The chain would accept the commit, and silently drop it at the reveal.
         if (needed := metagraph.raw["weights_version"]) > VERSION:
             raise Retry(f"the subnet needs version {needed}, and this validator has {VERSION}; update this program")
         allowed = me.last_update + metagraph.raw["weights_rate_limit"]
@@ -136,7 +136,7 @@ class Validator:
 
 def main() -> None:
     parser = options("The validator of my-subnet.")
-    parser.add_argument("--state", type=Path, help="the file of the scores [default: in ~/.bittensor/my-subnet]")
+    parser.add_argument("--state", type=Path, help="where to save the scores [default: in ~/.bittensor/my-subnet]")
     parser.add_argument("--allow-private-ips", action="store_true", help="also ask miners at local addresses")
     args = parser.parse_args()
     chain = start(args)

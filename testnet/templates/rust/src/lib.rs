@@ -4,7 +4,7 @@
 //! - [`task`] defines the challenge and the answer. In this example, the challenge is to pay an amount
 //!   of money with as few coins as possible.
 //! - [`miner`] has two ways to answer: a fast one and an exact one.
-//! - [`validator`] turns answers into scores. The chain turns the validators' weights into payments.
+//! - [`validator`] turns answers into scores. The chain turns the validators' weights into rewards.
 //!
 //! Replace these three modules with your own code. `tests/subnet.rs` runs them on a simulated chain and
 //! checks how much each miner earns.
