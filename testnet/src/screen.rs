@@ -1,7 +1,7 @@
 //! Shows the progress of a command on stderr: a line for each finished step, and a status line that is overwritten.
 //!
-//! Colors and the status line appear only on a terminal. `NO_COLOR` turns the colors off. A step fits 80
-//! columns. Any other line is broken between its words if the terminal is too narrow for it, and stays whole in a log.
+//! Colors and the status line appear only on a terminal. `NO_COLOR` turns the colors off. A step takes at most
+//! 80 columns. Any other line is wrapped if the terminal is too narrow for it, and stays whole in a log.
 
 pub(crate) mod wrapping;
 
@@ -14,14 +14,15 @@ use std::{
 };
 use taonet_chain::text::{printable, printable_lines, quoted};
 use taonet_node::telemetry::wants_color;
+use taonet_simulator::layout;
 use tokio::time::timeout;
-use wrapping::{NARROW, wrapped};
+use wrapping::{fit_stderr, progress_width, stderr_width};
 
 /// The maximum width of a line, in columns.
-pub const WIDTH: usize = 100;
+pub const WIDTH: usize = layout::WIDTH;
 
-/// The columns of a step's name and text. The tick and the time take the others.
-const STEP: usize = NARROW - 11;
+/// The columns that the tick and the time of a step take.
+const TICK_AND_TIME: usize = 11;
 
 /// How long a command may wait for something before it says so.
 const SILENT_WAIT: Duration = Duration::from_secs(5);
@@ -77,6 +78,8 @@ pub struct Screen {
     color: bool,
     /// Whether the status line is shown.
     status: bool,
+    /// A line that is shown above the status line, so that it never scrolls away.
+    pinned: Option<String>,
     /// When [`Screen::long_progress`] may print its next line, in seconds since the start.
     next_line: f64,
 }
@@ -86,7 +89,15 @@ impl Screen {
     pub fn new(quiet: bool) -> Screen {
         let terminal = stderr().is_terminal();
         let color = terminal && wants_color();
-        Screen { started: Instant::now(), quiet, terminal, color, status: false, next_line: 2.0 }
+        Screen {
+            started: Instant::now(),
+            quiet,
+            terminal,
+            color,
+            status: false,
+            pinned: None,
+            next_line: 2.0,
+        }
     }
 
     /// Seconds since the command started.
@@ -98,27 +109,42 @@ impl Screen {
     pub fn done(&mut self, what: &str, detail: impl Display) {
         let tick = self.paint("32", "✔");
         let seconds = self.seconds();
-        let lines = wrapped(&format!("{what:<9} {detail}"), STEP + 1, 10);
+        let width = progress_width().saturating_sub(TICK_AND_TIME);
+        let lines = layout::fit_line(&format!("{what:<9} {detail}"), 10, width);
         let more: String = lines[1..].iter().map(|line| format!("\n   {line}")).collect();
 
-        self.line(format!(" {tick} {:<STEP$} {seconds:>6.2}s{more}", lines[0]));
+        self.line(format!(" {tick} {:<width$} {seconds:>6.2}s{more}", lines[0]));
     }
 
     /// Prints a line.
     pub fn line(&mut self, text: impl Display) {
         self.end_status();
         if !self.quiet {
-            let text = for_terminal(&text.to_string(), self.color);
-            let text = wrapping::columns().map(|columns| fitted(&text, columns)).unwrap_or(text);
+            let text = fit_stderr(&for_terminal(&text.to_string(), self.color));
             // A closed stderr must not stop the command.
             let _ = writeln!(stderr(), "{text}");
         }
     }
 
+    /// From now on, shows this text above the status line.
+    pub(crate) fn pin(&mut self, text: String) {
+        self.end_status();
+        self.pinned = Some(text);
+    }
+
     /// Rewrites the status line.
     pub fn status(&mut self, text: &str) {
         if !self.quiet && self.terminal {
-            let _ = write!(stderr(), "{}", rewritten(text));
+            let width = stderr_width().unwrap_or(WIDTH);
+
+            // The pinned line is not rewritten with each status, so that it can be selected with the mouse.
+            if !self.status
+                && let Some(pinned) = &self.pinned
+            {
+                let _ = writeln!(stderr(), "{}", rewritten(pinned, width));
+            }
+
+            let _ = write!(stderr(), "{}", rewritten(text, width));
             let _ = stderr().flush();
             self.status = true;
         }
@@ -162,26 +188,18 @@ impl Screen {
     pub fn end_status(&mut self) {
         if std::mem::take(&mut self.status) {
             let _ = write!(stderr(), "\r\x1b[2K");
+            if self.pinned.is_some() {
+                // Go up one line, and clear it too.
+                let _ = write!(stderr(), "\x1b[A\x1b[2K");
+            }
         }
     }
 }
 
-/// Wraps each line that is wider than `columns`. A line with colors stays, because its codes take no room.
-fn fitted(text: &str, columns: usize) -> String {
-    let fit = |line: &str| {
-        if line.contains('\x1b') {
-            line.to_owned()
-        } else {
-            wrapped(line, columns + 1, line.len() - line.trim_start().len() + 2).join("\n")
-        }
-    };
-    Vec::from_iter(text.split('\n').map(fit)).join("\n")
-}
-
 /// Returns the escape codes that replace the last line with `text`. The codes turn line wrapping off. Otherwise, in a
 /// narrow window, every update would add a line.
-fn rewritten(text: &str) -> String {
-    let text: String = printable(text).chars().take(WIDTH - 1).collect();
+fn rewritten(text: &str, width: usize) -> String {
+    let text = layout::shorten(&printable(text), width - 1, false);
     format!("\r\x1b[2K\x1b[?7l{text}\x1b[?7h")
 }
 
@@ -197,15 +215,10 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_is_too_wide_breaks_between_words() {
-        assert_eq!(fitted(" one two three\n\n four  five\n", 11), " one two\n   three\n\n four  five\n");
-    }
-
-    #[test]
     fn the_status_line_is_not_wrapped() {
         let no_wrap = "\x1b[?7l";
         let wrap = "\x1b[?7h";
-        let line = rewritten(&"x".repeat(2 * WIDTH));
+        let line = rewritten(&"x".repeat(2 * WIDTH), WIDTH);
         assert!(line.contains(no_wrap) && line.ends_with(wrap) && line.len() < WIDTH + 20, "{line:?}");
     }
 }

@@ -17,7 +17,7 @@
 //! The same seed gives the same numbers on every machine and with any number of threads. This is because each trial has
 //! its own random generator, seeded from the trial's index.
 
-use crate::sim::Random;
+use crate::{layout, sim::Random};
 use serde::{Deserialize, Serialize};
 use std::{
     fmt::Write,
@@ -263,35 +263,57 @@ fn split(whole: u64, parts: usize, random: &mut Random) -> Vec<u64> {
 /// The result as text: a table for each kappa, then the largest cabals against which honest neurons are safe.
 pub fn text(answer: &Answer, color: bool) -> String {
     let Question { cabals, agreements, trials, epochs, validators, seed, .. } = &answer.question;
-    let mut text = format!(
-        "How much emission an honest majority keeps when a cabal rates only itself\n\
-         {trials} trials of {epochs} epochs, {validators} validators and {validators} miners (half of each in the \
-         cabal), seed {seed}\n\
-         Rows: the weight that honest validators give to honest miners. Columns: the cabal's part of the\n\
-         stake. Cells: the honest side's emission in percent; * means at least its share of the stake.\n"
+    let paragraph = |text: &str| layout::paragraph("", 0, text);
+
+    let mut text = paragraph("How much emission an honest majority keeps when a cabal rates only itself");
+    text += &paragraph(&format!(
+        "{trials} trials of {epochs} epochs, {validators} validators and {validators} miners (half of each in the \
+         cabal), seed {seed}"
+    ));
+    text += &paragraph(
+        "Rows: the weight that honest validators give to honest miners. Columns: the cabal's share of the stake. \
+         Cells: the honest side's emission in percent; * means at least its share of the stake.",
     );
 
-    // Writing to a string cannot fail.
+    let percent = |value: &u32| format!("{value:>5}%");
     for map in &answer.maps {
-        let _ = write!(text, "\nκ = {}\n  honest\\cabal", decimal(map.kappa));
-        text.extend(cabals.iter().map(|cabal| format!("{cabal:>5}%")));
+        let mut rows = vec![("  honest\\cabal".to_owned(), cabals.iter().map(percent).collect())];
         for (agreement, row) in agreements.iter().zip(&map.kept) {
-            let _ = write!(text, "\n  {agreement:>10}% ");
-            text.extend(cabals.iter().zip(row).map(|(&cabal, &kept)| cell_text(cabal, kept, color)));
-            text.truncate(text.trim_end_matches(' ').len());
+            let cells = cabals.iter().zip(row).map(|(&cabal, &kept)| cell_text(cabal, kept, color));
+            rows.push((format!("  {agreement:>10}%"), cells.collect()));
         }
-        text.push('\n');
+        text += &format!("\nκ = {}\n{}", decimal(map.kappa), grid(&rows));
     }
 
-    text += "\nThe largest cabal against which the honest side earns at least its share of the stake\n  honest give ";
-    text.extend(agreements.iter().map(|agreement| format!("{agreement:>5}%")));
+    let mut rows = vec![("  honest give".to_owned(), agreements.iter().map(percent).collect())];
     for map in &answer.maps {
-        let _ = write!(text, "\n  κ = {:<8}", decimal(map.kappa));
-        let safe = |safe: &Option<u32>| safe.map_or_else(|| "     –".into(), |cabal| format!("{cabal:>5}%"));
-        text.extend(map.safe_up_to.iter().map(safe));
+        let cells = map.safe_up_to.iter().map(|safe| safe.as_ref().map_or_else(|| "     –".into(), percent));
+        rows.push((format!("  κ = {}", decimal(map.kappa)), cells.collect()));
     }
-    text + "\n\nκ is the part of the stake that must support a weight; subnets start with 0.50.\n\
-            At 0.50, a cabal with most of the stake decides the consensus and takes most of the pay.\n"
+
+    text += "\nThe largest cabal against which the honest side earns at least its share of the stake\n";
+    text += &grid(&rows);
+    text + "\nκ is the share of the stake that must support a weight; subnets start with 0.50.\n\
+            At 0.50, a cabal with most of the stake decides the consensus and takes most of the emissions.\n"
+}
+
+/// Formats rows of a label and cells. All columns matter equally, so those that do not fit the terminal continue below.
+fn grid(rows: &[(String, Vec<String>)]) -> String {
+    const LABEL_COLUMNS: usize = 14;
+    const CELL_COLUMNS: usize = 6;
+
+    let width = layout::terminal_width().unwrap_or(usize::MAX);
+    let per_line = (width.saturating_sub(LABEL_COLUMNS) / CELL_COLUMNS).max(1);
+    let count = rows.first().map_or(0, |(_, cells)| cells.len());
+
+    let mut text = String::new();
+    for first in (0..count).step_by(per_line) {
+        for (label, cells) in rows {
+            let cells: String = cells.iter().skip(first).take(per_line).map(String::as_str).collect();
+            text += &format!("{label:<LABEL_COLUMNS$}{}\n", cells.trim_end());
+        }
+    }
+    text
 }
 
 fn cell_text(cabal: u32, kept: u64, color: bool) -> String {

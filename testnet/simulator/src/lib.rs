@@ -16,6 +16,8 @@ pub mod explain;
 pub mod harness;
 pub mod lab;
 #[doc(hidden)]
+pub mod layout;
+#[doc(hidden)]
 pub mod old_names;
 pub mod scenario;
 pub mod sim;

@@ -93,7 +93,7 @@ enum Command {
     Init(init::Init),
     /// Test whether your validator survives the public network's faults
     Drill(drill::DrillCommand),
-    /// Play with the rules of pay in a browser, without a network
+    /// Explore rewards and consensus in a browser, without a network
     Playground(playground::Playground),
     /// Run experiments with the incentive mechanism
     #[command(subcommand)]
@@ -156,6 +156,12 @@ pub fn run() -> ExitCode {
     open_files::raise();
     let commands = chain_commands();
     let words = localnet::mark_ignored(old_forms::arguments());
+
+    // JSON can contain formatted text, which must not depend on the window.
+    if !words.iter().any(|word| word == "--json") {
+        taonet_simulator::layout::use_terminal(crate::screen::wrapping::stdout_width);
+    }
+
     if let Some(code) = explain::terms::instead_of_topic(&words) {
         return stdout::finish(code);
     }

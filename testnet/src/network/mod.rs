@@ -364,8 +364,7 @@ impl Running {
         }
 
         let all = self.nodes.len();
-        let root = self.agreement.state_root.get(..4).unwrap_or_default();
-        screen.done("consensus", format!("{all}/{all} nodes at block {first}, same state root {root}…"));
+        screen.done("consensus", format!("{all}/{all} nodes agree on block {first}"));
         Ok(())
     }
 
@@ -492,12 +491,12 @@ fn announce(record: &NetworkRecord, options: &Options, screen: &mut Screen) {
         _ => &format!("{subnets} subnets"),
     };
 
-    screen.done("genesis", format!("{accounts} accounts, {subnet}, {neurons} neurons{of_them}"));
+    screen.done("chain", format!("{accounts} accounts, {subnet}, {neurons} neurons{of_them}"));
     if let Some(Runtime { number, month, .. }) = record.runtime() {
         let newer = match Runtime::LATEST.number {
             latest if latest > *number => format!("; for the newer {latest}, add --runtime latest"),
             _ => String::new(),
         };
-        screen.done("runtime", format!("{number}, of {month}{newer}"));
+        screen.done("runtime", format!("{number} ({month}){newer}"));
     }
 }

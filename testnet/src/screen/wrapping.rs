@@ -1,7 +1,11 @@
-//! Breaks lines between words, so that a narrow terminal does not break them inside a word.
+//! Measures the terminal, and wraps the text of stderr and of `taonet top` for it. The rules are in [`layout`].
 
 use super::WIDTH;
-use std::io::stderr;
+use std::{
+    io::{stderr, stdout},
+    os::fd::AsFd,
+};
+use taonet_simulator::layout;
 
 /// The width of the narrowest common terminal. The screen of `taonet up` fits it.
 pub(crate) const NARROW: usize = 80;
@@ -9,31 +13,42 @@ pub(crate) const NARROW: usize = 80;
 /// Binds the words of an item together while a list is wrapped.
 const NO_BREAK: &str = "\u{a0}";
 
-/// The width of the terminal that shows stderr. `None` if there is none, or if it does not know its size.
-pub(crate) fn columns() -> Option<usize> {
-    termion::terminal_size_fd(&stderr()).ok().map(|(columns, _)| columns.into()).filter(|&all| all > 0)
+/// The width of the terminal that shows stdout.
+pub(crate) fn stdout_width() -> Option<usize> {
+    width_of(&stdout())
+}
+
+/// The width of the terminal that shows stderr.
+pub(crate) fn stderr_width() -> Option<usize> {
+    width_of(&stderr())
+}
+
+/// `None` if the stream is not a terminal, or if the terminal does not know its size.
+fn width_of(stream: &impl AsFd) -> Option<usize> {
+    let (columns, _rows) = termion::terminal_size_fd(&stream.as_fd()).ok()?;
+    (columns > 0).then_some(columns.into())
+}
+
+/// The width of the progress screen: [`NARROW`], or less in a narrower terminal.
+pub(crate) fn progress_width() -> usize {
+    stderr_width().map_or(NARROW, |width| width.min(NARROW))
+}
+
+/// Fits a text to the terminal of stderr. In a log, its lines stay whole.
+pub(crate) fn fit_stderr(text: &str) -> String {
+    stderr_width().map_or_else(|| text.to_owned(), |width| layout::fit(text, width))
 }
 
 /// Wraps a line into parts that are narrower than `width`. Keeps repeated spaces, so that tables stay aligned.
 pub(crate) fn wrapped(line: &str, width: usize, indent: usize) -> Vec<String> {
-    let mut parts: Vec<String> = Vec::new();
-    for word in line.split(' ') {
-        match parts.last_mut() {
-            Some(part) if part.chars().chain(word.chars()).count() + 1 < width => part.extend([" ", word]),
-            // Drop spaces at a line break.
-            Some(_) if word.is_empty() => {}
-            Some(_) => parts.push(format!("{:indent$}{word}", "")),
-            None => parts.push(word.to_owned()),
-        }
-    }
-    parts
+    layout::wrap("", indent, line, width.saturating_sub(1))
 }
 
-/// A label and its items, in lines of at most [`NARROW`] columns. No item is split.
-pub(crate) fn list(label: &str, items: &[String]) -> String {
+/// A label and its items, in lines of at most `width` columns. No item is split.
+pub(crate) fn list(label: &str, items: &[String], width: usize) -> String {
     let items = Vec::from_iter(items.iter().map(|item| item.replace(' ', NO_BREAK)));
-    let lines = wrapped(&format!("{label}{}", items.join("  ")), NARROW + 1, label.chars().count());
-    Vec::from_iter(lines.iter().map(|line| line.trim_end())).join("\n").replace(NO_BREAK, " ")
+    let lines = layout::wrap(label, layout::display_width(label), &items.join(", "), width);
+    lines.join("\n").replace(NO_BREAK, " ")
 }
 
 /// Wraps the output of a command, whose paragraphs have [`WIDTH`] columns, for a narrower screen.
@@ -71,9 +86,9 @@ mod tests {
     #[test]
     fn a_list_breaks_only_between_its_items() {
         let items = Vec::from_iter((1..=6).map(|number| format!("m{number} nearest .10")));
-        let expected = " pay  m1 nearest .10  m2 nearest .10  m3 nearest .10  m4 nearest .10\n      \
-                        m5 nearest .10  m6 nearest .10";
-        assert_eq!(list(" pay  ", &items), expected);
+        let expected = " pay  m1 nearest .10, m2 nearest .10, m3 nearest .10, m4 nearest .10,\n      \
+                        m5 nearest .10, m6 nearest .10";
+        assert_eq!(list(" pay  ", &items, NARROW), expected);
     }
 
     #[test]

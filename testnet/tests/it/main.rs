@@ -56,6 +56,7 @@ mod time;
 mod values;
 mod verdicts;
 mod whole_network;
+mod widths;
 
 // Compile the template files of `taonet init`. They refer to `my_subnet::registry` and `crate::task`, so this crate
 // must provide these names.

@@ -213,7 +213,7 @@ fn the_screen_of_up_fits_80_columns() {
     // Each network but the first also tells of those before it.
     for (options, last) in [
         ("-d --preset localnet --nodes 1 --blocks manual --name lab", "Without --keep"),
-        ("--subnets health,tour --nodes 1", "m1 sweep"),
+        ("--subnets health,tour --nodes 1", " m1 "),
     ] {
         let mut up = Command::new(TAONET);
         up.arg("up").args(options.split(' ')).env("TAONET_HOME", home.0.path()).env("PATH", &path);

@@ -12,6 +12,7 @@
 //!    other lines may come between them. The comparison ignores numbers, hashes, column widths and the network's name,
 //!    because these differ from run to run. `…` matches any text. An *exact* page's numbers must match too.
 //! 5. `TAONET_INSTALLED` names a program to run instead of the one that was just built, such as that of the wheel.
+//! 6. Each quick query also runs in terminals of several widths, and must fit them (`widths.rs`).
 
 use crate::home::{Home, TAONET, interrupt, require_python};
 use rustix::process::Signal;
@@ -250,6 +251,7 @@ impl Reader {
             let text = String::from_utf8_lossy(&done.stdout).into_owned();
             assert_eq!(done.status.success(), !line.contains("# refused"), "{line}: {}\n{text}", done.status);
             printed.push_str(&text);
+            crate::widths::check_query(line, || self.shell(line));
         }
         as_on_the_page(&printed).lines().for_each(|line| expected.sees(line, self.fits));
         assert_eq!(

@@ -141,7 +141,10 @@ fn sharing_needs_consent_and_free_ports_and_only_a_shared_network_can_be_joined(
     run(&home, "down --keep a");
     let output = home.taonet(&["up", "-d", "--name", "a", "--listen", &address, "--insecure"]);
     let said = String::from_utf8_lossy(&output.stderr);
-    assert!(said.contains(&format!("start --join {address}")) && said.contains("a visitor can"), "{said}");
+    assert!(
+        said.contains(&format!("start --join {address}")) && said.contains("a remote client can"),
+        "{said}"
+    );
     assert!(!said.contains("no effect"), "{said}");
     run(&home, "down --keep a");
     let copied = Command::new("cp").args(["-R", "a", "b"]).current_dir(home.0.path()).status();

@@ -13,7 +13,7 @@ use crate::{
         input::{keys, lookup, names::Names},
         networks::stalled,
         output::{
-            self, CommandResult, Output, Signals, amount, block_on, exact, shorten, table::Table,
+            self, CommandResult, Output, Signals, amount, block_on, rounded, shorten, table::Table,
             without_control_codes,
         },
     },
@@ -425,7 +425,8 @@ impl Report {
             .text("METHOD", |purchase| &purchase.method)
             .number("INCENTIVE", |purchase| format!("{:.2}", f64::from(purchase.incentive) / 65_535.0))
             .number("PRICE τ", |purchase| amount(purchase.price.units()))
-            .text("ANSWER", |purchase| self.answer(purchase));
+            .text("ANSWER", |purchase| self.answer(purchase))
+            .drop_first(&["METHOD", "PRICE τ"]);
         lines.push(table.to_string());
 
         if !self.beliefs.is_empty() {
@@ -448,14 +449,18 @@ impl Report {
                 Some(block) => format!("by block {block} the miners collected it and bought {alpha} α"),
                 None => format!("the miners will collect it, and buy about {alpha} α at {price} τ"),
             };
-            lines.push(format!("paid       {} τ to {}; {effect}", exact(*paid), without_control_codes(name)));
+            lines.push(format!(
+                "paid       {} τ to {}; {effect}",
+                rounded(*paid),
+                without_control_codes(name)
+            ));
         }
 
         let deposits: u64 = self.purchases.iter().map(|purchase| purchase.deposit.units()).sum();
         if deposits > 0 {
             lines.push(format!(
-                "deposited  {} τ in channels; `taonet channel close` returns the unspent part",
-                exact(deposits)
+                "deposited  {} τ for answers; `taonet channel close` refunds the rest",
+                rounded(deposits)
             ));
         }
 

@@ -56,14 +56,14 @@ type Row = Vec<(&'static str, Cell)>;
 
 const NEURON_LEGEND: &str = "\
 CONSENSUS  the weight that the validators agree to give this neuron
-INCENTIVE  the neuron's share of the miners' pay; MINED is that share in alpha
+INCENTIVE  the neuron's share of the miners' emissions; MINED is that share in alpha
 VTRUST     the fraction of the neuron's weights that the other validators agree with
-DIVIDENDS  the neuron's share of the validators' pay
-EMISSION   the recorded pay as miner and validator; the lowest-paid neuron is removed first";
+DIVIDENDS  the neuron's share of the validators' emissions
+EMISSION   its recorded rewards as miner and validator; the lowest earner is deregistered first";
 
 const SUBNET_LEGEND: &str = "\
 PRICE         the price of one alpha in the pool; POOL_TAO and POOL_ALPHA are the pool's reserves
-MOVING_PRICE  a moving average of the price; the subnet with the lowest average is removed first
+MOVING_PRICE  a moving average of the price; the subnet with the lowest is deregistered first
 MINED         what all miners earned in the epoch
 REGISTRATION  the cost of registering a neuron";
 
@@ -131,17 +131,14 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
 
     let epochs: Vec<_> = rows.iter().map(json_object).collect();
     let value = json!({ "netuid": netuid, "hotkey": hotkey, "epochs": epochs, "note": note });
-    session.output.result(&value, || {
-        if wanted.csv {
-            csv(&rows)
-        } else {
-            format!(
-                "{of}subnet {}, after each epoch\n{}\n{legend}\n{withheld}",
-                numbered(netuid, &now.name),
-                table(&rows)
-            )
-        }
-    });
+    if wanted.csv {
+        session.output.verbatim(&value, || csv(&rows));
+    } else {
+        let subnet = numbered(netuid, &now.name);
+        session.output.result(&value, || {
+            format!("{of}subnet {subnet}, after each epoch\n{}\n{legend}\n{withheld}", table(&rows))
+        });
+    }
     Ok(())
 }
 
@@ -243,7 +240,9 @@ fn csv(rows: &[Row]) -> String {
 }
 
 fn table(rows: &[Row]) -> Table<'_, Row> {
-    let mut table = Table::new(rows).uncut();
+    let details =
+        ["BLOCK", "UID", "NEURONS", "REGISTRATION(τ)", "POOL_ALPHA(α)", "CONSENSUS", "VTRUST", "EMISSION(α)"];
+    let mut table = Table::new(rows).uncut().drop_first(&details);
     let Some(first) = rows.first() else { return table };
 
     // All rows have the same columns, so the first one gives the titles and units.

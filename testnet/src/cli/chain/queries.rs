@@ -50,11 +50,11 @@ fn about_the_chain() -> Vec<ChainCommand> {
         query("status", screens::status, async |client, (), _| client.status().await)
             .about("The node, its network and its height")
             .without_block(),
-        query(
-            "genesis",
-            |genesis: &proto::Genesis, _| genesis.toml.clone(),
-            async |client, (), _| client.genesis().await,
-        )
+        stream("genesis", async |session: &Session, ()| {
+            let genesis = session.client.genesis().await?;
+            session.output.verbatim(&genesis, || genesis.toml.clone());
+            Ok(())
+        })
         .about("The genesis file")
         .without_block(),
         stream("block", block).about("A block with its transactions and events").without_block(),

@@ -197,7 +197,7 @@ impl Export {
 
         let objects =
             objects.map_err(|what| CliError::usage(what, "See `taonet export kubernetes --help`."))?;
-        output.result(&json!({ "apiVersion": "v1", "kind": "List", "items": objects }), || {
+        output.verbatim(&json!({ "apiVersion": "v1", "kind": "List", "items": objects }), || {
             printable_json(&yaml(&objects)).into_owned()
         });
         Ok(ExitCode::SUCCESS)

@@ -6,7 +6,7 @@
 
 use super::{stalled::naming_paused_nodes, status::why_no_blocks, up::listen};
 use crate::{
-    cli::output::{CliError, Output, exact},
+    cli::output::{CliError, Output, rounded},
     network::{
         health::{
             Health,
@@ -180,10 +180,10 @@ fn describe(added: &AddedNeuron, record: &NetworkRecord) -> String {
         });
     }
     if added.funded > 0 {
-        lines.push(format!("its coldkey was given {} τ", exact(added.funded)));
+        lines.push(format!("its coldkey was given {} τ", rounded(added.funded)));
     }
     if added.staked > 0 {
-        lines.push(format!("it staked {} τ; permits are given at each epoch", exact(added.staked)));
+        lines.push(format!("it staked {} τ; permits are given at each epoch", rounded(added.staked)));
     }
     lines.join("\n")
 }

@@ -71,8 +71,7 @@ impl Run {
         // is given another loopback address.
         if network.is_localnet_command() && !self.command.is_empty() {
             if block_on(async { Ok(network.accept_loopback().await?) })? {
-                Output::from(global)
-                    .note("the localnet now accepts axons at 127.0.0.1; mainnet does not");
+                Output::from(global).note("the localnet now accepts axons at 127.0.0.1; mainnet does not");
             }
         } else if network.is_localnet_command() || network.preset == Preset::Mainnet.name() {
             let address = std::env::var_os(EXTERNAL_IP).unwrap_or_else(|| "127.0.0.2".into());
@@ -85,7 +84,7 @@ impl Run {
             let lines =
                 all.iter().map(|(name, value)| format!("export {name}='{}'", value.replace('\'', r"'\''")));
             Output::from(global)
-                .result(&json!({ "environment": all }), || lines.collect::<Vec<_>>().join("\n"));
+                .verbatim(&json!({ "environment": all }), || lines.collect::<Vec<_>>().join("\n"));
             return Ok(ExitCode::SUCCESS);
         };
 

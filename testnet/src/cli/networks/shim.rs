@@ -13,6 +13,6 @@ pub(crate) fn run(output: Output) -> CommandResult {
     let folder =
         shim::write(Home::find().path()).map_err(|error| system("the shim cannot be written", &error))?;
     let folder = folder.to_string_lossy();
-    output.result(&json!({ "folder": folder }), || folder.to_string());
+    output.verbatim(&json!({ "folder": folder }), || folder.to_string());
     Ok(ExitCode::SUCCESS)
 }

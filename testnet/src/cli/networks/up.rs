@@ -363,7 +363,7 @@ impl Up {
             return Ok(ExitCode::SUCCESS);
         }
 
-        let error = watch::until_all_end(&mut network, screen).await;
+        let error = watch::until_all_end(&mut network, &page, screen).await;
         // Keep the network's folder, so that the nodes can be started again.
         network.keep_folder();
         Err(error)

@@ -8,10 +8,13 @@
 use crate::{
     cli::{
         chain::ask::collections,
-        output::{CliError, exact, without_control_codes},
+        output::{CliError, rounded, without_control_codes},
     },
     network::{Running, health::Health, node::NodeState, programs::crashes, record::NetworkRecord},
-    screen::{Screen, program, wrapping::list},
+    screen::{
+        Screen, program,
+        wrapping::{NARROW, list, progress_width},
+    },
 };
 use std::{
     cmp::Reverse,
@@ -22,6 +25,7 @@ use taonet_node::{
     client::Client,
     proto::{Block, Metagraph, Neuron, Subnet},
 };
+use taonet_simulator::layout::display_width;
 use tokio::time::{sleep, timeout};
 
 /// After this many slots without a block, the status line reports that blocks have stopped.
@@ -30,8 +34,12 @@ const SLOTS_WITHOUT_BLOCK: u64 = 4;
 /// How long another command may take to start the only node again.
 const RESTART_TIME: Duration = Duration::from_secs(1);
 
-/// Shows the network's progress until all nodes have ended. Then returns the error "all nodes have ended".
-pub(crate) async fn until_all_end(network: &mut Running, screen: &mut Screen) -> CliError {
+/// Shows the network's progress until all nodes have ended. Then returns the error "all nodes have ended". `page` is
+/// the address of the live page, which stays in view.
+pub(crate) async fn until_all_end(network: &mut Running, page: &str, screen: &mut Screen) -> CliError {
+    let label = if progress_width() < NARROW { "" } else { " See it live:" };
+    screen.pin(format!("{label} {page}"));
+
     let record = &mut network.record;
     let mut watch = Watch {
         default_netuid: record.default_netuid(),
@@ -210,8 +218,8 @@ impl Watch<'_> {
     }
 }
 
-/// Formats an epoch: ` epoch 3   see   α 1.2511 τ`. A second line lists the miners with their methods and incentives,
-/// highest first. A third shows what the miners collected from customers.
+/// Formats an epoch: ` epoch 3 of see: alpha price 1.2511 τ`. A second line lists the miners' incentives, highest
+/// first. A third shows what the miners collected from customers.
 fn epoch_line(
     metagraph: &Metagraph,
     subnet: &Subnet,
@@ -223,31 +231,29 @@ fn epoch_line(
     let miner = |neuron: &Neuron| {
         let known = record.neurons.iter().find(|known| known.hotkey == neuron.hotkey)?;
         let is_own = known.program.is_some() && !known.is_idle() && known.role == "miner";
-        let method = known.method.clone().or(is_own.then(|| "own".to_owned()))?;
-        Some((neuron.incentive, known.name.clone(), method))
+        (is_own || known.method.is_some()).then_some((neuron.incentive, &known.name))
     };
 
     let mut miners: Vec<_> = metagraph.neurons.iter().filter_map(miner).collect();
     miners.sort_by(|a, b| b.cmp(a));
-    let shown = miners.iter().map(|(incentive, name, method)| {
-        let share = format!("{:.2}", f64::from(*incentive) / 65_535.0);
-        format!("{name} {method} {}", share.trim_start_matches('0'))
-    });
-    let shown: Vec<String> = shown.collect();
-
-    let name = if record.netuids().len() > 1 {
-        format!("{:<5} ", without_control_codes(&subnet.name))
-    } else {
-        String::new()
+    let with_share = |(incentive, name): (u32, &String)| {
+        format!("{name} {:.0} %", f64::from(incentive) / 65_535.0 * 100.0)
     };
-    let mut lines = vec![format!(" epoch {:<3} {name}α {:.4} τ", subnet.epochs, price(subnet))];
+    let shown: Vec<String> = miners.into_iter().map(with_share).collect();
+
+    let name = if subnet.name.is_empty() {
+        format!("subnet {}", subnet.netuid)
+    } else {
+        without_control_codes(&subnet.name)
+    };
+    let mut lines = vec![format!(" epoch {} of {name}: alpha price {:.4} τ", subnet.epochs, price(subnet))];
 
     let paid =
         record.neurons.iter().rev().filter_map(|neuron| Some((&neuron.name, revenue.get(&neuron.hotkey)?)));
-    let paid: Vec<String> = paid.map(|(miner, rao)| format!("{miner} {} τ", exact(*rao))).collect();
-    for (label, items) in [("   pay     ", shown), ("   revenue ", paid)] {
+    let paid: Vec<String> = paid.map(|(miner, rao)| format!("{miner} {} τ", rounded(*rao))).collect();
+    for (label, items) in [("   miner rewards   ", shown), ("   from customers  ", paid)] {
         if !items.is_empty() {
-            lines.push(list(label, &items));
+            lines.push(list(label, &items, progress_width()));
         }
     }
 
@@ -261,15 +267,22 @@ fn status_line(height: u64, subnet: &Subnet, running: usize, record: &NetworkRec
     let resident: u64 =
         record.nodes.iter().filter_map(|node| node.process).map(|process| process.resident_bytes()).sum();
 
-    format!(
-        " block {height} · epoch {} in {seconds:.1}s · α {:.4} τ · {running}/{} nodes · {}/{} neurons · {} MB",
-        subnet.epochs + 1,
-        price(subnet),
-        record.nodes.len(),
-        neurons.count(),
-        record.neurons.len(),
-        resident / 1_000_000,
-    )
+    let mut line = format!(" block {height} · next epoch in {seconds:.1}s");
+    let details = [
+        format!(" · {running}/{} nodes", record.nodes.len()),
+        format!(" · {}/{} neurons", neurons.count(), record.neurons.len()),
+        format!(" · nodes use {} MB", resident / 1_000_000),
+    ];
+
+    // Leave room for the `^C` that the terminal echoes.
+    let width = progress_width().saturating_sub(2);
+    for detail in details {
+        if display_width(&line) + display_width(&detail) >= width {
+            break;
+        }
+        line += &detail;
+    }
+    line
 }
 
 fn price(subnet: &Subnet) -> f64 {

@@ -92,7 +92,7 @@ impl Init {
 
         let value =
             json!({ "name": name.to_string(), "folder": self.folder, "taonet": value, "files": files });
-        output.result(&value, || folder.to_string());
+        output.verbatim(&value, || folder.to_string());
 
         output.note(format!(
             "\nnext:  cd {} && cargo test\n       {} scenario run {}\n\
@@ -113,7 +113,7 @@ impl Init {
 
         output.screen().done("subnet", format!("{name}, {} files", files.len()));
         let value = json!({ "name": name.to_string(), "folder": self.folder, "files": files });
-        output.result(&value, || folder.to_string());
+        output.verbatim(&value, || folder.to_string());
 
         let (install, scoring) = if self.sdk {
             ("pip install -r requirements.txt && ", "scoring.py")
@@ -127,9 +127,7 @@ impl Init {
             program()
         ));
         if !self.sdk {
-            output.note(
-                "these programs are for local use; add --sdk for programs that also run on mainnet",
-            );
+            output.note("these programs are for local use; add --sdk for programs that also run on mainnet");
         }
 
         Ok(ExitCode::SUCCESS)

@@ -132,7 +132,7 @@ fn new(name: &str, like: &str, output: Output) -> CommandResult {
         CliError::new(cannot_write(&file, &error), hint)
     })?;
 
-    output.result(&json!({ "file": file }), || file.display().to_string());
+    output.verbatim(&json!({ "file": file }), || file.display().to_string());
     Ok(ExitCode::SUCCESS)
 }
 

@@ -10,8 +10,8 @@
 //!    progress and notes go to stderr.
 //! 2. With `--json`, an error is a JSON document too, with the field `error`.
 //! 3. Every error comes with a hint.
-//! 4. No line is wider than [`WIDTH`] columns, unless it contains a word or a table cell that
-//!    cannot be shortened. Errors and remarks also fit a narrower terminal.
+//! 4. Everything fits the terminal, by the rules of [`layout`]. Only JSON, logs and the results of `Output::verbatim`
+//!    are never wrapped.
 //! 5. Control characters are printed as escapes, wherever a text comes from.
 
 mod exit_code;
@@ -21,12 +21,17 @@ pub(crate) mod table;
 pub(crate) use exit_code::{
     CliError, CommandResult, EXIT_INTERRUPTED, EXIT_NOT_TRIED, EXIT_USAGE, failure_if, system,
 };
-pub(crate) use taonet_node::error::wrap;
-pub(crate) use taonet_simulator::explain::{amount, grouped};
+pub(crate) use taonet_simulator::{
+    explain::{amount, grouped},
+    layout::shorten,
+};
 
 use crate::{
     network::programs::{hangup, wrapper::received},
-    screen::{Screen, WIDTH, for_terminal, wrapping},
+    screen::{
+        Screen, WIDTH, for_terminal,
+        wrapping::{fit_stderr, stderr_width},
+    },
 };
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -45,6 +50,7 @@ use std::{
 use stdout::print;
 use taonet_chain::text::{self, printable_json, printable_lines};
 use taonet_node::{ApiError, cli::Global};
+use taonet_simulator::layout;
 use tokio::{
     io::Interest,
     net::unix::pipe::Sender,
@@ -69,21 +75,32 @@ impl Display for CliError {
             Some(paid) => {
                 let fee = exact(paid.fee);
                 let height = grouped(paid.height);
-                writeln!(f, "paid:  {fee} τ, the fee in block {height}; taonet query tx {}", paid.id)
+                let line = format!("paid:  {fee} τ, the fee in block {height}; taonet query tx {}", paid.id);
+                writeln!(f, "{}", fit_stderr(&line))
             }
             None => Ok(()),
         }
     }
 }
 
-/// Wraps a text behind its label, for the terminal of stderr.
-fn for_stderr(label: &str, text: &str) -> String {
-    let Some(columns) = wrapping::columns().filter(|&columns| columns < WIDTH) else {
-        return wrap(label, label.len(), text);
-    };
+/// Wraps a paragraph of a result. Its first line begins with `label`, and the others are indented.
+pub(crate) fn wrap(label: &str, indent: usize, text: &str) -> String {
+    layout::paragraph(label, indent, &on_one_line(text))
+}
 
-    let words = Vec::from_iter(text.split_whitespace().map(printable));
-    wrapping::wrapped(&format!("{label}{}", words.join(" ")), columns + 1, label.len()).join("\n") + "\n"
+/// Wraps a text behind its label, for the terminal of stderr.
+pub(crate) fn for_stderr(label: &str, text: &str) -> String {
+    let text = on_one_line(text);
+    let lines = match stderr_width() {
+        Some(width) => layout::fit_line(&format!("{label}{text}"), label.len(), width.min(WIDTH)),
+        None => layout::wrap(label, label.len(), &text, WIDTH),
+    };
+    lines.join("\n") + "\n"
+}
+
+/// Joins the words of a text with single spaces, and escapes their control characters.
+fn on_one_line(text: &str) -> String {
+    Vec::from_iter(text.split_whitespace().map(printable)).join(" ")
 }
 
 /// How a command prints.
@@ -102,6 +119,14 @@ impl From<&Global> for Output {
 impl Output {
     /// Prints `value` as JSON if `--json` is given, and otherwise prints `text`.
     pub(crate) fn result(self, value: &impl Serialize, text: impl FnOnce() -> String) {
+        self.verbatim(value, || match layout::terminal_width() {
+            Some(width) => layout::fit(&for_terminal(&text(), true), width),
+            None => text(),
+        });
+    }
+
+    /// Like [`Output::result`], for text that a line break would corrupt, such as a script, a path or a TOML file.
+    pub(crate) fn verbatim(self, value: &impl Serialize, text: impl FnOnce() -> String) {
         if self.json {
             print_json(value, |json| format!("{json:#}"));
         } else {
@@ -128,7 +153,7 @@ impl Output {
     /// Prints a note, even with `--json`.
     pub(crate) fn warn(self, text: impl Display) {
         if !self.quiet {
-            let _ = writeln!(io::stderr(), "{}", printable_lines(&text.to_string()));
+            let _ = writeln!(io::stderr(), "{}", fit_stderr(&printable_lines(&text.to_string())));
         }
     }
 
@@ -232,24 +257,6 @@ pub(crate) fn printable(text: &str) -> String {
     text::printable(text).into_owned()
 }
 
-pub(super) fn length(text: &str) -> usize {
-    text.chars().count()
-}
-
-/// Shortens a text to `width` characters. Cuts out the middle if `both_ends` is set, and otherwise cuts off the end.
-pub(crate) fn shorten(text: &str, width: usize, both_ends: bool) -> String {
-    let all = length(text);
-    if all <= width {
-        return text.to_owned();
-    }
-
-    let kept = width.saturating_sub(1);
-    let tail = if both_ends { kept / 2 } else { 0 };
-    let head: String = text.chars().take(kept - tail).collect();
-    let tail: String = text.chars().skip(all - tail).collect();
-    format!("{head}…{tail}")
-}
-
 /// The first digits of a hash.
 pub(crate) fn prefix(hash: &str) -> &str {
     hash.get(..8).unwrap_or("-")
@@ -263,6 +270,11 @@ pub(crate) fn exact(units: u64) -> String {
     let decimals = format!("{:09}", units % 1_000_000_000);
     let shown = decimals.trim_end_matches('0').len().max(DECIMALS);
     format!("{}.{decimals:.shown$}", grouped(units / 1_000_000_000))
+}
+
+/// Rounds an amount to [`DECIMALS`] decimals. An amount below 0.001 stays exact, because rounding would distort it.
+pub(crate) fn rounded(units: u64) -> String {
+    if units < 1_000_000 { exact(units) } else { amount(units) }
 }
 
 /// An amount in at most eight characters: `1,234.57`, `123.46k`, `1.23M`.
@@ -333,7 +345,8 @@ pub(crate) fn ask(question: &str) -> Option<bool> {
         return None;
     }
 
-    let _ = write!(io::stderr(), "{} [y/N] ", printable_lines(question));
+    let prompt = fit_stderr(&format!("{} [y/N]", printable_lines(question)));
+    let _ = write!(io::stderr(), "{prompt} ");
     let mut answer = String::new();
     let _ = io::stdin().read_line(&mut answer);
     Some(matches!(answer.trim(), "y" | "Y" | "yes"))
@@ -367,6 +380,7 @@ mod tests {
                 (rounded.into(), all.into(), short.into())
             );
         }
+        assert_eq!([0, 50_000, 996_156_586].map(rounded), ["0.0000", "0.00005", "0.9962"]);
         assert_eq!([share(0), share(32_768), share(65_535)], ["0.0000", "0.5000", "1.0000"]);
     }
 
@@ -390,7 +404,7 @@ mod tests {
         let text =
             CliError::new(format!("{}\n    a  log line", "word ".repeat(40)), &"x".repeat(120)).to_string();
         let lines: Vec<&str> = text.lines().collect();
-        assert!(lines[..2].iter().all(|line| length(line) <= WIDTH), "{text}");
+        assert!(lines[..2].iter().all(|line| layout::display_width(line) <= WIDTH), "{text}");
         assert!(lines[0].starts_with("error: word") && lines[1].starts_with("       word"), "{text}");
         assert_eq!(lines[lines.len() - 2], "    a  log line");
         assert_eq!(lines[lines.len() - 1], format!("try:   {}", "x".repeat(120)), "a long word stays whole");

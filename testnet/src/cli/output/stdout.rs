@@ -6,12 +6,15 @@
 //! 2. A reader that has closed the pipe, as `head` does, is no error.
 
 use super::CliError;
+use crate::screen::wrapping::{stderr_width, stdout_width};
 use std::{
     fmt::Display,
     io::{self, Write},
     process::ExitCode,
     sync::atomic::{AtomicBool, Ordering::Relaxed},
 };
+use taonet_node::telemetry::wants_color;
+use taonet_simulator::layout;
 
 static HAS_FAILED: AtomicBool = AtomicBool::new(false);
 
@@ -52,10 +55,22 @@ pub(crate) fn finish(code: ExitCode) -> ExitCode {
 
 /// Prints the help, the version or the error of the command line, and exits.
 pub(crate) fn exit_with(error: &clap::Error) -> ! {
+    // clap wraps the descriptions of options, but neither its errors nor the line of usage.
+    let fitted = |width| {
+        let text = error.render();
+        let text = if wants_color() { text.ansi().to_string() } else { text.to_string() };
+        layout::fit(&text, width)
+    };
+
     if error.use_stderr() {
-        error.exit();
+        let Some(width) = stderr_width() else { error.exit() };
+        let _ = write!(io::stderr(), "{}", fitted(width));
+        std::process::exit(error.exit_code());
     }
 
-    is_written(error.print().and_then(|()| io::stdout().flush()));
+    match stdout_width() {
+        Some(width) => print(&fitted(width)),
+        None => is_written(error.print().and_then(|()| io::stdout().flush())),
+    };
     std::process::exit(i32::from(has_failed()))
 }

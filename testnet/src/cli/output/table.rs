@@ -1,54 +1,34 @@
 //! Lays out results: as a table, or with a label on each line.
 
-use super::{length, printable, shorten, wrap};
-use crate::{cli::input::names::Names, screen::WIDTH};
+use super::{printable, wrap};
+use crate::cli::input::names::Names;
 use serde_json::{Map, Value};
 use std::fmt::{self, Display};
+use taonet_simulator::layout::{self, Column, ColumnKind};
 
-/// How the cells of a column are aligned and shortened.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum ColumnKind {
-    /// Left-aligned, and cut at the end.
-    Text,
-    /// Right-aligned, and never cut.
-    Number,
-    /// Left-aligned, and cut in the middle, so that the start and the end stay visible.
-    Address,
-}
-
-struct Column {
-    kind: ColumnKind,
-    /// The title, then one cell for each row.
-    cells: Vec<String>,
-}
-
-impl Column {
-    /// The minimum width of an address column. An address keeps at least eight characters. A cell with fewer than 40
-    /// characters is an account's name, and is never cut.
-    fn min_address_width(&self) -> usize {
-        self.cells.iter().map(|cell| length(cell)).filter(|length| *length < 40).fold(8, usize::max)
-    }
-}
-
-/// A table with a row for each value. If the table is too wide, its widest address columns are shortened first, and
-/// then its widest text columns. Names and numbers are never cut.
+/// Builds a table with a row for each value. [`layout::Table`] fits it to the terminal.
 pub(crate) struct Table<'r, T> {
     rows: &'r [T],
-    columns: Vec<Column>,
-    max_width: usize,
+    layout: layout::Table,
 }
 
 impl<'r, T> Table<'r, T> {
-    /// A text column is never shortened below this width.
-    const MIN_COLUMN: usize = 5;
-
     pub(crate) fn new(rows: &'r [T]) -> Table<'r, T> {
-        Table { rows, columns: Vec::new(), max_width: WIDTH }
+        let layout =
+            layout::Table { columns: Vec::new(), indent: 0, gap: 1, may_cut: true, drop_first: Vec::new() };
+        Table { rows, layout }
     }
 
-    /// Removes the width limit. Use this if people may copy the cells into commands.
-    pub(crate) fn uncut(self) -> Table<'r, T> {
-        Table { max_width: usize::MAX, ..self }
+    /// Forbids abbreviating the cells. Use this if people may copy them into commands.
+    pub(crate) fn uncut(mut self) -> Table<'r, T> {
+        self.layout.may_cut = false;
+        self
+    }
+
+    /// Names the columns that a narrow terminal hides first, in that order. By default, it hides the last ones.
+    pub(crate) fn drop_first(mut self, titles: &[&str]) -> Table<'r, T> {
+        self.layout.drop_first = titles.iter().map(ToString::to_string).collect();
+        self
     }
 
     /// Adds a column with text.
@@ -78,59 +58,18 @@ impl<'r, T> Table<'r, T> {
         cell: impl Fn(&'r T) -> C,
     ) -> Table<'r, T> {
         // A loop, because adapters of iterators would be compiled again for each column of each table.
-        let mut cells = vec![title.to_owned()];
+        let mut cells = Vec::new();
         for row in self.rows {
             cells.push(printable(&cell(row).to_string()));
         }
-        self.columns.push(Column { kind, cells });
+        self.layout.columns.push(Column::new(kind, title, cells));
         self
-    }
-
-    /// The width of each column, shortened until the table fits or nothing more may be cut.
-    fn widths(&self) -> Vec<usize> {
-        let width = |column: &Column| column.cells.iter().map(|cell| length(cell)).max().unwrap_or(0);
-        let mut widths: Vec<usize> = self.columns.iter().map(width).collect();
-        let gaps = widths.len().saturating_sub(1);
-
-        // Take one character at a time from the widest column that may be cut, addresses before texts.
-        while widths.iter().sum::<usize>() + gaps > self.max_width {
-            let is_address = |index: &usize| self.columns[*index].kind == ColumnKind::Address;
-            let addresses = (0..widths.len()).filter(|index| {
-                is_address(index) && widths[*index] > self.columns[*index].min_address_width()
-            });
-            let texts = (0..widths.len()).filter(|index| {
-                self.columns[*index].kind == ColumnKind::Text && widths[*index] > Self::MIN_COLUMN
-            });
-
-            let widest = addresses.max_by_key(|index| widths[*index]);
-            match widest.or_else(|| texts.max_by_key(|index| widths[*index])) {
-                Some(index) => widths[index] -= 1,
-                None => break,
-            }
-        }
-        widths
     }
 }
 
 impl<T> Display for Table<'_, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let widths = self.widths();
-
-        // Row 0 has the titles.
-        for row in 0..=self.rows.len() {
-            let cell = |(column, &width): (&Column, &usize)| {
-                let cell = shorten(&column.cells[row], width, column.kind == ColumnKind::Address);
-                if column.kind == ColumnKind::Number {
-                    format!("{cell:>width$}")
-                } else {
-                    format!("{cell:<width$}")
-                }
-            };
-
-            let cells: Vec<String> = self.columns.iter().zip(&widths).map(cell).collect();
-            writeln!(f, "{}", cells.join(" ").trim_end())?;
-        }
-        Ok(())
+        f.write_str(&self.layout.render(layout::terminal_width()))
     }
 }
 
@@ -190,7 +129,7 @@ mod tests {
             .address("COLDKEY", names, |_| ALICE)
             .text("X", |row| *row);
         let text = table.to_string();
-        assert!(text.lines().all(|line| length(line) <= WIDTH), "{text}");
+        assert!(text.lines().all(|line| layout::display_width(line) <= layout::WIDTH), "{text}");
         assert!(text.contains("a text that needs its room"), "{text}");
         assert!(text.contains("5FA9nQDVg") && text.contains("…") && text.contains("TTpu "), "{text}");
 
@@ -198,8 +137,5 @@ mod tests {
         let text =
             Table::new(&[u64::MAX]).uncut().text("NAME", |_| &name).number("VALUE", |row| *row).to_string();
         assert!(text.contains(&format!("{name} 18446744073709551615")), "{text}");
-
-        let columns = (0..40).fold(Table::new(&["x"]), |table, _| table.text("LONG TITLE", |row| *row));
-        assert!(columns.to_string().starts_with("LONG… LONG…"), "columns keep a minimum width");
     }
 }

@@ -370,8 +370,7 @@ impl Running {
             screen.waiting_for("the nodes to connect", node::connected(&self.nodes)).await?;
             let agreement = node::agree(&self.nodes, height, node::TIMEOUT);
             screen.waiting_for("the nodes to catch up", agreement).await?;
-            let root = self.agreement.state_root.get(..4).unwrap_or_default();
-            screen.done("consensus", format!("{all}/{all} nodes at block {height}, same state root {root}…"));
+            screen.done("consensus", format!("{all}/{all} nodes agree on block {height}"));
         }
         Ok(())
     }

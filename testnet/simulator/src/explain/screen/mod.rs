@@ -12,6 +12,7 @@ use super::{
     grouped, percent,
     price::{Price, Trade},
 };
+use crate::layout::{self, Column, ColumnKind, Table};
 use taonet_chain::params::rules::Share;
 
 /// Adds a step to a page. Takes the page, a label, and the arguments of `format!`.
@@ -45,7 +46,7 @@ pub use risks::alpha_halvings;
 pub use risks::{halving, removal, stake};
 
 /// The maximum width of a line, in columns.
-pub const WIDTH: usize = 100;
+pub const WIDTH: usize = layout::WIDTH;
 /// The column in which the text of a step begins.
 const INDENT: usize = 14;
 /// The maximum number of entries that a list shows.
@@ -120,60 +121,43 @@ impl Page {
         }
     }
 
-    /// Adds a label and a text that begins in column `indent`. The text is wrapped at [`WIDTH`].
+    /// Adds a label and a text that begins in column `indent`. The text is wrapped to fit.
     fn paragraph(&mut self, label: &str, indent: usize, text: &str) {
-        let mut line = format!("{label:<indent$}");
-        let mut is_empty = true;
-
         // A number stays on one line with its unit.
         let text = text.replace(" τ", "\u{a0}τ").replace(" α", "\u{a0}α").replace(" %", "\u{a0}%");
         let text = text.replace("block ", "block\u{a0}");
 
-        for word in text.split(' ') {
-            if !is_empty && length(&line) + 1 + length(word) > WIDTH {
-                self.push(&line);
-                line = " ".repeat(indent);
-                is_empty = true;
-            }
-            if !is_empty {
-                line.push(' ');
-            }
-            line.push_str(word);
-            is_empty = false;
-        }
-        self.push(&line);
+        self.text += &layout::paragraph(&format!("{label:<indent$}"), indent, &text);
     }
 
     /// Adds a table. The first column is aligned to the left, all others to the right.
     fn table<const N: usize>(&mut self, indent: usize, titles: [&str; N], rows: &[[String; N]]) {
-        let titles = titles.map(str::to_owned);
-        let rows = || [&titles].into_iter().chain(rows);
-        let width = |column: usize| rows().map(|row| length(&row[column])).max().unwrap_or(0);
-        let widths: [usize; N] = std::array::from_fn(width);
-
-        for row in rows() {
-            let mut line = " ".repeat(indent);
-            for (column, cell) in row.iter().enumerate() {
-                let gap = " ".repeat(widths[column] - length(cell));
-                line += &if column == 0 { format!("{cell}{gap}") } else { format!("  {gap}{cell}") };
-            }
-            self.push(&line);
-        }
+        self.table_dropping(indent, titles, rows, &[]);
     }
 
-    fn push(&mut self, line: &str) {
-        self.text.push_str(line.trim_end());
-        self.text.push('\n');
+    /// Adds a table, and names the columns that a narrow terminal hides first. The others follow from the right.
+    fn table_dropping<const N: usize>(
+        &mut self,
+        indent: usize,
+        titles: [&str; N],
+        rows: &[[String; N]],
+        drop_first: &[&str],
+    ) {
+        let mut columns = Vec::new();
+        for (index, title) in titles.into_iter().enumerate() {
+            let kind = if index == 0 { ColumnKind::Text } else { ColumnKind::Number };
+            columns.push(Column::new(kind, title, rows.iter().map(|row| row[index].clone()).collect()));
+        }
+
+        let drop_first = drop_first.iter().map(ToString::to_string).collect();
+        let table = Table { columns, indent, gap: 2, may_cut: false, drop_first };
+        self.text += &table.render(layout::terminal_width());
     }
 
     /// The finished text, with ordinary spaces instead of non-breaking ones.
     fn finish(self) -> String {
         self.text.replace('\u{a0}', " ")
     }
-}
-
-fn length(text: &str) -> usize {
-    text.chars().count()
 }
 
 /// An amount with all its decimals: `1,234.500000001`.

@@ -6,7 +6,7 @@
 use crate::cli::{
     input::names::Names,
     output::{
-        amount, exact, grouped, ratio, share,
+        amount, grouped, ratio, rounded, share,
         table::{Fields, Table},
     },
 };
@@ -17,7 +17,7 @@ use taonet_node::proto;
 pub(crate) fn account(account: &proto::Account, names: &Names) -> String {
     let mut lines = Fields::new(names)
         .add("account", &account.account)
-        .add("balance", format_args!("{} τ", exact(account.balance)))
+        .add("balance", format_args!("{} τ", rounded(account.balance)))
         .add("nonce", account.nonce);
     if !account.owner.is_empty() {
         lines = lines.add("owned by", &account.owner);
@@ -129,7 +129,10 @@ pub(crate) fn hotkey(hotkey: &proto::Hotkey, names: &Names) -> String {
     if !hotkey.owner.is_empty() && hotkey.subnets.iter().all(|subnet| subnet.uid.is_none()) {
         lines = lines.add_wrapped(
             "no UID",
-            &format!("to see whether it lost a UID: taonet explain removal {}", names.of(&hotkey.hotkey)),
+            &format!(
+                "to see whether it was deregistered: taonet explain removal {}",
+                names.of(&hotkey.hotkey)
+            ),
         );
     }
 

@@ -10,7 +10,7 @@
 
 use crate::cli::{
     input::names::Names,
-    output::{Output, exact, printable, ratio, wrap},
+    output::{Output, exact, printable, ratio, rounded, wrap},
 };
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, btree_map::Entry};
@@ -215,8 +215,12 @@ const JOINER: &str = "\u{ffff}";
 
 /// Formats the value of a field. Proportions, such as a take, are shown as decimals from 0 to 1.
 fn text(event: &str, field: &str, value: &Value, names: &Names) -> String {
+    // Sentences are summaries. A list of fields stays exact, because it may be a call that the reader must approve.
+    let has_sentence = SENTENCES.iter().any(|(name, _)| *name == event);
+
     match (value, value.as_u64()) {
         (_, Some(number)) => match (field, unit(event, field)) {
+            (_, Some(unit)) if has_sentence => format!("{}{JOINER}{unit}", rounded(number)),
             (_, Some(unit)) => format!("{}{JOINER}{unit}", exact(number)),
             ("take" | "split", _) => ratio(number, u16::MAX.into()),
             ("children", _) => ratio(number, u64::MAX),

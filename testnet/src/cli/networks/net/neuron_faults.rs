@@ -135,9 +135,10 @@ pub(super) fn show(rows: &[Traffic], replaced: &[Replaced]) -> String {
         .number("CONNECTIONS", |row| row.connections)
         .number("OPEN", |row| row.open_connections)
         .number("REQUESTS", |row| row.requests)
-        .number("A SECOND", |row| format!("{:.1}", row.requests_per_second))
-        .number("PEAK", |row| row.peak_per_second)
-        .number("CALLS", |row| row.calls);
+        .number("AVG REQ/S", |row| format!("{:.1}", row.requests_per_second))
+        .number("PEAK REQ/S", |row| row.peak_per_second)
+        .number("TRANSACTIONS", |row| row.calls)
+        .drop_first(&["OPEN", "CONNECTIONS"]);
     let mut text = if rows.is_empty() { String::new() } else { format!("\n{table}") };
 
     for faults in rows.iter().filter_map(line) {

@@ -44,7 +44,7 @@ pub(super) async fn settled<View>(
         if let Some(problem) = verdict.problems.iter().find(|problem| problem.kind == Kind::Passing) {
             awaited = None;
             if unhealthy_since.elapsed() < PASSING_TIME {
-                doubt = Some(format!(" {}; looking again", problem.sentence));
+                doubt = Some(format!(" {}; checking again", problem.sentence));
             }
         } else {
             unhealthy_since = Instant::now();
@@ -98,11 +98,11 @@ pub(super) fn text(verdict: &Verdict) -> String {
 
     for problem in &verdict.problems {
         let remedy = problem.remedy.replace("; ", ";\n       ");
-        text += &format!("{}  try: {remedy}\n", wrap("not well: ", 2, &problem.sentence));
+        text += &format!("{}  try: {remedy}\n", wrap("unhealthy: ", 2, &problem.sentence));
     }
 
     if verdict.is_healthy() {
-        text += "well: the nodes agree, and can make the next block\n";
+        text += "healthy: the nodes agree and can make the next block\n";
     }
     text
 }

@@ -4,9 +4,10 @@ use super::{Start, Up};
 use crate::{
     cli::networks::status::substrate,
     network::record::NetworkRecord,
-    screen::{Screen, program},
+    screen::{Screen, program, wrapping::stderr_width},
 };
 use taonet_node::proto::Production;
+use taonet_simulator::layout::stack_descriptions;
 use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
 
 impl Up {
@@ -36,7 +37,7 @@ impl Up {
         } else {
             format!("subnets show -u {}", start.netuid)
         };
-        let mut commands = vec![(subnet, "prices, neurons and their pay")];
+        let mut commands = vec![(subnet, "prices, neurons and their rewards")];
         if !self.bare
             && let Some(name) = start.subnets.iter().find(|name| BuiltIn::named(name).is_some())
         {
@@ -45,10 +46,10 @@ impl Up {
         commands.push(("accounts".to_owned(), "funded accounts, and keys for contracts"));
         commands.push(("status".to_owned(), "all nodes and neurons"));
 
-        for (index, (words, effect)) in commands.into_iter().enumerate() {
-            let label = if index == 0 { "Try" } else { "" };
-            screen.line(format!(" {label:<9}{program} {words:<18} {effect}"));
-        }
+        let margin = " ".repeat(10);
+        let rows = commands.iter().map(|(words, effect)| format!("{margin}{program} {words:<17}  {effect}"));
+        let rows = stack_descriptions(&Vec::from_iter(rows).join("\n"), stderr_width().unwrap_or(usize::MAX));
+        screen.line(format!(" Try      {}", rows.trim_start()));
 
         let has_name = self.name.is_some();
         let stop = if detach && has_name {

@@ -121,9 +121,9 @@ pub(super) fn introduce(record: &NetworkRecord, screen: &mut Screen) {
         screen.line(format!("          SDK   ws://{host}:{port}"));
     }
     screen.line(format!("          Join  taonet start --join {host}:{port}"));
-    screen.line(
-        " The keys are public: a visitor can spend any account's TAO, and sign as\n \
-         sudo or as an authority. The page, mining, reverts, the block mode and link\n \
-         faults answer only on this computer.\n",
-    );
+
+    let warning = " The keys are public: a remote client can spend any account's TAO, and sign as sudo or as an \
+                   authority. The page, mining, reverts, the block mode and link faults are available only on this \
+                   computer.\n";
+    screen.line(taonet_simulator::layout::fit(warning, crate::screen::wrapping::progress_width()));
 }

@@ -8,7 +8,7 @@ use crate::{
     network::record::{Home, NetworkRecord},
     screen::{
         Screen, program,
-        wrapping::{NARROW, wrapped},
+        wrapping::{progress_width, wrapped},
     },
 };
 
@@ -26,11 +26,11 @@ pub(super) fn introduce(started: &NetworkRecord, screen: &mut Screen) -> Result<
     let choice = if is_chosen {
         "In this folder, commands use the new network, unless --network names another.".to_owned()
     } else {
-        format!("So add --network {} to your commands.", started.id)
+        format!("To use the new network, add --network {} to your commands.", started.id)
     };
 
     let note = format!(" Also running: {}. {choice}", others.join(", "));
-    screen.line(wrapped(&note, NARROW + 1, 1).join("\n"));
+    screen.line(wrapped(&note, progress_width() + 1, 1).join("\n"));
     screen.line(format!(" To remove one: {} down {first}\n", program()));
     Ok(())
 }

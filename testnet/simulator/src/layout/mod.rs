@@ -1,0 +1,49 @@
+//! Fits text and tables to the terminal. All screens of the command line use this module.
+//!
+//! Rules:
+//! 1. In a terminal, no line is wider than the window. The exceptions are a single word, such as a hash, and a
+//!    command: a line break inside either would spoil it for copying.
+//! 2. Without a terminal, the layout is fixed: paragraphs have [`WIDTH`] columns, and tables keep all their columns.
+//!
+//! The module is in this crate because the screens of `explain` are. It never looks for a terminal itself: the
+//! program calls [`use_terminal`], so a library's users and tests always get the fixed layout.
+
+mod table;
+mod text;
+
+pub use table::{Column, ColumnKind, Table, shorten};
+pub use text::{fit, fit_line, paragraph, stack_descriptions, wrap};
+pub use textwrap::core::display_width;
+
+use std::{cell::Cell, sync::OnceLock};
+
+/// The maximum width of a paragraph, in columns. Longer lines are hard to read, even in a wide window.
+pub const WIDTH: usize = 100;
+
+static MEASURE_TERMINAL: OnceLock<fn() -> Option<usize>> = OnceLock::new();
+
+thread_local! {
+    static IGNORES_TERMINAL: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Makes this process fit its results to the width that `measure` returns. It is a function because the user can
+/// resize the window while a command runs.
+pub fn use_terminal(measure: fn() -> Option<usize>) {
+    MEASURE_TERMINAL.get_or_init(|| measure);
+}
+
+/// The width of the terminal that shows the results; `None` if they go to a pipe or a file.
+pub fn terminal_width() -> Option<usize> {
+    if IGNORES_TERMINAL.get() {
+        return None;
+    }
+    MEASURE_TERMINAL.get().and_then(|measure| measure())
+}
+
+/// Runs `format` with the fixed layout. Use this for text that is stored, which must not depend on the window.
+pub(crate) fn without_terminal<T>(format: impl FnOnce() -> T) -> T {
+    let before = IGNORES_TERMINAL.replace(true);
+    let formatted = format();
+    IGNORES_TERMINAL.set(before);
+    formatted
+}
