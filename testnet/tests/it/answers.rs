@@ -6,6 +6,7 @@ mod causes;
 mod market_note;
 mod notes;
 mod omitted;
+mod plain;
 mod remarks;
 mod shortfalls;
 
@@ -125,7 +126,7 @@ fn silent_stake_is_blamed_only_while_it_counts() {
     assert!(!silent.contains("mined nothing"), "{silent}");
     net.says(
         "explain epoch --uid val-b",
-        &["val-b earned no dividends: it is inactive", "3 as voter", "4 paid"],
+        &["val-b earned no dividends: it is inactive", "3 validating", "4 paid"],
     );
 
     net.set("max_allowed_validators 2");
@@ -298,18 +299,21 @@ fn the_next_to_be_removed_is_removed_and_learns_why() {
         &["m1 is safe for now", "immunity ends in", "only 8 of 256 slots are taken"],
     );
     net.set("min_allowed_uids 4; max_allowed_uids 8; immunity_period 15; min_non_immune_uids 0");
-    net.says("explain removal val-b", &["val-b is removed next", "its immunity does not help"]);
+    net.says("explain removal val-b", &["val-b will be deregistered next", "its immunity does not help"]);
     net.all_vote("--uids m1,m2,m3,m4,m5 --weights 3,1,2,4,5");
     net.epoch();
-    net.says("explain removal m3", &["m3 is number 2 in the order", "a registration would remove m2"]);
+    net.says("explain removal m3", &["m3 is number 2 in line", "a registration would deregister m2"]);
     net.says(
         "subnets register -u 1 -k //Bob -H //x1",
         &["m2 lost UID 4 on subnet 1 to //x1; its score was 0.54"],
     );
     net.says("query hotkey m2", &["taonet explain removal m2"]);
-    net.says("explain removal m2", &["m2 lost UID 4 to //x1 in block 21", "would remove m3", "21 14 blocks"]);
+    net.says(
+        "explain removal m2",
+        &["m2 lost UID 4 to //x1 in block 21", "would deregister m3", "21 14 blocks"],
+    );
     net.run("subnets trim -u 1 --max-n 7");
-    net.says("explain removal m3", &["m3 lost UID 5 by a trim"]);
+    net.says("explain removal m3", &["m3 lost UID 5 when the subnet was trimmed"]);
 
     net.run("subnets create -k //Eve -H //e --name young; subnets start -u young -k //Eve; dev mine 2");
     for command in ["subnets list", "subnets show -u young", "explain emission"] {
@@ -317,9 +321,9 @@ fn the_next_to_be_removed_is_removed_and_learns_why() {
     }
     net.run("stake add -u young -k //Dave -H val-a --amount 1");
     net.run("dev set-param subnet_limit 2; dev set-param network_immunity_period 0");
-    net.says("explain removal", &["a registration would remove young"]);
+    net.says("explain removal", &["a registration would deregister young"]);
     net.run("subnets create -k //Bob -H //b --name tour");
-    net.says("explain removal -u 2", &["subnet 2 (young) was removed when //Bob created a subnet"]);
+    net.says("explain removal -u 2", &["subnet 2 (young) was deregistered when //Bob created a subnet"]);
     net.says("explain stake //Dave", &["dissolved subnet 2 in block", "where //Dave had paid 1.0000 τ"]);
     net.refuses("subnets show -u tour", &["several subnets have this name"]);
 }
