@@ -369,7 +369,7 @@ fn map_svg(question: &Question, map: &Map) -> String {
     let above = top - 8;
     let mut svg = format!(
         "<text x=\"12\" y=\"22\" font-size=\"14\">κ = {}</text>\n\
-         <text x=\"{left}\" y=\"42\">the cabal's part of the stake → (framed: the honest side earns at \
+         <text x=\"{left}\" y=\"42\">the cabal's share of the stake → (framed: the honest side earns at \
          least its share of the stake)</text>\n\
          <text x=\"12\" y=\"{above}\">honest ↓</text>\n",
         decimal(map.kappa)

@@ -50,7 +50,7 @@ enum Command {
     Up(up::Up),
     /// Run a program that uses the official SDK against a network, with timelocks
     Run(run::Run),
-    /// Print the folder for PYTHONPATH that gives the SDK timelocks; no network needs to run
+    /// Print the folder to add to PYTHONPATH so that the SDK's timelocks work; needs no running network
     Shim,
     /// Buy an answer from the miners of a subnet
     Ask(ask::Ask),
@@ -86,16 +86,16 @@ enum Command {
     /// Control a development network: skip time, revert, create TAO
     #[command(subcommand)]
     Dev(dev::Dev),
-    /// Explain a miner's pay, a stake, an epoch, a price, or any word
+    /// Explain a reward, a stake, an epoch, a price, or any term
     #[command(visible_alias = "x")]
     Explain(explain::Explain),
     /// Create your own subnet, with a miner, a validator and tests
     Init(init::Init),
-    /// Test whether your validator survives the public network's faults
+    /// Test whether your validator survives the faults of mainnet
     Drill(drill::DrillCommand),
     /// Explore rewards and consensus in a browser, without a network
     Playground(playground::Playground),
-    /// Run experiments with the incentive mechanism
+    /// Run experiments with Yuma consensus
     #[command(subcommand)]
     Lab(lab::Lab),
     /// Simulate networks in one process and inject faults
@@ -114,7 +114,7 @@ enum Command {
     /// Export a network or a job to another system
     #[command(subcommand)]
     Export(machines::Export),
-    /// Stand in for the image subtensor-localnet: one node in the foreground, with its arguments and its ports
+    /// Replace the subtensor-localnet image: run one node in the foreground, with the same arguments and ports
     Localnet(localnet::Localnet),
     /// Combine the results of a simulation or an experiment that ran with --shard
     Join(machines::Join),
@@ -124,7 +124,7 @@ enum Command {
     /// Run a validator with built-in questions or with your own
     #[command(mut_arg("rpc", |rpc| rpc.required(false)))]
     Validator(ValidatorArgs),
-    /// Print the script with which a shell completes commands and options
+    /// Print a shell completion script
     Completions(help::Completions),
     /// Run a program, and stop it when its network stops
     #[command(hide = true)]

@@ -276,7 +276,7 @@ impl Running {
                 }
                 Err(error) if error.name == wallet::OPENED_WALLET && attempt.has_learned() => {
                     screen.line(format!(
-                        " {}; starting again with sr25519 keys (`sdk = true` saves this)\n",
+                        " {}; starting again with sr25519 keys (`sdk = true` avoids this)\n",
                         error.sentence
                     ));
                 }

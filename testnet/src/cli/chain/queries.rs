@@ -48,25 +48,25 @@ pub(crate) fn commands() -> Vec<ChainCommand> {
 fn about_the_chain() -> Vec<ChainCommand> {
     vec![
         query("status", screens::status, async |client, (), _| client.status().await)
-            .about("The node, its network and its height")
+            .about("Show the node's network and block height")
             .without_block(),
         stream("genesis", async |session: &Session, ()| {
             let genesis = session.client.genesis().await?;
             session.output.verbatim(&genesis, || genesis.toml.clone());
             Ok(())
         })
-        .about("The genesis file")
+        .about("Print the genesis file")
         .without_block(),
-        stream("block", block).about("A block with its transactions and events").without_block(),
-        stream("transaction|tx", transaction).about("An executed transaction").without_block(),
-        stream("events", events).about("Events, block by block, until Ctrl-C").without_block(),
+        stream("block", block).about("Show a block with its transactions and events").without_block(),
+        stream("transaction|tx", transaction).about("Show an executed transaction").without_block(),
+        stream("events", events).about("Stream events, block by block, until Ctrl-C").without_block(),
         stream("proof", prove)
-            .about("A value of the state, verified against the signatures of the authorities")
+            .about("Read a state value and verify it against the authorities' signatures")
             .without_block(),
         query("economy", screens::economy, economy)
-            .about("The economy: issuance, emission, the cost of a new subnet"),
+            .about("Show the issuance, the block emission and the cost of a new subnet"),
         query("authorities", screens::authorities, async |client, (), _| client.authorities().await)
-            .about("The authorities that make blocks, the candidates, and who is jailed")
+            .about("List the authorities, the candidates, and who is jailed")
             .also("authorities list"),
     ]
 }
@@ -74,18 +74,18 @@ fn about_the_chain() -> Vec<ChainCommand> {
 fn about_governance() -> Vec<ChainCommand> {
     vec![
         query("governance|proposals", screens::governance, async |client, (), _| client.governance().await)
-            .about("Who governs, the guardian, and the proposals of holders")
+            .about("Show who governs, the guardian, and the holders' proposals")
             .also("governance list"),
         query("proposal", screens::proposal, async |client, Proposal { number }, _| {
             client.proposal(number).await
         })
-        .about("A proposal: its calls, its votes, and what it would change")
+        .about("Show a proposal's calls, its votes, and what it would change")
         .also("governance show"),
         query("safe-mode", screens::safe_mode, async |client, (), _| client.governance().await)
-            .about("Whether the network is in safe mode, and who can turn safe mode on")
+            .about("Show whether safe mode is on, and who can turn it on")
             .also("safe-mode show"),
         query("guard", screens::guard, coldkey)
-            .about("A coldkey's theft protection, and how much of its daily limit is left")
+            .about("Show a coldkey's theft protection, and how much of its daily limit is left")
             .also("guard show"),
     ]
 }
@@ -99,29 +99,29 @@ struct Proposal {
 fn about_accounts() -> Vec<ChainCommand> {
     vec![
         stream("account|balance", account)
-            .about("Balance, nonce, hotkeys and stakes of an account")
+            .about("Show an account's balance, nonce, hotkeys and stakes")
             .also("wallet balance|overview"),
-        stream("stakes", stakes).about("The stakes of an account").also("stake list"),
+        stream("stakes", stakes).about("List an account's stakes").also("stake list"),
         query("channel", screens::channel, async |client, ChannelOf { payer, hotkey, netuid }, names| {
             client
                 .channel(&Channel { payer: payer.payer(names)?, payee: names.account(&hotkey)?, netuid })
                 .await
         })
-        .about("The payment channel from an account to a miner")
+        .about("Show the payment channel from an account to a miner")
         .also("channel show"),
         query("coldkey", screens::coldkey, coldkey)
-            .about("Settings of a coldkey: claim type, automatic stake, locks, pending swap, identity")
+            .about("Show a coldkey's settings: claim type, automatic stake, locks, pending swap, identity")
             .also("wallet show|get-identity|swap-check, stake auto, lock show"),
         query("hotkey|children|takes", screens::hotkey, async |client, of: Hotkey, names| {
             client.hotkey(&of.account(names)?, of.netuid).await
         })
-        .about("A hotkey's take rates, children, parents and commitments")
+        .about("Show a hotkey's take rates, children, parents and commitments")
         .also("stake child show|get, root get-take"),
         stream("claims|root-claims", claims)
-            .about("The root dividends that an account can claim")
+            .about("Show the root dividends that an account can claim")
             .also("root claims"),
         stream("baskets", baskets)
-            .about("The baskets of root validators: their holdings, value and shares")
+            .about("Show the holdings, value and shares of each root validator's basket")
             .also("root baskets"),
     ]
 }
@@ -129,56 +129,58 @@ fn about_accounts() -> Vec<ChainCommand> {
 fn about_subnets() -> Vec<ChainCommand> {
     vec![
         query("subnets", screens::subnets, async |client, (), _| client.subnets().await)
-            .about("All subnets")
+            .about("List all subnets")
             .also("subnets list"),
         query_part("subnet", screens::subnet, metagraph_json, metagraph)
-            .about("A subnet: its pool, settings and neurons")
+            .about("Show a subnet's pool, settings and neurons")
             .also("subnets show"),
         query_part("metagraph", screens::metagraph, metagraph_json, metagraph)
-            .about("The neurons of a subnet")
+            .about("List a subnet's neurons")
             .also("subnets metagraph"),
         stream("calls", calls::show)
-            .about("What an account has sent, and what became of it: executed, failed, refused, dropped or revealed")
+            .about(
+                "List an account's calls and their outcomes: executed, failed, refused, dropped or revealed",
+            )
             .also("calls")
             .without_block(),
         stream("history", history::show)
-            .about("The history of a subnet or a neuron, with one row per epoch, as a table or as CSV")
+            .about("Show a subnet's or neuron's history, with one row per epoch, as a table or as CSV")
             .also("history, subnets history"),
         query_part("alpha-price", screens::price, price_json, subnet)
-            .about("The price of a subnet's alpha")
+            .about("Show a subnet's alpha price")
             .also("subnets price"),
         query_part("weights", screens::weights, |(weights, _), _| json!(weights), weights)
-            .about("The weights of a subnet")
+            .about("Show the weights set on a subnet")
             .also("weights show"),
         query("commits", screens::commits, async |client, of: Commits, names| {
             let hotkey = names.optional(of.hotkey.as_ref())?;
             client.commits(of.subnet.netuid(names), of.mechanism, hotkey.as_ref()).await
         })
-        .about("Weight commits that are not revealed yet")
+        .about("List weight commits that have not been revealed yet")
         .also("weights commits"),
         query_part("mechanisms", screens::mechanisms, mechanisms_json, subnet)
-            .about("The emission shares of a subnet's mechanisms")
+            .about("Show the emission shares of a subnet's mechanisms")
             .also("subnets mechanisms show|count|emissions"),
         query("locks|conviction", screens::locks, async |client, of: Subnet, names| {
             client.locks(of.netuid(names)).await
         })
-        .about("The locked stake on a subnet, and the resulting conviction")
+        .about("Show the locked stake on a subnet, and the resulting conviction")
         .also("subnets conviction, lock list"),
         query_part("subnet-identity", screens::subnet_identity, identity_json, subnet)
-            .about("The identity of a subnet")
+            .about("Show a subnet's identity")
             .also("subnets get-identity"),
         query("hyperparameters", screens::parameters, async |client, of: Parameters, _| {
             client.parameters(of.netuid()).await
         })
-        .about("The parameters of a subnet, or of the network")
+        .about("List the parameters of a subnet or of the network")
         .also("hparams list"),
         query("subnets hyperparameters", screens::parameters, async |client, of: Subnet, names| {
             client.parameters(Some(of.netuid(names))).await
         })
-        .about("The parameters of a subnet"),
-        query("hparams get", screens::parameters, parameter).about("One parameter"),
+        .about("List a subnet's hyperparameters"),
+        query("hparams get", screens::parameters, parameter).about("Show one parameter"),
         query_part("burn-cost|subnet-create-cost", screens::lock_cost, lock_cost_json, economy)
-            .about("The cost of a new subnet")
+            .about("Show the cost of a new subnet")
             .also("subnets burn-cost|create-cost|lock-cost"),
     ]
 }

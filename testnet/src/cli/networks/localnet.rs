@@ -33,14 +33,14 @@ pub(crate) struct Localnet {
     /// Listen on all addresses, for all web pages. The keys are public, so whoever reaches a port controls the network
     #[arg(long)]
     insecure: bool,
-    /// Let pages of all sites, such as Polkadot.js Apps, use the ports
+    /// Let any website, such as Polkadot.js Apps, use the ports
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"], overrides_with = "rpc_cors")]
     rpc_cors: Option<String>,
     /// The first of the three ports
     #[arg(long, default_value_t = Options::default().sdk_port)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..65_535))]
     port: u16,
-    /// The release of the public network whose rules apply: its number, or `latest` [default: 425]
+    /// The Bittensor runtime whose rules apply: a version number, or `latest` [default: 425]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
     /// Exit at once, because there is nothing to build

@@ -70,7 +70,7 @@ pub(crate) struct Start {
     /// Accept the risk: the network's keys are public, so anyone who can reach a node controls the network
     #[arg(long)]
     insecure: bool,
-    /// Let pages of all sites, such as Polkadot.js Apps, use the node's port for the SDK
+    /// Let any website, such as Polkadot.js Apps, use the node's port for the SDK
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
     rpc_cors: Option<String>,
 }
@@ -132,7 +132,7 @@ impl Start {
         let file = file.canonicalize().unwrap_or(file);
         let member = (name, self.port.unwrap_or(0));
         if origins.is_some() && options.neuron_names().iter().any(|neuron| neuron == name) {
-            return Err(CliError::usage("--rpc-cors is an option of nodes", "Leave it out."));
+            return Err(CliError::usage("--rpc-cors applies only to nodes", "Leave it out."));
         }
 
         let command = hosts::command_with(&home, &options, &self.hosts, member, &access, &mut screen).await;

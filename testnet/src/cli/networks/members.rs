@@ -28,7 +28,7 @@ use tokio::time::timeout;
 pub(crate) enum Members {
     /// Add a node, a miner or a validator to the running network
     Add(Add),
-    /// Stop nodes or neurons for good, and delete their folders
+    /// Stop nodes or neurons permanently, and delete their folders
     ///
     /// An authority first leaves the set of authorities. A neuron keeps its UID until another neuron takes it.
     Remove {
@@ -107,7 +107,7 @@ impl Add {
         if self.authority {
             output.note(format!("{name} follows the chain; waiting until it is an authority"));
             record.set_authority(name, true).await.map_err(|mut error| {
-                error.sentence += &format!("; {name} runs, but is no authority");
+                error.sentence += &format!("; {name} is running, but is not an authority");
                 error
             })?;
         }

@@ -31,7 +31,7 @@ const EXTERNAL_IP: &str = "BT_AXON_EXTERNAL_IP";
 
 #[derive(Debug, Args)]
 pub(crate) struct Run {
-    /// Also name this neuron's wallet, subnet and axon port in the SDK's variables, and let the program find the
+    /// Also set the SDK's variables to this neuron's wallet, subnet and axon port, and let the program find the
     /// network's wallets by name
     #[arg(long, value_name = "NAME")]
     neuron: Option<String>,
@@ -48,10 +48,10 @@ impl Run {
             Some(network) => network,
             None if global.rpc.is_empty() => lookup::find(global.network.as_deref())?,
             None => {
-                let hint = "Name a network of `taonet ls` with --network. For a network of another computer, give the \
-                            program its SDK address, such as ws://HOST:9944, and run: \
+                let hint = "Name a network from `taonet ls` with --network. For a network on another computer, give \
+                            the program its SDK address, such as ws://HOST:9944, and run: \
                             PYTHONPATH=$(taonet shim) COMMAND";
-                return Err(CliError::usage("--rpc names no network of this computer", hint));
+                return Err(CliError::usage("--rpc does not match any network on this computer", hint));
             }
         };
 

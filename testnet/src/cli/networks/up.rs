@@ -61,28 +61,28 @@ pub(crate) struct Up {
     /// Create the network with this name, or resume it if it exists. It is kept after Ctrl-C [default: a random name]
     #[arg(long)]
     name: Option<String>,
-    /// Start from a file of `taonet save`. Your own programs come from --setup or --run
+    /// Start from a file written by `taonet save`. Add your own programs with --setup or --run
     #[arg(long, value_name = "FILE")]
     #[arg(conflicts_with_all = ["preset", "runtime", "subnets", "nodes", "consensus", "fork", "until_epoch"])]
     state: Option<PathBuf>,
     /// The genesis to start from
     #[arg(long, value_enum, default_value_t = plan::Preset::Dev)]
     preset: plan::Preset,
-    /// The release of the public network whose rules apply: its number, such as 495, or `latest` [default: that of the
+    /// The Bittensor runtime whose rules apply: a version number, such as 495, or `latest` [default: that of the
     /// file or the fork, otherwise 425]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
-    /// The built-in subnets to start [default: text,hear,see]. Without --dtao, two options start only `tour` instead:
-    /// --bare, and --run for its neurons, such as m1
+    /// The built-in subnets to start [default: text,hear,see]. Unless you pass --dtao, the default is `tour` with
+    /// --bare, or when --run names a `tour` neuron such as m1
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
     subnets: Vec<String>,
-    /// Watch dynamic TAO work: the subnets have small pools with unequal prices, and their moving prices follow within
-    /// seconds, so that a purchase of alpha visibly moves the emission
+    /// Make dynamic TAO easy to watch. The subnets get small pools with different prices, and buying alpha shifts their
+    /// emissions within seconds
     #[arg(long, conflicts_with_all = ["preset", "setup", "fork", "state"])]
     dtao: bool,
-    /// The number of nodes, up to 64; each node is an authority and a process. More than 32 make a block every second,
-    /// unless --blocks is given [default: 4, or 2 with --preset localnet]
+    /// The number of nodes, up to 64; each node is an authority and a process. With more than 32 nodes, the default
+    /// block time is one second [default: 4, or 2 with --preset localnet]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=64))]
     nodes: Option<u16>,
     /// Keep the network running in the background (stop and delete it with: taonet down)
@@ -107,20 +107,20 @@ pub(crate) struct Up {
     /// keeps all]
     #[arg(long)]
     archive: bool,
-    /// Do not wait for the disk, for a network that is thrown away. It survives kill -9, but not a power cut
+    /// Skip disk syncs, for a throwaway network. Its data survives kill -9, but not a power cut
     #[arg(long)]
     no_sync: bool,
     /// The port for the official SDK and btcli, if it is free; 0 takes any free port
     #[arg(long, value_name = "PORT", default_value_t = plan::Options::default().sdk_port)]
     sdk_port: u16,
-    /// Let other computers use and join the network at this address, such as 10.0.0.1 or 0.0.0.0. Each node takes two
-    /// ports, from PORT on; the first is 9850 by default
+    /// Let other computers use and join the network at this address, such as 10.0.0.1 or 0.0.0.0. Each node uses two
+    /// ports, starting at PORT, which defaults to 9850
     #[arg(long, value_name = "IP[:PORT]", value_parser = listen::address, conflicts_with = "until_epoch")]
     listen: Option<SocketAddrV4>,
     /// Accept the risk of --listen: the network's keys are public, so anyone who can reach it can sign as any account
     #[arg(long)]
     insecure: bool,
-    /// Let pages of all sites, such as Polkadot.js Apps, use the SDK's port until the network stops
+    /// Let any website, such as Polkadot.js Apps, use the SDK's port until the network stops
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
     rpc_cors: Option<String>,
     /// Start the network from a network file or a scenario; the file's programs run in the file's folder
@@ -131,7 +131,7 @@ pub(crate) struct Up {
     workdir: Option<PathBuf>,
     /// Start from a copy of another network's subnet. Pass a file with the output of `taonet fork`, or a node's URL
     /// together with --netuid, such as wss://entrypoint-finney.opentensor.ai:443 --netuid 64. In a fork, --run names
-    /// neurons by UID: 12=COMMAND. With --setup, the file's neurons take the places of the fork's
+    /// neurons by UID: 12=COMMAND. With --setup, the file's neurons replace neurons in the fork
     #[arg(long, value_name = "URL|FILE", conflicts_with_all = ["preset", "until_epoch", "consensus"])]
     fork: Option<String>,
     /// The subnet to fork [default: the subnet in the file]

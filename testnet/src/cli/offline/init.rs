@@ -28,7 +28,7 @@ pub(crate) struct Init {
     /// Write the subnet in Python instead of Rust
     #[arg(long, conflicts_with_all = ["path", "git"])]
     python: bool,
-    /// With --python: use the official SDK, so that the programs also run on the public network
+    /// With --python: use the official SDK, so that the programs also run on mainnet
     #[arg(long, requires = "python", conflicts_with_all = ["path", "git", "offline"])]
     sdk: bool,
     /// Depend on this checkout of taonet [default: the one that contains either this program or the current folder]

@@ -109,7 +109,7 @@ impl Home {
         }
         if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(name)) {
             return refuse(format!(
-                "the name `{name}` is that of another folder in {}",
+                "the name `{name}` is used by another folder in {}",
                 self.path().display()
             ));
         }

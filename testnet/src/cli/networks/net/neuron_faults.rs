@@ -26,7 +26,7 @@ const MINUTE_MS: u64 = 60_000;
 #[derive(Debug, Default, PartialEq, Eq, Args)]
 #[command(next_help_heading = "Only for a neuron")]
 pub(super) struct NeuronArgs {
-    /// Let the connections that are open now fall silent; new ones work
+    /// Stall the connections that are open now; new connections still work
     #[arg(long, group = "status")]
     stall: bool,
     /// Answer only this many requests in each period, and refuse the others with Retry-After, as a public node does
@@ -35,10 +35,10 @@ pub(super) struct NeuronArgs {
     /// The period of --limit, from 1s to 1h [default: 1min]
     #[arg(long, value_name = "TIME", requires = "limit", value_parser = period)]
     per: Option<u64>,
-    /// Have the states of only this many past blocks; public nodes keep about 300
+    /// Serve state for only this many recent blocks; public nodes keep about 300
     #[arg(long, value_name = "BLOCKS")]
     keep_states: Option<u32>,
-    /// Refuse this many of its next transactions
+    /// Reject the neuron's next transactions, up to this number
     #[arg(long, value_name = "CALLS")]
     fail_next: Option<u32>,
     /// Announce a new runtime version with the next block, and refuse extrinsics that are signed for the old one

@@ -108,7 +108,7 @@ impl Members {
 
         let is_stopped = verdict.problems.iter().any(|problem| problem.name == "NetworkDown");
         if is_stopped {
-            text + &format!("No node runs. {}\n", record.how_to_resume())
+            text + &format!("No node is running. {}\n", record.how_to_resume())
         } else {
             text + &about_blocks
         }

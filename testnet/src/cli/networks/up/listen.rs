@@ -25,7 +25,7 @@ pub(super) fn address(text: &str) -> Result<SocketAddrV4, String> {
     let address = text.parse().or_else(|_| text.parse().map(|ip| SocketAddrV4::new(ip, RPC_PORT))).ok();
     address.filter(|address| (1..=HIGHEST_PORT).contains(&address.port())).ok_or_else(|| {
         format!(
-            "use an IPv4 address of this computer or 0.0.0.0, and if you like a port up to {HIGHEST_PORT}"
+            "use an IPv4 address of this computer or 0.0.0.0, optionally with a port up to {HIGHEST_PORT}"
         )
     })
 }
