@@ -62,7 +62,7 @@ pub enum Preset {
     Dev,
     /// Like the image subtensor-localnet: its ports, accounts, chain id and parameters; two nodes, no neurons
     Localnet,
-    /// Blocks every 12 s and the public network's defaults; no subnet yet
+    /// Blocks every 12 s and mainnet's defaults; no subnet yet
     Mainnet,
 }
 

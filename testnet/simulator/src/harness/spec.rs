@@ -62,7 +62,7 @@ pub enum Preset {
     /// A development network: four blocks a second, short tempos, and weights without commit-reveal or rate limits.
     #[default]
     Dev,
-    /// The settings of the public network: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. The
+    /// Mainnet's settings: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. The
     /// genesis still has the `dev` flag, so that miners may publish loopback addresses.
     #[serde(alias = "realistic")]
     Mainnet,

@@ -55,7 +55,7 @@ use taonet_chain::{
 use taonet_subnets::neurons::{WeightSource, registry::AnyTask};
 use toml::{Table, Value};
 
-/// The maximum length of a run, in blocks. The public network makes this many blocks in a day.
+/// The maximum length of a run, in blocks. Mainnet makes this many blocks in a day.
 pub const MAX_BLOCKS: u64 = 7_200;
 
 /// The largest number of nodes that may run as processes. `taonet up` has the same limit.

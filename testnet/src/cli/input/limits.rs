@@ -10,7 +10,7 @@ pub(crate) const MAX_SEEDS: usize = 1_000_000;
 /// The maximum number of lines that `sim replay --trace` shows: the last ones.
 pub(crate) const MAX_TRACE_LINES: usize = 2_000_000;
 
-/// The maximum number of blocks that one command mines. The public network makes them in 38 years.
+/// The maximum number of blocks that one command mines. Mainnet makes them in 38 years.
 pub(crate) const MAX_BLOCKS: u64 = 100_000_000;
 
 /// The maximum number of epochs that one command runs.
