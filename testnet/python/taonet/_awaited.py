@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
+import time
 from collections.abc import Callable, Mapping
 from contextlib import closing, suppress
 from pathlib import Path
@@ -16,6 +17,9 @@ __tracebackhide__ = True
 
 # The last of these shows a line to the user while a test runs. The plugin adds one that pytest does not capture.
 SPEAKERS: list[Callable[[str], None]] = [lambda line: print(line, file=sys.stderr)]
+
+# How often a wait asks whether the chain has refused a validator's weights.
+REFUSAL_SECONDS = 2
 
 
 def states(env: Mapping[str, str], run: Callable[..., str] = call) -> dict[str, str]:
@@ -39,6 +43,26 @@ class NetworkWait(Wait):
     def __init__(self, env: Mapping[str, str], timeout: float | None, what: str = "") -> None:
         super().__init__(timeout, what)
         self._env = env
+        self._refusals: set[str] = set()
+        self._next_refusal_check = time.monotonic() + REFUSAL_SECONDS
+
+    def left(self) -> float:
+        if time.monotonic() >= self._next_refusal_check:
+            self._report_refusals()
+            self._next_refusal_check = time.monotonic() + REFUSAL_SECONDS
+        return min(super().left(), REFUSAL_SECONDS)
+
+    def _report_refusals(self) -> None:
+        neurons = (record(self._env) or {}).get("neurons", [])
+        if not any(neuron["role"] == "validator" and neuron.get("program") for neuron in neurons):
+            return
+
+        # The command that waits reports what is wrong with the network.
+        with suppress(TaonetError):
+            for sentence in self._ask("refused"):
+                if sentence not in self._refusals:
+                    self._refusals.add(sentence)
+                    SPEAKERS[-1](f"taonet: {sentence}")
 
     def notice(self, elapsed: float) -> None:
         try:

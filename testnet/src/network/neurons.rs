@@ -34,7 +34,7 @@ use super::{
         },
         syncs,
     },
-    waits::{on_chain, version_key},
+    waits::{on_chain, outdated_sdk, version_key},
 };
 use rustix::process::Signal;
 use std::{
@@ -227,7 +227,7 @@ pub(super) fn start(network: &NetworkRecord, index: usize) -> io::Result<Option<
     }
 
     // Remove the marker files of the previous run.
-    for name in [FINISHED, OPENED] {
+    for name in [FINISHED, OPENED, outdated_sdk::FILE] {
         // The file may be missing.
         let _ = fs::remove_file(network.neurons[index].log.with_file_name(name));
     }

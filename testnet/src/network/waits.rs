@@ -20,6 +20,8 @@ pub(crate) mod awaited;
 pub(crate) mod forbidden;
 pub(crate) mod look;
 pub(crate) mod on_chain;
+pub(crate) mod outdated_sdk;
+pub(crate) mod refused;
 pub(crate) mod rounds;
 pub(crate) mod serving;
 pub(crate) mod start_order;
@@ -140,6 +142,17 @@ pub(crate) async fn until(
     client: &Client,
     record: &mut NetworkRecord,
     goal: Goal,
+    pending: Vec<Pending>,
+    round_done: impl FnMut(&[Pending], Option<&str>),
+) -> Result<Vec<String>, Diagnosis> {
+    refused::warn_during(&record.clone(), poll(client, record, goal, pending, round_done)).await
+}
+
+/// The loop of [`until`].
+async fn poll(
+    client: &Client,
+    record: &mut NetworkRecord,
+    goal: Goal,
     mut pending: Vec<Pending>,
     mut round_done: impl FnMut(&[Pending], Option<&str>),
 ) -> Result<Vec<String>, Diagnosis> {
@@ -233,7 +246,7 @@ impl Wait<'_> {
             }
             // The check for crashes reports it, or the next round finds the new process of a restart.
             State::Ended | State::Dead => Ok(true),
-            _ => self.has_time(neuron, &facts),
+            _ => self.has_time(neuron, &facts).await,
         }
     }
 
@@ -271,7 +284,7 @@ impl Wait<'_> {
     }
 
     /// Whether the neuron still has time to send what it lacks. If not, this fails, unless the neuron need not send.
-    fn has_time(&mut self, neuron: &NeuronRecord, facts: &Facts) -> Result<bool, Diagnosis> {
+    async fn has_time(&mut self, neuron: &NeuronRecord, facts: &Facts) -> Result<bool, Diagnosis> {
         // A start also allows for the blocks that the neuron needs.
         let tempo = facts.chain.map_or(0, |chain| chain.tempo);
         let (blocks, lack) = match (self.goal, facts.is_validator) {
@@ -298,7 +311,7 @@ impl Wait<'_> {
         match left {
             Some(left) if !is_lost(neuron, facts, left) => Ok(true),
             None if facts.may_rest() => Ok(false),
-            _ => Err(gave_up(neuron, lack, left.is_none().then_some(limit))),
+            _ => Err(gave_up(neuron, lack, left.is_none().then_some(limit)).await),
         }
     }
 }
@@ -331,11 +344,19 @@ fn of_lack(neuron: &NeuronRecord, check: String) -> Diagnosis {
 }
 
 /// The failure of a wait for a neuron that still has `lack`. `limit` is the time limit, if that has run out.
-fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> Diagnosis {
+async fn gave_up(neuron: &NeuronRecord, lack: &str, limit: Option<Duration>) -> Diagnosis {
     let after = |limit| {
         format!(" after {limit:?} ({TIMEOUT_VARIABLE}=5min raises this limit, or timeout= in Python)")
     };
     let mut diagnosis = of_lack(neuron, format!("it has {lack}{}", limit.map(after).unwrap_or_default()));
+
+    // A validator whose weights are refused is neither asleep nor slow.
+    if diagnosis.blames_program
+        && let Ok(record) = neuron.network()
+        && let Some(refusal) = refused::latest(&record, neuron).await
+    {
+        return ApiError { remedy: refused::hint(neuron, &refusal), ..diagnosis.error }.into();
+    }
 
     // Put the likeliest explanation in front of the general advice.
     let first = match trouble::of(neuron).map(|trouble| trouble.kind) {

@@ -94,6 +94,20 @@ def test_a_start_does_not_wait_for_forbidden_weights(taonet, capsys):
     assert re.search("not waiting for judge.*NotEnoughStakeToSetWeights", capsys.readouterr().err)
 
 
+def test_a_wait_names_refused_weights_at_once_and_does_not_blame_a_sleep(taonet, monkeypatch):
+    spoken = []
+    monkeypatch.setattr("taonet._awaited.SPEAKERS", [spoken.append])
+    monkeypatch.setattr("taonet._program.NOTICE_SECONDS", 600)
+    net = taonet.up(network(f"{SET}; {LOOP.replace('--uids 1', '--uids 7')}"))
+
+    net.until(lambda: spoken, timeout=60)
+    assert spoken[0].startswith("taonet: the chain refused the weights of judge: UidVecContainInvalidOne")
+
+    with pytest.raises(TaonetError) as failed:
+        net.until(lambda: False, timeout=1)
+    assert "UidVecContainInvalidOne" in failed.value.remedy and "sleeps" not in failed.value.remedy
+
+
 def test_a_sleeping_validator_holds_up_no_transaction_and_its_timeout_has_a_remedy(taonet):
     net = taonet.up(network(f"{SET}; echo good night; sleep 600"), timeout=60)
     net.timeout = 60

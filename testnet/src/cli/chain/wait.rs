@@ -38,6 +38,7 @@ use crate::{
             awaited::Awaited,
             is_lost,
             on_chain::open_axon,
+            refused,
             state::{Facts, OnChain},
         },
     },
@@ -112,7 +113,9 @@ impl Wait {
         let watches_all = name.is_none() && keys::of_neuron().is_none();
 
         let mut screen = output.screen();
-        let reached = block_on(async {
+        // Warnings about refused weights are for the user, and do not belong into the log of a neuron.
+        let network = record.clone().filter(|_| keys::of_neuron().is_none());
+        let wait = async {
             let started = Instant::now();
             let client = self.connect(global, &mut screen).await?;
             let netuid = match netuid {
@@ -172,7 +175,11 @@ impl Wait {
                     () = sleep(POLL_INTERVAL) => {}
                 }
             }
-        });
+        };
+        let reached = match &network {
+            Some(network) => block_on(refused::warn_during(network, wait)),
+            None => block_on(wait),
+        };
 
         screen.end_status();
         let (value, text) = reached?;

@@ -7,7 +7,7 @@ use crate::{
         blocks::follow::Follower,
         programs::{crashes, failure::keep_logs},
         record::NetworkRecord,
-        waits::{IF_IT_SLEEPS, awaited::Awaited},
+        waits::{IF_IT_SLEEPS, awaited::Awaited, refused},
     },
 };
 use serde::Deserialize;
@@ -22,6 +22,8 @@ pub(super) enum Ask {
     Follow { may_crash: Vec<String> },
     /// What the network waits for.
     Awaited,
+    /// A sentence for each validator whose latest weights the chain has refused.
+    Refused,
     /// Like `Awaited`, but adds a diagnosis of the timeout and a hint. Also keeps the logs.
     Timeout,
     /// The error of each program that runs but is dead, by name, and the warnings about the others.
@@ -43,6 +45,7 @@ impl Ask {
                     follower.next_block(&record).await?.into()
                 }
                 Ask::Awaited => Awaited::of(&record).await.summary().into(),
+                Ask::Refused => refused::sentences(&record).await.into(),
                 Ask::Timeout => {
                     let awaited = Awaited::of(&record).await;
                     let (diagnosis, remedy) = awaited.diagnosis();

@@ -29,7 +29,7 @@ use crate::{
         node::{self, Node},
         plan,
         stored::record::{AccountRecord, NetworkRecord, NeuronRecord},
-        waits::{EPOCHS_TO_WEIGHTS, on_chain::parameter},
+        waits::{EPOCHS_TO_WEIGHTS, on_chain::parameter, refused},
     },
     screen::Screen,
 };
@@ -159,7 +159,8 @@ pub async fn until(
         let is_exact = has_programs || record.preset == plan::FILE;
         let latest = if is_exact { earliest } else { earliest.max(EPOCHS_TO_WEIGHTS) };
 
-        let (reached, epoch_height) = follow(first, subnet, earliest..=latest, limit, screen).await?;
+        let epochs = follow(first, subnet, earliest..=latest, limit, screen);
+        let (reached, epoch_height) = refused::warn_during(record, epochs).await?;
         last = reached;
         height = height.max(epoch_height);
     }

@@ -81,7 +81,7 @@ pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Dia
     };
     match known.or_else(|| traceback::last(run)) {
         Some((traceback, after)) => {
-            section("its last traceback", last(traceback, SHOWN_TRACEBACK));
+            section("its last traceback", last(&traceback::own_frames(traceback), SHOWN_TRACEBACK));
             section("its last lines", last(after, 3));
         }
         None => section("its last lines", last(run, if refused.is_empty() { SHOWN_LINES } else { 5 })),
@@ -164,14 +164,18 @@ fn latest_run(log: &[String]) -> &[String] {
     &log[earlier.map_or(0, |end| end + 1)..]
 }
 
-/// The last traceback of a program's latest run; empty if there is none.
+/// The last traceback of a program's latest run, without the frames of libraries; empty if there is none.
 pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
     if let Some(trouble) = trouble::of(neuron) {
-        return trouble.traceback.iter().map(|line| without_colors(line)).collect();
+        return traceback::own_frames(&Vec::from_iter(
+            trouble.traceback.iter().map(|line| without_colors(line)),
+        ));
     }
 
     let log = output(neuron, SEARCHED_LINES);
-    traceback::last(latest_run(&log)).map(|(traceback, _)| traceback.to_vec()).unwrap_or_default()
+    traceback::last(latest_run(&log))
+        .map(|(traceback, _)| traceback::own_frames(traceback))
+        .unwrap_or_default()
 }
 
 /// Keeps the logs of a network that is about to be removed, and says in `error` where they are.

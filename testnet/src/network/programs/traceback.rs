@@ -16,6 +16,23 @@ const INSIDE: [&str; 11] = [
     "exit status ",
 ];
 
+/// Parts of the paths of code that a program's author has not written: packages, and the runtime's own library.
+const LIBRARIES: [&str; 7] = [
+    "/site-packages/",
+    "/dist-packages/",
+    "/lib/python3",
+    "/lib64/python3",
+    "\"<frozen ",
+    "/node_modules/",
+    "node:",
+];
+
+/// A part of the path of the shim's files.
+const SHIM: &str = "/.shim/";
+
+/// The line that stands for omitted frames.
+const OMITTED: &str = "  …";
+
 /// Returns the lines of the last traceback, including its exception, and the lines after it.
 pub(super) fn last(log: &[String]) -> Option<(&[String], &[String])> {
     let first = (0..log.len()).rev().find(|index| begins_traceback(log, *index))?;
@@ -27,6 +44,32 @@ pub(super) fn last(log: &[String]) -> Option<(&[String], &[String])> {
     }
 
     Some(log[first..].split_at(end - first))
+}
+
+/// Shortens a traceback of Python or Node.js to the author's frames and the exception. If all frames are in libraries,
+/// the program itself may be an installed package, so only the shim's frames are left out.
+pub(super) fn own_frames(traceback: &[String]) -> Vec<String> {
+    let is_frame = |line: &str| line.starts_with("  File \"") || line.starts_with("    at ");
+    let is_library = |line: &str| line.contains(SHIM) || LIBRARIES.iter().any(|part| line.contains(part));
+    let has_own_frame = traceback.iter().any(|line| is_frame(line) && !is_library(line));
+
+    let mut shown = Vec::<String>::new();
+    let mut is_omitted = false;
+    for line in traceback {
+        // The source lines below a frame are indented further, and go with their frame.
+        if is_frame(line) {
+            is_omitted = if has_own_frame { is_library(line) } else { line.contains(SHIM) };
+        } else if !line.starts_with("    ") {
+            is_omitted = false;
+        }
+
+        if !is_omitted {
+            shown.push(line.clone());
+        } else if shown.last().is_none_or(|last| last != OMITTED) {
+            shown.push(OMITTED.to_owned());
+        }
+    }
+    shown
 }
 
 fn is_python_or_rust_header(line: &str) -> bool {
@@ -59,6 +102,18 @@ fn end_of_frames(log: &[String], from: usize) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn frames_of_libraries_are_left_out_unless_there_are_no_others() {
+        let shortened =
+            |text: String| own_frames(&Vec::from_iter(text.lines().map(str::to_owned))).join("\n");
+        let own = "  File \"/a/validator.py\", line 1\n    step()";
+        let shim = "  File \"/n/.shim/taonet_shim.py\", line 2\n    real()";
+        let sdk = "  File \"/e/site-packages/bittensor/sync.py\", line 3\n    call()\n    ^^^^^^";
+
+        assert_eq!(shortened(format!("{own}\n{shim}\n{sdk}\nOSError")), format!("{own}\n  …\nOSError"));
+        assert_eq!(shortened(format!("{shim}\n{sdk}\nOSError")), format!("  …\n{sdk}\nOSError"));
+    }
 
     #[test]
     fn a_traceback_ends_where_the_program_speaks_again() {

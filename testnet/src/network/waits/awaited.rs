@@ -7,6 +7,7 @@
 use super::{
     forbidden, lack,
     look::{Look, has_submitted},
+    outdated_sdk, refused,
     state::{Lack, OnChain},
 };
 use crate::{
@@ -37,6 +38,8 @@ pub(crate) struct Awaited {
     missing: Vec<String>,
     /// The neurons that may explain a timeout, the likeliest first, each with what is known about it.
     suspects: Vec<(NeuronRecord, String)>,
+    /// The hint for the first validator whose weights the chain has refused.
+    refusal_hint: Option<String>,
 }
 
 impl Awaited {
@@ -58,8 +61,8 @@ impl Awaited {
         if awaited.missing.is_empty() {
             awaited.missing.extend(match asked {
                 Ok(Ok(())) => None,
-                Ok(Err(error)) => Some(format!("an answer of its first node: {}", error.sentence)),
-                Err(_) => Some("an answer of its first node".to_owned()),
+                Ok(Err(error)) => Some(format!("an answer from its first node: {}", error.sentence)),
+                Err(_) => Some("an answer from its first node".to_owned()),
             });
         }
 
@@ -91,13 +94,18 @@ impl Awaited {
             let facts = look.at(neuron, None).await?;
             if !facts.is_validator {
                 if facts.lack() == Some(Lack::FirstWork) && !has_submitted(&client, neuron).await? {
-                    self.add("axon", neuron, format!("it has {}", lack(neuron)));
+                    self.add("axon", neuron, format!("it has {}", lack(neuron)), None);
                 }
             } else if facts.is_custom {
                 let last = match facts.chain.filter(OnChain::has_set_weights) {
                     Some(chain) => format!("its last weights are of block {}", chain.last_update),
                     None => "it has set no weights".to_owned(),
                 };
+
+                let refusal = refused::latest(record, neuron).await;
+                if let Some(refusal) = &refusal {
+                    self.refusal_hint.get_or_insert_with(|| refused::hint(neuron, refusal));
+                }
 
                 // Nothing waits for a validator whose weights the chain would refuse, so it is a suspect, but not
                 // missing.
@@ -106,7 +114,7 @@ impl Awaited {
                         unlikely_suspects
                             .push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))));
                     }
-                    None if facts.lack().is_some() => self.add("weights", neuron, last),
+                    None if facts.lack().is_some() => self.add("weights", neuron, last, refusal),
                     None => unlikely_suspects.push((neuron.clone(), last)),
                 }
             }
@@ -116,10 +124,16 @@ impl Awaited {
         Ok(())
     }
 
-    fn add(&mut self, what: &str, neuron: &NeuronRecord, known: String) {
-        let trouble =
-            trouble::of(neuron).map(|trouble| format!(" ({})", trouble.sentence())).unwrap_or_default();
-        self.missing.push(format!("the {what} of {}{trouble}", neuron.name));
+    fn add(&mut self, what: &str, neuron: &NeuronRecord, known: String, refusal: Option<ApiError>) {
+        let mut missing = format!("the {what} of {}", neuron.name);
+        if let Some(refusal) = refusal {
+            missing += &format!(" (refused: {})", refusal.name);
+        }
+        if let Some(trouble) = trouble::of(neuron) {
+            missing += &format!(" ({})", trouble.sentence());
+        }
+
+        self.missing.push(missing);
         self.suspects.push((neuron.clone(), known));
     }
 
@@ -151,11 +165,12 @@ impl Awaited {
             sentences.push(diagnosis.error.sentence);
         }
 
-        (sentences.join("\n"), remedy)
+        (sentences.join("\n"), remedy.or_else(|| self.refusal_hint.clone()))
     }
 }
 
-/// Runs `work`, and shows every [`NOTICE_INTERVAL`] what the network waits for.
+/// Runs `work`, and shows every [`NOTICE_INTERVAL`] what the network waits for. `work` is the start of some
+/// programs, so afterwards it is known whether their SDK needs a warning.
 pub(crate) async fn saying<T>(
     record: &NetworkRecord,
     screen: &mut Screen,
@@ -168,5 +183,11 @@ pub(crate) async fn saying<T>(
             screen.progress(&format!(" waiting for {summary} · {:.0} s", screen.seconds()));
         }
     };
-    tokio::select! { done = work => done, never = say => never }
+    let done = tokio::select! { done = work => done, never = say => never };
+
+    for warning in outdated_sdk::warnings(record) {
+        screen.end_status();
+        Screen::new(false).line(format!("warning: {warning}"));
+    }
+    done
 }

@@ -77,7 +77,7 @@ pub(crate) fn may_pass(refusal: &ApiError) -> bool {
     is_rate_limit(refusal) || refusal.name == CallError::NeuronNoValidatorPermit.name()
 }
 
-fn is_rate_limit(refusal: &ApiError) -> bool {
+pub(super) fn is_rate_limit(refusal: &ApiError) -> bool {
     [CallError::SettingWeightsTooFast, CallError::CommittingWeightsTooFast]
         .iter()
         .any(|error| error.name() == refusal.name)

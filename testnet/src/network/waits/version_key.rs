@@ -31,6 +31,18 @@ struct Start {
     refusals: u64,
 }
 
+impl Start {
+    fn of(validator: &NeuronRecord) -> Start {
+        let text = files::read_own(&validator.log.with_file_name(FILE)).ok();
+        text.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
+    }
+}
+
+/// The height at which a validator was last restarted, or 0.
+pub(super) fn start_height(validator: &NeuronRecord) -> u64 {
+    Start::of(validator).height
+}
+
 /// Notes that a validator starts again at this height.
 pub(crate) async fn note_start(validator: &NeuronRecord, height: u64) -> Result<(), ApiError> {
     // A node of an earlier release may keep no record of calls.
@@ -50,8 +62,7 @@ pub(crate) async fn is_outdated(
         return Ok(false);
     }
 
-    let start = files::read_own(&validator.log.with_file_name(FILE)).ok();
-    let start: Start = start.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
+    let start = Start::of(validator);
 
     // If it has set no weights in this run, only the refusals of this run tell its version.
     if own.last_update <= start.height.max(own.registered_at) {
