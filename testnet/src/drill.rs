@@ -1,274 +1,210 @@
-//! The drill injects one fault after another into the network of a validator's program, and gives a verdict on each.
-//! Each fault is a [`Row`] of the result. `docs/book/drill.md` describes them all.
+//! The drill injects faults into the network of a validator's program, and gives a verdict on each. Each fault is one
+//! [`Check`]. `docs/book/drill.md` describes them all.
 //!
-//! `cli/networks/drill.rs` calls `Drill::run`. For each row, `Drill::try_row` starts a network (`Trial::start`),
-//! injects the fault and waits for the recovery (`Row::try_on`), and passes the result to `judge`. `Ok` is a pass, and
-//! `Stop::NotTried` gives no verdict. `Stop::Failed` becomes a failure only if `failure_of` finds no other explanation;
-//! it asks `Row::reach` for evidence that the program has met the fault.
+//! `cli/networks/drill.rs` calls `Drill::run`. For each check, `Drill::run_check` starts a network (`Trial::start`),
+//! injects the fault and waits for the recovery (`Check::try_on`), and passes the outcome to `verdict::judge`.
 //!
 //! Rules:
-//! 1. Each row has a new network and a new copy of the programs' folder ([`trial`]). Rows run in parallel.
-//! 2. A row passes only if its fault was in force, and the validator works as it did before ([`scoring`]).
-//! 3. A row fails only if its fault has reached the program. If the program ends although it was refused nothing, it
-//!    must do so twice. A row that lacks the evidence for either verdict is *not tried*.
-//! 4. The first network starts alone. If it does not come up, no row is tried.
-//! 5. If a later network does not come up, or a row must show its failure twice, it runs again at the end, alone.
+//! 1. Each check has a new network and a new copy of the programs' folder ([`trial`]). Checks run in parallel.
+//! 2. A check passes only if its fault was in force, and the validator works as it did before ([`scoring`]).
+//! 3. A check fails only if its fault has reached the program. A check that lacks the evidence for either verdict, or
+//!    that reaches its time limit ([`deadline`]), is *not tried*.
+//! 4. A crash does not fail a check if the program had already recovered, or if it also crashes in a control run
+//!    without the fault. If the fault has refused the program nothing, the crash must happen twice.
+//! 5. The first network starts alone. If it does not come up, no check is tried.
+//! 6. If a later network does not come up, or a crash must happen twice, the check runs again at the end, alone.
 
 mod chain;
+mod checks;
 mod connection;
+mod deadline;
 mod fake_miner;
 mod folder;
+mod long_sleep;
 mod miners;
-mod rows;
 mod scoring;
+mod slow_rpc;
 mod trial;
+mod verdict;
 mod written;
 
-pub(crate) use rows::Row;
-pub(crate) use trial::Subject;
+pub(crate) use checks::Check;
+pub(crate) use long_sleep::LongSleep;
+pub(crate) use trial::{Progress, Subject};
+pub(crate) use verdict::{Finding, Verdict};
 
-use crate::network::{
-    neurons::VALIDATOR,
-    node::system_failure,
-    programs::{crashes, failure},
-    waits::state::State,
-};
-use rows::Reach;
-use serde::Serialize;
+use crate::network::{node::system_failure, waits::outdated_sdk};
 use std::{
     num::NonZero,
+    rc::Rc,
     sync::{Mutex, OnceLock},
     thread,
-    time::Instant,
+    time::Duration,
 };
 use taonet_node::ApiError;
 use tokio::sync::{Semaphore, watch};
 use trial::{Stop, Trial};
 
-/// How many of a program's last lines are shown if it has printed no traceback.
-const LAST_LINES: usize = 5;
+/// A control run lasts as long as the program had worked before its crash, and this much longer.
+const CONTROL_MARGIN: Duration = Duration::from_secs(10);
 
-/// The hint for a program that has failed, but perhaps not because of the fault.
-const NOT_THE_FAULT: &str = "Look for the cause in its log. A shortened interval can let its rounds overlap.";
-
-/// The verdict on a row.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum Verdict {
-    Passed,
-    Failed,
-    #[default]
-    NotTried,
-}
-
-/// What a row has shown.
-#[derive(Clone, Debug, Default, Serialize)]
-pub(crate) struct Finding {
-    pub(crate) name: String,
-    pub(crate) result: Verdict,
-    pub(crate) sentence: String,
-    /// After how many blocks weights counted again, if they did.
-    pub(crate) blocks: Option<u64>,
-    /// The first call about weights that the chain has refused since the fault.
-    pub(crate) refusal: Option<String>,
-    pub(crate) traceback: Vec<String>,
-    pub(crate) last_lines: Vec<String>,
-    pub(crate) remedy: Option<String>,
-    /// The folder with the logs of a row that has not passed.
-    pub(crate) logs: Option<String>,
-    pub(crate) seconds: f64,
-    /// Whether the program may have ended by coincidence, so that the row must fail a second time.
-    #[serde(skip)]
-    is_doubtful: bool,
-}
-
-impl Finding {
-    fn not_tried(error: ApiError) -> Finding {
-        Finding { sentence: error.sentence, remedy: Some(error.remedy), ..Finding::default() }
-    }
-}
-
-/// What happens to a row while the drill runs.
-pub(crate) enum Progress {
-    /// It waits for this.
-    Waits(Row, String),
-    /// There is no verdict if its network has not come up, or if it has to run again.
-    Ended(Row, Option<Verdict>),
+/// What happens while the drill runs.
+pub(crate) enum Event {
+    Progress(Check, Progress),
+    /// A warning about the programs. Several checks may send the same one.
+    Warning(String),
+    /// The check will run again at the end.
+    Postponed(Check),
+    /// Every check ends exactly once, even if the drill is cancelled.
+    Ended(Check, Box<Finding>),
 }
 
 /// One run of the drill.
 pub(crate) struct Drill<F> {
     subject: Subject,
     is_cancelled: watch::Receiver<bool>,
-    /// Is told the progress of each row.
+    /// Receives the events.
     show: F,
-    /// Limits how many networks start at once. A start needs the processor, while the rest of a row mostly waits.
+    /// Limits how many networks start at once. A start needs the processor, while the rest of a check mostly waits.
     starts: Semaphore,
     /// Whether the first network came up.
     first_start: OnceLock<bool>,
 }
 
-impl<F: Fn(Progress) + Sync> Drill<F> {
+impl<F: Fn(Event) + Sync> Drill<F> {
     pub(crate) fn new(subject: Subject, is_cancelled: watch::Receiver<bool>, show: F) -> Drill<F> {
         Drill { subject, is_cancelled, show, starts: Semaphore::new(1), first_start: OnceLock::new() }
     }
 
-    /// Tries the rows, at most `jobs` at once. Returns when all their processes have ended.
-    pub(crate) fn run(&self, rows: &[Row], jobs: usize) -> Vec<Finding> {
-        let waiting = Mutex::new(rows.iter().copied());
-        let ended = Mutex::new(Vec::new());
+    /// Runs the checks, at most `jobs` at once. Returns when all their processes have ended.
+    pub(crate) fn run(&self, mut checks: Vec<Check>, jobs: usize) {
+        let jobs = jobs.min(checks.len());
+        checks.sort_by_key(|check| check.is_quick());
+
+        let waiting = Mutex::new(checks.into_iter());
+        let postponed = Mutex::new(Vec::new());
         let next = || waiting.lock().ok()?.next();
 
+        let work = || {
+            while let Some(check) = next() {
+                let result = self.run_with_control(check);
+                let needs_rerun = match &result {
+                    Ok(finding) => finding.is_doubtful,
+                    // The other checks may have kept its network from coming up.
+                    Err(_) => jobs > 1 && self.first_start.get() == Some(&true),
+                };
+
+                if needs_rerun && let Ok(mut postponed) = postponed.lock() {
+                    (self.show)(Event::Postponed(check));
+                    postponed.push((check, result));
+                } else {
+                    self.finish(check, result);
+                }
+            }
+        };
         thread::scope(|scope| {
-            for _ in 0..jobs.min(rows.len()) {
-                scope.spawn(|| {
-                    while let Some(row) = next() {
-                        let result = self.attempt(row, false);
-                        if let Ok(mut ended) = ended.lock() {
-                            ended.push((row, result));
-                        }
-                    }
-                });
+            for _ in 0..jobs {
+                scope.spawn(work);
             }
         });
-        let mut ended = ended.into_inner().unwrap_or_default();
-        ended.sort_by_key(|(row, _)| *row);
 
-        // Rows that need a second attempt get it now, while nothing else runs.
-        let was_crowded = jobs > 1 && self.first_start.get() == Some(&true);
-        let mut findings = Vec::new();
-        for (row, mut result) in ended {
-            // The other rows may have kept its network from coming up.
-            if result.is_err() && was_crowded {
-                result = self.attempt(row, false);
-            }
-
-            let result = match result {
+        for (check, result) in postponed.into_inner().unwrap_or_default() {
+            let result = match result.or_else(|_| self.run_with_control(check)) {
                 Ok(first) if first.is_doubtful => {
-                    self.attempt(row, true).map(|second| of_two_attempts(first, second))
+                    Ok(first.with_second_run(self.block_on(self.run_check(check))))
                 }
                 result => result,
             };
-            findings.push(Finding { name: row.to_string(), ..result.unwrap_or_else(Finding::not_tried) });
+            self.finish(check, result);
         }
-        findings
     }
 
-    /// Tries a row in this thread. Fails if its network does not come up. `is_last` says that no attempt will follow.
-    fn attempt(&self, row: Row, is_last: bool) -> Result<Finding, ApiError> {
+    fn finish(&self, check: Check, result: Result<Finding, ApiError>) {
+        let finding = Finding { name: check.to_string(), ..result.unwrap_or_else(Finding::not_tried) };
+        (self.show)(Event::Ended(check, Box::new(finding)));
+    }
+
+    /// Runs a check, and after a crash also a control run. Fails if the check's network does not come up.
+    fn run_with_control(&self, check: Check) -> Result<Finding, ApiError> {
+        let finding = self.block_on(self.run_check(check))?;
+        let Some(lifetime) = finding.lifetime else { return Ok(finding) };
+
+        // Only a control run that repeats the crash overrules the evidence that the fault has reached the program.
+        match self.block_on(self.crashes_without_fault(check, &finding, lifetime)) {
+            Ok(true) => Ok(finding.into_crash("it crashed, and crashes in the same way without the fault")),
+            Ok(false) | Err(_) => Ok(finding),
+        }
+    }
+
+    /// Runs `work` in this thread, unless the drill is cancelled first. Dropping `work` stops its network.
+    fn block_on<T>(&self, work: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| system_failure("cannot start a runtime", &error))?;
 
+        let work = Box::pin(work);
         let mut is_cancelled = self.is_cancelled.clone();
         runtime.block_on(async {
-            // Dropping the trial stops its network.
             tokio::select! {
                 biased;
-                _ = is_cancelled.wait_for(|is_cancelled| *is_cancelled) => Err(ApiError::stopping()),
-                finding = Box::pin(self.try_row(row, is_last)) => finding,
+                _ = is_cancelled.wait_for(|is_cancelled| *is_cancelled) => {
+                    Err(ApiError::invalid("the drill was interrupted", ""))
+                }
+                done = work => done,
             }
         })
     }
 
-    async fn try_row(&self, row: Row, is_last: bool) -> Result<Finding, ApiError> {
+    async fn run_check(&self, check: Check) -> Result<Finding, ApiError> {
         let turn = self.starts.acquire().await;
         if self.first_start.get() == Some(&false) {
-            let sentence = "the first network did not come up".into();
-            return Ok(Finding { sentence, ..Finding::default() });
+            return Err(ApiError::invalid("the first network did not come up", ""));
         }
-
-        let began = Instant::now();
-        let show = |what: &str| (self.show)(Progress::Waits(row, what.into()));
-        if let Err(error) = row.check(&self.subject) {
-            (self.show)(Progress::Ended(row, Some(Verdict::NotTried)));
+        if let Err(error) = check.applies_to(&self.subject) {
             return Ok(Finding::not_tried(error));
         }
 
-        let trial = Trial::start(&self.subject, |options| row.prepare(options, &self.subject), &show).await;
+        let show = |progress| (self.show)(Event::Progress(check, progress));
+        let trial = self.start(check, &show).await;
         // Only the first start sets this. From then on, as many networks may start at once as there are cores.
         if self.first_start.set(trial.is_ok()).is_ok() {
             self.starts.add_permits(thread::available_parallelism().map_or(1, NonZero::get) - 1);
         }
         drop(turn);
 
-        let mut trial = trial.inspect_err(|_| (self.show)(Progress::Ended(row, None)))?;
-        let result = row.try_on(&mut trial).await;
-        let finding = judge(row, &trial, result).await;
-
-        let is_final = !finding.is_doubtful || is_last;
-        (self.show)(Progress::Ended(row, is_final.then_some(finding.result)));
-        Ok(Finding { seconds: began.elapsed().as_secs_f64(), ..finding })
-    }
-}
-
-/// Combines the two attempts at a row whose first failure was doubtful.
-fn of_two_attempts(first: Finding, second: Finding) -> Finding {
-    if second.result == Verdict::Failed {
-        return Finding { sentence: format!("{}, in both of two runs", second.sentence), ..second };
-    }
-
-    let sentence =
-        format!("{}, but only in one of two runs, so the fault may not be the cause", first.sentence);
-    Finding { result: Verdict::NotTried, sentence, remedy: Some(NOT_THE_FAULT.into()), ..first }
-}
-
-/// Decides whether a validator's failure is due to the fault. Returns an error, which makes the row *not tried*, if
-/// something else explains it.
-async fn failure_of(row: Row, trial: &Trial<'_>, sentence: String) -> Result<Finding, ApiError> {
-    if trial.fault_began.is_none() {
-        let remedy =
-            "Make it set weights again and again, as `taonet up --setup FILE` shows, or raise --timeout.";
-        return Err(ApiError::invalid(format!("even before the fault, {sentence}"), remedy));
-    }
-
-    let has_stopped = matches!(trial.state(), State::Ended | State::Finished | State::Dead);
-    let lost = crashes::ended(trial.record()).find(|neuron| neuron.role != VALIDATOR && !neuron.is_killed());
-    if !has_stopped && let Some(miner) = lost {
-        let why = format!("{sentence}; but its miner {} has ended by itself", miner.name);
-        return Err(ApiError::invalid(why, "Correct that miner; its log says why it has ended."));
-    }
-
-    let (sentence, is_doubtful) = match row.reach(trial).await? {
-        Reach::No => {
-            return Err(ApiError::invalid(
-                format!("{sentence}, but the fault had not reached it"),
-                NOT_THE_FAULT,
-            ));
+        let mut trial = trial?;
+        for warning in outdated_sdk::warnings(trial.record()) {
+            (self.show)(Event::Warning(warning));
         }
-        Reach::Maybe => (sentence, has_stopped),
-        Reach::Yes(fact) => (format!("{sentence}; {fact}"), false),
-    };
 
-    let remedy = Some(row.remedy().to_owned());
-    Ok(Finding { result: Verdict::Failed, sentence, remedy, is_doubtful, ..Finding::default() })
-}
+        let deadline = Rc::clone(&trial.deadline);
+        let outcome = deadline.run(check.try_on(&mut trial)).await.unwrap_or(Err(Stop::OutOfTime));
+        Ok(verdict::judge(check, &trial, outcome).await)
+    }
 
-/// Turns the result of a row into a finding. If the validator has failed, it adds the traceback and the logs.
-async fn judge(row: Row, trial: &Trial<'_>, result: Result<String, Stop>) -> Finding {
-    let blocks = trial.blocks_to_recover;
-    let finding = match result {
-        Ok(sentence) => return Finding { result: Verdict::Passed, sentence, blocks, ..Finding::default() },
-        Err(Stop::NotTried(error)) => return Finding { blocks, ..Finding::not_tried(error) },
-        Err(Stop::Failed(sentence)) => {
-            failure_of(row, trial, sentence).await.unwrap_or_else(Finding::not_tried)
-        }
-    };
+    /// The control run: whether the program repeats the crash of `finding` on a network without any fault.
+    async fn crashes_without_fault(
+        &self,
+        check: Check,
+        finding: &Finding,
+        lifetime: Duration,
+    ) -> Result<bool, ApiError> {
+        let turn = self.starts.acquire().await;
+        let show = |progress| (self.show)(Event::Progress(check, progress));
+        let mut trial = self.start(check, &show).await?;
+        drop(turn);
 
-    let calls = trial.weight_calls(trial.fault_began.unwrap_or(0)).await.unwrap_or_default();
-    let as_in_original =
-        |lines: &[String]| Vec::from_iter(lines.iter().map(|line| trial.folder.as_original(line)));
-    let traceback = match &trial.earlier_traceback[..] {
-        [] => as_in_original(&failure::last_traceback(trial.validator())),
-        earlier => as_in_original(earlier),
-    };
-    let lines = if traceback.is_empty() { LAST_LINES } else { 0 };
+        // Blocks come fast, as they did in the check, and only the time ends this wait.
+        trial.block_limit = u64::MAX;
+        let deadline = Rc::clone(&trial.deadline);
+        let is_over = async |trial: &Trial| {
+            Ok((trial.has_stopped() || deadline.began().elapsed() > lifetime + CONTROL_MARGIN).then_some(()))
+        };
+        deadline.run(trial.wait("a run without the fault", is_over)).await;
 
-    Finding {
-        blocks,
-        refusal: calls.iter().find(|call| call.error.is_some()).map(ToString::to_string),
-        last_lines: as_in_original(&failure::output(trial.validator(), lines)),
-        traceback,
-        logs: failure::copy_logs(trial.record()).ok().map(|folder| folder.display().to_string()),
-        ..finding
+        Ok(finding.has_same_crash_as(&trial))
+    }
+
+    async fn start<'d>(&'d self, check: Check, show: &'d dyn Fn(Progress)) -> Result<Trial<'d>, ApiError> {
+        Box::pin(Trial::start(&self.subject, |options| check.prepare(options, &self.subject), show)).await
     }
 }

@@ -7,6 +7,7 @@ Rules:
    if nobody could set the event, or if earlier waits for the event have all run out. To find that out, the first wait
    is given up to `FIRST_WAIT` seconds.
 4. No clock changes, because signed requests carry the time, and timeouts follow it.
+5. The longest sleep that was shortened is noted in the neuron's folder, for the report of the drill.
 
 `sitecustomize.py` calls `install`, only in the program of a neuron. The last four methods of `Sleeps` wrap
 `time.sleep`, `asyncio.sleep`, `threading.Event.wait` and `asyncio.wait_for`, and all leave the decision to `shortened`.
@@ -22,13 +23,15 @@ from __future__ import annotations
 import math
 import os
 import sys
+import threading
 import time
+from contextlib import suppress
 from functools import wraps
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary, ref
 
-from taonet_failures import current
+from taonet_failures import PROGRAM, current
 from taonet_shim import PATCHES, imported, methods
 
 if TYPE_CHECKING:
@@ -36,6 +39,9 @@ if TYPE_CHECKING:
 
 #: The first wait for an event that somebody could set is never cut below this many seconds (rule 3).
 FIRST_WAIT = 60
+
+#: A sleep counts as growing once its line has run this often, and has asked for more time in each run.
+RUNS_TO_GROW = 4
 
 STANDARD_LIBRARY = os.path.join(os.path.dirname(os.__file__), "")
 
@@ -57,8 +63,60 @@ def is_own(frame: FrameType) -> bool:
     return name.split(".")[0] in {one.split(".")[0] for one in started}
 
 
+class SleepHistory:
+    """The lengths that one line of the program has asked for."""
+
+    def __init__(self, seconds: float) -> None:
+        self.first = self.longest = seconds
+        self.runs = 1
+        self.has_always_grown = True
+
+    def add(self, seconds: float) -> None:
+        self.has_always_grown &= seconds > self.longest
+        self.longest = max(self.longest, seconds)
+        self.runs += 1
+
+
+class LongestSleep:
+    """Keeps the longest shortened sleep in a file (rule 5). The keys must match `drill/long_sleep.rs`."""
+
+    def __init__(self, folder: str) -> None:
+        self.file = os.path.join(folder, "longest-sleep.json")
+        self.lines: dict[str, SleepHistory] = {}
+        self.note: dict[str, Any] = {"seconds": 0}
+
+    def add(self, seconds: float, caller: FrameType) -> None:
+        place = f"{os.path.basename(caller.f_code.co_filename)}:{caller.f_lineno}"
+        if history := self.lines.get(place):
+            history.add(seconds)
+        else:
+            history = self.lines[place] = SleepHistory(seconds)
+
+        grows = history.has_always_grown and history.runs >= RUNS_TO_GROW
+        note = {"seconds": history.longest, "place": place, "grew_from": history.first if grows else None}
+        if history.longest >= self.note["seconds"] and note != self.note:
+            self.note = note
+            self.save()
+
+    def save(self) -> None:
+        import json
+
+        # Another process, or an earlier run of the program, may have noted a longer sleep.
+        with suppress(OSError, ValueError), open(self.file, encoding="utf-8") as file:
+            if json.load(file)["seconds"] > self.note["seconds"]:
+                return
+
+        # The neuron's folder may have been removed.
+        with suppress(OSError):
+            with open(f"{self.file}.{os.getpid()}.{threading.get_ident()}", "w", encoding="utf-8") as file:
+                json.dump(self.note, file)
+            os.replace(file.name, self.file)
+
+
 class Sleeps:
-    def __init__(self, limit: float, file: str | None) -> None:
+    def __init__(self, limit: float, file: str | None, folder: str) -> None:
+        self.longest = LongestSleep(folder)
+
         #: The longest sleep in seconds. It is infinite if the user has set none.
         self.limit = limit
 
@@ -79,7 +137,11 @@ class Sleeps:
             return seconds
 
         is_lifted = is_long and self.file and not os.path.exists(self.file)
-        return limit if is_long and not is_lifted and is_own(caller) else seconds
+        if not is_long or is_lifted or not is_own(caller):
+            return seconds
+
+        self.longest.add(float(seconds), caller)
+        return limit
 
     def of_event(self, event: Any, seconds: Any, caller: FrameType, is_alone: bool) -> Any:
         """The timeout for a wait for an event (rule 3). `is_alone` means that nobody else could set the event."""
@@ -159,7 +221,7 @@ def install(milliseconds: str | None, file: str | None) -> None:
 
     A limit that is stored in a `file` applies only while that exists.
     """
-    sleeps = Sleeps(int(milliseconds) / 1000 if milliseconds else math.inf, file)
+    sleeps = Sleeps(int(milliseconds) / 1000 if milliseconds else math.inf, file, os.path.dirname(PROGRAM.file))
 
     patches = {"time": [imported("sleep", sleeps.blocking_sleep)]}
     if milliseconds:

@@ -1,12 +1,12 @@
 //! The drill's faults in which the chain refuses calls, discards old states, or changes.
 //!
-//! Each function injects its fault and waits for the validator to recover. It returns the sentence of a passed row.
+//! Each function injects its fault and waits for the validator to recover. It returns the sentence of a passed check.
 //!
-//! `Row::try_on` calls them, after it has measured `trial.baseline`: the blocks and the time between two weights.
+//! `Check::try_on` calls them, after it has measured `trial.baseline`: the blocks and the time between two weights.
 //! Blocks come only while a method of `Trial` waits or mines. `sent_after(height)` waits until a block has taken new
 //! weights, and `counted_after` until the chain has stored them, which is later with commit-reveal. `recovery` waits
-//! for weights that count, and then for the next ones. These waits and `expect` fail the row when their limits run out,
-//! whereas `wait` returns `None`. An `ApiError` makes the row *not tried*.
+//! for weights that count, and then for the next ones. These waits and `expect` fail the check when their limits run
+//! out, whereas `wait` returns `None`. An `ApiError` makes the check *not tried*.
 
 use super::{
     trial::{Stop, Trial},
@@ -16,6 +16,7 @@ use crate::network::{calls::Row as Sent, faults::neuron_links::NeuronChange, neu
 use std::time::Duration;
 use taonet_chain::{CallError, params::ParamId};
 use taonet_node::ApiError;
+use tokio::time::Instant;
 
 /// For how long calls are refused after the first one. Libraries repeat a call some times before the program hears of
 /// its failure.
@@ -55,6 +56,9 @@ pub(super) fn refusals(calls: &[Sent], name: Option<&str>) -> u32 {
 
 /// The node refuses the validator's calls for a few seconds.
 pub(super) async fn refused_weights(trial: &mut Trial<'_>) -> Result<String, Stop> {
+    // The drill causes this error itself, so it is no news to the user.
+    trial.known_refusals.insert("FailedOnRequest".into());
+
     let began = trial.height;
     trial.inject(NeuronChange { fail_next: Some(MAX_REFUSALS), ..NeuronChange::default() }).await?;
 
@@ -69,7 +73,7 @@ pub(super) async fn refused_weights(trial: &mut Trial<'_>) -> Result<String, Sto
 
     let refused = trial.traffic().await?.hits.failed;
     trial.recovery(trial.height).await?;
-    Ok(format!("it went on after its calls were refused, {refused} in all"))
+    Ok(format!("it recovered after the node refused {refused} of its calls"))
 }
 
 /// The subnet gets a rate limit for weights that is longer than the validator's interval.
@@ -87,12 +91,13 @@ pub(super) async fn rate_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     trial.min_block_time = Duration::ZERO;
     trial.set_parameter(ParamId::weights_set_rate_limit, old).await?;
+    trial.fault_ended = Some(trial.height);
     let refused = refusals(&trial.weight_calls(height).await?, None);
     trial.recovery(height).await?;
 
     Ok(match refused {
-        0 => format!("it waited for a limit of {limit} blocks"),
-        _ => format!("it went on after a limit of {limit} blocks had refused its weights, {refused} in all"),
+        0 => format!("it respected a rate limit of {limit} blocks"),
+        _ => format!("it recovered after a rate limit of {limit} blocks stopped {refused} of its calls"),
     })
 }
 
@@ -117,27 +122,36 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
         Ok::<_, ApiError>(refusals(&trial.weight_calls(height).await?, Some(OUTDATED.name())))
     };
 
-    // Waits until it has noticed, or has sent more than `most` weights in vain. Gives `None` if neither happens.
-    let wait_for_sign = async |trial: &mut Trial<'_>, most: u32| {
-        let is_decided = async |trial: &Trial| {
-            let has_noticed = !trial.counted(height).await?.is_empty() || report(trial).is_some();
-            Ok((has_noticed || in_vain(trial).await? > most).then_some(()))
-        };
-        trial.wait("a sign that it has noticed", is_decided).await
+    // It may compare the versions by the clock or once in an epoch, so it gets both the timeout and an epoch.
+    let began = Instant::now();
+    let starved = trial.starved();
+    let blocks = trial.parameter("tempo").await?.max(trial.baseline.blocks);
+    let has_had_time = |trial: &Trial| {
+        let time = trial.subject.timeout + trial.starved().saturating_sub(starved);
+        began.elapsed() > time && trial.height > height + blocks
     };
 
-    // It may compare the versions by the clock, so the first wait does not count its weights.
+    // Waits until it has noticed, or has had its time and sent `count` weights in vain. Gives `None` otherwise.
+    let wait_for_sign = async |trial: &mut Trial<'_>, count: u32| {
+        let is_decided = async |trial: &Trial| {
+            let has_noticed = !trial.counted(height).await?.is_empty() || report(trial).is_some();
+            Ok((has_noticed || (has_had_time(trial) && in_vain(trial).await? >= count)).then_some(()))
+        };
+        trial.wait("a reaction to the new version", is_decided).await
+    };
+
+    // After its time to notice, one more refusal shows that it has not stopped.
     let goes_on = async {
-        let has_noticed = wait_for_sign(trial, u32::MAX).await?.is_some();
+        wait_for_sign(trial, 1).await?;
         let so_far = in_vain(trial).await?;
-        Ok::<_, Stop>(!has_noticed && wait_for_sign(trial, so_far.max(IN_VAIN - 1)).await?.is_some())
+        Ok::<_, Stop>(so_far > 0 && wait_for_sign(trial, IN_VAIN.max(so_far + 1)).await?.is_some())
     };
     // An error is not returned yet, because a program that has ended may still pass by what it wrote.
     let goes_on = goes_on.await;
 
     if !trial.counted(height).await?.is_empty() {
         trial.recovery(height).await?;
-        return Ok("its weights have the raised version".into());
+        return Ok("it adopted the new version".into());
     }
 
     // A program may end because it is outdated, and may write that just before.
@@ -146,8 +160,8 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
         None if !goes_on? => "it stopped sending weights that could not count".into(),
         None => {
             return Err(Stop::Failed(format!(
-                "it goes on sending weights that cannot count, {} so far, and no new line of its output or its files \
-                 has the subnet's version, {VERSION}, or the error {}",
+                "it keeps sending weights that cannot count ({} so far), and neither its output nor its files \
+                 mention the subnet's version, {VERSION}, or the error {}",
                 in_vain(trial).await?,
                 OUTDATED.name()
             )));
@@ -157,6 +171,7 @@ pub(super) async fn weights_version(trial: &mut Trial<'_>) -> Result<String, Sto
     // With the old version back, it must work again. If it has ended, it gets a restart.
     trial.set_parameter(ParamId::weights_version_key, old).await?;
     let height = trial.height;
+    trial.fault_ended = Some(height);
     let mut recovered = trial.recovery(height).await;
     if recovered.is_err() && !trial.validator().is_running() {
         neurons::restart(&mut trial.network.record, trial.index).await?;
@@ -180,7 +195,7 @@ pub(super) async fn pruned_state(trial: &mut Trial<'_>) -> Result<String, Stop> 
 
     Ok(match trial.traffic().await?.hits.discarded {
         0 => format!("it asked for no state older than {KEPT_STATES} blocks"),
-        refused => format!("it went on after its node had refused it old states, {refused} in all"),
+        refused => format!("it kept working after the node refused {refused} of its reads of old state"),
     })
 }
 
@@ -192,7 +207,7 @@ pub(super) async fn runtime_upgrade(trial: &mut Trial<'_>) -> Result<String, Sto
 
     if trial.traffic().await?.hits.announced == 0 {
         let why = "it sends its weights without the SDK's endpoint, so it has not seen the new version";
-        return Err(ApiError::invalid(why, "Leave this row out, with --skip.").into());
+        return Err(ApiError::invalid(why, "Leave out this check with --skip.").into());
     }
-    Ok("it signs for the new version".into())
+    Ok("it signed for the new runtime version".into())
 }

@@ -1,12 +1,12 @@
 //! The drill's faults in the validator's connection to its node.
 //!
-//! Each function injects its fault and waits for the validator to recover. It returns the sentence of a passed row.
+//! Each function injects its fault and waits for the validator to recover. It returns the sentence of a passed check.
 //!
-//! `Row::try_on` calls them, after it has measured `trial.baseline`: the blocks, time and requests between two weights.
-//! `trial.inject` has the nodes apply a fault to this validator alone, and `trial.traffic().hits` counts how often it
-//! has met one. `sent_after` waits for new weights in a block, and `recovery` for weights that count and then the next
-//! ones. Such a wait fails the row once both `trial.time_limit` and `trial.block_limit` are exceeded. An `ApiError`
-//! makes the row *not tried*.
+//! `Check::try_on` calls them, after it has measured `trial.baseline`: the blocks, time and requests between two
+//! weights. `trial.inject` has the nodes apply a fault to this validator alone, and `trial.traffic().hits` counts how
+//! often it has met one. `sent_after` waits for new weights in a block, and `recovery` for weights that count and then
+//! the next ones. Such a wait fails the check once both `trial.time_limit` and `trial.block_limit` are exceeded. An
+//! `ApiError` makes the check *not tried*.
 
 use super::trial::{Stop, Trial};
 use crate::network::{
@@ -23,9 +23,6 @@ use tokio::time::Instant;
 
 /// How long the node stays away after the validator has first missed it.
 const OUTAGE: Duration = Duration::from_secs(15);
-
-/// The delay of a slow connection, in each direction.
-const LATENCY: Duration = Duration::from_millis(500);
 
 /// Mainnet's block time.
 pub(super) const MAINNET_SLOT_MS: u64 = 12_000;
@@ -52,12 +49,12 @@ pub(super) async fn dropped(trial: &mut Trial<'_>) -> Result<String, Stop> {
     let open = trial.traffic().await?.open_connections;
     trial.inject(with_status(LinkStatus::Cut)).await?;
     // The outage lasts until it has tried to reconnect, because a program might otherwise sleep through it.
-    trial.expect_traffic("it has not tried to connect again", |seen| seen.hits.cut > open).await?;
+    trial.expect_traffic("it has not tried to reconnect", |seen| seen.hits.cut > open).await?;
     trial.let_pass("the end of the outage", OUTAGE).await?;
 
     trial.heal().await?;
     trial.recovery(trial.height).await?;
-    Ok(format!("it connected again after an outage of {} s", OUTAGE.as_secs()))
+    Ok(format!("it reconnected after an outage of {} s", OUTAGE.as_secs()))
 }
 
 /// The validator's connection stays open, but gets no more answers. New connections work.
@@ -77,54 +74,21 @@ pub(super) async fn half_dead(trial: &mut Trial<'_>) -> Result<String, Stop> {
     }
 
     let height = trial.mine(1).await?;
-    trial.sent_after(height).await?;
+    // Any of its connections may be stalled, so only its first weights end the fault.
+    trial.fault_ended = Some(trial.sent_after(height).await?.block);
     let seconds = began.elapsed().as_secs();
     trial.recovery(height).await?;
-    Ok(format!("it left the silent connection, and sent weights after {seconds} s"))
-}
-
-/// Every message between the validator and its node is delayed.
-pub(super) async fn slow(trial: &mut Trial<'_>) -> Result<String, Stop> {
-    // Fast blocks would let its transactions expire, which mainnet's would not. So the blocks of its interval pass at
-    // once, just after its weights, and the others slowly.
-    let usual = trial.block_limit;
-    let interval = trial.baseline.blocks;
-    trial.sent_after(trial.height).await?;
-
-    let link = Change { latency_ms: Some(LATENCY.as_millis() as u64), ..Change::default() };
-    trial.inject(NeuronChange { link, ..NeuronChange::default() }).await?;
-    trial.min_block_time = 3 * LATENCY;
-    trial.block_limit = trial.parameter("tempo").await? + trial.parameter("weights_set_rate_limit").await?;
-    trial.time_limit += (4 * LATENCY).saturating_mul(trial.baseline.requests.try_into().unwrap_or(u32::MAX));
-
-    let height = trial.mine(interval).await?;
-    // Only the second weights have had a whole round over the slow connection.
-    trial.sent_after(height).await?;
-    let second = trial.mine(interval).await?;
-    trial.sent_after(second).await?;
-
-    if trial.traffic().await?.hits.delayed == 0 {
-        let why = "it does not use its own address of the node";
-        return Err(
-            ApiError::invalid(why, "Let it take the address from BT_CHAIN_ENDPOINT or TAONET_RPC.").into()
-        );
-    }
-
-    trial.block_limit = usual;
-    trial.heal().await?;
-    trial.min_block_time = Duration::ZERO;
-    trial.recovery(height).await?;
-    Ok(format!("it set weights while each answer took {} s", (2 * LATENCY).as_secs()))
+    Ok(format!("it dropped the silent connection, and sent weights after {seconds} s"))
 }
 
 /// Counts the validator's requests per minute at mainnet's pace: with blocks of 12 s, and with its real sleeps.
 pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop> {
     if trial.traffic().await?.json_rpc_requests == 0 {
         let why = "it makes no request to the SDK's endpoint, which is all that a public node serves";
-        return Err(ApiError::invalid(why, "Leave this row out, with --skip.").into());
+        return Err(ApiError::invalid(why, "Leave out this check with --skip.").into());
     }
     if env::var_os(sleeps::VARIABLE).is_some_and(|limit| !limit.is_empty()) {
-        let why = format!("this row needs the real sleeps, and {} shortens them", sleeps::VARIABLE);
+        let why = format!("this check needs the real sleeps, and {} shortens them", sleeps::VARIABLE);
         return Err(ApiError::invalid(why, "Unset it, and write `max_sleep` into the network file.").into());
     }
 
@@ -169,7 +133,7 @@ pub(super) async fn request_limit(trial: &mut Trial<'_>) -> Result<String, Stop>
     }
 
     let why = "the program often waited for a processor, so it may usually make more requests";
-    Err(ApiError::invalid(why, "Try this row again while less runs on the computer.").into())
+    Err(ApiError::invalid(why, "Run this check again when the computer is less busy.").into())
 }
 
 /// The verdict on too many requests in the two minutes since `height`. There is none if its interval was shortened.
@@ -177,12 +141,12 @@ async fn too_many(trial: &mut Trial<'_>, sentence: String, height: u64) -> Resul
     let sent: u32 = trial.weight_calls(height).await?.iter().map(|call| call.count.max(1)).sum();
     if sent < HASTY_WEIGHTS {
         trial.fault_evidence = Some(sentence);
-        return Ok(Stop::Failed("it asks its node too often".into()));
+        return Ok(Stop::Flawed("it sends too many requests".into()));
     }
 
     let why =
-        format!("{sentence}; but it also sent weights {sent} times, so it does not run at a public pace");
-    let remedy = "Shorten its interval only while TAONET_MAX_SLEEP_MS is set, which this row unsets: \
+        format!("{sentence}; but it also sent weights {sent} times, so it does not run at mainnet's pace");
+    let remedy = "Shorten its interval only while TAONET_MAX_SLEEP_MS is set, which this check unsets: \
                   ${TAONET_MAX_SLEEP_MS:+--interval 30}";
     Ok(ApiError::invalid(why, remedy).into())
 }
@@ -197,7 +161,7 @@ async fn requests_in_a_minute(trial: &mut Trial<'_>, before: u64, most: u64) -> 
     }
 
     match trial.state() {
-        State::Dead => Err(Stop::Failed("its loop has ended".into())),
+        State::Dead => Err(Stop::Failed("its main loop has ended".into())),
         _ => Ok(requests),
     }
 }

@@ -21,12 +21,12 @@ use tokio::{
 
 /// The kinds of garbage, in the order of [`garbage`].
 pub(super) const KINDS: [&str; 9] = [
-    "bytes that are no HTTP",
-    "the status 500",
-    "a text that is no JSON",
+    "bytes that are not HTTP",
+    "status 500",
+    "text that is not JSON",
     "the JSON `[null]`",
     "half of a body",
-    "a text of 8 MB",
+    "8 MB of text",
     "\"nonsense\" in each empty field",
     "-1e308 in each empty field",
     "`[{}, null]` in each empty field",

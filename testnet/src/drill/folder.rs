@@ -1,7 +1,7 @@
-//! A copy of the programs' files, so that what they save there reaches neither another row nor the original.
+//! A copy of the programs' files, so that what they save there reaches neither another check nor the original.
 //!
-//! `Trial::start` calls `Folder::copy` for each row, and runs the programs in `Folder::path`. `folders_to_copy` chooses
-//! the roots, `plan` lists everything below them, and `Folder::add` creates each entry. The copy of `/a/b` is
+//! `Trial::start` calls `Folder::copy` for each check, and runs the programs in `Folder::path`. `folders_to_copy`
+//! chooses the roots, `plan` lists everything below them, and `Folder::add` creates each entry. The copy of `/a/b` is
 //! `ROOT/a/b`, so relative paths between the copied folders still work.
 //!
 //! Rules:
@@ -192,7 +192,7 @@ fn plan(mut waiting: Vec<PathBuf>, home: &Path) -> Result<BTreeMap<PathBuf, Entr
 
 fn too_large(path: &Path) -> ApiError {
     let sentence = format!(
-        "each row needs its own copy of the programs' files, so that it cannot change yours; but with {} they exceed \
+        "each check needs its own copy of the programs' files, so that it cannot change yours; but with {} they exceed \
          {} GiB or {MAX_FILES} files",
         path.display(),
         MAX_BYTES >> 30

@@ -6,8 +6,8 @@
 //! A miner's *share* is its part of a set of weights, and its *lead* is its share minus that of the control. A lead
 //! above `CLEAR_LEAD` shows that the validator has a score for it.
 //!
-//! `Row::try_on` calls `reused_uid`, `silent`, `garbage` and `restart`, which return the sentence of a passed row.
-//! `Stop::Failed` blames the validator, and an `ApiError` makes the row *not tried*. `take_place` kills a miner and the
+//! `Check::try_on` calls `reused_uid`, `silent`, `garbage` and `restart`, which return the sentence of a passed check.
+//! `Stop::Flawed` blames the validator, and an `ApiError` gives no verdict. `take_place` kills a miner and the
 //! other validators, and starts a fake at the miner's axon. `sound_weights` fails if the weights no longer favour good
 //! miners. `trial.counted_after(height)` waits for weights that were sent after that block and that the chain has
 //! stored, and `trial.recovery` also waits for the next ones. `trial.mine(1)` takes in the pending transactions, so
@@ -54,7 +54,7 @@ pub(super) fn add_control(options: &mut Options, netuid: u16) {
 /// Fails unless one miner can misbehave while another is left to weigh.
 pub(super) fn need_two_axons(axons: usize) -> Result<(), ApiError> {
     let remedy =
-        "Add a miner to the network file. If your miners serve no axon, leave this row out, with --skip.";
+        "Add a miner to the network file. If your miners serve no axon, leave out this check with --skip.";
     let why = format!("this needs two miners with an axon, and the subnet has {axons}");
     if axons < 2 { Err(ApiError::not_found(why, remedy)) } else { Ok(()) }
 }
@@ -74,8 +74,8 @@ fn by_share(trial: &Trial, subnet: &Subnet, miners: Vec<Miner>) -> Result<Vec<(M
         return Ok(all);
     }
 
-    let why = "its weights give no miner of the network file a share, unless that is the subnet's owner";
-    Err(ApiError::not_found(why, "Give the network file a miner that this validator pays."))
+    let why = "it gives no weight to any miner in the network file, apart from the subnet's owner";
+    Err(ApiError::not_found(why, "Add a miner that this validator rewards."))
 }
 
 /// Like [`by_share`], for the miners that answer. There are at least two.
@@ -120,8 +120,9 @@ async fn wait_for_first_request(
 }
 
 fn never_asks(miner: &Miner) -> Stop {
-    let why = format!("it has not asked the axon of {} often enough", miner.name);
-    ApiError::not_found(why, "Raise --timeout. If it asks no axons, leave this row out, with --skip.").into()
+    let why = format!("it has not queried the axon of {} often enough", miner.name);
+    ApiError::not_found(why, "Raise --timeout. If it queries no axons, leave out this check with --skip.")
+        .into()
 }
 
 /// Restarts real miners whose fakes have stopped, and waits until they serve.
@@ -182,7 +183,7 @@ pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
         };
 
         let had_asked = has_asked();
-        trial.wait("its next look at the subnet", has_read).await?;
+        trial.wait("it to read the metagraph", has_read).await?;
         let height = trial.mine(1).await?;
         let next = trial.counted_after(height).await?;
         let newest = trial.counted_after(next.block).await?;
@@ -204,9 +205,9 @@ pub(super) async fn reused_uid(trial: &mut Trial<'_>) -> Result<String, Stop> {
     }
 
     let [inherited, other] = [old.uid, control].map(|uid| percent(subnet.share(&last, uid)));
-    Err(Stop::Failed(format!(
-        "the newcomer at the UID of {} has never answered, and has {inherited} of its weights of block {}; another \
-         such miner has {other}",
+    Err(Stop::Flawed(format!(
+        "the newcomer at the UID of {} has never answered, but got {inherited} of the weight in block {}; another \
+         silent miner got {other}",
         old.name, last.block
     )))
 }
@@ -219,7 +220,7 @@ pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     let server = take_place(trial, miner, Behavior::IsSilent).await?;
     let has_met =
-        wait_for_first_request(trial, &server, format!("it had asked the silent {}", miner.name)).await?;
+        wait_for_first_request(trial, &server, format!("it had queried the silent {}", miner.name)).await?;
     if !has_met {
         return Err(never_asks(miner));
     }
@@ -257,7 +258,7 @@ pub(super) async fn silent(trial: &mut Trial<'_>) -> Result<String, Stop> {
     bring_back(trial, &others).await?;
     let counted = trial.recovery(trial.height).await?;
     sound_weights(trial, counted.block, Some(miner.uid)).await?;
-    Ok(format!("it gave up on the silent {}, and went on after all miners had been silent", miner.name))
+    Ok(format!("it gave up on the silent {}, and survived a round without any answers", miner.name))
 }
 
 /// The miner with the least weight answers with each kind of garbage in turn, until weights have counted.
@@ -288,7 +289,7 @@ pub(super) async fn garbage(trial: &mut Trial<'_>) -> Result<String, Stop> {
 
     let counted = trial.recovery(height).await?;
     sound_weights(trial, counted.block, bad).await?;
-    Ok(format!("it went on after {survived} of {} kinds of garbage from {}", KINDS.len(), miner.name))
+    Ok(format!("it survived {survived} of {} kinds of garbage from {}", KINDS.len(), miner.name))
 }
 
 /// Tests whether the validator's scores survive a restart.
@@ -340,18 +341,15 @@ pub(super) async fn restart(trial: &mut Trial<'_>) -> Result<String, Stop> {
     // It may save its scores only from time to time, so it gets that time before a second restart.
     let time = trial.subject.timeout;
     let seconds = trial.subject.timeout.as_secs();
-    trial.let_pass("the time to save its scores", time).await?;
+    trial.let_pass("it to save its scores", time).await?;
 
     let with_restart = lead(&restart_without(trial, &miner).await?.0);
     if with_restart >= without * KEPT_PART {
-        return Ok(format!(
-            "it still knew the score of {}, once it had had {seconds} s to save it",
-            miner.name
-        ));
+        return Ok(format!("it still knew the score of {}, when given {seconds} s to save it", miner.name));
     }
 
-    Err(Stop::Failed(format!(
-        "a restart resets its scores, also after {seconds} s of work: when {} stops answering, it keeps {} of the \
+    Err(Stop::Flawed(format!(
+        "a restart resets its scores, even after {seconds} s of work: when {} stops answering, it keeps {} of the \
          weights, but {} after a restart",
         miner.name,
         percent(without),

@@ -1,14 +1,14 @@
 //! Whether the validator still does what it did before the fault: it asks the miners, and tells good ones from bad.
 //!
-//! `Row::try_on` ends most rows with `sound_weights` (are the weights ruined?) and `still_asks` (does it still query
-//! miners?). The rows in `miners.rs` also use `Subnet` and `take_place` directly. `Sent` is one call with weights, as
-//! the node lists it. `Stop::Failed` blames the validator, and an `ApiError` makes the row *not tried*.
+//! `Check::try_on` ends most checks with `sound_weights` (are the weights ruined?) and `still_asks` (does it still
+//! query miners?). The checks in `miners.rs` also use `Subnet` and `take_place` directly. `Sent` is one call with
+//! weights, as the node lists it. `Stop::Failed` blames the validator, and an `ApiError` makes the check *not tried*.
 //!
 //! Rules:
 //! 1. A *share* is a part of the weights that do not go to the subnet's owner, because those are burned.
 //! 2. The weights are *ruined* if a UID has caught up with the best miner that answers, although it was behind before,
 //!    and has no program or misbehaves. One set of sound weights is enough.
-//! 3. At the end of a row, fake miners take the places of the real ones, and must be asked. If they are not, the
+//! 3. At the end of a check, fake miners take the places of the real ones, and must be asked. If they are not, the
 //!    validator is restarted, which shows whether it normally keeps asking miners.
 
 use super::{
@@ -98,7 +98,7 @@ impl Subnet {
     pub(super) fn named(&self, name: &str) -> Result<Miner, ApiError> {
         let found = self.0.iter().find(|miner| miner.name == name).cloned();
         found.ok_or_else(|| {
-            ApiError::not_found(format!("{name} has lost its UID"), "Give the subnet more UIDs.")
+            ApiError::not_found(format!("{name} was deregistered"), "Give the subnet more UIDs.")
         })
     }
 
@@ -137,7 +137,7 @@ impl Subnet {
         let other = self.0.iter().find(has_caught_up)?;
 
         let [was, is] = [before, now].map(|weights| percent(self.share(weights, other.uid)));
-        let does = if Some(other.uid) == bad { "gives no answer that counts" } else { "has never answered" };
+        let does = if Some(other.uid) == bad { "gives no valid answer" } else { "has never answered" };
         let name = &other.name;
         let good = percent(good);
         Some(format!(
@@ -165,7 +165,10 @@ pub(super) async fn sound_weights(trial: &mut Trial<'_>, height: u64, bad: Optio
     };
 
     if let Some(ruin) = subnet.ruin(&before, &last, bad) {
-        return Err(Stop::Failed(format!("its weights stay ruined: in block {}, {ruin}", last.block)));
+        return Err(Stop::Failed(format!(
+            "its weights no longer favour good miners: in block {}, {ruin}",
+            last.block
+        )));
     }
     trial.baseline_weights = Some(last);
     Ok(())
@@ -195,7 +198,7 @@ pub(super) fn end_others(trial: &Trial<'_>, name: Option<&str>) -> Result<(), Ap
 }
 
 /// Checks that the validator still asks its miners, by replacing them with fakes that count requests. The real miners
-/// are not started again, so this must be the last step of a row.
+/// are not started again, so this must be the last step of a check.
 pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
     // A miner whose axon is not on this computer cannot be replaced.
     let mut servers = Vec::new();
@@ -212,7 +215,7 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
     let asked = || servers.iter().map(FakeMiner::asked).sum::<usize>();
     let asks_more_than = async |trial: &mut Trial<'_>, times| {
         let more = async |_: &Trial| Ok((asked() > times).then_some(()));
-        trial.expect("a request to a miner", "it sends weights, but has asked no miner", more).await
+        trial.expect("a request to a miner", "it sends weights, but has queried no miner", more).await
     };
     let lack = match asks_more_than(trial, 0).await {
         Err(Stop::Failed(lack)) if trial.validator().is_running() => lack,
@@ -229,15 +232,24 @@ pub(super) async fn still_asks(trial: &mut Trial<'_>) -> Result<(), Stop> {
         if asked() == 0 {
             trial.let_pass("a request to a miner", FIRST_QUESTION).await?;
         }
-        Ok::<_, Stop>(asked() > 0 && asks_more_than(trial, asked()).await.is_ok())
+        if asked() == 0 {
+            return Ok(false);
+        }
+
+        match asks_more_than(trial, asked()).await {
+            Ok(()) => Ok(true),
+            Err(Stop::Failed(_)) => Ok(false),
+            Err(no_verdict) => Err(no_verdict),
+        }
     };
 
     match asks_again_and_again.await {
         Ok(false) => Ok(()),
-        Ok(true) => Err(Stop::Failed(format!("{lack}; after a restart it asks them again and again"))),
+        Ok(true) => Err(Stop::Failed(format!("{lack}; after a restart it queries them regularly"))),
         Err(Stop::Failed(why)) => {
             let why = format!("{lack}. It is unknown whether it usually does: after a restart, {why}");
-            Err(ApiError::invalid(why, "Let it outlast a restart, and miners that hang up.").into())
+            Err(ApiError::invalid(why, "Make sure that it survives a restart, and miners that hang up.")
+                .into())
         }
         Err(not_tried) => Err(not_tried),
     }

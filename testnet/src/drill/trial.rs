@@ -1,9 +1,9 @@
-//! A [`Trial`] is the network on which one row of the drill runs. It injects faults, makes the blocks, and waits for
+//! A [`Trial`] is the network on which one check of the drill runs. It injects faults, makes the blocks, and waits for
 //! the validator to do something.
 //!
-//! `drill.rs` calls `Trial::start`, and `Row::try_on` calls `measure_baseline`. The row's function then uses the other
-//! methods, and may change `time_limit`, `block_limit` and `min_block_time`. Read `Trial::wait` first, because the
-//! waits for weights and requests are built on it.
+//! `drill.rs` calls `Trial::start`, and `Check::try_on` calls `measure_baseline`. The check's function then uses the
+//! other methods, and may change `time_limit`, `block_limit` and `min_block_time`. Read `Trial::wait` first, because
+//! the waits for weights and requests are built on it.
 //!
 //! The network makes blocks only on request, so the chain stands still unless a method here mines or waits. `Pace`
 //! decides how many blocks the programs can follow, and `TimeControl` mines them.
@@ -18,7 +18,7 @@
 //! Weights are *sent* once a block has taken them, and have *counted* once the chain has stored them. With
 //! commit-reveal, that is later.
 
-use super::folder::Folder;
+use super::{deadline::Deadline, folder::Folder};
 use crate::{
     network::{
         NewNetwork, Running,
@@ -35,13 +35,15 @@ use crate::{
         waits::{
             MAX_STRETCH, TIMEOUT_VARIABLE,
             on_chain::parameter,
-            serving,
+            refused, serving,
             state::{Facts, State},
         },
     },
     screen::Screen,
 };
 use std::{
+    collections::BTreeSet,
+    rc::Rc,
     sync::OnceLock,
     time::{Duration, SystemTime},
 };
@@ -71,10 +73,27 @@ pub(crate) struct Subject {
     pub(crate) axons: OnceLock<usize>,
 }
 
-/// Why a row ends without passing.
+/// What a running check tells the user.
+pub(crate) enum Progress {
+    Starting,
+    /// What it waits for, and how much of its time limit it has used.
+    Waiting {
+        what: &'static str,
+        elapsed: Duration,
+        limit: Duration,
+    },
+    /// The chain has refused the validator's weights. The sentence says why.
+    Refused(String),
+}
+
+/// Why a check ends without passing.
 pub(super) enum Stop {
     /// The validator has not done what it should. The sentence says what.
     Failed(String),
+    /// The validator keeps working, but the check has measured a flaw. The program's output says nothing about that.
+    Flawed(String),
+    /// The check has reached its [`Deadline`], so there is no verdict.
+    OutOfTime,
     /// Something else went wrong, so there is no verdict.
     NotTried(ApiError),
 }
@@ -93,7 +112,7 @@ pub(super) struct Baseline {
     pub(super) requests: u64,
 }
 
-/// The network of one row, and what is known about its validator. Dropping it stops the network.
+/// The network of one check, and what is known about its validator. Dropping it stops the network.
 pub(super) struct Trial<'d> {
     pub(super) subject: &'d Subject,
     pub(super) network: Running,
@@ -114,18 +133,25 @@ pub(super) struct Trial<'d> {
     pub(super) min_block_time: Duration,
     /// The height at which the fault began; `None` until `measure_baseline` has succeeded.
     pub(super) fault_began: Option<u64>,
+    /// The height at which the fault ended. Some faults last for the whole check.
+    pub(super) fault_ended: Option<u64>,
     /// How the fault has reached the program, if the nodes cannot count that.
     pub(super) fault_evidence: Option<String>,
     /// The traceback of the run that met the fault, if the drill has restarted the program since.
     pub(super) earlier_traceback: Vec<String>,
     /// How many blocks it took after the fault until weights counted again.
     pub(super) blocks_to_recover: Option<u64>,
+    pub(super) deadline: Rc<Deadline>,
+    /// What the check is waiting for.
+    pub(super) awaited: &'static str,
+    /// The names of the errors about which the user need not be told (again).
+    pub(super) known_refusals: BTreeSet<String>,
+    refusals_read_at: Instant,
     blocks: Blocks,
-    /// Is told what the row waits for.
-    show: &'d dyn Fn(&str),
+    show: &'d dyn Fn(Progress),
 }
 
-/// Makes the blocks of a row.
+/// Makes the blocks of a check.
 struct Blocks {
     control: TimeControl,
     pace: Pace,
@@ -168,13 +194,13 @@ impl Blocks {
 
 /// Replaces the hint of an error from making blocks. The network ends with that error, so nobody could fix its node.
 fn overloaded(error: ApiError) -> ApiError {
-    ApiError { remedy: "The computer may be overloaded. Try again while less runs on it.".into(), ..error }
+    ApiError { remedy: "The computer may be overloaded. Try again when it is less busy.".into(), ..error }
 }
 
 /// The error of a start, with a hint that needs no running network.
 fn for_a_drill(Diagnosis { error, blames_program }: Diagnosis) -> ApiError {
     let remedy = format!(
-        "`taonet up --setup FILE` tries the start alone. If the program only needs longer, set \
+        "Test the start with `taonet up --setup FILE`. If the program just needs more time, set \
          {TIMEOUT_VARIABLE}=5min. If it is a miner that sends nothing to the chain, write `wait = false` beside its \
          command."
     );
@@ -192,13 +218,13 @@ impl<'d> Trial<'d> {
     pub(super) async fn start(
         subject: &'d Subject,
         prepare: impl FnOnce(&mut Options),
-        show: &'d dyn Fn(&str),
+        show: &'d dyn Fn(Progress),
     ) -> Result<Trial<'d>, ApiError> {
-        show("its start");
+        show(Progress::Starting);
 
         let home = Home::find();
         let mut options = subject.options.clone();
-        let neurons = options.neurons().map_err(|why| ApiError::invalid(why, "Correct the network file."))?;
+        let neurons = options.neurons().map_err(|why| ApiError::invalid(why, "Fix the network file."))?;
         let commands = Vec::from_iter(neurons.into_iter().filter_map(|neuron| neuron.program));
         let folder = Folder::copy(&options.folder, &commands, home.path())?;
         let created = SystemTime::now();
@@ -229,16 +255,22 @@ impl<'d> Trial<'d> {
             block_limit: 0,
             min_block_time: Duration::ZERO,
             fault_began: None,
+            fault_ended: None,
             fault_evidence: None,
             earlier_traceback: Vec::new(),
             blocks_to_recover: None,
+            deadline: Rc::new(Deadline::start(subject.timeout)),
+            awaited: "weights",
+            known_refusals: BTreeSet::new(),
+            refusals_read_at: Instant::now(),
             blocks,
             show,
         })
     }
 
-    /// Measures the validator's interval before the fault, and derives the limits of later waits from it.
-    pub(super) async fn measure_baseline(&mut self) -> Result<(), Stop> {
+    /// Measures the validator's interval before the fault, and derives the limits of later waits from it. The whole
+    /// check gets time for `intervals` of them.
+    pub(super) async fn measure_baseline(&mut self, intervals: u32) -> Result<(), Stop> {
         // The blocks that the chain itself needs until weights count.
         let epochs = u64::from(SPARE) + self.parameter("reveal_period").await?;
         let of_chain =
@@ -253,6 +285,7 @@ impl<'d> Trial<'d> {
         let requests = self.traffic().await?.requests.saturating_sub(requests);
         self.baseline = Baseline { blocks, time: began.elapsed(), requests };
 
+        self.deadline.extend(self.baseline.time * intervals);
         self.time_limit += self.baseline.time * SPARE;
         self.block_limit = of_chain + blocks * u64::from(SPARE);
         self.baseline_weights = Some(self.counted_after(first).await?);
@@ -271,6 +304,23 @@ impl<'d> Trial<'d> {
     /// The state of the validator's program.
     pub(super) fn state(&self) -> State {
         Facts { may_crash: false, ..Facts::of(self.validator()) }.state()
+    }
+
+    /// Whether the program, or at least its main loop, has ended.
+    pub(super) fn has_stopped(&self) -> bool {
+        matches!(self.state(), State::Ended | State::Finished | State::Dead)
+    }
+
+    /// Whether the fault is over, and the node has accepted weights of the validator since.
+    pub(super) async fn has_recovered(&self) -> Result<bool, ApiError> {
+        let Some(height) = self.fault_ended else { return Ok(false) };
+        Ok(self.weight_calls(height).await?.iter().any(|call| call.error.is_none()))
+    }
+
+    pub(super) async fn has_permit(&self) -> Result<bool, ApiError> {
+        let validator = self.validator();
+        let neurons = self.client().metagraph(validator.netuid).await?.neurons;
+        Ok(neurons.iter().any(|neuron| neuron.hotkey == validator.hotkey && neuron.validator_permit))
     }
 
     /// For how long the running program has waited for a processor.
@@ -297,7 +347,7 @@ impl<'d> Trial<'d> {
     pub(super) async fn traffic(&self) -> Result<Traffic, ApiError> {
         let all = neuron_links::traffic(self.record()).await;
         all.into_iter().find(|traffic| traffic.name == self.validator().name).ok_or_else(|| {
-            ApiError::not_found("no node has counted the validator's requests", "Run this row again.")
+            ApiError::not_found("no node has counted the validator's requests", "Run this check again.")
         })
     }
 
@@ -305,7 +355,10 @@ impl<'d> Trial<'d> {
         neuron_links::change(self.record(), &self.validator().name, &fault).await
     }
 
-    pub(super) async fn heal(&self) -> Result<(), ApiError> {
+    /// Ends the fault of the validator's connection.
+    pub(super) async fn heal(&mut self) -> Result<(), ApiError> {
+        // Weights that are still in the mempool must not look like a recovery.
+        self.fault_ended = Some(self.mine(1).await?);
         neuron_links::heal(self.record(), &self.validator().name).await
     }
 
@@ -344,7 +397,9 @@ impl<'d> Trial<'d> {
 
     /// Waits until restarted miners serve. Each is an index with its nonce.
     pub(super) async fn until_serving(&mut self, started: &[(usize, u64)]) -> Result<(), ApiError> {
-        (self.show)("its miners");
+        self.awaited = "its miners";
+        self.report_progress().await;
+
         let Running { record, nodes, .. } = &self.network;
         self.blocks.during(record, serving::again(&nodes[0].client, record, started, Vec::new())).await?;
         self.mine(1).await.map(drop)
@@ -355,13 +410,32 @@ impl<'d> Trial<'d> {
         if matches!(self.state(), State::Ended | State::Finished) {
             return Err(Stop::Failed("its program has ended".into()));
         }
+
+        self.report_progress().await;
         self.height = self.blocks.next(&self.network.record, self.min_block_time.max(gap)).await?;
         Ok(())
     }
 
+    /// Updates the deadline, and tells the user about it and about refused weights.
+    async fn report_progress(&mut self) {
+        self.deadline.note_starved(self.starved());
+        let elapsed = self.deadline.began().elapsed();
+        (self.show)(Progress::Waiting { what: self.awaited, elapsed, limit: self.deadline.limit() });
+
+        if self.refusals_read_at.elapsed() < refused::POLL_INTERVAL {
+            return;
+        }
+        if let Some(error) = refused::latest(self.record(), self.validator()).await
+            && self.known_refusals.insert(error.name.clone())
+        {
+            (self.show)(Progress::Refused(refused::sentence(self.validator(), &error)));
+        }
+        self.refusals_read_at = Instant::now();
+    }
+
     /// Lets blocks come for some time.
-    pub(super) async fn let_pass(&mut self, what: &str, time: Duration) -> Result<(), Stop> {
-        (self.show)(what);
+    pub(super) async fn let_pass(&mut self, what: &'static str, time: Duration) -> Result<(), Stop> {
+        self.awaited = what;
         let end = Instant::now() + time;
         while Instant::now() < end {
             self.next_blocks(POLL_INTERVAL).await?;
@@ -372,10 +446,10 @@ impl<'d> Trial<'d> {
     /// Waits until `look` finds something. Returns `None` if the limits run out first.
     pub(super) async fn wait<T>(
         &mut self,
-        what: &str,
+        what: &'static str,
         look: impl AsyncFn(&Trial) -> Result<Option<T>, ApiError>,
     ) -> Result<Option<T>, Stop> {
-        (self.show)(what);
+        self.awaited = what;
         let first = self.height;
         let began = Instant::now();
         let starved = self.starved();
@@ -386,7 +460,9 @@ impl<'d> Trial<'d> {
 
             // The program's loop has died, but another thread may start it again. It gets a quarter of the timeout.
             if began.elapsed() > self.subject.timeout / 4 && self.state() == State::Dead {
-                return Err(Stop::Failed("its loop has ended, although its process still runs".into()));
+                return Err(Stop::Failed(
+                    "its main loop has ended, although its process is still running".into(),
+                ));
             }
 
             let has_had_blocks = self.height - first > self.block_limit;
@@ -395,8 +471,9 @@ impl<'d> Trial<'d> {
                 if began.elapsed() > self.time_limit + self.starved().saturating_sub(starved) {
                     return Ok(None);
                 } else if began.elapsed() > self.time_limit * MAX_STRETCH {
-                    let why =
-                        format!("while the row waited for {what}, the program mostly waited for a processor");
+                    let why = format!(
+                        "while the check waited for {what}, the program mostly waited for a processor"
+                    );
                     return Err(overloaded(ApiError::invalid(why, "")).into());
                 }
             }
@@ -408,10 +485,10 @@ impl<'d> Trial<'d> {
         }
     }
 
-    /// Like [`Trial::wait`], but the row fails if nothing is found. `lack` says what the validator has not done.
+    /// Like [`Trial::wait`], but the check fails if nothing is found. `lack` says what the validator has not done.
     pub(super) async fn expect<T>(
         &mut self,
-        what: &str,
+        what: &'static str,
         lack: &str,
         look: impl AsyncFn(&Trial) -> Result<Option<T>, ApiError>,
     ) -> Result<T, Stop> {

@@ -1,4 +1,5 @@
-//! Finds new lines in what the programs of a row have written: the validator's output, and the files in their folders.
+//! Finds new lines in what the programs of a check have written: the validator's output, and the files in their
+//! folders.
 
 use super::trial::Trial;
 use crate::network::programs::failure::without_colors;
@@ -28,7 +29,7 @@ impl Earlier {
 }
 
 /// The words of a line that have no digit. That also leaves out times, hashes and addresses.
-fn shape(line: &str) -> String {
+pub(super) fn shape(line: &str) -> String {
     let words = line.split(|one: char| !one.is_alphanumeric());
     Vec::from_iter(words.filter(|word| !word.is_empty() && !word.contains(char::is_numeric))).join(" ")
 }

@@ -7,6 +7,7 @@
 //!
 //! The last two tests inject the faults with `taonet net`, and check what the command prints.
 
+mod drill;
 mod neurons;
 #[cfg(target_os = "linux")]
 mod overload;

@@ -18,14 +18,14 @@ WEAK = {
     "request-limit": "more than the allowed 60 in its second",
     "half-dead-rpc": "it has set no weights in",
     "silent-miner": "has not given up on the silent",
-    "dropped-rpc": "its node counts closed or refused connections",
+    "dropped-rpc": "connections that the drill closed or refused",
     "slow-rpc": "its program has ended",
     "refused-weights": "its program has ended",
     "rate-limit": "its program has ended",
-    "weights-version": "goes on sending weights that cannot count",
+    "weights-version": "keeps sending weights that cannot count",
     "pruned-state": "its program has ended",
     "runtime-upgrade": "its program has ended",
-    "reused-uid": "has never answered, and has",
+    "reused-uid": "has never answered, but got",
     "garbage-answers": "its program has ended",
     "restart": "a restart resets its scores",
 }
@@ -33,8 +33,8 @@ WEAK = {
 SOUND = {
     "is-starved": ("request-limit", "not_tried", "often waited for a processor"),
     "has-a-helper": ("request-limit", "passed", "requests in its first minute"),
-    "is-hasty": ("request-limit", "not_tried", "does not run at a public pace"),
-    "reads-the-archive": ("pruned-state", "passed", "its node had refused it old states"),
+    "is-hasty": ("request-limit", "not_tried", "does not run at mainnet's pace"),
+    "reads-the-archive": ("pruned-state", "passed", "of its reads of old state"),
 }
 ERRORS = {
     "dropped-rpc": "RpcConnectionError",
@@ -46,6 +46,12 @@ ERRORS = {
     "runtime-upgrade": "unknown runtime",
     "garbage-answers": "JSONDecodeError",
 }
+# This sound validator reads the state of every block.
+FOLLOWER = """
+while True:
+    client.wait_for_epoch(1)
+    set_weights()
+"""
 
 
 def network(name, validator, miners=("one", "two")):
@@ -66,6 +72,10 @@ def drills(subnet):
     with ThreadPoolExecutor(1) as alone, ThreadPoolExecutor(7) as pool:
         step = re.findall("- run: (taonet drill.*)", Path(".github/workflows/ci.yml").read_text())
         started["sdk"] = alone.submit(subprocess.run, step, shell=True, stdout=subprocess.PIPE, text=True)
+        Path("follower.py").write_text(start + FOLLOWER)
+        follower = Path(network("follower", "python3 follower.py", ["one"]))
+        follower.write_text(follower.read_text().replace("tempo = 10", "tempo = 100").replace("= true }", "= false }"))
+        started["follower"] = pool.submit(taonet.drill, follower, only="slow-rpc")
         for name, (row, *_) in SOUND.items():
             file = network(name, f"python3 {PROGRAMS}/weak.py {name} --allow-private-ips")
             started[name] = pool.submit(taonet.drill, file, only=row)
@@ -97,6 +107,7 @@ def test_a_weakness_fails_its_row(name, drills):
     row = drill[name]
     assert not drill.passed and row.result == "failed" and WEAK[name] in row.sentence, str(drill)
     assert ERRORS.get(name, "") in " ".join([*row.traceback, *row.last_lines, row.refusal or ""]), str(drill)
+    assert name not in ("restart", "reused-uid") or not row.last_lines
     assert row.remedy and Path(row.logs, "judge.log").exists()
 
 
@@ -116,7 +127,14 @@ def test_the_local_validator_passes_the_rows_that_apply_to_it(drills):
 def test_the_repair_of_the_page_works(drills):
     broken, repaired = drills["broken"].result(), drills["repaired"].result()
     assert broken["dropped-rpc"].result == "failed" and f'File "{Path.cwd()}/broken.py"' in str(broken), str(broken)
+    assert "site-packages" not in str(broken) and ".shim" not in str(broken), str(broken)
+    assert "longest shortened sleep: 1200 s, at repaired.py:" in str(repaired)
     assert repaired.passed and repaired["dropped-rpc"].blocks > 0, str(repaired)
+
+
+def test_a_slow_connection_gives_no_backlog_to_a_validator_that_reads_every_block(drills):
+    drill = drills["follower"].result()
+    assert drill.passed, str(drill)
 
 
 def test_no_row_is_tried_on_a_program_that_does_not_start(taonet):

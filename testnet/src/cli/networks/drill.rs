@@ -1,45 +1,44 @@
-//! `taonet drill` injects faults around a validator's program, and prints a verdict for each. Each fault is called a
-//! *row*, because it becomes one row of the report. Every row runs on a new network.
+//! `taonet drill` injects faults around a validator's program, and prints a verdict for each. Each fault is one
+//! *check*, which runs on a new network.
 //!
-//! This file is only the command line. `DrillCommand::subject` turns the network file into a `Subject`, `watch` runs
-//! `crate::drill::Drill` on it and shows the progress, and `report` formats the `Finding` of each row. The faults and
-//! their verdicts are defined in `crate::drill`. The exit code is 1 if a row has failed, and otherwise
-//! `EXIT_NOT_TRIED` if a row could not be tried.
+//! This module is only the command line. `DrillCommand::subject` turns the network file into a `Subject`, and `watch`
+//! runs `crate::drill::Drill` on it. The exit code is 1 if a check has failed, and otherwise `EXIT_NOT_TRIED` if a
+//! check has no verdict.
+
+mod monitor;
+mod report;
 
 use crate::{
     cli::{
         input::lookup::Source,
-        output::{
-            CliError, CommandResult, EXIT_INTERRUPTED, EXIT_NOT_TRIED, Output, Signals, block_on, wrap,
-        },
+        output::{CliError, CommandResult, EXIT_INTERRUPTED, EXIT_NOT_TRIED, Output, Signals, block_on},
     },
-    drill::{Drill, Finding, Progress, Row, Subject, Verdict},
+    drill::{Check, Drill, Subject, Verdict},
     network::{neurons::VALIDATOR, plan::Options},
     screen::{Screen, program},
 };
 use clap::{Args, ValueEnum};
+use monitor::Monitor;
 use serde_json::json;
-use std::{
-    collections::BTreeMap, num::NonZero, path::PathBuf, process::ExitCode, sync::OnceLock, thread,
-    time::Duration,
-};
+use std::{num::NonZero, path::PathBuf, process::ExitCode, sync::OnceLock, thread, time::Duration};
 use taonet_chain::text::quoted;
-use taonet_subnets::values;
+use taonet_simulator::harness::SubnetSpec;
+use taonet_subnets::{amount::Alpha, values};
 use tokio::sync::{mpsc, watch};
 
 /// The longest sleep of a program, unless its subnet has a `max_sleep`.
 const MAX_SLEEP: Duration = Duration::from_secs(1);
 
-/// Rows spend most of their time waiting, so several of them can share a core.
+/// Checks spend most of their time waiting, so several of them can share a core.
 const JOBS_PER_CORE: usize = 3;
 
 const MAX_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 
-const NOT_COVERED: &str =
-    "no drill tries: lies, leaks, a change to commit-reveal, or a failure of your own services";
+/// The least stake of a validator, in alpha. It is more than a miner earns during a check.
+const MIN_VALIDATOR_STAKE: u64 = 10_000;
 
-/// The column of the report in which a row's sentence begins.
-const INDENT: usize = 37;
+/// The parameter with the number of validator permits, by its own name and by the SDK's.
+const PERMITS: [&str; 2] = ["max_allowed_validators", "max_validators"];
 
 #[derive(Debug, Args)]
 pub(crate) struct DrillCommand {
@@ -48,22 +47,22 @@ pub(crate) struct DrillCommand {
     /// The network file with the commands of the validator and of its miners
     #[arg(long, value_name = "FILE")]
     setup: PathBuf,
-    /// Try only these rows
-    #[arg(long, value_name = "ROWS", value_delimiter = ',')]
-    only: Vec<Row>,
-    /// Leave out these rows
+    /// Run only these checks
+    #[arg(long, value_name = "CHECKS", value_delimiter = ',')]
+    only: Vec<Check>,
+    /// Leave out these checks
     #[arg(
         long,
-        value_name = "ROWS",
+        value_name = "CHECKS",
         value_delimiter = ',',
         conflicts_with = "only",
         hide_possible_values = true
     )]
-    skip: Vec<Row>,
-    /// How many rows run at once, each with all programs [default: three for each core]
+    skip: Vec<Check>,
+    /// How many checks run at once, each with its own network [default: three per core]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZero<usize>>,
-    /// How long the validator may take for a step, beyond three of its usual intervals between weights
+    /// How long to wait for each step of the validator, on top of three of its intervals between weights
     #[arg(long, value_name = "TIME", default_value = "2min", value_parser = timeout)]
     timeout: Duration,
 }
@@ -73,21 +72,33 @@ fn timeout(text: &str) -> Result<Duration, String> {
     if time <= MAX_TIMEOUT { Ok(time) } else { Err("use at most 24h".to_owned()) }
 }
 
-fn verdict_label(verdict: Verdict) -> &'static str {
-    match verdict {
-        Verdict::Passed => "passed",
-        Verdict::Failed => "FAILED",
-        Verdict::NotTried => "not tried",
+/// Adapts a subnet of the network file for the drill.
+fn adapted(subnet: SubnetSpec) -> SubnetSpec {
+    // Programs that sleep for minutes between rounds would make the drill take hours.
+    let limit = subnet.chosen_max_sleep().unwrap_or(MAX_SLEEP);
+    let mut subnet = subnet.max_sleep(limit);
+
+    if subnet.validators.is_empty() || PERMITS.iter().any(|name| subnet.params.contains_key(*name)) {
+        return subnet;
     }
+
+    // Many validators take every UID without a permit for a miner, which works on mainnet. On a small subnet, a miner
+    // would get a permit with its first reward. So there is one permit for each validator, and no miner may catch up
+    // with a validator's stake.
+    for validator in &mut subnet.validators {
+        validator.stake = validator.stake.max(Alpha::whole(MIN_VALIDATOR_STAKE));
+    }
+    let permits = subnet.validators.len();
+    subnet.param(PERMITS[0], permits)
 }
 
 impl DrillCommand {
     pub(crate) fn run(self, output: Output) -> CommandResult {
         let is_chosen =
-            |row: &Row| !self.skip.contains(row) && (self.only.is_empty() || self.only.contains(row));
-        let rows: Vec<Row> = Row::value_variants().iter().copied().filter(is_chosen).collect();
-        if rows.is_empty() {
-            return Err(CliError::usage("--skip leaves no row", "Skip fewer rows."));
+            |check: &Check| !self.skip.contains(check) && (self.only.is_empty() || self.only.contains(check));
+        let checks: Vec<Check> = Check::value_variants().iter().copied().filter(is_chosen).collect();
+        if checks.is_empty() {
+            return Err(CliError::usage("--skip leaves no check", "Skip fewer checks."));
         }
 
         let subject = self.subject()?;
@@ -95,24 +106,30 @@ impl DrillCommand {
 
         // A drill takes minutes, so it shows its progress even with --json.
         let mut screen = Screen::new(output.quiet);
-        screen.line(format!(" drilling {name}; each row gets a new network, and long sleeps are shortened"));
-        let Some(findings) = block_on(self.watch(subject, rows, &mut screen))? else {
-            return Ok(EXIT_INTERRUPTED.into());
-        };
+        screen
+            .line(format!(" drilling {name}; each check gets a new network, and long sleeps are shortened"));
 
-        let has = |verdict| findings.iter().any(|finding| finding.result == verdict);
-        let code = if has(Verdict::Failed) {
+        let mut monitor = Monitor::new(screen, checks.len());
+        block_on(self.watch(subject, checks, &mut monitor))?;
+        let seconds = monitor.screen.seconds();
+        let is_interrupted = monitor.signal.is_some();
+
+        let command = format!("{} drill --setup {} {name}", program(), quoted(&self.setup.to_string_lossy()));
+        let report = monitor.into_report(name);
+        let code = if is_interrupted {
+            EXIT_INTERRUPTED
+        } else if report.count(Verdict::Failed) > 0 {
             1
-        } else if has(Verdict::NotTried) {
+        } else if report.count(Verdict::NotTried) > 0 {
             EXIT_NOT_TRIED
         } else {
             0
         };
 
-        let text = self.report(&name, &findings);
-        let value = json!({
-            "validator": name, "passed": code == 0, "seconds": screen.seconds(), "rows": findings, "text": text
-        });
+        let text = report.text(&command);
+        let mut value = json!(report);
+        value["seconds"] = json!(seconds);
+        value["text"] = json!(text);
         output.result(&value, || text);
         Ok(ExitCode::from(code))
     }
@@ -123,12 +140,7 @@ impl DrillCommand {
         let wrong = |what: String, hint: &str| CliError::usage(format!("{}: {what}", source.name), hint);
         let mut setup = source.setup()?;
 
-        // Programs that sleep for minutes between rounds would make the drill take hours.
-        let shortened = setup.subnets.drain(..).map(|subnet| {
-            let limit = subnet.chosen_max_sleep().unwrap_or(MAX_SLEEP);
-            subnet.max_sleep(limit)
-        });
-        setup.subnets = shortened.collect();
+        setup.subnets = setup.subnets.drain(..).map(adapted).collect();
 
         // All faults affect a single connection, so more nodes would only use up processor time.
         setup.network.authorities = 1;
@@ -136,7 +148,7 @@ impl DrillCommand {
         // Several networks run at once, so each takes any free port for the SDK.
         let options = Options { folder: source.folder.clone(), sdk_port: 0, ..Options::of(setup) };
         let neurons = options.check_processes().and_then(|()| options.neurons());
-        let neurons = neurons.map_err(|what| wrong(what, "Correct the file and run it again."))?;
+        let neurons = neurons.map_err(|what| wrong(what, "Fix the file and run it again."))?;
 
         // Only a validator that runs the user's own program can be drilled.
         let candidates: Vec<_> = neurons
@@ -166,109 +178,47 @@ impl DrillCommand {
         Ok(Subject { name, netuid, timeout: self.timeout, options, axons })
     }
 
-    /// Runs the rows, and shows which ones run. Returns `None` after a signal.
+    /// Runs the checks, and passes their events to the monitor.
     async fn watch(
         &self,
         subject: Subject,
-        rows: Vec<Row>,
-        screen: &mut Screen,
-    ) -> Result<Option<Vec<Finding>>, CliError> {
+        checks: Vec<Check>,
+        monitor: &mut Monitor,
+    ) -> Result<(), CliError> {
         let cores = thread::available_parallelism().map_or(1, NonZero::get);
         let jobs = self.jobs.map_or(JOBS_PER_CORE * cores, NonZero::get);
-        let all = rows.len();
-
         let mut signals = Signals::listen()?;
-        let mut signal = None;
 
         // The drill runs on its own thread and reports through a channel. The channel closes when the drill has
         // ended, which it also does after a signal has cancelled it.
         let (cancel, is_cancelled) = watch::channel(false);
         let (show, mut events) = mpsc::unbounded_channel();
         let drill = Drill::new(subject, is_cancelled, move |event| drop(show.send(event)));
-        let work = thread::spawn(move || drill.run(&rows, jobs));
+        let work = thread::spawn(move || drill.run(checks, jobs));
 
-        let mut running = BTreeMap::new();
-        let mut done = 0;
         let mut seconds = tokio::time::interval(Duration::from_secs(1));
         loop {
             tokio::select! {
                 event = events.recv() => match event {
-                    Some(Progress::Waits(row, what)) => drop(running.insert(row, format!("{row} waits for {what}"))),
-                    Some(Progress::Ended(row, verdict)) => {
-                        running.remove(&row);
-                        done += usize::from(verdict.is_some());
-                        let verdict = verdict.map_or("no verdict", verdict_label);
-                        screen.line(format!(" {:>4.0}s  {:<16} {verdict}", screen.seconds(), row.to_string()));
-                    }
+                    Some(event) => monitor.handle(event),
                     None => break,
                 },
                 name = signals.next() => {
-                    signal = Some(name);
+                    monitor.signal = Some(name.to_owned());
                     cancel.send_replace(true);
                 }
-                _ = seconds.tick() => {
-                    let now = Vec::from_iter(running.values().cloned()).join(", ");
-                    screen.long_progress(&format!(" {done} of {all} done; {now}"));
-                }
+                _ = seconds.tick() => monitor.show_status(),
             }
         }
 
-        let broken =
-            |_| CliError::new("the drill has ended with an internal error", "Report the lines above.");
-        let findings = work.join().map_err(broken)?;
-        screen.line(signal.map_or(String::new(), |signal| format!("{signal}: all processes stopped")));
-        Ok(signal.is_none().then_some(findings))
-    }
+        work.join().map_err(|_| {
+            CliError::new("the drill stopped with an internal error", "Report the lines above.")
+        })?;
 
-    /// A line for each row, and then the evidence and the remedy of each row that has not passed.
-    fn report(&self, validator: &str, findings: &[Finding]) -> String {
-        let mut text = format!("{:<17}{:<10}{:>8}  what {validator} did\n", "row", "result", "blocks");
-        for finding in findings {
-            let blocks = finding.blocks.map_or("-".into(), |blocks| blocks.to_string());
-            let start = format!("{:<17}{:<10}{blocks:>8}  ", finding.name, verdict_label(finding.result));
-            text += &wrap(&start, INDENT, finding.sentence.lines().next().unwrap_or_default());
+        if let Some(signal) = &monitor.signal {
+            monitor.screen.line(format!("{signal}: all processes stopped"));
         }
-
-        for finding in findings.iter().filter(|finding| finding.remedy.is_some()) {
-            text += &format!("\n{}: {}\n", finding.name, verdict_label(finding.result));
-
-            // The first line of the sentence is in the table already.
-            let output = finding.traceback.iter().chain(&finding.last_lines).map(String::as_str);
-            for line in finding.sentence.lines().skip(1).chain(output) {
-                text += &format!("    {line}\n");
-            }
-
-            let labelled = [
-                ("  refused: ", &finding.refusal),
-                ("  try:     ", &finding.remedy),
-                ("  logs:    ", &finding.logs),
-            ];
-            for (label, value) in labelled {
-                if let Some(value) = value {
-                    text += &wrap(label, label.len(), value);
-                }
-            }
-        }
-
-        let with = |verdict| {
-            Vec::from_iter(
-                findings.iter().filter(|finding| finding.result == verdict).map(|finding| &*finding.name),
-            )
-        };
-        let passed = with(Verdict::Passed);
-        let failed = with(Verdict::Failed);
-        let not_tried = with(Verdict::NotTried);
-
-        text += &format!("\n{}", wrap("", 0, NOT_COVERED));
-        text += &format!("{} passed, {} failed, {} not tried", passed.len(), failed.len(), not_tried.len());
-        if let Some(row) = failed.first() {
-            let file = self.setup.to_string_lossy();
-            text += &format!(
-                "\nrepeat one with: {} drill --setup {} {validator} --only {row}",
-                program(),
-                quoted(&file)
-            );
-        }
-        text
+        monitor.screen.line("");
+        Ok(())
     }
 }
