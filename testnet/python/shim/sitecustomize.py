@@ -24,8 +24,10 @@ def run_hidden() -> None:
 if notes := os.environ.get("TAONET_FAILURE_FILE"):
     import taonet_failures
     import taonet_sleeps
+    import taonet_versions
 
     taonet_failures.install(notes)
+    taonet_versions.install(os.path.dirname(notes))
     taonet_sleeps.install(os.environ.get("TAONET_MAX_SLEEP_MS"), os.environ.get("TAONET_MAX_SLEEP_FILE"))
 
 # This is set for a neuron's program too, if the neuron has its own port at the node.

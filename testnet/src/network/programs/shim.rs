@@ -11,13 +11,14 @@ use std::{
 use taonet_node::files;
 
 /// The files of the shim. Python runs the last one, and each imports those before it.
-const FILES: [(&str, &str); 7] = [
+const FILES: [(&str, &str); 8] = [
     ("taonet_stacks.py", include_str!("../../../python/shim/taonet_stacks.py")),
     ("taonet_shim.py", include_str!("../../../python/shim/taonet_shim.py")),
     ("taonet_failures.py", include_str!("../../../python/shim/taonet_failures.py")),
     ("taonet_sleeps.py", include_str!("../../../python/shim/taonet_sleeps.py")),
     ("taonet_address.py", include_str!("../../../python/shim/taonet_address.py")),
     ("taonet_durations.py", include_str!("../../../python/shim/taonet_durations.py")),
+    ("taonet_versions.py", include_str!("../../../python/shim/taonet_versions.py")),
     ("sitecustomize.py", include_str!("../../../python/shim/sitecustomize.py")),
 ];
 
