@@ -19,9 +19,10 @@ __tracebackhide__ = True
 
 @dataclass(frozen=True)
 class DrillRow:
-    """One fault of a drill. `result` is `passed`, `failed` or `not_tried`, and `sentence` says why.
+    """One check of a drill. `result` is `passed`, `failed` or `not_tried`, and `sentence` says why.
 
-    Weights counted again after `blocks`. Only a row that has not passed has the other fields; `logs` is a folder.
+    `blocks` is how long it took until the validator's weights counted again. The other fields are set only if the
+    check did not pass; `logs` is a folder. A crash that the fault did not cause counts as `not_tried`.
     """
 
     name: str
@@ -37,18 +38,18 @@ class DrillRow:
 
 @dataclass(frozen=True)
 class Drill:
-    """The verdict on a validator. It has `passed` if every row has. `str` gives the table, and the evidence."""
+    """The result of a drill. `passed` is true if every check passed. `str` gives the table and the evidence."""
 
     passed: bool
     rows: list[DrillRow] = field(repr=False)
     _text: str = field(repr=False)
 
     def __getitem__(self, name: str) -> DrillRow:
-        """The row with this name."""
+        """The check with this name."""
         for row in self.rows:
             if row.name == name:
                 return row
-        raise KeyError(f"no row {name}; there are {', '.join(row.name for row in self.rows)}")
+        raise KeyError(f"no check {name}; there are {', '.join(row.name for row in self.rows)}")
 
     def __bool__(self) -> bool:
         return self.passed
@@ -73,10 +74,10 @@ class Driller:
         timeout: Duration | None = None,
         env: Mapping[str, str] | None = None,
     ) -> Drill:
-        """Tries faults on a validator's program. [Drill your validator](drill.md) has the rows and the arguments.
+        """Tests a validator against faults. [Drill your validator](drill.md) explains the checks and the arguments.
 
-        `timeout` is also the limit for the start of a program. `env` adds variables for the programs. The logs of rows
-        that have not passed outlast the test.
+        `timeout` also limits how long a program may take to start. `env` adds environment variables for the programs.
+        The logs of checks that did not pass are kept after the test.
         """
         words: list[object] = ["--json", "drill", "--setup", locate(self.folder, file)]
         for flag, rows in (("--only", only), ("--skip", skip)):

@@ -9,7 +9,7 @@ use taonet_node::ApiError;
 
 /// The exit code of a command whose arguments or input files are invalid.
 pub(crate) const EXIT_USAGE: u8 = 2;
-/// The exit code of a drill in which no row has failed, but one was not tried.
+/// The exit code of a drill in which no check has failed, but one has no verdict.
 pub(crate) const EXIT_NOT_TRIED: u8 = 3;
 /// The exit code after Ctrl-C: 128 plus the number of the signal, as in shells.
 pub(crate) const EXIT_INTERRUPTED: u8 = 130;
