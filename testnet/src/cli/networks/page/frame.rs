@@ -38,23 +38,23 @@ const KEYS: &str = "i who earns?  Enter why  Tab view  [ ] subnet  , . epoch  ? 
 
 pub(super) const HELP: &str = "\
 i            who earns, and why: one epoch in five steps
-1 to 8, Tab  choose a view
+1 to 8, Tab  switch views
 [ ]          show the previous or the next subnet
 , . l        show the previous or the next epoch; l returns to the live view
-arrows       choose a row or a cell; scroll
+arrows       select a row or a cell; scroll
 Enter        explain the selection; in Nodes: toggle the selected node or link
 x, w         explain the whole epoch, or the scores behind the weights
 g            show the guard of a coldkey
 q            quit
 
 On development networks:
-Space        pause or resume blocks
+Space        pause or resume block production
 n, e         mine one block, or mine until the next epoch
-c, b         save a checkpoint, or go back to a checkpoint
-p, h         cut the network in two, or heal all links
+c, b         save a checkpoint, or revert to one
+p, h         partition the network, or heal all links
 t, T         buy or sell alpha
 s            set a parameter
-b, g, p, s, t and T show their command first. Edit it, and run it with Enter.";
+b, g, p, s, t and T show their command first. Edit it, then press Enter.";
 
 /// The indentation of continuation lines. It matches the column at which the text starts in `taonet explain`.
 const INDENT: usize = 14;
@@ -140,7 +140,7 @@ impl View {
     /// the live view.
     pub(super) fn show_step(&mut self, step: usize) {
         let Some(story) = self.story() else {
-            "The story needs an epoch that paid two miners differently.".clone_into(&mut self.result);
+            "This walkthrough needs two miners with different rewards.".clone_into(&mut self.result);
             return;
         };
 
@@ -538,7 +538,7 @@ fn header(overview: &Overview) -> Vec<Line> {
             prices().map(|price| level((price - low) / (high - low).max(high / 100.0))).collect();
         lines.push(plain(format!("price  {price:.4} τ  {sparkline}")));
         if note.is_some() {
-            lines.push(plain("       this subnet takes all new TAO here; a public one gets a small part"));
+            lines.push(plain("       this subnet takes all new TAO here; on mainnet it would get far less"));
         }
     }
 
@@ -564,13 +564,14 @@ fn neurons(overview: &Overview) -> Vec<Line> {
     let mut miners = overview.miners();
     miners.sort_by(|a, b| b.mined.total_cmp(&a.mined));
     let mut lines = vec![heading(format!("MINER       METHOD       EARNED(α)  {:20}  BY EPOCH", ""))];
+    let total: f64 = miners.iter().map(|miner| miner.mined).sum();
     let earned = overview.history(|neuron| neuron.mined);
     let trusted = overview.history(|neuron| neuron.validator_trust);
 
     for miner in &miners {
         let method = overview.network.participants.get(&miner.name).and_then(|known| known.method.as_deref());
         let method = cell(if miner.withheld { "(withheld)" } else { method.unwrap_or_default() });
-        let bar = bar(miner.mined / miners[0].mined);
+        let bar = bar(miner.mined / total);
         lines.push(overview.row(miner, &format!("{method}{:10.4}  {bar}  {}", miner.mined, earned(miner))));
     }
 
@@ -592,9 +593,9 @@ fn neurons(overview: &Overview) -> Vec<Line> {
 /// The tab of weights or of bonds, with a row for each validator and a column for each miner.
 fn matrix(overview: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
     let (topic, legend) = if of_bonds {
-        ("bond", "Each validator's share of all bonds to a miner.")
+        ("bond", "Each validator's share of a miner's bonds.")
     } else {
-        ("weight", "How validators rate miners. 0.50>0.20 means 0.50 was clipped to 0.20.")
+        ("weight", "How validators score miners. 0.50>0.20 means 0.50 was clipped to 0.20.")
     };
 
     // For each validator and miner, the value and the part of it that counted. Only weights can be clipped.
@@ -629,10 +630,10 @@ fn matrix(overview: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
 
 fn subnets(overview: &Overview) -> Vec<Line> {
     let Network { subnets, height, .. } = &overview.network;
-    let most = subnets.iter().map(|subnet| subnet.emission).fold(0.0, f64::max);
+    let total: f64 = subnets.iter().map(|subnet| subnet.emission).sum();
     let row = |Subnet { netuid, name, price, emission, .. }: &Subnet| Line {
         command: Some(format!("explain emission --block {height}")),
-        ..plain(format!("{}{netuid:6}{price:12.4}{emission:13.4}  {}", cell(name), bar(emission / most)))
+        ..plain(format!("{}{netuid:6}{price:12.4}{emission:13.4}  {}", cell(name), bar(emission / total)))
     };
     [heading("SUBNET      NETUID    PRICE(τ)  EMISSION(τ)")]
         .into_iter()
